@@ -1,6 +1,6 @@
 -- Finds the statements inside other messages: votes, the certificates that they make, reports of proposals, and view changes.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
-local values = host.use "values"
+local items, values = host.use "items", host.use "values"
 local carries = {}
 
 local DEPTH_MAX, SAMPLES = 4, 60
@@ -20,6 +20,7 @@ end
 
 local function describe_shape(object, model)
   if model.schema and not model.schema.text then return host.type_of(object) end
+  if model.wire.encoding == "rlp" then return items.describe_shape(object) end
   local members = lists.map(fields.list_members(object, model.schema), "name")
   table.sort(members)
   return table.concat(members, " ")
@@ -41,7 +42,10 @@ local function recognise(model, objects, carrier)
         return row.own[1].parents[field] == root and row.own[1].values[field] == row.name
       end)
       if is_typed then is_alike = objects[1].values[carries.rebase(is_typed, root) or ""] == row.name end
-      if (key == row.key and root == "m") or (not key and (is_sent or is_alike)) then
+      -- With numbered fields, many objects look like the pair of a view and a sequence number.
+      local is_slot = root ~= "m" and model.schema and model.schema.text and #fields.list_members(part, model.schema) <= 2
+        and not code.is_within(row.value or "", root)
+      if (key == row.key and root == "m") or (not key and not is_slot and (is_sent or is_alike)) then
         candidates[#candidates + 1] = { row = row, root = root, score = (is_sent and 2 or 0) + (row.phase == expected and 1 or 0) }
       end
     end
@@ -133,7 +137,7 @@ local function describe_container(model, objects, carrier, depth)
   local is_proved = votes and lists.all(objects, function(object)
     return #(object.parts[code.member("m", votes.path:sub(1, -3))] or "") >= needed
   end)
-  if is_proved then
+  if is_proved and (row.value or not has_proposal) then
     row.kind, row.phase = "certificate", votes.row.phase
   elseif row.value and row.view and (row.sequence or model.has_rounds) then
     row.kind, row.is_of_carrier = "propose", not row.sequence

@@ -68,6 +68,9 @@ end
 
 -- What the runs show, and the description lacks.
 local function check_gaps(report, model, say)
+  if not report.gossips and lists.find(model.rows, rows.is_gossiped) then
+    say("missing", "gossip", "replicas relay each other's proposals or votes: add gossips = true")
+  end
   for _, row in ipairs(model.rows) do
     local has_carried = lists.find(lists.keys(report.carried), function(pair) return pair:match("%S+") == row.kind end)
     local is_known = report.kinds[row.kind] or (row.is_transfer and report.kinds.sync)

@@ -155,8 +155,9 @@ local function find_state(group, sequence, value)
   for _, word in ipairs(patterns.split(group.example.text)) do
     local label = read_label(group.example.text, word.first)
     local is_meant = names.suggests(label, "state") or not (value or names.weigh(label, { parent = 1, signature = 1 }) > 0)
-    local mark = is_meant and #word.text >= 12 and word.text:find("^%x*[a-f]%x*$")
-      and { name = "state", first = word.first, last = word.last, capture = "(%x+)" }
+    local lead = word.text:match("^0x") or ""
+    local mark = is_meant and #word.text >= 12 and word.text:find("^%x*[a-f]%x*$", #lead + 1)
+      and { name = "state", first = word.first + #lead, last = word.last, capture = "(%x+)" }
     local items = mark and select(2, match_group(group, { mark, sequence, value }))
     local slots = lists.group(items or {}, "sequence")
     local agree = lists.all(slots, function(same) return #lists.distinct(same, "state") == 1 end)

@@ -83,6 +83,9 @@ end
 
 local experiments = {}
 
+-- The report alone shows whether a description fits.
+function experiments.watch() end
+
 -- The leader falls silent with its next proposal. Once it is replaced, no proposal arrives for a while, so that the timers grow.
 function experiments.silent(c, leader)
   c:await(0.001)
@@ -138,7 +141,7 @@ function experiments.restart(c, leader)
   c:restart(victim)
   local since = c.now
   if c:await { from = victim, timeout = PATIENCE / 2 } then report.start_time = c.now - since end
-  if report.start_time then await_catch_up(c, victim, leader, wait) end
+  if report.start_time then report.has_caught_up = await_catch_up(c, victim, leader, wait) end
 end
 
 -- Whether the witness gets through a slot that is proposed from now on.
@@ -195,6 +198,7 @@ end
 
 local function describe_protocol(c)
   report.kinds, report.carried, report.has_rules = {}, {}, c.rules ~= nil
+  report.gossips = c.gossips
   report.proposal_votes = c.rules and c.rules.proposal_votes
   for _, row in ipairs(c.types) do
     is_described[row.name], is_signed[row.name], report.kinds[row.kind] = true, row.signed, true

@@ -9,6 +9,7 @@ local STYLES = { -- options of `encode`
     { "sorted = true", "spaces = false" } },
   msgpack = { {}, { "sorted = true" } },
   proto = { {} },
+  rlp = { {} },
 }
 local MEMBERS_MAX, ORDERS_MAX = 9, 2000 -- of an object whose members are combined; orders of them that are tried
 
@@ -51,6 +52,11 @@ end
 local function list_encodings(model, message, target, extra)
   local expressions = {}
   for _, object in ipairs(list_objects(message)) do
+    local number = model.wire.encoding == "rlp" and extra == 0 and (message.path or ""):match("/(%d+)$")
+    if number then -- QBFT and IBFT 2.0 also sign the code of the message.
+      expressions[#expressions + 1] = ("rlp { %s, %s }"):format(number, object)
+      expressions[#expressions + 1] = ("string.char(%s) .. encode(%s)"):format(number, object)
+    end
     local can_remove = object ~= target and (extra == 0 or message.kinds[object] ~= "list")
     for _, removal in ipairs(can_remove and list_removals(message, object, target, extra) or {}) do
       for _, style in ipairs(STYLES[model.wire.encoding]) do

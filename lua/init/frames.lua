@@ -1,12 +1,15 @@
 -- Finds the link, the frame and the encoding: the first way to cut the streams with which nearly all payloads decode.
 local code, lists, protobuf, recording = host.use "code", host.use "lists", host.use "protobuf", host.use "recording"
+local items, stacks = host.use "items", host.use "stacks"
 local frames = {}
 
 local SIDES, FRAMES = 24, 12 -- that a candidate is tried on; of each side
 local FIT = 0.8              -- the share of the payloads that must decode; the others may be greetings
 local LEAD_MAX, FRAME_MAX = 32, 64 << 20
 local CALL, ANSWER, SOCKET = ">I4BI4I2s2", 2, 3 -- proxy/wire/http/call.h
-local ENCODINGS = { "json", "msgpack", "proto" }
+local ENCODINGS = { "json", "msgpack", "proto", "rlp" }
+local COMPRESSIONS = { "zstd", "lz4-frame", "snappy-framed", "gzip", "zlib", "snappy", "lz4-sized" }
+local NAMES_MAX, NAMES_TRIED, PIECES_MAX = 30, 3, 5000 -- of a stack; that are read alone; of each side
 
 ---@class Framing
 ---@field maker string the word of protocol files
@@ -22,6 +25,9 @@ local ENCODINGS = { "json", "msgpack", "proto" }
 ---@class Wire
 ---@field framing Framing? nil: the link is HTTP
 ---@field link string? "http", "grpc" or "websocket"
+---@field stack Stack?
+---@field is_read table<string, boolean>? the names on that stack whose payloads are decoded
+---@field compression string? of those payloads
 ---@field encoding string
 ---@field lead integer|"word" bytes of the content in front of the payload, or a word of any length
 ---@field trailer integer bytes behind it
@@ -168,6 +174,7 @@ end
 -- How many bytes follow the payload that begins at `first`; nil if none begins there.
 local function measure_trailer(encoding, content, first)
   if encoding == "proto" then return first < #content and protobuf.parse(content:sub(first)) and 0 or nil end
+  if encoding == "rlp" then return first + 8 < #content and items.parse(content:sub(first)) and 0 or nil end
   local length = content:find(encoding == "json" and "^[{[]" or "^[\129-\159\220-\223]", first) and host.measure(encoding, content, first)
   if not length then return nil end
   local rest = content:sub(first + length)
@@ -261,6 +268,41 @@ function frames.find_wire(sides)
   return nil, chosen[1].bytes
 end
 
+local BY_PIECE = { cut = stacks.cut_piece }
+
+local function decompress_content(compression, content)
+  return compression and (host.evaluate(decompress, compression, content) or "") or content
+end
+
+-- The wire that reads the frames of one name; nil if none does.
+local function fit_name(stack, named)
+  local samples = lists.sample(lists.filter(named, function(frame) return frame.content ~= "" end), 60)
+  local compression = #samples > 0 and lists.find(COMPRESSIONS, function(format)
+    return lists.all(samples, function(frame) return decompress_content(format, frame.content) ~= "" end)
+  end) or nil
+  samples = lists.map(samples, function(frame) return { content = decompress_content(compression, frame.content) } end)
+  local wire = lists.map({ "rlp", "json", "msgpack", "proto" }, function(encoding) return fit_payloads(BY_PIECE, encoding, samples) end)[1]
+  if wire then wire.stack, wire.compression, wire.name, wire.is_read = stack, compression, named.key, { [named.key] = true } end
+  return wire
+end
+
+---The ways to read an opened stack: one of its most frequent names alone, or all that are encoded like the most frequent one.
+---@param stack Stack
+---@param runs Recording[]
+---@return Wire[]
+---@return string[] names
+function frames.list_stack_wires(stack, runs)
+  local sides = lists.filter(lists.join(lists.map(runs, "sides")), recording.is_between_replicas)
+  local groups = lists.group(lists.join(lists.map(sides, function(side) return (cut_side(BY_PIECE, side, PIECES_MAX)) end)), "path")
+  groups = lists.first(lists.rank(groups, function(group) return group.key ~= "" and #group end), NAMES_MAX)
+  local wires = lists.map(groups, function(group) return fit_name(stack, group) end)
+  local alike = lists.filter(wires, function(wire)
+    return wire.encoding == wires[1].encoding and wire.compression == wires[1].compression
+  end)
+  local joint = #alike > 1 and setmetatable({ is_read = lists.set(lists.map(alike, "name")) }, { __index = wires[1] }) or nil
+  return lists.join { lists.first(wires, NAMES_TRIED), { joint } }, lists.map(groups, "key")
+end
+
 -- ---- reading and writing ----
 
 local function needs_functions(wire)
@@ -270,7 +312,7 @@ local function needs_functions(wire)
 end
 
 local function open_frame(wire, frame)
-  local content = frame.content
+  local content = decompress_content(wire.compression, frame.content)
   local first = find_payload(wire.lead, content)
   frame.payload, frame.head = content:sub(first, -wire.trailer - 1), {}
   for _, field in ipairs(wire.head) do
@@ -291,7 +333,7 @@ function frames.read(wire, run, limit)
   local parts = lists.map(run.sides, function(side)
     local is_call = side.is_http or (wire.link ~= nil and run.name ~= "calm") -- a run with `link` records calls
     if is_call ~= (wire.link ~= nil) or (side.from and side.to and not recording.is_between_replicas(side)) then return nil end
-    return (cut_side(wire.framing, side, limit))
+    return lists.filter(cut_side(wire.framing, side, limit), function(frame) return not wire.stack or wire.is_read[frame.path] end)
   end)
   local list = lists.first(lists.rank(lists.join(parts), function(frame) return frame.content ~= "" and -frame.time end), limit)
   for _, frame in ipairs(list) do open_frame(wire, frame) end
@@ -323,8 +365,16 @@ end
 
 ---The entry `frame` or `link`.
 ---@param wire Wire
+---@param types? table<string, string> the schema's type for each name of a stack
 ---@return string
-function frames.write(wire)
+function frames.write(wire, types)
+  if wire.stack then
+    local named = lists.map(lists.keys(types or wire.is_read), function(name)
+      return code.key(name) .. " = " .. code.quote(not types or types[name])
+    end)
+    return stacks.write(wire.stack, { "types = " .. code.table(named) })
+      .. (wire.compression and ",\ncompressed = " .. code.quote(wire.compression) or "")
+  end
   if wire.link then return "link = " .. wire.link .. (({ http = " { dropped = 200 }", grpc = " { dropped = 14 }" })[wire.link] or " {}") end
   local framing = wire.framing
   local options = code.table(framing.options)
@@ -342,7 +392,8 @@ end
 ---@return string
 function frames.summarise(wire)
   local links = { http = "over HTTP", grpc = "over gRPC", websocket = "over WebSocket" }
-  return ({ json = "JSON", msgpack = "msgpack", proto = "protobuf" })[wire.encoding] .. " " .. (links[wire.link] or wire.framing.summary)
+  return ({ json = "JSON", msgpack = "msgpack", proto = "protobuf", rlp = "RLP" })[wire.encoding] .. " "
+    .. (wire.stack and "over " .. wire.stack.title or links[wire.link] or wire.framing.summary)
 end
 
 return frames

@@ -22,18 +22,30 @@
 ---@field trace fun(path: string): string?, string? the segments of a run's capture, for recording.read_sides; or nil and the reason
 ---@field watch fun(seconds: number): string?, string? the same from the network, of the cluster that 'turncoat discover' found
 ---
----@field codec fun(encoding: "json"|"msgpack"|"proto", schema: integer?) chooses what `decode` and `encode` use
+---@field codec fun(encoding: "json"|"msgpack"|"proto"|"rlp", schema: integer?) chooses what `decode` and `encode` use
 ---@field measure fun(encoding: "json"|"msgpack", bytes: string, at: integer): integer? the bytes of the value that begins there
 ---@field schema fun(...: string): Schema?, string? reads .proto files
+---@field rlp_schema fun(declarations: string): integer?, string? the id of a schema for RLP
 ---@field type_of fun(value: any): string? the type of a decoded message; nothing for a list or another value
 ---@field evaluate fun(f: function, ...: any): string|number|boolean|nil nothing if it fails; what it decodes is freed. Not reentrant
 ---
 ---@field key fun(text: string, field: string?, password: string?, is_public: boolean): userdata?, boolean a key, and whether it is secret
+---@field identity fun(text: string, field: string?, password: string?): userdata? a secret key that a link can use
+---@field opens_rlpx fun(identity: userdata, bytes: string, is_auth: boolean): boolean whether it decrypts the first packet
 ---@field key_fields fun(text: string): string the fields that may hold keys, each followed by "\0"
 ---@field verify fun(key: userdata, scheme: table, bytes: string, signature: string): boolean? nothing if the key is of another scheme
 
+---@class Replica
+---@field key string?
+---@field identity string?
+---@field key_password string?
+---@field directory string?
+---@field command string[]
+---@field environment string[]
+---@field mounts string[]
+
 ---@class Cluster
----@field [integer] { key: string?, key_password: string?, directory: string?, command: string[], environment: string[], mounts: string[] }
+---@field [integer] Replica
 ---@field environment string[] turncoat's own, as NAME=value
 ---@field notes string[] what was inferred from a Compose file
 ---@field fallback string? says that this machine's programs stand in for an image

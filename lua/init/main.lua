@@ -1,8 +1,9 @@
 -- turncoat init: runs the cluster, learns its description, tests it, and writes the three files.
 local check, code, idle, lists, project = host.use "check", host.use "code", host.use "idle", host.use "lists", host.use "project"
 local runs, sections, start, trials, writer = host.use "runs", host.use "sections", host.use "start", host.use "trials", host.use "writer"
+local identities, stock = host.use "identities", host.use "stock"
 
-local FILES = { "cluster.lua", "protocol.lua", "suite.lua", "messages.proto" }
+local FILES = { "cluster.lua", "protocol.lua", "suite.lua", "messages.proto", "messages.rs" }
 local COMPOSE_FILES = { "compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml" }
 local EXIT_INCOMPLETE, EXIT_UNREACHABLE = 3, 69
 
@@ -32,6 +33,20 @@ local function make_base(files)
   end
 end
 
+-- Observes a cluster with RLPx or libp2p again, with its connections opened if the keys are found.
+local function open_stack(options, setup, sealed, sealed_run)
+  identities.find(setup, sealed, sealed_run)
+  sealed.project.stack, setup.is_sealed = setup.stack, not setup.stack
+  local model, calm = trials.observe(setup, sealed.project)
+  model.sealed = setup.is_sealed and sealed.sealed or nil
+  if model.sealed then
+    writer.print_line("link", ("%s, which was not opened: %s"):format(model.sealed.title, model.sealed.obstacle))
+  elseif model.names and not options.check then
+    model.stock = stock.find(setup, model)
+  end
+  return model, calm
+end
+
 -- Runs the cluster without faults. Of several ways to start it, the first counts in which proposals are seen.
 local function observe(options)
   local files = not options.start and list_sources(options)
@@ -49,7 +64,8 @@ local function observe(options)
     end
     setup.is_isolated, setup.has_keys = cluster.is_isolated, cluster[1].key ~= nil
     local model, calm = trials.observe(setup, project.read(cluster, folder))
-    if model.proposal then return setup, model, calm end
+    if model.sealed then model, calm = open_stack(options, setup, model, calm) end
+    if model.proposal or model.stock then return setup, model, calm end
     first = first or { setup, model, calm }
   end
   return table.unpack(first)
@@ -57,18 +73,22 @@ end
 
 local function write_files(options, setup, model)
   local folder = host.stat(options.out) or make_absolute(options.out)
-  local described = sections.list(model, folder)
-  local cluster, measured = writer.write_cluster(lists.join { setup.base(folder), { 'protocol = "protocol.lua"' } }, model, folder)
+  local described = model.stock and {} or sections.list(model, folder)
+  local base = lists.join { setup.base(folder), { not model.stock and 'protocol = "protocol.lua"' or nil } }
+  local cluster, measured = writer.write_cluster(base, model, folder)
   local suite = options.suite:gsub('(world%s*= )"virtual",[^\n]*',
     setup.world ~= "virtual" and "%1" .. code.quote(setup.world) .. "," or "%0")
   suite = host.use "operations"(suite, { virtual = setup.world == "virtual", disk = setup.stores_data, catch_up = setup.catches_up,
     upgrade = model.project.cluster.has_upgrade, load = model.project.cluster.has_load })
-  local texts = { cluster, writer.write_protocol("protocol.lua", described), suite, model.schema and model.schema.text }
-  for i, text in ipairs(texts) do host.create(options.out, FILES[i], text) end
+  local texts = { ["cluster.lua"] = cluster, ["suite.lua"] = suite }
+  if not model.stock then texts["protocol.lua"] = writer.write_protocol("protocol.lua", described) end
+  if not model.stock and model.schema and model.schema.text then texts[model.schema.name] = model.schema.text end
+  local written = lists.filter(FILES, function(name) return texts[name] end)
+  for _, name in ipairs(written) do host.create(options.out, name, texts[name]) end
   writer.print_summary(lists.join { described, measured })
   host.cluster(options.out .. "/cluster.lua") -- ends with the file and line of a mistake
-  local is_usable = model.proposal and model.decided
-  host.print(("Wrote %s/%s.\nNext: %s"):format(options.out, table.concat(FILES, ", ", 1, #texts),
+  local is_usable = model.stock or model.proposal and model.decided
+  host.print(("Wrote %s/%s.\nNext: %s"):format(options.out, table.concat(written, ", "),
     is_usable and "turncoat gate " .. options.quoted_out .. "/suite.lua"
       or "fill in the entries that are not known, then run turncoat init --check " .. options.quoted_out .. "/cluster.lua"))
   return is_usable and 0 or EXIT_INCOMPLETE
@@ -87,8 +107,12 @@ return function(options)
   end
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
   local setup, model, calm = observe(options)
+  if model.stock then
+    trials.operate(setup, model)
+    return write_files(options, setup, model)
+  end
   if calm.error and not model.proposal then host.refuse(calm.error, calm.is_overdue and EXIT_UNREACHABLE or calm.exit) end
-  if not model.proposal and not model.decided and not options.check and (idle.is_idle(model) or not model.typing) then
+  if not model.proposal and not model.decided and not options.check and (idle.is_idle(model) or not (model.typing or model.sealed)) then
     idle.explain(model, calm)
     if idle.is_idle(model) then return EXIT_UNREACHABLE end
   end

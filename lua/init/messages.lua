@@ -1,6 +1,6 @@
 -- Turns recordings into decoded messages, and sorts them into rows by their type.
 local code, fields, frames, lists = host.use "code", host.use "fields", host.use "frames", host.use "lists"
-local protobuf, recording, types = host.use "protobuf", host.use "recording", host.use "types"
+local items, protobuf, recording, types = host.use "items", host.use "protobuf", host.use "recording", host.use "types"
 local messages = {}
 
 local FRAMES_MAX, ROWS_MAX = 15000, 40 -- of one recording; of a protocol
@@ -67,16 +67,22 @@ local function assign_types(model, list)
   local chooser = model.wire.has_kind_before and "tag" or list[1].head.kind and "kind"
   local groups = lists.group(list, function(message)
     if is_grpc or model.wire.link == "http" then return message.path .. (message.is_answer and " answer" or "") end
+    if model.wire.stack then return message.path end
     return chooser and message.head[chooser] or ""
   end)
   groups = lists.rank(groups, function(group) return #lists.filter(group, is_calm) end)
-  model.schema = protobuf.find_schema(groups, model.project.schemas, is_grpc)
+  local find_schema = model.wire.encoding == "rlp" and items.make_schema or protobuf.find_schema
+  model.schema = find_schema(groups, model.project.schemas, is_grpc)
   if not model.schema then return end
   model.message_by, model.message_types = chooser and "frame." .. chooser or model.wire.link == "http" and "path", {}
   for _, group in ipairs(groups) do
     local method = model.schema.methods[group[1].path or ""]
     local name = method and method[group[1].is_answer and "answer" or "request"]
-    if not is_grpc then name = protobuf.find_type(model.schema, lists.map(group, "payload"), tostring(group.key)) end
+    if model.schema.roots then
+      name = model.schema.roots[group.key]
+    elseif not is_grpc then
+      name = protobuf.find_type(model.schema, lists.map(group, "payload"), tostring(group.key))
+    end
     model.message_types[group.key] = name
     for _, message in ipairs(group) do message.type_name = name end
   end
@@ -90,7 +96,7 @@ end
 ---@return string? expression
 function messages.find_inner(model, message, field)
   local text = message.kinds[field] == "string" and message.values[field]
-  if not text or #text < 2 then return nil end
+  if not text or #text < 2 or model.wire.encoding == "rlp" then return nil end -- A schema of RLP opens such fields itself.
   if model.schema then return not text:find("^[ -~]*$") and protobuf.parse(text) and text or nil, field end
   local bytes, form = fields.decode_text(text)
   if not bytes:find("^[{\129-\143\222]") or host.measure(model.wire.encoding, bytes, 1) == nil then return nil end
@@ -175,7 +181,7 @@ end
 function messages.read(model, runs)
   local list = drop_acknowledgements(lists.join(lists.map(runs, function(run) return merge_copies(run, model.wire) end)))
   model.message_count, model.decoded_count = #lists.filter(list, recording.is_between_replicas), 0
-  if model.wire.encoding == "proto" then
+  if model.wire.encoding == "proto" or model.wire.encoding == "rlp" then
     assign_types(model, list)
     if not model.schema then return end
   end

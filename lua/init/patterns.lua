@@ -62,7 +62,7 @@ end
 -- Text between marks, with "\0" for each word that varies.
 local function write_literal(text, is_constant)
   return (text:gsub("[\0\1]", ""):gsub(WORD, function(word)
-    if is_constant[word] then return word end
+    if is_constant[word] or word == "0x" then return word end
     local stem = word:match("^[\128-\255]+")
     return (is_constant[stem or ""] and stem or "") .. "\0"
   end):gsub("[%^$()%%.[%]*+?-]", "%%%0"):gsub("  +", " +"))
@@ -70,6 +70,7 @@ end
 
 -- The same with only the label of the next mark, if a value comes before that: it may take other forms after a fault.
 local function write_gap(text, is_constant)
+  if text:find("%W0x$") then return write_gap(text:sub(1, -3), is_constant) .. "0x" end
   local literal = write_literal(text, is_constant)
   local label = literal:match("[\0=:][^\0]-(%W?[%a_]+[^%w\0]*)$")
   return label and "\1" .. (label:find("^[%s\",]") and label or label:gsub("^%W", "")) or literal

@@ -12,6 +12,7 @@ local SOURCES = lists.set { "c", "h", "cc", "cpp", "go", "rs", "py", "pyc", "pyi
 ---@field schemas string[]
 ---@field secrets string[]
 ---@field cluster table from host.cluster
+---@field stack Stack? its runs record the opened connections of this stack
 
 ---@param path string
 ---@return string
@@ -61,6 +62,7 @@ function project.read_cluster(file)
   local cluster = host.cluster(file)
   for _, replica in ipairs(cluster) do
     replica.key, replica.mounts = replica.key and (resolve(replica.key) or replica.key), lists.map(replica.mounts, resolve)
+    replica.identity = replica.identity and (resolve(replica.identity) or replica.identity)
     replica.directory = replica.directory and resolve(replica.directory)
   end
   return cluster
@@ -90,17 +92,20 @@ end
 
 ---The keys in the project's files.
 ---@param found Project
+---@param read? function in place of host.key
 ---@return Key[]
-function project.list_keys(found)
+function project.list_keys(found, read)
   local keys = {}
   local function add(name, text, password)
     local tail = name:match("[^/]*$")
     local is_public = names.suggests(tail, "public") and not names.suggests(tail, "secret") -- 32 bytes could be either
-    local handle, is_secret = host.key(text, name:match("#(.*)"), password, is_public)
+    local handle, is_secret = (read or host.key)(text, name:match("#(.*)"), password, is_public)
     if handle then keys[#keys + 1] = { name = name, handle = handle, is_secret = is_secret } end
   end
-  for _, replica in ipairs(lists.filter(found.cluster, "key")) do
-    add(replica.key, host.read(replica.key:match("^[^#]*"), KEY_FILE_MAX) or "", replica.key_password)
+  for _, replica in ipairs(found.cluster) do
+    for _, name in ipairs(lists.join { { replica.key }, { replica.identity } }) do
+      add(name, host.read(name:match("^[^#]*"), KEY_FILE_MAX) or "", replica.key_password)
+    end
   end
   local files = lists.rank(found.files, function(file)
     local is_data = file.size > 0 and file.size <= KEY_FILE_MAX and not SOURCES[file.path:match("%.(%w+)$") or ""]

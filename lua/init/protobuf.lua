@@ -11,6 +11,7 @@ local SCALARS = { [0] = "uint64", [1] = "fixed64", [2] = "bytes", [5] = "fixed32
 ---@field methods table<string, { request: string?, answer: string? }> by path
 ---@field files string[]
 ---@field text string? its source, if it was made from field numbers
+---@field name string? of the file for that text
 
 ---@param bytes string
 ---@param at integer
@@ -105,21 +106,25 @@ local function is_nested(fields, depth)
     and not lists.all(filled, function(field) return field.value:find("^[ -~]*$") end)
 end
 
--- The declarations of a type and of those in it. Nil if the payloads give one number two wire types.
-local function declare(name, payloads, depth)
+-- The declarations of a type and of those in it. Nil if the payloads give one number two wire types. `sent` has the
+-- type of each whole message, by its bytes.
+local function declare(name, payloads, depth, sent)
   local messages, lines, inner = lists.map(payloads, protobuf.parse), {}, {}
   local groups = lists.group(lists.join(messages), "number")
   for _, fields in ipairs(lists.rank(groups, function(group) return -group.key end)) do
     if #lists.distinct(fields, "wire") > 1 then return nil end
     local kind, part = SCALARS[fields[1].wire], name .. "_" .. fields.key
     local function select_fields(message) return lists.filter(message, function(field) return field.number == fields.key end) end
-    if kind == "bytes" and is_nested(fields, depth) then
-      local declared = declare(part, lists.map(fields, "value"), depth + 1)
+    local carried = depth > 0 and lists.map(fields, function(field) return sent[field.value] end) or {}
+    if #carried > #fields / 2 then
+      kind = carried[1]
+    elseif kind == "bytes" and is_nested(fields, depth) then
+      local declared = declare(part, lists.map(fields, "value"), depth + 1, sent)
       if declared then kind, inner[#inner + 1] = part, declared end
       -- An envelope whose first field says what these bytes are gets one type for each value of that field.
       local kinds = declared and {} or lists.group(messages, function(message) return message[1] and message[1].value end)
       for i, group in ipairs(lists.first(kinds, 32)) do
-        inner[#inner + 1] = declare(part .. "v" .. i, lists.map(lists.join(lists.map(group, select_fields)), "value"), depth + 1)
+        inner[#inner + 1] = declare(part .. "v" .. i, lists.map(lists.join(lists.map(group, select_fields)), "value"), depth + 1, sent)
       end
     end
     local is_list = lists.find(messages, function(message) return #select_fields(message) > 1 end)
@@ -146,14 +151,16 @@ local function make_schema(groups, is_grpc)
   local texts, names = {}, {}
   for i, group in ipairs(groups) do
     local name = #groups > 1 and "Message" .. i or "Message"
-    local declared = declare(name, lists.distinct(group, "payload"), 0)
+    local sent = {}
+    for _, frame in ipairs(group) do sent[frame.payload] = name end
+    local declared = declare(name, lists.distinct(group, "payload"), 0, sent)
     if declared then texts[#texts + 1], names[group.key] = declared, name end
   end
   local text = "// Made by 'turncoat init' from the field numbers that it saw. Your own .proto files would give them names.\n"
     .. 'syntax = "proto3";\n' .. (is_grpc and declare_services(groups, names) or "") .. table.concat(texts)
   made_count = made_count + 1
   local schema = load_files { host.create(host.directory .. "/schema-" .. made_count, "messages.proto", text) }
-  if schema then schema.text = text end
+  if schema then schema.text, schema.name = text, "messages.proto" end
   return schema
 end
 

@@ -1,6 +1,6 @@
 -- Writes the entries `says` and `sign` of a protocol file.
 local carries, code, lists = host.use "carries", host.use "code", host.use "lists"
-local signatures, values = host.use "signatures", host.use "values"
+local names, signatures, values = host.use "names", host.use "signatures", host.use "values"
 local rows = {}
 
 local WIDTH = 110 -- of a row on one line
@@ -42,6 +42,19 @@ local function write_own_signing(model, row)
   return signing and rows.write_signing(model, signing, row.root) or has_field and "false" or nil
 end
 
+---Whether replicas relay the row's proposals or votes. Without a signer or signature, equal bytes need not be a relayed copy.
+---@param row Row
+---@return boolean?
+function rows.is_gossiped(row)
+  local calm = lists.filter(row.all or {}, function(message) return message.run.name == "calm" end)
+  return (row.kind == "propose" or row.kind == "vote") and (row.signer or row.signature) and lists.share(calm, "is_relayed") > 0.1
+end
+
+local function is_recovered(row)
+  local signing = not row.signer and not row.signers and (row.base or row).signing
+  return signing and (signing.scheme[3] or ""):find("^recoverable") and signing.scheme[1] == "secp256k1"
+end
+
 local function list_entries(model, row)
   local entries, proposal = {}, model.proposal
   local function add(name, text) entries[#entries + 1] = text and name .. " = " .. text or nil end
@@ -53,9 +66,13 @@ local function list_entries(model, row)
   add("view", not row.view and can_follow and proposal.view and can_follow)
   add_term("sequence", row.sequence)
   add("sequence", row.is_of_carrier and '"of carrier"' or not row.sequence and can_follow and proposal.sequence and can_follow)
-  add_term("value", row.value or row.computed_value)
+  local content = row == proposal and model.content
+  add_term("value", content or row.value or row.computed_value)
+  add("names", content and ("{ in_view = %s }"):format(write_term(model, row.value)))
+  add("named", model.content and not content and row.value and row.kind ~= "request" and '"in_view"')
   add_term("parent", row.parent)
   add_term("signer", row.kind ~= "request" and row.kind ~= "certificate" and row.signer)
+  add("signer", is_recovered(row) and '"of signature"')
   add("signers", row.signers and code.quote(row.signers))
   add("sign", write_own_signing(model, row))
   local vote_for = row.kind == "vote" and row.step and values.write_vote_for(model, row)
@@ -71,6 +88,7 @@ local function write_row(model, row)
   local inner = code.table(carried)
   if #inner > WIDTH / 2 then inner = "{\n  " .. table.concat(carried, ",\n"):gsub("\n", "\n  ") .. ",\n}" end
   local text = code.table(lists.join { entries, { #carried > 0 and "carries = " .. inner or nil } })
+  text = text:gsub(", (names = { in_view)", ",\n  %1", 1)
   if #text:match("[^\n]*") > WIDTH then text = text:gsub(", (sign = [^f])", ",\n  %1", 1):gsub(", (vote_for = )", ",\n  %1", 1) end
   return row.phase and ("%s(%s, %s)"):format(row.kind, code.quote(row.phase), text) or row.kind .. " " .. text
 end
@@ -96,6 +114,13 @@ function rows.write(model)
     local paths = lists.map(lists.first(row.all[1].fields, 12), function(field) return code.path(field, "m") end)
     return code.plain(("-- %s = …, with the fields %s"):format(code.key(row.key), table.concat(paths, ", ")))
   end)
+  for _, name in ipairs(model.names or {}) do
+    local is_of_link = name:find("^gossipsub/") or name:find("^p2p/") or name:find("^/ipfs/")
+    local kind = names.weigh(name, { routine = 1, request = 1 }) > 0 and "other" or "sync"
+    if not model.wire.is_read[name] and not is_of_link then
+      lines[#lines + 1] = ("%s = %s {}, -- not decoded"):format(code.key(name), kind)
+    end
+  end
   return "says = {\n  " .. table.concat(lines, "\n"):gsub("\n", "\n  ") .. "\n}"
 end
 

@@ -1,5 +1,6 @@
 -- Makes the runs of 'turncoat init' in its temporary directory, each with a draft of the two files.
 local lists, recording, sections, writer = host.use "lists", host.use "recording", host.use "sections", host.use "writer"
+local stacks = host.use "stacks"
 local runs = {}
 
 local LATENCY = 0.005 -- seconds, of all links: it separates the phases of a slot, and limits the rate
@@ -13,6 +14,8 @@ local count = 0
 ---@class Setup how the cluster is run
 ---@field base fun(folder: string): string[] the entries that start it, for a cluster file in this folder
 ---@field world string
+---@field stack Stack? with its identities
+---@field is_sealed boolean? its stack could not be opened
 ---@field pace number? seconds from one proposal to the next
 ---@field timer number? seconds until the replicas react to a silent leader; nil: they do not
 ---@field has_keys boolean? its own file names them
@@ -29,10 +32,15 @@ function runs.draft(setup, model, entries)
   count = count + 1
   local folder = host.directory .. "/draft-" .. count
   if model then host.create(folder, "protocol.lua", writer.write_protocol("protocol.lua", sections.list(model, folder))) end
-  if model and model.schema and model.schema.text then host.create(folder, "messages.proto", model.schema.text) end
-  entries = entries or { model and 'protocol = "protocol.lua"' or 'protocol = "tcp"',
+  if model and model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
+  if setup.stack and not model then
+    host.create(folder, "protocol.lua", ('return protocol "opened" { %s }'):format(stacks.write(setup.stack)))
+  end
+  local identities = setup.stack and not model and (not entries or #entries > 0) and setup.stack.identities
+  entries = entries or { (model or setup.stack) and 'protocol = "protocol.lua"' or 'protocol = "tcp"',
     setup.has_keys and not (model and model.signing) and "key = false" or nil } -- only `sign` says how a secret of HMAC is read
-  local base = lists.join { setup.base(folder), entries, { "links = { latency = " .. LATENCY .. " }" } }
+  local base = lists.join { setup.base(folder), entries, { "links = { latency = " .. LATENCY .. " }" },
+    { identities and writer.write_paths("identity", identities, #identities + 1, folder) or nil } }
   return host.create(folder, "cluster.lua", (writer.write_cluster(base, model, folder)))
 end
 
@@ -80,7 +88,8 @@ function runs.make(setup, orders)
   local made = lists.map(orders, function(order)
     count = count + 1
     local directory = ("%s/%d-%s"):format(host.directory, count, order.name)
-    return { name = order.name, directory = directory, latency = LATENCY, command = write_command(setup, order, directory) }
+    return { name = order.name, directory = directory, latency = LATENCY, seconds = order.seconds,
+      command = write_command(setup, order, directory) }
   end)
   for _, batch in ipairs(setup.is_isolated and { made } or lists.map(made, function(run) return { run } end)) do
     host.progress("  running the cluster: " .. table.concat(lists.map(batch, "name"), ", "))

@@ -1,7 +1,9 @@
 -- What a model says, as the sections of a protocol file. The file and the summary on the terminal are both made from them.
 local code, frames, lists, project = host.use "code", host.use "frames", host.use "lists", host.use "project"
-local rows, rules, signatures = host.use "rows", host.use "rules", host.use "signatures"
+local rows, rules, signatures, stacks = host.use "rows", host.use "rules", host.use "signatures", host.use "stacks"
 local sections = {}
+
+local ADDRESS_BYTES = 20
 
 ---@class Section
 ---@field basis "tested"|"seen"|"guess"|"not known"|"possible bug" tested: the program accepted an experiment; seen: it fits the recordings
@@ -29,24 +31,44 @@ local function list_schema_entries(model, folder)
   if not schema then
     return lists.join { { "schema = " .. model.wire.encoding .. " {}", layer and "layers = " .. code.list { layer.field } }, holder }
   end
-  local files = lists.map(schema.files, function(file) return schema.text and "messages.proto" or project.relate(folder, file) end)
+  local files = schema.text and { schema.name } or lists.map(schema.files, function(file) return project.relate(folder, file) end)
   local keys = lists.keys(model.message_types)
   local types = lists.map(keys, function(key) return code.key(key) .. " = " .. code.quote(model.message_types[key]) end)
   local choice = layer and "layers = " .. code.list { layer.name .. "." .. layer.field, layer.inner }
     or model.wire.link == "grpc" and 'method = "path"'
     or model.message_by and "message = " .. code.table(lists.join { { "by = " .. code.quote(model.message_by) }, types })
-    or keys[1] and "message = " .. code.quote(model.message_types[keys[1]])
-  return { "schema = proto " .. code.list(files), choice }
+    or not model.wire.stack and keys[1] and "message = " .. code.quote(model.message_types[keys[1]])
+  local maker = schema.roots and ('layout("rlp", %s)'):format(code.quote(files[1])) or "proto " .. code.list(files)
+  return { "schema = " .. maker, choice or nil }
+end
+
+local function is_decoded(model)
+  return model.wire and model.decoded_count > 0
+end
+
+-- A stack whose payloads are not decoded.
+local function describe_stack(model)
+  local stack = not is_decoded(model) and model.project.stack
+  return stack and { basis = "tested", label = "link", summary = stack.title, entries = { stacks.write(stack) },
+    evidence = "the replicas sent " .. table.concat(model.names or { "nothing" }, ", ") } or nil
 end
 
 local function describe_messages(model, folder)
-  if not model.wire or model.decoded_count == 0 then
+  if model.sealed then
+    return describe_unknown("the messages inside " .. model.sealed.title,
+      ("%s. Give each replica's `identity` in a cluster file, with `key_password` if it is encrypted, and run 'turncoat init' on that file")
+        :format(model.sealed.obstacle or "They are encrypted"), stacks.write(model.sealed))
+  elseif model.project.stack and not is_decoded(model) then
+    return describe_unknown("how messages are encoded", "They are not RLP, protobuf, JSON or msgpack. Give a schema, and add "
+      .. "types = { [NAME] = TYPE } to `link`", 'schema = layout("bincode", "messages.rs")')
+  elseif not is_decoded(model) then
     local is_tls = (model.example or ""):find("^\22\3")
     return describe_unknown("how messages are framed and encoded", (is_tls and "The links are TLS: give `tls` in the cluster file. "
-      or "They are not JSON, msgpack or protobuf in a usual frame. ") .. "With these entries, attacks can treat messages one by one",
+      or "They are not JSON, msgpack, protobuf or RLP in a usual frame. ") .. "With these entries, attacks can treat messages one by one",
       "frame = length { bytes = 4 }", 'schema = layout("bincode", "messages.rs")')
   end
-  local entries, typing = lists.join { { frames.write(model.wire) }, list_schema_entries(model, folder) }, model.typing
+  local types = model.schema and model.message_types
+  local entries, typing = lists.join { { frames.write(model.wire, types) }, list_schema_entries(model, folder) }, model.typing
   entries[#entries + 1] = typing
     and (not typing.written and typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
     or write_function("type", "m, c", typing.written or typing.body))
@@ -70,7 +92,10 @@ local function describe_rows(model)
   end
   local called, entries = model.called, { rows.write(model) }
   local formula = called and code.by_replica(called, model.n)
-  if called and formula ~= "id" then
+  local is_ethereum = model.signing and model.signing.scheme[2] == "keccak-256" and #lists.keys(model.keys) == model.n
+  if is_ethereum and called and #tostring(called[0]) == ADDRESS_BYTES and not utf8.len(table.concat(called)) then
+    table.insert(entries, 1, 'node = "address"')
+  elseif called and formula ~= "id" then
     table.insert(entries, 1, formula and write_function("node", "id", "return " .. formula)
       or "node = " .. code.list { called[0], table.unpack(called) })
   end
@@ -78,11 +103,15 @@ local function describe_rows(model)
   entries[#entries + 1] = model.null and "null = " .. code.quote(model.null)
   entries[#entries + 1] = model.is_sparse and "sparse = true" or nil
   entries[#entries + 1] = not model.project.cluster.has_load and 'decides = "always"' or nil
-  local relayed = name_rows(model, function(row) return row.signer and lists.share(row.all, "is_relayed") > 0.3 end)
   return { basis = "seen", label = "proposal", entries = entries,
     summary = ("%s; votes: %s"):format(name_row(model.proposal), table.concat(lists.map(model.votes, name_row), ", ")),
-    evidence = ("%d decisions went through these message types%s")
-      :format(#model.slots, relayed ~= "" and ", and replicas relay " .. relayed or "") }
+    evidence = ("%d decisions went through these message types"):format(#model.slots) }
+end
+
+local function describe_gossip(model)
+  local relayed = name_rows(model, rows.is_gossiped)
+  return relayed ~= "" and { basis = "seen", label = "gossip", summary = relayed, entries = { "gossips = true" },
+    evidence = "replicas relayed each other's messages without any fault" } or nil
 end
 
 local function describe_changes(model)
@@ -134,7 +163,10 @@ end
 
 local function describe_decisions(model)
   local decided = model.decided
-  if not decided then
+  if not decided and (model.sealed or model.project.stack or {}).maker == "rlpx" then
+    return describe_unknown("how decisions are read", "No log line fits. If the nodes serve Ethereum's JSON-RPC, give `rpc` in "
+      .. "the cluster file. With this entry, oracles find forks and halts", "decided = ethereum_blocks {}")
+  elseif not decided then
     return describe_unknown("the log line of a decision", "The replicas printed no line once per decision. If they log to "
       .. "files, give `log` in the cluster file. With this entry, oracles find forks and halts",
       'decided = log("committed (%d+)", function(sequence) return { sequence = tonumber(sequence) } end)')
@@ -244,10 +276,10 @@ end
 ---@param folder string in which the file will be; absolute
 ---@return Section[]
 function sections.list(model, folder)
-  local parts = { describe_messages, describe_rows, describe_decisions }
+  local parts = { describe_stack, describe_messages, describe_rows, describe_decisions }
   if model.proposal then
-    parts = { describe_messages, describe_rows, describe_value, describe_changes, describe_unseen, describe_slow_path, describe_leader,
-      describe_decisions, describe_loss, describe_signatures, describe_unverified, describe_second, describe_rules }
+    parts = { describe_messages, describe_rows, describe_gossip, describe_value, describe_changes, describe_unseen, describe_slow_path,
+      describe_leader, describe_decisions, describe_loss, describe_signatures, describe_unverified, describe_second, describe_rules }
   end
   return lists.join { lists.map(parts, function(describe) return describe(model, folder) end),
     lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts }

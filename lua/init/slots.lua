@@ -99,13 +99,27 @@ local function score_value(link)
   return score + (lists.set { 16, 20, 32, 64 }[#fields.decode_text(example)] and 3 or 0)
 end
 
+-- Whether the key repeats what another field of the row had a slot earlier, as the hash of a parent does.
+local function is_inherited(row, key)
+  return not key.is_counter and lists.find(row.keys, function(other)
+    return lists.share(key.groups, function(group)
+      local earlier = other.by_value[group.key]
+      return earlier and earlier[1].time < group[1].time
+    end) > 0.5
+  end)
+end
+
 -- How the row's messages follow the proposals; nil if they do not.
 local function find_step(proposal, row)
   if row == proposal or names.weigh(row.name, NO_STEP) > 0 then return nil end
   local links = list_links(proposal, row)
   local counter = lists.best(links, score_counter)
   local others = lists.filter(links, function(link) return not (counter and link.key == counter.key) end)
-  local value = lists.best(lists.join { others, list_digest_links(proposal, row, counter) }, score_value)
+  local value = lists.best(lists.join { others, list_digest_links(proposal, row, counter) }, function(link)
+    local holds_counter = counter and link.key.leaf:find("^f%d+$") and code.is_within(counter.key.field, link.key.field)
+    local score = not is_inherited(row, link.key) and score_value(link)
+    return score and score - (holds_counter and 4 or 0)
+  end)
   local main = counter or value
   if not main then return nil end
   return { row = row, links = links, counter = counter, value = value, delay = main.delay, is_vote = main.key.senders > 1,

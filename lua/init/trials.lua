@@ -17,7 +17,8 @@ function trials.observe(setup, project)
     calm = runs.read(runs.make(setup, { { name = "calm", cluster = cluster, seconds = seconds } })[1], #project.cluster)
     model = learn.outline(project, { calm })
     local pieces = #lists.join(lists.map(calm.sides, "pieces"))
-    if calm.error or pieces > PIECES_ENOUGH or (model.slots and #model.slots >= SLOTS_ENOUGH) then break end
+    local is_sealed = model.sealed and #lists.distinct(calm.sides, "to") == model.n and (not setup.is_sealed or seconds > CALM_SECONDS[1])
+    if calm.error or is_sealed or pieces > PIECES_ENOUGH or (model.slots and #model.slots >= SLOTS_ENOUGH) then break end
   end
   return model, calm
 end
@@ -41,6 +42,20 @@ local function note_errors(model, made)
   if failed then add_doubt(model, "not known", ("the outcome of the experiment `%s`"):format(failed.name), failed.error) end
 end
 
+local function read_storage(setup, model, restart)
+  local written = ((restart.result.thresholds or {})[1] or {}).value
+  model.start_time, setup.stores_data = restart.report.start_time, type(written) == "number" and written > 0
+end
+
+---Finds which incidents of operation fit a cluster whose protocol is built in.
+---@param setup Setup
+---@param model Model with `stock`
+function trials.operate(setup, model)
+  local restart = trials.make(setup, runs.draft(setup, model, {}), { "restart" }, false)[1]
+  read_storage(setup, model, restart)
+  setup.catches_up = restart.report.has_caught_up
+end
+
 ---Learns from runs with a silent leader, an open slot, a deaf replica and a restart.
 ---@param setup Setup
 ---@param outline Model with a proposal
@@ -56,10 +71,9 @@ function trials.disturb(setup, outline, calm)
   for _, run in ipairs(made) do runs.read(run, outline.n) end
   local model = learn.outline(outline.project, lists.join { { calm }, made })
   if not model.proposal then model = learn.outline(outline.project, { calm }) end
-  local deaf, restart = made[3].report, made[2].report
-  model.has_caught_up, model.start_time = deaf.has_caught_up and not deaf.has_skipped, restart.start_time
-  local written = ((made[2].result.thresholds or {})[1] or {}).value
-  setup.stores_data, setup.catches_up = type(written) == "number" and written > 0, deaf.has_caught_up
+  local deaf = made[3].report
+  model.has_caught_up, setup.catches_up = deaf.has_caught_up and not deaf.has_skipped, deaf.has_caught_up
+  read_storage(setup, model, made[2])
   note_errors(model, made)
   learn.complete(model)
   return model

@@ -148,6 +148,31 @@ function values.find(model)
   end
 end
 
+-- The paths of the contents, if the second proposal repeats the first in another view and yet has another value; else nil.
+local function list_repeated(row, first, second)
+  local function differs(field) return first.values[field] ~= second.values[field] end
+  if not differs(row.view) or not differs(row.value) then return nil end
+  local contents = lists.filter(fields.list_common(row.calm, 1), function(field)
+    local is_view = first.values[field] == first.values[row.view] and second.values[field] == second.values[row.view]
+    return code.path(field, "m") and not first.parts[field] and not is_view
+      and field ~= row.value and field ~= row.signer and field ~= row.signature and field ~= row.sequence
+  end)
+  local has_block = lists.find(contents, function(field) return #tostring(first.values[field]) >= 16 end)
+  if not has_block or lists.find(contents, function(field) return differs(field) or field:find("%[") end) then return nil end
+  return lists.map(contents, function(field) return code.path(field, "m") end)
+end
+
+---Sets `content` of the model, an expression, if votes name a proposal by a digest that also covers its view.
+---@param model Model
+function values.find_content(model)
+  local row = model.proposal
+  if not (row.view and row.value and row.sequence) or (model.decided or {}).has_value then return end
+  for _, same in ipairs(lists.group(row.own, function(message) return message.run.name .. tostring(message.values[row.sequence]) end)) do
+    local paths = list_repeated(row, same[1], same[#same])
+    if paths then model.content = ('sha256(joined(m, "|", %s))'):format(code.list(paths)) end
+  end
+end
+
 -- ---- second proposals ----
 
 local function write_change(message, field)

@@ -32,7 +32,8 @@ local function find_view_field(row)
     if field == row.signer or not lists.find(row.own, read) or (field:find("%[%d+%]%.") and not lists.all(row.calm, read)) then
       return nil
     end
-    local is_steady = #lists.distinct(row.calm, function(message) return read(message) or 0 end) == 1
+    local settled = table.move(row.calm, #row.calm // 4 + 1, #row.calm, 1, {}) -- Replicas that connect late may lose the first view.
+    local is_steady = #lists.distinct(settled, function(message) return read(message) or 0 end) == 1
     local score = (is_named and 2 or 0) + (is_steady and rises(field) and 3 or 0)
     return score > 0 and score - code.depth(field) - names.weigh(code.leaf(field), { signer = 1, parent = 1 })
   end)
@@ -58,7 +59,8 @@ end
 local function classify_change(model, row, silenced)
   local sent = lists.filter(select_silent(row.own), function(message) return message.time >= silenced.time end)
   local is_named = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0
-  if #sent == 0 or (not is_named and (#row.calm > 0 or names.weigh(row.name, { routine = 1, transfer = 1 }) > 0)) then return end
+  local is_usual = #row.calm > 0 and row.calm[#row.calm].time > model.slots[math.min(2, #model.slots)].proposal.time
+  if #sent == 0 or (not is_named and (is_usual or names.weigh(row.name, { routine = 1, transfer = 1 }) > 0)) then return end
   if (row.is_answer or not is_named) and row.is_like_vote then return end
   if not is_named and (model.has_nil_votes or sent[1].time > (silenced.run.report.replaced_at or math.huge)) then return end
   open_inner(model, row)

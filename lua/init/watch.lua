@@ -36,7 +36,7 @@ return function(options)
   -- Rules that fit one view would blame correct replicas in the next.
   model.rules, model.rules_refusal = nil, "Normal traffic does not show what a view change allows. 'turncoat init' learns that"
   model.second = model.seconds[1]
-  local schema = options.name:gsub("%.lua$", ".proto")
+  local schema = options.name:gsub("%.lua$", model.wire.encoding == "rlp" and ".rs" or ".proto")
   if model.schema and model.schema.text then
     model.schema.files, model.schema.text = { host.create(options.folder, schema, model.schema.text) }, nil
   end

@@ -50,24 +50,48 @@ local function round(seconds)
   return ("%g"):format(tonumber(("%.2g"):format(seconds)))
 end
 
+---An entry of a cluster file that names a file for each replica.
+---@param entry string
+---@param paths table<integer, string> by replica; absolute
+---@param n integer
+---@param folder string of the cluster file
+---@return string entry
+---@return string summary
+function writer.write_paths(entry, paths, n, folder)
+  local files, ids = {}, lists.keys(paths)
+  for id, path in pairs(paths) do files[id] = project.relate(folder, path) end
+  local listed = code.table(lists.map(ids, function(id) return ("[%d] = %s"):format(id, code.quote(files[id])) end))
+  local is_shared = #lists.distinct(ids, function(id) return files[id] end) == 1
+  local formula = #ids == n and (is_shared and code.quote(files[0]) or code.by_replica(files, n)) or "(" .. listed .. ")[id]"
+  return ("%s = function(id) return %s end"):format(entry, formula), files[ids[1]] .. (is_shared and "" or ", …")
+end
+
 local function describe_keys(model, folder)
-  local files, is_secret = {}, true
-  for id, key in pairs(model.signing and model.keys or {}) do
-    files[id], is_secret = project.relate(folder, key.name), is_secret and key.is_secret
-  end
-  local count = #lists.keys(files)
+  local paths, is_secret = model.stock and model.stock.keys or {}, true
+  for id, key in pairs(model.signing and model.keys or {}) do paths[id], is_secret = key.name, is_secret and key.is_secret end
+  local count = #lists.keys(paths)
   if count == 0 or model.project.cluster[1].key then return nil end
-  local listed = code.table(lists.map(lists.keys(files), function(id) return ("[%d] = %s"):format(id, code.quote(files[id])) end))
-  local is_shared = #lists.distinct(lists.keys(files), function(id) return files[id] end) == 1
-  local formula = count == model.n and (is_shared and code.quote(files[0]) or code.by_replica(files, model.n)) or "(" .. listed .. ")[id]"
-  return { basis = "seen", label = "keys", summary = files[lists.keys(files)[1]] .. (is_shared and "" or ", …"),
+  local entry, summary = writer.write_paths(is_secret and "key" or "public_key", paths, model.n, folder)
+  return { basis = "seen", label = "keys", summary = summary, entries = { entry },
     evidence = ("these keys verify the signatures of %d replicas%s")
-      :format(count, is_secret and "" or ". To forge messages, set `key` to the private keys"),
-    entries = { ("%s = function(id) return %s end"):format(is_secret and "key" or "public_key", formula) } }
+      :format(count, is_secret and "" or ". To forge messages, set `key` to the private keys") }
+end
+
+local function describe_identities(model, folder)
+  local stack = model.project.stack
+  if not stack then return nil end
+  local entry, summary = writer.write_paths("identity", stack.identities, model.n, folder)
+  return { basis = "tested", label = "identities", summary = summary, entries = { entry },
+    evidence = ("these keys open the %s connections of all replicas"):format(stack.title) }
+end
+
+local function describe_stock(model)
+  return model.stock and { basis = "seen", label = "protocol", summary = model.stock.name .. ", which is built in",
+    evidence = model.stock.evidence, entries = { "protocol = " .. code.quote(model.stock.name) } }
 end
 
 local function describe_timers(model)
-  if model.project.cluster.has_timer then return nil end
+  if model.project.cluster.has_timer or model.stock then return nil end
   if not model.timeout then
     return { basis = "not known", summary = "the view timer", entries = { "view_timeout = 0.5, view_timeout_max = 8" },
       evidence = "No replica was seen to give up on a leader. turncoat uses these defaults, in seconds, to judge progress" }
@@ -93,9 +117,8 @@ end
 ---@return string
 ---@return Section[]
 function writer.write_cluster(base, model, folder)
-  local sections = lists.map(model and { describe_keys, describe_timers, describe_start } or {}, function(describe)
-    return describe(model, folder)
-  end)
+  local parts = model and { describe_stock, describe_keys, describe_identities, describe_timers, describe_start } or {}
+  local sections = lists.map(parts, function(describe) return describe(model, folder) end)
   return write_file("cluster.lua", "return cluster {\n  " .. table.concat(base, ",\n  ") .. ",\n", sections), sections
 end
 

@@ -142,12 +142,14 @@ static void explain_frame(struct tc_protocol_report *report, struct tc_slice fra
     struct tc_error why = {0};
     struct tc_codec_fault fault = {0};
     const bool is_refused = rc != TC_ELIMIT && ask_codec(p, frame, arena, &fault, &why);
-    const char *text = p->base.is_undecoded                 ? "the file has no `frame` and no `link`"
-                       : found.cause == TC_UNDECODED_PACKED ? "they seem to be compressed"
-                       : why.code                           ? why.text
-                       : rc == TC_ESCRIPT && p->error.code  ? "a function of the file failed"
-                       : rc == TC_ELIMIT                    ? "decoded, they exceed 256 MiB or 32,768 statements"
-                                                            : "their head, prefix or method does not fit the file";
+    const char *text =
+        p->base.is_undecoded                         ? "the file has no `frame` and no `link`"
+        : found.cause == TC_UNDECODED_PACKED         ? "they seem to be compressed: name the format with `compressed`"
+        : why.code                                   ? why.text
+        : rc == TC_ESCRIPT && p->error.code          ? "a function of the file failed"
+        : p->description->compression && !is_refused ? "they do not decompress as `compressed` says, to at most 64 MiB"
+        : rc == TC_ELIMIT                            ? "decoded, they exceed 256 MiB or 32,768 statements"
+                                                     : "their head, prefix or method does not fit the file";
     report->undecoded++;
     if (text != why.text)
         fault = (struct tc_codec_fault){0};

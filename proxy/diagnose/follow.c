@@ -342,6 +342,10 @@ static void close_feed(void *self)
 
 struct tc_live_feed tc_run_feed(struct tc_run_checks *checks)
 {
+    const bool needs_address = is_called(checks->nodes) && !is_grpc(checks->nodes);
+    for (uint16_t node = 0; needs_address && node < checks->session->cluster.n; node++)
+        if (!can_query(checks, node))
+            report_trouble(checks, node, "it has no address for JSON-RPC: add rpc = \"HOST:PORT\" to the cluster file");
     if (!tc_run_can_query(checks))
         return (struct tc_live_feed){0};
     return (struct tc_live_feed){checks, open_feed, start_last_round, is_busy, close_feed, send_burst, pause_feed};

@@ -46,8 +46,8 @@ static bool is_new_content(struct tc_run_unread *u, struct tc_slice payload)
 static void check_message(struct tc_run_checks *checks, const struct tc_protocol *p, const struct tc_message *m)
 {
     static const char *const causes[] = {
-        [TC_UNDECODED_PACKED] = "compressed messages that are not read. turncoat reads only gzip and deflate, if a "
-                                "header names them, up to 64 MiB. Turn compression off in the replicas",
+        [TC_UNDECODED_PACKED] = "compressed messages that are not read. Name their format with `compressed` in the "
+                                "protocol file, or turn compression off in the replicas. The limit is 64 MiB",
         [TC_UNDECODED_LONG] = "a message of more than 64 MiB, which is not read: make batches smaller",
         [TC_UNDECODED_TUNNEL] = "status 101 and then bytes that are not read: let the replicas use HTTP without an "
                                 "upgrade, WebSocket without extensions other than permessage-deflate, or TCP"};

@@ -3,6 +3,7 @@
 
 #include "lua/config/schema_files.h"
 #include "proxy/wire/schema/json.h"
+#include "proxy/wire/schema/layout.h"
 #include "proxy/wire/schema/msgpack_codec.h"
 #include "proxy/wire/schema/proto.h"
 
@@ -10,8 +11,9 @@
 
 static const struct tc_codec_class *check_codec(lua_State *L)
 {
-    static const char *const names[] = {"json", "msgpack", "proto", NULL};
-    static const struct tc_codec_class *const codecs[] = {&tc_json_codec, &tc_msgpack_codec, &tc_proto_codec};
+    static const char *const names[] = {"json", "msgpack", "proto", "rlp", NULL};
+    static const struct tc_codec_class *const codecs[] = {&tc_json_codec, &tc_msgpack_codec, &tc_proto_codec,
+                                                          &tc_layout_codec};
     return codecs[luaL_checkoption(L, 1, NULL, names)];
 }
 
@@ -37,7 +39,8 @@ static int choose_codec(lua_State *L)
     struct tc_init_host *host = tc_init_host_of(L);
     const struct tc_codec_class *codec = check_codec(L);
     const size_t schema = codec->describes_itself ? 0 : (size_t)luaL_checkinteger(L, 2);
-    luaL_argcheck(L, codec->describes_itself || schema < host->schema_count, 2, "expected the id of a schema");
+    luaL_argcheck(L, codec->describes_itself || (schema < host->schema_count && host->codecs[schema] == codec), 2,
+                  "expected the id of a schema");
     host->file->description.codec = codec;
     host->file->description.schema = codec->describes_itself ? NULL : host->schemas[schema];
     return 0;
@@ -123,11 +126,26 @@ static int load_schema(lua_State *L)
     if (tc_proto_load(&source, search.files, search.file_count, schema, &err) != 0)
         return tc_lua_refuse(L, err.text);
     const size_t id = host->schema_count++;
+    host->codecs[id] = &tc_proto_codec;
     lua_newtable(L);
     lua_pushinteger(L, (lua_Integer)id);
     lua_setfield(L, -2, "id");
     set_types(L, *schema);
     set_methods(L, *schema);
+    return 1;
+}
+
+static int load_rlp_schema(lua_State *L)
+{
+    struct tc_init_host *host = tc_init_host_of(L);
+    const struct tc_slice text = tc_protocol_check_bytes(L, 1);
+    struct tc_error err = {0};
+    if (host->schema_count == TC_INIT_SCHEMAS_MAX)
+        return tc_lua_refuse(L, "too many schemas");
+    if (tc_layout_load(tc_layout_encoding("rlp"), "messages.rs", text, &host->schemas[host->schema_count], &err) != 0)
+        return tc_lua_refuse(L, err.text);
+    host->codecs[host->schema_count] = &tc_layout_codec;
+    lua_pushinteger(L, (lua_Integer)host->schema_count++);
     return 1;
 }
 
@@ -151,5 +169,10 @@ static int evaluate_function(lua_State *L)
     return status == LUA_OK && (lua_isstring(L, -1) || lua_isboolean(L, -1));
 }
 
-const luaL_Reg tc_init_codecs[] = {{"codec", choose_codec}, {"measure", measure_value},      {"schema", load_schema},
-                                   {"type_of", name_type},  {"evaluate", evaluate_function}, {NULL, NULL}};
+const luaL_Reg tc_init_codecs[] = {{"codec", choose_codec},
+                                   {"measure", measure_value},
+                                   {"schema", load_schema},
+                                   {"rlp_schema", load_rlp_schema},
+                                   {"type_of", name_type},
+                                   {"evaluate", evaluate_function},
+                                   {NULL, NULL}};

@@ -16,6 +16,7 @@ struct tc_init_host {
     struct tc_arena messages; /* all decoded messages, until the end */
     struct tc_arena scratch;  /* what `decode` and `encode` make inside host.evaluate */
     struct tc_schema *schemas[TC_INIT_SCHEMAS_MAX];
+    const struct tc_codec_class *codecs[TC_INIT_SCHEMAS_MAX]; /* of each schema */
     size_t schema_count;
     struct tc_bytes buffer;       /* a result on its way to Lua, which may raise an error */
     struct tc_scenario *scenario; /* for reading cluster files */

@@ -26,6 +26,10 @@
  *    digits), a delimiter, a connection each, or no framing. A header or trailer may surround the payload.
  *  - JSON and msgpack may be inside an envelope or a protobuf field. Protobuf is read with the project's .proto
  *    files. Without them it is read by field numbers, which are written to messages.proto.
+ *  - RLP is read by the places of its items, which are written to messages.rs.
+ *  - RLPx and libp2p are recognised by their first bytes (stacks.lua), and opened with keys from the project's files
+ *    (identities.lua). Their payloads may be compressed. If a protocol of the library fits (stock.lua), only the
+ *    experiment "restart" follows.
  *  - Votes go to all replicas or to a collector, and may be relayed.
  *  - The hashed or signed bytes are a field, a part of the message, or up to nine fields in a row. A part may omit
  *    members, and may be sorted or spaced. Fields in a row have a separator, are packed, or are in DER.
@@ -38,7 +42,6 @@
 
 #include "lua/api/plain.h"
 #include "proxy/driver/launch_files.h"
-#include "proxy/wire/schema/proto.h"
 #include "reports/screen.h"
 
 #include <stdio.h>
@@ -186,7 +189,7 @@ static void close_host(struct tc_init_host *host)
         host->file->description.codec = NULL; /* the schemas are the host's */
     tc_protocol_file_free(host->file);
     for (size_t i = 0; i < host->schema_count; i++)
-        tc_proto_codec.free(host->schemas[i]);
+        host->codecs[i]->free(host->schemas[i]);
     tc_arena_free(&host->messages);
     tc_arena_free(&host->scratch);
     tc_bytes_free(&host->buffer);

@@ -2,11 +2,14 @@
 #include "host.h"
 
 #include "proxy/wire/keys/keys.h"
+#include "proxy/wire/link/identity.h"
+#include "proxy/wire/link/rlpx_handshake.h"
 
 #include <string.h>
 
-#define KEY_META     "tc.init.key"
-#define HMAC_KEY_MAX 256 /* bytes of a text that is tried as a secret */
+#define KEY_META      "tc.init.key"
+#define IDENTITY_META "tc.init.identity"
+#define HMAC_KEY_MAX  256 /* bytes of a text that is tried as a secret */
 
 static int free_key(lua_State *L)
 {
@@ -27,19 +30,25 @@ static struct tc_keyring *push_keyring(lua_State *L)
     return *keys = tc_keyring_new(TC_SCHEME_ED25519);
 }
 
+/* The text at 1, or its field with the name at 2. False: there is no such field. */
+static bool take_text(lua_State *L, struct tc_slice *text)
+{
+    *text = tc_protocol_check_bytes(L, 1);
+    if (lua_isnoneornil(L, 2))
+        return true;
+    uint8_t *value = lua_newuserdatauv(L, text->len + 1, 0);
+    const int rc = tc_key_field_read(*text, luaL_checkstring(L, 2), value, &text->len, NULL);
+    text->data = value;
+    return rc == 0;
+}
+
 static int read_key(lua_State *L)
 {
-    struct tc_slice text = tc_protocol_check_bytes(L, 1);
-    const char *field = luaL_optstring(L, 2, NULL), *password = luaL_optstring(L, 3, NULL);
+    struct tc_slice text;
+    const char *password = luaL_optstring(L, 3, NULL);
     const bool is_public = lua_toboolean(L, 4);
     struct tc_error ignored = {0};
-    if (field) {
-        uint8_t *value = lua_newuserdatauv(L, text.len + 1, 0);
-        if (tc_key_field_read(text, field, value, &text.len, NULL) != 0)
-            return 0;
-        text.data = value;
-    }
-    struct tc_keyring *keys = push_keyring(L);
+    struct tc_keyring *keys = take_text(L, &text) ? push_keyring(L) : NULL;
     if (!keys)
         return 0;
     const bool is_key = tc_keyring_read_foreign(keys, 0, text, password, is_public, &ignored) == 0;
@@ -47,6 +56,34 @@ static int read_key(lua_State *L)
     const bool is_text = text.len <= HMAC_KEY_MAX && tc_keyring_add_hmac(keys, 0, text) == 0;
     lua_pushboolean(L, is_secret);
     return is_key || is_text ? 2 : 0;
+}
+
+static int read_identity(lua_State *L)
+{
+    const unsigned kinds = 1u << TC_IDENTITY_ED25519 | 1u << TC_IDENTITY_SECP256K1;
+    const char *password = luaL_optstring(L, 3, NULL);
+    struct tc_slice text;
+    if (!take_text(L, &text))
+        return 0;
+    struct tc_identity *identity = lua_newuserdatauv(L, sizeof *identity, 0);
+    luaL_newmetatable(L, IDENTITY_META);
+    lua_setmetatable(L, -2);
+    return tc_identity_read(text, password, kinds, identity, &(struct tc_error){0}) == 0;
+}
+
+static int try_rlpx_packet(lua_State *L)
+{
+    const struct tc_identity *given = luaL_checkudata(L, 1, IDENTITY_META);
+    const struct tc_slice bytes = tc_protocol_check_bytes(L, 2);
+    const enum tc_rlpx_step step = lua_toboolean(L, 3) ? TC_RLPX_AUTH : TC_RLPX_ACK;
+    const int len = tc_rlpx_measure_packet(step, bytes);
+    struct tc_identity identity;
+    struct tc_rlpx_packet packet = {0};
+    lua_pushboolean(
+        L, len > 0 && tc_identity_make(TC_IDENTITY_SECP256K1, given->secret, &identity) == 0 &&
+               tc_rlpx_open_packet(step, (struct tc_slice){bytes.data, (size_t)len}, identity.secret, &packet) == 0);
+    tc_bytes_free(&packet.body);
+    return 1;
 }
 
 static void append_field(void *buffer, const char *field)
@@ -78,5 +115,9 @@ static int verify_signature(lua_State *L)
     return rc == TC_EKEY ? 0 : 1;
 }
 
-const luaL_Reg tc_init_keys[] = {
-    {"key", read_key}, {"key_fields", list_key_fields}, {"verify", verify_signature}, {NULL, NULL}};
+const luaL_Reg tc_init_keys[] = {{"key", read_key},
+                                 {"key_fields", list_key_fields},
+                                 {"identity", read_identity},
+                                 {"opens_rlpx", try_rlpx_packet},
+                                 {"verify", verify_signature},
+                                 {NULL, NULL}};

@@ -44,6 +44,7 @@ static void push_replica(lua_State *L, const struct tc_cluster_node *node)
 {
     lua_newtable(L);
     tc_init_set_text(L, "key", node->key);
+    tc_init_set_text(L, "identity", node->identity);
     tc_init_set_text(L, "key_password", node->key_password);
     tc_init_set_text(L, "directory", node->start.directory);
     set_row(L, "command", node->start.command, node->start.argument_count);

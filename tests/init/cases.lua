@@ -1,6 +1,6 @@
 -- The cases of tests/unit/test_init.c. Each makes up a run of four replicas, and checks the protocol file that is learned from it.
 local code, learn, lists, project = host.use "code", host.use "learn", host.use "lists", host.use "project"
-local runs = host.use "runs"
+local identities, runs = host.use "identities", host.use "runs"
 
 local SLOTS, LATENCY = 8, 0.005
 local USUAL = {
@@ -28,7 +28,9 @@ local function make_run(how)
     local request = ('{"op":"pay-%d","id":%d}'):format(sequence, sequence)
     local digest, time = how.digest(sequence, request), sequence / 10
     local slot = ('"view":0,"seq":%d,"d":"%s"'):format(sequence, digest)
-    broadcast(0, time, "offer", slot .. ',"request":' .. request .. how.extra(previous))
+    for node = 0, how.relays and 3 or 0 do
+      broadcast(node, time + math.min(node, 1) * LATENCY, "offer", slot .. ',"request":' .. request .. how.extra(previous))
+    end
     for node = 0, 3 do
       for i, phase in ipairs(how.phases) do broadcast(node, time + i * LATENCY, phase, ('%s,"by":"n%d"'):format(slot, node + 1)) end
       table.insert(run.lines, { node = node, time = time + LATENCY, text = ("accepted %d %s"):format(sequence, digest) })
@@ -40,9 +42,11 @@ local function make_run(how)
 end
 
 -- The protocol file for a run.
-local function describe(run)
+local function describe(run, stack)
   local replica = { command = {}, environment = { "URL=db://me:opensesame@here" }, mounts = {} }
-  local model = learn.outline(project.read({ replica, replica, replica, replica, environment = {} }, host.directory .. "/none"), { run })
+  local found = project.read({ replica, replica, replica, replica, environment = {} }, host.directory .. "/none")
+  found.stack = stack
+  local model = learn.outline(found, { run })
   if model.proposal then
     learn.complete(model)
     model.second = model.seconds[1]
@@ -53,7 +57,7 @@ local function describe(run)
 end
 
 local function expect(how, ...)
-  local text, cluster = describe(make_run(how))
+  local text, cluster = describe(make_run(how), how.stack)
   host.compile("return function() " .. text .. " end")
   for _, part in ipairs { ... } do assert(text:find(part, 1, true), ("expected %s in %s"):format(part, text:gsub("%s*%-%- [^\n]*", ""))) end
   return text, cluster
@@ -121,6 +125,8 @@ function cases.log_lines()
   expect({ log = function(sequence, digest) return ("decided %d %s proof %s"):format(sequence, digest, hex(sha256(digest))) end },
     "value = from_hex(value) }")
   expect({ log = function(sequence, digest) return ("decided height %d highqc %s"):format(sequence, digest) end }, "tonumber(sequence) }")
+  expect({ log = function(sequence, digest) return ("new block: number=%d txs=0 hash=0x%s"):format(sequence, hex(sha256(digest))) end },
+    "hash=0x(%x+)", "state = state")
   local text = expect({ log = function(sequence, digest) return ("done %d by opensesame %s"):format(sequence, digest) end },
     "decided = log")
   assert(not text:find("opensesame"), "a secret of the environment is in the file")
@@ -138,6 +144,64 @@ function cases.chain()
     'signers = "ids[]"',
     "rules = hotstuff {}")
   host.cluster(cluster)
+end
+
+function cases.gossip()
+  local function name_leader() return ',"by":"n1"' end
+  expect({ relays = true, extra = name_leader }, "gossips = true", VOTE)
+  assert(not expect({ extra = name_leader }):find("gossips"))
+  local function omit_signer(kind, members) return USUAL.wrap(kind, (members:gsub(',"by":"n%d"', ""))) end
+  assert(not expect({ relays = true, wrap = omit_signer }):find("gossips"))
+end
+
+local GENERATOR = from_hex("0479be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" -- of secp256k1
+  .. "483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8")
+
+function cases.sealed_stacks()
+  local function make_auth(point) return function(payload) return (">s2"):pack(point .. sha256(payload):rep(10)) end end
+  expect({ frame = sha256, preamble = "\19/multistream/1.0.0\n" }, "Not known: the messages inside libp2p", "-- link = libp2p {}")
+  expect({ frame = make_auth(GENERATOR) }, "-- link = rlpx {}", "`identity`")
+  expect({ frame = make_auth(GENERATOR), preamble = "\0" }, "-- link = rlpx { preamble = 1 }")
+  expect({ frame = make_auth(GENERATOR:sub(1, 64) .. "x") }, "Not known: how messages are framed")
+end
+
+function cases.opened_stacks()
+  local codes = { offer = 18, echo = 19, ready = 20 }
+  local function make_stack(maker) return { maker = maker, title = maker, preamble = 0, identities = { [0] = "/a", "/b", "/c", "/d" } } end
+  local function make_piece(name, payload) return (">s4"):pack((">BI4I2I4"):pack(8, 1, #name, 0) .. name .. payload) end
+  local function write_rlp(_, members)
+    local m = host.json("{" .. members .. "}")
+    return rlp { { m.seq, m.view }, from_hex(m.d), m.by and m.by:rep(10) or { m.request.op, {} } }
+  end
+  local function expect_loaded(...) -- A process can load only one protocol of each name.
+    local text, cluster = expect(...)
+    local folder = project.folder_of(cluster)
+    host.create(folder, "named.lua", (text:gsub("learned", folder:match("[^/]*$"))))
+    host.cluster(host.create(folder, "named-cluster.lua", (host.read(cluster):gsub("protocol.lua", "named.lua"))))
+  end
+  expect_loaded({ stack = make_stack "rlpx", wrap = write_rlp,
+    frame = function(payload, kind) return make_piece("qbft/" .. codes[kind], payload) end },
+    'type = "path"', '["qbft/20"] = vote("commit", { sequence = "f1.f1", value = "f2", signer = "f3"')
+  expect_loaded({ stack = make_stack "rlpx", wrap = write_rlp,
+    frame = function(payload, kind) return make_piece("bft/17", rlp { codes[kind], payload }) .. make_piece("bft/1", "?") end },
+    'types = { ["bft/17"] = "Message" }', '[20] = vote("commit", { sequence = "f2.f1.f1"', '"f2.f3.text"', '["bft/1"] = sync {}')
+  expect_loaded({ stack = make_stack "libp2p", frame = function(payload) return make_piece("votes", compress("snappy", payload)) end },
+    "link = libp2p { types = { votes = true } }", 'compressed = "snappy"', VOTE)
+  expect_loaded({ stack = make_stack "libp2p", frame = function(payload) return make_piece("votes", sha256(payload)) end },
+    "the replicas sent votes", "Not known: how messages are encoded")
+  expect({ wrap = write_rlp, frame = function(payload, kind) return (">s4"):pack(rlp { codes[kind], payload }) end },
+    "length { bytes = 4 }", 'layout("rlp", "messages.rs")', '[20] = vote("commit"')
+end
+
+function cases.identities()
+  local function find_first(names, ...)
+    local cluster = lists.map({ ... }, function(mount) return { command = {}, environment = {}, mounts = { mount } } end)
+    local set = identities.list_sets(lists.map(names, function(name) return { name = name } end), cluster, "identity", { "p2p" })[1]
+    return set and table.concat(set, " ", 0, 1)
+  end
+  assert(find_first({ "/n/10/vote", "/n/9/vote", "/n/10/p2p", "/n/9/p2p" }, "/n", "/n") == "/n/9/p2p /n/10/p2p")
+  assert(find_first({ "/n/ann/key", "/n/bob/key" }, "/n/bob", "/n/ann") == "/n/bob/key /n/ann/key")
+  assert(not find_first({ "/n/key" }, "/n", "/n"))
 end
 
 function cases.hostile_names()

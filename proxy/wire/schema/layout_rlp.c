@@ -10,7 +10,8 @@
  *   Encoded<T>         a string that holds an encoded T
  *   Prefixed<N, T>     a string of N bytes and an encoded T, with the fields `prefix` and `value`
  *   enum with data     a typed transaction of EIP-2718. A list is the variant with the number 0. A string holds the
- *                      number of another variant and its encoded data. A variant of the type Raw takes all others. */
+ *                      number of another variant and its encoded data. A variant of the type Raw or Bytes takes the
+ * rest. */
 #include "layout_parts.h"
 #include "output.h"
 #include "rlp.h"
@@ -200,7 +201,7 @@ static void read_part(struct tc_layout_decoder *r, struct tc_cursor *c, const st
 
 static bool has_type_byte(const struct tc_layout_part *variant)
 {
-    return variant->tag > 0 && variant->layout->form != TC_FORM_RAW;
+    return variant->tag > 0 && !has_bytes(variant->layout);
 }
 
 /* NULL: no variant fits. */
@@ -208,7 +209,7 @@ static const struct tc_layout_part *find_variant(const struct tc_layout *choice,
 {
     const struct tc_layout_part *raw = NULL;
     for (const struct tc_layout_part *part = choice->parts; part < choice->parts + choice->part_count; part++) {
-        if (part->layout->form == TC_FORM_RAW)
+        if (has_bytes(part->layout))
             raw = part;
         else if (part->tag == 0 ? item.is_list
                                 : !item.is_list && item.content.len > 0 && item.content.data[0] == part->tag)
