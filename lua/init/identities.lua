@@ -71,8 +71,10 @@ end
 local function find_obstacle(run, n)
   local opened = lists.filter(run.sides, function(side) return recording.is_between_replicas(side) and stacks.cut_piece(side.bytes, 1) end)
   if #lists.distinct(opened, "from") == n then return nil end
-  local claim = lists.find(run.result.claims or {}, function(claim) return claim.name == "links" and claim.outcome == "open" end)
-  return run.error or claim and claim.text or "not every replica sent a message that could be read"
+  local claim = lists.find(run.result.claims or {}, function(claim)
+    return claim.outcome == "open" and (claim.name == "links" or claim.cause == "unread")
+  end)
+  return run.error or claim and claim.text:match("^[^;]*") or "not every replica sent a message that could be read"
 end
 
 ---Sets `identities` of the stack and `stack` of the setup, or else `obstacle` of the stack.
@@ -92,7 +94,7 @@ function identities.find(setup, model, calm)
     local run = runs.make(setup, { { name = "calm", cluster = runs.draft(setup), seconds = calm.seconds } })[1]
     local obstacle = find_obstacle(runs.read(run, model.n), model.n)
     if not obstacle then return end
-    why = why or ("with %s and its like, %s"):format(project.relate(host.stat("."), set[0]), obstacle)
+    why = why or ("%s and similar files were tried: %s"):format(project.relate(host.stat("."), set[0]), obstacle)
   end
   setup.stack, stack.identities, stack.obstacle = nil, nil, why or "the project's files have no key for each replica"
 end

@@ -47,7 +47,7 @@ function stock.find(setup, model)
     local why, may_be_keys = "the project's files have no signing key for each replica", true
     for _, keys in ipairs(list_key_sets(setup, model.project)) do
       if not may_be_keys then break end
-      local entries = { "protocol = " .. code.quote(name), writer.write_paths("key", keys, model.n, "/") }
+      local entries = { "protocol = " .. code.quote(name), (writer.write_paths("key", keys, model.n, "/")) }
       local run = trials.make(setup, runs.draft(setup, nil, entries), { "watch" }, false)[1]
       why, may_be_keys = find_misfit(run)
       if not why then

@@ -126,7 +126,8 @@ local function test_rules(setup, model)
   for _, finding in ipairs(findings) do
     if finding.oracle ~= "justification" then
       add_doubt(model, "possible bug", ("a run without forged messages violates %s"):format(finding.oracle),
-        ("In the experiment `%s`, %s. Either the program or this file is wrong"):format(finding.run.name, finding.text))
+        ("In the experiment `%s`, %s. Either the program or this file is wrong%s"):format(finding.run.name, finding.text,
+          finding.oracle == "total-order" and ". If decisions from a peer have another log line, `decided` must read it too" or ""))
     end
   end
   local steps = 0
