@@ -28,6 +28,10 @@ static void deliver_item(struct tc_engine *e, const struct tc_scheduled *item)
         tc_engine_count_delivery(e, (uint32_t)item->token, false);
         return;
     }
+    if (item->flags & TC_ITEM_RESUME) {
+        tc_engine_transport_dirty(e, conn, tc_engine_pair(e, conn));
+        return;
+    }
     if (item->flags & TC_ITEM_OWN) {
         tc_engine_count_delivery(e, (uint32_t)item->token, tc_engine_own_send(e, lane->from, lane->to, item->bytes));
         tc_engine_update_lane(e, conn);

@@ -24,6 +24,7 @@
 #define TC_ITEM_RAW     1u /* bytes of an unframed lane: not decoded, not observed */
 #define TC_ITEM_TOUCHED 2u
 #define TC_ITEM_OWN     4u /* its lane only times it: it is sent on a connection of its own */
+#define TC_ITEM_RESUME  8u /* it ends a pause (tc_pair.resume_ns); its bytes only keep a FIN back */
 
 /* ---- a growing array with stable addresses: actions point to its items ---- */
 
@@ -88,6 +89,7 @@ struct tc_pair {
     bool sealing;                   /* in e->sealing: frames wait for encryption at the end of the step */
     struct tc_lane lanes[2];
     struct tc_transport_io io;
+    uint64_t resume_ns; /* until then nothing is written to the dialler; 0: there was no pause */
 };
 
 /* A handshake fault towards `to`, in the place of `from`. */

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define PREAMBLE_PAUSE_NS UINT64_C(5000000)
+
 /* Counts a message that exceeds the frame limit and was forwarded as a whole. It is noted once per connection and
  * direction, since block sync sends one such message after another. */
 static void count_long_message(struct tc_engine *e, struct tc_pair *pair, uint32_t side)
@@ -46,6 +48,17 @@ static void pass_note(struct tc_engine *e, struct tc_pair *pair)
     }
 }
 
+/* Whether the bytes for the dialler must wait. The listener's preamble makes the dialler send its handshake, and Kaia's
+ * listener discards that if it reads it together with the dialler's preamble. A network's latency keeps them apart. */
+static bool is_paused(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
+{
+    if (pair->resume_ns == 0 && pair->io.has_preamble &&
+        tc_schedule_put(e->schedule, (conn | 1) + 1, e->now_ns, e->now_ns + PREAMBLE_PAUSE_NS, true,
+                        tc_bytes_slice(&pair->io.wire[0]), 0, TC_ITEM_RESUME) == 0)
+        pair->resume_ns = e->now_ns + PREAMBLE_PAUSE_NS;
+    return e->now_ns < pair->resume_ns;
+}
+
 /* Writes the encrypted bytes of both sides. They are valid until the next step. */
 static void write_sealed(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
@@ -55,7 +68,7 @@ static void write_sealed(struct tc_engine *e, uint32_t conn, struct tc_pair *pai
         struct tc_bytes *wire = &pair->io.wire[side];
         if (pair->io.long_passed[side] > 0)
             count_long_message(e, pair, side);
-        if (wire->len == 0)
+        if (wire->len == 0 || (side == 0 && is_paused(e, conn, pair)))
             continue;
         struct tc_action *write = tc_engine_add_action(e, TC_ACT_WRITE);
         write->conn = (conn & ~1u) | side;

@@ -283,6 +283,7 @@ static int start_stack(struct tc_transport *t, struct tc_transport_io *io, struc
     struct tc_stack *s = &t->stack;
     s->io = io;
     io->carries_bytes = !s->has_names && s->top->class->role != TC_LAYER_MULTIPLEXER;
+    io->has_preamble = s->bottom->link->preamble > 0;
     int status = s->config.unread_reason ? tc_error_set(&s->err, TC_EUNSUPPORTED, "%s", s->config.unread_reason)
                                          : tc_stack_find_identities(s);
     for (struct tc_layer *l = s->bottom; l && status == 0; l = l->upper)
