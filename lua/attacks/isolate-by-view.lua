@@ -17,6 +17,10 @@ return attack "isolate-by-view" {
       table.insert(s.cuts, { first = tonumber(first), last = tonumber(last), replica = tonumber(replica) })
       s.last = math.max(s.last, tonumber(last))
     end
+    if c.rounds and not ("/" .. a.cuts):find("/0%-") then
+      return premise_open(c, "views restart at each sequence number, and none passed through the chosen views. Begin with view 0, "
+        .. "as in --arg cuts=0-0:1")
+    end
     premise_open(c, "the cluster did not pass through the chosen views during the attack. Start the attack earlier, "
       .. "with --before 0")
     c:prolong(s.last * 4 * c.view_timeout) -- a fork may come some views after the first wrong step

@@ -92,6 +92,6 @@ return protocol "kaia" {
   rules = ibft { commit = any { quorum "prepare", locked "commit" }, lock = "commit", enter = quorum "view_change",
                  reports = false, adopts = false, catch_up = { "istanbul/3", "istanbul/8", "istanbul/11" } },
 
-  -- Round 0 lasts 10 s, and round r lasts 10 + 2^r s, without a limit. The bounds allow for round 5.
-  defaults = { view_timeout = 10, view_timeout_max = 42, decision_timeout = 60, ready_timeout = 120 },
+  -- Round 0 lasts 10 s, and round r lasts 10 + 2^r s, without a limit. The bounds assume the timer of round 4.
+  defaults = { view_timeout = 10, view_timeout_max = 26, decision_timeout = 60, ready_timeout = 120 },
 }
