@@ -74,6 +74,9 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
     if (phase == TC_RUN_DURING)
         return o->env->faults->active && is_paused && waited_ns > o->survived_ns && o->last_decision_ns < asked_ns &&
                (is_judged(o) ? is_within && now_ns - asked_ns <= 2 * bound_ns : may_become_quiet(o, now_ns - asked_ns));
+    /* Replicas that gossip decide again before all their links are back, but no wait is judged until then. */
+    if (o->after_ns != TC_NEVER_NS && !is_judged(o) && o->env->faults->away)
+        return true;
     if (!is_recovery_unseen(o) && (!is_paused || (o->last_decision_ns >= asked_ns && waited_ns < o->own_ns / 2)))
         return false;
     if (is_judged(o))
