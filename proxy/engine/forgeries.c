@@ -23,6 +23,15 @@ static bool has_hash(const uint64_t *set, uint64_t hash)
     return false;
 }
 
+static void add_hash(struct tc_engine *e, uint64_t hash)
+{
+    uint64_t *set = find_set(e, hash);
+    if (has_hash(set, hash))
+        return;
+    memmove(set + 1, set, (WAYS - 1) * sizeof *set);
+    set[0] = hash;
+}
+
 void tc_engine_remember_forgery(struct tc_engine *e, const struct tc_message *m)
 {
     if (!tc_relay_is_blind(e->protocol))
@@ -32,12 +41,14 @@ void tc_engine_remember_forgery(struct tc_engine *e, const struct tc_message *m)
     e->out_of_memory |= !e->forgeries;
     if (!e->forgeries)
         return;
-    const uint64_t hash = tc_relay_hash_content(e->protocol, m);
-    uint64_t *set = find_set(e, hash);
-    if (has_hash(set, hash))
-        return;
-    memmove(set + 1, set, (WAYS - 1) * sizeof *set);
-    set[0] = hash;
+    add_hash(e, tc_relay_hash_content(e->protocol, m));
+    add_hash(e, tc_relay_hash_payload(e->protocol, m->frame));
+}
+
+bool tc_engine_has_forged(const struct tc_engine *e, struct tc_slice frame)
+{
+    const uint64_t hash = tc_relay_hash_payload(e->protocol, frame);
+    return has_hash(find_set(e, hash), hash);
 }
 
 bool tc_engine_is_relayed_forgery(const struct tc_engine *e, const struct tc_message *m)

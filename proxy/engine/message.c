@@ -82,7 +82,7 @@ struct tc_message *tc_engine_decode(struct tc_engine *e, const struct tc_lane *l
     struct tc_message *m = tc_arena_alloc(&e->arena, sizeof *m);
     if (!m)
         return NULL;
-    is_forged = is_forged && e->protocol->remembers_messages;
+    is_forged = (is_forged || (e->forgeries && tc_engine_has_forged(e, frame))) && e->protocol->remembers_messages;
     if (is_forged || !e->config.broadcasts || !decode_cached(e, lane, frame, m))
         decode_or_default(e, lane, &e->arena, frame, is_forged, m);
     m->to = lane->to;

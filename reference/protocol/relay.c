@@ -2,15 +2,17 @@
 
 #include "proxy/base/random.h"
 
+uint64_t tc_relay_hash_payload(const struct tc_protocol *protocol, struct tc_slice frame)
+{
+    const size_t head = protocol->head ? protocol->head(protocol, frame) : 0;
+    return head < frame.len ? tc_random_fold_bytes(0, (struct tc_slice){frame.data + head, frame.len - head}) | 1 : 1;
+}
+
 uint64_t tc_relay_hash_content(const struct tc_protocol *protocol, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    if (m->statement_count == 0) {
-        const size_t head = protocol->head ? protocol->head(protocol, m->frame) : 0;
-        if (head >= m->frame.len)
-            return 1;
-        return tc_random_fold_bytes(0, (struct tc_slice){m->frame.data + head, m->frame.len - head}) | 1;
-    }
+    if (m->statement_count == 0)
+        return tc_relay_hash_payload(protocol, m->frame);
     /* The value is left out: a vote may show it only once its proposal is known. */
     const uint64_t place = tc_random_mix(tc_random_mix((uint64_t)s->type << 16 | s->signer, s->view), s->sequence);
     uint64_t hash = s->signature.len > 0 ? place : tc_random_fold_bytes(s->type, s->body);

@@ -8,6 +8,9 @@
  * its signatures, so relayers may change what no signature covers. Any other message counts by its bytes. */
 uint64_t tc_relay_hash_content(const struct tc_protocol *protocol, const struct tc_message *m);
 
+/* The same for a frame that is not decoded: by its bytes, without those that belong to its link. */
+uint64_t tc_relay_hash_payload(const struct tc_protocol *protocol, struct tc_slice frame);
+
 /* The replica that the message names as its author, even without a signature. TC_NODE_NONE: it names none of the n
  * replicas, or it is not understood. */
 uint16_t tc_relay_find_author(const struct tc_protocol *protocol, uint32_t n, const struct tc_message *m);
