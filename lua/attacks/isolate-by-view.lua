@@ -1,10 +1,19 @@
+-- Rounds rise only after a fault, so there the sequence numbers take the place of views.
+local function find_place(c, m)
+  if not c.rounds then return m:has("view") and m.view or nil end
+  if not m:has("view") or not m:has("sequence") then return nil end
+  c.state.first = c.state.first or m.sequence
+  return m.sequence - c.state.first
+end
+
 return attack "isolate-by-view" {
   summary  = "turncoat cuts one replica off from the others during the views that you choose. No replica is a traitor.",
   source   = "Bano et al., Twins, OPODIS'21 (the default is its schedule against Fast-HotStuff, for the leaders 0 0 0 0 1 0 2 1 1 2 2)",
   tags     = { "safety", "network" },
   kinds    = "all",
   args     = { cuts = { "5-6:1/7-8:2/9-11:1", "which replica is cut off in which views, as FIRST-LAST:REPLICA. "
-    .. "Separate several ranges with slashes" } },
+    .. "Separate several ranges with slashes. If views restart at each sequence number, the ranges count the sequence numbers "
+    .. "of the attack" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  blocks that were certified in isolation are not committed",
 
@@ -30,11 +39,12 @@ return attack "isolate-by-view" {
   on_message = function(c, m)
     local s = c.state
     if m.from >= c.n or m.to >= c.n or s.is_over then return end
-    s.views[m.from] = math.max(s.views[m.from] or 0, m:has("view") and m.view or 0)
-    local view = m:has("view") and m.view or math.max(s.views[m.from], s.views[m.to] or 0)
+    local place = find_place(c, m)
+    s.views[m.from] = math.max(s.views[m.from] or 0, place or 0)
+    local view = place or math.max(s.views[m.from], s.views[m.to] or 0)
     if view > s.last and s.has_cut then
       s.is_over = true
-      premise_shown(c, "the cluster passed through the views up to %d", s.last)
+      premise_shown(c, "the cluster passed through the %s up to %d", c.rounds and "attack's sequence numbers" or "views", s.last)
       return c:prolong(0)
     end
     for _, cut in ipairs(s.cuts) do

@@ -9,11 +9,14 @@ return attack "relabel" {
     to    = { "commit", "the voting phase that the copies claim" },
     share = { 1.0, "the share of the votes that are copied, 0 to 1", min = 0, max = 1 },
   },
-  -- No traitor: what others signed is genuine, and needs no key.
+  -- No traitor: what others signed is genuine, and needs no key. With gossip, a traitor spreads the copies, because a
+  -- link may sign for each message's origin.
+  traitors = function(c) return { c.gossips and not c.tracks_peers and c.f > 0 and c:traitor(c:backups()[1]) or nil } end,
   expect   = { safety = true },
   verdict  = "holds  agreement  310 prepares passed on as commits, none counted",
 
   on_message = function(c, m, a)
+    if c.traitors[1] and not c:is_traitor(m.from) then return end
     if m.phase ~= phase_word(c, a.from) or c:random(m, 1000) > a.share * 1000 then return end
     local other, why = m:relabel(phase_word(c, a.to))
     if not other then

@@ -12,7 +12,9 @@ return attack "replay-old-view" {
     every   = { 0.1, "seconds between two batches of old messages", min = 0.001 },
     burst   = { 60, "the number of old messages in a batch, at most 200", min = 1, max = 200 },
   },
-  -- No traitor: replayed messages are genuine, and need no key.
+  -- No traitor: replayed messages are genuine, and need no key. Gossip discards what it has seen before the replica reads
+  -- it, so there a traitor publishes each message anew, once.
+  traitors = function(c) return { c.gossips and not c.tracks_peers and c.f > 0 and c:traitor(c:backups()[1]) or nil } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  view monotonicity  2400 old messages replayed, no replica went back",
 
@@ -45,8 +47,9 @@ return attack "replay-old-view" {
       for i = 0, count - 1 do
         local at = (first - 1 + i) % count + 1
         local old = s.kept[at]
-        if sent < math.min(a.burst, 200) and old.view < math.max(s.highest, c.view) then
+        if not old.is_spent and sent < math.min(a.burst, 200) and old.view < math.max(s.highest, c.view) then
           c:send(old.message, { from = old.from, to = old.to })
+          old.is_spent = c.traitors[1] ~= nil
           premise_shown(c, "messages of view %d were sent again in a later one", old.view)
           sent = sent + 1
           s.first = at % count + 1
@@ -62,9 +65,10 @@ return attack "replay-old-view" {
     local s = c.state
     s.highest = math.max(s.highest, c.view)
     if not m:has("view") or #s.kept >= 600 then return end
+    if c.traitors[1] and not c:is_traitor(m.from) then return end
     -- Of votes, a few are enough; of view changes and new views, all.
     if m.kind == "vote" then
-      if s.votes >= 200 or c:random(m) >= 0.1 then return end
+      if s.votes >= 200 or c:random(m) >= (c.traitors[1] and 0.5 or 0.1) then return end
       s.votes = s.votes + 1
     end
     table.insert(s.kept, { message = m:copy(), view = m.view, from = m.from, to = m.to })

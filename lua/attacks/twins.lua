@@ -27,12 +27,20 @@ return attack "twins" {
     local traitor = c.traitors[1]
     c.state.side = c:split(c:peers(traitor), a.share)
     connect(c, a)
-    premise_open(c, "the second process of replica %d sent nothing to a replica: see logs/node-%d-twin.log", traitor, traitor)
+    -- Gossip tells both processes the same, so they differ only once they propose.
+    for _, row in ipairs(c.gossips and not c.tracks_peers and c.types or {}) do
+      if row.kind == "propose" then c.state.awaits_proposal = true end
+    end
+    premise_open(c, "the second process of replica %d sent %s to a replica: see logs/node-%d-twin.log", traitor,
+      c.state.awaits_proposal and "no proposal" or "nothing", traitor)
   end,
 
   on_message = function(c, m)
-    if c:is_traitor(m.from) and c.state.side[m.to] then
+    if not (c:is_traitor(m.from) and c.state.side[m.to]) then return end
+    if not c.state.awaits_proposal then
       premise_shown(c, "the second process of replica %d sent a message to replica %d", m.from, m.to)
+    elseif m.kind == "propose" and is_own(m) then
+      premise_shown(c, "the second process of replica %d sent its proposal to replica %d", m.from, m.to)
     end
   end,
 }
