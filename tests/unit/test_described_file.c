@@ -99,7 +99,7 @@ static const struct {
     {JSON "  loss = \"sometimes\" }",
      "3: loss: expected \"retransmitted\" or \"resynchronised\" or \"final\", found the string \"sometimes\""},
     {JSON "  decided = \"never\" }",
-     "3: decided: expected log(\"pattern\", function), endpoint(\"/path\", function), call { … } "
+     "3: decided: expected log(\"pattern\", function), endpoint(\"/path\", function), json_rpc { … }, call { … } "
      "or \"reply\", found the string \"never\""},
     {JSON "  decided = log(\"pattern\") }", "3: decided: expected log(\"pattern\", function(…) … end), perhaps with { "
                                             "lines = 1 to 64 }, or log(function(line, c) … end)"},

@@ -365,8 +365,9 @@ static void put_variant(struct tc_output *out, const struct tc_layout *layout, c
     const size_t start = out->len;
     require(out, part != NULL);
     if (part && has_type_byte(part)) {
-        require(out, part->tag <= UINT8_MAX);
-        (void)tc_output_put(out, &(uint8_t){(uint8_t)part->tag}, 1);
+        const uint8_t type = (uint8_t)part->tag;
+        require(out, type == part->tag);
+        (void)tc_output_put(out, &type, 1);
         put_part(out, part, message);
         close_item(out, start, false);
     } else if (part) {
