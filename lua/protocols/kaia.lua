@@ -4,7 +4,8 @@
 
 local schema = layout("rlp", [[
   struct Consensus  { previous: [u8; 32], payload: Encoded<Message> }
-  struct Message    { hash: [u8; 32], code: u64, body: Bytes, address: [u8; 20], signature: Bytes, seal: Bytes }
+  struct Message    { hash: [u8; 32], code: Code, body: Bytes, address: [u8; 20], signature: Bytes, seal: Bytes }
+  enum Code         { preprepare, prepare, commit, round_change }
   struct View       { round: u64, sequence: u64 }
   struct Subject    { view: View, digest: [u8; 32], parent: [u8; 32] }
   struct Preprepare { view: View, block: Block }
@@ -17,7 +18,6 @@ local schema = layout("rlp", [[
   }
 ]])
 
-local TYPES = { [0] = "preprepare", "prepare", "commit", "round_change" }
 local EXTRA = 12 -- the place of that field in a header
 
 local function signed(how) return ecdsa("secp256k1", "keccak-256", "recoverable", how) end
@@ -49,7 +49,7 @@ return protocol "kaia" {
   link    = rlpx { preamble = 1, types = { ["istanbul/17"] = "Consensus" } }, -- each side first sends its kind of node
   schema  = schema,
   layers  = { "Consensus.payload.body" },
-  type    = function(_, c) return TYPES[c.envelope.payload.code] end,
+  type    = "Consensus.payload.code",
   node    = "address",
   sign    = signed { over = function(_, c) return encode(c.envelope.payload, { empty = "signature" }) end, into = "Consensus.payload.signature" },
   home    = { key = "{,klay/,data/klay/}nodekey" },
