@@ -9,6 +9,7 @@
  * Only block-time judges a decision's time. After a failed disk call the replica may exit, halt or panic, and its
  * log may lack lines. turncoat restarts it when the attack ends, and it must then catch up from what its disk holds. */
 #include "machine.h"
+#include "note.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -159,6 +160,10 @@ void tc_engine_machine_effect(struct tc_engine *e, uint16_t node, enum tc_machin
 void tc_engine_machines_end(struct tc_engine *e)
 {
     for (uint16_t node = 0; e->machines && node < TC_REPLICAS_MAX; node++) {
+        const struct tc_engine_machine *m = &e->machines[node];
+        if ((m->state.sync_fails || m->state.sync_ns) && !(m->effect_parts & 1u << TC_MACHINE_DISK))
+            tc_engine_note(e, TC_NOTE_NO_EFFECT, node, TC_NODE_NONE)->text =
+                "the replica whose fsync was to fail or to be slow did not call fsync during the attack";
         if (find_faulty_parts(&e->machines[node].state))
             replace_machine(e, node, &(struct tc_machine){0});
         if (tc_nodeset_has(&e->restart_due, node))
