@@ -1,11 +1,12 @@
 /* Methods of messages with which a traitor changes any field of what it sends, by reference/protocol/alter.h. They give
  * nil and the reason for whatever the message or the description does not allow. */
-#include "internal.h"
+#include "alter.h"
 
 #include "injectors/forge.h"
 #include "proxy/wire/link/piece.h"
 #include "reference/protocol/alter.h"
 #include "reference/protocol/auditor.h"
+#include <assert.h>
 #include <protobuf-c/protobuf-c.h>
 #include <string.h>
 
@@ -139,9 +140,45 @@ static bool has_signature(const struct tc_message *before, const struct tc_state
     return false;
 }
 
-/* Signs the traitors' statements that the change has broken, from the innermost to the message itself. One that cannot
- * be signed keeps its signature. */
-static void sign_again(lua_State *L, struct tc_edit *e, const struct tc_message *before)
+struct tc_edit tc_lua_select_statement(const struct tc_edit *e, const struct tc_message *m, uint32_t index)
+{
+    assert(index < m->statement_count);
+    struct tc_edit part = *e;
+    part.m.statements = &m->statements[index];
+    part.m.statement_count = 1;
+    return part;
+}
+
+/* Whether the change has made an inner signature wrong without touching it. */
+static bool is_broken(struct tc_edit *old, struct tc_edit *now, uint32_t inner)
+{
+    const struct tc_editor *editor = now->protocol->editor;
+    struct tc_slice a, b;
+    return old->m.statements->type == now->m.statements->type && editor->get_inner(old, inner, &a) == 0 &&
+           editor->get_inner(now, inner, &b) == 0 && is_same(a, b) && editor->verify_inner(old, inner) == 0 &&
+           editor->verify_inner(now, inner) == TC_ESIGNATURE;
+}
+
+/* Renews the broken inner signatures of a traitor's carried statement. The number of statements stays. */
+static void renew_carried(struct tc_ledger *ledger, struct tc_edit *e, const struct tc_message *before, uint32_t index)
+{
+    const struct tc_editor *editor = e->protocol->editor;
+    const struct tc_statement *s = &e->m.statements[index];
+    for (uint32_t i = 0; index < before->statement_count && i < e->protocol->rows[s->type].inner_count; i++) {
+        struct tc_edit old = tc_lua_select_statement(e, before, index), now = tc_lua_select_statement(e, &e->m, index);
+        struct tc_edit whole = *e;
+        struct tc_error err = {0};
+        struct tc_slice signature;
+        if (now.m.statements->type == s->type && is_broken(&old, &now, i) &&
+            tc_ledger_sign(ledger, s->signer, &err) == 0 &&
+            editor->make_inner(&now, i, s->signer, false, &signature) == 0 &&
+            editor->set_inner(&now, i, signature) == 0 && tc_edit_commit(&whole) == 0 &&
+            whole.m.statement_count == e->m.statement_count)
+            *e = whole;
+    }
+}
+
+void tc_lua_sign_again(lua_State *L, struct tc_edit *e, const struct tc_message *before)
 {
     struct tc_ledger *ledger = tc_script_of(L)->ledger;
     const struct tc_editor *editor = e->protocol->editor;
@@ -154,6 +191,8 @@ static void sign_again(lua_State *L, struct tc_edit *e, const struct tc_message 
             continue;
         tried++;
         tc_sandbox_charge(L, 3000 + before->statement_count);
+        renew_carried(ledger, e, before, i);
+        s = &e->m.statements[i];
         struct tc_edit signing = *e;
         if (has_signature(before, s) && e->protocol->verify(e->protocol, e->env, s) == TC_ESIGNATURE &&
             tc_ledger_sign(ledger, s->signer, &err) == 0 && editor->sign_embedded(&signing, i) == 0 &&
@@ -231,7 +270,7 @@ static int message_alter(lua_State *L)
         rc = e.protocol->encode(e.protocol, &e.m, e.arena, &frame);
     if (rc == 0 && (rc = check_lie(&e, frame, &before, how.source)) == 0 && !is_same(frame, before.frame)) {
         tc_sandbox_charge(L, frame.len / 8);
-        sign_again(L, &e, &before);
+        tc_lua_sign_again(L, &e, &before);
     }
     return close_lie(L, &e, &before, rc);
 }

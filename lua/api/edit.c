@@ -155,7 +155,7 @@ bool tc_lua_set_parts(lua_State *L, int table)
     return true;
 }
 
-/* m:spoil([name [, how]]) */
+/* m:spoil([name [, how [, place]]]) */
 static int message_spoil(lua_State *L)
 {
     struct tc_edit e;

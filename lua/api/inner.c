@@ -1,5 +1,5 @@
 /* Methods of messages that read inner signatures, and make one wrong while those around it stay valid. */
-#include "internal.h"
+#include "alter.h"
 
 #include "injectors/ledger.h"
 #include <string.h>
@@ -27,45 +27,54 @@ static int message_signatures(lua_State *L)
     return 1;
 }
 
+/* An inner signature of a message, or of a statement that it carries. */
+struct target {
+    struct tc_edit whole, part;
+    uint32_t statement, index;
+    struct tc_slice signature;
+};
+
 /* Begins an edit of the message at 1, and reads the signature whose name is at 2. */
-static int open_inner(lua_State *L, struct tc_edit *e, uint32_t *index, struct tc_slice *signature)
+static int open_inner(lua_State *L, int place_arg, struct target *t)
 {
     const char *name = luaL_checkstring(L, 2);
+    const lua_Integer place = luaL_optinteger(L, place_arg, 1);
     tc_sandbox_charge(L, SIGNING_STEPS);
-    const int rc = tc_lua_edit_open(L, 1, e);
+    *t = (struct target){0};
+    const int rc = tc_lua_edit_open(L, 1, &t->whole);
+    t->part = t->whole;
     if (rc != 0)
         return rc;
-    const struct tc_message_row *row = &e->protocol->rows[e->m.statements[0].type];
-    for (*index = 0; *index < row->inner_count; ++*index)
-        if (strcmp(row->inner_names[*index], name) == 0)
-            return e->protocol->editor->get_inner(e, *index, signature);
-    return tc_edit_refuse(e, "the message has no inner signature of that name");
+    luaL_argcheck(L, place >= 1 && place <= t->whole.m.statement_count, place_arg, "expected an index in m.statements");
+    t->statement = (uint32_t)place - 1;
+    t->part = tc_lua_select_statement(&t->whole, &t->whole.m, t->statement);
+    const struct tc_message_row *row = &t->part.protocol->rows[t->part.m.statements->type];
+    for (; t->index < row->inner_count; t->index++)
+        if (strcmp(row->inner_names[t->index], name) == 0)
+            return t->part.protocol->editor->get_inner(&t->part, t->index, &t->signature);
+    return tc_edit_refuse(&t->part, "the message has no inner signature of that name");
 }
 
-/* m:signature(name) */
+/* m:signature(name [, place]) */
 static int message_signature(lua_State *L)
 {
-    struct tc_slice signature = {NULL, 0};
-    struct tc_edit e;
-    uint32_t index = 0;
-    const int rc = open_inner(L, &e, &index, &signature);
+    struct target t;
+    const int rc = open_inner(L, 3, &t);
     if (rc != 0)
-        return tc_lua_edit_close(L, &e, "signature", rc);
-    lua_pushlstring(L, (const char *)signature.data, signature.len);
+        return tc_lua_edit_close(L, &t.part, "signature", rc);
+    lua_pushlstring(L, (const char *)t.signature.data, t.signature.len);
     return 1;
 }
 
 int tc_lua_verify_inner(lua_State *L)
 {
-    struct tc_slice signature;
-    struct tc_edit e;
-    uint32_t index = 0;
-    int rc = open_inner(L, &e, &index, &signature);
+    struct target t;
+    int rc = open_inner(L, 3, &t);
     if (rc == 0)
-        rc = e.protocol->editor->verify_inner(&e, index);
+        rc = t.part.protocol->editor->verify_inner(&t.part, t.index);
     lua_pushboolean(L, rc == 0);
     if (rc != 0)
-        lua_pushstring(L, e.why ? e.why : tc_error_text(rc));
+        lua_pushstring(L, t.part.why ? t.part.why : tc_error_text(rc));
     return rc == 0 ? 1 : 2;
 }
 
@@ -78,30 +87,59 @@ static int record_signer(lua_State *L, struct tc_edit *e, uint16_t node)
                : tc_edit_refuse(e, "the signer is no traitor");
 }
 
-/* Stores the signature, and renews those around it. */
-static int replace_inner(lua_State *L, struct tc_edit *e, uint32_t index, struct tc_slice signature)
+/* Signs a changed carried statement and its carriers. */
+static int sign_carriers(lua_State *L, struct tc_edit *e, const struct tc_message *before, uint32_t statement)
 {
+    const struct tc_protocol *protocol = e->protocol;
+    if (e->m.frame.len == before->frame.len && memcmp(e->m.frame.data, before->frame.data, e->m.frame.len) == 0)
+        return tc_edit_refuse(e, "nothing changed: for a statement that stands in bytes, use m:with_statements");
+    tc_lua_sign_again(L, e, before);
+    const int rc = tc_edit_open(e, e->m.frame);
+    for (uint32_t at = statement; rc == 0 && at < before->statement_count; at = before->statements[at].parent)
+        if (at >= e->m.statement_count || (protocol->verify(protocol, e->env, &before->statements[at]) == 0 &&
+                                           protocol->verify(protocol, e->env, &e->m.statements[at]) != 0))
+            return tc_edit_refuse(e, "a signature that turncoat cannot renew covers the statement");
+    return rc;
+}
+
+/* Stores t->signature, and renews the signatures around it. */
+static int replace_inner(lua_State *L, struct target *t)
+{
+    struct tc_edit *e = &t->whole;
     const struct tc_message before = e->m;
-    const uint16_t signer = before.statements[0].signer;
+    const uint16_t signer = before.statements[t->statement].signer;
     int rc = record_signer(L, e, signer);
     if (rc == 0)
         rc = tc_edit_open(e, before.frame);
-    if (rc == 0)
-        rc = e->protocol->editor->set_inner(e, index, signature);
+    if (rc != 0 || e->m.statement_count != before.statement_count)
+        return rc != 0 ? rc : TC_EMALFORMED;
+    t->part = tc_lua_select_statement(e, &e->m, t->statement);
+    rc = e->protocol->editor->set_inner(&t->part, t->index, t->signature);
+    e->why = t->part.why;
     if (rc == 0)
         rc = tc_edit_commit(e);
-    return rc != 0 ? rc : e->protocol->editor->sign_around(e, &before, signer);
+    if (rc != 0)
+        return rc;
+    return t->statement > 0 ? sign_carriers(L, e, &before, t->statement)
+                            : e->protocol->editor->sign_around(e, &before, signer);
 }
 
-/* m:with_signature(name, bytes) */
+/* Pushes the message with t->signature, or the failure `rc` of t->part. */
+static int close_inner(lua_State *L, struct target *t, const char *what, int rc)
+{
+    return rc != 0 ? tc_lua_edit_close(L, &t->part, what, rc)
+                   : tc_lua_edit_close(L, &t->whole, what, replace_inner(L, t));
+}
+
+/* m:with_signature(name, bytes [, place]) */
 static int message_with_signature(lua_State *L)
 {
-    struct tc_slice present, signature;
-    struct tc_edit e;
-    uint32_t index = 0;
+    struct tc_slice signature;
+    struct target t;
     signature.data = (const uint8_t *)luaL_checklstring(L, 3, &signature.len);
-    const int rc = open_inner(L, &e, &index, &present);
-    return tc_lua_edit_close(L, &e, "with_signature", rc != 0 ? rc : replace_inner(L, &e, index, signature));
+    const int rc = open_inner(L, 4, &t);
+    t.signature = signature;
+    return close_inner(L, &t, "with_signature", rc);
 }
 
 enum flaw { GARBLED, EMPTY, SHORT, STRANGER, OTHER_BYTES, OTHER_TRAITOR };
@@ -129,13 +167,9 @@ int tc_lua_spoil_inner(lua_State *L)
 {
     static const char *const flaws[] = {"garbled", "empty", "short", "stranger", "other bytes", NULL};
     const enum flaw flaw = lua_isinteger(L, 3) ? OTHER_TRAITOR : (enum flaw)luaL_checkoption(L, 3, "garbled", flaws);
-    struct tc_slice signature = {NULL, 0};
-    struct tc_edit e;
-    uint32_t index = 0;
-    int rc = open_inner(L, &e, &index, &signature);
-    if (rc == 0)
-        rc = make_flawed(L, &e, index, flaw, &signature);
-    return tc_lua_edit_close(L, &e, "spoil", rc != 0 ? rc : replace_inner(L, &e, index, signature));
+    struct target t;
+    const int rc = open_inner(L, 4, &t);
+    return close_inner(L, &t, "spoil", rc != 0 ? rc : make_flawed(L, &t.part, t.index, flaw, &t.signature));
 }
 
 void tc_api_inner_methods(lua_State *L)

@@ -225,9 +225,19 @@ static const char *find_missing_key(const struct tc_described *p, char text[stat
     return text;
 }
 
+/* The oracles would derive all values from the votes, and miss a fork that the logs show. */
+static const char *find_unknown_decisions(const struct tc_described *p, char text[static TC_AUDIT_TEXT_SIZE])
+{
+    if (p->audits[0].unresolved == 0 || p->audits[0].resolved > 0)
+        return NULL;
+    snprintf(text, TC_AUDIT_TEXT_SIZE,
+             "decided: no decision names a value that was proposed: see the proposal's `value`");
+    return text;
+}
+
 static const char *find_unread(const struct tc_described *p, bool is_early, char text[static TC_AUDIT_TEXT_SIZE])
 {
-    if (find_no_match(p, text) || (!is_early && find_missing_key(p, text)))
+    if (find_no_match(p, text) || (!is_early && (find_missing_key(p, text) || find_unknown_decisions(p, text))))
         return text;
     for (uint32_t row = 1; row <= p->description->says_count; row++) {
         if (!is_early && find_unmatched_row(p, row, text))

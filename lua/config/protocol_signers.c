@@ -57,6 +57,8 @@ static int sign_for_traitor(lua_State *L, uint16_t node, struct tc_slice *signat
     const int rc =
         env ? tc_signers_sign(file->asked, env, is_traitor ? node : TC_NODE_NONE, &what, file->arena) : TC_EKEY;
     *signature = what.signature;
+    if (rc == 0 && !is_traitor)
+        tc_signers_keep_placeholder(file->asked, file->scope->row, what.signature);
     return rc == TC_EUNSUPPORTED && !is_traitor ? 0 : rc;
 }
 

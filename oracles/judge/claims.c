@@ -286,7 +286,8 @@ static void add_premise_and_checks(struct tc_judge *judge)
     const enum tc_lies_outcome lies = tc_lies_describe(&judge->lies, &text);
     if (lies == TC_LIES_OPEN) /* it explains an open premise of the script, and overrules one that is shown */
         add_text(judge, "premise", TC_OPEN, of_lies);
-    else if (lies == TC_LIES_SHOWN && tc_lies_prove_nothing(&judge->lies)) /* it says why no evidence is claimed */
+    else if (lies == TC_LIES_SHOWN &&
+             (tc_lies_prove_nothing(&judge->lies) || judge->lies.is_inner)) /* it has a caveat */
         add_text(judge, "premise", TC_SHOWN, of_lies);
     for (size_t i = 0; i < judge->check_count; i++) {
         const struct tc_claim *check = &judge->checks[i];

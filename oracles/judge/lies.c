@@ -1,5 +1,6 @@
 #include "lies.h"
 
+#include "reference/protocol/editor.h"
 #include "reference/protocol/fields.h"
 
 #include <string.h>
@@ -90,6 +91,24 @@ static const char *find_stale_signature(const struct tc_protocol *protocol, cons
     return name ? name : find_signature(m->envelope);
 }
 
+/* The inner signature that the description does not read in this message, and so has not renewed; or NULL. */
+static const char *find_stale_inner(const struct tc_protocol *protocol, const struct tc_message *m)
+{
+    if (!protocol->has_wrong_inner || m->statement_count == 0 || m->statements[0].value.state == TC_VALUE_NIL)
+        return NULL;
+    const struct tc_message_row *row = &protocol->rows[m->statements[0].type];
+    const char *name = NULL;
+    struct tc_arena arena;
+    struct tc_slice signature;
+    tc_arena_init(&arena, TC_MESSAGE_ARENA_MAX);
+    struct tc_edit e = {.protocol = protocol, .arena = &arena, .m = *m};
+    for (uint32_t i = 0; !name && i < row->inner_count; i++)
+        if (protocol->editor->get_inner(&e, i, &signature) == TC_EUNSUPPORTED)
+            name = row->inner_names[i];
+    tc_arena_free(&arena);
+    return name;
+}
+
 /* ---- observations ---- */
 
 static bool is_lie(const struct tc_lies *lies, const struct tc_message *m)
@@ -117,13 +136,17 @@ static void note_lie(struct tc_lies *lies, const struct tc_protocol *protocol, c
     lies->delivered++;
     lies->unplaced += m->statement_count > 0 && m->statements[0].kind == TC_KIND_VOTE &&
                       (!m->statements[0].has_view || is_nameless(protocol, m->statements));
-    const char *field = lies->is_taken_up ? NULL : find_stale_signature(protocol, m);
+    if (lies->is_taken_up)
+        return;
+    const char *inner = find_stale_inner(protocol, m);
+    const char *field = inner ? inner : find_stale_signature(protocol, m);
     if (!field)
         return;
     const struct tc_statement *s = m->statements;
     if (lies->unsigned_count++ == 0) {
         struct tc_text t = tc_text_begin(lies->unsigned_field, sizeof lies->unsigned_field);
         tc_text_add(&t, "%s", field);
+        lies->is_inner = inner != NULL;
         lies->unsigned_type = protocol->rows[s->type].name;
     }
     if (s->value.state == TC_VALUE_BYTES)
@@ -188,15 +211,21 @@ enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text
         return TC_LIES_OPEN;
     }
     if (lies->unsigned_count > 0 && !lies->is_taken_up) {
-        tc_text_add(t,
-                    "no correct replica took up a forged %s, whose '%s' turncoat cannot make: add to the protocol's "
-                    "file sign = ed25519 { over = …, into = \"%s\" }, with its scheme",
-                    lies->unsigned_type, lies->unsigned_field, lies->unsigned_field);
+        tc_text_add(t, "no correct replica took up a forged %s, whose '%s' turncoat cannot make: ", lies->unsigned_type,
+                    lies->unsigned_field);
+        if (lies->is_inner)
+            tc_text_add(t, "its `read` in the protocol's file returns nil, as for a scheme that turncoat lacks");
+        else
+            tc_text_add(t, "add to the protocol's file sign = ed25519 { over = …, into = \"%s\" }, with its scheme",
+                        lies->unsigned_field);
         return TC_LIES_OPEN;
     }
     const uint64_t count = lies->delivered - lies->refused;
     tc_text_number(t, count);
     tc_text_add(t, count == 1 ? " forged message reached a correct node" : " forged messages reached correct nodes");
+    if (lies->is_inner)
+        tc_text_add(t, "; turncoat cannot make the '%s' of a forged %s, so replicas may have refused it",
+                    lies->unsigned_field, lies->unsigned_type);
     if (tc_lies_prove_nothing(lies))
         tc_text_add(t, "; " TC_LIES_UNPLACED);
     return TC_LIES_SHOWN;

@@ -26,6 +26,7 @@ struct tc_lies {
     uint64_t unsigned_count;   /* delivered lies that kept the signature of another message */
     const char *unsigned_type; /* the first one's row, and its field that looks like a signature */
     char unsigned_field[TC_NAME_MAX];
+    bool is_inner;     /* that field is an inner signature */
     uint64_t unplaced; /* delivered lies that are votes without a view or a name of their value */
     bool has_views;    /* a genuine vote had one */
     bool is_taken_up;  /* a correct replica voted for an unsigned lie, or decided it */

@@ -297,9 +297,10 @@ static void print_counts(const struct tc_described *p, uint32_t row)
     printf("%-28s %-14s %9" PRIu64 "  %-12s %s\n", row > 0 ? is->name : "(no entry)", kind, audit->messages, encoded,
            signatures);
     for (uint32_t i = 0; audit->messages > 0 && i < is->inner_count; i++)
-        printf("    inner signature %s: %" PRIu64 " right, %" PRIu64 " wrong\n", is->inner_names[i],
-               audit->inner_verified[i], audit->inner_refused[i]);
-    if (audit->resolved + audit->unresolved > 0)
+        printf("    inner signature %s: %" PRIu64 " right, %" PRIu64 " wrong%s\n", is->inner_names[i],
+               audit->inner_verified[i], audit->inner_refused[i],
+               audit->inner_verified[i] + audit->inner_refused[i] == 0 ? " (none could be checked)" : "");
+    if (row > 0 && audit->resolved + audit->unresolved > 0)
         printf("    names of values: %" PRIu64 " of a proposal, %" PRIu64 " unknown\n", audit->resolved,
                audit->unresolved);
     if (audit->identical < audit->encoded) {

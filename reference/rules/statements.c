@@ -57,9 +57,8 @@ static bool is_genuine(struct tc_justifier *j, struct reading *r, uint32_t index
         return true;
     if (r->verdicts[index] == UNVERIFIED) {
         const int rc = j->protocol->verify(j->protocol, &j->env, &r->m->statements[index]);
-        /* A receiver need not look into the seals of what a message only carries. */
         const bool is_flawed =
-            index == 0 && j->protocol->has_wrong_inner && j->protocol->has_wrong_inner(j->protocol, r->m->statements);
+            j->protocol->has_wrong_inner && j->protocol->has_wrong_inner(j->protocol, &r->m->statements[index]);
         r->verdicts[index] = rc == TC_ESIGNATURE || is_flawed ? FORGED : GENUINE;
         r->budget--;
     }

@@ -33,6 +33,7 @@
     "  plain = vote('commit', slot, { value = 'x', inner = seal { over = value, named = 'header' } }),\n"              \
     "  qc = certificate('commit', own, { value = 'x', signers = 'of signature',\n"                                     \
     "    sign = eth { over = value, into = 'seals[]' } }),\n"                                                          \
+    "  proof = certificate('commit', slot, { carries = { a = 'commit' } }),\n"                                         \
     "  vc = view_change(slot, { carries = { a = 'prepare', b = 'p' } }) } }\n"                                         \
     "%s\nreturn protocol 'sealed-%u' (p)"
 

@@ -1,4 +1,5 @@
 /* Inner signatures, signers that keys tell, and several names for one value. */
+#include "oracles/judge/lies.h"
 #include "sealed_fixture.h"
 
 /* From replicas 0, 0, 1, 2, 1 and 2. A decision needs one more commit. */
@@ -62,6 +63,49 @@ static void a_wrong_seal_is_evidence_but_justifies_nothing(void **state)
                      0);
 }
 
+#define PROOF "m:with { t = 'proof', a = vote('commit', 0).fields }:sign(0)"
+
+static void carried_seals_are_spoiled_renewed_and_judged(void **state)
+{
+    check_script("", "local proof = " PROOF "\n"
+                     "local function is_signed(x) return x:verify() and x.statements[2]:verify() end\n"
+                     "for _, how in ipairs { 'garbled', 'empty', 'short', 'stranger', 'other bytes', 2 } do\n"
+                     "  local bad = assert(proof:spoil('seal', how, 2))\n"
+                     "  assert(is_signed(bad) and not bad:verify('seal', 2), how)\n"
+                     "  assert(not bad:alter('a.v', { value = 1 }):verify('seal', 2), how)\n"
+                     "end\n"
+                     "local moved = proof:alter('a.x', { value = ('2'):rep(64) })\n"
+                     "assert(is_signed(moved) and moved:verify('seal', 2))\n"
+                     "assert(proof:with_signature('seal', 'abc', 2):signature('seal', 2) == 'abc')\n"
+                     "assert(not proof:spoil 'seal' and not pcall(proof.signature, proof, 'seal', 3))");
+    assert_int_equal(count_findings("justification", "return replace(" ROUND ", " PROOF ")", "0012120", 0), 0);
+    assert_int_equal(
+        count_findings("justification", "return replace(" ROUND ", " PROOF ":spoil('seal', 'empty', 2))", "0012120", 0),
+        0);
+    assert_int_equal(count_findings("justification", "return replace(" ROUND ", " PROOF ":spoil('seal', 'garbled', 2))",
+                                    "0012120", 0),
+                     1);
+}
+
+static void a_seal_that_is_not_read_leaves_the_premise_open(void **state)
+{
+    for (int is_read = 0; is_read < 2; is_read++) {
+        struct chain c;
+        char text[512];
+        chain_open(&c, is_read ? "" : "p.says.p.inner[1].read = function() end");
+        chain_run(&c, is_read ? "return replace(Q)" : "assert(not Q:verify 'author'); return replace(Q)");
+        struct tc_message m = chain_send(&c, 0, 0);
+        struct tc_observation none = {.faults.signed_for.words = {1}};
+        struct tc_lies lies = {.forged = &c.w->ledger.signed_for};
+        struct tc_text t = tc_text_begin(text, sizeof text);
+        m.to = 3;
+        tc_lies_observe(&lies, &(struct tc_oracle_env){.protocol = c.protocol, .faults = &none.faults},
+                        &(struct tc_observation){.kind = TC_OBS_MESSAGE, .message = {&m, false, true}});
+        assert_int_equal(tc_lies_describe(&lies, &t), is_read ? TC_LIES_SHOWN : TC_LIES_OPEN);
+        chain_close(&c);
+    }
+}
+
 static void the_audit_names_what_does_not_fit(void **state)
 {
     char text[TC_AUDIT_TEXT_SIZE];
@@ -102,6 +146,15 @@ static void functions_sign_for_traitors_only(void **state)
     assert_int_equal(c.w->ledger.signed_for.words[0], 3);
     assert_int_equal(c.protocol->leader(c.protocol, c.env.cluster, 0), 2);
     chain_close(&c);
+}
+
+static void a_traitor_cannot_keep_what_was_signed_for_a_correct_replica(void **state)
+{
+    check_script("p.second = function(m, c) m.block, m.seal = '2' .. m.block, hex(c:sign 'x') end",
+                 "local other = P:with { signer = 3 }:perturb()\n"
+                 "local ok, why = pcall(other.sign, other, 0)\n"
+                 "assert(not ok and why:find 'for a correct replica', why)\n"
+                 "assert(P:perturb():sign(0) and vote('commit', 0, other))");
 }
 
 static void signers_are_told_by_keys_and_never_by_links(void **state)
@@ -222,7 +275,11 @@ static void logs_may_shorten_a_value_or_use_another_name(void **state)
         tc_protocol_reset(c.protocol, 0);
         chain_send(&c, 0, 0);
         other.bytes[31] ^= 1;
+        char text[TC_AUDIT_TEXT_SIZE];
+        decide(&c, other, 3, 3, "");
+        assert_non_null(strstr(tc_audit_ask(c.protocol, TC_AUDIT_UNREAD, text), "no decision names"));
         assert_true(is_equal(decide(&c, value, 3, 3, ""), value) && is_equal(decide(&c, other, 3, 3, ""), zero));
+        assert_null(tc_audit_ask(c.protocol, TC_AUDIT_UNREAD, text));
         if (i == 0) {
             assert_true(c.protocol->read_name(c.protocol, chain_send(&c, 1, 1).statements, &name));
             assert_true(is_equal(decide(&c, name, 32, 0, "header"), value));
@@ -263,6 +320,9 @@ int main(void)
         cmocka_unit_test(one_inner_signature_can_be_wrong),
         cmocka_unit_test(a_changed_seal_is_not_repaired),
         cmocka_unit_test(a_wrong_seal_is_evidence_but_justifies_nothing),
+        cmocka_unit_test(carried_seals_are_spoiled_renewed_and_judged),
+        cmocka_unit_test(a_seal_that_is_not_read_leaves_the_premise_open),
+        cmocka_unit_test(a_traitor_cannot_keep_what_was_signed_for_a_correct_replica),
         cmocka_unit_test(the_audit_names_what_does_not_fit),
         cmocka_unit_test(functions_sign_for_traitors_only),
         cmocka_unit_test(signers_are_told_by_keys_and_never_by_links),

@@ -165,7 +165,13 @@ int tc_described_sign(const struct tc_protocol *self, const struct tc_protocol_e
         rc = renew_inner(&c, env, node);
     if (rc == 0)
         rc = fill_fields(&c, env, node);
-    return rc != 0 ? rc : sign_change(&c, env, m, node, out);
+    if (rc == 0)
+        rc = sign_change(&c, env, m, node, out);
+    if (rc == 0 && tc_signers_has_placeholder(c.p, out->statements, arena))
+        return tc_described_fail(c.p, true, (struct tc_slice){NULL, 0}, "c:sign",
+                                 "a traitor's message keeps a signature that was asked for a correct replica, and is "
+                                 "invalid: make it in `fill`, or describe it in `inner`");
+    return rc;
 }
 
 int tc_described_sign_outer(struct tc_edit *e, uint16_t node)

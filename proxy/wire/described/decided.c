@@ -31,6 +31,15 @@ static void set_decided_value(const struct tc_described *p, const struct tc_answ
         memcpy(value->bytes + TC_VALUE_SIZE - answer->suffix.len, answer->suffix.data, answer->suffix.len);
 }
 
+/* The audit of row 0 counts the names in decisions. */
+static struct tc_value resolve_decision(struct tc_described *p, const struct tc_answer *answer)
+{
+    const struct tc_value value = tc_names_find_decided(p, answer);
+    p->audits[0].resolved += value.state == TC_VALUE_BYTES;
+    p->audits[0].unresolved += value.state == TC_VALUE_ABSENT;
+    return value;
+}
+
 /* Calls `decided`, and keeps its first error. */
 static int ask_decided(struct tc_described *p, int function, const struct tc_scope *scope, struct tc_arena *arena,
                        struct tc_answer *out, struct tc_error *err)
@@ -58,7 +67,7 @@ static struct tc_slice strip_line(struct tc_slice line, struct tc_arena *arena)
     return plain ? (struct tc_slice){plain, len} : line;
 }
 
-static void fill_execution(const struct tc_described *p, const struct tc_answer *answer, struct tc_observation *out)
+static void fill_execution(struct tc_described *p, const struct tc_answer *answer, struct tc_observation *out)
 {
     *out = (struct tc_observation){.kind = TC_OBS_EXECUTED, .node = TC_NODE_NONE, .text = ""};
     out->executed.view = answer->view;
@@ -71,7 +80,7 @@ static void fill_execution(const struct tc_described *p, const struct tc_answer 
     /* Where no proposal is read, the logs' own names are compared. A late proposal must not make them differ. */
     const bool is_name = answer->named > 0 || answer->suffix.len > 0;
     if (is_name && !tc_seen_note_decision(p->seen, answer->sequence))
-        out->executed.value = tc_names_find_decided(p, answer);
+        out->executed.value = resolve_decision(p, answer);
     else if (!is_name || !tc_seen_at(p->seen, 0))
         set_decided_value(p, answer, &out->executed.value);
     tc_members_decide(p, &out->executed.value, answer->sequence);

@@ -1,5 +1,6 @@
 #include "inner.h"
 #include "names.h"
+#include "reference/protocol/base.h"
 #include "signers.h"
 
 #include <assert.h>
@@ -76,6 +77,15 @@ void tc_inner_audit(struct tc_described *p, const struct tc_protocol_env *env, c
     }
 }
 
+/* A receiver need not look into a block that a message only reports, and a carrier may leave the seals of votes out. */
+static bool is_binding(struct tc_described *p, const struct tc_statement *s, uint32_t index)
+{
+    struct tc_slice signature;
+    return s->parent == TC_PARENT_NONE ||
+           (p->description->rows[s->type].kind == TC_KIND_VOTE &&
+            tc_inner_read(p, s, index, &p->scratch, &signature) == 0 && signature.len > 0);
+}
+
 /* If most genuine messages have a wrong one, the description is wrong. */
 bool tc_inner_is_wrong(const struct tc_protocol *self, const struct tc_statement *s)
 {
@@ -83,7 +93,7 @@ bool tc_inner_is_wrong(const struct tc_protocol *self, const struct tc_statement
     const struct tc_audit *audit = &p->audits[s->type];
     for (uint32_t i = 0; s->parts && i < self->rows[s->type].inner_count; i++) {
         tc_arena_reset(&p->scratch);
-        if (audit->inner_refused[i] <= audit->inner_verified[i] &&
+        if (audit->inner_refused[i] <= audit->inner_verified[i] && is_binding(p, s, i) &&
             tc_inner_verify(p, p->binding.env, s, i, &p->scratch) == TC_ESIGNATURE)
             return true;
     }
@@ -95,7 +105,9 @@ bool tc_inner_is_wrong(const struct tc_protocol *self, const struct tc_statement
 int tc_inner_get(struct tc_edit *e, uint32_t index, struct tc_slice *signature)
 {
     const int rc = tc_inner_read(tc_described_of(e->protocol), e->m.statements, index, e->arena, signature);
-    return rc == TC_ENOT_FOUND ? tc_edit_refuse(e, "this message lacks that inner signature") : rc;
+    return rc == TC_ENOT_FOUND
+               ? tc_edit_refuse(e, "`read` in the protocol file gives no such signature for this message")
+               : rc;
 }
 
 int tc_inner_check(struct tc_edit *e, uint32_t index)

@@ -1,10 +1,13 @@
+#define _GNU_SOURCE
 #include "signers.h"
 #include "edit.h"
 #include "proxy/base/random.h"
 
 #include <stdlib.h>
 
-#define KEPT 2048 /* results, and makers of signatures; each replaces the one at its place */
+#define KEPT              2048 /* results, and makers of signatures; each replaces the one at its place */
+#define PLACEHOLDERS_KEPT 16
+#define PLACEHOLDER_SIZE  24 /* the first bytes of a signature; base64 needs no padding for them */
 
 struct tc_signers {
     bool is_used;
@@ -16,6 +19,11 @@ struct tc_signers {
         uint64_t signature; /* its hash */
         uint16_t node;
     } makers[KEPT];
+    uint64_t placeholder_count;
+    struct placeholder {
+        uint32_t row;
+        uint8_t bytes[PLACEHOLDER_SIZE];
+    } placeholders[PLACEHOLDERS_KEPT]; /* a ring */
 };
 
 struct tc_signers *tc_signers_new(void)
@@ -193,6 +201,32 @@ uint16_t tc_signers_recover(struct tc_described *p, const struct tc_statement *s
     *maker = (struct maker){hash, node};
     p->signers->is_used = true;
     return node;
+}
+
+void tc_signers_keep_placeholder(struct tc_described *p, uint32_t row, struct tc_slice signature)
+{
+    if (signature.len < PLACEHOLDER_SIZE)
+        return;
+    struct placeholder *kept = &p->signers->placeholders[p->signers->placeholder_count++ % PLACEHOLDERS_KEPT];
+    kept->row = row;
+    memcpy(kept->bytes, signature.data, PLACEHOLDER_SIZE);
+    p->signers->is_used = true;
+}
+
+bool tc_signers_has_placeholder(const struct tc_described *p, const struct tc_statement *s, struct tc_arena *arena)
+{
+    const struct tc_parts *parts = s->parts;
+    for (size_t i = 0; parts && i < p->signers->placeholder_count && i < PLACEHOLDERS_KEPT; i++) {
+        const struct placeholder *kept = &p->signers->placeholders[i];
+        struct tc_slice forms[3] = {{kept->bytes, PLACEHOLDER_SIZE}};
+        if (kept->row != s->type || parts->payload.len == 0 || tc_text_encode(forms[0], true, arena, &forms[1]) != 0 ||
+            tc_text_encode(forms[0], false, arena, &forms[2]) != 0)
+            continue;
+        for (size_t k = 0; k < sizeof forms / sizeof *forms; k++)
+            if (memmem(parts->payload.data, parts->payload.len, forms[k].data, forms[k].len))
+                return true;
+    }
+    return false;
 }
 
 /* ---- names ---- */

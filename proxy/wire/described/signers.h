@@ -51,6 +51,12 @@ int tc_signers_verify(struct tc_described *p, const struct tc_protocol_env *env,
 uint16_t tc_signers_recover(struct tc_described *p, const struct tc_statement *s, struct tc_slice signature,
                             bool is_draft, struct tc_arena *arena);
 
+/* Remembers the invalid signature that c:sign gave for a correct replica's message of this row. */
+void tc_signers_keep_placeholder(struct tc_described *p, uint32_t row, struct tc_slice signature);
+
+/* Whether the statement's payload has a recent one of these, as bytes, hexadecimal digits or base64. */
+bool tc_signers_has_placeholder(const struct tc_described *p, const struct tc_statement *s, struct tc_arena *arena);
+
 /* ---- names ---- */
 
 /* Whether only a replica's key can make it the signer of this statement, and not the link on which it travels. */
