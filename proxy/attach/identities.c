@@ -11,6 +11,7 @@
 #define REASON_SIZE 320
 #define REASONS_MAX 32              /* different ones that are shown; later ones count as the last */
 #define UNKNOWN     TC_REPLICAS_MAX /* index of all diallers that are not known as replicas */
+#define UNFINISHED  "no handshake between replicas has finished so far: check `link` in the protocol file"
 
 struct tc_run_identities {
     struct tc_identity keys[TC_REPLICAS_MAX];
@@ -18,7 +19,7 @@ struct tc_run_identities {
     char reasons[REASONS_MAX][REASON_SIZE];
     uint8_t reason_count;
     bool has_link;                            /* a link between replicas was up */
-    uint64_t unfinished;                      /* handshakes between replicas before that */
+    uint64_t unfinished;                      /* handshakes before that */
     uint8_t unread[UNKNOWN + 1][UNKNOWN + 1]; /* by both nodes: 1 + the index of the reason; 0: the link is read */
 };
 
@@ -119,15 +120,24 @@ static void inform_judge(const struct tc_run_nodes *nodes, const struct tc_obser
         tc_judge_excuse(judge, text);
 }
 
-/* A layer that does not fit the nodes may wait for bytes that never come. True: it is time to say so. */
+/* Nodes may refuse the handshake of a layer that does not fit them. True: it is time to say so. */
 static bool check_handshakes(struct tc_run_nodes *nodes, const struct tc_observation *o)
 {
     struct tc_run_identities *all = nodes->identities;
     const bool is_of_replicas = get_index(nodes, o->node) != UNKNOWN && get_index(nodes, o->peer) != UNKNOWN;
     all->has_link |= o->kind == TC_OBS_LINK_UP && is_of_replicas;
-    if (all->has_link || o->kind != TC_OBS_BROKEN || o->exit.status != TC_EUNREACHABLE || !is_of_replicas)
+    if (all->has_link || o->kind != TC_OBS_BROKEN || o->exit.status != TC_EUNREACHABLE)
         return false;
     return ++all->unfinished == nodes->session->cluster.n;
+}
+
+/* Nodes that are starting also leave handshakes unfinished, so these count only if no link has come up since. */
+void tc_run_identities_end(const struct tc_run_nodes *nodes)
+{
+    if (!nodes->identities || nodes->identities->has_link || nodes->identities->unfinished == 0)
+        return;
+    tc_judge_unread(nodes->session->judge, UNFINISHED);
+    tc_judge_excuse(nodes->session->judge, UNFINISHED);
 }
 
 bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_observation *o,
@@ -137,10 +147,7 @@ bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_obser
     const bool is_broken = o->kind == TC_OBS_BROKEN;
     const int status = is_broken || o->kind == TC_OBS_SPLICED ? o->exit.status : 0;
     if (check_handshakes(nodes, o)) {
-        snprintf(text, TC_RUN_LINK_TEXT_MAX,
-                 "no handshake between replicas has finished so far: check `link` in the protocol file");
-        if (nodes->session->judge)
-            tc_judge_excuse(nodes->session->judge, text);
+        snprintf(text, TC_RUN_LINK_TEXT_MAX, "%s", UNFINISHED);
         return true;
     }
     /* A node that restarts leaves handshakes unfinished, and an attack may refuse them. */

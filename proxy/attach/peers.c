@@ -151,7 +151,9 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
     const struct tc_transport_class *transport = nodes->session->protocol->transport;
     if (!transport || !transport->needs_identities || !nodes->world->has_processes)
         return 0;
-    if (getrandom(nodes->transport_secret, sizeof nodes->transport_secret, 0) < 0)
+    /* The length of a signature in a handshake depends on the secret, so a run that must repeat leaves it zero. */
+    const bool must_repeat = nodes->world->has_virtual_time && !nodes->driver->identities;
+    if (!must_repeat && getrandom(nodes->transport_secret, sizeof nodes->transport_secret, 0) < 0)
         return tc_error_set(err, TC_EIO, "no randomness for encrypted connections: %s", strerror(errno));
     if (!nodes->driver->identities)
         return tc_run_identities_open(nodes, err);

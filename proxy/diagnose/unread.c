@@ -2,6 +2,7 @@
 #include "checks.h"
 
 #include "oracles/facts/unread.h"
+#include "proxy/attach/identities.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 
@@ -91,6 +92,26 @@ static void check_vital(struct tc_run_checks *checks, const struct tc_protocol *
                 what.type);
 }
 
+/* A link of layers that is not read leaves safety open, whatever rows the protocol has. */
+static void check_link(struct tc_run_checks *checks, const struct tc_observation *o)
+{
+    const struct tc_protocol *p = checks->session->protocol;
+    struct tc_run_unread *u = &checks->reading;
+    const uint32_t n = checks->session->cluster.n;
+    /* A run has told the judge itself, and knows the reason. */
+    if (!p->auditor || !p->transport || !p->transport->needs_identities || checks->nodes->identities || o->is_gap ||
+        u->why[0])
+        return;
+    const bool may_be_replicas = o->peer < n && (o->node < n || o->node == TC_NODE_NONE);
+    if (p->stream ? !may_be_replicas : !is_genuine(checks, o->node, o->peer))
+        return;
+    snprintf(
+        u->why, sizeof u->why,
+        "a link of replica %u was not opened%s; only the trace of a run with the replicas' identities has plaintext",
+        o->peer, p->stream ? "" : ", or `frame` does not fit its bytes");
+    u->has_failed = true; /* turncoat may have closed connections before it gave up */
+}
+
 void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observation *observation)
 {
     struct tc_run_unread *u = &checks->reading;
@@ -98,6 +119,8 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
     if (observation->kind == TC_OBS_FAULTS)
         u->faults = observation->faults;
     tc_run_logs_observe(checks, observation);
+    if (observation->kind == TC_OBS_SPLICED)
+        check_link(checks, observation);
     const struct tc_protocol *p = m || observation->kind == TC_OBS_SPLICED ? find_judged(checks) : NULL;
     if (!p)
         return;
@@ -112,8 +135,6 @@ void tc_run_unread_observe(struct tc_run_checks *checks, const struct tc_observa
         const char *failure = tc_audit_get_failures(p).framing;
         if (observation->exit.status != 0)
             failure = observation->text;
-        else if (p->stream)
-            failure = "its link was not opened; only the trace of a run with the replicas' identities has plaintext";
         if (failure)
             snprintf(u->why, sizeof u->why, "what replica %u sends to replica %u is forwarded unread: %s",
                      observation->node, observation->peer, failure);
@@ -199,6 +220,15 @@ static bool is_stalled(const struct tc_run_checks *checks, const struct tc_proto
     return true;
 }
 
+/* Whether no message of a link with streams decodes. A stream without varints is then cut wrongly, and stalls. */
+static bool is_miscut(const struct tc_run_checks *checks, const struct tc_protocol *p)
+{
+    for (size_t i = 0; i < TC_UNREAD_BUCKETS; i++)
+        if (checks->reading.buckets[i].decoded > 0)
+            return false;
+    return p->stream && find_judged(checks);
+}
+
 /* What a failing function or adapter has hidden or held back looks like a replica that does nothing. */
 static void excuse_failures(const struct tc_run_checks *checks, const struct tc_protocol *p, uint64_t now_ns)
 {
@@ -210,6 +240,8 @@ static void excuse_failures(const struct tc_run_checks *checks, const struct tc_
     }
     if (is_misframed(checks, text))
         tc_judge_unread(judge, text);
+    if (is_miscut(checks, p))
+        tc_judge_excuse(judge, "no message between replicas decodes: check `types` of the link, and `schema`");
     if (checks->reading.has_failed)
         tc_judge_excuse(judge, checks->reading.why);
     const struct tc_audit_failures failures = tc_audit_get_failures(p);
@@ -241,6 +273,8 @@ const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, cha
     add_unframed(checks->session);
     if (checks->pass_through)
         return NULL;
+    if (checks->nodes)
+        tc_run_identities_end(checks->nodes);
     excuse_failures(checks, p, now_ns);
     if (tc_run_unread_messages(checks, text) || tc_audit_ask(p, TC_AUDIT_UNREAD, text))
         tc_judge_unread(checks->session->judge, text);
