@@ -215,6 +215,9 @@ static void apply_link(struct tc_reader *r, struct tc_description *d, struct tc_
     d->frame.kind = TC_FRAME_PIECE;
     if (link->compression)
         link->layers[link->layer_count++] = &tc_compression_layer;
+    _Static_assert(TC_TYPED_MESSAGES_MAX <= TC_LINK_STREAMS_MAX, "each entry of `types` may name a stream");
+    for (uint32_t i = 0; i < d->named_count; i++)
+        link->streams[link->stream_count++] = d->named[i].key;
     if (d->codec && d->named_count == 0)
         d->named[d->named_count++].key = "*";
     if (!d->codec) /* nothing is decoded, but names may have rows */

@@ -64,7 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int status = start == START_WIRE ? 0 : libp2p_pair_shake_hands(&p, tc_cursor_bytes(&c, more));
     if (start == START_STREAMS) {
         libp2p_pair_open_stream(&p, 0, 1, "/meshsub/1.2.0");
-        libp2p_pair_open_stream(&p, 1, 2, "/sync/1");
+        libp2p_pair_open_stream(&p, 1, 2, options & 64 ? "/votes" : "/sync/1");
     }
     while (status == 0 && !p.io.is_unread && tc_cursor_left(&c) > 0) {
         const unsigned code = tc_cursor_u8(&c), len = tc_cursor_u8(&c);

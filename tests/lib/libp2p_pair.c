@@ -16,10 +16,18 @@ static void require_success(int status)
 
 void libp2p_pair_init(struct libp2p_pair *p, uint64_t number)
 {
+    libp2p_pair_init_compressed(p, number, NULL);
+}
+
+void libp2p_pair_init_compressed(struct libp2p_pair *p, uint64_t number, const struct tc_compression *compression)
+{
     *p = (struct libp2p_pair){.link = {.name = "libp2p",
                                        .layers = {&tc_multistream_layer, &tc_noise_layer, &tc_multistream_layer,
-                                                  &tc_yamux_layer, &tc_gossipsub_layer},
-                                       .layer_count = 5}};
+                                                  &tc_yamux_layer, &tc_gossipsub_layer, &tc_compression_layer},
+                                       .layer_count = compression ? 6 : 5,
+                                       .compression = compression,
+                                       .streams = {"/votes"},
+                                       .stream_count = 1}};
     for (uint8_t side = 0; side < 2; side++) {
         const uint8_t secrets[3][32] = {{1, 1, side}, {2, 2, side}, {3, 3, side}};
         require_success(
@@ -32,6 +40,7 @@ void libp2p_pair_init(struct libp2p_pair *p, uint64_t number)
                                                .link = &p->link,
                                                .identities = p->identities,
                                                .identity_count = 2,
+                                               .shared = &p->shared,
                                                .traitors = &p->traitors};
     p->transport = tc_link_transport.create(&config);
     require_success(tc_link_transport.start(p->transport, &p->io, &p->err));
@@ -40,6 +49,7 @@ void libp2p_pair_init(struct libp2p_pair *p, uint64_t number)
 void libp2p_pair_free(struct libp2p_pair *p)
 {
     tc_link_transport.destroy(p->transport);
+    tc_bytes_free(&p->shared);
     for (unsigned side = 0; side < 2; side++) {
         tc_bytes_free(&p->io.wire[side]);
         tc_bytes_free(&p->io.frames[side]);

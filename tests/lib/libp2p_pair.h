@@ -13,6 +13,7 @@ struct libp2p_pair {
     struct tc_link link;
     struct tc_identity identities[2];
     struct tc_nodeset traitors;
+    struct tc_bytes shared;
     bool is_per_byte; /* the transport gets one byte at a time, and Noise has a message for each byte */
     struct tc_transport *transport;
     struct tc_transport_io io;
@@ -21,8 +22,10 @@ struct libp2p_pair {
     struct tc_bytes plain[2]; /* what this node has decrypted */
 };
 
-/* Starts the transport. The pair must not move afterwards. */
+/* Starts the transport, on which the streams of "/votes" carry messages. The pair must not move afterwards. */
 void libp2p_pair_init(struct libp2p_pair *p, uint64_t number);
+/* The same with a layer of compression, unless `compression` is NULL. */
+void libp2p_pair_init_compressed(struct libp2p_pair *p, uint64_t number, const struct tc_compression *compression);
 void libp2p_pair_free(struct libp2p_pair *p);
 
 /* In these functions the node at `side` sends something. They return the transport's status. */

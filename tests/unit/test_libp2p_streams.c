@@ -1,6 +1,7 @@
 /* yamux and gossipsub under the actions of an attack. Node 0 sends, and the test stands for the engine. */
 #include "proxy/base/nodeset.h"
 #include "proxy/wire/link/gossipsub.h"
+#include "proxy/wire/schema/compression.h"
 #include "tests/lib/libp2p_pair.h"
 
 #include <setjmp.h>
@@ -413,6 +414,38 @@ static void a_traitor_gets_nothing_in_its_own_name(void **state)
     assert_int_equal(announce_message(write_peer(0)), 3);
 }
 
+static void a_dropped_compressed_message_is_not_announced(void **state)
+{
+    free_pair(state);
+    libp2p_pair_init_compressed(&pair, 1, tc_compression_find("snappy"));
+    assert_int_equal(libp2p_pair_shake_hands(&pair, TEXT("")), 0);
+    pair.plain[0].len = pair.plain[1].len = 0;
+    open_stream(GOSSIP, "/meshsub/1.1.0");
+    publish_data(write_peer(0), TEXT("\3\10yes"));
+    assert_bytes(find_piece(0).payload, TEXT("yes"));
+    drop_piece(0);
+    assert_int_equal(announce_message(write_peer(0)), 0);
+}
+
+static void a_named_stream_ends_after_its_last_message(void **state)
+{
+    (void)state;
+    const struct tc_piece built = {.flags = TC_PIECE_MESSAGE, .name = TEXT("/votes"), .payload = TEXT("w")};
+    open_stream(THIRD, "/votes");
+    send_data(THIRD, TEXT("\1x\1y\1z"));
+    send_update(0, THIRD, YAMUX_FIN, 0);
+    drop_piece(1);
+    deliver_piece(find_piece(2), 0);
+    deliver_piece(change_piece(2, 0), 0);
+    deliver_piece(built, 0);
+    assert_int_equal(got[1][THIRD].flags, 0);
+    deliver_piece(find_piece(0), 0);
+    assert_int_equal(got[1][THIRD].flags, YAMUX_FIN);
+    deliver_piece(built, TC_EUNSUPPORTED);
+    assert_stream(THIRD, "\1z\2no\1w\1x");
+    assert_int_equal(libp2p_pair_send_data(&pair, 1, THIRD, TEXT("\x81\x80\x80\x10")), TC_EUNSUPPORTED);
+}
+
 static void rpcs_have_a_limit(void **state)
 {
     (void)state;
@@ -449,6 +482,8 @@ int main(void)
         WHOLE_AND_PER_BYTE(a_built_message_waits_for_the_next_stream),
         WHOLE(a_dropped_message_is_not_announced_during_the_attack),
         WHOLE(a_traitor_gets_nothing_in_its_own_name),
+        WHOLE(a_dropped_compressed_message_is_not_announced),
+        WHOLE_AND_PER_BYTE(a_named_stream_ends_after_its_last_message),
         WHOLE_AND_PER_BYTE(rpcs_have_a_limit),
         WHOLE(streams_have_a_limit),
     };

@@ -63,6 +63,24 @@ static int receive_piece(struct tc_layer *l, unsigned side, const struct tc_piec
     return tc_layer_up(l, side, &opened);
 }
 
+/* Puts the compressed bytes and the inner envelope back. Returns the digest; NULL: the envelope is absent or damaged.
+ */
+static const uint8_t *open_envelope(struct tc_piece *piece)
+{
+    struct tc_cursor envelope = tc_cursor_over(piece->envelope);
+    const size_t size = tc_cursor_u32(&envelope);
+    const struct tc_slice digest = tc_cursor_bytes(&envelope, DIGEST_SIZE);
+    piece->payload = tc_cursor_bytes(&envelope, size);
+    piece->envelope = tc_cursor_ok(&envelope) ? tc_cursor_rest(&envelope) : (struct tc_slice){0};
+    return tc_cursor_ok(&envelope) ? digest.data : NULL;
+}
+
+static void restore_piece(struct tc_piece *piece)
+{
+    if (is_compressed(piece))
+        open_envelope(piece);
+}
+
 static int send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
 {
     struct compression_layer *c = (struct compression_layer *)l;
@@ -71,13 +89,9 @@ static int send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *
     packed.flags &= (uint8_t)~TC_PIECE_PLAIN;
     if (!is_compressed(piece))
         return tc_layer_down(l, side, &packed);
-    struct tc_cursor envelope = tc_cursor_over(piece->envelope);
-    const size_t size = tc_cursor_u32(&envelope);
-    const struct tc_slice came = tc_cursor_bytes(&envelope, DIGEST_SIZE);
-    packed.payload = tc_cursor_bytes(&envelope, size);
-    packed.envelope = tc_cursor_ok(&envelope) ? tc_cursor_rest(&envelope) : (struct tc_slice){0};
+    const uint8_t *came = open_envelope(&packed);
     crypto_generichash(digest, sizeof digest, piece->payload.data, piece->payload.len, NULL, 0);
-    if (tc_cursor_ok(&envelope) && memcmp(digest, came.data, sizeof digest) == 0)
+    if (came && memcmp(digest, came, sizeof digest) == 0)
         return tc_layer_down(l, side, &packed);
     empty_buffer(&c->packed);
     const int status = tc_compress(l->link->compression, piece->payload, &c->packed);
@@ -99,5 +113,6 @@ const struct tc_layer_class tc_compression_layer = {
     .size = sizeof(struct compression_layer),
     .receive = receive_piece,
     .send = send_piece,
+    .restore = restore_piece,
     .destroy = destroy_layer,
 };

@@ -107,7 +107,7 @@ static int receive_rpc(struct tc_gossipsub *g, unsigned from, const struct tc_pi
 
 static int receive_piece(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
 {
-    if (piece->flags & TC_PIECE_MESSAGE)
+    if ((piece->flags & (TC_PIECE_MESSAGE | TC_PIECE_DIRECT)) == TC_PIECE_MESSAGE)
         return receive_rpc((struct tc_gossipsub *)l, side, piece);
     return tc_layer_up(l, side, piece);
 }
@@ -115,6 +115,8 @@ static int receive_piece(struct tc_layer *l, unsigned side, const struct tc_piec
 static int send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
 {
     int status;
+    if (tc_yamux_is_direct(l->lower, piece))
+        return tc_layer_down(l, side, piece);
     if (piece->flags & TC_PIECE_MESSAGE)
         status = tc_gossipsub_send_message((struct tc_gossipsub *)l, side, piece);
     else if (tc_libp2p_is_equal(piece->name, TC_GOSSIPSUB_OTHER))
@@ -130,7 +132,7 @@ static int send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *
 static void drop_piece(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
 {
     tc_yamux_count_message(l->lower, side, piece->stream, -1);
-    if (piece->flags & TC_PIECE_MESSAGE) {
+    if ((piece->flags & (TC_PIECE_MESSAGE | TC_PIECE_DIRECT)) == TC_PIECE_MESSAGE) {
         const struct tc_pubsub_message message = tc_gossipsub_read_original(piece);
         tc_gossipsub_note_dropped((struct tc_gossipsub *)l, side, &message);
     }

@@ -81,6 +81,9 @@ struct tc_layer_class {
     /* An attack has dropped or replaced this piece, which the engine got from `side`. Every layer is told. */
     void (*drop)(struct tc_layer *l, unsigned side, const struct tc_piece *piece);
 
+    /* Turns a piece that this layer has handed up into the one that it got, for the `drop` of the layers below. */
+    void (*restore)(struct tc_piece *piece);
+
     /* As tc_transport_class.drop_waiting. */
     void (*drop_waiting)(struct tc_layer *l, unsigned side);
 

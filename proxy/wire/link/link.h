@@ -6,6 +6,7 @@
 
 #define TC_LINK_LAYERS_MAX       10
 #define TC_LINK_CAPABILITIES_MAX 32
+#define TC_LINK_STREAMS_MAX      32
 #define TC_LINK_PREAMBLE_MAX     256 /* bytes */
 
 /* A capability of RLPx. The number of its codes is not on the wire. */
@@ -40,6 +41,8 @@ struct tc_link {
     enum tc_message_id message_id;
     bool keeps_ids;   /* a changed message keeps its sequence number, so a node accepts only one version */
     char pubsub[128]; /* how further names of gossipsub's streams begin; "": there are none */
+    const char *streams[TC_LINK_STREAMS_MAX]; /* protocols whose streams carry messages, each behind a varint */
+    size_t stream_count;
 };
 
 /* The index-th layer of layers.def; NULL: there are no more. */

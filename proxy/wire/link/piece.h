@@ -21,12 +21,13 @@
 #define TC_PIECE_DIALLER "turncoat/dialler"
 
 enum tc_piece_flag {
-    TC_PIECE_OPEN = 1,    /* the sender opens or accepts the stream, before the payload */
-    TC_PIECE_END = 2,     /* the sender closes its half of the stream, after the payload */
-    TC_PIECE_RESET = 4,   /* the sender aborts the stream */
-    TC_PIECE_MESSAGE = 8, /* the payload is one whole message of the application, which a schema can read */
-    TC_PIECE_PLAIN = 16,  /* the layer of compression could not read the payload, and leaves it as it is */
-    TC_PIECE_SAME_ID = 32 /* a script asks that the changed message keep its id */
+    TC_PIECE_OPEN = 1,     /* the sender opens or accepts the stream, before the payload */
+    TC_PIECE_END = 2,      /* the sender closes its half of the stream, after the payload */
+    TC_PIECE_RESET = 4,    /* the sender aborts the stream */
+    TC_PIECE_MESSAGE = 8,  /* the payload is one whole message of the application, which a schema can read */
+    TC_PIECE_PLAIN = 16,   /* the layer of compression could not read the payload, and leaves it as it is */
+    TC_PIECE_SAME_ID = 32, /* a script asks that the changed message keep its id */
+    TC_PIECE_DIRECT = 64   /* the message has a stream of its own protocol, and is not published by gossipsub */
 };
 
 /* A message, or some bytes of a stream. The slices are borrowed until the call that gets the piece returns. */

@@ -195,12 +195,13 @@ static int move_wire(struct tc_stack *s, unsigned side)
     return status;
 }
 
-static bool are_layers_open(const struct tc_stack *s)
+/* The lowest layer whose handshake is not finished; NULL: none. */
+static const struct tc_layer *find_unopened(const struct tc_stack *s)
 {
     for (const struct tc_layer *l = s->bottom; l; l = l->upper)
         if (l->class->is_open && !l->class->is_open(l))
-            return false;
-    return true;
+            return l;
+    return NULL;
 }
 
 /* Flushes the layers unless the call has failed with `status`, and hands out the bytes for the wire in any case. */
@@ -213,7 +214,7 @@ static int finish_call(struct tc_stack *s, int status, struct tc_error *err)
         if (move_wire(s, side))
             status = TC_EMEMORY;
     if (!s->is_open && status == 0)
-        s->is_open = are_layers_open(s);
+        s->is_open = !find_unopened(s);
     if (status)
         tc_error_set(err, status, "%s", s->err.code == status ? s->err.text : tc_error_text(status));
     if (s->has_note)
@@ -303,11 +304,24 @@ static int receive_bytes(struct tc_transport *t, unsigned side, struct tc_slice 
     return finish_call(s, receive_at(s, s->bottom, side, &(struct tc_piece){.payload = wire}), err);
 }
 
+/* A node has given up on bytes that a layer took for the beginning of its handshake, and has kept back. */
+static int check_kept(struct tc_stack *s)
+{
+    const struct tc_layer *l = find_unopened(s);
+    const struct tc_stack_tap *tap = &s->taps[TC_TAP_WIRE];
+    if (!l || l->class->role != TC_LAYER_SECURITY || tap->waiting[0].len + tap->waiting[1].len == 0)
+        return 0;
+    return tc_error_set(&s->err, TC_EUNSUPPORTED,
+                        "the nodes' first bytes are no whole handshake of %s: check `link` in the protocol file",
+                        l->class->name);
+}
+
 static int end_side(struct tc_transport *t, unsigned side, struct tc_transport_io *io, struct tc_error *err)
 {
     struct tc_stack *s = &t->stack;
-    bool has_ended = false;
-    int status = 0;
+    int status = check_kept(s);
+    bool has_ended = status != 0;
+    s->io = has_ended ? io : NULL;
     for (struct tc_layer *l = s->bottom; l && status == 0; l = l->upper) {
         if (!l->class->end)
             continue;
@@ -347,9 +361,12 @@ static void drop_frame(struct tc_transport *t, unsigned side, struct tc_slice fr
     struct tc_piece piece;
     if (!t->stack.has_names || tc_piece_read(frame, &piece))
         return;
-    for (struct tc_layer *l = t->stack.top; l; l = l->lower)
+    for (struct tc_layer *l = t->stack.top; l; l = l->lower) {
         if (l->class->drop)
             l->class->drop(l, side, &piece);
+        if (l->class->restore)
+            l->class->restore(&piece);
+    }
 }
 
 static void drop_waiting(struct tc_transport *t, unsigned side)

@@ -77,6 +77,10 @@ static int name_dialler(struct tc_stack *s)
     }
     if (owner != TC_NODE_NONE)
         return report_dialler(s, owner);
+    char id[TC_IDENTITY_ID_SIZE];
+    tc_link_write_id(s->config.link, proved, id);
+    s->config.nodes[0] = TC_CLIENT_FIRST;
+    tc_layer_note(s->bottom, 0, "no replica's `identity` has the dialler's id %.53s, so it counts as a client", id);
     crypto_generichash(seed, sizeof seed, proved->public_key, proved->public_len, s->config.secret,
                        sizeof s->config.secret);
     const int status = tc_identity_make(proved->kind, seed, &s->identities[0]);

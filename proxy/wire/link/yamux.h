@@ -1,5 +1,5 @@
 /* The state of the layer yamux. yamux.c has its frames and windows, and yamux_streams.c what the streams carry. The
- * layer gossipsub calls the last two functions. */
+ * layer gossipsub calls the last three functions. */
 #ifndef TC_LINK_YAMUX_H
 #define TC_LINK_YAMUX_H
 
@@ -12,6 +12,7 @@
 enum tc_yamux_content {
     TC_YAMUX_BYTES = 0, /* The engine gets pieces as they come. */
     TC_YAMUX_APART,     /* The bytes pass apart from attacks. */
+    TC_YAMUX_MESSAGES,  /* The engine gets each record as a piece with TC_PIECE_DIRECT. */
     TC_YAMUX_RECORDS    /* gossipsub gets each RPC as a piece with TC_PIECE_MESSAGE. */
 };
 
@@ -24,6 +25,7 @@ struct tc_yamux_half {
     uint64_t held;                /* bytes that an attack has not delivered yet; of records: messages */
     uint64_t offset;              /* of the next byte to deliver */
     struct tc_yamux_early *early; /* pieces that have overtaken that byte, in their order */
+    struct tc_bytes pending;      /* of TC_YAMUX_MESSAGES: a byte for each message from `offset` on; 1: it is held */
 
     struct tc_bytes queue; /* from `sent` on, bytes that wait for the receiver's window */
     size_t sent;
@@ -58,6 +60,7 @@ struct tc_yamux_side {
     uint64_t held; /* the sums over its halves */
     size_t queued;
 
+    bool has_messages;       /* it has sent on a stream of TC_YAMUX_MESSAGES */
     uint32_t record_stream;  /* the stream on which it has sent its latest record; 0: none */
     struct tc_bytes records; /* records of an attack that wait for such a stream */
 };
@@ -98,6 +101,9 @@ int tc_yamux_send_piece(struct tc_layer *l, unsigned side, const struct tc_piece
 void tc_yamux_drop_piece(struct tc_layer *l, unsigned side, const struct tc_piece *piece);
 void tc_yamux_drop_waiting(struct tc_layer *l, unsigned side);
 bool tc_yamux_can_send(const struct tc_layer *l, unsigned side);
+
+/* Whether a piece from the engine is a message for a stream of its own protocol. */
+bool tc_yamux_is_direct(const struct tc_layer *l, const struct tc_piece *piece);
 
 /* Counts a message of a stream of records that goes to the engine (1) or has come back (-1). The end of the stream
  * waits for those in between. */

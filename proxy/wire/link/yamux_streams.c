@@ -3,7 +3,8 @@
  * was declined first.
  *
  * The messages of most protocols are unknown, so an attack gets pieces of bytes. The receiver must still get a prefix
- * of what a correct node has sent. Therefore pieces are delivered once and in order, and a gap resets the stream. */
+ * of what a correct node has sent. Therefore pieces are delivered once and in order, and a gap resets the stream.
+ * The streams that the link names are cut into messages instead, with which an attack can do anything. */
 #include "yamux.h"
 
 #include "proxy/base/random.h"
@@ -15,7 +16,7 @@
 #define EARLY_MAX    4096              /* pieces that may wait between a gap and a further piece */
 #define PARTIAL_KEPT ((size_t)2 << 20) /* bytes of an empty buffer that stay allocated */
 
-/* The envelope of a piece of bytes. */
+/* The envelope of a piece of bytes. That of a message has its number in the stream as the offset. */
 struct place {
     uint64_t offset, len;
     uint64_t digest; /* of the bytes */
@@ -48,13 +49,24 @@ static bool has_word(struct tc_slice name, const char *word)
     return false;
 }
 
+/* The index of the name in tc_link.streams; -1: none. */
+static int find_protocol(const struct tc_link *link, struct tc_slice name)
+{
+    for (size_t i = 0; i < link->stream_count; i++)
+        if (tc_libp2p_is_equal(name, tc_libp2p_wrap_text(link->streams[i])))
+            return (int)i;
+    return -1;
+}
+
 static enum tc_yamux_content classify_protocol(const struct tc_layer *l, struct tc_slice name)
 {
     if (has_word(name, "/ipfs/ping/") || has_word(name, "/ipfs/id/") || has_word(name, "/p2p/id/"))
         return TC_YAMUX_APART;
     const bool is_pubsub = has_word(name, "meshsub") || has_word(name, "floodsub") || has_word(name, "gossipsub") ||
                            (l->link->pubsub[0] && tc_libp2p_has_prefix(name, tc_libp2p_wrap_text(l->link->pubsub)));
-    return is_pubsub && l->upper && l->upper->class == &tc_gossipsub_layer ? TC_YAMUX_RECORDS : TC_YAMUX_BYTES;
+    if (is_pubsub && l->upper && l->upper->class == &tc_gossipsub_layer)
+        return TC_YAMUX_RECORDS;
+    return find_protocol(l->link, name) >= 0 ? TC_YAMUX_MESSAGES : TC_YAMUX_BYTES;
 }
 
 static int follow_line(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, struct tc_slice line)
@@ -152,7 +164,8 @@ static int release_records(struct tc_yamux *y, unsigned from)
 
 bool tc_yamux_can_send(const struct tc_layer *l, unsigned side)
 {
-    return find_present_stream((const struct tc_yamux *)l, !side) != NULL;
+    const struct tc_yamux *y = (const struct tc_yamux *)l;
+    return y->sides[!side].has_messages || find_present_stream(y, !side);
 }
 
 void tc_yamux_count_message(struct tc_layer *l, unsigned from, uint32_t stream, int change)
@@ -163,13 +176,10 @@ void tc_yamux_count_message(struct tc_layer *l, unsigned from, uint32_t stream, 
         change_held(y, s, from, change);
 }
 
-int tc_yamux_send_record(struct tc_layer *l, unsigned side, uint32_t stream, const struct tc_slice *parts, size_t count)
+/* `s` NULL: the record waits for the next stream of gossipsub. */
+static int write_record(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, const struct tc_slice *parts,
+                        size_t count)
 {
-    struct tc_yamux *y = (struct tc_yamux *)l;
-    const unsigned from = !side;
-    struct tc_yamux_stream *s = find_record_stream(y, from, stream);
-    if (!s)
-        s = find_present_stream(y, from);
     size_t len = 0;
     for (size_t i = 0; i < count; i++)
         len += parts[i].len;
@@ -181,11 +191,18 @@ int tc_yamux_send_record(struct tc_layer *l, unsigned side, uint32_t stream, con
     for (size_t i = 0; status == 0 && i <= count; i++) {
         const struct tc_slice part = i == 0 ? length : parts[i - 1];
         if (is_direct)
-            status = tc_layer_down_bytes(l, side, part);
+            status = tc_layer_down_bytes(&y->base, !from, part);
         else
             status = s ? tc_yamux_queue_bytes(y, s, from, part) : tc_bytes_append(&y->sides[from].records, part);
     }
     return status;
+}
+
+int tc_yamux_send_record(struct tc_layer *l, unsigned side, uint32_t stream, const struct tc_slice *parts, size_t count)
+{
+    struct tc_yamux *y = (struct tc_yamux *)l;
+    struct tc_yamux_stream *s = find_record_stream(y, !side, stream);
+    return write_record(y, s ? s : find_present_stream(y, !side), !side, parts, count);
 }
 
 /* ---- pieces of bytes ---- */
@@ -281,10 +298,92 @@ static int settle_piece(struct tc_yamux *y, uint32_t stream, unsigned from, cons
     return status;
 }
 
+/* ---- messages on a stream of their own ---- */
+
+/* A built message has only its name, which may be a topic. The run's shared memory tells them apart: it has a byte
+ * with the index of each protocol that has had a stream. */
+static bool is_seen(const struct tc_bytes *shared, int protocol)
+{
+    return shared && shared->len > 0 && protocol >= 0 && memchr(shared->data, protocol, shared->len);
+}
+
+bool tc_yamux_is_direct(const struct tc_layer *l, const struct tc_piece *piece)
+{
+    return (piece->flags & TC_PIECE_DIRECT) ||
+           (piece->envelope.len == 0 && is_seen(l->config->shared, find_protocol(l->link, piece->name)));
+}
+
+static int hand_up_messages(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, struct tc_slice *rest)
+{
+    struct tc_yamux_half *h = &s->halves[from];
+    struct tc_bytes *shared = y->base.config->shared;
+    struct place place = {0};
+    struct tc_piece piece = {.stream = s->id,
+                             .flags = TC_PIECE_MESSAGE | TC_PIECE_DIRECT,
+                             .name = tc_bytes_slice(&s->name),
+                             .envelope = {(const uint8_t *)&place, sizeof place}};
+    const uint8_t protocol = (uint8_t)find_protocol(y->base.link, piece.name);
+    int status = shared && !is_seen(shared, protocol) ? tc_bytes_append(shared, (struct tc_slice){&protocol, 1}) : 0;
+    int64_t size = 0;
+    y->sides[from].has_messages = true;
+    if (h->held == 0) {
+        h->offset += h->pending.len;
+        h->pending.len = 0;
+    }
+    while (status == 0 && (size = tc_libp2p_read_record(*rest, TC_PIECE_PAYLOAD_MAX, &piece.payload)) > 0) {
+        tc_libp2p_take(rest, (size_t)size);
+        place.offset = h->offset + h->pending.len;
+        place.check = compute_check(&y->base, s->id, from, &place);
+        change_held(y, s, from, 1);
+        status = tc_bytes_append(&h->pending, TC_LIBP2P_TEXT("\1")) ? TC_EMEMORY : tc_layer_up(&y->base, from, &piece);
+    }
+    if (size != TC_FRAME_MALFORMED)
+        return status;
+    return tc_error_set(y->base.err, TC_EUNSUPPORTED,
+                        "expected a varint length of at most 32 MiB in the stream %.80s of `types`",
+                        y->base.link->streams[protocol]);
+}
+
+/* The end of the stream no longer waits for this message. Its copies do not count again. */
+static void settle_message(struct tc_yamux *y, unsigned from, const struct tc_piece *piece)
+{
+    struct tc_yamux_stream *s = tc_yamux_find_stream(y, piece->stream);
+    struct place place;
+    if (!s || !read_place(&y->base, from, piece, &place))
+        return;
+    struct tc_yamux_half *h = &s->halves[from];
+    if (h->held > 0 && place.offset >= h->offset && place.offset - h->offset < h->pending.len) {
+        change_held(y, s, from, -h->pending.data[place.offset - h->offset]);
+        h->pending.data[place.offset - h->offset] = 0;
+    }
+}
+
+static bool can_take_message(const struct tc_yamux_stream *s, unsigned from, struct tc_slice name)
+{
+    return s && s->content == TC_YAMUX_MESSAGES && s->halves[from].has_data && !s->halves[from].is_end_forwarded &&
+           tc_libp2p_is_equal(tc_bytes_slice(&s->name), name);
+}
+
+/* A message without a stream takes the latest open one of its protocol, if possible one that the sender has opened. */
+static int send_message(struct tc_yamux *y, unsigned from, const struct tc_piece *piece)
+{
+    struct tc_yamux_stream *s = tc_yamux_find_stream(y, piece->stream);
+    for (size_t i = 0; piece->stream == 0 && i < y->stream_count; i++)
+        if (can_take_message(y->streams[i], from, piece->name) &&
+            (!s || s->opener != from || y->streams[i]->opener == from))
+            s = y->streams[i];
+    settle_message(y, from, piece);
+    return can_take_message(s, from, piece->name) ? write_record(y, s, from, &piece->payload, 1) : TC_EUNSUPPORTED;
+}
+
+/* ---- all streams ---- */
+
 int tc_yamux_send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
 {
     struct tc_yamux *y = (struct tc_yamux *)l;
     struct place place;
+    if (tc_yamux_is_direct(l, piece))
+        return send_message(y, !side, piece);
     if (!read_place(l, !side, piece, &place))
         return TC_EUNSUPPORTED;
     if (!tc_layer_is_traitor(l, !side) && place.digest != tc_random_fold_bytes(0, piece->payload))
@@ -295,7 +394,9 @@ int tc_yamux_send_piece(struct tc_layer *l, unsigned side, const struct tc_piece
 void tc_yamux_drop_piece(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
 {
     struct place place;
-    if (read_place(l, side, piece, &place))
+    if (piece->flags & TC_PIECE_DIRECT)
+        settle_message((struct tc_yamux *)l, side, piece);
+    else if (read_place(l, side, piece, &place))
         settle_piece((struct tc_yamux *)l, piece->stream, side, &place, NULL);
 }
 
@@ -311,8 +412,6 @@ void tc_yamux_drop_waiting(struct tc_layer *l, unsigned side)
     }
 }
 
-/* ---- all streams ---- */
-
 /* Handles the start of `rest`, and leaves an incomplete line or record in it. */
 static int consume_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from, struct tc_slice *rest)
 {
@@ -322,6 +421,8 @@ static int consume_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned 
     s->halves[from].has_data = true;
     if (s->content == TC_YAMUX_RECORDS)
         return hand_up_records(y, s, from, rest);
+    if (s->content == TC_YAMUX_MESSAGES)
+        return hand_up_messages(y, s, from, rest);
     const struct tc_slice bytes = tc_libp2p_take(rest, rest->len);
     return s->content == TC_YAMUX_APART ? tc_yamux_queue_bytes(y, s, from, bytes) : hand_up_bytes(y, s, from, bytes);
 }
@@ -367,6 +468,7 @@ void tc_yamux_free_stream(struct tc_yamux *y, struct tc_yamux_stream *s)
         y->buffered -= h->partial.len;
         tc_bytes_free(&h->queue);
         tc_bytes_free(&h->partial);
+        tc_bytes_free(&h->pending);
     }
     tc_bytes_free(&s->name);
     free(s);

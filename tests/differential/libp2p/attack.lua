@@ -7,6 +7,7 @@ end
 
 local actions = {
   drop = function() return drop() end,
+  late = function() return delay(0.05) end,
   copy = function() return duplicate(2) end,
   replay = function(c, m) c:send(m:copy()) end,
   change = function(_, m) return replace(change(m), m) end,
@@ -23,7 +24,7 @@ local actions = {
 return attack "by-name" {
   summary = "Acts on messages and streams by their names.", kinds = "all", traitors = function() return { 0 } end,
   on_message = function(c, m)
-    local action = actions[m.path == "topic" and m.type or m.path]
+    local action = actions[m.type] or m:has("path") and actions[m.path]
     if action then return action(c, m) end
   end,
 }

@@ -10,6 +10,8 @@ A peer's arguments are its secret key and its options, in the order of its prefe
     receive                the kind, hash and origin of the other peer's next message
     call PROTOCOLS SIZE    "done"; it sends that many bytes on a new stream, closes its half, and reads to the end
     result PROTOCOLS       the size and hash of what that call has read, or "failed"
+    tell KIND…             "done"; it sends these messages on a new stream, or on bare Noise, and closes that (Go only)
+    hear                   the kind of the next such message, or "EOF"
 """
 import os
 import signal
@@ -26,6 +28,8 @@ HERE = Path(__file__).resolve().parent
 HANG_S = 120
 PROXY = "127.0.0.2"
 ABOVE_WINDOW = 700_000
+LINK = "libp2p { types = { topic = true } }"
+TYPES = 'types = { topic = true, ["/votes"] = true }'
 # The test vectors of peer-ids/peer-ids.md in github.com/libp2p/specs.
 ED25519 = ("080112407e0830617c4a7de83925dfb2694556b12936c477a0e1feb2e148ec9da60fee7d"
            "1ed1e8fae2c4a144b8be8fd4b47bf3d3b34b871c3cacf6010f0e42d474fce27e")
@@ -39,11 +43,15 @@ class Pair(NamedTuple):
     unread: str = ""  # what turncoat must name as the reason
     wrong_key: int | None = None  # the peer for which turncoat gets another key
     dials: int = 1  # through turncoat, until a connection lasts
+    link: str = LINK
 
 
 ROWS = {
     "go": [Pair("go noise", "go noise"), Pair("go tls noise", "go tls noise", (ED25519, SECP256K1)),
            Pair("go noise anonymous", "go noise anonymous"), Pair("go noise", "go noise floodsub")],
+    "options": [Pair("go noise content", "go noise content", link=f'libp2p {{ {TYPES}, message_id = "content" }}'),
+                Pair("go noise zlib", "go noise zlib", link=f'libp2p {{ {TYPES}, compression = "zlib" }}'),
+                Pair("go bare", "go bare", link='stack { "noise" }, frame = varint {}')],
     "go-js": [Pair("go tls noise", "js mplex yamux")],
     "js-go": [Pair("js yamux", "go noise")],
     "js": [Pair("js mplex yamux", "js mplex yamux", (ED25519, SECP256K1)), Pair("js yamux anonymous", "js yamux anonymous")],
@@ -86,7 +94,8 @@ def start_turncoat(stack: ExitStack, turncoat: str, name: str, pair: Pair, peers
     for i, port in enumerate(ports):
         Path(f"{i}.key").write_text(pair.keys[i] if i < 2 and i != pair.wrong_key else f"{SECP256K1[:-1]}{i}")
         replicas += f'{{ id = {i}, address = "127.0.0.1:{port}", listen = "{PROXY}:{port}", identity = "{i}.key" }},\n'
-    Path("cluster.lua").write_text(f'return cluster {{ protocol = "{HERE}/protocol.lua", replicas = {{\n{replicas}}} }}')
+    Path("protocol.lua").write_text((HERE / "protocol.lua").read_text().replace(LINK, pair.link))
+    Path("cluster.lua").write_text(f'return cluster {{ protocol = "protocol.lua", replicas = {{\n{replicas}}} }}')
     attack = ["--attack", f"{HERE}/attack.lua"] if name.startswith("attack") else []
     with open(f"{name}.log", "wb") as log:
         process = stack.enter_context(subprocess.Popen(
@@ -111,7 +120,8 @@ def connect_pair(turncoat: str | None, programs: str, name: str, pair: Pair) -> 
         for _ in range(pair.dials - 1 if turncoat else 0):
             expect(peers[0].ask(command), "failed")
         expect(peers[0].ask(command), "done")
-        expect([peer.ask("join") for peer in peers], [peers[1].id, peers[0].id])
+        if "bare" not in pair.dialler:
+            expect([peer.ask("join") for peer in peers], [peers[1].id, peers[0].id])
         yield peers
 
 
@@ -129,16 +139,15 @@ def make_exchanges(peers: list[Peer]) -> list[str]:
     return seen
 
 
-def check_attack(traitor: Peer, other: Peer, is_anonymous: bool) -> None:
-    """Anonymous messages have their ids by their content."""
+def check_attack(traitor: Peer, other: Peer, has_hash_ids: bool) -> None:
     echo = traitor.call("/echo", ABOVE_WINDOW)
     traitor.ask(f"call /held {ABOVE_WINDOW}")
     expect(traitor.call("/reordered", ABOVE_WINDOW), echo)
     expect(other.call("/dropped", 100), "failed")
     for size in range(40_000, 40_020):
         traitor.ask(f"publish drop {size}")
-    arriving = {"copy": ["copy"] * (1 if is_anonymous else 3), "replay": ["replay"] * (1 if is_anonymous else 2),
-                "change": ["changed", "change"], "rival": ["changed", "rival"] if is_anonymous else ["changed"], "release": ["release"]}
+    arriving = {"copy": ["copy"] * (1 if has_hash_ids else 3), "replay": ["replay"] * (1 if has_hash_ids else 2),
+                "change": ["changed", "change"], "rival": ["changed", "rival"] if has_hash_ids else ["changed"], "release": ["release"]}
     for size, (kind, expected) in enumerate(arriving.items()):
         traitor.ask(f"publish {kind} {size}")
         expect([other.ask("receive").split()[0] for _ in expected], expected)
@@ -148,17 +157,29 @@ def check_attack(traitor: Peer, other: Peer, is_anonymous: bool) -> None:
         expect(traitor.ask("receive").split()[0], kind)
 
 
+def check_messages(traitor: Peer, other: Peer) -> None:
+    """Copies do not make the end of the stream overtake the delayed message."""
+    traitor.ask("tell plain drop copy change replay late")
+    for kind in "plain copy copy copy changed change replay replay late EOF".split():
+        expect(other.ask("hear"), kind)
+
+
 def main(turncoat: str, programs: str, row: str, directory: str) -> None:
     os.chdir(directory)
     signal.signal(signal.SIGALRM, lambda *_: expect("a hang", "an answer"))
     for number, pair in enumerate(ROWS[row]):
+        if pair.link != LINK:
+            with connect_pair(turncoat, programs, f"attack-messages-{number}", pair) as peers:
+                check_messages(*peers)
+        if "bare" in pair.dialler:
+            continue
         with connect_pair(None, programs, "direct", pair) as peers:
             direct = make_exchanges(peers)
         for way in ["quiet"] if pair.unread else ["quiet", "attack"]:
             with connect_pair(turncoat, programs, f"{way}-{number}", pair) as peers:
                 expect(make_exchanges(peers), direct)
                 if way == "attack":
-                    check_attack(peers[0], peers[1], "anonymous" in pair.dialler)
+                    check_attack(peers[0], peers[1], "anonymous" in pair.dialler or "content" in pair.dialler)
             said = Path(f"{way}-{number}.log").read_text()
             if pair.unread not in said or ("unread" in said) != bool(pair.unread):
                 expect(said, pair.unread or "a link that is read")

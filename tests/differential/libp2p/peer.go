@@ -3,6 +3,8 @@ package main
 
 import (
 	"bufio"
+	"bytes"
+	"compress/zlib"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,6 +13,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -67,6 +70,27 @@ func makeHost(key crypto.PrivKey, options []string) host.Host {
 	return blankhost.NewBlankHost(net, blankhost.WithEventBus(bus))
 }
 
+func makeBody(kind string, size int) []byte {
+	body := fmt.Appendf(nil, `{"kind":"%s","padding":"%s"}`, kind, strings.Repeat("x", size))
+	if !slices.Contains(os.Args, "zlib") {
+		return body
+	}
+	var packed bytes.Buffer
+	w := zlib.NewWriter(&packed)
+	must(w.Write(body))
+	must(0, w.Close())
+	return packed.Bytes()
+}
+
+func readKind(data []byte) string {
+	if slices.Contains(os.Args, "zlib") {
+		data = must(io.ReadAll(must(zlib.NewReader(bytes.NewReader(data)))))
+	}
+	var body struct{ Kind string }
+	must(0, json.Unmarshal(data, &body))
+	return body.Kind
+}
+
 func hashData(m *pb.Message) string {
 	hash := sha256.Sum256(m.Data)
 	return string(hash[:])
@@ -79,6 +103,8 @@ func makePubsub(h host.Host, options []string) *pubsub.PubSub {
 		switch option {
 		case "anonymous":
 			settings = append(settings, pubsub.WithNoAuthor(), pubsub.WithMessageIdFn(hashData))
+		case "content":
+			settings = append(settings, pubsub.WithMessageIdFn(hashData))
 		case "floodsub":
 			return must(pubsub.NewFloodSub(ctx, h, settings...))
 		}
@@ -130,9 +156,7 @@ type node struct {
 func (n *node) receiveMessage() string {
 	for {
 		if m := must(n.subscription.Next(ctx)); m.ReceivedFrom == n.other {
-			var body struct{ Kind string }
-			must(0, json.Unmarshal(m.Data, &body))
-			return fmt.Sprintf("%s %x %s", body.Kind, sha256.Sum256(m.Data), m.GetFrom())
+			return fmt.Sprintf("%s %x %s", readKind(m.Data), sha256.Sum256(m.Data), m.GetFrom())
 		}
 	}
 }
@@ -151,8 +175,13 @@ func (n *node) runCommand(words []string) string {
 		defer cancel()
 		must(0, (<-ping.Ping(once, n.host, n.other)).Error)
 	case "publish":
-		padding := strings.Repeat("x", must(strconv.Atoi(words[2])))
-		must(0, n.topic.Publish(ctx, fmt.Appendf(nil, `{"kind":"%s","padding":"%s"}`, words[1], padding)))
+		must(0, n.topic.Publish(ctx, makeBody(words[1], must(strconv.Atoi(words[2])))))
+	case "tell":
+		s := must(n.host.NewStream(ctx, n.other, "/votes"))
+		writeMessages(s, words[1:])
+		must(0, s.CloseWrite())
+	case "hear":
+		return <-heard
 	case "receive":
 		return n.receiveMessage()
 	case "call":
@@ -166,12 +195,18 @@ func (n *node) runCommand(words []string) string {
 }
 
 func main() {
-	h := makeHost(must(crypto.UnmarshalPrivateKey(must(hex.DecodeString(os.Args[1])))), os.Args[2:])
+	key := must(crypto.UnmarshalPrivateKey(must(hex.DecodeString(os.Args[1]))))
+	if slices.Contains(os.Args, "bare") {
+		runBare(key)
+		return
+	}
+	h := makeHost(key, os.Args[2:])
 	topic := must(makePubsub(h, os.Args[2:]).Join("topic"))
 	n := node{host: h, topic: topic, subscription: must(topic.Subscribe(pubsub.WithBufferSize(1024))), calls: map[string]chan string{}}
 	for _, name := range []protocol.ID{"/echo", "/held", "/reordered", "/dropped", "/reset"} {
 		h.SetStreamHandler(name, serveStream)
 	}
+	h.SetStreamHandler("/votes", func(s network.Stream) { readMessages(s) })
 	ping.NewPingService(h)
 	must(identify.NewIDService(h)).Start()
 	fmt.Println(must(h.Addrs()[0].ValueForProtocol(multiaddr.P_TCP)), h.ID())

@@ -37,7 +37,7 @@ def make_files(tls: str) -> None:
     openssl("pkcs12 -export -in weak.crt -inkey weak.key -passout pass:secret -out weak.p12")
     openssl("x509 -in node0.crt -outform der -out node0.der")
     Path("lines.lua").write_text('return protocol "lines" { summary = "lines", schema = json { }, frame = delimited "\\n", '
-                                 'type = "kind", says = { } }')
+                                 'link = stack { "tls" }, type = "kind", says = { } }')
     Path("cluster.lua").write_text('return cluster { protocol = "lines.lua", n = 2, '
                                    f'address = function(id) return "127.0.0.1:700" .. id end, tls = {tls} }}')
 
