@@ -27,7 +27,7 @@ ATTACK = str(TOP / "tests/targets/attacks/bad-network.lua")
 SKIPPED, NO_VERDICT, SEEDS_SHOWN = 77, 70, 8
 
 # Seconds of the attack, and of its longest episode: a few view timers.
-LENGTHS = {"kaia": (70, 25),
+LENGTHS = {"kaia": (70, 25), "polygon-edge": (70, 25), "go-ibft": (70, 25),
            "cometbft": (12, 3.5), "smartbft": (14, 3.5), "fabric": (24, 7), "teaching-pbft": (8, 3.5), "hotstuff-rs": (8, 2),
            "relab-hotstuff": (5, 2), "jvm": (8, 3.5), "node": (8, 3.5), "blocking": (8, 3.5), "checksummed": (4, 1), "gob": (4, 1),
            "qbft": (6, 2)}
