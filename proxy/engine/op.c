@@ -3,6 +3,7 @@
 #include "machine.h"
 #include "note.h"
 #include "outage.h"
+#include "stream.h"
 #include "twin.h"
 
 #include <stdlib.h>
@@ -89,8 +90,10 @@ static void send_script_frame(struct tc_engine *e, const struct tc_op *op)
     if (m)
         tc_engine_record_fault(e, m, TC_SEND, true);
     tc_engine_faults_update(e);
+    const uint64_t refused = tc_engine_count_refused(e, op->to);
     if (!is_own)
         write_frames(e, conn, frame, m, rest);
+    d.effective &= tc_engine_count_refused(e, op->to) == refused;
     tc_engine_resolve(e, &d);
     if (replaced.data) {
         tc_engine_transport_drop(e, conn, replaced);

@@ -18,4 +18,11 @@ static inline bool tc_engine_must_wait(struct tc_engine *e, uint32_t conn, struc
            tc_schedule_stream_busy(e->schedule, conn + 1, tc_engine_stream(e, conn, frame));
 }
 
+/* The frames for this node that its links have not carried so far. A link with streams refuses a frame only when it is
+ * written, so callers compare the counts before and after. 0 for other links. */
+static inline uint64_t tc_engine_count_refused(const struct tc_engine *e, uint16_t to)
+{
+    return e->protocol->stream && to < TC_REPLICAS_MAX ? e->own.unsent[to].lost : 0;
+}
+
 #endif

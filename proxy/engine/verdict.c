@@ -168,15 +168,31 @@ static uint32_t count_shared(struct tc_engine *e, uint32_t conn, const struct tc
     return v->frame_count > 1 && needs_own_connection(e, conn, m, v->frames[1]) ? 1 : v->frame_count;
 }
 
+static uint32_t count_changed(const struct tc_message *m, const struct tc_verdict *v)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < v->frame_count; i++)
+        count += !is_same_bytes(v->frames[i], m->frame);
+    return count;
+}
+
+/* If the link refuses every changed frame, the fault has no effect, and the original passes. */
 static void replace_now(struct tc_engine *e, uint32_t conn, struct tc_message *m, const struct tc_verdict *v,
                         struct tc_decision *d)
 {
     const uint32_t shared = count_shared(e, conn, m, v);
     const struct tc_slice bytes = {d->bytes.data, shared < v->frame_count ? v->frames[0].len : d->bytes.len};
     const size_t carried = tc_engine_measure_carried(e, conn, bytes);
-    d->effective = true;
+    const uint64_t before = tc_engine_count_refused(e, m->to);
     tc_engine_write(e, TC_CONN_PEER(conn), bytes);
-    tc_engine_transport_drop(e, conn, m->frame);
+    const uint64_t refused = tc_engine_count_refused(e, m->to) - before;
+    d->effective = refused == 0 || refused < count_changed(m, v);
+    if (d->effective) {
+        tc_engine_transport_drop(e, conn, m->frame);
+    } else if (count_changed(m, v) == v->frame_count) {
+        tc_engine_write(e, TC_CONN_PEER(conn), m->frame);
+        tc_engine_observe_message(e, m, false, true);
+    }
     size_t at = 0;
     /* The first part that is not carried is observed with the note of its refusal. Those after it were never tried. */
     for (uint32_t i = 0; i < shared && at <= carried; i++) {
