@@ -8,6 +8,10 @@ local BYTES_MAX = 4 << 20   -- of the messages that a generation keeps whole
 local LEAK_TIMERS = 0.5     -- view timeouts; a copy that comes later belongs to the protocol's recovery
 local UNDECLARED = "%d of %d withheld or delayed messages reached their receivers through other replicas. Add gossips = true to "
   .. "the protocol file"
+local HELD = "relayed copies are held, so their links count as slow. Progress is not judged while more than f replicas are faulty or "
+  .. "have slow links, which may be the whole attack"
+
+local has_held = false
 
 ---@class GossipTools from lua/api/gossip.c
 ---@field find_author fun(m: Message): integer?, boolean? of a message between replicas, and whether it is a relayed forgery
@@ -93,6 +97,12 @@ local function decide_early(memory, c, entry, m, to, a)
   return fate
 end
 
+local function hold_copy(c, why)
+  if not has_held then c:note(HELD) end
+  has_held = true
+  return hold(tools.hold_name, why)
+end
+
 local function handle_own(memory, c, entry, m, a)
   local fate, action = entry[m.to]
   if fate and not fate.is_sent and fate.name ~= "hold" then
@@ -108,7 +118,7 @@ local function handle_relayed(memory, c, entry, m, a)
   local fate = entry[m.to]
   if not fate or fate.name == "hold" then fate = decide_early(memory, c, entry, m, m.to, a) end -- a hold may be over
   if fate.name == "hold" then return fate.action end
-  if not fate.due then return hold(tools.hold_name, "a relayed copy of what is kept from this replica") end
+  if not fate.due then return hold_copy(c, "a relayed copy of what is kept from this replica") end
   return fate.due > c.now and tools.postpone(fate.due - c.now, "a relayed copy of a delayed message") or nil
 end
 
@@ -116,7 +126,7 @@ local function handle_forged(memory, c, forgery, m, a)
   local entry = identify(memory, forgery.original, forgery.author)
   local fate = entry[m.to] or decide_early(memory, c, entry, forgery.original, m.to, a)
   if fate.forged and fate.forged[forgery.content] then return end
-  return hold(tools.hold_name, "a relayed copy of what was forged for other replicas")
+  return hold_copy(c, "a relayed copy of what was forged for other replicas")
 end
 
 local function handle_copy(memory, c, entry, m, a, is_forged)

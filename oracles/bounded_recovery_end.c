@@ -167,6 +167,12 @@ static void describe_shown(const struct tc_oracle *o, struct tc_text *t)
     tc_text_add(t, " (bound ");
     tc_text_duration(t, tc_pace_bound_ns(o->env->pace, o->env));
     tc_text_add(t, "%s)", o->longest_ns > tc_pace_bound_ns(o->env->pace, o->env) ? ", missed within its error" : "");
+    /* With gossip, the relayed copies that an attack holds can make this the whole attack. */
+    if (o->env->protocol->gossips && o->unjudged_ns > 0) {
+        tc_text_add(t, "; not judged for ");
+        tc_text_duration(t, o->unjudged_ns);
+        tc_text_add(t, ", while more than f were faulty or had slow links");
+    }
     if (tc_work_has_load_ended(o->work)) {
         tc_text_add(t, "; ");
         tc_work_describe_load(o->work, t);

@@ -32,7 +32,7 @@ return attack "equivocate-half" {
   args     = {
     share         = { 1/2, "share of the backups that see the second proposal, 0 to 1", min = 0, max = 1 },
     omit_requests = { false, "leave the clients' requests out of the second proposal, which forces a view change" },
-    relay         = { false, "where replicas gossip, let them relay each proposal to the other group at once" },
+    relay         = { false, "where replicas gossip, let them relay each proposal to the other group at once (CometBFT always may)" },
   },
   traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
   expect   = { safety = true, evidence = true },
@@ -43,5 +43,6 @@ return attack "equivocate-half" {
     premise_open(c, "replica %d sent no proposal to a backup, because it did not lead", c.traitors[1])
   end,
 
-  on_message = function(c, m, a) return (a.relay and equivocate or equivocate_apart)(c, m, a) end,
+  -- Replicas that track their peers send no proposal to one that has another, so the groups need not be kept apart.
+  on_message = function(c, m, a) return ((a.relay or c.tracks_peers) and equivocate or equivocate_apart)(c, m, a) end,
 }

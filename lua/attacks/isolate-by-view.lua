@@ -1,6 +1,6 @@
--- Rounds rise only after a fault, so there the sequence numbers take the place of views.
+-- Rounds rise only after a fault, so there the sequence numbers take the place of views, unless a cut in round 0 is that fault.
 local function find_place(c, m)
-  if not c.rounds then return m:has("view") and m.view or nil end
+  if not c.state.counts_sequences then return m:has("view") and m.view or nil end
   if not m:has("view") or not m:has("sequence") then return nil end
   c.state.first = c.state.first or m.sequence
   return m.sequence - c.state.first
@@ -12,8 +12,8 @@ return attack "isolate-by-view" {
   tags     = { "safety", "network" },
   kinds    = "all",
   args     = { cuts = { "5-6:1/7-8:2/9-11:1", "which replica is cut off in which views, as FIRST-LAST:REPLICA. "
-    .. "Separate several ranges with slashes. If views restart at each sequence number, the ranges count the sequence numbers "
-    .. "of the attack" } },
+    .. "Separate several ranges with slashes. If views restart at each sequence number and no range begins with 0, the ranges "
+    .. "count the sequence numbers of the attack" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  blocks that were certified in isolation are not committed",
 
@@ -26,12 +26,10 @@ return attack "isolate-by-view" {
       table.insert(s.cuts, { first = tonumber(first), last = tonumber(last), replica = tonumber(replica) })
       s.last = math.max(s.last, tonumber(last))
     end
-    if c.rounds and not ("/" .. a.cuts):find("/0%-") then
-      return premise_open(c, "views restart at each sequence number, and none passed through the chosen views. Begin with view 0, "
-        .. "as in --arg cuts=0-0:1")
-    end
-    premise_open(c, "the cluster did not pass through the chosen views during the attack. Start the attack earlier, "
-      .. "with --before 0")
+    s.counts_sequences = c.rounds and not ("/" .. a.cuts):find("/0%-")
+    premise_open(c, "the cluster did not pass through the chosen %s during the attack. %s",
+      s.counts_sequences and "sequence numbers" or "views",
+      c.rounds and "Let the attack last longer, with --during" or "Start the attack earlier, with --before 0")
     c:prolong(s.last * 4 * c.view_timeout) -- a fork may come some views after the first wrong step
   end,
 
@@ -44,7 +42,7 @@ return attack "isolate-by-view" {
     local view = place or math.max(s.views[m.from], s.views[m.to] or 0)
     if view > s.last and s.has_cut then
       s.is_over = true
-      premise_shown(c, "the cluster passed through the %s up to %d", c.rounds and "attack's sequence numbers" or "views", s.last)
+      premise_shown(c, "the cluster passed through the %s up to %d", s.counts_sequences and "attack's sequence numbers" or "views", s.last)
       return c:prolong(0)
     end
     for _, cut in ipairs(s.cuts) do

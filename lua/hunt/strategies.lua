@@ -145,10 +145,11 @@ return function(c, draw, parent)
   elseif not is_planned then
     strategy.draw(d, draw.run)
   end
+  local is_flooding = c.gossips and not c.tracks_peers
   for _, f in ipairs(d.faults) do
     f.at = f.at ~= 0 and f.at or nil
     -- A quarter stay faults of single links: relayed copies then race with a lie, and liveness is judged meanwhile.
-    if c.gossips and (f.by or f.from) and Draft.kinds[f[1]].message and f.seed and f.seed % 4 ~= 0 then f.by_signer = true end
+    if is_flooding and (f.by or f.from) and Draft.kinds[f[1]].message and f.seed and f.seed % 4 ~= 0 then f.by_signer = true end
   end
   return d.faults, limits
 end

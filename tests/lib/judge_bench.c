@@ -304,6 +304,8 @@ void bench_message_as(struct bench *b, uint16_t from, uint16_t to, const struct 
     m.from = from;
     m.to = to;
     m.touched = touched;
+    if (b->is_relayed)
+        ((struct tc_statement *)(uintptr_t)m.statements)->origin = TC_ORIGIN_RELAYED;
     m.conn = b->conn ? b->conn : (uint32_t)from * 512 + to * 2u;
     m.occurrence = b->occurrence;
     struct tc_observation o = {.kind = TC_OBS_MESSAGE, .node = sent ? from : to, .peer = sent ? to : from};

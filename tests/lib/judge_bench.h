@@ -52,6 +52,7 @@ struct bench {
     struct tc_faults faults;
     uint64_t now_ns, id;
     uint32_t conn, occurrence; /* link and occurrence number of the next messages */
+    bool is_relayed;           /* the next messages are copies that their senders relay */
     bool called; /* the next messages' new-views have no slot; like HotStuff's, they address the next leader */
 };
 

@@ -55,6 +55,25 @@ static void sending_an_invalid_certificate_is_a_breach(void **state)
     }
 }
 
+/* A replica that tracks its peers relays only what it has accepted. */
+static void relaying_an_unchecked_certificate_is_no_breach(void **state)
+{
+    static const struct {
+        bool gossips, tracks_peers, is_relayed, is_breach;
+    } cases[] = {
+        {true, false, true, false}, {true, false, false, true}, {true, true, true, true}, {false, false, true, true}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bench b;
+        struct toy s[8];
+        struct tc_protocol *protocol = open_described(&b, 4, NAME);
+        protocol->gossips = cases[i].gossips;
+        protocol->tracks_peers = cases[i].tracks_peers;
+        b.is_relayed = cases[i].is_relayed;
+        bench_message(&b, b.is_relayed ? 2 : 3, 1, s, view_change(s, 0xffff, 3, 1, false));
+        assert_int_equal(bench_verdict(&b, NAME) == TC_VIOLATED, cases[i].is_breach);
+    }
+}
+
 static void a_valid_certificate_holds(void **state)
 {
     struct bench b;
@@ -333,6 +352,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sending_an_invalid_certificate_is_a_breach),
+        cmocka_unit_test(relaying_an_unchecked_certificate_is_no_breach),
         cmocka_unit_test(a_valid_certificate_holds),
         cmocka_unit_test(a_long_run_is_judged_to_its_end),
         cmocka_unit_test(a_vote_delivered_before_is_not_verified_again),
