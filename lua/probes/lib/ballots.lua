@@ -89,6 +89,7 @@ local function relabel(_, b)
   if not b.other_phase then return nil, "the traitor has no vote of another phase yet" end
   local m, why = b.other_phase:with { phase = b.vote.phase }
   if not m then return nil, why end
+  if b.vote:has("value") and (not m:has("value") or m.value == NIL) then return nil, "each phase has its own field for the value" end
   if m:verify() or not b.vote:verify() then return nil, "no signature covers the phase" end
   return m
 end

@@ -18,6 +18,7 @@ local join = ballots.join
 
 ---@class Split
 ---@field kept integer[] the signers that stay, which are no quorum
+---@field unlisted integer[] the replicas that count without a member
 ---@field pivot integer the signer that would complete them
 ---@field spare integer a signer whose place the pivot can take
 
@@ -96,7 +97,8 @@ local function split_signers(p, pivot)
   for _, node in ipairs(pivot and { pivot } or join(others, subtract(voters, others))) do
     local short = ballots.fall_short(p.c, is_quorum, implied, subtract(voters, { node }), node)
     local spare = short and (contains(voters, node) and node or subtract(voters, short)[1])
-    if spare then return { kept = join(subtract(found.signers, voters), short), pivot = node, spare = spare } end
+    local kept = spare and join(subtract(found.signers, voters), short)
+    if kept then return { kept = kept, unlisted = subtract(implied, kept), pivot = node, spare = spare } end
   end
   return nil, "no member of the certificate can be the one that is missing"
 end
@@ -207,9 +209,9 @@ local function change_signers(fill)
   return function(p)
     local split, why = split_signers(p)
     if not split then return nil, why end
-    local signers = fill(p.c, split.kept, members.list_certificates(p.m)[p.which].signers)
+    local signers = fill(p.c, join(split.unlisted, split.kept), members.list_certificates(p.m)[p.which].signers)
     if not signers then return nil, "all replicas have signed" end
-    return set_signers(p, signers)
+    return set_signers(p, subtract(signers, split.unlisted))
   end
 end
 

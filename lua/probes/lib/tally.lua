@@ -235,7 +235,7 @@ local function give_control(s, q, b, doubt)
     if remade then s:discard(b.vote) end
     return s:give(remade or b.vote, b.traitor)
   end
-  b.is_open, s.reads_once = true, b.needs_traitor
+  b.is_open, s.reads_once = true, b.needs_traitor or q.by_leader -- a replica may give up the view of a leader that has lied
   s.must_step = is_sealed(s.c, b.vote) and not b.needs_traitor and not q.restarts and s.leader ~= b.traitor
   s:give_all(function(m) return s:is_vote(m, q.phase) and (b.needs_traitor and not b.passed or scene.author(m) ~= b.traitor) end)
 end
