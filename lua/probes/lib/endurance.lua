@@ -11,6 +11,7 @@ local SLOTS = 4 -- for each replica, until the traitor must have sent such a mes
 local function await_message(c, s, q, traitor)
   local genuine, count = nil, traffic.count
   local function route(m)
+    if genuine and m.to == s.subject then return "hold" end -- it would move on, and read no further version
     local is_fit = m.from == traitor and scene.author(m) == traitor and q.fits(m)
     if genuine or not is_fit or c:is_answer(m) then return "pass" end
     genuine, s.subject = m:copy(), m.to

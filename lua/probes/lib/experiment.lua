@@ -51,6 +51,7 @@ local experiment = {}
 
 local COMPARED = { "type", "signer", "epoch", "view", "sequence", "value", "certificates", "signature" }
 local IS_DIGESTED = { propose = true, view_change = true, new_view = true } -- the value of these covers their other parts
+local IS_SEALED = { signer = true, epoch = true, view = true, sequence = true, value = true } -- an inner signature may cover these
 local TICK = 0.0001 -- seconds that end a call of the script, so that its messages are written
 
 local current -- the experiment in progress
@@ -115,6 +116,12 @@ end
 -- A refusal may be due to a signature that turncoat does not know of, or makes wrongly. A twin shows the latter only for the
 -- genuine message's own signer.
 local function check_signing(doubt)
+  for _, name in ipairs(IS_SEALED[doubt.differs[1]] and doubt.genuine:signatures() or {}) do
+    if not doubt.genuine:verify(name) then
+      return { answer = "inconclusive", reason = "description",
+               text = ("turncoat cannot make the %s of the changed message: check `inner` in the protocol file"):format(name) }
+    end
+  end
   for _, respect in ipairs(doubt.differs) do
     if respect == "signature" then return nil end
   end

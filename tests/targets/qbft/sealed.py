@@ -82,7 +82,8 @@ class Replica(qbft.Replica):
         elif m["type"] == "want":
             super().send(self.known[m["name"]], m["node"])
         elif m["type"] == "decision":
-            super().receive(m)
+            if m["height"] == self.height:
+                super().receive(m)
         else:
             self.spread(m)
             if m["node"] in range(N) and (DEFECT == "seal-late" or has_seal(m)):
