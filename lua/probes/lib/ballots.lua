@@ -67,7 +67,9 @@ end
 local function change(b, key, value)
   local m = trial.make(b.vote.with, b.vote, { [key] = value })
   local is_made_up = key == "value" and m and not (m:has(key) and m.value == b.vote.value) -- the field may hold only its name
-  if not is_made_up and (not m or not m:has(key) or m[key] ~= value) then return nil, ("no field of the message holds its %s"):format(key) end
+  if not is_made_up and (not m or not m:has(key) or m[key] ~= value) then
+    return nil, ("no field of the message holds its %s"):format(key)
+  end
   return m:sign(b.traitor)
 end
 
