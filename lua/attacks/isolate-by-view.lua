@@ -1,9 +1,12 @@
--- Rounds rise only after a fault, so there the sequence numbers take the place of views, unless a cut in round 0 is that fault.
+-- Rounds rise only after a fault. Unless a cut in round 0 is that fault, the rounds of all sequence numbers are counted in place of
+-- views. Every message then belongs to the latest one, or a replica that has fallen behind would stay isolated.
 local function find_place(c, m)
-  if not c.state.counts_sequences then return m:has("view") and m.view or nil end
-  if not m:has("view") or not m:has("sequence") then return nil end
-  c.state.first = c.state.first or m.sequence
-  return m.sequence - c.state.first
+  if not c.state.counts_rounds then return m:has("view") and m.view or nil end
+  local s = c.state
+  if m:has("view") and m:has("sequence") and (not s.place or m.sequence > s.sequence or m.sequence == s.sequence and m.view > s.round) then
+    s.place, s.sequence, s.round = (s.place or -1) + 1, m.sequence, m.view
+  end
+  return s.place
 end
 
 return attack "isolate-by-view" {
@@ -13,7 +16,7 @@ return attack "isolate-by-view" {
   kinds    = "all",
   args     = { cuts = { "5-6:1/7-8:2/9-11:1", "which replica is cut off in which views, as FIRST-LAST:REPLICA. "
     .. "Separate several ranges with slashes. If views restart at each sequence number and no range begins with 0, the ranges "
-    .. "count the sequence numbers of the attack" } },
+    .. "count all rounds of the attack" } },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  blocks that were certified in isolation are not committed",
 
@@ -26,9 +29,9 @@ return attack "isolate-by-view" {
       table.insert(s.cuts, { first = tonumber(first), last = tonumber(last), replica = tonumber(replica) })
       s.last = math.max(s.last, tonumber(last))
     end
-    s.counts_sequences = c.rounds and not ("/" .. a.cuts):find("/0%-")
+    s.counts_rounds = c.rounds and not ("/" .. a.cuts):find("/0%-")
     premise_open(c, "the cluster did not pass through the chosen %s during the attack. %s",
-      s.counts_sequences and "sequence numbers" or "views",
+      s.counts_rounds and "rounds" or "views",
       c.rounds and "Let the attack last longer, with --during" or "Start the attack earlier, with --before 0")
     c:prolong(s.last * 4 * c.view_timeout) -- a fork may come some views after the first wrong step
   end,
@@ -42,7 +45,7 @@ return attack "isolate-by-view" {
     local view = place or math.max(s.views[m.from], s.views[m.to] or 0)
     if view > s.last and s.has_cut then
       s.is_over = true
-      premise_shown(c, "the cluster passed through the %s up to %d", s.counts_sequences and "attack's sequence numbers" or "views", s.last)
+      premise_shown(c, "the cluster passed through the %s up to %d", s.counts_rounds and "attack's rounds" or "views", s.last)
       return c:prolong(0)
     end
     for _, cut in ipairs(s.cuts) do
