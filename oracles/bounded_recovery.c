@@ -40,6 +40,8 @@ static void bounded_recovery_release(struct tc_oracle *o)
 
 static void restart_clock(struct tc_oracle *o, uint64_t now_ns)
 {
+    if (o->decisions > 0 && is_due(o))
+        o->env->pace->stall_ns = tc_later_ns(o->env->pace->stall_ns, tc_since_ns(now_ns, o->gap_ns));
     o->clock_ns = now_ns;
     o->bound_ns = tc_pace_bound_ns(o->env->pace, o->env);
     o->own_ns = tc_pace_own_ns(o->env->pace, o->env);
@@ -56,8 +58,9 @@ static void update_waiting(struct tc_oracle *o, bool was_due, uint64_t now_ns, b
     } else if (!was_due && is_due(o)) {
         uint64_t had_ns = o->given_up_ns;
         bool reported = o->reported;
+        o->gap_ns = now_ns - had_ns;
         restart_clock(o, now_ns);
-        o->gap_ns = o->clock_ns = now_ns - had_ns;
+        o->clock_ns = o->gap_ns;
         o->reported = had_ns > 0 && reported; /* the same wait continues */
     }
 }
@@ -103,6 +106,8 @@ static void account_without_decision(struct tc_oracle *o, uint64_t now_ns)
     const uint64_t since_ns = o->gap_ns > o->within_ns ? o->gap_ns : o->within_ns;
     const uint64_t bound_ns = o->own_ns < TC_NEVER_NS / TC_PACE_GUARD ? o->own_ns * TC_PACE_GUARD : TC_NEVER_NS;
     const uint64_t waited_ns = now_ns > since_ns ? now_ns - since_ns : 0;
+    if (o->env->protocol->backs_off && waited_ns <= o->bound_ns)
+        return;
     if (!o->beyond && is_due(o) && bound_ns > 0 && waited_ns > bound_ns && waited_ns > o->restless_ns &&
         waited_ns > tc_pace_limit_ns(o->env->pace, o->env, bound_ns))
         o->restless_ns = waited_ns;

@@ -51,7 +51,8 @@ return protocol "kaia" {
   layers  = { "Consensus.payload.body" },
   type    = "Consensus.payload.code",
   node    = "address",
-  sign    = signed { over = function(_, c) return encode(c.envelope.payload, { empty = "signature" }) end, into = "Consensus.payload.signature" },
+  sign    = signed { over = function(_, c) return encode(c.envelope.payload, { empty = "signature" }) end,
+                     into = "Consensus.payload.signature" },
   home    = { key = "{,klay/,data/klay/}nodekey" },
 
   says = {
@@ -92,6 +93,7 @@ return protocol "kaia" {
   rules = ibft { commit = any { quorum "prepare", locked "commit" }, lock = "commit", enter = quorum "view_change",
                  reports = false, adopts = false, catch_up = { "istanbul/3", "istanbul/8", "istanbul/11" } },
 
-  -- Round 0 lasts 10 s, and round r lasts 10 + 2^r s, without a limit. The bounds assume the timer of round 4.
-  defaults = { view_timeout = 10, view_timeout_max = 26, decision_timeout = 60, ready_timeout = 120 },
+  -- Round 0 lasts 10 s, and round r lasts 10 + 2^r s. After a short stall, the bounds assume the timer of round 4.
+  backs_off = true,
+  defaults  = { view_timeout = 10, view_timeout_max = 26, decision_timeout = 60, ready_timeout = 120 },
 }

@@ -17,6 +17,7 @@
 #define CALM_PAUSED    3    /* … and for a chain that pauses between two, because it runs longer for them */
 #define ROUNDS_MAX     1000 /* rounds of one sequence number up to which the timer is taken to grow */
 #define PAUSE_FACTOR   3    /* times the usual wait: longer ones are unusual */
+#define STALL_FACTOR   3    /* a doubling timer is about as long as the stall so far, and the next view may fail too */
 #define PAUSE_MIN_NS   UINT64_C(50000000)
 #define ASKS_AGAIN_NS  UINT64_C(300000000) /* after this time a client sends its request to all replicas */
 
@@ -70,7 +71,8 @@ static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct 
     const bool known = decisions >= (pause_ns ? CALM_PAUSED : CALM_DECISIONS);
     const uint64_t asked = own + own / 4 + ASKS_AGAIN_NS, tight = asked + TC_PACE_WAITS * calm_ns;
     const uint64_t most = own * TC_PACE_GUARD > asked ? own * TC_PACE_GUARD : asked;
-    return known && calm_ns < own / TC_PACE_WAITS && tight < most ? tight : most;
+    const uint64_t backed_off = env->protocol->backs_off ? STALL_FACTOR * pace->stall_ns : 0;
+    return tc_later_ns(backed_off, known && calm_ns < own / TC_PACE_WAITS && tight < most ? tight : most);
 }
 
 uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)

@@ -65,6 +65,39 @@ static void healing_restarts_the_time_limit(void **state)
     bench_close(&b);
 }
 
+/* The findings if two replicas were down for five bounds, and the next decision then takes this many bounds. */
+static uint64_t count_findings_after_stall(bool backs_off, uint64_t bounds)
+{
+    struct bench b;
+    struct tc_protocol protocol = toy_protocol;
+    protocol.backs_off = backs_off;
+    bench_open_config(
+        &b, 4, 1, NAME,
+        (struct tc_judge_config){.protocol = &protocol, .has_executions = true, .has_client_history = true});
+    bench_request(&b, 128, 1, true);
+    bench_execute_as(&b, 0, 0, 1, 'a', TC_EXEC_EXECUTED, 128, 1, 'r');
+    bench_request(&b, 128, 1, false);
+    bench_wait(&b, 100 * (uint64_t)BOUND); /* idle time is no stall */
+    bench_request(&b, 128, 2, true);
+    bench_down(&b, 0);
+    bench_down(&b, 1);
+    bench_wait(&b, 5 * (uint64_t)BOUND);
+    bench_up(&b, 0);
+    bench_up(&b, 1);
+    bench_wait(&b, bounds * (uint64_t)BOUND);
+    bench_execute_as(&b, 0, 0, 2, 'b', TC_EXEC_EXECUTED, 128, 2, 'r');
+    const uint64_t count = bench_finish(&b, NAME)->finding_total;
+    bench_close(&b);
+    return count;
+}
+
+static void timers_without_a_limit_get_three_times_the_stall(void **state)
+{
+    assert_int_equal(count_findings_after_stall(false, 14), 1);
+    assert_int_equal(count_findings_after_stall(true, 14), 0);
+    assert_int_equal(count_findings_after_stall(true, 20), 1);
+}
+
 static void a_longer_view_timer_extends_the_time_limit(void **state)
 {
     struct bench b;
@@ -440,6 +473,7 @@ int main(void)
         cmocka_unit_test(no_decision_in_time_is_a_breach),
         cmocka_unit_test(a_decision_in_time_holds),
         cmocka_unit_test(healing_restarts_the_time_limit),
+        cmocka_unit_test(timers_without_a_limit_get_three_times_the_stall),
         cmocka_unit_test(a_longer_view_timer_extends_the_time_limit),
         cmocka_unit_test(no_decision_is_due_for_a_faulty_client),
         cmocka_unit_test(no_decision_is_due_for_a_client_that_is_cut_off),

@@ -279,6 +279,7 @@ static void add_stated_capabilities(struct tc_protocol *base, const struct tc_de
     base->decides_always = d->declares_always;
     base->has_gaps = d->is_sparse;
     base->gossips = d->gossips;
+    base->backs_off = d->backs_off;
     base->views_restart = d->has_rounds;
     base->is_undecoded = d->frame.kind == TC_FRAME_RAW;
     base->is_whole_connection = d->frame.kind == TC_FRAME_CONNECTION;

@@ -355,6 +355,7 @@ struct tc_description {
     bool logs_once;       /* each execution has one line */
     bool declares_always; /* decides = "always": replicas decide also without requests */
     bool gossips;         /* replicas relay each other's messages */
+    bool backs_off;       /* view timers have no limit */
     bool is_sparse;       /* sequence numbers have gaps */
     enum tc_loss loss;
     bool is_loss_assumed;
