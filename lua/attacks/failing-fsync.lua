@@ -10,6 +10,6 @@ return attack "failing-fsync" {
   on_start = function(c, a)
     local victim = a.victim >= 0 and a.victim or c:leader(c.view)
     c:fail_sync(victim)
-    c:note(("each fsync of replica %d fails; this has no effect on a program that never calls fsync"):format(victim))
+    c:note(("each fsync of replica %d fails"):format(victim))
   end,
 }

@@ -12,6 +12,6 @@ return attack "slow-fsync" {
   on_start = function(c, a)
     local victim = a.victim >= 0 and a.victim or c:leader(c.view)
     c:slow_sync(victim, a.sync)
-    c:note(("each fsync of replica %d takes %g s; this has no effect on a program that never calls fsync"):format(victim, a.sync))
+    c:note(("each fsync of replica %d takes %g s"):format(victim, a.sync))
   end,
 }
