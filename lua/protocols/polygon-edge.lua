@@ -99,8 +99,9 @@ return protocol "polygon-edge" {
   quorum  = function(n) return 2 * n // 3 + 1 end,
   decides = "always",
   loss    = "retransmitted",
-  -- Round r lasts 10 s * 2^r plus the block time, without a ceiling.
-  defaults = { view_timeout = 11, view_timeout_max = 81, decision_timeout = 60, ready_timeout = 120 },
+  -- Round r lasts 10 s * 2^r plus the block time, without a ceiling. After a short stall, the bounds assume the timer of round 2.
+  backs_off = true,
+  defaults  = { view_timeout = 12, view_timeout_max = 42, decision_timeout = 60, ready_timeout = 120 },
 
   says = {
     preprepare = propose(slot, {
