@@ -146,6 +146,8 @@ static void read_type(struct tc_reader *r, struct tc_protocol_file *file, struct
         tc_read_fail(r, "link.types", "link.types: expected schema = … beside it, which says how messages are encoded");
     else if (!key[0] || (!name && !(lua_isboolean(r->L, -1) && lua_toboolean(r->L, -1))))
         tc_read_fail(r, "link.types", "link.types: expected entries like [\"NAME\"] = \"Type\" or [\"NAME\"] = true");
+    else if (name && d->codec->describes_itself)
+        tc_read_fail(r, "link.types", "link.types: this schema has no named types; write [\"%s\"] = true", key);
     else if (name && !type)
         tc_read_fail(r, "link.types", "link.types: the schema has no message type '%s', or several that end so", name);
     else if (d->named_count == TC_TYPED_MESSAGES_MAX)

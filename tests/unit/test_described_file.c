@@ -55,6 +55,8 @@ static const struct {
      "\"length\""},
     {"return protocol \"wrong\" {\n  link = http { }, frame = varint { } }",
      "2: frame: messages over HTTP have no frame of their own"},
+    {"return protocol \"wrong\" { schema = json { },\n  link = libp2p { types = { votes = \"Vote\" } } }",
+     "2: link.types: this schema has no named types; write [\"votes\"] = true"},
     {BEGIN "\n  message = \"Vite\" }", "3: message: the schema has no message type 'Vite', or several that end so"},
     {BEGIN "\n  layers = { \"Envelope.boby\" } }", "3: layers: demo.Envelope has no field 'boby'"},
     {BEGIN "\n  layers = { \"Enve.body\" } }",
