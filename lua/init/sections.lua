@@ -230,6 +230,15 @@ local function describe_unverified(model)
     ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(code.term(row.signature, model.layer and model.layer.name)))
 end
 
+local function describe_inner(model)
+  local found = lists.map(model.votes, function(row)
+    local field = signatures.find_inner(row)
+    return field and ("%s of %s"):format(code.leaf(field), name_row(row)) or nil
+  end)
+  return #found > 0 and describe_unknown("the field " .. table.concat(found, ", "), "It looks like a second signature. Add `inner` "
+    .. "to the vote's entry in `says`. Otherwise replicas may reject forged votes for this field alone, which hides bugs") or nil
+end
+
 local function describe_value(model)
   if not lists.all(model.votes, "value") then
     return describe_unknown("the value that votes name",
@@ -279,7 +288,8 @@ function sections.list(model, folder)
   local parts = { describe_stack, describe_messages, describe_rows, describe_decisions }
   if model.proposal then
     parts = { describe_messages, describe_rows, describe_gossip, describe_value, describe_changes, describe_unseen, describe_slow_path,
-      describe_leader, describe_decisions, describe_loss, describe_signatures, describe_unverified, describe_second, describe_rules }
+      describe_leader, describe_decisions, describe_loss, describe_signatures, describe_unverified, describe_inner, describe_second,
+      describe_rules }
   end
   return lists.join { lists.map(parts, function(describe) return describe(model, folder) end),
     lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts }

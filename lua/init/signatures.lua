@@ -93,6 +93,22 @@ local function find_field(row, usual)
   end)
 end
 
+---Another field of a signed vote that looks like a signature of its sender, such as the seal of a commit.
+---@param row Row
+---@return string?
+function signatures.find_inner(row)
+  local sent = row.signing and lists.sample(list_signed(row), SAMPLES) or {}
+  return lists.find(fields.list_common(sent, 0.9), function(field)
+    local function is_shaped(message)
+      local bytes = read_signature(message, field)
+      return not message.parts[field] and #bytes >= 64 and not utf8.len(bytes) and #list_schemes(bytes) > 0
+    end
+    if field == row.signing.into or field:find("%[1%]") or not lists.all(sent, is_shaped) then return false end
+    local groups = lists.group(sent, fields.reader(field))
+    return #groups > #lists.distinct(sent, "from") and lists.all(groups, function(same) return #lists.distinct(same, "from") == 1 end)
+  end)
+end
+
 -- The keys in the order in which they are likely to be those of a replica.
 local function rank_keys(model, keys, id)
   local cluster = model.project.cluster
