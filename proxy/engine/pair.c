@@ -2,12 +2,15 @@
 #include "internal.h"
 #include "note.h"
 #include "proxy/base/names.h"
+#include "proxy/wire/link/link.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NO_CONN UINT32_MAX
+#define NO_CONN     UINT32_MAX
+#define PREAMBLE_NS UINT64_C(5000000000) /* after which a silent dialler is connected: the other side may speak first  \
+                                          */
 
 /* ---- the connection of a link ---- */
 
@@ -182,10 +185,24 @@ static void start_datagrams(struct tc_engine *e, uint32_t conn, struct tc_pair *
     }
 }
 
+/* A node may read the preamble together with the handshake, and then lose the handshake. A dialler sends both at once
+ * if its peer's preamble is already there, as on a second connection that has waited for the first one. So the peer is
+ * dialled only when the dialler has sent its own. */
+static bool must_await_preamble(const struct tc_engine *e, const struct tc_pair *pair)
+{
+    const struct tc_link *link = e->protocol->link;
+    return link && link->preamble > 0 && pair->from < TC_CLIENT_FIRST && pair->to < TC_CLIENT_FIRST;
+}
+
 static void start_stream(struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
     if (pair->carriage == TC_CARRY_SERVICE) {
         pair->dialled = pair->is_connecting = true;
+        pair->is_postponed = must_await_preamble(e, pair);
+        if (pair->is_postponed) {
+            tc_engine_whole_set_due(e, pair, PREAMBLE_NS);
+            return;
+        }
     } else if (e->protocol->is_whole_connection && tc_engine_whole_accepted(e, pair)) {
         pair->dialled = pair->is_connecting = true;
         mark_link_up(e, conn, pair);
@@ -407,6 +424,8 @@ static bool forward_fin(struct tc_engine *e, uint32_t conn, struct tc_pair *pair
         return false;
     if (pair->is_whole && !tc_engine_whole_end(e, conn, pair))
         return !pair->open;
+    if (pair->is_postponed && pair->carriage == TC_CARRY_SERVICE)
+        tc_engine_whole_dial(e, conn, pair);
     tc_engine_transport_flush(e, conn, pair);
     if (pair->transport && pair->io.holds_end[conn & 1])
         return false;
