@@ -110,21 +110,28 @@ static void messages_and_lines_name_one_block(void **state)
     world_free(c.w);
 }
 
-static void a_cluster_file_overrides_the_defaults(void **state)
+static void assert_timeouts(const char *key, uint64_t timeout_s, uint64_t timeout_max_s)
 {
     static struct tc_scenario scenario;
     struct tc_error err = {0};
-    char path[64];
-    write_file(
-        path,
-        "return scenario 's' { summary = '.', cluster = cluster { protocol = 'kaia', n = 4, view_timeout_max = 99,"
-        " address = function(id) return '127.0.0.1:700' .. id end } }");
+    char path[64], text[256];
+    snprintf(text, sizeof text,
+             "return scenario 's' { summary = '.', cluster = cluster { protocol = 'kaia', n = 4, %s,"
+             " address = function(id) return '127.0.0.1:700' .. id end } }",
+             key);
+    write_file(path, text);
     const int rc = tc_scenario_load(TC_SOURCE_LUA_DIR, path, &scenario, &err);
     unlink(path);
     if (rc != 0)
         fail_msg("%s", err.text);
-    assert_int_equal(scenario.cluster.cluster.view_timeout_ns, UINT64_C(10000000000));
-    assert_int_equal(scenario.cluster.cluster.view_timeout_max_ns, UINT64_C(99000000000));
+    assert_int_equal(scenario.cluster.cluster.view_timeout_ns, timeout_s * 1000000000);
+    assert_int_equal(scenario.cluster.cluster.view_timeout_max_ns, timeout_max_s * 1000000000);
+}
+
+static void a_cluster_file_overrides_the_defaults(void **state)
+{
+    assert_timeouts("view_timeout_max = 99", 10, 99);
+    assert_timeouts("view_timeout = 30", 30, 78);
 }
 
 int main(void)
