@@ -40,7 +40,7 @@ static void bounded_recovery_release(struct tc_oracle *o)
 
 static void restart_clock(struct tc_oracle *o, uint64_t now_ns)
 {
-    if (o->decisions > 0 && is_due(o))
+    if ((o->decisions > 0 || o->env->pace->attacked) && is_due(o))
         o->env->pace->stall_ns = tc_later_ns(o->env->pace->stall_ns, tc_since_ns(now_ns, o->gap_ns));
     o->clock_ns = now_ns;
     o->bound_ns = tc_pace_bound_ns(o->env->pace, o->env);
