@@ -37,8 +37,8 @@ void tc_run_key_check_mode(struct tc_run_nodes *nodes, uint16_t node, const char
  * own. Does nothing unless the links are encrypted and the world has processes. TC_EKEY, TC_EUSAGE with the file and
  * the expected content; TC_EIO, TC_EMEMORY. */
 int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err);
-/* Callback for struct tc_engine_transport; `nodes` is a struct tc_run_nodes. TC_EKEY: an end is no replica. */
-int tc_run_peers_configure(void *nodes, struct tc_transport_config *config, struct tc_error *err);
+/* Callback for struct tc_engine_transport; `self` is a struct tc_run_nodes. TC_EKEY: an end is no replica. */
+int tc_run_peers_configure(void *self, struct tc_transport_config *config, struct tc_error *err);
 /* The peer id that turncoat shows to the peers of `node`. */
 void tc_run_peers_id(const struct tc_run_nodes *nodes, uint16_t node, char id[static TC_IDENTITY_ID_SIZE]);
 void tc_run_peers_close(struct tc_run_nodes *nodes); /* wipes the keys; safe if it was not opened */

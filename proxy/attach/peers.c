@@ -160,7 +160,7 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
     nodes->peer_keys = calloc(nodes->session->cluster.n, sizeof *nodes->peer_keys);
     if (!nodes->peer_keys)
         return tc_error_set(err, TC_EMEMORY, "no memory for the peers' keys");
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
+    for (uint16_t node = 0; node < (uint16_t)nodes->session->cluster.n; node++) {
         const uint8_t *known = nodes->launch ? tc_launch_node_key(nodes->launch, node) : NULL;
         struct tc_identity *identity = &nodes->peer_keys[node];
         int rc = 0;

@@ -8,9 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NO_CONN     UINT32_MAX
-#define PREAMBLE_NS UINT64_C(5000000000) /* after which a silent dialler is connected: the other side may speak first  \
-                                          */
+#define NO_CONN UINT32_MAX
+
+/* After this time a silent dialler is connected, because the other side may speak first. */
+#define PREAMBLE_NS UINT64_C(5000000000)
 
 /* ---- the connection of a link ---- */
 

@@ -261,6 +261,7 @@ static inline void keep_out(struct fixture *f, const struct tc_action *a)
     assert_true(a->conn < 64);
     if (!f->out[a->conn])
         f->out[a->conn] = malloc(CAPTURE_MAX);
+    // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the fixture frees all of `out`
     assert_true(f->out[a->conn] && f->out_len[a->conn] + a->bytes.len <= CAPTURE_MAX);
     memcpy(f->out[a->conn] + f->out_len[a->conn], a->bytes.data, a->bytes.len);
     f->out_len[a->conn] += a->bytes.len;

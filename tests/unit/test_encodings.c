@@ -173,7 +173,7 @@ static void open_asked(struct asked *a, bool from_start)
 static int respond(struct asked *a, const char *block, const char *response)
 {
     char path[TC_RPC_PATH_MAX], expected[200];
-    struct tc_slice request;
+    struct tc_slice request = {0};
     snprintf(expected, sizeof expected,
              "{\"id\":1,\"jsonrpc\":\"2.0\",\"method\":\"eth_getBlockByNumber\",\"params\":[\"%s\",false]}", block);
     assert_true(a->class->ask(a->rpc, path) && a->class->request(a->rpc, 0, &request, &a->err) == 0);

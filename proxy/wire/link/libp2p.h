@@ -29,7 +29,7 @@ static inline bool tc_libp2p_is_equal(struct tc_slice a, struct tc_slice b)
 
 static inline struct tc_slice tc_libp2p_wrap_text(const char *text)
 {
-    return (struct tc_slice){(const uint8_t *)text, strlen(text)};
+    return (struct tc_slice){(const uint8_t *)text, text ? strlen(text) : 0};
 }
 
 /* Removes the first `len` bytes from `rest`, or all if it has fewer, and returns them. */

@@ -2,6 +2,7 @@
  * message in between where a field of protobuf could not hold a value. */
 #include "layout_parts.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -462,6 +463,7 @@ static struct tc_layout *settle(struct use u, struct tc_layout *read)
 /* The field for a value; without a name if there can be none. */
 static struct tc_build_field describe(const struct tc_layout *layout)
 {
+    assert(layout);
     struct tc_build_field field = {.name = "", .type = PROTOBUF_C_TYPE_BOOL};
     const bool is_wide = layout->size == 8;
     switch (layout->kind) {

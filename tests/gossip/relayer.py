@@ -1,4 +1,4 @@
-"""node.py ID: replica 0 proposes, all vote, and each replica passes every new message on to all others before it checks it.
+"""relayer.py ID: replica 0 proposes, all vote, and each replica passes every new message on to all others before it checks it.
 Nothing is sent twice, and no replica catches up. A message with the wrong MAC is ignored.
 
 For each proposal it prints "proposal SEQUENCE VALUE AGE". The age counts the proposer's turns since the proposal was made.

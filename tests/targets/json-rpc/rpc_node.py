@@ -1,4 +1,4 @@
-"""node.py ID MODE: serves eth_getBlockByNumber for a chain that grows faster than turncoat polls. It has no consensus."""
+"""rpc_node.py ID MODE: serves eth_getBlockByNumber for a chain that grows faster than turncoat polls. It has no consensus."""
 import json
 import os
 import socket
