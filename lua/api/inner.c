@@ -34,7 +34,7 @@ struct target {
     struct tc_slice signature;
 };
 
-/* Begins an edit of the message at 1, and reads the signature whose name is at 2. */
+/* Begins an edit of the message at 1, and reads the signature that argument 2 names. */
 static int open_inner(lua_State *L, int place_arg, struct target *t)
 {
     const char *name = luaL_checkstring(L, 2);

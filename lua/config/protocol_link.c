@@ -95,7 +95,7 @@ static const char *add_layers(struct tc_reader *r, struct tc_link *link, const c
 
 /* ---- options ---- */
 
-/* Reads the entry whose value is on top. */
+/* Reads an entry; its value is on top of the stack. */
 typedef void entry_fn(struct tc_reader *r, struct tc_protocol_file *file, struct tc_link *link, const char *key);
 
 static void read_entries(struct tc_reader *r, struct tc_protocol_file *file, struct tc_link *link, entry_fn *read)

@@ -5,7 +5,7 @@
 
 #define KEPT            1024 /* proposals that were sent, and as many drafts */
 #define NAME_SIZE_MAX   64   /* bytes; a longer name is kept as its value */
-#define TRIED_MAX       64   /* values for a statement's sequence number whose names are computed */
+#define TRIED_MAX       64   /* values of one sequence number for which names are computed */
 #define TRIED_OTHER_MAX 4    /* values for other sequence numbers */
 
 struct name {

@@ -11,7 +11,7 @@
 
 #define SIGNED_PREFIX TC_LIBP2P_TEXT("libp2p-pubsub:")
 #define POLICY_SIGNED (1u << TC_PUBSUB_ORIGIN | 1u << TC_PUBSUB_SEQNO | 1u << TC_PUBSUB_SIGNATURE)
-#define COPIES_SIZE   4096 /* entries; a message whose entry was overwritten counts from 0 again */
+#define COPIES_SIZE   4096 /* entries; a message counts from 0 again if its entry was overwritten */
 #define MARK_BITS     24   /* of a sequence number that turncoat has made, these are a hash of the others */
 
 struct stamp {

@@ -14,7 +14,7 @@ struct secret_layer {
     bool has_begun[2];
     struct tc_bytes early;      /* from the listener, before its handshake has begun */
     struct tc_bytes plain;      /* of the present input */
-    struct tc_bytes waiting[2]; /* plaintext for a side whose handshake is not finished */
+    struct tc_bytes waiting[2]; /* plaintext for a side with an unfinished handshake */
 };
 
 static int begin_handshake(struct secret_layer *s, unsigned side)

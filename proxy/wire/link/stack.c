@@ -195,7 +195,7 @@ static int move_wire(struct tc_stack *s, unsigned side)
     return status;
 }
 
-/* The lowest layer whose handshake is not finished; NULL: none. */
+/* The lowest layer with an unfinished handshake; NULL: none. */
 static const struct tc_layer *find_unopened(const struct tc_stack *s)
 {
     for (const struct tc_layer *l = s->bottom; l; l = l->upper)
