@@ -1,7 +1,9 @@
 #include "identities.h"
 
+#include "intercept.h"
 #include "keys.h"
 #include "lab.h"
+#include "proxy/base/nodeset.h"
 #include "proxy/wire/link/layer.h"
 
 #include <stdio.h>
@@ -18,8 +20,9 @@ struct tc_run_identities {
     char missing[REASON_SIZE]; /* about the latest key that was not found */
     char reasons[REASONS_MAX][REASON_SIZE];
     uint8_t reason_count;
-    bool has_link;                            /* a link between replicas was up */
-    uint64_t unfinished;                      /* handshakes before that */
+    struct tc_nodeset linked;                 /* replicas that had a link to another replica */
+    uint64_t unfinished;                      /* handshakes before the first such link */
+    char stranger[REASON_SIZE];               /* why the first dialler counted as no replica; "": all were known */
     uint8_t unread[UNKNOWN + 1][UNKNOWN + 1]; /* by both nodes: 1 + the index of the reason; 0: the link is read */
 };
 
@@ -125,19 +128,52 @@ static bool check_handshakes(struct tc_run_nodes *nodes, const struct tc_observa
 {
     struct tc_run_identities *all = nodes->identities;
     const bool is_of_replicas = get_index(nodes, o->node) != UNKNOWN && get_index(nodes, o->peer) != UNKNOWN;
-    all->has_link |= o->kind == TC_OBS_LINK_UP && is_of_replicas;
-    if (all->has_link || o->kind != TC_OBS_BROKEN || o->exit.status != TC_EUNREACHABLE)
+    if (o->kind == TC_OBS_LINK_UP && is_of_replicas) {
+        tc_nodeset_add(&all->linked, o->node);
+        tc_nodeset_add(&all->linked, o->peer);
+    }
+    if (!tc_nodeset_empty(&all->linked) || o->kind != TC_OBS_BROKEN || o->exit.status != TC_EUNREACHABLE)
         return false;
     return ++all->unfinished == nodes->session->cluster.n;
 }
 
-/* Nodes that are starting also leave handshakes unfinished, so these count only if no link has come up since. */
+static bool was_linked(const struct tc_run_identities *all, uint16_t index)
+{
+    return index == UNKNOWN || tc_nodeset_has(&all->linked, index);
+}
+
+/* Where the address does not tell which node has dialled, a stranger may be a replica with a wrong `identity`. */
+static void note_stranger(struct tc_run_nodes *nodes, const struct tc_observation *o)
+{
+    struct tc_run_identities *all = nodes->identities;
+    const bool is_broken = o->kind == TC_OBS_BROKEN;
+    const bool is_shared =
+        nodes->scenario->cluster.listen_mode == TC_LISTEN_PER_DESTINATION || tc_run_intercept_is_here(nodes);
+    if (all->stranger[0] || !is_shared)
+        return;
+    if ((is_broken || o->kind == TC_OBS_LINK_UP) && (o->node == TC_CLIENT_FIRST || o->peer == TC_CLIENT_FIRST))
+        snprintf(all->stranger, sizeof all->stranger, "a node has dialled with a key that is no replica's `identity`");
+    else if (is_broken && o->exit.status == TC_EINTERRUPTED)
+        snprintf(all->stranger, sizeof all->stranger, "%s", o->text);
+}
+
+/* Nodes that are starting also leave handshakes unfinished, and clients have keys of their own. So these count only if
+ * a replica has had no link in the whole run. */
 void tc_run_identities_end(const struct tc_run_nodes *nodes)
 {
-    if (!nodes->identities || nodes->identities->has_link || nodes->identities->unfinished == 0)
+    const struct tc_run_identities *all = nodes->identities;
+    char text[TC_RUN_LINK_TEXT_MAX] = "";
+    if (!all)
         return;
-    tc_judge_unread(nodes->session->judge, UNFINISHED);
-    tc_judge_excuse(nodes->session->judge, UNFINISHED);
+    for (uint16_t id = 0; id < nodes->session->cluster.n && all->stranger[0] && !text[0]; id++)
+        if (!was_linked(all, id))
+            snprintf(text, sizeof text, "replica %u had no link that turncoat could read, and %s", id, all->stranger);
+    if (tc_nodeset_empty(&all->linked) && all->unfinished > 0)
+        snprintf(text, sizeof text, "%s", UNFINISHED);
+    if (!text[0])
+        return;
+    tc_judge_unread(nodes->session->judge, text);
+    tc_judge_excuse(nodes->session->judge, text);
 }
 
 bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_observation *o,
@@ -146,6 +182,7 @@ bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_obser
     struct tc_run_identities *all = nodes->identities;
     const bool is_broken = o->kind == TC_OBS_BROKEN;
     const int status = is_broken || o->kind == TC_OBS_SPLICED ? o->exit.status : 0;
+    note_stranger(nodes, o);
     if (check_handshakes(nodes, o)) {
         snprintf(text, TC_RUN_LINK_TEXT_MAX, "%s", UNFINISHED);
         return true;
@@ -155,7 +192,9 @@ bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_obser
         return false;
     const uint16_t node = get_index(nodes, o->node), peer = get_index(nodes, o->peer);
     const bool is_of_replicas = node != UNKNOWN && peer != UNKNOWN;
-    if (is_broken && !is_of_replicas && status != TC_EKEY && status != TC_EUNSUPPORTED)
+    if (is_broken && !is_of_replicas && status != TC_EKEY && status != TC_EUNSUPPORTED && status != TC_EINTERRUPTED)
+        return false;
+    if (status == TC_EINTERRUPTED && was_linked(all, node) && was_linked(all, peer)) /* so the layers do fit */
         return false;
     const uint8_t known = all->reason_count, reason = keep_reason(all, o->text);
     char ends[48];

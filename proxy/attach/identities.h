@@ -16,7 +16,8 @@ void tc_run_identities_configure(struct tc_run_nodes *nodes, struct tc_transport
 bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_observation *o,
                                char text[static TC_RUN_LINK_TEXT_MAX]);
 
-/* At the end of a run: tells the judge if handshakes were begun and none has finished. Safe if it was not opened. */
+/* At the end of a run: tells the judge if handshakes were begun and none has finished, or if a replica without a link
+ * may have been taken for a stranger. Safe if it was not opened. */
 void tc_run_identities_end(const struct tc_run_nodes *nodes);
 
 #endif

@@ -160,7 +160,7 @@ static void a_dialler_without_noise_is_named(void **state)
     (void)state;
     send_wire(0, HEADER TLS);
     send_wire(1, HEADER NOISE);
-    assert_int_equal(tc_link_transport.end(pair.transport, 0, &pair.io, &pair.err), TC_EUNSUPPORTED);
+    assert_int_equal(tc_link_transport.end(pair.transport, 0, &pair.io, &pair.err), TC_EINTERRUPTED);
     assert_non_null(strstr(pair.err.text, "/tls/1.0.0"));
 }
 

@@ -64,7 +64,8 @@ struct tc_layer_class {
      * Otherwise the connection is closed, and the next one is forwarded unread. */
     int (*receive)(struct tc_layer *l, unsigned side, const struct tc_piece *piece);
 
-    /* `side` has closed the connection, or has reset it before the link was up. Errors as `receive`. */
+    /* `side` has closed the connection, or has reset it before the link was up. Errors as `receive`, and
+     * TC_EINTERRUPTED: it has left in a way that suggests TC_EUNSUPPORTED, which earlier connections can refute. */
     int (*end)(struct tc_layer *l, unsigned side);
 
     /* Whether a message that a script makes could be sent to `side` now. Else another connection is preferred. */

@@ -50,15 +50,14 @@ static void remember_name(struct multistream *m, struct tc_slice line)
     m->other[name.len] = '\0';
 }
 
-static int report_unknown(const struct multistream *m)
+static int report_unknown(const struct multistream *m, int status)
 {
     const struct tc_layer_class *wanted = m->base.upper->class;
     const char *role = wanted->role == TC_LAYER_SECURITY ? "security protocol" : "multiplexer";
     if (m->other[0])
-        return tc_error_set(m->base.err, TC_EUNSUPPORTED, "the nodes need the %s %s, and turncoat reads only %s", role,
-                            m->other, wanted->protocol);
-    return tc_error_set(m->base.err, TC_EUNSUPPORTED, "expected multistream-select before the %s, found other bytes",
-                        role);
+        return tc_error_set(m->base.err, status, "the nodes need the %s %s, and turncoat reads only %s", role, m->other,
+                            wanted->protocol);
+    return tc_error_set(m->base.err, status, "expected multistream-select before the %s, found other bytes", role);
 }
 
 static int forward_header(struct multistream *m, unsigned side)
@@ -70,7 +69,7 @@ static int forward_header(struct multistream *m, unsigned side)
     }
     const int64_t size = tc_libp2p_read_header(tc_bytes_slice(&m->kept[side]));
     if (size == TC_FRAME_MALFORMED)
-        return report_unknown(m);
+        return report_unknown(m, TC_EUNSUPPORTED);
     m->has_header[side] = size > 0;
     return forward_kept(m, side, (size_t)size);
 }
@@ -114,7 +113,7 @@ static int follow_lines(struct multistream *m)
         if (size == TC_FRAME_PARTIAL)
             break;
         if (size == TC_FRAME_MALFORMED || ++m->proposals > PROPOSALS_MAX)
-            return report_unknown(m);
+            return report_unknown(m, TC_EUNSUPPORTED);
         status = follow_line(m, line, (size_t)size);
     }
     return status;
@@ -132,7 +131,7 @@ static int release_kept(struct multistream *m)
     }
     if (status || m->stage == OPEN)
         return status;
-    report_unknown(m);
+    report_unknown(m, TC_EUNSUPPORTED);
     return tc_layer_pass_unread(&m->base);
 }
 
@@ -155,11 +154,11 @@ static int receive_bytes(struct tc_layer *l, unsigned side, const struct tc_piec
     return status == 0 && m->stage >= OPEN ? release_kept(m) : status;
 }
 
-/* A dialler that has nothing else to propose closes the connection. */
+/* A dialler that has nothing else to propose closes the connection, but so does one that is being stopped. */
 static int check_end(struct tc_layer *l, unsigned side)
 {
     const struct multistream *m = (const struct multistream *)l;
-    return side == DIALLER && m->stage == STEERING && m->other[0] ? report_unknown(m) : 0;
+    return side == DIALLER && m->stage == STEERING && m->other[0] ? report_unknown(m, TC_EINTERRUPTED) : 0;
 }
 
 static int check_stack(struct tc_layer *l)

@@ -311,7 +311,7 @@ static int check_kept(struct tc_stack *s)
     const struct tc_stack_tap *tap = &s->taps[TC_TAP_WIRE];
     if (!l || l->class->role != TC_LAYER_SECURITY || tap->waiting[0].len + tap->waiting[1].len == 0)
         return 0;
-    return tc_error_set(&s->err, TC_EUNSUPPORTED,
+    return tc_error_set(&s->err, TC_EINTERRUPTED,
                         "the nodes' first bytes are no whole handshake of %s: check `link` in the protocol file",
                         l->class->name);
 }
