@@ -4,6 +4,7 @@
  * The bytes in lane->in precede those of the event. A frame that spans both is completed in lane->in and copied out, so
  * that the rest of the event is again handled in place. */
 #include "internal.h"
+#include "stream.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -217,6 +218,18 @@ static void handle_frames(struct tc_engine *e, uint32_t conn, struct tc_slice re
         take_input(e, lane);
 }
 
+/* Returns the frames that these bytes complete. Frames of the other side that they release are handled first. */
+static struct tc_slice open_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
+{
+    if (!tc_engine_pair(e, conn)->transport)
+        return bytes;
+    const struct tc_slice frames = tc_engine_transport_receive(e, conn, bytes);
+    const struct tc_slice released = tc_engine_transport_take_released(e, TC_CONN_PEER(conn));
+    if (released.len > 0)
+        handle_frames(e, TC_CONN_PEER(conn), released);
+    return frames;
+}
+
 void tc_engine_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
 {
     struct tc_pair *pair = tc_engine_pair(e, conn);
@@ -226,7 +239,7 @@ void tc_engine_bytes(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
     if (lane->eof || lane->closed)
         return;
     if (pair->dialled) {
-        handle_frames(e, conn, pair->transport ? tc_engine_transport_receive(e, conn, bytes) : bytes);
+        handle_frames(e, conn, open_bytes(e, conn, bytes));
     } else if (lane->in_len + bytes.len > e->config.lane_budget_bytes + TC_FRAME_MAX) {
         /* The world ignored TC_ACT_STOP_READ. */
         tc_engine_overflow(e, lane->from, lane->to, "bytes before the connection was dialled");
@@ -243,9 +256,7 @@ void tc_engine_lane_drain(struct tc_engine *e, uint32_t conn)
     struct tc_lane *lane = tc_engine_lane(e, conn);
     if (!lane || lane->in_len == 0)
         return;
-    struct tc_slice waiting = take_input(e, lane);
-    if (tc_engine_pair(e, conn)->transport)
-        waiting = tc_engine_transport_receive(e, conn, waiting);
+    const struct tc_slice waiting = open_bytes(e, conn, take_input(e, lane));
     e->event_bytes = waiting;
     handle_frames(e, conn, waiting);
     lane = tc_engine_lane(e, conn);

@@ -25,4 +25,8 @@ static inline uint64_t tc_engine_count_refused(const struct tc_engine *e, uint16
     return e->protocol->stream && to < TC_REPLICAS_MAX ? e->own.unsent[to].lost : 0;
 }
 
+/* The frames of `conn` that had to wait for input on its other side, as for the end of a negotiation. Valid
+ * until the next step. */
+struct tc_slice tc_engine_transport_take_released(struct tc_engine *e, uint32_t conn);
+
 #endif

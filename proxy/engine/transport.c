@@ -4,6 +4,7 @@
 #include "note.h"
 #include "proxy/base/names.h"
 #include "proxy/base/random.h"
+#include "stream.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -180,9 +181,11 @@ bool tc_engine_transport_start(struct tc_engine *e, uint32_t conn)
     return true;
 }
 
-static struct tc_transport_io *prepare_io(const struct tc_engine *e, struct tc_pair *pair)
+static struct tc_transport_io *prepare_io(const struct tc_engine *e, uint32_t conn, struct tc_pair *pair)
 {
     pair->io.now_ns = e->now_ns;
+    for (uint32_t side = 0; side < 2; side++)
+        pair->io.delayed[side] = tc_schedule_lane_bytes(e->schedule, ((conn & ~1u) | side) + 1);
     pair->io.is_passive = !tc_engine_wants(e, TC_CALL_MESSAGE) && !tc_engine_wants(e, TC_CALL_HEAR);
     return &pair->io;
 }
@@ -247,7 +250,7 @@ struct tc_slice tc_engine_transport_end(struct tc_engine *e, uint32_t conn)
     struct tc_error err = {0};
     if (!class->end)
         return (struct tc_slice){NULL, 0};
-    return take_frames(e, conn, pair, class->end(pair->transport, conn & 1, prepare_io(e, pair), &err), &err);
+    return take_frames(e, conn, pair, class->end(pair->transport, conn & 1, prepare_io(e, conn, pair), &err), &err);
 }
 
 struct tc_slice tc_engine_transport_receive(struct tc_engine *e, uint32_t conn, struct tc_slice bytes)
@@ -256,12 +259,22 @@ struct tc_slice tc_engine_transport_receive(struct tc_engine *e, uint32_t conn, 
     const struct tc_transport_class *class = e->config.transport.class;
     const bool was_open = class->open(pair->transport);
     struct tc_error err = {0};
-    const int status = class->receive(pair->transport, conn & 1, bytes, prepare_io(e, pair), &err);
+    const int status = class->receive(pair->transport, conn & 1, bytes, prepare_io(e, conn, pair), &err);
     const struct tc_slice frames = take_frames(e, conn, pair, status, &err);
     if (status == 0 && !was_open && pair->transport && class->open(pair->transport)) {
         tc_engine_transport_dirty(e, conn, pair); /* send the frames that waited for the handshake */
         tc_engine_link_up(e, conn);
     }
+    return frames;
+}
+
+struct tc_slice tc_engine_transport_take_released(struct tc_engine *e, uint32_t conn)
+{
+    struct tc_pair *pair = tc_engine_pair(e, conn);
+    if (!pair || !pair->transport || pair->io.frames[conn & 1].len == 0)
+        return (struct tc_slice){NULL, 0};
+    const struct tc_slice frames = take_buffer(e, &pair->io.frames[conn & 1]);
+    show_plaintext(e, conn, frames, true);
     return frames;
 }
 
@@ -385,7 +398,7 @@ void tc_engine_transport_flush(struct tc_engine *e, uint32_t conn, struct tc_pai
     if (!pair->transport || !pair->sealing)
         return;
     pair->sealing = false;
-    if (e->config.transport.class->flush(pair->transport, prepare_io(e, pair)))
+    if (e->config.transport.class->flush(pair->transport, prepare_io(e, conn, pair)))
         e->out_of_memory = true;
     write_sealed(e, conn, pair);
 }

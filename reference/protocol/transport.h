@@ -31,7 +31,8 @@ struct tc_slice tc_bytes_slice(const struct tc_bytes *bytes);
 struct tc_transport_io {
     /* Input, set by the caller before `receive`, `end` and `flush`. */
     uint64_t now_ns;
-    bool is_passive; /* no script acts on messages now: they may be forwarded before they are complete */
+    bool is_passive;   /* no script acts on messages now: they may be forwarded before they are complete */
+    size_t delayed[2]; /* bytes of frames from this side that wait for their time */
 
     struct tc_bytes wire[2];   /* bytes to write to this side */
     struct tc_bytes frames[2]; /* complete plaintext frames received on this side, concatenated */
@@ -132,7 +133,8 @@ struct tc_transport_class {
     void (*drop)(struct tc_transport *t, unsigned side, struct tc_slice frame);
     /* Whether the dialler still waits for the answer to a call that was dropped. NULL: the transport has no calls. */
     bool (*awaits_dropped)(const struct tc_transport *t);
-    /* `side` has sent its last byte, which may complete a frame. Errors as `receive`. NULL: it completes nothing. */
+    /* `side` has sent its last byte, which may complete a frame. Errors as `receive`; TC_EINTERRUPTED: it has given up
+     * the handshake, and `err` has a likely reason. NULL: it completes nothing. */
     int (*end)(struct tc_transport *t, unsigned side, struct tc_transport_io *io, struct tc_error *err);
     /* True once both handshakes are finished and frames can be sent; without a handshake from the start. */
     bool (*open)(const struct tc_transport *t);

@@ -285,6 +285,19 @@ static void dropped_bytes_are_credited_and_added_ones_wait(void **state)
     assert_false(pair.io.holds_end[0]);
 }
 
+/* Else the engine would stop reading the connection, with its pings and other streams. */
+static void long_delays_slow_the_sender(void **state)
+{
+    (void)state;
+    pair.io.delayed[0] = (size_t)2 << 20;
+    publish_data(write_peer(0), (struct tc_slice){zeros, WINDOW * 3 / 4});
+    receive_frames();
+    assert_int_equal(got[0][GOSSIP].credit, 0);
+    pair.io.delayed[0] = WINDOW;
+    receive_frames();
+    assert_true(got[0][GOSSIP].credit > WINDOW * 3 / 4);
+}
+
 static void an_rpc_is_split(void **state)
 {
     static const char *const names[] = {"t", "gossipsub/other", "gossipsub/ihave", "gossipsub/iwant",
@@ -474,6 +487,7 @@ int main(void)
         WHOLE_AND_PER_BYTE(pings_pass_apart),
         WHOLE(a_slow_reader_slows_the_sender),
         WHOLE(dropped_bytes_are_credited_and_added_ones_wait),
+        WHOLE(long_delays_slow_the_sender),
         WHOLE_AND_PER_BYTE(an_rpc_is_split),
         WHOLE_AND_PER_BYTE(nothing_is_signed_for_a_correct_node),
         WHOLE(changes_and_copies_get_the_same_new_ids_on_all_links),

@@ -9,7 +9,7 @@ static struct tc_identity identities[4]; /* the last one is no replica's */
 static struct tc_link stack;
 
 /* Each input is one record. "=…" is forwarded and "?…" answered; "kN" proves key N; "!…" is not understood. A digit is
- * the stream of a message. */
+ * the stream of a message. "<…" releases a message of the other side. */
 static int receive_record(struct tc_layer *l, unsigned side, const struct tc_piece *piece)
 {
     const uint8_t *at = piece->payload.data;
@@ -21,7 +21,7 @@ static int receive_record(struct tc_layer *l, unsigned side, const struct tc_pie
         return tc_layer_prove(l, side, TC_IDENTITY_ED25519, (struct tc_slice){identities[at[1] - '0'].public_key, 32});
     const struct tc_piece message = {
         .stream = at[0], .flags = TC_PIECE_MESSAGE, .payload = {at + 1, piece->payload.len - 1}};
-    return tc_layer_up(l, side, &message);
+    return tc_layer_up(l, at[0] == '<' ? !side : side, &message);
 }
 
 static const struct tc_layer_class records = {.name = "records",
@@ -123,6 +123,16 @@ static void test_a_delay_holds_up_only_its_stream(void **state)
     fixture_end(&f);
 }
 
+static void test_input_may_release_a_message_of_the_other_side(void **state)
+{
+    struct fixture f;
+    begin(&f, 0);
+    send_bytes(&f, 1, "<a");
+    expect_out(&f, 1, "a");
+    expect_out(&f, 0, "");
+    fixture_end(&f);
+}
+
 static void test_what_cannot_be_read(void **state)
 {
     static const struct {
@@ -182,6 +192,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_a_delay_holds_up_only_its_stream, reset_link),
+        cmocka_unit_test_setup(test_input_may_release_a_message_of_the_other_side, reset_link),
         cmocka_unit_test_setup(test_what_cannot_be_read, reset_link),
         cmocka_unit_test_setup(test_missing_key, reset_link),
         cmocka_unit_test_setup(test_compression, reset_link),

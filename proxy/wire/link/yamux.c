@@ -236,12 +236,16 @@ static int write_data(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned fr
     return 0;
 }
 
-/* Like a node, turncoat grants credit only once half of it is used. */
+/* Like a node, turncoat grants credit only once half of it is used. Messages on hold do not count, since later ones
+ * must be able to overtake them. */
 static int credit_sender(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned from)
 {
     struct tc_yamux_half *h = &s->halves[from];
     const uint64_t waiting = h->queue.len - h->sent + (s->content == TC_YAMUX_BYTES ? h->held : 0);
-    const int64_t grant = (h->window < CREDIT_MAX ? h->window : CREDIT_MAX) - (int64_t)waiting - h->credit;
+    const bool has_messages = s->content != TC_YAMUX_BYTES && h->held > 0;
+    const int64_t room = CREDIT_MAX - (has_messages ? (int64_t)tc_layer_io(&y->base)->delayed[from] : 0);
+    const int64_t grant = (h->window < room ? h->window : room) - (int64_t)waiting - h->credit;
+    y->is_throttled |= room < h->window && room < CREDIT_MAX;
     if (grant <= 0 || grant < h->credit || h->has_ended || h->has_reset || y->sides[from].has_closed)
         return 0;
     h->credit += grant;
@@ -291,6 +295,9 @@ static int flush_streams(struct tc_layer *l)
     struct tc_yamux *y = (struct tc_yamux *)l;
     struct tc_transport_io *io = tc_layer_io(l);
     int status = 0;
+    for (size_t i = 0; y->is_throttled && i < y->stream_count; i++)
+        tc_yamux_mark_stream(y, y->streams[i]);
+    y->is_throttled = false;
     while (status == 0 && y->first_marked) {
         struct tc_yamux_stream *s = y->first_marked;
         y->first_marked = s->next_marked;

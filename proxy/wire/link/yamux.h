@@ -71,7 +71,8 @@ struct tc_yamux {
     struct tc_yamux_stream **streams; /* sorted by id */
     size_t stream_count, stream_size;
     struct tc_yamux_stream *first_marked, *last_marked;
-    size_t buffered; /* bytes of all incomplete records and early pieces */
+    size_t buffered;   /* bytes of all incomplete records and early pieces */
+    bool is_throttled; /* delayed messages have cost a stream some credit, so the next flush looks at all streams */
 };
 
 /* NULL: no such stream is open. Streams are freed only by a flush. */
