@@ -25,6 +25,8 @@
 
 #include <inttypes.h>
 
+#define FRESH_DECISIONS 3 /* after these, timers that begin anew with each sequence number have forgotten a stall */
+
 static bool bounded_recovery_init(struct tc_oracle *o)
 {
     const struct tc_oracle_env *env = o->env;
@@ -38,10 +40,21 @@ static void bounded_recovery_release(struct tc_oracle *o)
     tc_work_free(o->work);
 }
 
+/* Keeps the length of the stall by which timers may have backed off. */
+static void update_stall(struct tc_oracle *o, uint64_t now_ns)
+{
+    struct tc_pace *pace = o->env->pace;
+    const uint64_t waited_ns = (o->decisions > 0 || pace->attacked) && is_due(o) ? tc_since_ns(now_ns, o->gap_ns) : 0;
+    if (o->env->protocol->views_restart && o->decisions >= o->stalled_decisions + FRESH_DECISIONS)
+        pace->stall_ns = 0;
+    if (waited_ns > pace->stall_ns || waited_ns > tc_pace_timeout_ns(pace, o->env))
+        o->stalled_decisions = o->decisions;
+    pace->stall_ns = tc_later_ns(pace->stall_ns, waited_ns);
+}
+
 static void restart_clock(struct tc_oracle *o, uint64_t now_ns)
 {
-    if ((o->decisions > 0 || o->env->pace->attacked) && is_due(o))
-        o->env->pace->stall_ns = tc_later_ns(o->env->pace->stall_ns, tc_since_ns(now_ns, o->gap_ns));
+    update_stall(o, now_ns);
     o->clock_ns = now_ns;
     o->bound_ns = tc_pace_bound_ns(o->env->pace, o->env);
     o->own_ns = tc_pace_own_ns(o->env->pace, o->env);

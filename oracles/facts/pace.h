@@ -14,7 +14,7 @@ struct tc_pace {
     uint64_t calm_ns;                     /* longest wait between two decisions before the attack */
     uint64_t calm_decisions;              /* number of decisions before the attack */
     uint64_t decisions;                   /* number of all decisions */
-    uint64_t stall_ns;                    /* longest time without a decision after which a new bound began */
+    uint64_t stall_ns;                    /* longest stall by which timers may still be backed off */
     /* highest round of the sequence number in progress, where views restart with each sequence number */
     uint64_t round;
     uint32_t misses; /* waits that the judge was asked to follow up */

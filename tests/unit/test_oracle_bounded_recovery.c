@@ -66,11 +66,13 @@ static void healing_restarts_the_time_limit(void **state)
 }
 
 /* The findings if two replicas were down for five bounds, and the next decision then takes this many bounds. */
-static uint64_t count_findings_after_stall(bool backs_off, uint64_t bounds)
+/* With `fresh`, views begin anew with each sequence number, and so many decisions come between the two waits. */
+static uint64_t count_findings_after_stall(bool backs_off, uint64_t bounds, uint64_t fresh)
 {
     struct bench b;
     struct tc_protocol protocol = toy_protocol;
     protocol.backs_off = backs_off;
+    protocol.views_restart = fresh > 0;
     bench_open_config(
         &b, 4, 1, NAME,
         (struct tc_judge_config){.protocol = &protocol, .has_executions = true, .has_client_history = true});
@@ -84,8 +86,10 @@ static uint64_t count_findings_after_stall(bool backs_off, uint64_t bounds)
     bench_wait(&b, 5 * (uint64_t)BOUND);
     bench_up(&b, 0);
     bench_up(&b, 1);
+    for (uint64_t i = 0; i < fresh; i++)
+        bench_execute_as(&b, 0, 0, 2 + i, 'c', TC_EXEC_EXECUTED, 129, 1 + i, 'r');
     bench_wait(&b, bounds * (uint64_t)BOUND);
-    bench_execute_as(&b, 0, 0, 2, 'b', TC_EXEC_EXECUTED, 128, 2, 'r');
+    bench_execute_as(&b, 0, 0, 2 + fresh, 'b', TC_EXEC_EXECUTED, 128, 2, 'r');
     const uint64_t count = bench_finish(&b, NAME)->finding_total;
     bench_close(&b);
     return count;
@@ -93,9 +97,11 @@ static uint64_t count_findings_after_stall(bool backs_off, uint64_t bounds)
 
 static void timers_without_a_limit_get_three_times_the_stall(void **state)
 {
-    assert_int_equal(count_findings_after_stall(false, 14), 1);
-    assert_int_equal(count_findings_after_stall(true, 14), 0);
-    assert_int_equal(count_findings_after_stall(true, 20), 1);
+    assert_int_equal(count_findings_after_stall(false, 14, 0), 1);
+    assert_int_equal(count_findings_after_stall(true, 14, 0), 0);
+    assert_int_equal(count_findings_after_stall(true, 20, 0), 1);
+    assert_int_equal(count_findings_after_stall(true, 14, 2), 0);
+    assert_int_equal(count_findings_after_stall(true, 14, 3), 1);
 }
 
 static void a_longer_view_timer_extends_the_time_limit(void **state)
