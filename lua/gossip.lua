@@ -4,6 +4,7 @@
 -- A correct relayer's copy is never dropped or changed. It is held until the attack ends, which the engine counts as a slow link.
 
 local MESSAGES_MAX = 4096   -- in each of the two generations of a memory
+local FATES_MAX = 65536     -- likewise; a message has a fate for each replica, which takes about 180 bytes
 local BYTES_MAX = 4 << 20   -- of the messages that a generation keeps whole
 local LEAK_TIMERS = 0.5     -- view timeouts; a copy that comes later belongs to the protocol's recovery
 local UNDECLARED = "%d of %d withheld or delayed messages reached their receivers through other replicas. Add gossips = true to "
@@ -42,7 +43,7 @@ local function find_entry(memory, content, author)
   local entry = memory.new[key]
   if entry then return entry end
   entry = memory.old[key] or { content = content, author = author }
-  if memory.count >= MESSAGES_MAX or memory.bytes >= BYTES_MAX then
+  if memory.count >= memory.count_max or memory.bytes >= BYTES_MAX then
     memory.old, memory.new, memory.count, memory.bytes = memory.new, {}, 0, 0
   end
   memory.new[key], memory.count = entry, memory.count + 1
@@ -180,6 +181,7 @@ return function(handler, given)
   return function(c, m, a)
     local author, is_forged = tools.find_author(m)
     if not author then return handler(c, m, a) end
+    memory.count_max = memory.count_max or math.min(MESSAGES_MAX, FATES_MAX // c.n)
     if not c.gossips then return count_leaks(memory, c, m, a, author) end
     return handle_copy(memory, c, identify(memory, m, author), m, a, is_forged)
   end
