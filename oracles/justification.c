@@ -323,6 +323,22 @@ static void describe_unexplained(const struct tc_oracle *o, uint64_t count, stru
         tc_text_add(t, "so other messages may bypass turncoat; ");
 }
 
+/* Such a vote is either unjustified or misread, so safety stays open. */
+static void describe_misnamed(const struct tc_oracle *o, struct tc_oracle_result *result, struct tc_text *t)
+{
+    const struct tc_justifier_ops *ops = o->env->protocol->justifier;
+    for (uint16_t replica = 0; ops->find_misnamed && replica < o->env->protocol_env.cluster->n; replica++) {
+        uint64_t number;
+        if (!tc_oracle_judges(o->env, replica) || !ops->find_misnamed(o->justifier, replica, &number))
+            continue;
+        result->status = TC_NOT_JUDGED;
+        result->has_failed = true;
+        tc_text_add(t, "the vote of replica %u in slot %" PRIu64 " fits no proposal: the replica or `named` is wrong; ",
+                    replica, number);
+        return;
+    }
+}
+
 static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     result->justifier = o->justifier;
@@ -356,6 +372,7 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         describe_unexplained(o, unexplained, result, &t);
         why = "the messages that they depend on were not seen";
     }
+    describe_misnamed(o, result, &t);
     tc_text_number(&t, judged);
     tc_text_add(&t, " statements judged");
     if (late)

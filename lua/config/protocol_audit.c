@@ -228,10 +228,17 @@ static const char *find_missing_key(const struct tc_described *p, char text[stat
 /* The oracles would derive all values from the votes, and miss a fork that the logs show. */
 static const char *find_unknown_decisions(const struct tc_described *p, char text[static TC_AUDIT_TEXT_SIZE])
 {
-    if (p->audits[0].unresolved == 0 || p->audits[0].resolved > 0)
+    const struct tc_audit *audit = &p->audits[0];
+    if (audit->unresolved > 0 && audit->resolved == 0)
+        snprintf(text, TC_AUDIT_TEXT_SIZE,
+                 "decided: no decision names a value that was proposed: see the proposal's `value`");
+    else if (audit->unproposed > 0)
+        snprintf(text, TC_AUDIT_TEXT_SIZE,
+                 "decided: a decision of sequence number %" PRIu64
+                 " has a name that fits no proposal, so it may be a fork: compare the replicas' logs",
+                 audit->unproposed - 1);
+    else
         return NULL;
-    snprintf(text, TC_AUDIT_TEXT_SIZE,
-             "decided: no decision names a value that was proposed: see the proposal's `value`");
     return text;
 }
 

@@ -168,6 +168,9 @@ struct tc_justifier_ops {
     /* The number of steps that are not judged because the messages that must have led to them were not seen or read.
      * NULL: the justifier reports those as breaches. */
     uint64_t (*unexplained)(const struct tc_justifier *j);
+    /* Whether the replica had a proposal, and voted in its view for a name that fits no proposal. `number` is the
+     * sequence number of the first such vote, or its view if blocks form a chain. NULL: values have one name. */
+    bool (*find_misnamed)(const struct tc_justifier *j, uint16_t replica, uint64_t *number);
     /* The names of the rules that are turned off; "": none. NULL (this field): none can be. */
     const char *(*off)(const struct tc_justifier *j);
     /* The index-th rule that is in force, and to how many steps it was applied. False: there are no more. NULL (this

@@ -62,15 +62,20 @@ static void keep_early_vote(struct tc_justifier *j, uint16_t replica, struct rea
             (struct early_vote){step, replica, s->has_sequence, s->sequence, s->value, tc_rules_voices(j, r, index), 0};
 }
 
+bool tc_rules_is_unnamed(const struct tc_justifier *j, const struct tc_statement *s)
+{
+    struct tc_value name;
+    return s->kind == TC_KIND_VOTE && s->value.state == TC_VALUE_ABSENT && j->protocol->read_name &&
+           j->protocol->read_name(j->protocol, s, &name);
+}
+
 /* A vote with an unknown name is for none of the proposals so far, but may be for any later one. True if that accounts
  * for it. It does not once replicas use unknown names themselves: a proposal was then missed or misread. */
 static bool keep_unnamed_vote(struct tc_justifier *j, uint16_t replica, struct reading *r, uint32_t index,
                               uint32_t step)
 {
     const struct tc_statement *s = &r->m->statements[index];
-    struct tc_value name;
-    if (s->kind != TC_KIND_VOTE || s->value.state != TC_VALUE_ABSENT || !j->protocol->read_name ||
-        !j->protocol->read_name(j->protocol, s, &name))
+    if (!tc_rules_is_unnamed(j, s))
         return false;
     j->lacks_names |= !r->m->touched && s->signer == r->m->from;
     j->early[j->early_count++ % EARLY_KEPT] = (struct early_vote){

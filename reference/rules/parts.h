@@ -120,6 +120,7 @@ struct replica {
     uint64_t entered_number, entered_view;
     uint64_t left_number, left_view; /* it has given up the views before this one; with rounds, at that number */
     uint64_t committed;              /* the highest number of its votes of the last phase */
+    uint64_t misnamed;               /* 1 + the number of its first vote for a name of no proposal; 0: none */
     struct block_lock locks[LOCKS_KEPT];
     uint32_t lock_count;
     struct block_lock extended; /* the newest certificate in a block that it voted for; view 0: none */
@@ -265,6 +266,9 @@ struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uin
 uint16_t tc_rules_leader(const struct tc_justifier *j, uint64_t view, uint64_t sequence);
 
 /* ---- offers.c ---- */
+
+/* Whether the statement is a vote that names its value otherwise than any known proposal does. */
+bool tc_rules_is_unnamed(const struct tc_justifier *j, const struct tc_statement *s);
 
 /* Notes that the message's link is observed. */
 void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m);

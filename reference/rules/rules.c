@@ -89,6 +89,13 @@ bool tc_rules_select_epoch_of(struct tc_justifier *j, const struct tc_value *val
     return !j->rules->has_epochs;
 }
 
+bool tc_rules_find_misnamed(const struct tc_justifier *j, uint16_t replica, uint64_t *number)
+{
+    const uint64_t misnamed = replica < j->n ? j->replicas[replica].misnamed : 0;
+    *number = misnamed - 1;
+    return misnamed > 0;
+}
+
 void tc_rules_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late)
 {
     *judged = j->judged;

@@ -118,6 +118,7 @@ void tc_rules_observed(struct tc_justifier *j, const struct tc_observation *obse
 void tc_rules_counts(const struct tc_justifier *j, uint64_t *judged, uint64_t *unjudged, uint64_t *late);
 const char *tc_rules_undescribed(const struct tc_justifier *j);
 uint64_t tc_rules_unexplained(const struct tc_justifier *j);
+bool tc_rules_find_misnamed(const struct tc_justifier *j, uint16_t replica, uint64_t *number);
 const char *tc_rules_off(const struct tc_justifier *j);
 bool tc_rules_use(const struct tc_justifier *j, size_t index, const char **name, uint64_t *applied);
 void tc_rules_destroy(struct tc_justifier *j);

@@ -288,6 +288,19 @@ static bool is_own(struct tc_justifier *j, uint16_t replica, const struct tc_mes
     return b && !justify_has(&b->sent, replica) && j->protocol->verify(j->protocol, &j->env, s) == 0;
 }
 
+/* A vote for an unknown name cannot be judged. If its signer had a proposal of that view, the proposal is not merely
+ * late: either the replica or the description is wrong. */
+static void note_unnamed_vote(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s)
+{
+    struct replica *r = &j->replicas[replica];
+    const uint64_t number = j->rules->has_blocks ? s->view : s->sequence;
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, number);
+    j->unjudged++;
+    for (const struct tc_ballot *b = NULL; slot && (b = tc_ballots_next(slot, b, TC_STEP_PROPOSAL, s->view));)
+        if (r->misnamed == 0 && tc_rules_had_proposal(j, replica, b) == TC_YES)
+            r->misnamed = number + 1;
+}
+
 void tc_rules_sent(struct tc_justifier *j, uint16_t replica, const struct tc_message *m)
 {
     j->events++;
@@ -302,6 +315,8 @@ void tc_rules_sent(struct tc_justifier *j, uint16_t replica, const struct tc_mes
         const struct tc_statement *s = &m->statements[i];
         const uint32_t step = tc_rules_step(j, s);
         j->has_signers[s->type] |= !tc_nodeset_empty(&s->signers);
+        if (i == 0 && step != 0 && s->signer == replica && tc_rules_is_unnamed(j, s))
+            note_unnamed_vote(j, replica, s);
         if (step == 0 || !tc_rules_is_placed(j, s, step) || !is_own(j, replica, m, i))
             continue;
         struct place at = tc_rules_place(j, replica, m, s);

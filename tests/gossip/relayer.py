@@ -12,6 +12,7 @@ import time
 
 ME, N, QUORUM, PORT, TURN_S = int(sys.argv[1]), 4, 3, 7100, 0.25
 CHECKS_MACS = "credulous" not in sys.argv
+IS_FICKLE = "fickle" in sys.argv and ME == 3
 peers: list[socket.socket] = []
 seen: set[bytes] = set()
 voted: set[int] = set()
@@ -43,7 +44,7 @@ def take(line: bytes) -> None:
         print("proposal", m["seq"], m["value"], round((time.monotonic() - m["ms"] / 1000) / TURN_S), flush=True)
         if m["seq"] not in voted:
             voted.add(m["seq"])
-            say("commit", m["seq"], m["value"])
+            say("commit", m["seq"], "bogus" if IS_FICKLE and m["seq"] == 10 else m["value"])
     while chosen := [value for value, voters in votes.get(len(log) + 1, {}).items() if len(voters) >= QUORUM]:
         log.append(chosen[0])
         print("decided", len(log), chosen[0], flush=True)

@@ -1,5 +1,6 @@
 /* Inner signatures, signers that keys tell, and several names for one value. */
 #include "oracles/judge/lies.h"
+#include "proxy/wire/described/parts.h"
 #include "sealed_fixture.h"
 
 /* From replicas 0, 0, 1, 2, 1 and 2. A decision needs one more commit. */
@@ -276,18 +277,35 @@ static void logs_may_shorten_a_value_or_use_another_name(void **state)
         chain_send(&c, 0, 0);
         other.bytes[31] ^= 1;
         char text[TC_AUDIT_TEXT_SIZE];
-        decide(&c, other, 3, 3, "");
+        const struct tc_value forked = decide(&c, other, 3, 3, "");
+        assert_true(forked.state == TC_VALUE_BYTES && !is_equal(forked, value));
         assert_non_null(strstr(tc_audit_ask(c.protocol, TC_AUDIT_UNREAD, text), "no decision names"));
-        assert_true(is_equal(decide(&c, value, 3, 3, ""), value) && is_equal(decide(&c, other, 3, 3, ""), zero));
+        assert_true(is_equal(decide(&c, value, 3, 3, ""), value) && is_equal(decide(&c, other, 3, 3, ""), forked));
         assert_null(tc_audit_ask(c.protocol, TC_AUDIT_UNREAD, text));
         if (i == 0) {
             assert_true(c.protocol->read_name(c.protocol, chain_send(&c, 1, 1).statements, &name));
             assert_true(is_equal(decide(&c, name, 32, 0, "header"), value));
             assert_true(is_equal(decide(&c, name, 3, 3, "header"), value));
+            assert_null(tc_audit_ask(c.protocol, TC_AUDIT_UNREAD, text));
             assert_true(is_equal(decide(&c, value, 32, 0, "header"), zero));
+            assert_non_null(strstr(tc_audit_ask(c.protocol, TC_AUDIT_UNREAD, text), "may be a fork"));
         }
         chain_close(&c);
     }
+}
+
+static void equal_hashes_in_logs_are_never_a_fork(void **state)
+{
+    const struct tc_value none = {0}, logged = {TC_VALUE_BYTES, {1}}, proposed = {TC_VALUE_BYTES, {1, 2}};
+    struct tc_seen *seen = tc_seen_new();
+    assert_true(is_equal(tc_seen_complete_decision(seen, 1, &logged, &none), logged));
+    assert_true(is_equal(tc_seen_complete_decision(seen, 1, &logged, &proposed), logged)); /* it came late */
+    assert_true(is_equal(tc_seen_complete_decision(seen, 2, &logged, &proposed), proposed));
+    assert_true(is_equal(tc_seen_complete_decision(seen, 2, &logged, &none), proposed)); /* it was forgotten */
+    for (uint64_t sequence = 3; sequence < 2000; sequence++)
+        tc_seen_complete_decision(seen, sequence, &logged, &proposed);
+    assert_true(is_equal(tc_seen_complete_decision(seen, 2, &logged, &none), none));
+    tc_seen_free(seen);
 }
 
 static void mistakes_are_named(void **state)
@@ -331,6 +349,7 @@ int main(void)
         cmocka_unit_test(a_name_is_unknown_until_its_proposal_is_sent),
         cmocka_unit_test(an_early_vote_counts_and_one_for_nothing_proposed_does_not),
         cmocka_unit_test(logs_may_shorten_a_value_or_use_another_name),
+        cmocka_unit_test(equal_hashes_in_logs_are_never_a_fork),
         cmocka_unit_test(mistakes_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,6 +9,12 @@
 #define POSTS_MAX   4096 /* requests of JSON-RPC in one round */
 #define HOLE_ROUNDS 10   /* answers in which a missing sequence number is awaited */
 
+static void put_suffix(const struct tc_answer *answer, struct tc_value *value)
+{
+    if (answer->suffix.len > 0 && answer->bytes.len + answer->suffix.len <= TC_VALUE_SIZE)
+        memcpy(value->bytes + TC_VALUE_SIZE - answer->suffix.len, answer->suffix.data, answer->suffix.len);
+}
+
 /* A decided value that shows only its first bytes is that of the proposal that begins with them. It is unknown if two
  * proposals do, as after a fault that changed the end of a digest. */
 static void set_decided_value(const struct tc_described *p, const struct tc_answer *answer, struct tc_value *value)
@@ -27,17 +33,29 @@ static void set_decided_value(const struct tc_described *p, const struct tc_answ
         tc_value_read_message(answer->fields, value);
     else
         tc_value_read_bytes(answer->bytes, value);
-    if (answer->suffix.len > 0 && answer->bytes.len + answer->suffix.len <= TC_VALUE_SIZE)
-        memcpy(value->bytes + TC_VALUE_SIZE - answer->suffix.len, answer->suffix.data, answer->suffix.len);
+    put_suffix(answer, value);
 }
 
-/* The audit of row 0 counts the names in decisions. */
+/* The audit of row 0 counts the names in decisions. A shortened value that fits no proposal still differs from the
+ * others. Another name does not, since one value may have several of a kind. */
 static struct tc_value resolve_decision(struct tc_described *p, const struct tc_answer *answer)
 {
-    const struct tc_value value = tc_names_find_decided(p, answer);
-    p->audits[0].resolved += value.state == TC_VALUE_BYTES;
-    p->audits[0].unresolved += value.state == TC_VALUE_ABSENT;
-    return value;
+    struct tc_audit *audit = &p->audits[0];
+    struct tc_value logged;
+    bool is_ambiguous;
+    const struct tc_value value = tc_names_find_decided(p, answer, &is_ambiguous);
+    audit->resolved += value.state == TC_VALUE_BYTES;
+    audit->unresolved += value.state == TC_VALUE_ABSENT;
+    if (is_ambiguous)
+        return value;
+    if (answer->named > 0) {
+        if (value.state == TC_VALUE_ABSENT && !tc_seen_may_have_forgotten(p->seen, answer->sequence))
+            audit->unproposed = answer->sequence + 1;
+        return value;
+    }
+    tc_value_read_bytes(answer->bytes, &logged);
+    put_suffix(answer, &logged);
+    return tc_seen_complete_decision(p->seen, answer->sequence, &logged, &value);
 }
 
 /* Calls `decided`, and keeps its first error. */

@@ -414,6 +414,7 @@ struct tc_audit {
     struct tc_reading items[TC_ITEM_COUNT];
     uint64_t inner_verified[TC_INNER_MAX], inner_refused[TC_INNER_MAX];
     uint64_t resolved, unresolved; /* names of values: of a known proposal, of none */
+    uint64_t unproposed;           /* 1 + the sequence number of a decision whose `named` fits no proposal; 0: none */
     uint64_t disowned;             /* unsigned messages that name another signer than their link's owner */
     char stray[48]; /* while the row has no message: a type without a row that has its fields; "": none */
 };

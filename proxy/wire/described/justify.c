@@ -317,6 +317,7 @@ const struct tc_justifier_ops tc_described_justifier = {
     .counts = tc_rules_counts,
     .undescribed = tc_rules_undescribed,
     .unexplained = tc_rules_unexplained,
+    .find_misnamed = tc_rules_find_misnamed,
     .off = tc_rules_off,
     .use = tc_rules_use,
     .unjudged = "they may rest on messages that were not understood or no longer stored, or on an unknown leader, "

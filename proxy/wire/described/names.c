@@ -233,14 +233,14 @@ static void add_match(struct match *match, const struct tc_value *value)
     match->value = match->is_ambiguous ? unknown : *value;
 }
 
-static struct tc_value find_by_name(const struct ring *ring, uint8_t index, const struct tc_value *name)
+static struct match find_by_name(const struct ring *ring, uint8_t index, const struct tc_value *name)
 {
     struct match match = {0};
     const struct proposal *at;
     for (uint32_t age = 0; (at = get_proposal(ring, age)); age++)
         if (is_same(&at->names[index].value, name))
             add_match(&match, &at->names[0].value);
-    return match.value;
+    return match;
 }
 
 void tc_names_resolve(const struct tc_item_source *from, struct tc_statement *s, bool is_draft)
@@ -252,7 +252,7 @@ void tc_names_resolve(const struct tc_item_source *from, struct tc_statement *s,
         return;
     for (int i = SENT; value.state == TC_VALUE_ABSENT && i <= (is_draft ? DRAFTS : SENT); i++) {
         const struct ring *ring = &from->p->names->rings[i];
-        value = says->named.name > 0 ? find_by_name(ring, says->named.name, &s->value)
+        value = says->named.name > 0 ? find_by_name(ring, says->named.name, &s->value).value
                                      : try_values(from, ring, s, is_draft);
     }
     s->value = value;
@@ -267,7 +267,8 @@ static bool has_ends(struct tc_slice digest, const struct tc_answer *decision)
            tc_slices_equal((struct tc_slice){digest.data + digest.len - last.len, last.len}, last);
 }
 
-struct tc_value tc_names_find_decided(const struct tc_described *p, const struct tc_answer *decision)
+struct tc_value tc_names_find_decided(const struct tc_described *p, const struct tc_answer *decision,
+                                      bool *is_ambiguous)
 {
     const struct tc_seen_proposal *seen;
     const struct proposal *at;
@@ -275,7 +276,10 @@ struct tc_value tc_names_find_decided(const struct tc_described *p, const struct
     struct tc_value name;
     if (!decision->is_prefix) {
         tc_value_read_bytes(decision->bytes, &name);
-        return name.state == TC_VALUE_NIL ? name : find_by_name(&p->names->rings[SENT], decision->named, &name);
+        match = name.state == TC_VALUE_NIL ? (struct match){.value = name}
+                                           : find_by_name(&p->names->rings[SENT], decision->named, &name);
+        *is_ambiguous = match.is_ambiguous;
+        return match.value;
     }
     for (uint32_t age = 0; p->names && (at = get_proposal(&p->names->rings[SENT], age)); age++)
         if (has_ends(get_bytes(&at->names[decision->named]), decision))
@@ -283,6 +287,7 @@ struct tc_value tc_names_find_decided(const struct tc_described *p, const struct
     for (uint32_t age = 0; !p->names && (seen = tc_seen_at(p->seen, age)); age++)
         if (has_ends((struct tc_slice){seen->value.bytes, TC_VALUE_SIZE}, decision))
             add_match(&match, &seen->value);
+    *is_ambiguous = match.is_ambiguous;
     return match.value;
 }
 

@@ -43,8 +43,10 @@ int tc_names_write(struct tc_described *p, const struct tc_statement *s, struct 
 /* The digest that a value stands for; empty if it has no bytes. Valid as `value`, and as tc_names_spell's result. */
 struct tc_slice tc_names_find_digest(const struct tc_described *p, const struct tc_value *value);
 
-/* The value of a decision that has `named` or a suffix; absent unless exactly one proposed value fits. */
-struct tc_value tc_names_find_decided(const struct tc_described *p, const struct tc_answer *decision);
+/* The value of a decision that has `named` or a suffix; absent unless exactly one proposed value fits.
+ * `is_ambiguous`: several do. */
+struct tc_value tc_names_find_decided(const struct tc_described *p, const struct tc_answer *decision,
+                                      bool *is_ambiguous);
 
 /* tc_protocol.read_name */
 bool tc_names_read(const struct tc_protocol *self, const struct tc_statement *s, struct tc_value *name);

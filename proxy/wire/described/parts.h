@@ -408,6 +408,13 @@ const struct tc_seen_proposal *tc_seen_of_group(const struct tc_seen *seen, cons
 const struct tc_seen_proposal *tc_seen_other(const struct tc_seen *seen, const struct tc_value *value);
 /* Records a decision. True if its sequence number, or a later one, was decided before any proposal was seen. */
 bool tc_seen_note_decision(struct tc_seen *seen, uint64_t sequence);
+/* The value for a shortened hash in a log: `proposed`, or the hash itself if that is absent. Equal hashes of a sequence
+ * number get the same value, also if their proposal comes late or is forgotten. Absent: the sequence number is too old
+ * for that, and so is its proposal. */
+struct tc_value tc_seen_complete_decision(struct tc_seen *seen, uint64_t sequence, const struct tc_value *logged,
+                                          const struct tc_value *proposed);
+/* Whether proposals of this sequence number may have made room for newer ones. */
+bool tc_seen_may_have_forgotten(const struct tc_seen *seen, uint64_t sequence);
 /* Whether all proposals of a view were for one sequence number so far. False before the second view. */
 bool tc_seen_once_a_view(const struct tc_seen *seen);
 

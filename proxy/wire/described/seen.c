@@ -10,6 +10,12 @@
 #define FRAME_MAX  ((size_t)16 << 20)
 #define BUCKETS    2048
 
+/* A shortened hash in a log, and the value that stands for it. */
+struct decision {
+    uint64_t sequence;
+    struct tc_value logged, value;
+};
+
 struct tc_seen {
     struct tc_seen_proposal items[KEPT];
     uint32_t next[KEPT];     /* older item + 1 in the same bucket */
@@ -17,8 +23,11 @@ struct tc_seen {
     uint64_t added, freed;   /* items made; items whose frame was freed, from the oldest */
     size_t bytes;
     uint64_t unread; /* 1 + the highest sequence number that was decided before the first proposal */
-    bool has_views;  /* proposals of different views were seen */
-    bool is_crowded; /* a view had proposals for several sequence numbers */
+    struct decision decisions[KEPT];
+    uint64_t decision_count;
+    uint64_t forgotten; /* 1 + the highest sequence number among the decisions that were overwritten */
+    bool has_views;     /* proposals of different views were seen */
+    bool is_crowded;    /* a view had proposals for several sequence numbers */
 };
 
 struct tc_seen *tc_seen_new(void)
@@ -171,6 +180,29 @@ bool tc_seen_note_decision(struct tc_seen *seen, uint64_t sequence)
     if (seen->added == 0 && sequence >= seen->unread)
         seen->unread = sequence + 1;
     return seen->added == 0 || sequence < seen->unread;
+}
+
+struct tc_value tc_seen_complete_decision(struct tc_seen *seen, uint64_t sequence, const struct tc_value *logged,
+                                          const struct tc_value *proposed)
+{
+    for (uint64_t age = 0; age < seen->decision_count && age < KEPT; age++) {
+        const struct decision *d = &seen->decisions[(seen->decision_count - 1 - age) % KEPT];
+        if (d->sequence == sequence && memcmp(d->logged.bytes, logged->bytes, TC_VALUE_SIZE) == 0)
+            return d->value;
+    }
+    if (sequence < seen->forgotten)
+        return *proposed;
+    struct decision *d = &seen->decisions[seen->decision_count++ % KEPT];
+    if (seen->decision_count > KEPT && d->sequence >= seen->forgotten)
+        seen->forgotten = d->sequence + 1;
+    *d = (struct decision){sequence, *logged, proposed->state == TC_VALUE_ABSENT ? *logged : *proposed};
+    return d->value;
+}
+
+bool tc_seen_may_have_forgotten(const struct tc_seen *seen, uint64_t sequence)
+{
+    const struct tc_seen_proposal *oldest = tc_seen_at(seen, KEPT - 1);
+    return oldest && (!oldest->has_sequence || sequence <= oldest->sequence);
 }
 
 bool tc_seen_once_a_view(const struct tc_seen *seen)
