@@ -1,6 +1,5 @@
 #include "identities.h"
 
-#include "intercept.h"
 #include "keys.h"
 #include "lab.h"
 #include "proxy/base/nodeset.h"
@@ -142,16 +141,17 @@ static bool was_linked(const struct tc_run_identities *all, uint16_t index)
     return index == UNKNOWN || tc_nodeset_has(&all->linked, index);
 }
 
-/* Where the address does not tell which node has dialled, a stranger may be a replica with a wrong `identity`. */
+/* Outside a laboratory, the address need not tell which node has dialled. A stranger may then be a replica with a wrong
+ * `identity`. */
 static void note_stranger(struct tc_run_nodes *nodes, const struct tc_observation *o)
 {
     struct tc_run_identities *all = nodes->identities;
     const bool is_broken = o->kind == TC_OBS_BROKEN;
-    const bool is_shared =
-        nodes->scenario->cluster.listen_mode == TC_LISTEN_PER_DESTINATION || tc_run_intercept_is_here(nodes);
-    if (all->stranger[0] || !is_shared)
+    const bool has_stand_in =
+        (is_broken || o->kind == TC_OBS_LINK_UP) && (o->node == TC_CLIENT_FIRST || o->peer == TC_CLIENT_FIRST);
+    if (all->stranger[0] || tc_run_lab_is_separate(nodes->lab))
         return;
-    if ((is_broken || o->kind == TC_OBS_LINK_UP) && (o->node == TC_CLIENT_FIRST || o->peer == TC_CLIENT_FIRST))
+    if (has_stand_in || (o->kind == TC_OBS_SPLICED && o->exit.status == TC_EKEY && o->node == TC_NODE_NONE))
         snprintf(all->stranger, sizeof all->stranger, "a node has dialled with a key that is no replica's `identity`");
     else if (is_broken && o->exit.status == TC_EINTERRUPTED)
         snprintf(all->stranger, sizeof all->stranger, "%s", o->text);
@@ -168,6 +168,8 @@ void tc_run_identities_end(const struct tc_run_nodes *nodes)
     for (uint16_t id = 0; id < nodes->session->cluster.n && all->stranger[0] && !text[0]; id++)
         if (!was_linked(all, id))
             snprintf(text, sizeof text, "replica %u had no link that turncoat could read, and %s", id, all->stranger);
+    if (text[0])
+        tc_judge_links_hidden(nodes->session->judge, text);
     if (tc_nodeset_empty(&all->linked) && all->unfinished > 0)
         snprintf(text, sizeof text, "%s", UNFINISHED);
     if (!text[0])

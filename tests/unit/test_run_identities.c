@@ -25,7 +25,6 @@ static int open_run(void **state)
     struct tc_error err = {0};
     char text[TC_RUN_LINK_TEXT_MAX];
     bench_open(&bench, 4, 1, NULL);
-    scenario.cluster.listen_mode = TC_LISTEN_PER_DESTINATION;
     session.cluster.n = 4;
     session.protocol = &protocol;
     session.judge = bench.judge;
