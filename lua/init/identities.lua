@@ -72,7 +72,7 @@ local function find_obstacle(run, n)
   local opened = lists.filter(run.sides, function(side) return recording.is_between_replicas(side) and stacks.cut_piece(side.bytes, 1) end)
   if #lists.distinct(opened, "from") == n then return nil end
   local claim = lists.find(run.result.claims or {}, function(claim)
-    return claim.outcome == "open" and (claim.name == "links" or claim.cause == "unread")
+    return claim.outcome == "open" and (claim.name == "links" or claim.cause == "unread" or claim.cause == "identity")
   end)
   return run.error or claim and claim.text:match("^[^;]*") or "not every replica sent a message that could be read"
 end

@@ -387,7 +387,7 @@ static void add_safety(struct tc_judge *judge)
     }
     if (judge->unread[0]) {
         add_text(judge, "safety", TC_OPEN, judge->unread);
-        set_safety_cause(judge, "unread");
+        set_safety_cause(judge, judge->lacks_key ? "identity" : "unread");
     }
     struct tc_text t =
         add_outcome(judge, "safety", (!core && unjudged_core) || holding == 0 ? TC_OPEN : TC_SHOWN, NULL);

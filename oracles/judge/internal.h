@@ -65,6 +65,7 @@ struct tc_judge {
     char distrust[400];  /* the reason given to tc_judge_distrust; "": none */
     char hidden[192];    /* why links were hidden during the whole run; "": they were not */
     char unread[400];    /* the reason given to tc_judge_unread; "": none */
+    bool lacks_key;      /* that reason came from tc_judge_lacks_key */
     char place[400];     /* of the last TC_METER_PLACE, for the crash of `place_node`; "": none */
     uint16_t place_node;
     struct tc_judge_groups *groups; /* the judges of a cluster's groups; NULL: it has none, or this is one */

@@ -117,6 +117,8 @@ void tc_judge_distrust(struct tc_judge *judge, const char *why);
 /* Records that facts which safety depends on exist, but could not be read: votes, or a replica's decisions. `why` says
  * what is missing and what to add; that of the first call is copied. */
 void tc_judge_unread(struct tc_judge *judge, const char *why);
+/* The same where the key of a link is wrong or missing. */
+void tc_judge_lacks_key(struct tc_judge *judge, const char *why);
 
 /* The account of the traffic that was not understood (oracles/facts/unread.h), owned by the judge; NULL in the
  * simulation. */

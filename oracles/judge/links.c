@@ -145,6 +145,12 @@ void tc_judge_unread(struct tc_judge *judge, const char *why)
     tc_text_add(&t, "%s", why);
 }
 
+void tc_judge_lacks_key(struct tc_judge *judge, const char *why)
+{
+    judge->lacks_key |= !judge->unread[0];
+    tc_judge_unread(judge, why);
+}
+
 /* True for detectors and liveness oracles if the faulty nodes are not known, and for oracles that judge missing
  * messages if turncoat itself did not carry a connection. */
 bool tc_judge_is_blameless(const struct tc_judge *judge, const struct subscriber *subscriber)

@@ -12,6 +12,7 @@
 #define REASON_SIZE 320
 #define REASONS_MAX 32              /* different ones that are shown; later ones count as the last */
 #define UNKNOWN     TC_REPLICAS_MAX /* index of all diallers that are not known as replicas */
+#define STAND_IN    "a node has dialled with a key that is no replica's `identity`"
 #define UNFINISHED  "no handshake between replicas has finished so far: check `link` in the protocol file"
 
 struct tc_run_identities {
@@ -22,6 +23,7 @@ struct tc_run_identities {
     struct tc_nodeset linked;                 /* replicas that had a link to another replica */
     uint64_t unfinished;                      /* handshakes before the first such link */
     char stranger[REASON_SIZE];               /* why the first dialler counted as no replica; "": all were known */
+    bool has_strange_key;                     /* the reason is its key */
     uint8_t unread[UNKNOWN + 1][UNKNOWN + 1]; /* by both nodes: 1 + the index of the reason; 0: the link is read */
 };
 
@@ -85,6 +87,7 @@ void tc_run_identities_configure(struct tc_run_nodes *nodes, struct tc_transport
         if (read_identity(nodes, id, &why) < 0 && is_end) {
             snprintf(all->missing, sizeof all->missing, "missing key: %s", why.text);
             config->unread_reason = all->missing;
+            config->lacks_key = true;
         }
     }
 }
@@ -116,7 +119,9 @@ static void inform_judge(const struct tc_run_nodes *nodes, const struct tc_obser
     const bool may_relay = o->exit.status == TC_EKEY && nodes->session->protocol->gossips;
     if (may_be_replica || may_relay)
         tc_judge_links_hidden(judge, o->text);
-    if (may_be_replica)
+    if (may_be_replica && o->exit.status == TC_EKEY)
+        tc_judge_lacks_key(judge, text);
+    else if (may_be_replica)
         tc_judge_unread(judge, text);
     if (o->kind == TC_OBS_BROKEN) /* the nodes may not dial again */
         tc_judge_excuse(judge, text);
@@ -151,10 +156,10 @@ static void note_stranger(struct tc_run_nodes *nodes, const struct tc_observatio
         (is_broken || o->kind == TC_OBS_LINK_UP) && (o->node == TC_CLIENT_FIRST || o->peer == TC_CLIENT_FIRST);
     if (all->stranger[0] || tc_run_lab_is_separate(nodes->lab))
         return;
-    if (has_stand_in || (o->kind == TC_OBS_SPLICED && o->exit.status == TC_EKEY && o->node == TC_NODE_NONE))
-        snprintf(all->stranger, sizeof all->stranger, "a node has dialled with a key that is no replica's `identity`");
-    else if (is_broken && o->exit.status == TC_EINTERRUPTED)
-        snprintf(all->stranger, sizeof all->stranger, "%s", o->text);
+    all->has_strange_key =
+        has_stand_in || (o->kind == TC_OBS_SPLICED && o->exit.status == TC_EKEY && o->node == TC_NODE_NONE);
+    if (all->has_strange_key || (is_broken && o->exit.status == TC_EINTERRUPTED))
+        snprintf(all->stranger, sizeof all->stranger, "%s", has_stand_in ? STAND_IN : o->text);
 }
 
 /* Nodes that are starting also leave handshakes unfinished, and clients have keys of their own. So these count only if
@@ -162,20 +167,26 @@ static void note_stranger(struct tc_run_nodes *nodes, const struct tc_observatio
 void tc_run_identities_end(const struct tc_run_nodes *nodes)
 {
     const struct tc_run_identities *all = nodes->identities;
-    char text[TC_RUN_LINK_TEXT_MAX] = "";
+    struct tc_judge *judge = nodes->session->judge;
+    char text[TC_RUN_LINK_TEXT_MAX];
     if (!all)
         return;
-    for (uint16_t id = 0; id < nodes->session->cluster.n && all->stranger[0] && !text[0]; id++)
-        if (!was_linked(all, id))
-            snprintf(text, sizeof text, "replica %u had no link that turncoat could read, and %s", id, all->stranger);
-    if (text[0])
-        tc_judge_links_hidden(nodes->session->judge, text);
-    if (tc_nodeset_empty(&all->linked) && all->unfinished > 0)
-        snprintf(text, sizeof text, "%s", UNFINISHED);
-    if (!text[0])
+    if (tc_nodeset_empty(&all->linked) && all->unfinished > 0) {
+        tc_judge_unread(judge, UNFINISHED);
+        tc_judge_excuse(judge, UNFINISHED);
+    }
+    for (uint16_t id = 0; id < nodes->session->cluster.n && all->stranger[0]; id++) {
+        if (was_linked(all, id))
+            continue;
+        snprintf(text, sizeof text, "replica %u had no link that turncoat could read, and %s", id, all->stranger);
+        if (all->has_strange_key)
+            tc_judge_lacks_key(judge, text);
+        else
+            tc_judge_unread(judge, text);
+        tc_judge_links_hidden(judge, text);
+        tc_judge_excuse(judge, text);
         return;
-    tc_judge_unread(nodes->session->judge, text);
-    tc_judge_excuse(nodes->session->judge, text);
+    }
 }
 
 bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_observation *o,

@@ -156,7 +156,7 @@ static bool apply_handshake(struct tc_engine *e, uint32_t conn, struct tc_pair *
     char *text = tc_engine_copy(pair->io.unread_reason, strlen(pair->io.unread_reason) + 1);
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_SPLICED, pair->from, pair->to);
     o->text = text ? text : "the link cannot be read";
-    o->exit.status = pair->io.found_id[0] ? TC_EKEY : TC_EUNSUPPORTED;
+    o->exit.status = pair->io.lacks_key ? TC_EKEY : TC_EUNSUPPORTED;
     tc_engine_retire(e, text);
     pair->lanes[0].raw = pair->lanes[1].raw = true;
     e->stats.spliced++;

@@ -53,6 +53,7 @@ struct tc_transport_io {
     bool carries_bytes;        /* `frames` and `send` carry a stream of bytes, which need not consist of whole frames */
     bool is_unread;            /* the transport cannot read this connection, and passes its bytes from now on */
     const char *unread_reason; /* once that is set; valid until the next call */
+    bool lacks_key;            /* the reason is a wrong or missing key */
 };
 
 /* A deliberate fault in the handshake with one side (after evil_secret_connection_test.go of CometBFT). */
@@ -84,11 +85,12 @@ struct tc_transport_config {
     uint16_t nodes[2];  /* the node at each side */
     uint64_t number;    /* unique for every pair and generation of a run */
     uint8_t secret[32]; /* unpredictable; ephemeral keys are derived from it, `number` and the side */
-    /* The next six are for a stack of layers. What they point to must outlive it, except for the reason. */
+    /* The next seven are for a stack of layers. What they point to must outlive it, except for the reason. */
     const struct tc_link *link;           /* proxy/wire/link/link.h */
     const struct tc_identity *identities; /* by replica; of no kind: it is missing */
     uint32_t identity_count;
     const char *unread_reason;         /* why the connection is to be forwarded unread; NULL: it is read */
+    bool lacks_key;                    /* that reason is a missing key */
     const struct tc_nodeset *traitors; /* NULL: none */
     struct tc_bytes *shared;           /* memory that all connections of a run share; may be NULL */
     /* Largest packet payload that the node at each side accepts; 0: the protocol's default. */

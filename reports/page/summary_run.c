@@ -226,7 +226,7 @@ static const json_t *choose_open_claim(const json_t *result)
 {
     const json_t *claim = tc_page_find(result, "claims", "safety");
     size_t i;
-    if (tc_claim_is_open(claim) && tc_page_is(claim, "cause", "unread") &&
+    if (tc_claim_is_open(claim) && (tc_page_is(claim, "cause", "unread") || tc_page_is(claim, "cause", "identity")) &&
         !tc_claim_is_open(tc_page_find(result, "claims", "run")))
         return claim;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
@@ -237,20 +237,12 @@ static const json_t *choose_open_claim(const json_t *result)
     return NULL;
 }
 
-/* The cause of an open claim, which is more precise if its text names the key of a link. */
-static const char *find_cause(const json_t *open)
-{
-    const char *text = tc_json_string(open, "text");
-    const bool is_key = strstr(text, "wrong key: ") == text || strstr(text, "missing key: ") == text;
-    return is_key ? "identity" : tc_json_string(open, "cause");
-}
-
 static void describe_open(struct tc_summary *summary, const json_t *result, const json_t *open)
 {
     const char *name = tc_json_string(open, "name");
     const bool is_required_oracle = tc_page_is(open, "oracle", name);
     const struct tc_claim_advice *advice =
-        tc_claim_advice_find(is_required_oracle ? "require" : name, find_cause(open));
+        tc_claim_advice_find(is_required_oracle ? "require" : name, tc_json_string(open, "cause"));
     const json_t *claim;
     size_t i;
     tc_buf_format(&summary->headline, "%s (open claim: %s)", advice->headline, name);

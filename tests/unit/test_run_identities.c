@@ -70,6 +70,7 @@ static void a_stranger_may_be_the_replica_without_a_link(void **state)
     assert_string_equal(end_run(), "");
     observe(TC_OBS_BROKEN, 1, TC_CLIENT_FIRST, TC_EUNREACHABLE);
     assert_non_null(strstr(end_run(), "replica 0 had no link"));
+    assert_true(bench.judge->lacks_key);
 }
 
 static void a_client_excuses_nothing(void **state)

@@ -69,6 +69,7 @@ int tc_layer_pass_unread(struct tc_layer *l)
     s->has_names = false;
     s->io->is_unread = s->io->carries_bytes = true;
     s->io->unread_reason = s->err.text;
+    s->io->lacks_key = s->err.code == TC_EKEY;
     for (size_t i = 0; i < TC_TAP_COUNT; i++)
         close_tap(&s->taps[i]);
     return 0;
@@ -285,7 +286,8 @@ static int start_stack(struct tc_transport *t, struct tc_transport_io *io, struc
     s->io = io;
     io->carries_bytes = !s->has_names && s->top->class->role != TC_LAYER_MULTIPLEXER;
     io->has_preamble = s->bottom->link->preamble > 0;
-    int status = s->config.unread_reason ? tc_error_set(&s->err, TC_EUNSUPPORTED, "%s", s->config.unread_reason)
+    const int refusal = s->config.lacks_key ? TC_EKEY : TC_EUNSUPPORTED;
+    int status = s->config.unread_reason ? tc_error_set(&s->err, refusal, "%s", s->config.unread_reason)
                                          : tc_stack_find_identities(s);
     for (struct tc_layer *l = s->bottom; l && status == 0; l = l->upper)
         if (l->class->start)
