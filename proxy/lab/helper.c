@@ -100,8 +100,12 @@ static int furnish_member(const struct helper *h, size_t member, struct tc_netli
 {
     const struct tc_endpoint *own = &h->members[member].address;
     int status = tc_netlink_add_address(netlink, CABLE, own, err);
+    if (own->address.ss_family == AF_INET)
+        tc_netlink_omit_link_local(netlink, CABLE);
     if (status == 0)
         status = tc_netlink_up(netlink, CABLE, err);
+    if (status == 0)
+        status = tc_netlink_await_running(netlink, CABLE, err);
     return status == 0 ? tc_netlink_add_route(netlink, CABLE, NULL, own, err) : status;
 }
 

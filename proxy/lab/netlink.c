@@ -2,14 +2,24 @@
 
 #include <linux/if_addr.h>
 #include <net/if.h>
+
+#include <linux/if.h>
 #include <netinet/in.h>
 #include <netlink/errno.h>
 #include <netlink/netlink.h>
 #include <netlink/route/addr.h>
 #include <netlink/route/link.h>
+#include <netlink/route/link/inet6.h>
 #include <netlink/route/link/veth.h>
 #include <netlink/route/route.h>
 #include <stdlib.h>
+#include <unistd.h>
+
+/* The kernel reports a carrier up to a second late if both ends of a cable have the same index. */
+#define CABLE_INDEX      1000
+#define RUNNING_TRIES    5000
+#define RUNNING_PAUSE_US 1000
+#define NO_ADDRESSES     1 /* IN6_ADDR_GEN_MODE_NONE */
 
 struct tc_netlink {
     struct nl_sock *socket;
@@ -62,6 +72,32 @@ int tc_netlink_up(struct tc_netlink *netlink, const char *interface, struct tc_e
     return status < 0 ? fail(status, "start the interface", interface, err) : 0;
 }
 
+void tc_netlink_omit_link_local(struct tc_netlink *netlink, const char *interface)
+{
+    struct rtnl_link *link = rtnl_link_alloc(), *change = rtnl_link_alloc();
+    if (link && change && rtnl_link_inet6_set_addr_gen_mode(change, NO_ADDRESSES) == 0) {
+        rtnl_link_set_ifindex(link, (int)if_nametoindex(interface));
+        (void)rtnl_link_change(netlink->socket, link, change, 0);
+    }
+    rtnl_link_put(change);
+    rtnl_link_put(link);
+}
+
+/* Since Linux 6.8 the first question itself makes the kernel catch up. */
+int tc_netlink_await_running(struct tc_netlink *netlink, const char *interface, struct tc_error *err)
+{
+    for (unsigned tries = 0; tries < RUNNING_TRIES; tries++) {
+        struct rtnl_link *link = NULL;
+        const int status = rtnl_link_get_kernel(netlink->socket, 0, interface, &link);
+        const bool is_running = status == 0 && rtnl_link_get_operstate(link) == IF_OPER_UP;
+        rtnl_link_put(link);
+        if (status < 0 || is_running)
+            return status < 0 ? fail(status, "ask for the interface", interface, err) : 0;
+        usleep(RUNNING_PAUSE_US);
+    }
+    return tc_error_set(err, TC_EIO, "the interface %s has no carrier after 5 s", interface);
+}
+
 int tc_netlink_remove(struct tc_netlink *netlink, const char *interface, struct tc_error *err)
 {
     struct rtnl_link *link = rtnl_link_alloc();
@@ -82,6 +118,7 @@ int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *n
     if (link) {
         struct rtnl_link *peer = rtnl_link_veth_get_peer(link);
         rtnl_link_set_name(link, here);
+        rtnl_link_set_ifindex(link, CABLE_INDEX);
         rtnl_link_set_name(peer, name_there);
         struct nl_addr *address = nl_addr_build(AF_LLC, (uint8_t[]){0x02, 't', 'c', 0, 0, number}, 6);
         if (address)

@@ -14,6 +14,14 @@ void tc_netlink_close(struct tc_netlink *netlink); /* safe on NULL */
 
 int tc_netlink_up(struct tc_netlink *netlink, const char *interface, struct tc_error *err);
 
+/* Keeps an interface that is still down from getting a link-local address of IPv6. The kernel would add and check it
+ * in real time, so programs that list their addresses would see different ones from run to run. Without IPv6 it does
+ * nothing. */
+void tc_netlink_omit_link_local(struct tc_netlink *netlink, const char *interface);
+
+/* Returns once programs see the interface as running, which is a moment after both ends of its cable are up. */
+int tc_netlink_await_running(struct tc_netlink *netlink, const char *interface, struct tc_error *err);
+
 /* Removes an interface, and with it the routes that lead into it. */
 int tc_netlink_remove(struct tc_netlink *netlink, const char *interface, struct tc_error *err);
 
