@@ -46,7 +46,8 @@ statuses() {
 }
 
 # agrees NAME: 'turncoat check' of the run's own trace gives the same result for every oracle. Oracles without sufficient data
-# may be not judged, except for a violation; a halt that the scenario expects is judged by the run alone.
+# may be not judged, except for a violation; a halt that the scenario expects is judged by the run alone. A step sets
+# `ends_with_decision` if its runs may end with the first decision after a long wait: a trace has no packet behind those lines.
 agrees() {
   local run=$out/$1/latest differing is_early=0
   [ -f "$run/trace.pcap" ] || return 0
@@ -55,7 +56,8 @@ agrees() {
   "$turncoat" check "$run/trace.pcap" --cluster "$run/cluster.lua" --observations "$run/observations.jsonl" --quiet \
     --out "$out/checked/$1" --color never >"$logs/check-$1.log" 2>&1
   differing=$(join -t "$(printf '\t')" <(statuses "$run" | sort) <(statuses "$out/checked/$1/check/latest" | sort) |
-    awk -F '\t' -v is_early=$is_early '{n++}
+    awk -F '\t' -v is_early=$is_early -v is_cut="${ends_with_decision:-0}" '{n++}
+                 $1 == "bounded-recovery" && is_cut && $2 == "holds" && $3 == "inconclusive" {next}
                  $1 == "replica-progress" && $3 == "not judged" {next} # a trace does not show what was lost
                  $1 == "justification" && is_early {next} # nor whether a decision came before its last vote
                  $2 != $3 && ($2 == "violated" || $3 != "not judged" && $2 != "not judged") {print $1 ": run " $2 ", check " $3}
