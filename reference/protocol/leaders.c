@@ -26,6 +26,10 @@ static bool advance(struct tc_leaders *leaders, const struct tc_protocol *protoc
 {
     const struct tc_turn *latest = &leaders->latest;
     leaders->rotates |= is_at(latest, turn->view, turn->sequence - 1) && latest->leader != turn->leader;
+    if (turn->view == 0 && is_at(latest, 0, turn->sequence - 1)) {
+        leaders->has_stayed |= latest->leader == turn->leader;
+        leaders->has_moved |= latest->leader != turn->leader;
+    }
     const bool restarts = has_rounds(leaders, protocol) && turn->sequence != latest->sequence;
     const bool is_later =
         restarts || turn->view == latest->view ? turn->sequence > latest->sequence : turn->view > latest->view;
@@ -134,6 +138,11 @@ uint16_t tc_leaders_find(const struct tc_leaders *leaders, const struct tc_proto
         return powers ? count_on(powers, n, leader, 0) : leader;
     const bool rounds = has_rounds(leaders, protocol);
     const struct tc_turn *turn = &leaders->turns[(view + sequence) % TC_TURNS_KEPT];
+    const bool is_sticky = rounds && !powers && leaders->has_stayed && !leaders->has_moved;
+    if (is_sticky && !is_at(turn, view, sequence)) {
+        const uint64_t begun = sequence == leaders->latest.sequence ? leaders->latest.view : 0;
+        return count_on(NULL, n, leaders->latest.leader, (int64_t)(view - begun));
+    }
     if (!is_at(turn, view, sequence))
         turn = find_alike(leaders, rounds, find_period(powers, n), view, sequence);
     if (turn)

@@ -21,6 +21,7 @@ struct tc_leaders {
     uint64_t decided;  /* 1 + the highest sequence number decided */
     uint64_t epoch;    /* the highest of a proposal; views may restart with it */
     bool rotates;      /* two sequence numbers in a row had different leaders in one view */
+    bool has_stayed, has_moved; /* two in a row had the same leader in view 0; different ones */
     struct tc_turn latest;
     struct tc_turn turns[TC_TURNS_KEPT]; /* by view + sequence */
 };
@@ -34,7 +35,8 @@ bool tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *pr
 void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, uint64_t sequence);
 
 /* The leader at that place, always a replica. Where the protocol has no rule for it: the one that was seen to propose
- * there, or a whole number of rotations away; failing that, replicas with power are taken to follow in turn. */
+ * there, or a whole number of rotations away; failing that, replicas with power are taken to follow in turn.
+ * A leader that has always stayed from one sequence number to the next is taken to stay until a round fails. */
 uint16_t tc_leaders_find(const struct tc_leaders *leaders, const struct tc_protocol *protocol,
                          const struct tc_protocol_env *env, uint64_t view, uint64_t sequence);
 

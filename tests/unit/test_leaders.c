@@ -98,6 +98,22 @@ static void test_who_proposes_leads(void **state)
     assert_int_equal(find(5, 43), 0);
 }
 
+static void test_a_sticky_leader_stays_until_a_round_fails(void **state)
+{
+    begin(describe(LEADER_FILE("sticky", "'who proposes', rounds = true"), NULL));
+    propose(2, 0, 1);
+    assert_int_equal(find(0, 2), 3);
+    propose(2, 0, 2);
+    assert_int_equal(find(0, 3), 2);
+    assert_int_equal(find(1, 3), 3);
+    propose(3, 1, 3);
+    assert_int_equal(find(2, 3), 0);
+    assert_int_equal(find(0, 4), 3);
+    propose(3, 0, 4);
+    propose(0, 0, 5); /* it was chance */
+    assert_int_equal(find(0, 7), 2);
+}
+
 static void test_decisions_name_the_view_until_a_proposal_does(void **state)
 {
     begin(tc_protocol_find("pbft"));
@@ -131,6 +147,7 @@ int main(void)
                                        cmocka_unit_test(test_an_order_by_power_is_learnt),
                                        cmocka_unit_test(test_a_description_is_told_the_sequence_number),
                                        cmocka_unit_test(test_who_proposes_leads),
+                                       cmocka_unit_test(test_a_sticky_leader_stays_until_a_round_fails),
                                        cmocka_unit_test(test_views_restart_with_an_epoch),
                                        cmocka_unit_test(test_decisions_name_the_view_until_a_proposal_does)};
     return cmocka_run_group_tests(tests, open_folder, close_folder);
