@@ -20,6 +20,7 @@ struct tc_run_identities {
     char missing[REASON_SIZE]; /* about the latest key that was not found */
     char reasons[REASONS_MAX][REASON_SIZE];
     uint8_t reason_count;
+    uint8_t key_reason;                       /* 1 + the index of the first reason that is a replica's key; 0: none */
     struct tc_nodeset linked;                 /* replicas that had a link to another replica */
     uint64_t unfinished;                      /* handshakes before the first such link */
     char stranger[REASON_SIZE];               /* why the first dialler counted as no replica; "": all were known */
@@ -210,6 +211,8 @@ bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_obser
     if (status == TC_EINTERRUPTED && was_linked(all, node) && was_linked(all, peer)) /* so the layers do fit */
         return false;
     const uint8_t known = all->reason_count, reason = keep_reason(all, o->text);
+    if (status == TC_EKEY && is_of_replicas && all->key_reason == 0)
+        all->key_reason = reason;
     char ends[48];
     if (is_of_replicas)
         snprintf(ends, sizeof ends, "of replicas %u and %u", node, peer);
@@ -222,4 +225,10 @@ bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_obser
     if (nodes->session->judge)
         inform_judge(nodes, o, is_of_replicas, text);
     return all->reason_count > known;
+}
+
+const char *tc_run_identities_find_wrong_key(const struct tc_run_nodes *nodes)
+{
+    const struct tc_run_identities *all = nodes->identities;
+    return all && all->key_reason > 0 ? all->reasons[all->key_reason - 1] : NULL;
 }

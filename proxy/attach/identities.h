@@ -20,4 +20,7 @@ bool tc_run_identities_observe(struct tc_run_nodes *nodes, const struct tc_obser
  * may have been taken for a stranger. Safe if it was not opened. */
 void tc_run_identities_end(const struct tc_run_nodes *nodes);
 
+/* The first sentence about a replica's wrong or missing key; NULL: there was none. Valid until the close. */
+const char *tc_run_identities_find_wrong_key(const struct tc_run_nodes *nodes);
+
 #endif

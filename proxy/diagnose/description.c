@@ -3,6 +3,7 @@
 #include "checks.h"
 
 #include "oracles/facts/text.h"
+#include "proxy/attach/identities.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -50,9 +51,16 @@ static bool has_only_crashes(const struct tc_judge *judge)
 const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX])
 {
     const struct tc_protocol *protocol = checks->session->protocol;
-    if ((checks->session->script && tc_audit_ask(protocol, TC_AUDIT_MISSPELT, text)) ||
-        tc_audit_ask(protocol, TC_AUDIT_WRONG_ROW, text))
+    if (checks->session->script && tc_audit_ask(protocol, TC_AUDIT_MISSPELT, text))
         return text;
+    if (tc_audit_ask(protocol, TC_AUDIT_WRONG_ROW, text)) {
+        /* One key may open the links and sign the votes. */
+        const char *key = tc_run_identities_find_wrong_key(checks->nodes);
+        const size_t len = strlen(text);
+        if (key)
+            snprintf(text + len, TC_RUN_DESCRIPTION_MAX - len, ". Check this first: %s", key);
+        return text;
+    }
     if (!protocol->has_stated_rules)
         return NULL;
     /* A capture may be of an attack. */
