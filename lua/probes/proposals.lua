@@ -2,6 +2,8 @@
 local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
 local experiment, names, traffic = probe.use "experiment", probe.use "names", probe.use "traffic"
 
+local DIGEST_BYTES_MIN, DIGEST_BYTES_MAX = 20, 48 -- signatures are longer
+
 local function sign(_, o) return names.rename(o.genuine, o.s.leader, o.traitor, o.traitor) end
 
 -- The proposal in another slot. It gets another value if a block's digest covers the slot, or if votes name only the value.
@@ -33,11 +35,26 @@ local function describe_content(m)
   return table.concat(parts, " ")
 end
 
+-- Where the value is computed from the content, a field may still repeat a digest of it. Returns nil if none does.
+local function restore_digests(second, o)
+  local m, fields = nil, names.read_fields(second)
+  for path, bytes in pairs(names.read_fields(o.genuine)) do
+    local is_digest = type(bytes) == "string" and #bytes >= DIGEST_BYTES_MIN and #bytes <= DIGEST_BYTES_MAX
+    local changed = is_digest and fields[path] ~= bytes and (m or second):alter(path, { like = o.genuine, by = o.traitor })
+    if changed and changed.value == second.value and names.read_fields(changed)[path] == bytes then m = changed end
+  end
+  return m
+end
+
 local function with_other_digest(_, o)
   local second, why = o.genuine:perturb()
   if not second then return nil, why end
   local m = trial.make(second.with, second, { value = o.s.value })
-  if not m or m.value ~= o.s.value then return nil, "its value is computed from its content" end
+  if not m or m.value ~= o.s.value then
+    m = trial.make(restore_digests, second, o)
+    if not m then return nil, "its value is computed from its content" end
+    return m
+  end
   if describe_content(m) == describe_content(o.genuine) then return nil, "it has no content besides its value" end
   return m:sign(o.traitor)
 end

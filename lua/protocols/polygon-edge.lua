@@ -51,9 +51,13 @@ end
 local function hash_in_round(block_hash, round) return keccak(block_hash .. (">I8"):pack(round)) end
 local function name_value(_, c) return hash_in_round(c.value, c.view) end
 
+local function name_proposal(m) m.preprepare.hash = hash_in_round(hash_block(m), m.view.round) end
+
+-- A proposal that stays in its round keeps its hash, so that a probe can send a wrong one.
 local function fill_proposal(m)
+  if m.preprepare.proposal.round == m.view.round then return end
   m.preprepare.proposal.round = m.view.round
-  m.preprepare.hash = hash_in_round(hash_block(m), m.view.round)
+  name_proposal(m)
 end
 
 local proposer_seal = signature {
@@ -125,6 +129,7 @@ return protocol "polygon-edge" {
   second = function(m)
     local block, vanity, extra = read_block(m)
     write_block(m, block, string.char((vanity:byte() + 1) % 256) .. vanity:sub(2), extra)
+    name_proposal(m)
   end,
   decided = log(read_decision),
   rules   = ibft { proposal_votes = true, enter = carried "view_change" },

@@ -66,7 +66,10 @@ local sample -- the ballot of an earlier view: what cannot be made of it is not 
 function lead.attempt(c, q, doubt)
   doubt = doubt or q.make
   local has_proofs = q.proves_slot or c:carries("view_change", "certificate")
-  if q.is_step and not has_proofs then return "skipped", nil, "view changes carry no certificates" end
+  if q.is_step and not has_proofs then
+    return "skipped", nil, c:carries("view_change", "vote") and "view changes carry single votes, which the probe contents asks about" or
+                           "view changes carry no certificates"
+  end
   if doubt and sample and not q.is_step then
     local m, why = trial.make(doubt, c, sample)
     if not m then return "skipped", nil, why end

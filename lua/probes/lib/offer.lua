@@ -112,7 +112,7 @@ end
 
 ---Plays the scene, as trial.ask needs it. q.remake, if given, treats the twin's control as the doubtful messages are treated.
 ---q.made_from names the member of the offer that the doubtful message is compared with, if that is not `genuine`.
----With q.is_by_value only a vote for the doubtful message's own value is a step.
+---With q.is_by_value only a vote for the slot's value, whose digest the doubtful message claims, is a step.
 ---@param c table
 ---@param q Question
 ---@param doubt? fun(c: table, o: Offer): Message?, string?
@@ -130,7 +130,7 @@ function offer.attempt(c, q, doubt, suits, see)
   local is_for_doubt = false
   s.watch = function(m)
     if s.step or not offer.is_reply(s, m, q.step) then return end
-    if doubtful and q.is_by_value and m.value ~= doubtful.value then return end
+    if doubtful and q.is_by_value and m.value ~= s.value then return end
     is_for_doubt = doubtful and doubtful.kind == "propose" and doubtful:has("value") and doubtful.value ~= s.value and
                    m.value == doubtful.value
     if is_for_doubt or (scene.compare(c, m, s) or m.value == s.value and 0 or -1) >= 0 then s.step = m:copy() end

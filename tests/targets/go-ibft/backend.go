@@ -15,9 +15,9 @@ const blockTime = time.Second
 
 // backend is go-ibft's core.Backend and core.Logger.
 type backend struct {
-	id         int
-	chain      *chain
-	skipsSeals bool
+	id     int
+	chain  *chain
+	defect string
 }
 
 func (b *backend) signMessage(view *pb.View, kind pb.MessageType, m *pb.Message) *pb.Message {
@@ -72,7 +72,7 @@ func (b *backend) IsValidProposal(raw []byte) bool {
 
 func (b *backend) IsValidProposalHash(proposal *pb.Proposal, hash []byte) bool {
 	proposed := decodeBlock(proposal.GetRawProposal())
-	return proposed != nil && bytes.Equal(proposed.hashInRound(proposal.Round), hash)
+	return proposed != nil && (b.defect == "unchecked-hashes" || bytes.Equal(proposed.hashInRound(proposal.Round), hash))
 }
 
 func (b *backend) IsValidValidator(m *pb.Message) bool {
@@ -80,7 +80,7 @@ func (b *backend) IsValidValidator(m *pb.Message) bool {
 }
 
 func (b *backend) IsValidCommittedSeal(hash []byte, seal *messages.CommittedSeal) bool {
-	return b.skipsSeals || isSignedBy(seal.Signer, seal.Signature, sealedBytes(hash))
+	return b.defect == "unchecked-seals" || isSignedBy(seal.Signer, seal.Signature, sealedBytes(hash))
 }
 
 func (b *backend) IsProposer(address []byte, height, round uint64) bool {

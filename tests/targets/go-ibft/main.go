@@ -1,8 +1,9 @@
 // A small validator: stock go-ibft on stock go-libp2p and gossipsub. It has the topics, key files, headers, signatures and log line
 // of Polygon Edge, so that lua/protocols/polygon-edge.lua describes it. Its blocks are empty.
 //
-//	go-ibft keys                    writes the homes net/node0 to net/node3
-//	go-ibft ID [unchecked-seals]    runs one validator; the option is a defect, with which it accepts any seal in a commit
+//	go-ibft keys           writes the homes net/node0 to net/node3
+//	go-ibft ID [DEFECT]    runs one validator. With unchecked-seals it accepts any seal in a commit, and with unchecked-hashes any
+//	                       hash beside a block
 package main
 
 import (
@@ -39,7 +40,7 @@ func writeKey(name string, secret []byte) {
 
 func main() {
 	if len(os.Args) < 2 {
-		log.Fatal("usage: go-ibft keys | ID [unchecked-seals]")
+		log.Fatal("usage: go-ibft keys | ID [DEFECT]")
 	}
 	if os.Args[1] == "keys" {
 		for id := 0; id < validatorCount; id++ {
@@ -51,7 +52,7 @@ func main() {
 	id := must(strconv.Atoi(os.Args[1]))
 	blocks := openChain(homeFile(id, "blocks.jsonl"))
 	peers := newNetwork(id, blocks)
-	node := &backend{id: id, chain: blocks, skipsSeals: os.Args[len(os.Args)-1] == "unchecked-seals"}
+	node := &backend{id: id, chain: blocks, defect: os.Args[len(os.Args)-1]}
 	engine := core.NewIBFT(node, node, peers)
 	peers.start(engine.AddMessage)
 	for {
