@@ -276,8 +276,9 @@ struct tc_value tc_names_find_decided(const struct tc_described *p, const struct
     struct tc_value name;
     if (!decision->is_prefix) {
         tc_value_read_bytes(decision->bytes, &name);
-        match = name.state == TC_VALUE_NIL ? (struct match){.value = name}
-                                           : find_by_name(&p->names->rings[SENT], decision->named, &name);
+        match.value = name;
+        if (name.state != TC_VALUE_NIL)
+            match = find_by_name(&p->names->rings[SENT], decision->named, &name);
         *is_ambiguous = match.is_ambiguous;
         return match.value;
     }
