@@ -131,8 +131,11 @@ int64_t tc_warp_read_timeout(struct tc_warp_thread *t, clockid_t clock)
                        : t->call->unit != MILLISECONDS ? tc_warp_peek_time(t, argument, t->call->unit)
                        : (int)argument < 0             ? NEVER
                                                        : (int)argument * MS_NS;
+    /* Go rounds the timeout of epoll down to milliseconds. Without slack it wakes twice for each timer. */
+    const bool has_slack = tc_warp.shared->record.saves_turns && t->call->handle == tc_warp_on_epoll &&
+                           t->call->unit == MILLISECONDS && ns > MS_NS && ns != NEVER && !tc_warp_is_host(t);
     if (!t->is_repeated && ns >= 0)
-        t->deadline = tc_warp_deadline(t->process->node, ns, clock);
+        t->deadline = tc_warp_deadline(t->process->node, ns + (has_slack ? MS_NS : 0), clock);
     return ns;
 }
 

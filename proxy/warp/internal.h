@@ -44,7 +44,7 @@ struct tc_warp_shared {
     volatile bool is_suspended; /* the caller is */
     struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
-    bool tracks_disks, has_attack_begun;
+    bool tracks_disks, has_attack_begun, spares_collections;
     enum tc_how how; /* argument of COMMAND_POWER_OFF */
     struct tc_warp_loss losses[TC_REPLICAS_MAX * LOSSES_MAX];
     uint32_t loss_count;
@@ -204,6 +204,7 @@ struct tc_warp_thread {
     bool is_ready;      /* a watch is ready */
     bool is_polling;    /* input or output of its node ends the wait */
     bool calls_handler; /* when a watch is ready, in place of the kernel */
+    bool is_monitor;    /* of a Go program: monitor.c */
     uint32_t polls;     /* short waits since its last input or output */
     uint32_t yields;    /* in a row */
     uint64_t futex;

@@ -13,6 +13,7 @@
  *  - ports and process ids, in the run's namespaces */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "monitor.h"
 #include "outage.h"
 
 #include <assert.h>
@@ -57,6 +58,7 @@ enum tc_warp_next tc_warp_park(struct tc_warp_thread *t, enum tc_warp_state stat
     t->due_ns = due_ns > floor_ns ? due_ns : floor_ns;
     t->ticket = node->tickets++ + (node->id == NODE_HOST ? 0 : tc_warp_draw(&node->random) % SHUFFLE);
     t->is_polling = t->is_signalled = false;
+    tc_warp_rouse_monitor(t);
     return PARKED;
 }
 
@@ -74,6 +76,9 @@ enum tc_warp_next tc_warp_wait(struct tc_warp_thread *t, enum tc_warp_state stat
     tc_warp_answer(t, timeout_result);
     if (state == SLEEPING && t->deadline.at_ns == NEVER)
         return tc_warp_park(t, state, NEVER);
+    const int64_t rest_ns = state == SLEEPING ? tc_warp_monitor_rest_ns(t) : 0;
+    if (rest_ns > 0)
+        return tc_warp_park(t, state, tc_warp.now_ns + rest_ns);
     t->polls += t->deadline.at_ns != NEVER && t->polls < UINT32_MAX;
     return tc_warp_park(t, state, tc_warp.now_ns + least_ns);
 }

@@ -18,6 +18,8 @@
  *  - A thread polls if it waits repeatedly without reading or writing a socket. CometBFT has a ticker of 100
  *    microseconds and counts no ticks. Its --poll is therefore a sixtieth of timeout_propose, up to 50 ms. Its
  *    timers fire late by at most that time.
+ *  - A timeout of epoll that is longer than a millisecond ends one millisecond late, and Go's monitor thread rests
+ *    while it has nothing to do (monitor.c).
  *  - UDP and TCP are the kernel's. TCP lacks Nagle's algorithm, corking, delayed acknowledgements and TIME_WAIT.
  *    TCP_USER_TIMEOUT counts virtual time. Each connection that it ends costs about 0.2 real seconds, or as long as
  *    it was stuck in real time. Keep-alive probes are answered as in a live run, because a cut resets connections
@@ -102,6 +104,13 @@ void tc_warp_set_poll(uint64_t poll_ns)
 void tc_warp_take_environment(void)
 {
     environ = nodes_environment ? nodes_environment : environ;
+    if (tc_warp.shared->spares_collections)
+        setenv("GOGC", "400", 0);
+}
+
+void tc_warp_spare_collections(void)
+{
+    tc_warp.shared->spares_collections = true;
 }
 
 void tc_warp_start_node(uint16_t node)
@@ -236,7 +245,8 @@ static _Noreturn void run_host(const struct tc_warp_config *config, int traced, 
 
 static void draw_settings(const struct tc_warp_config *config)
 {
-    static const uint32_t processors[] = {1, 2, 2, 4};
+    /* One processor needs the fewest turns, and several allow more races. */
+    static const uint32_t processors[] = {1, 1, 1, 1, 1, 2, 2, 4}, older_processors[] = {1, 2, 2, 4};
     static const uint64_t turns_us[] = {10, 20, 50, 100, 200, 400};
     struct tc_virtual *record = &tc_warp.shared->record;
     struct utsname kernel = {0};
@@ -245,7 +255,10 @@ static void draw_settings(const struct tc_warp_config *config)
     record->date_s = config->date_s;
     record->poll_ns = MS_NS;
     tc_warp.resumes_all_waits = config->resumes_all_waits;
-    record->processors = processors[tc_random_mix_text(tc_warp.seed, "processors") % COUNT(processors)];
+    record->saves_turns = !config->takes_all_turns;
+    const uint64_t drawn = tc_random_mix_text(tc_warp.seed, "processors");
+    record->processors =
+        record->saves_turns ? processors[drawn % COUNT(processors)] : older_processors[drawn % COUNT(older_processors)];
     record->turn_ns = 1000 * turns_us[tc_random_mix_text(tc_warp.seed, "turn") % COUNT(turns_us)];
     nodes_environment = tc_warp_settle_environment(config->variables, record);
     record->machine = tc_random_mix_text(tc_warp_hash_processor(), kernel.release);

@@ -21,6 +21,8 @@ struct tc_warp_config {
      * program, so nodes then get only these: with today's value, or a stand-in of the same length if there is none. */
     const char *variables;
     bool resumes_all_waits; /* a pause interrupts no call, unlike on Linux: older recordings repeat only so */
+    /* Likewise: Go's monitor thread never rests, epoll ends on time, and more seeds give a node several processors. */
+    bool takes_all_turns;
 };
 
 /* Runs the host and returns its result and error. The caller must have one thread. SIGINT, SIGTERM and SIGHUP are
@@ -36,6 +38,9 @@ const struct tc_virtual *tc_warp_record(void);
 
 /* Changes the record's poll_ns from 1 ms. */
 void tc_warp_set_poll(uint64_t poll_ns);
+
+/* Go programs that are started from now on collect their garbage less often, unless the user has set GOGC. */
+void tc_warp_spare_collections(void);
 
 /* From now on the record lists no programs and files. */
 void tc_warp_omit_files(void);
