@@ -217,6 +217,7 @@ end
 return function(name, probe, where)
   local made = {
     kinds     = "all",
+    brief     = true,
     args      = { ask = { "", "the questions, by name or number and with commas between them; all if empty" },
                   control = { 0, "the number of a question that is asked without its invalid message", min = 0 } },
     expect    = { safety = true },

@@ -311,6 +311,16 @@ static void update_work(struct tc_oracle *o, const struct tc_observation *observ
     o->env->pace->is_done = tc_work_has_load_ended(o->work) && !has_work(o);
 }
 
+/* An attack that begins again is judged like the first: a wait that the cluster has survived earlier excuses none. */
+static void record_attack_begin(struct tc_oracle *o, uint64_t now_ns)
+{
+    o->attack_ns = now_ns;
+    o->first_after_attack_ns = o->after_ns = TC_NEVER_NS;
+    o->survived_ns = o->unjudged_ns = o->cut_off_ns = o->longest_unjudged_ns = o->judged_decisions = 0;
+    o->env->pace->attacked = true;
+    o->bound_ns = tc_pace_bound_ns(o->env->pace, o->env); /* the speed of the machine is known from here on */
+}
+
 /* The attack ends. If the cluster has not decided for most of it, its recovery from now on shows nothing. */
 static void record_attack_end(struct tc_oracle *o, uint64_t now_ns)
 {
@@ -353,11 +363,8 @@ static void bounded_recovery_observe(struct tc_oracle *o, const struct tc_observ
         update_faults(o, observation);
         break;
     case TC_OBS_PHASE:
-        if (observation->phase.phase == TC_RUN_DURING && o->attack_ns == TC_NEVER_NS) {
-            o->attack_ns = now_ns;
-            o->env->pace->attacked = true;
-            o->bound_ns = tc_pace_bound_ns(o->env->pace, o->env); /* the speed of the machine is known from here on */
-        }
+        if (observation->phase.phase == TC_RUN_DURING && (o->attack_ns == TC_NEVER_NS || o->after_ns != TC_NEVER_NS))
+            record_attack_begin(o, now_ns);
         if (observation->phase.phase == TC_RUN_AFTER)
             record_attack_end(o, now_ns);
         if (observation->phase.phase == TC_RUN_ENDED)

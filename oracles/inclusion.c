@@ -394,6 +394,8 @@ static void inclusion_observe(struct tc_oracle *o, const struct tc_observation *
         record_faults(o, observation->time_ns);
     } else if (observation->kind == TC_OBS_PHASE) {
         o->phase = observation->phase.phase;
+        if (o->phase == TC_RUN_DURING) /* it may begin again */
+            o->cutoff_ns = TC_NEVER_NS;
     } else if (tc_oracle_binds(o->env, observation->node)) {
         o->tops[observation->node] = observation->executed.sequence;
         if (observation->executed.sequence > o->top && observation->executed.value.state == TC_VALUE_BYTES)

@@ -213,6 +213,13 @@ static int context_prolong(lua_State *L)
     return 0;
 }
 
+/* c:again() */
+static int context_again(lua_State *L)
+{
+    tc_script_running(L)->begins_again = true;
+    return 0;
+}
+
 static uint64_t read_number_argument(lua_State *L, int arg, uint64_t otherwise, const char *expected)
 {
     if (lua_isnoneornil(L, arg))
@@ -505,6 +512,7 @@ void tc_api_context_open(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"random", context_random},
                                        {"prolong", context_prolong},
+                                       {"again", context_again},
                                        {"split", context_split},
                                        {"leader", context_leader},
                                        {"backups", context_backups},

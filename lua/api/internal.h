@@ -118,6 +118,7 @@ struct tc_script {
     bool is_intercepted; /* the function of c:intercept stands for on_message */
 
     uint64_t prolonged_ns; /* c:prolong: the attack lasts at least until then */
+    bool begins_again;     /* c:again */
     uint64_t token_next;
     uint32_t timer_count;
     size_t note_bytes;  /* bytes of notes so far */

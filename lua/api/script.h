@@ -53,6 +53,8 @@ struct tc_script_info {
     uint64_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
     uint64_t calls;                  /* the same for all that it may do: its calls, and all that it declares */
     uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
+    uint64_t pace_ns;                /* of `pace`; 0: not given */
+    bool is_brief;                   /* of `brief` */
     bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
 };
 
@@ -87,6 +89,9 @@ bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_
 
 /* The time until which c:prolong keeps the attack up; 0: it was not called. */
 uint64_t tc_script_prolonged_ns(const struct tc_script *script);
+
+/* Whether c:again was called since the attack last began. */
+bool tc_script_begins_again(const struct tc_script *script);
 
 /* Makes c:flood send nothing, for a control run. Call it before the first handler. */
 void tc_script_omit_flood(struct tc_script *script);

@@ -163,6 +163,7 @@ static void keep_to_organisation(lua_State *L, const char *organisation, struct 
 static void begin_attack(lua_State *L, struct tc_script *script, int context, int args)
 {
     struct tc_nodeset named;
+    script->begins_again = false;
     tc_script_fit_times(L, script, args);
     if (script->ledger && script->ledger->frozen)
         named = script->ledger->traitors;

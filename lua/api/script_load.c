@@ -212,6 +212,21 @@ static int read_attack_phases(struct tc_script *script, struct tc_error *err)
     return 0;
 }
 
+static int read_attack_savings(struct tc_script *script, struct tc_error *err)
+{
+    lua_State *L = script->box.L;
+    const int type = lua_getfield(L, script->at_attack, "pace");
+    const double seconds = type == LUA_TNUMBER ? lua_tonumber(L, -1) : -1;
+    if (type != LUA_TNIL && !(seconds > 0 && seconds <= 3600))
+        return report_mistake(script, err, "pace", "more than 0 and at most 3,600 seconds", lua_gettop(L));
+    script->info.pace_ns = type == LUA_TNIL ? 0 : tc_lua_seconds(L, -1);
+    if (lua_getfield(L, script->at_attack, "brief") != LUA_TNIL && !lua_isboolean(L, -1))
+        return report_mistake(script, err, "brief", "true or false", lua_gettop(L));
+    script->info.is_brief = lua_toboolean(L, -1);
+    lua_pop(L, 2);
+    return 0;
+}
+
 /* ---- arguments ---- */
 
 static bool is_in_range(const struct tc_script_arg *arg, double value)
@@ -341,6 +356,8 @@ static int check_attack(lua_State *L)
         rc = read_attack_expect(script, err);
     if (!rc)
         rc = read_attack_phases(script, err);
+    if (!rc)
+        rc = read_attack_savings(script, err);
     if (!rc)
         rc = declare_args(script, err);
     return 0;

@@ -21,6 +21,13 @@
 #define PAUSE_MIN_NS   UINT64_C(50000000)
 #define ASKS_AGAIN_NS  UINT64_C(300000000) /* after this time a client sends its request to all replicas */
 
+void tc_pace_state(struct tc_pace *pace, uint64_t calm_ns)
+{
+    pace->is_stated = calm_ns > 0;
+    pace->calm_ns = calm_ns;
+    pace->calm_decisions = pace->is_stated ? CALM_DECISIONS : 0;
+}
+
 bool tc_pace_tells_place(const struct tc_protocol *protocol, const struct tc_message *message)
 {
     const struct tc_statement *s = message->statements;
@@ -83,7 +90,8 @@ uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env
 
 uint64_t tc_pace_single_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
 {
-    return tc_later_ns(env->recovery_bound_ns, find_protocol_bound_ns(pace, env, pace->decisions));
+    return tc_later_ns(env->recovery_bound_ns,
+                       find_protocol_bound_ns(pace, env, tc_later_ns(pace->decisions, pace->calm_decisions)));
 }
 
 static bool has_error(const struct tc_oracle_env *env, uint64_t bound_ns)

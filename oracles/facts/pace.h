@@ -19,9 +19,13 @@ struct tc_pace {
     uint64_t round;
     uint32_t misses; /* waits that the judge was asked to follow up */
     bool attacked;
+    bool is_stated;      /* an earlier run has shown that the cluster decides steadily, and how fast */
     bool is_done;        /* the load has ended, and no work is left */
     bool needs_mempools; /* a transaction is overdue; the oracle inclusion keeps this current */
 };
+
+/* Takes the longest wait for a decision from an earlier run without faults, in place of a warm-up. 0: there is none. */
+void tc_pace_state(struct tc_pace *pace, uint64_t calm_ns);
 
 /* Whether the message names the sender's own height and round. A relayed message does not. */
 bool tc_pace_tells_place(const struct tc_protocol *protocol, const struct tc_message *message);

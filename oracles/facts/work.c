@@ -12,6 +12,7 @@
  * a standstill, the waiting requests reached only faulty replicas, or the clients are not turncoat's. */
 #include "work.h"
 
+#include "pace.h"
 #include "table.h"
 #include "waiting.h"
 
@@ -296,6 +297,8 @@ static void record_load(struct tc_work *w, const struct tc_observation *observat
 
 static bool is_steady(const struct tc_work *w)
 {
+    if (w->decisions > 0 && w->env->pace->is_stated)
+        return true;
     return w->decisions >= STEADY_DECISIONS && w->last_ns - w->first_ns >= STEADY_NS;
 }
 

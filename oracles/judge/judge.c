@@ -93,6 +93,7 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
     judge->n = config->env.cluster->n;
     judge->f = tc_protocol_bearable(config->env.cluster);
     judge->faults.healed_ns = 0;
+    tc_pace_state(&judge->pace, config->pace_ns);
     judge->env = (struct tc_oracle_env){.protocol = config->protocol,
                                         .protocol_env = config->env,
                                         .faults = &judge->faults,

@@ -12,6 +12,7 @@ struct tc_judge_config {
     const struct tc_protocol *protocol;
     struct tc_protocol_env env;
     uint64_t recovery_bound_ns;
+    uint64_t pace_ns; /* the longest wait for a decision in a steady run without faults; 0: not known beforehand */
     bool has_executions, has_client_history, has_messages, links_complete;
     bool is_simulated;       /* adds the oracles that need the simulation */
     bool executions_partial; /* only some replicas report executions; those of the others are derived from messages */

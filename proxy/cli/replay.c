@@ -134,7 +134,7 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     request->is_repetition = true;
     request->header = h;
     request->replay = &decisions->tape;
-    request->added_ns = decisions->end.added_ns;
+    request->lengths = &decisions->end;
     request->has_claims = h->has_claims;
     if (decisions->end.virtual_record && !tc_arguments_has(a, TC_OPTION_PROGRAM)) /* another one may need more */
         request->variables = decisions->end.virtual_record->variables;

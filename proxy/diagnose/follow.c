@@ -18,8 +18,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PERIOD_NS        UINT64_C(100000000) /* period of queries if they are the only source of decisions */
-#define PERIOD_BESIDE_NS UINT64_C(400000000) /* period if the output of every node is read as well */
+#define PERIOD_NS        UINT64_C(100000000)  /* period of queries if they are the only source of decisions */
+#define PERIOD_BESIDE_NS UINT64_C(400000000)  /* period if the output of every node is read as well */
+#define PERIOD_BRIEF_NS  UINT64_C(4000000000) /* the same under a brief attack */
 
 /* Each request names the first decision that is not known yet. */
 static bool is_called(const struct tc_run_nodes *nodes)
@@ -285,7 +286,9 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
         .socket = tc_run_lab_is_made(checks->nodes->lab) ? tc_run_lab_socket
                   : checks->nodes->processes             ? tc_run_rpc_socket
                                                          : NULL,
-        .period_ns = is_all_output_read(checks) ? PERIOD_BESIDE_NS : PERIOD_NS,
+        .period_ns = !is_all_output_read(checks) ? PERIOD_NS
+                     : checks->is_brief          ? PERIOD_BRIEF_NS
+                                                 : PERIOD_BESIDE_NS,
     };
     const struct tc_follow_sink sink = {checks, handle_fact, handle_identity, report_trouble, handle_silence};
     const bool can_bypass =

@@ -188,7 +188,9 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .get_unsent = tc_engine_get_unsent,
                                  .engine = e,
                                  .start_time_ns = e->config.start_time_ns,
-                                 .pace_ns = e->pace_ns ? e->pace_ns : e->longest_ns,
+                                 .pace_ns = e->config.pace_ns ? e->config.pace_ns
+                                            : e->pace_ns      ? e->pace_ns
+                                                              : e->longest_ns,
                                  .traitors = &e->traitors,
                                  .damaged = &e->damaged,
                                  .message = m,

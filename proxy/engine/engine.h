@@ -175,6 +175,7 @@ struct tc_engine_config {
     /* A link on which the attack has caused no fault for this long works again, if the protocol retransmits; see
      * quiet.c. 0: only the end of the attack restores links, and tc_faults.missing stays empty. */
     uint64_t quiet_ns;
+    uint64_t pace_ns;          /* between two decisions without faults; 0: it is measured before the attack */
     uint64_t start_time_ns;    /* that a replica needs to start; 0: not known */
     bool measures_start;       /* the time until the first phase takes its place */
     size_t lane_budget_bytes;  /* per lane, scheduled and queued together; 0 = 4 MiB */

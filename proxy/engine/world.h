@@ -34,12 +34,20 @@ struct tc_world_plan {
     /* Called when the time of `during` or `after` is over, also of an `after` that would be skipped. True: the phase
      * lasts TC_WORLD_STEP_NS longer, and then this is called again. NULL: phases are not lengthened. */
     bool (*goes_on)(void *self, enum tc_run_phase phase, uint64_t now_ns);
-    void *goes_on_self;
+    /* Called when a phase has ended, with the one after it. Returns the phase to go on with. NULL: always that one. */
+    enum tc_run_phase (*choose_phase)(void *self, enum tc_run_phase next);
+    void *goes_on_self; /* of both */
 };
 
 static inline bool tc_world_goes_on(const struct tc_world_plan *plan, enum tc_run_phase phase, uint64_t now_ns)
 {
     return plan->goes_on && phase != TC_RUN_BEFORE && plan->goes_on(plan->goes_on_self, phase, now_ns);
+}
+
+/* The phase that is due, given the one after the present phase. */
+static inline uint32_t tc_world_next_phase(const struct tc_world_plan *plan, uint32_t next)
+{
+    return plan->choose_phase ? plan->choose_phase(plan->goes_on_self, (enum tc_run_phase)next) : next;
 }
 
 /* The length with which the phase begins at `now_ns`; 0: it is skipped. */

@@ -171,6 +171,7 @@ static void enter_next_phase(struct tc_live *live)
 {
     uint64_t length_ns = 0;
     live->is_phase_cut = false;
+    live->phase_next = tc_world_next_phase(&live->config.plan, live->phase_next);
     while (live->phase_next < TC_RUN_ENDED &&
            (length_ns =
                 tc_world_phase_ns(&live->config.plan, (enum tc_run_phase)live->phase_next, tc_live_time_ns(live))) == 0)

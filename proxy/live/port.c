@@ -145,7 +145,7 @@ void tc_live_survey_all(struct tc_live *live)
 void tc_live_survey_soon(struct tc_live *live)
 {
     const uint64_t now_ns = tc_live_time_ns(live);
-    live->changing_ns = now_ns + CHANGING_NS;
+    live->changing_ns = live->config.is_brief ? 0 : now_ns + CHANGING_NS;
     if (live->config.network.survey && live->survey_ns > now_ns + SHORT_NS)
         live->survey_ns = now_ns + SHORT_NS;
 }

@@ -182,6 +182,8 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
     h->seed = request->seed;
     h->has_fitted_phases = request->scenario->has_fitted_phases;
     h->has_claims = request->has_claims;
+    h->is_brief = run->attack.is_brief;
+    h->pace_ns = run->attack.pace_ns;
     snprintf(h->rule, sizeof h->rule, "%s", tc_run_attack_name(run));
     h->kinds = run->session.handler ? run->session.handler->kinds : 0;
     h->calls = run->session.handler ? run->session.handler->calls : 0;
@@ -216,10 +218,23 @@ static int write_header(struct tc_run *run, struct tc_error *err)
     return 0;
 }
 
+/* What the attack says about saving time. A replay has no script, so its recording says it. */
+static void read_savings(struct tc_run *run)
+{
+    const struct tc_decisions_header *header = run->request->header;
+    const struct tc_script_info *info = run->session.script ? tc_script_info(run->session.script) : NULL;
+    if (header && header->takes_all_turns)
+        return;
+    run->attack.pace_ns = info ? info->pace_ns : header ? header->pace_ns : 0;
+    run->attack.is_brief = run->request->world->has_machines && (info ? info->is_brief : header && header->is_brief);
+    run->checks.is_brief = run->attack.is_brief;
+}
+
 int tc_run_attack_open(void *self, struct tc_session *session, struct tc_error *err)
 {
     struct tc_run *run = self;
     int result = run->request->replay ? open_replay(run, err) : 0;
+    read_savings(run);
     if (session->script) {
         format_digest(session->attack_path, run->attack.digest);
         result = tc_run_attack_needs(&run->checks, err);
@@ -242,6 +257,7 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
     end->follows_transactions = run->session.protocol->transactions && !run->session.config.ignores_transactions;
     end->confirms_halts = !run->session.config.is_bound_exact &&
                           (run->virtual_record || (summary->first && summary->first->miss.bound_ns > 0));
+    end->earlier = run->again.earlier;
     memcpy(end->added_ns, run->added_ns, sizeof end->added_ns);
     snprintf(end->verdict, sizeof end->verdict, "%s", tc_status_name(summary->status));
     if (summary->first) {

@@ -2,6 +2,7 @@
 #ifndef TC_RUN_INTERNAL_H
 #define TC_RUN_INTERNAL_H
 
+#include "again.h"
 #include "proxy/base/shell.h"
 #include "proxy/diagnose/checks.h"
 #include "reports/page/report.h"
@@ -14,6 +15,8 @@ struct tc_run_attack {
     struct tc_script *previous; /* script that SIGHUP replaced */
     char digest[24];            /* SHA-256 prefix of the script's file at the start of the run */
     char reloads[512];          /* versions of the script, with the time of each reload; "": never reloaded */
+    bool is_brief;              /* as in struct tc_script_info, also of a replay */
+    uint64_t pace_ns;           /* likewise */
     struct tc_replay *replay;
     struct tc_resign *resign; /* only for a replay in the live world: resign.c */
     struct tc_tape tape;      /* simulation with a header: every decision of the attack */
@@ -47,6 +50,7 @@ struct tc_run {
     struct tc_run_checks checks;
     struct tc_run_display display;
     struct tc_run_usage usage;
+    struct tc_run_again again;
     struct tc_recorder *recorder;
     struct tc_suspects *suspects; /* both NULL in a run without files */
     struct tc_labels *labels;
@@ -54,6 +58,7 @@ struct tc_run {
     uint64_t added_ns[TC_RUN_PHASE_COUNT];   /* by how much each phase was lengthened: length.c */
     uint64_t prolonged_ns;                   /* the part of the attack's that its script asked for */
     uint64_t max_wait_ns;                    /* the limit of the rest; 0 until it is needed */
+    bool ends_early;                         /* no phase follows the present one */
     bool is_upgrade_broken;                  /* the second program does not start on fresh files either */
     const struct tc_run_world *world;        /* the functions of request->world */
     const struct tc_virtual *virtual_record; /* NULL: the world has none */
@@ -158,6 +163,8 @@ bool tc_run_junit(const struct tc_run_request *request, const char *dir, const c
 void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *observation);
 /* For tc_live_config.line; only if the request has an outcome. */
 void tc_run_outcome_line(void *run, uint16_t node, struct tc_slice line);
+/* Call it when the attack begins again, `real_ns` after the start of the run. */
+void tc_run_outcome_begin_again(struct tc_run *run, uint64_t real_ns);
 /* Call it when the judge has given its summary. `error`: what ended the run; "": nothing. */
 void tc_run_outcome_finish(struct tc_run *run, const struct tc_verdict_summary *summary, const char *error);
 

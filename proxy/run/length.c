@@ -7,12 +7,15 @@
  * lengthening, except that a missed bound is followed up. A replay lasts as long as its recording. */
 #include "internal.h"
 #include "lua/api/script.h"
+#include "oracles/facts/pace.h"
 #include "oracles/facts/text.h"
 #include "proxy/engine/outage.h"
 #include "proxy/session/feed.h"
 
 #define NOTED_NS         UINT64_C(1000000000)
 #define PROLONGED_MAX_NS UINT64_C(3600000000000)
+#define PACE_DECISIONS   9 /* show the oracles how fast the cluster is */
+#define MEASURING_MAX_NS UINT64_C(2500000000)
 #define WAIT_LEAST_NS    UINT64_C(120000000000) /* the limits of the default of --max-wait */
 #define WAIT_MOST_NS     UINT64_C(86400000000000)
 
@@ -42,12 +45,14 @@ static uint64_t find_max_wait_ns(const struct tc_run *run)
     return bounds * bound_ns > least_ns ? bounds * bound_ns : least_ns;
 }
 
-/* Only in virtual time is waiting cheap. A run that leaves no file has no use for the answer, but takes the same course
- * as one that does up to its last phase. */
-static bool is_confirming(const struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
+/* Only in virtual time is waiting cheap. A run that leaves no file has no use for the answer. It ends here, since it
+ * must not take another course than one that does. */
+static bool is_confirming(struct tc_run *run, uint64_t now_ns)
 {
-    return run->request->world->has_virtual_time && !(run->request->is_lean && phase == TC_RUN_AFTER) &&
-           run->session.judge && tc_judge_is_confirming(run->session.judge, now_ns);
+    const bool would_wait = run->request->world->has_virtual_time && run->session.judge &&
+                            tc_judge_is_confirming(run->session.judge, now_ns);
+    run->ends_early = would_wait && run->request->is_lean;
+    return would_wait && !run->ends_early;
 }
 
 /* An older recording was lengthened by other rules, so in virtual time it repeats only with its own lengths. So does
@@ -59,11 +64,18 @@ static bool has_recorded_length(const struct tc_run *run)
            (request->variables && request->header && (request->header->is_bound_exact || tc_run_has_flood(run)));
 }
 
+static uint64_t get_recorded_ns(const struct tc_run *run, enum tc_run_phase phase)
+{
+    const struct tc_decisions_end *end = run->request->lengths;
+    const uint32_t turn = run->again.earlier.count;
+    return !end ? 0 : turn < end->earlier.count ? end->earlier.added_ns[turn][phase] : end->added_ns[phase];
+}
+
 static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
 {
     const struct tc_run_request *request = run->request;
     if (has_recorded_length(run))
-        return request->added_ns && run->added_ns[phase] < request->added_ns[phase];
+        return run->added_ns[phase] < get_recorded_ns(run, phase);
     if (!request->has_claims || (phase == TC_RUN_DURING && run->scenario->is_during_given))
         return false;
     if (run->max_wait_ns == 0)
@@ -71,7 +83,7 @@ static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now
     if (get_added_ns(run) >= run->max_wait_ns)
         return false;
     const uint64_t added_ns = run->added_ns[phase] - (phase == TC_RUN_DURING ? run->prolonged_ns : 0);
-    return tc_session_needs_time(&run->session, phase, now_ns, added_ns) || is_confirming(run, phase, now_ns);
+    return tc_session_needs_time(&run->session, phase, now_ns, added_ns) || is_confirming(run, now_ns);
 }
 
 /* The attack lasts as long as its outage, and the phase after it as long as the engine waits for the cluster. Both
@@ -91,19 +103,35 @@ static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
     struct tc_run *run = self;
     if (is_in_outage(run, phase))
         return true;
-    const bool is_asked = is_prolonged(run, phase, now_ns), is_longer = is_asked || needs_more(run, phase, now_ns);
+    const bool is_asked = is_prolonged(run, phase, now_ns);
+    const bool is_longer =
+        is_asked || needs_more(run, phase, now_ns) || (phase == TC_RUN_AFTER && tc_run_again_must_wait(run, now_ns));
     run->added_ns[phase] += is_longer ? TC_WORLD_STEP_NS : 0;
     if (is_asked)
         run->prolonged_ns = run->added_ns[phase];
-    if (phase == TC_RUN_AFTER && !is_longer && run->request->has_claims)
+    if (phase == TC_RUN_AFTER && !is_longer && !run->again.is_due && run->request->has_claims)
         tc_session_end_waits(&run->session, now_ns);
     return is_longer;
 }
 
+static enum tc_run_phase choose_phase(void *self, enum tc_run_phase next)
+{
+    struct tc_run *run = self;
+    if (run->ends_early)
+        return TC_RUN_ENDED;
+    return next == TC_RUN_ENDED && tc_run_again_begin(run) ? TC_RUN_DURING : next;
+}
+
 void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan)
 {
+    /* A stated pace holds only in virtual time. A live run measures its own. */
+    const uint64_t measuring_ns = PACE_DECISIONS * run->attack.pace_ns;
+    uint64_t *before_ns = &plan->phase_ns[TC_RUN_BEFORE];
+    if (!run->request->world->has_virtual_time && *before_ns > 0 && *before_ns < measuring_ns)
+        *before_ns = measuring_ns < MEASURING_MAX_NS ? measuring_ns : tc_later_ns(*before_ns, MEASURING_MAX_NS);
     plan->is_attack_fixed = run->scenario->is_during_given || run->request->replay;
     plan->goes_on = lengthen_phase;
+    plan->choose_phase = choose_phase;
     plan->goes_on_self = run;
 }
 

@@ -209,6 +209,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .adopted = tc_run_adopted(&run->nodes),
         .machines = run->nodes.machines,
         .is_clock_exact = request->world->has_virtual_time,
+        .is_brief = run->attack.is_brief,
         .counts_no_sleeps = run->nodes.driver->polls_per_timeout > 0,
         .capture_path = has_capture(request) ? capture_path : NULL,
         .capture_plain = run->session.protocol->transport != NULL,

@@ -4,6 +4,7 @@
 #include "internal.h"
 #include "proxy/base/nodeset.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -66,7 +67,8 @@ void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *o)
         out->_sequence = o->executed.sequence;
         out->_first_ns = out->decided == 0 ? o->time_ns : out->_first_ns;
         out->interval_ns = out->decided == 0 ? 0 : (o->time_ns - out->_first_ns) / out->decided;
-        out->decided++;
+        if (out->decided++ > 1 && o->time_ns > out->_decided_ns + out->pace_ns)
+            out->pace_ns = o->time_ns - out->_decided_ns;
         end_wait(out, o->time_ns);
     } else if (o->kind == TC_OBS_NODE_UP && o->node < TC_REPLICAS_MAX && o->incarnation > 1 &&
                !out->_restarted_ns[o->node]) {
@@ -75,10 +77,42 @@ void tc_run_outcome_observe(struct tc_run *run, const struct tc_observation *o)
         out->_phase_decisions[o->phase.phase] = out->decided;
         out->_phase_ns[o->phase.phase] = o->time_ns;
     } else if (o->kind == TC_OBS_NOTE && o->note.table && strcmp(o->note.name, "schedule") == 0) {
-        out->schedule_len = strlen(o->note.table);
+        const size_t begin = out->mark_count > 0 ? out->marks[out->mark_count - 1].schedule_len : 0;
+        out->schedule_len = begin + strlen(o->note.table);
         if (out->schedule_len <= sizeof out->schedule)
-            memcpy(out->schedule, o->note.table, out->schedule_len);
+            memcpy(out->schedule + begin, o->note.table, out->schedule_len - begin);
     }
+}
+
+static void add_up_faults(const struct tc_run *run, struct tc_run_outcome *out)
+{
+    const struct tc_faults *faults = tc_engine_faults(run->session.engine);
+    out->traitors = run->session.ledger->traitors;
+    tc_nodeset_union(&out->traitors, &faults->signed_for);
+    out->effective = faults->effective;
+    out->choices = 0;
+    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
+        out->choices += tc_engine_stats(run->session.engine)->asked[verb];
+}
+
+/* The circumstances of a finding are those of the last attack alone. */
+void tc_run_outcome_begin_again(struct tc_run *run, uint64_t real_ns)
+{
+    struct tc_run_outcome *out = run->request->outcome;
+    if (!out)
+        return;
+    assert(out->mark_count < TC_EARLIER_ATTACKS_MAX);
+    add_up_faults(run, out);
+    out->marks[out->mark_count++] = (struct tc_outcome_mark){.effective = out->effective,
+                                                             .choices = out->choices,
+                                                             .decided = out->decided,
+                                                             .real_ns = real_ns,
+                                                             .schedule_len = out->schedule_len,
+                                                             .state_count = out->coverage.reach.state_count,
+                                                             .has_traitor = !tc_nodeset_empty(&out->traitors)};
+    out->_longest = (struct tc_outcome_wait){0};
+    out->_longest_ns = out->_phase_ns[TC_RUN_AFTER] = 0;
+    memset(out->_restarted_ns, 0, sizeof out->_restarted_ns);
 }
 
 /* ---- findings ---- */
@@ -250,15 +284,12 @@ void tc_run_outcome_finish(struct tc_run *run, const struct tc_verdict_summary *
     struct tc_run_outcome *out = run->request->outcome;
     if (!out)
         return;
-    const struct tc_faults *faults = tc_engine_faults(run->session.engine);
-    end_wait(out, run->world->now_ns(run));
+    out->duration_ns = run->world->now_ns(run);
+    out->awaited_next = run->again.has_waited;
+    end_wait(out, out->duration_ns);
     out->status = summary->status;
     snprintf(out->doubt, sizeof out->doubt, "%s", *error ? error : find_doubt(summary));
-    out->traitors = run->session.ledger->traitors;
-    tc_nodeset_union(&out->traitors, &faults->signed_for);
-    out->effective = faults->effective;
-    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
-        out->choices += tc_engine_stats(run->session.engine)->asked[verb];
+    add_up_faults(run, out);
     out->is_slow_to_start = is_slow_to_start(run);
     out->slowdown = find_slowdown(out);
     if (summary->status == TC_VIOLATED)

@@ -4,6 +4,7 @@
 
 #include "oracles/facts/oracle.h"
 #include "oracles/metrics/coverage.h"
+#include "proxy/session/decisions.h"
 
 #define TC_OUTCOME_FINDINGS_MAX 8
 #define TC_OUTCOME_SCHEDULE_MAX 131072 /* bytes */
@@ -24,6 +25,14 @@ struct tc_outcome_wait {
     uint64_t view;      /* the last of them */
 };
 
+/* The sums of a run at the moment when its attack began again. */
+struct tc_outcome_mark {
+    uint64_t effective, choices, decided, real_ns;
+    size_t schedule_len;
+    uint32_t state_count; /* of coverage.reach */
+    bool has_traitor;
+};
+
 struct tc_run_outcome {
     bool is_finished; /* the run came to its end, and the rest is filled in */
     enum tc_status status;
@@ -37,13 +46,18 @@ struct tc_run_outcome {
     struct tc_nodeset traitors; /* those that the attack named, and the Byzantine set */
     uint64_t effective, choices, decided;
     uint64_t interval_ns;  /* mean time between two decisions; 0: there were fewer */
+    uint64_t pace_ns;      /* the longest such time but the first; 0: there were fewer than three decisions */
     bool is_slow_to_start; /* an attack on the first slot could take its start for a halt */
     double slowdown;       /* decisions a second before the attack, divided by those during it; 0: not known */
-    /* The table "schedule" that the attack handed over, as JSON without a NUL. Its length is 0 if there was none. If it
-     * is greater than the array, nothing of the table is kept. */
+    uint64_t duration_ns;  /* on the world's clock */
+    bool awaited_next;     /* the last phase went on only so that the attack could begin again */
+    /* The table "schedule" that the attack handed over, as JSON without a NUL, and one more for each time that it began
+     * again. The length is 0 if there was none. If it is greater than the array, nothing of the last table is kept. */
     size_t schedule_len;
     char schedule[TC_OUTCOME_SCHEDULE_MAX];
     struct tc_coverage coverage;
+    uint32_t mark_count; /* the findings are those of the attack after the last mark, or show only at the end */
+    struct tc_outcome_mark marks[TC_EARLIER_ATTACKS_MAX];
 
     /* while the run goes on */
     bool _is_begun;

@@ -54,6 +54,7 @@ static void set_engine(void *self, struct tc_engine_config *config)
     config->transport = (struct tc_engine_transport){config->protocol->transport, &run->nodes, tc_run_peers_configure};
     config->observe = !request->pass_through;
     config->verify_all = request->verify_all;
+    config->pace_ns = request->world->has_machines ? run->attack.pace_ns : 0;
     if (run->world->set_engine)
         run->world->set_engine(run, config);
 }
@@ -67,6 +68,7 @@ static void set_judge(void *self, struct tc_judge_config *config)
     config->has_executions = reporting > 0 || by_reply;
     config->executions_partial = reporting < run->session.cluster.n && !by_reply;
     config->complaints_unread = !tc_run_reports_complaints(&run->checks);
+    config->pace_ns = run->request->world->has_machines ? run->attack.pace_ns : 0;
     config->has_client_history = run->scenario->cluster.start;
     config->has_no_outside_clients =
         tc_run_has_commands(&run->nodes) && run->scenario->cluster.network == TC_NETWORK_LAB;

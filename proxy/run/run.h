@@ -65,13 +65,16 @@ struct tc_run_request {
     /* Replace the scenario's attack by a strategy of a hunt (simulation only) or by recorded decisions; or NULL. */
     const struct tc_adversary_class *strategy;
     const struct tc_tape *replay;
-    const uint64_t *added_ns; /* by how much each phase of `replay` was lengthened; NULL: not at all */
-    const bool *left_out;     /* decisions of `replay` to skip, as for tc_replay_begin */
+    const struct tc_decisions_end *lengths; /* by how much the phases of `replay` were lengthened; NULL: not at all */
+    const bool *left_out;                   /* decisions of `replay` to skip, as for tc_replay_begin */
     /* Header for decisions.jsonl. The caller sets scenario (as given on the command line), options and, for a hunt,
      * index, limits and decisions_max; tc_run fills in the rest. NULL: decisions.jsonl is only a log and cannot be
      * replayed. */
     const struct tc_decisions_header *header;
-    /* Called with `job`, perhaps in a fork, when a flood makes the run take up to so much more real time; or NULL. */
+    /* Not 0: the run may end although its attack asks to begin again, and does so after this real time. */
+    uint64_t attacks_real_ns;
+    /* Called with `job`, perhaps in a fork, when the run may take so much more real time, because of a flood or because
+     * its attack begins again; or NULL. */
     void (*extend)(void *job, uint64_t added_ns);
     void *job;
     /* Set by tc_run for the further runs of usage.h: this one omits the flood; what that run measured, or NULL. */

@@ -86,6 +86,7 @@ void tc_run_record_observation(void *self, const struct tc_observation *observat
         pass_window(run, window);
     tc_recorder_observe(run->recorder, observation);
     tc_run_outcome_observe(run, observation);
+    tc_run_again_observe(run, observation);
     if (observation->kind != TC_OBS_MESSAGE)
         tc_run_show_observation(run, observation);
 }

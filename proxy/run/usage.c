@@ -124,7 +124,7 @@ static int run_control(const struct tc_run_request *request, struct tc_run_resul
     control.outcome = NULL;
     control.monitor = NULL;
     control.junit_path = NULL;
-    control.added_ns = NULL;
+    control.lengths = NULL;
     if (request->replay) {
         assert(request->replay->choice_count <= TC_TAPE_ITEMS_MAX);
         control.left_out = memset(all_faults, true, request->replay->choice_count);

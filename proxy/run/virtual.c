@@ -17,6 +17,8 @@
 #define NOT_FAITHFUL "virtual time is not known to be faithful to "
 #define POLL_MAX_NS  UINT64_C(50000000) /* unless --poll asks for more */
 
+#define BRIEF_POLL_FACTOR 2
+
 /* What the run in the host hands back. */
 struct outcome {
     struct tc_run_result result;
@@ -27,14 +29,21 @@ static struct outcome outcome;
 
 /* ---- in the host ---- */
 
-static int prepare(struct tc_run *run, struct tc_error *err)
+/* A driver may know that its replicas bear late timers. `factor` makes them so many times later. */
+static void set_poll(const struct tc_run *run, uint64_t factor)
 {
     const uint32_t polls = run->nodes.driver->polls_per_timeout;
     const uint64_t known_ns = polls ? run->session.cluster.view_timeout_ns / polls : 0;
+    const uint64_t poll_ns = factor * (known_ns < POLL_MAX_NS ? known_ns : POLL_MAX_NS);
     if (run->request->poll_ns)
         tc_warp_set_poll(run->request->poll_ns);
-    else if (known_ns > tc_warp_record()->poll_ns)
-        tc_warp_set_poll(known_ns < POLL_MAX_NS ? known_ns : POLL_MAX_NS);
+    else if (poll_ns > tc_warp_record()->poll_ns)
+        tc_warp_set_poll(poll_ns);
+}
+
+static int prepare(struct tc_run *run, struct tc_error *err)
+{
+    set_poll(run, 1);
     if (run->request->is_lean)
         tc_warp_omit_files();
     tc_warp_record_file(run->scenario->cluster.path, false);
@@ -60,6 +69,10 @@ static int open_world(struct tc_run *run, struct tc_error *err)
 {
     if (may_cut_power(run))
         tc_warp_track_disks();
+    if (run->attack.is_brief) {
+        tc_warp_spare_collections();
+        set_poll(run, BRIEF_POLL_FACTOR);
+    }
     return tc_run_live_world.open(run, err);
 }
 
@@ -187,7 +200,8 @@ static int contain(const struct tc_run_request *request, struct tc_run_result *r
                                           .result = &outcome,
                                           .result_size = sizeof outcome,
                                           .variables = request->variables,
-                                          .resumes_all_waits = request->header && request->header->is_bound_exact};
+                                          .resumes_all_waits = request->header && request->header->is_bound_exact,
+                                          .takes_all_turns = request->header && request->header->takes_all_turns};
     int status;
     outcome.result = (struct tc_run_result){.exit_code = -1};
     tc_recorder_fix_date(time(NULL));

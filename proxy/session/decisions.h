@@ -19,6 +19,7 @@
 
 #define TC_DECISIONS_OPTIONS_MAX 96
 #define TC_DECISIONS_BYTES_MAX   ((size_t)1 << 30)
+#define TC_EARLIER_ATTACKS_MAX   31 /* how often an attack can begin again */
 
 /* The first line: identifies the run. Texts are truncated to their size. */
 struct tc_decisions_header {
@@ -44,6 +45,15 @@ struct tc_decisions_header {
     bool has_fitted_phases;    /* as in struct tc_scenario; older recordings never have them */
     bool is_bound_exact;       /* it was read from an older recording: that run ended as soon as a bound was missed */
     bool ignores_transactions; /* likewise: that run lacked the oracle inclusion, which may query the nodes */
+    bool takes_all_turns;      /* likewise: as in struct tc_warp_config, and no attack was brief */
+    bool is_brief;             /* as in struct tc_script_info */
+    uint64_t pace_ns;          /* likewise */
+};
+
+/* The turns of an attack before its last one, if it began again: by how much their phases were lengthened. */
+struct tc_earlier_attacks {
+    uint32_t count;
+    uint64_t added_ns[TC_EARLIER_ATTACKS_MAX][TC_RUN_PHASE_COUNT];
 };
 
 /* The last line: the results. */
@@ -51,6 +61,7 @@ struct tc_decisions_end {
     uint64_t decisions, observations;
     uint64_t hash;                         /* of all observations and decisions, including messages */
     uint64_t added_ns[TC_RUN_PHASE_COUNT]; /* by how much the phases were lengthened */
+    struct tc_earlier_attacks earlier;
     int exit_code;
     char verdict[32], oracle[TC_NAME_MAX], rule[96]; /* oracle, rule: of the first violation; "": none */
     /* Bounds had an error, and a miss was followed up. It is set only where a replay must know that: in virtual time,

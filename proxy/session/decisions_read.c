@@ -78,6 +78,10 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
         h->late = tc_decisions_set(r, json_object_get(line, "late"));
     h->has_fitted_phases = json_is_true(json_object_get(line, "fitted_phases"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
+    h->is_brief = json_is_true(json_object_get(line, "brief"));
+    h->pace_ns = tc_decisions_number(r, line, "pace_ns", 0);
+    if (h->pace_ns > ADDED_MAX_NS)
+        tc_decisions_error(r, TC_EMALFORMED, "expected a pace of at most a day");
     if (!tc_world_of(h->world)->can_repeat)
         tc_decisions_error(
             r, TC_EMALFORMED,
@@ -92,6 +96,26 @@ static bool is_of_liveness(const char *oracle)
     return false;
 }
 
+static void read_lengths(struct tc_decisions_reader *r, const json_t *object, uint64_t *added_ns)
+{
+    added_ns[TC_RUN_DURING] = tc_decisions_number(r, object, "added_during_ns", 0);
+    added_ns[TC_RUN_AFTER] = tc_decisions_number(r, object, "added_after_ns", 0);
+    if (added_ns[TC_RUN_DURING] > ADDED_MAX_NS || added_ns[TC_RUN_AFTER] > ADDED_MAX_NS)
+        tc_decisions_error(r, TC_EMALFORMED, "expected that a phase was lengthened by at most a day");
+}
+
+static void read_earlier(struct tc_decisions_reader *r, const json_t *list)
+{
+    struct tc_earlier_attacks *earlier = &r->out->end.earlier;
+    if (json_array_size(list) > TC_EARLIER_ATTACKS_MAX) {
+        tc_decisions_error(r, TC_EMALFORMED, "expected that the attack began again at most %d times",
+                           TC_EARLIER_ATTACKS_MAX);
+        return;
+    }
+    for (earlier->count = 0; earlier->count < json_array_size(list); earlier->count++)
+        read_lengths(r, json_array_get(list, earlier->count), earlier->added_ns[earlier->count]);
+}
+
 static void read_end(struct tc_decisions_reader *r, const json_t *line)
 {
     struct tc_decisions_end *end = &r->out->end;
@@ -100,10 +124,8 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     end->decisions = tc_decisions_number(r, line, "decisions", 0);
     end->observations = tc_decisions_number(r, line, "observations", 0);
     end->hash = tc_decisions_hash(r, line, "hash");
-    end->added_ns[TC_RUN_DURING] = tc_decisions_number(r, line, "added_during_ns", 0);
-    end->added_ns[TC_RUN_AFTER] = tc_decisions_number(r, line, "added_after_ns", 0);
-    if (end->added_ns[TC_RUN_DURING] > ADDED_MAX_NS || end->added_ns[TC_RUN_AFTER] > ADDED_MAX_NS)
-        tc_decisions_error(r, TC_EMALFORMED, "expected that a phase was lengthened by at most a day");
+    read_lengths(r, line, end->added_ns);
+    read_earlier(r, json_object_get(line, "earlier"));
     tc_decisions_text(r, line, "verdict", end->verdict, sizeof end->verdict);
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);
@@ -117,6 +139,7 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     (void)tc_decisions_hash(r, json_object_get(line, "virtual"), "wire");
     tc_virtual_read(json_object_get(line, "virtual"), &r->out->virtual_record);
     end->virtual_record = &r->out->virtual_record;
+    r->out->header.takes_all_turns = !r->out->virtual_record.saves_turns;
 }
 
 /* ---- answers of the attack ---- */

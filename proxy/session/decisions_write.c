@@ -104,6 +104,10 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
         add_bool(out, "claims", true);
     if (h->has_fitted_phases)
         add_bool(out, "fitted_phases", true);
+    if (h->is_brief)
+        add_bool(out, "brief", true);
+    if (h->pace_ns)
+        add_number(out, "pace_ns", h->pace_ns);
     tc_buf_add(out, "}\n");
 }
 
@@ -135,6 +139,10 @@ void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *en
         add_number(out, "added_during_ns", end->added_ns[TC_RUN_DURING]);
     if (end->added_ns[TC_RUN_AFTER])
         add_number(out, "added_after_ns", end->added_ns[TC_RUN_AFTER]);
+    for (uint32_t i = 0; i < end->earlier.count; i++)
+        tc_buf_format(out, "%s{\"added_during_ns\":%" PRIu64 ",\"added_after_ns\":%" PRIu64 "}%s",
+                      i == 0 ? ",\"earlier\":[" : ",", end->earlier.added_ns[i][TC_RUN_DURING],
+                      end->earlier.added_ns[i][TC_RUN_AFTER], i + 1 == end->earlier.count ? "]" : "");
     if (end->virtual_record)
         add_virtual(out, end->virtual_record);
     tc_buf_add(out, "}\n");

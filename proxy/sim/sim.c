@@ -135,6 +135,7 @@ static void enter_phase(struct tc_sim *sim)
         return;
     }
     sim->is_phase_cut = false;
+    sim->phase_next = tc_world_next_phase(plan, sim->phase_next);
     while (sim->phase_next < TC_RUN_ENDED &&
            (length_ns = tc_world_phase_ns(plan, (enum tc_run_phase)sim->phase_next, sim->now_ns)) == 0)
         sim->phase_next++;
