@@ -12,6 +12,7 @@ end
 ---@field victim integer a replica
 ---@field traitor integer
 ---@field leader integer the leader, or the next replica that may be a traitor
+---@field is_leading boolean the traitor is meant to be the leader
 ---@field timeout number seconds of the view timer
 ---@field decision integer of the attack, at which most faults begin
 ---@field types table[] rows of c.types between replicas
@@ -22,12 +23,13 @@ end
 ---@field time fun(r: Random, factors: number[]): number about one of these multiples of the view timer, with two digits
 
 ---@return Cast
-local function draw_cast(c, r)
+local function draw_cast(c, r, traitor)
   local roles = { leader = c:leader(), next = c:leader(c.view + 1), other = r:pick(c.replicas) }
   local role = r:weighted { leader = 0.5, next = 1.5, other = 2 }
-  local cast = { victim = roles[role], traitor = c:traitor(roles[r:weighted { leader = 3, next = 1, other = 1 }]),
-                 leader = c:traitor(roles.leader), timeout = c.view_timeout, decision = r:int(0, 1), sent = {}, types = {},
-                 phases = {}, has = {} }
+  local betraying = r:weighted { leader = 3, next = 1, other = 1 }
+  local cast = { victim = roles[role], traitor = traitor or c:traitor(roles[betraying]), is_leading = betraying == "leader",
+                 leader = traitor or c:traitor(roles.leader), timeout = c.view_timeout, decision = r:pick { 0, 0, 0, 1 }, sent = {},
+                 types = {}, phases = {}, has = {} }
   for _, row in ipairs(c.types) do
     if row.kind ~= "request" and row.kind ~= "reply" then table.insert(cast.types, row) end
     if row.kind == "vote" and not cast.has[row.phase] then table.insert(cast.phases, row.phase) end
@@ -50,6 +52,8 @@ end
 ---@field cast Cast
 ---@field faults table[]
 ---@field surveyed SentType[] all that the hunt's surveys saw
+---@field had integer[] see pairs.lua
+---@field cuts_power boolean the run is one of those that cut the power
 ---@field able table<string, boolean> the kinds of fault that the cluster can have
 local Draft = { kinds = kinds }
 Draft.__index = Draft
@@ -57,9 +61,10 @@ Draft.__index = Draft
 ---@param c table the context
 ---@param r Random
 ---@param able table<string, boolean>
+---@param traitor integer? the replica that is a traitor already
 ---@return Draft
-function Draft.new(c, r, able)
-  return setmetatable({ c = c, r = r, able = able, faults = {}, cast = draw_cast(c, r) }, Draft)
+function Draft.new(c, r, able, traitor)
+  return setmetatable({ c = c, r = r, able = able, faults = {}, cast = draw_cast(c, r, traitor) }, Draft)
 end
 
 ---Begins with the faults of an earlier run, without those that the cluster cannot have.
@@ -68,7 +73,9 @@ end
 function Draft:inherit(parent)
   local cast = self.cast
   for _, f in ipairs(parent) do
-    if self.able[f[1]] and not f.late and #self.faults < FAULTS_MAX then table.insert(self.faults, f) end
+    local copy = {} -- a run may be drawn several times before a life takes it
+    for key, value in pairs(f) do copy[key] = value end
+    if self.able[f[1]] and not f.late and #self.faults < FAULTS_MAX then table.insert(self.faults, copy) end
     cast.traitor = f.by or cast.traitor
     cast.decision = math.type(f.at) == "integer" and f.at or type(f.at) == "table" and f.at.decisions or cast.decision
   end

@@ -12,6 +12,7 @@
 --   lies                        The fault needs a traitor, `by`.
 --   of_dag                      Only runs in which a DAG's traitor forks draw it.
 --   is_planned                  It has runs of its own, and is not drawn among other faults.
+--   is_final                    It leaves the cluster changed, so no run of a hunt follows it in the same life.
 --   lasting                     It is drawn without `lasts`.
 --   clients                     It affects the clients' messages.
 --   actions                     What it does to processes.
@@ -120,10 +121,13 @@ faults.duplicate = {
 -- ---- links ----
 
 local SEVERED_MAX = 16 -- replicas; with more, the links are too many for one call
-local cuts = {} -- the active faults "cut"
+local cuts = {} -- the faults "cut" that have begun, by their number
 
 local function apply_cuts(c)
   c:heal()
+  for number, f in pairs(cuts) do
+    if f._state ~= "active" then cuts[number] = nil end -- it has ended, perhaps with an earlier part of the schedule
+  end
   for _, f in pairs(cuts) do
     local inside, outside = {}, {}
     for _, id in ipairs(c.replicas) do table.insert(f._node[id] and inside or outside, id) end
@@ -146,10 +150,7 @@ faults.cut = {
     cuts[f._number], f._acted = f, true
     apply_cuts(c)
   end,
-  finish  = function(c, f)
-    cuts[f._number] = nil
-    apply_cuts(c)
-  end,
+  finish  = apply_cuts,
 }
 
 -- ---- processes and machines ----
@@ -212,6 +213,7 @@ faults.split_locks = {
   actions    = { "kill" },
   lasting    = true,
   is_planned = true,
+  is_final   = true,
   can        = function(c) return schedule.use "locks".can(c) end,
   draw       = function() return {} end,
   begin      = function(c, f)
@@ -262,6 +264,7 @@ faults.twin = {
   needs   = { sees = "nodes" },
   actions = { "twin" },
   can     = can "twin",
+  is_final = true,
   draw    = function(c, r, cast) return { sees = list_replicas(c, r, cast.traitor) } end,
   begin   = function(c, f)
     c:twin(f.by, f.sees)

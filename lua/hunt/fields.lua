@@ -145,17 +145,30 @@ local function draw_change(r, part)
   return change
 end
 
+---The first `truth` lies of a fault are followed by the true message: a receiver may refuse a lie, and yet keep a part of it.
+local function tell(f, m, lie, why)
+  f._told = (f._told or 0) + 1
+  if f._told <= (f.truth or 0) then return replace(lie, m, why .. ", then the truth") end
+  return replace(lie, why)
+end
+
+local function draw_lie(c, r, cast)
+  local f = draw_messages(c, r, cast)
+  f.truth = r:chance(0.35) and f.count or nil
+  return f
+end
+
 fields.set = {
   lies    = true,
   weight  = 3,
-  keys    = { "field", "value", "add", "size", "times", "absent", "rehash" },
+  keys    = { "field", "value", "add", "size", "times", "absent", "rehash", "truth" },
   can     = has_fields,
-  draw    = draw_messages,
+  draw    = draw_lie,
   see     = note_type,
   message = function(c, f, m)
     local lie
     if f.field then lie = alter(c, f, m, f) else lie = choose(c, f, m, draw_change, alter) end
-    return lie and replace(lie, "another " .. f.field) or nil
+    return lie and tell(f, m, lie, "another " .. f.field) or nil
   end,
 }
 
@@ -191,9 +204,9 @@ end
 fields.splice = {
   lies    = true,
   weight  = 2,
-  keys    = { "field", "back", "source", "part", "rehash" },
+  keys    = { "field", "back", "source", "part", "rehash", "truth" },
   can     = has_fields,
-  draw    = draw_messages,
+  draw    = draw_lie,
   see     = function(c, f, m)
     note_type(c, f, m)
     if m.kind ~= "request" then traitor.remember(f, m, m.type) end
@@ -205,7 +218,7 @@ fields.splice = {
     else
       lie = choose(c, f, m, function(r, part) return draw_source(r, part, f, m) end, splice)
     end
-    return lie and replace(lie, "an earlier " .. f.field) or nil
+    return lie and tell(f, m, lie, "an earlier " .. f.field) or nil
   end,
 }
 

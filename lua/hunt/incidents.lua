@@ -1,8 +1,9 @@
 -- The kinds of fault that operators meet: of disks, joining, upgrades, outages, requests, resources and clocks. They have the form of
--- faults.lua, and operations.lua draws them. Two more keys:
+-- faults.lua, and operations.lua draws them. Three more keys:
 --
---   oracle   An optional oracle whose findings count in a schedule with this fault.
---   words    The values that its key `how` may have.
+--   oracle       An optional oracle whose findings count in a schedule with this fault.
+--   cuts_power   It needs the unsynced data of the disks to be followed.
+--   words        The values that its key `how` may have.
 
 local faults = schedule.use "faults"
 
@@ -57,6 +58,20 @@ incidents.fail_sync = {
   begin    = for_nodes(function(c, id) c:fail_sync(id) end),
   finish   = for_nodes(function(c, id)
     c:power_off(id, "all")
+    c:repair(id)
+    c:restart(id)
+  end),
+}
+
+incidents.fill_disk = {
+  needs    = { node = "nodes" },
+  actions  = { "fill_disk", "kill", "restart" },
+  can      = can "fill_disk",
+  restarts = true,
+  draw     = incidents.fail_sync.draw,
+  begin    = for_nodes(function(c, id) c:fill_disk(id) end),
+  finish   = for_nodes(function(c, id)
+    c:kill(id)
     c:repair(id)
     c:restart(id)
   end),
@@ -171,5 +186,7 @@ incidents.wrong_time = {
 }
 
 for _, kind in pairs(incidents) do kind.is_incident = true end
+for _, name in ipairs { "power_off", "fail_sync" } do incidents[name].cuts_power = true end
+for _, name in ipairs { "damage", "restore", "join", "upgrade" } do incidents[name].is_final = true end
 
 return incidents

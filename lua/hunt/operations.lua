@@ -3,22 +3,29 @@
 -- The kind of incident follows from the number of the run, because some kinds must be known before the cluster starts.
 
 local TURNS = { "power_off", "damage", "join", "upgrade", "requests", "wrong_time", "outage", "restore", "power_off", "fail_sync",
-                "join", "damage", "upgrade", "power_off", "requests", "power_off", "exhaust" }
+                "join", "damage", "upgrade", "power_off", "requests", "power_off", "exhaust", "fill_disk" }
 local LATE_TURN = 3 -- in which the replica that joins has not started with the others
--- Swarm draws only the incidents that any replica with a disk must bear. These runs are no part of its sweep.
-local SWARM_PERIOD, SWARM_FIRST = 32, 10
-local SWARM_TURNS = { [SWARM_FIRST] = "power_off", [18] = "upgrade", [26] = "power_off" }
+-- One of every eight runs of swarm has an incident. The cheap ones, and those that any replica must bear, come more often.
+local SWARM_PERIOD, SWARM_FIRST = 8, 10
+-- "late" is a join of a replica that has not started with the others, and "pair" a loss of power at an event of pairs.lua.
+local SWARM_TURNS = { "power_off", "upgrade", "power_off", "join", "fail_sync", "pair", "damage", "fill_disk",
+                      "power_off", "pair", "late", "power_off", "pair", "wrong_time", "restore", "requests",
+                      "fail_sync", "power_off", "pair", "damage", "power_off", "pair", "upgrade", "outage",
+                      "power_off", "pair", "fill_disk", "power_off", "pair", "join", "restore", "exhaust" }
+local SWARM_KINDS = { late = "join", pair = "power_off" }
 local SUBSTITUTES = { "damage", "restore", "join", "upgrade" } -- which need nothing before the start
 
 ---@class Incident
 ---@field [1] string its kind
+---@field is_foreseen true
 ---@field late boolean?
+---@field pair integer? the turn for pairs.lua, which chooses the event and the way in which the power is cut
 ---@field is_total boolean? all replicas lose all unsynced data, which shows a missing fsync soonest
 
 local NETWORK = { "drop", "delay", "hold", "reorder" }
 local ANY = { "drop", "delay", "hold", "cut", "kill", "down", "equivocate", "double_vote", "stale", "replay" }
 -- A replica that has lost its votes or has a wrong clock counts as faulty, so it leaves no room for a traitor.
-local BESIDE = { power_off = ANY, fail_sync = ANY, upgrade = ANY, damage = NETWORK, restore = NETWORK, join = NETWORK,
+local BESIDE = { power_off = ANY, fail_sync = ANY, fill_disk = ANY, upgrade = ANY, damage = NETWORK, restore = NETWORK, join = NETWORK,
                  requests = { "delay", "cut" }, wrong_time = NETWORK }
 
 local operations = { needs = {}, uses = {} }
@@ -26,15 +33,18 @@ local operations = { needs = {}, uses = {} }
 for name in pairs(schedule.use "incidents") do table.insert(operations.needs, name) end
 
 ---The incident of a drawn run, as far as it is known before the cluster starts.
----@param draw { strategy: string?, run: integer? }
+---@param draw OfferedRun
 ---@return Incident? incident
 function operations.foresee(draw)
   if draw.strategy == "operations" then
     local turn = draw.run % #TURNS + 1
-    return { TURNS[turn], late = turn == LATE_TURN, is_total = draw.run == 0 }
+    return { TURNS[turn], is_foreseen = true, late = turn == LATE_TURN, is_total = draw.run == 0 }
   end
-  local name = draw.strategy == "swarm" and SWARM_TURNS[draw.run % SWARM_PERIOD]
-  return name and { name, is_total = draw.run == SWARM_FIRST } or nil
+  local later = draw.run - SWARM_FIRST
+  if draw.strategy ~= "swarm" or later < 0 or later % SWARM_PERIOD ~= 0 then return nil end
+  local name = SWARM_TURNS[later // SWARM_PERIOD % #SWARM_TURNS + 1]
+  return { SWARM_KINDS[name] or name, is_foreseen = true, late = name == "late", is_total = later == 0,
+           pair = name == "pair" and later // SWARM_PERIOD or nil }
 end
 
 local function add_false_history(d, joiner)
@@ -51,6 +61,7 @@ end
 ---@param incident Incident
 ---@return boolean is_added false if the cluster cannot have it
 function operations.add(d, incident)
+  if incident.pair and schedule.use "pairs".draw(d, incident.pair) then return true end
   local f = d:add(incident[1])
   if not f then return false end
   if incident.is_total then

@@ -1,15 +1,18 @@
 -- The frame of schedules: makes an attack of `schedule "name" { FAULT, … }`.
 -- reference/manual/catalogue/strategies.md describes the format.
 --
--- A schedule with `draw` is a run of `turncoat hunt`. At its end, every schedule hands over a table (proxy/hunt/schedule_search.c).
+-- { "heal" } parts a schedule: the attack ends there, and begins again with the next part once the cluster has recovered. A schedule
+-- with `draw` is a life of `turncoat hunt`, whose parts life.lua draws. At its end, each part hands over a table
+-- (proxy/hunt/schedule_runs.c).
 
 local new_random = schedule.use "random"
 
-local FAULTS_MAX = 24
+local FAULTS_MAX, PARTS_MAX = 24, 32 -- of a part; of a schedule
 local LASTS_MAX, OUTAGE_MAX = 3600, 86400 -- seconds
 local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last two are lengthened as needed
 local RECOVERED = 2 -- decisions that follow the last fault
-local KEYS = { "summary", "source", "tags", "verdict", "expect", "phases" } -- shared with attacks
+local IDLE_MIN, IDLE_MAX = 4, 8 -- decisions without a message for it, after which a fault of a brief schedule ends; n if that fits
+local KEYS = { "summary", "source", "tags", "verdict", "expect", "phases", "pace", "brief" } -- shared with attacks
 local FILTERS = { "kind", "phase", "type", "from", "to" }
 local NODE_KEYS = { "node", "from", "to", "except" }
 local MESSAGE_KINDS = { request = true, propose = true, vote = true, certificate = true, new_view = true, view_change = true,
@@ -65,7 +68,7 @@ local function find_filter_mistake(filter, known, n)
       return key .. ": expected replicas of this cluster, \"leader\" or \"next\""
     end
   end
-  for _, key in ipairs { "count", "slots", "seed", "decisions" } do
+  for _, key in ipairs { "count", "slots", "seed", "decisions", "truth" } do
     if filter[key] ~= nil and math.type(filter[key]) ~= "integer" then return key .. ": expected a whole number" end
   end
 end
@@ -148,7 +151,7 @@ end
 local function make_handler(c, run, f)
   local function apply(c, m)
     local verdict = is_affected(run, f, m) and f._kind.message(c, f, m) or nil
-    if verdict then f._acted, f._left = true, f._left and f._left - 1 end
+    if verdict then f._acted, f._left, f._busy = true, f._left and f._left - 1, run.decisions end
     return verdict
   end
   return f.by_signer and c.gossips and by_signer(apply) or apply
@@ -165,9 +168,11 @@ end
 
 -- The attack lasts while a fault is timed, and while decisions that are still to come can be expected. In a longer standstill the
 -- oracles keep it up, with its lasting faults, until the cluster decides or their bound is over. Returns whether it must last.
+-- A brief schedule leaves the recovery from its last fault to the phase after the attack.
 local function prolong(c, run)
-  local needed, ends = math.max(run.least, run.recovered), c.now
+  local needed, ends = math.max(run.least, run.is_brief and 0 or run.recovered), c.now
   for _, f in ipairs(run.faults) do
+    if f._state ~= "over" then needed = math.max(needed, run.recovered) end
     if f._due then ends = math.max(ends, f._due) end
     local at = f._state == "waiting" and f.at
     if at and at ~= "restart" then needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + 1 or at) end
@@ -190,6 +195,7 @@ local function end_fault(c, run, f)
 end
 
 local function begin_fault(c, run, f)
+  if f._state ~= "due" then return end
   f._state, f._due = "over", nil
   if f.by and not c:is_traitor(f.by) and not c:betray(f.by) then return end
   f._state, f._due, f._left, f._begun = "active", f.lasts and c.now + f.lasts, f.count, run.decisions
@@ -215,7 +221,15 @@ function trigger(c, run, has_come)
   end
 end
 
+local function end_idle_faults(c, run)
+  for _, f in ipairs(run.faults) do
+    local may_end = f._state == "active" and f.lasts and f._kind.message and not f._kind.clients
+    if may_end and run.decisions >= (f._busy or f._begun) + math.min(math.max(c.n, IDLE_MIN), IDLE_MAX) then end_fault(c, run, f) end
+  end
+end
+
 local function count_decisions(c, run)
+  if run.is_brief then end_idle_faults(c, run) end
   trigger(c, run, function(event, since) return type(event) == "number" and run.decisions >= since + event end)
   return prolong(c, run)
 end
@@ -231,21 +245,64 @@ local function handle_message(c, run, m)
       if f._is_spent or f._left == 0 then end_fault(c, run, f) end
     end
   end
-  if run.survey and not verdict then schedule.use "sweep".see(c, run.survey, m) end
+  if run.survey and not verdict then schedule.use "survey".see(c, run.survey, m) end
   return verdict
 end
 
-local function start_run(c, where, declared)
-  local run = { faults = {}, n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0,
-                is_dag = c.judged.dag ~= nil, batch_ends = 0, is_flooding = c.gossips and not c.tracks_peers }
+-- ---- the parts ----
+
+---@class Course the parts of a schedule, or of a life, while they are performed
+---@field parts table[][] the lists of faults; of a life, those that were drawn so far
+---@field at integer the present one
+---@field life Life?
+---@field draft Draft? of the latest run of a life
+---@field limits table<string, Limit>? of a survey
+---@field survey table?
+
+local function is_heal(f)
+  return type(f) == "table" and f[1] == "heal" and next(f, 1) == nil
+end
+
+local function split_parts(declared)
+  local parts = { {} }
+  for _, f in ipairs(declared) do
+    if is_heal(f) then table.insert(parts, {}) else table.insert(parts[#parts], f) end
+  end
+  return parts
+end
+
+---Leaves out the faults of a corpus that are mistaken for this cluster.
+local function check_parents(c, runs)
+  for _, offered in ipairs(runs) do
+    local faults = {}
+    for _, f in ipairs(offered.parent or {}) do faults[#faults + 1] = not find_mistake(f, c.n) and f or nil end
+    offered.parent = faults
+  end
+end
+
+---@return Course
+local function begin_course(c, where, declared)
+  local course, draw = { parts = split_parts(declared), at = 0 }, declared.draw
   for i, f in ipairs(declared) do
-    local mistake = find_mistake(f, c.n)
-    if mistake and not declared.draw then error(("%s: fault %d: %s"):format(where, i, mistake), 0) end
-    if not mistake then table.insert(run.faults, f) end
+    local mistake = not is_heal(f) and find_mistake(f, c.n)
+    if mistake then error(("%s: fault %d: %s"):format(where, i, mistake), 0) end
   end
-  if declared.draw then
-    run.faults, run.limits, run.survey = schedule.use "strategies"(c, declared.draw, run.faults)
+  if draw and draw.runs then
+    check_parents(c, draw.runs)
+    course.life, course.draft = schedule.use "life".begin(c, draw)
+    course.parts[1] = course.draft.faults
+  elseif draw then
+    course.survey, course.limits = schedule.use "strategies".survey(c, draw)
+    course.parts[1] = course.survey.faults
   end
+  return course
+end
+
+local function start_run(c, declared, course)
+  course.at = course.at + 1
+  local run = { faults = course.parts[course.at], n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0,
+                is_brief = declared.brief and not course.survey, is_dag = c.judged.dag ~= nil, batch_ends = 0,
+                survey = course.survey, is_flooding = c.gossips and not c.tracks_peers }
   for i, f in ipairs(run.faults) do
     f._number, f._kind, f._state, f._random = i, find_kind(f[1]), "waiting", new_random(f.seed or 0)
     f._handler, f._sees_copies = make_handler(c, run, f), run.is_flooding
@@ -255,15 +312,33 @@ local function start_run(c, where, declared)
   return run
 end
 
----@return { faults: table[], effective: table[], limits: table<string, Limit>, sent: SentType[]?, unlisted: integer? } data encoded
-local function collect_data(c, run)
+---@class Handed
+---@field faults table[]
+---@field effective table[]
+---@field pairs integer[]? see pairs.lua
+---@field next integer? the place of the life's next run in the offer
+---@field limits table<string, Limit>? this and the rest: of a survey
+---@field sent SentType[]?
+---@field unlisted integer?
+---@field pairs_of integer?
+
+---Draws the next run of a life, too.
+---@return Handed data encoded
+local function collect_data(c, run, course)
   local data = { faults = run.faults, effective = {} }
   for _, f in ipairs(run.faults) do
     if f._acted then table.insert(data.effective, f) end
   end
-  if run.survey then data.sent, data.unlisted = schedule.use "sweep".list(c, run.survey) end
+  if course.survey then
+    data.sent, data.unlisted = schedule.use "survey".list(c, course.survey)
+    data.pairs_of = course.survey.pairs_of
+  elseif course.life then
+    data.pairs = schedule.use "pairs".identify(schedule.use "pairs".list(course.draft), data.effective)
+    course.draft, data.next = course.life:go_on(c)
+    course.parts[course.at + 1] = course.draft and course.draft.faults
+  end
   data = schedule.use "data"(data)
-  data.limits = run.limits
+  data.limits = course.limits
   return data
 end
 
@@ -273,23 +348,26 @@ local function describe_faults(run)
   return table.concat(lines, "\n")
 end
 
-local function report_faults(c, run, is_drawn)
+local function end_run(c, run, course)
   for _, f in ipairs(run.faults) do
     if f._random.state == f.seed then f.seed = nil end -- nothing was drawn from it
+    f._state, f._kept = "over", nil                    -- its timers may expire in the next part
   end
-  c:report("schedule", collect_data(c, run), is_drawn and "the faults of the schedule were drawn" or describe_faults(run))
+  local is_drawn = course.life or course.survey
+  c:report("schedule", collect_data(c, run, course), is_drawn and "the faults of the schedule were drawn" or describe_faults(run))
+  if course.parts[course.at + 1] then c:again() end
 end
 
 ---Adds what turncoat must know of the faults before it starts the cluster. A drawn run does without what the cluster does not allow.
 local function declare_faults(made, declared)
-  local faults, actions, oracles, late = table.move(declared, 1, #declared, 1, {}), {}, {}, {}
-  faults[#faults + 1] = declared.draw and schedule.use "operations".foresee(declared.draw)
-  for i, f in ipairs(faults) do
+  local first = declared.draw and declared.draw.runs and declared.draw.runs[1]
+  local actions, oracles, late = first and schedule.use "life".list_actions(first) or {}, {}, {}
+  for _, f in ipairs(first and schedule.use "life".foresee(first) or declared) do
     local kind = type(f) == "table" and type(f[1]) == "string" and find_kind(f[1]) or {}
-    for _, action in ipairs(kind.actions or {}) do table.insert(actions, declared.draw and action .. "?" or action) end
+    for _, action in ipairs(not first and kind.actions or {}) do table.insert(actions, action) end
     if kind.oracle and not has(oracles, kind.oracle .. "?") then table.insert(oracles, kind.oracle .. "?") end
-    if kind.is_incident and f.how == "snapshot" and not declared.draw then table.insert(actions, "snapshot") end
-    if kind.is_incident and f.late and (not declared.draw or i > #declared) then table.insert(late, f) end
+    if kind.is_incident and f.how == "snapshot" and not first then table.insert(actions, "snapshot") end
+    if kind.is_incident and f.late and (not first or f.is_foreseen) then table.insert(late, f) end
   end
   made.require = oracles
   function made.processes() return actions end
@@ -300,20 +378,34 @@ local function declare_faults(made, declared)
   end
 end
 
+local function check_parts(where, declared)
+  local parts = split_parts(declared)
+  if #parts > PARTS_MAX then error(("%s: expected at most %d parts, found %d"):format(where, PARTS_MAX, #parts), 0) end
+  for at, part in ipairs(parts) do
+    if #part > FAULTS_MAX then error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #part), 0) end
+    for _, f in ipairs(at > 1 and part or {}) do
+      if type(f) == "table" and f.late then error(where .. ": late: expected before the first { \"heal\" }", 0) end
+    end
+  end
+end
+
 ---@param name string
 ---@param declared table as its file has it
 ---@param where string file and line of the declaration
 ---@return table attack
 return function(name, declared, where)
-  local run
+  local run, course
   local known = { draw = true, decisions = true }
   local made = {
     kinds      = "all",
     phases     = {},
     expect     = { safety = true, liveness = true },
-    on_start   = function(c) run = start_run(c, where, declared) end,
+    on_start   = function(c)
+      course = course or begin_course(c, where, declared)
+      run = start_run(c, declared, course)
+    end,
     on_message = function(c, m) return handle_message(c, run, m) end,
-    on_end     = function(c) report_faults(c, run, declared.draw ~= nil) end,
+    on_end     = function(c) end_run(c, run, course) end,
     on_decide  = function(c, e)
       if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
       run.sequence = e.sequence
@@ -327,9 +419,9 @@ return function(name, declared, where)
   end
   for phase, seconds in pairs(type(made.phases) == "table" and PHASES or {}) do made.phases[phase] = made.phases[phase] or seconds end
   if not is_within(declared.decisions, 0, math.huge) then error(where .. ": decisions: expected a number", 0) end
-  if #declared > FAULTS_MAX then error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #declared), 0) end
+  check_parts(where, declared)
   for key, f in pairs(declared) do
-    local is_fault = math.type(key) == "integer" and not declared.draw
+    local is_fault = math.type(key) == "integer" and not is_heal(f)
     local mistake = is_fault and find_mistake(f, 128)
     if mistake then error(("%s: fault %d: %s"):format(where, key, mistake), 0) end
     if type(key) == "string" and not known[key] then error(("%s: unknown key '%s' in a schedule"):format(where, key), 0) end

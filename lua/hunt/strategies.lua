@@ -4,7 +4,10 @@
 
 local new_random, Draft, sweep = schedule.use "random", schedule.use "draft", schedule.use "sweep"
 
+local DECISIONS_MAX = 8 -- under one fault, unless its strategy says otherwise: little is new while the cluster just decides
+
 ---@class Strategy
+---@field is_measured? boolean its faults last for their whole time, because their effect on the speed counts
 ---@field needs string[] it can do nothing without one of these kinds of fault
 ---@field uses string[] the further kinds
 ---@field draw fun(d: Draft, run: integer) `run` counts its runs from 0
@@ -74,6 +77,7 @@ strategies.twins = {
 
 -- Each action alone on each type of the leader's messages, then several together.
 strategies.performance = {
+  is_measured = true,
   needs = { "delay" },
   uses  = { "drop", "duplicate" },
   draw  = function(d, run)
@@ -118,38 +122,59 @@ local function describe_limits(strategy, able, reasons)
   return { [can and "lacks" or "cannot"] = table.concat(parts, "; ") }
 end
 
+local hunt = {}
+
 ---@param c table the context
----@param draw { strategy: string?, seed: integer, run: integer, sent: SentType[]?, setting: integer? } without a strategy: a survey
----@param parent table[] faults to vary; empty: new ones are drawn
----@return table[] faults
----@return table<string, Limit> limits by strategy; only a survey has some
----@return table? survey of sweep.begin_survey
-return function(c, draw, parent)
-  local able, reasons, limits = {}, {}, {}
+---@return table<string, boolean> able the kinds of fault that the cluster can have
+---@return table<string, string> reasons why it cannot have the others
+function hunt.list_able(c)
+  local able, reasons = {}, {}
   for name, kind in pairs(Draft.kinds) do
     able[name], reasons[name] = (kind.can or function() return true end)(c)
     if kind.lies and c.f == 0 then able[name], reasons[name] = nil, "the cluster tolerates no traitor" end
   end
-  for name, strategy in pairs(draw.strategy and {} or strategies) do
-    limits[name] = describe_limits(strategy, able, reasons)
-  end
-  local survey = not draw.strategy and sweep.begin_survey(c, draw, able)
-  if survey then return survey.faults, limits, survey end
-  local strategy, d = assert(strategies[draw.strategy], "unknown strategy"), Draft.new(c, new_random(draw.seed), able)
-  d.surveyed = draw.sent or {}
+  return able, reasons
+end
+
+---@param c table the context
+---@param draw Draw without runs
+---@return table survey of survey.lua, and the number of pairs as `pairs_of`
+---@return table<string, Limit> limits by strategy
+function hunt.survey(c, draw)
+  local able, reasons = hunt.list_able(c)
+  local d = Draft.new(c, new_random(0), able)
+  local survey, limits = schedule.use "survey".begin(d, draw), {}
+  for name, strategy in pairs(strategies) do limits[name] = describe_limits(strategy, able, reasons) end
+  survey.pairs_of = schedule.use "pairs".list(d).count
+  return survey, limits
+end
+
+---Draws the faults of one run.
+---@param c table the context
+---@param life Life
+---@param offered OfferedRun
+---@return Draft
+function hunt.draw(c, life, offered)
+  local strategy = assert(strategies[offered.strategy], "unknown strategy")
+  local d = Draft.new(c, new_random(offered.seed), life.able, life.traitor)
+  d.surveyed, d.had, d.cuts_power = life.draw.sent or {}, life.draw.had or {}, life.cuts_power
   d.cast.sent = sweep.select_usual(d.surveyed)
-  local incident = strategies.operations.foresee(draw)
-  local is_planned = incident and strategies.operations.add(d, incident) or strategy.plan and strategy.plan(d, draw.run)
-  if not is_planned and strategy.vary and d:inherit(parent) then
+  local incident = strategies.operations.foresee(offered)
+  local is_planned = incident and strategies.operations.add(d, incident) or strategy.plan and strategy.plan(d, offered.run)
+  if not is_planned and strategy.vary and d:inherit(offered.parent or {}) then
     for _ = 1, d.r:pick { 1, 1, 2 } do strategy.vary(d) end
   elseif not is_planned then
-    strategy.draw(d, draw.run)
+    strategy.draw(d, offered.run)
   end
   local is_flooding = c.gossips and not c.tracks_peers
   for _, f in ipairs(d.faults) do
+    local kind = Draft.kinds[f[1]]
     f.at = f.at ~= 0 and f.at or nil
+    if f.lasts and not (f.ends or kind.oracle or strategy.is_measured) then f.ends = DECISIONS_MAX end
     -- A quarter stay faults of single links: relayed copies then race with a lie, and liveness is judged meanwhile.
-    if is_flooding and (f.by or f.from) and Draft.kinds[f[1]].message and f.seed and f.seed % 4 ~= 0 then f.by_signer = true end
+    if is_flooding and (f.by or f.from) and kind.message and f.seed and f.seed % 4 ~= 0 then f.by_signer = true end
   end
-  return d.faults, limits
+  return d
 end
+
+return hunt

@@ -5,6 +5,7 @@ local Draft, sweep = schedule.use "draft", schedule.use "sweep"
 
 local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" } -- alone in the first runs, which then need no shrinking
 local SPLIT_RUN, SPLIT_PERIOD = 8, 64 -- the runs that split locks, which belong neither to the sweep nor to an incident
+local PAIR_RUN, PAIR_PERIOD = 3, 8 -- likewise for the runs of pairs.lua
 local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
 
 local benign, lying = {}, {}
@@ -106,6 +107,30 @@ function forms.bare_quorum(d)
   d:add("drop", f)
 end
 
+-- More than f replicas go down and come back: all at once, or some while another restarts.
+function forms.many_down(d)
+  local r, cast, rest = d.r, d.cast, table.move(d.c.replicas, 1, d.c.n, 1, {})
+  local nodes, at = {}, r:chance(0.6) and cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or cast.decision
+  for _ = 1, r:pick { d.c.f + 1, d.c.f + 1, d.c.n } do nodes[#nodes + 1] = table.remove(rest, r:int(1, #rest)) end
+  if r:chance(0.4) then add_lag(d) end
+  local down = d:add(r:pick { "kill", "kill", "kill", "pause", "cut" }, { node = nodes, at = at, lasts = cast.time(r, { 0.1, 1.5, 3 }) })
+  if down and rest[1] and r:chance(0.7) then
+    d:add("kill", { node = r:pick(rest), at = at, wait = r:pick { cast.time(r, { 0.05, 1 }), false } or nil, lasts = cast.time(r, { 0.1 }) })
+  end
+  if r:chance(0.3) then d:add(r:pick { "down", "cut" }, { node = cast.target(r), at = "restart" }) end
+end
+
+-- One replica misses more than the others keep for it, or no replica hears another while their timers back off.
+function forms.long_outage(d)
+  local r, cast = d.r, d.cast
+  if r:chance(0.5) then
+    d:add(r:pick { "kill", "cut", "pause" }, { node = cast.target(r), at = 0, lasts = cast.time(r, { 12 }), ends = r:pick { 12, 25 } })
+  else
+    d:add(r:pick { "drop", "hold" }, { at = cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or 0, ends = 2,
+                                       except = r:chance(0.5) and cast.target(r) or nil, lasts = cast.time(r, { 8, 16 }) })
+  end
+end
+
 function forms.benign(d)
   d:add_some(d.r:subset(benign), d.r:pick { 1, 2, 2, 3, 3, 4, 5 })
 end
@@ -140,15 +165,17 @@ return {
   plan  = function(d, run)
     local later = run - #FIRST_KINDS
     if run % SPLIT_PERIOD == SPLIT_RUN and d:add("split_locks", { at = run // SPLIT_PERIOD % d.c.n }) then return true end
+    if later >= 0 and run % PAIR_PERIOD == PAIR_RUN then return schedule.use "pairs".draw(d, run // PAIR_PERIOD) end
     if later >= 0 then return sweep.draw(d, later) end
-    d.cast.traitor = d.cast.leader
+    d.cast.traitor, d.cast.is_leading = d.cast.leader, true
     return d:add(FIRST_KINDS[run + 1]) ~= nil
   end,
   draw  = function(d)
     local contact = d.r:chance(0.12) and d:add "contact"
     if contact then contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED end
     local fork = d.cast.has.propose and not d.cast.has.vote and 6 or nil
-    forms[d.r:weighted { recovery = 5, race = 0.6, bare_quorum = 0.7, benign = 1.7, traitor = 1.5, fields = 1, fork = fork }](d)
+    forms[d.r:weighted { recovery = 5, race = 0.6, bare_quorum = 0.7, many_down = 0.9, long_outage = 0.3, benign = 1.2, traitor = 1.5,
+                         fields = 0.6, fork = fork }](d)
     if #d.faults == 0 then forms.benign(d) end
   end,
   vary  = function(d)

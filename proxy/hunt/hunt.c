@@ -182,7 +182,7 @@ static int take_job(struct tc_hunt *hunt, const struct tc_hunt_stage *stage, con
     else if (!end->is_complete)
         tc_error_set(&failure, TC_EINTERNAL, "a process of the hunt ended unexpectedly: %s",
                      end->signal ? strsignal(end->signal) : "it exited");
-    const struct tc_hunt_ended ended = {end->job, end->is_complete, failure.code ? &failure : NULL};
+    const struct tc_hunt_ended ended = {end->job, end->is_complete, failure.code ? &failure : NULL, hunt->is_cut};
     return stage->take(hunt, &ended, err);
 }
 
@@ -193,13 +193,18 @@ int tc_hunt_do_jobs(struct tc_hunt *hunt, const struct tc_hunt_stage *stage, str
     assert(interrupted || tc_jobs_busy(hunt->pool) == 0);
     while (!check_interrupt(hunt) && status == 0) {
         struct tc_jobs_end end;
+        const uint64_t left_ns = stage->ends_at_budget && !hunt->is_cut ? tc_hunt_left_ns(hunt) : TC_NEVER_NS;
+        if (left_ns == 0) {
+            hunt->is_cut = true;
+            tc_jobs_stop(hunt->pool);
+        }
         status = start_jobs(hunt, stage, err);
         if (status < 0 || tc_jobs_busy(hunt->pool) == 0)
             break;
         if (hunt->result->group_count > hunt->saved_groups || tc_loop_clock_ns() - hunt->saved_ns >= SAVE_NS)
             tc_hunt_save(hunt);
         print_progress(hunt);
-        const bool has_ended = tc_jobs_wait(hunt->pool, PROGRESS_NS, &end);
+        const bool has_ended = tc_jobs_wait(hunt->pool, left_ns < PROGRESS_NS ? left_ns : PROGRESS_NS, &end);
         count_seconds(hunt);
         if (has_ended && !check_interrupt(hunt))
             status = take_job(hunt, stage, &end, err);

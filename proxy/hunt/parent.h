@@ -17,6 +17,7 @@ struct tc_hunt {
     struct tc_outcome_finding unprovoked[TC_HUNT_GROUPS_MAX];
     uint32_t unprovoked_count;
     bool is_timed;         /* time counts towards the budget and result->seconds */
+    bool is_cut;           /* the pool was stopped at the end of the budget */
     double seconds_before; /* that were counted before began_ns */
     uint64_t began_ns, saved_ns, shown_ns;
     uint32_t saved_groups; /* that result.json has */
@@ -44,6 +45,7 @@ struct tc_hunt_ended {
     void *job;
     bool is_complete;               /* false: its worker died, and its results may be half written */
     const struct tc_error *failure; /* why it is not complete, or that it took too long; NULL: neither */
+    bool is_cut;                    /* it was stopped at the end of the budget */
 };
 
 /* A part of a search. A negative result of its functions ends the hunt. */
@@ -52,6 +54,7 @@ struct tc_hunt_stage {
     /* Fills in a zeroed job, which stays in place until it is taken. 1: it has; 0: there is none at present. */
     int (*fill)(struct tc_hunt *hunt, void *job, struct tc_error *err);
     int (*take)(struct tc_hunt *hunt, const struct tc_hunt_ended *ended, struct tc_error *err);
+    bool ends_at_budget; /* its jobs are stopped then, and no stage gets another */
 };
 
 /* Keeps workers busy until the stage has no job left, or the hunt is interrupted; jobs that end after that are not

@@ -6,9 +6,11 @@
 #include <assert.h>
 #include <string.h>
 
-#define FAULTS_MAX 24 /* as in lua/hunt/schedule.lua */
-/* Shrinking lengthens a fault only where it replaces "by" with "from". */
-#define GROWTH_MAX (FAULTS_MAX * (sizeof "from" - sizeof "by"))
+#define FAULTS_MAX 24 /* of one part, as in lua/hunt/schedule.lua */
+#define PARTS_MAX  32 /* likewise */
+#define HEAL       "heal"
+/* Shrinking lengthens a fault only where it replaces "by" with "from", and "set" with "drop". */
+#define GROWTH_MAX (sizeof "from" - sizeof "by" + sizeof "drop" - sizeof "set")
 
 /* NULL if the value is no fault. A fault without keys is a plain list. */
 static const char *get_kind(const json_t *fault)
@@ -65,23 +67,92 @@ json_t *tc_schedule_without_key(const json_t *faults, uint32_t number, const cha
     return simpler;
 }
 
-static bool can_link_cause(const char *kind)
+static bool is_kind(const json_t *fault, const char *kind)
 {
-    return kind && (strcmp(kind, "drop") == 0 || strcmp(kind, "delay") == 0 || strcmp(kind, "duplicate") == 0);
+    return get_kind(fault) && strcmp(get_kind(fault), kind) == 0;
 }
 
-json_t *tc_schedule_blame_link(const json_t *faults, uint32_t number)
+static bool can_link_cause(const json_t *fault)
 {
-    const json_t *fault = json_array_get(faults, number);
-    if (!can_link_cause(get_kind(fault)))
-        return NULL;
-    json_t *simpler = tc_schedule_without_key(faults, number, "by");
-    if (!simpler || json_object_get(fault, "from"))
-        return simpler;
-    if (json_object_set(json_array_get(simpler, number), "from", json_object_get(fault, "by")) == 0)
-        return simpler;
-    json_decref(simpler);
+    static const char *const kinds[] = {"drop", "delay", "hold", "reorder", "duplicate"};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (is_kind(fault, kinds[i]))
+            return true;
+    return false;
+}
+
+/* The loss of the messages that a lie changes. */
+static json_t *make_loss(const json_t *lie)
+{
+    static const char *const keys[] = {"kind",  "phase", "type", "from", "to",    "except", "by_signer", "share",
+                                       "count", "slots", "at",   "wait", "lasts", "ends",   "seed"};
+    json_t *loss = json_pack("{s:[s]}", "_items", "drop");
+    for (size_t i = 0; loss && i < sizeof keys / sizeof *keys; i++)
+        if (json_object_get(lie, keys[i]) && json_object_set(loss, keys[i], json_object_get(lie, keys[i])) < 0) {
+            json_decref(loss);
+            return NULL;
+        }
+    return loss;
+}
+
+static json_t *blame_link(const json_t *fault)
+{
+    json_t *blamed = can_link_cause(fault) ? json_deep_copy(fault) : make_loss(fault);
+    json_object_del(blamed, "by");
+    if (json_object_get(blamed, "from") || json_object_set(blamed, "from", json_object_get(fault, "by")) == 0)
+        return blamed;
+    json_decref(blamed);
     return NULL;
+}
+
+json_t *tc_schedule_blame_links(const json_t *faults)
+{
+    json_t *blamed = copy_list(faults);
+    bool has_traitor = false, has_failed = false;
+    for (size_t i = 0; i < json_array_size(blamed); i++) {
+        if (!json_object_get(json_array_get(faults, i), "by"))
+            continue;
+        has_traitor = true;
+        has_failed |= json_array_set_new(blamed, i, blame_link(json_array_get(faults, i))) < 0;
+    }
+    if (has_traitor && !has_failed)
+        return blamed;
+    json_decref(blamed);
+    return NULL;
+}
+
+uint32_t tc_schedule_count_parts(const json_t *faults)
+{
+    uint32_t count = 1;
+    for (size_t i = 0; i < json_array_size(faults); i++)
+        count += is_kind(json_array_get(faults, i), HEAL);
+    return count;
+}
+
+/* The place of the first fault of a part; one more than the number of faults if there is no such part. */
+static uint32_t find_part(const json_t *faults, uint32_t part)
+{
+    uint32_t at = 0;
+    for (; part > 0 && at < tc_schedule_count(faults); at++)
+        part -= is_kind(json_array_get(faults, at), HEAL);
+    return part > 0 ? at + 1 : at;
+}
+
+json_t *tc_schedule_without_parts(const json_t *faults, uint32_t first, uint32_t end)
+{
+    const uint32_t count = tc_schedule_count_parts(faults);
+    assert(first <= end && end <= count);
+    if (first == end || end - first == count)
+        return NULL;
+    /* Each part goes with the "heal" after it, but the last ones go with that before them. */
+    const uint32_t shift = end == count;
+    return tc_schedule_without(faults, find_part(faults, first) - shift, find_part(faults, end) - shift);
+}
+
+bool tc_schedule_add_part(json_t *faults, const json_t *part)
+{
+    return json_array_append_new(faults, json_pack("[s]", HEAL)) == 0 &&
+           (!json_is_array(part) || json_array_extend(faults, (json_t *)part) == 0);
 }
 
 int tc_packed_set(struct tc_packed *out, const json_t *array, struct tc_error *err)
@@ -104,12 +175,13 @@ json_t *tc_packed_get(const struct tc_packed *packed)
     return packed->json[0] ? json_loads(packed->json, 0, NULL) : json_array();
 }
 
-static int check_size(size_t len, size_t size, const char *format, struct tc_error *err)
+static int check_size(size_t len, size_t size, uint32_t count, const char *format, struct tc_error *err)
 {
-    if (len + GROWTH_MAX < size)
+    const size_t growth = GROWTH_MAX * count;
+    if (len + growth < size)
         return 0;
-    return tc_error_set(err, TC_ELIMIT, "expected a schedule of less than %zu bytes as %s, found %zu",
-                        size - GROWTH_MAX, format, len);
+    return tc_error_set(err, TC_ELIMIT, "expected a schedule of less than %zu bytes as %s, found %zu", size - growth,
+                        format, len);
 }
 
 int tc_schedule_check(const json_t *faults, struct tc_error *err)
@@ -120,17 +192,23 @@ int tc_schedule_check(const json_t *faults, struct tc_error *err)
         return 0;
     if (!json_is_array(faults))
         return tc_error_set(err, TC_EMALFORMED, "expected a list of faults");
-    if (count > FAULTS_MAX)
-        return tc_error_set(err, TC_ELIMIT, "expected at most %d faults, found %u", FAULTS_MAX, count);
+    const uint32_t parts = tc_schedule_count_parts(faults);
+    if (parts > PARTS_MAX)
+        return tc_error_set(err, TC_ELIMIT, "expected at most %d parts, found %u", PARTS_MAX, parts);
+    for (uint32_t part = 0; part < parts; part++) {
+        const uint32_t found = find_part(faults, part + 1) - find_part(faults, part) - 1;
+        if (found > FAULTS_MAX)
+            return tc_error_set(err, TC_ELIMIT, "expected at most %d faults, found %u", FAULTS_MAX, found);
+    }
     for (uint32_t i = 0; i < count; i++)
         if (!get_kind(json_array_get(faults, i)))
             return tc_error_set(err, TC_EMALFORMED, "fault %u: expected { KIND, … }", i + 1);
     tc_schedule_write_lines(faults, "", &lines);
-    int status = check_size(lines.len, TC_HUNT_FAULTS_SIZE, "Lua", err);
+    int status = check_size(lines.len, TC_HUNT_FAULTS_SIZE, count, "Lua", err);
     if (lines.failed)
         status = tc_error_set(err, TC_EMEMORY, "no memory for a schedule");
     tc_buf_free(&lines);
     if (status == 0)
-        status = check_size(json_dumpb(faults, NULL, 0, JSON_COMPACT), TC_PACKED_SIZE, "JSON", err);
+        status = check_size(json_dumpb(faults, NULL, 0, JSON_COMPACT), TC_PACKED_SIZE, count, "JSON", err);
     return status;
 }

@@ -24,8 +24,17 @@ json_t *tc_schedule_without(const json_t *faults, uint32_t first, uint32_t end);
 json_t *tc_schedule_without_traitors(const json_t *faults);
 /* Leaves out one key of one fault. */
 json_t *tc_schedule_without_key(const json_t *faults, uint32_t number, const char *key);
-/* Makes a traitor's loss, delay or copy of a message a fault of its links: `from` takes the place of `by`. */
-json_t *tc_schedule_blame_link(const json_t *faults, uint32_t number);
+/* Makes the faults of traitors faults of their links: `from` takes the place of `by`. A receiver may only ignore a lie,
+ * so a lie becomes the loss of the same messages. */
+json_t *tc_schedule_blame_links(const json_t *faults);
+
+/* ---- schedule.c: the parts of a schedule, between which stands { "heal" } ---- */
+
+uint32_t tc_schedule_count_parts(const json_t *faults);
+/* Leaves out the parts from `first` to before `end`, but not all. NULL as above. */
+json_t *tc_schedule_without_parts(const json_t *faults, uint32_t first, uint32_t end);
+/* Appends { "heal" } and the faults of `part` to a list that is not yet shared. False: there is no memory. */
+bool tc_schedule_add_part(json_t *faults, const json_t *part);
 
 /* ---- schedule.c: limits, and the way to another process ---- */
 
@@ -52,8 +61,10 @@ struct tc_schedule_file {
     const json_t *faults;
     bool has_before;
     uint32_t before_ds; /* tenths of a second before the attack */
+    uint32_t pace_ms;   /* 0: not stated */
+    bool is_brief;
     uint64_t decisions; /* that the attack lasts for at least; 0: not stated */
-    const json_t *draw; /* the argument of lua/hunt/strategies.lua; NULL: nothing is drawn */
+    const json_t *draw; /* the argument of lua/hunt/life.lua; NULL: nothing is drawn */
 };
 
 /* These add Lua to `out`: one value; a line for each fault; a whole file. */

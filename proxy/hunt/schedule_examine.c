@@ -1,9 +1,9 @@
 /* Chooses which runs of each finding are shrunk, stored and tried live, and keeps the best attack.
  *
- * Half of the jobs examine findings while the search continues. Shrinking removes faults and then their conditions,
- * in at most 80 runs. The result is tried with two to four other seeds. It may be long, fail with few of those
- * seeds, or need a traitor. If there is time, up to three later runs with the finding are then shrunk too. That a
- * traitor is needed is reported with the number of runs without a traitor that did not have the finding.
+ * Shrinking removes faults and then their conditions (schedule_shrink.c). The result is tried with two to four other
+ * seeds. It may be long, fail with few of those seeds, or need a traitor. If there is time, up to three later runs with
+ * the finding are then shrunk too. That a traitor is needed is reported with the number of runs without a traitor that
+ * did not have the finding.
  *
  * A live hunt cannot repeat a run, so it tries each step of shrinking twice. A finding that does not come again in
  * three runs keeps its whole schedule. With --strategy script there is no schedule. The recorded faults are then
@@ -18,7 +18,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define READABLE 3 /* faults; with more, further runs are shrunk */
+#define READABLE      3                    /* faults; with more, further runs are shrunk */
+#define LIVE_START_NS UINT64_C(3000000000) /* a live run takes so much longer than its virtual time */
+#define NO_LIVE_TIME  "the budget left no time for it; --resume with a larger --budget does it"
 
 static void release_run(struct tc_finding_run *run)
 {
@@ -34,8 +36,8 @@ static void replace_run(struct tc_finding_run *place, const struct tc_finding_ru
     *place = *run;
 }
 
-static int resume_examination(struct tc_examination *e, const struct tc_hunt_group *g,
-                              struct tc_schedule_reader *reader, struct tc_error *err)
+static int resume_examination(struct tc_examination *e, struct tc_hunt_group *g, struct tc_schedule_reader *reader,
+                              struct tc_error *err)
 {
     struct tc_finding_run *run = g->stored ? &e->best : &e->runs[0];
     if (tc_schedule_read_lines(reader, g->faults, &run->faults, err) < 0)
@@ -45,6 +47,9 @@ static int resume_examination(struct tc_examination *e, const struct tc_hunt_gro
     e->live_started = g->live_of;
     run->effective = json_incref(run->faults);
     run->index = g->stored ? g->shrunk_in : g->all.index;
+    run->has_traitor = !tc_nodeset_empty(&g->traitors);
+    run->seeded_by = g->seeded_by;
+    g->live_why[0] = 0; /* the obstacle may be gone */
     snprintf(run->finding.oracle, sizeof run->finding.oracle, "%s", g->oracle);
     snprintf(run->finding.rule, sizeof run->finding.rule, "%s", g->rule);
     snprintf(run->finding.cause, sizeof run->finding.cause, "%s", tc_hunt_names_circumstances(g) ? "" : g->rule);
@@ -55,7 +60,7 @@ static int resume_examination(struct tc_examination *e, const struct tc_hunt_gro
 int tc_examiner_init(struct tc_examiner *examiner, struct tc_hunt *hunt, struct tc_schedule_reader *reader,
                      struct tc_error *err)
 {
-    const struct tc_hunt_result *r = hunt->result;
+    struct tc_hunt_result *r = hunt->result;
     int status = 0;
     memset(examiner, 0, sizeof *examiner);
     examiner->hunt = hunt;
@@ -84,6 +89,8 @@ static void describe_group(struct tc_hunt_group *g, const struct tc_finding_run 
     snprintf(g->text, sizeof g->text, "%s", run->finding.text);
     snprintf(g->because, sizeof g->because, "%s", run->finding.because);
     snprintf(g->faults, sizeof g->faults, "%s", tc_buf_get(&lines));
+    g->shrunk_in = run->index;
+    g->seeded_by = run->seeded_by;
     tc_buf_free(&lines);
 }
 
@@ -122,14 +129,16 @@ static void keep_run(struct tc_examination *e, const struct tc_finding_run *run)
         replace_run(&e->runs[e->run_count++], run);
 }
 
-void tc_examiner_add(struct tc_examiner *examiner, uint64_t index, const struct tc_run_outcome *outcome,
-                     const json_t *handed)
+void tc_examiner_add(struct tc_examiner *examiner, const struct tc_examiner_run *ended)
 {
     struct tc_hunt_result *r = examiner->hunt->result;
-    struct tc_finding_run run = {.index = index, .has_traitor = !tc_nodeset_empty(&outcome->traitors)};
-    run.faults = json_object_get(handed, "faults");
-    run.effective = json_object_get(handed, "effective");
-    tc_findings_count_oracles(examiner->hunt, index, outcome->violated);
+    const struct tc_run_outcome *outcome = ended->outcome;
+    struct tc_finding_run run = {.index = ended->index,
+                                 .seeded_by = ended->life,
+                                 .has_traitor = !tc_nodeset_empty(&outcome->traitors),
+                                 .faults = ended->faults,
+                                 .effective = ended->effective};
+    tc_findings_count_oracles(examiner->hunt, run.index, outcome->violated);
     r->groups_lost += outcome->findings_lost;
     for (uint32_t i = 0; i < outcome->finding_count; i++) {
         run.finding = outcome->findings[i];
@@ -180,6 +189,7 @@ static void fill_job(const struct tc_examiner *examiner, uint32_t at, const stru
     job->start = examiner->start;
     job->group = at;
     job->index = run->index;
+    job->seeded_by = run->seeded_by;
     job->finding = run->finding;
     (void)tc_packed_set(&job->faults, run->faults, &job->error); /* a job with an error is not done */
     (void)tc_packed_set(&job->effective, run->effective, &job->error);
@@ -189,11 +199,11 @@ static void fill_job(const struct tc_examiner *examiner, uint32_t at, const stru
 /* Whether shrinking this run may give a better attack than the group has. */
 static bool is_promising(const struct tc_hunt_group *g, const struct tc_finding_run *run)
 {
-    return g->kept > READABLE || 2 * g->others < g->others_of || (g->cause == TC_HUNT_TRAITOR && !run->has_traitor);
+    return g->kept > READABLE || 2 * g->others < g->others_of || (g->cause != TC_HUNT_NETWORK && !run->has_traitor);
 }
 
-/* `may_improve`: also for a group that has a shrunk run. */
-static bool fill_examination(struct tc_examiner *examiner, uint32_t at, bool may_improve, struct tc_schedule_job *job)
+static bool fill_examination(struct tc_examiner *examiner, uint32_t at, enum tc_examining examining,
+                             struct tc_schedule_job *job)
 {
     struct tc_examination *e = &examiner->of[at];
     struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
@@ -201,7 +211,8 @@ static bool fill_examination(struct tc_examiner *examiner, uint32_t at, bool may
         return false;
     while (e->has_best && e->shrunk_count < e->run_count && !is_promising(g, &e->runs[e->shrunk_count]))
         e->shrunk_count++;
-    if (!e->must_store && (e->shrunk_count == e->run_count || (e->has_best && !may_improve)))
+    if (!e->must_store &&
+        (e->shrunk_count == e->run_count || examining < (e->has_best ? TC_EXAMINE_AGAIN : TC_EXAMINE_NEW)))
         return false;
     if (e->must_store)
         name_directory(examiner, g);
@@ -212,32 +223,65 @@ static bool fill_examination(struct tc_examiner *examiner, uint32_t at, bool may
     return true;
 }
 
-bool tc_examiner_next(struct tc_examiner *examiner, bool may_improve, struct tc_schedule_job *job)
+bool tc_examiner_next(struct tc_examiner *examiner, enum tc_examining examining, struct tc_schedule_job *job)
 {
-    const uint32_t count = examiner->hunt->result->group_count;
-    for (uint32_t at = 0; at < count; at++)
-        if (fill_examination(examiner, at, false, job))
-            return true;
     /* Attacks that are no schedules are shrunk only when they are stored. */
-    for (uint32_t at = 0; at < count && may_improve && examiner->hunt->request->strategies[0]; at++)
-        if (fill_examination(examiner, at, true, job))
-            return true;
+    if (!examiner->hunt->request->strategies[0] && examining > TC_EXAMINE_NEW)
+        examining = TC_EXAMINE_NEW;
+    for (enum tc_examining level = TC_EXAMINE_STORE; level <= examining; level++)
+        for (uint32_t at = 0; at < examiner->hunt->result->group_count; at++)
+            if (fill_examination(examiner, at, level, job))
+                return true;
     return false;
 }
 
-bool tc_examiner_next_live(struct tc_examiner *examiner, struct tc_schedule_job *job)
+uint32_t tc_examiner_count_waiting(const struct tc_examiner *examiner)
 {
+    uint32_t count = 0;
+    for (const struct tc_examination *e = examiner->of; e < examiner->of + examiner->hunt->result->group_count; e++)
+        count += e->must_store || (!e->has_best && !e->moved_to && (e->is_busy || e->shrunk_count < e->run_count));
+    return count;
+}
+
+static uint32_t count_live_due(const struct tc_examiner *examiner, uint32_t at)
+{
+    const struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
+    const uint32_t wanted = examiner->hunt->request->live_runs, started = examiner->of[at].live_started;
+    return g->stored && !g->live_why[0] && started < wanted ? wanted - started : 0;
+}
+
+uint64_t tc_examiner_live_ns(const struct tc_examiner *examiner, uint32_t jobs, uint64_t most_ns)
+{
+    uint64_t sum_ns = 0, longest_ns = 0;
+    for (uint32_t at = 0; at < examiner->hunt->result->group_count; at++) {
+        const uint64_t run_ns = examiner->of[at].duration_ns + 2 * LIVE_START_NS;
+        if (count_live_due(examiner, at) == 0 || run_ns > most_ns)
+            continue;
+        sum_ns += count_live_due(examiner, at) * run_ns;
+        longest_ns = run_ns > longest_ns ? run_ns : longest_ns;
+    }
+    const uint64_t needed_ns = sum_ns / jobs > longest_ns ? sum_ns / jobs : longest_ns;
+    return needed_ns < most_ns ? needed_ns : most_ns;
+}
+
+/* The findings take turns, so that each gets a run if the time is short. */
+bool tc_examiner_next_live(struct tc_examiner *examiner, uint64_t left_ns, struct tc_schedule_job *job)
+{
+    struct tc_examination *next = NULL;
     for (uint32_t at = 0; at < examiner->hunt->result->group_count; at++) {
         struct tc_examination *e = &examiner->of[at];
-        const struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
-        if (!g->stored || g->live_why[0] || e->live_started >= examiner->hunt->request->live_runs)
-            continue;
-        job->kind = TC_JOB_LIVE;
-        fill_job(examiner, at, &e->best, job);
-        job->index += e->live_started++;
-        return true;
+        struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
+        if (count_live_due(examiner, at) > 0 && e->duration_ns + LIVE_START_NS > left_ns)
+            snprintf(g->live_why, sizeof g->live_why, NO_LIVE_TIME);
+        if (count_live_due(examiner, at) > 0 && (!next || e->live_started < next->live_started))
+            next = e;
     }
-    return false;
+    if (!next)
+        return false;
+    job->kind = TC_JOB_LIVE;
+    fill_job(examiner, (uint32_t)(next - examiner->of), &next->best, job);
+    job->seeded_by += next->live_started++;
+    return true;
 }
 
 /* Higher is better: a weaker adversary, then an attack that works with more seeds, then a shorter one. */
@@ -254,6 +298,7 @@ static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_j
     assert(e->shrunk_count > 0);
     const uint32_t choices = tc_schedule_count(e->runs[e->shrunk_count - 1].faults), kept = tc_schedule_count(faults);
     const struct tc_finding_run run = {.index = job->index,
+                                       .seeded_by = job->seeded_by,
                                        .has_traitor = !tc_nodeset_empty(&job->traitors),
                                        .finding = job->finding,
                                        .faults = faults};
@@ -269,14 +314,14 @@ static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_j
         if (e && e->has_best) /* it was not shrunk to the end */
             return;
     }
-    if (!g || (e->has_best && rank_attack(run.has_traitor, job->others, kept) <=
-                                  rank_attack(g->cause == TC_HUNT_TRAITOR, g->others, g->kept)))
+    if (!g || (e->has_best &&
+               rank_attack(run.has_traitor, job->others, kept) <= rank_attack(e->best.has_traitor, g->others, g->kept)))
         return;
     replace_run(&e->best, &run);
     e->has_best = e->must_store = true;
     describe_group(g, &run);
     if (examiner->hunt->request->strategies[0]) /* otherwise there is no schedule, and take_recording sets the cause */
-        g->cause = run.has_traitor ? TC_HUNT_TRAITOR : TC_HUNT_NETWORK;
+        g->cause = !job->is_cause_known ? TC_HUNT_UNKNOWN : run.has_traitor ? TC_HUNT_TRAITOR : TC_HUNT_NETWORK;
     g->traitors = job->traitors;
     g->choices = choices;
     g->kept = kept;
@@ -284,7 +329,6 @@ static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_j
     g->minimal = job->is_minimal;
     g->others = job->others;
     g->others_of = job->others_of;
-    g->shrunk_in = job->index;
     g->confirmed = g->confirmed_of = 1;
     g->live = g->live_of = e->live_started = 0;
 }
@@ -312,16 +356,20 @@ static void take_recording(const struct tc_examiner *examiner, struct tc_hunt_gr
     g->minimal = job->shrunk.result.minimal;
 }
 
-void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job *job)
+void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job *job, bool is_cut)
 {
     struct tc_hunt_group *g = &examiner->hunt->result->groups[job->group];
-    examiner->of[job->group].is_busy = false;
-    if (job->kind == TC_JOB_SHRINK) {
+    struct tc_examination *e = &examiner->of[job->group];
+    e->is_busy = false;
+    if (is_cut && (job->kind != TC_JOB_SHRINK || !job->is_repeated)) {
+        e->must_store |= job->kind == TC_JOB_STORE;
+    } else if (job->kind == TC_JOB_SHRINK) {
         json_t *faults = job->is_repeated ? tc_packed_get(&job->faults) : NULL;
         take_shrunk(examiner, job, faults);
         json_decref(faults);
     } else if (job->kind == TC_JOB_STORE) {
         g->stored = job->outcome.is_finished;
+        e->duration_ns = job->outcome.duration_ns;
         g->confirmed += job->hits;
         g->confirmed_of += job->stored;
         take_recording(examiner, g, job);
@@ -351,6 +399,9 @@ void tc_examiner_finish(struct tc_examiner *examiner)
     for (uint32_t at = 0; at < r->group_count; at++) {
         const struct tc_examination *e = &examiner->of[at];
         struct tc_hunt_group *g = &r->groups[at];
+        if (examiner->hunt->is_cut && g->stored && g->live_of == 0 && !g->live_why[0] &&
+            examiner->hunt->request->live_runs > 0)
+            snprintf(g->live_why, sizeof g->live_why, NO_LIVE_TIME);
         is_merged[at] = !e->has_best && e->moved_to > 0 && !g->dir[0];
         if (is_merged[at])
             merge_group(&r->groups[e->moved_to - 1], g, e->shrunk_count);

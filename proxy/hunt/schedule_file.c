@@ -170,6 +170,10 @@ void tc_schedule_write(const struct tc_schedule_file *file, struct tc_buf *out)
     tc_buf_add(out, ",\n");
     if (file->has_before)
         tc_buf_format(out, "  phases  = { before = %g },\n", file->before_ds / 10.0);
+    if (file->pace_ms > 0)
+        tc_buf_format(out, "  pace    = %.7g,\n", file->pace_ms / 1000.0);
+    if (file->is_brief)
+        tc_buf_add(out, "  brief   = true,\n");
     if (file->decisions > 0)
         tc_buf_format(out, "  decisions = %" PRIu64 ",\n", file->decisions);
     if (file->draw) {

@@ -1,24 +1,30 @@
 /* The search by schedules, which works in every world that can attack. The library's folder `hunt` draws and performs
  * the faults, and hands them over as data (schedule.h).
  *
- *   schedule_search.c    in the parent: chooses the jobs, and takes their results in the order of the runs
+ *   schedule_search.c    in the parent: chooses the jobs, within the budget
+ *   schedule_survey.c    in the parent: the first runs, which show how the cluster behaves
+ *   schedule_runs.c      in the parent: hands runs to jobs, and takes their results in the order of the runs
  *   schedule_examine.c   in the parent: which runs of a finding to shrink, and which result to keep
- *   schedule_job.c       in a worker: surveys, runs, shrinks, stores */
+ *   schedule_job.c       in a worker: surveys, runs, shrinks, stores
+ *
+ * A run is one schedule. In virtual time a cluster performs several runs in one life, which is one call of tc_run. */
 #ifndef TC_HUNT_SCHEDULE_SEARCH_H
 #define TC_HUNT_SCHEDULE_SEARCH_H
 
 #include "parent.h"
 #include "schedule.h"
+#include "schedule_queue.h"
 #include "shrink.h"
 
 /* ---- schedule_job.c ---- */
 
-#define TC_HUNT_SCRATCH "scratch" /* in the hunt's directory while it runs */
-#define TC_JOB_SETTINGS 3         /* surveys with faults */
+#define TC_HUNT_SCRATCH        "scratch"              /* in the hunt's directory while it runs */
+#define TC_JOB_SETTINGS        4                      /* surveys with faults */
+#define TC_SCHEDULE_RUN_MAX_NS UINT64_C(600000000000) /* real time of any run */
 
 enum tc_job_kind {
     TC_JOB_SURVEY, /* with the seed of run 0; it lists the types and fields sent, and what each strategy lacks */
-    TC_JOB_RUN,    /* run `index`; it varies `faults` if there are some */
+    TC_JOB_RUN,    /* one life: run `index`, and further runs of `offer` */
     TC_JOB_SHRINK, /* removes from `faults` what the finding does not need in run `index`, and tries other seeds */
     TC_JOB_STORE,  /* writes attack.lua and the run directory of the shrunk run into `dir` */
     TC_JOB_LIVE    /* runs attack.lua of `dir` live, with the seed of run `index` */
@@ -27,6 +33,7 @@ enum tc_job_kind {
 /* When attacks begin, as the run without faults suggests. */
 struct tc_job_start {
     uint32_t before_ds; /* tenths of a second after the first decision; 0: not known yet */
+    uint32_t pace_ms;   /* the longest wait for a decision; if it is not 0, most attacks need no warm-up */
     bool may_be_first;  /* some begin before it */
 };
 
@@ -34,12 +41,16 @@ struct tc_job_start {
 struct tc_schedule_job {
     enum tc_job_kind kind;
     uint64_t index;
-    uint32_t group;                    /* not of SURVEY and RUN: its place in the result */
+    uint64_t seeded_by;            /* the run whose seed and start the cluster has; SHRINK may choose another */
+    uint64_t limit_ns;             /* RUN, SHRINK: the real time after which it begins nothing new; TC_NEVER_NS: none */
+    struct tc_queue_offer offer;   /* RUN */
+    struct tc_packed drawn, pairs; /* RUN: `runs` and `had` of lua/hunt/life.lua */
+    uint32_t group;                /* not of SURVEY and RUN: its place in the result */
     struct tc_outcome_finding finding; /* what is looked for; SHRINK replaces it by that of the shrunk run */
     struct tc_packed faults;           /* SHRINK replaces them */
-    struct tc_packed effective;        /* SHRINK: those of them that had an effect */
+    struct tc_packed effective;        /* SHRINK: those of their last part that had an effect */
     struct tc_job_start start;
-    uint32_t setting;      /* SURVEY: of lua/hunt/sweep.lua; 0: no faults */
+    uint32_t setting;      /* SURVEY: of lua/hunt/survey.lua; 0: no faults */
     struct tc_packed sent; /* SURVEY, RUN: the types of message that surveys have listed */
     uint32_t known_count;
     char known[TC_HUNT_GROUPS_MAX]
@@ -50,6 +61,7 @@ struct tc_schedule_job {
     uint64_t took_ns;                /* real time */
     uint32_t runs, hits;             /* that were made; of these with the finding */
     bool is_repeated, is_minimal;    /* SHRINK: the finding came again; no further fault can be removed */
+    bool is_cause_known;             /* SHRINK: the faults have no traitor, or were tried without one */
     uint32_t others, others_of;      /* SHRINK */
     struct tc_nodeset traitors;      /* SHRINK */
     uint32_t stored;                 /* STORE: the runs with a directory, which `hits` is of */
@@ -58,6 +70,11 @@ struct tc_schedule_job {
     struct tc_hunt_shrunk shrunk;    /* likewise; without `left_out` */
     struct tc_run_outcome outcome;   /* of the last run */
 };
+
+/* Whether clusters of this hunt perform several runs. */
+bool tc_schedule_has_lives(const struct tc_hunt_request *request);
+/* Whether run `index` can be one of several in a life. */
+bool tc_schedule_shares_life(const struct tc_hunt_request *request, const struct tc_job_start *start, uint64_t index);
 
 /* Does a struct tc_schedule_job in a worker. The worker's number names its scratch directory. */
 void tc_schedule_job_do(struct tc_hunt *hunt, uint32_t worker, void *shared);
@@ -71,7 +88,7 @@ void tc_schedule_job_write_attack(struct tc_hunt *hunt, struct tc_schedule_job *
 
 /* A run with a finding. */
 struct tc_finding_run {
-    uint64_t index;
+    uint64_t index, seeded_by;
     bool has_traitor;
     struct tc_outcome_finding finding;
     json_t *faults, *effective; /* an examination holds a reference to each */
@@ -85,6 +102,7 @@ struct tc_examination {
     bool has_best, is_busy, must_store;
     uint32_t moved_to;     /* 1 + the group that one of its runs belonged to after shrinking; 0: none */
     uint32_t live_started; /* runs */
+    uint64_t duration_ns;  /* of the stored run, on its own clock; 0: not known */
 };
 
 struct tc_examiner {
@@ -99,17 +117,34 @@ struct tc_examiner {
 int tc_examiner_init(struct tc_examiner *examiner, struct tc_hunt *hunt, struct tc_schedule_reader *reader,
                      struct tc_error *err);
 void tc_examiner_free(struct tc_examiner *examiner);
-/* Records the findings of run `index`, and keeps the run if it may be shrunk. `handed` is the table of its schedule,
- * whose lists have passed tc_schedule_check; NULL: it has none. */
-void tc_examiner_add(struct tc_examiner *examiner, uint64_t index, const struct tc_run_outcome *outcome,
-                     const json_t *handed);
-/* Fills in the next job to shrink or store a finding. `may_improve`: also if it has been shrunk. False: there is none.
- */
-bool tc_examiner_next(struct tc_examiner *examiner, bool may_improve, struct tc_schedule_job *job);
-/* The same for live runs. */
-bool tc_examiner_next_live(struct tc_examiner *examiner, struct tc_schedule_job *job);
-/* Takes the result of one of these jobs. */
-void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job *job);
+
+/* A run that has ended. Its lists are NULL, or have passed tc_schedule_check. */
+struct tc_examiner_run {
+    uint64_t index, life; /* `life`: the run with which its cluster started */
+    const struct tc_run_outcome *outcome;
+    json_t *faults;    /* of its life, up to its own */
+    json_t *effective; /* its own faults that had an effect */
+};
+
+/* Each includes those before it. */
+enum tc_examining {
+    TC_EXAMINE_STORE, /* store what has been shrunk */
+    TC_EXAMINE_NEW,   /* shrink a finding that has no shrunk run */
+    TC_EXAMINE_AGAIN  /* look for a better attack than a finding has */
+};
+
+/* Records the findings of the run, and keeps it if it may be shrunk. */
+void tc_examiner_add(struct tc_examiner *examiner, const struct tc_examiner_run *ended);
+/* The number of findings that are still to be shrunk for the first time, or to be stored. */
+uint32_t tc_examiner_count_waiting(const struct tc_examiner *examiner);
+/* The real time for the live runs that are due, with so many at once. Only as many count as fit into `most_ns`. */
+uint64_t tc_examiner_live_ns(const struct tc_examiner *examiner, uint32_t jobs, uint64_t most_ns);
+/* Fills in the next job to shrink or store a finding. False: there is none. */
+bool tc_examiner_next(struct tc_examiner *examiner, enum tc_examining examining, struct tc_schedule_job *job);
+/* The same for a live run that can end within `left_ns`. Findings whose live runs cannot are given up. */
+bool tc_examiner_next_live(struct tc_examiner *examiner, uint64_t left_ns, struct tc_schedule_job *job);
+/* Takes the result of one of these jobs. `is_cut`: it was stopped at the end of the budget. */
+void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job *job, bool is_cut);
 /* Writes the attacks that were not stored as they are, and merges groups that turned out to be others. Call it last. */
 void tc_examiner_finish(struct tc_examiner *examiner);
 

@@ -148,7 +148,7 @@ static int take_job(struct tc_hunt *hunt, const struct tc_hunt_ended *ended, str
 
 static int search_trials(struct tc_hunt *hunt, struct tc_error *err)
 {
-    const struct tc_hunt_stage runs = {hunt->result->jobs, fill_job, take_job};
+    const struct tc_hunt_stage runs = {.jobs = hunt->result->jobs, .fill = fill_job, .take = take_job};
     note_unable_strategies(hunt->request, hunt->result);
     const int status = find_unprovoked(hunt, err);
     if (status < 0)

@@ -351,6 +351,9 @@ static void merge_points(struct tc_hunt_result *into, const struct tc_hunt_resul
 /* The corpus of the first shard stands for all until their files are merged. */
 static void merge_reach(struct tc_hunt_result *into, const struct tc_hunt_result *from)
 {
+    into->pairs = from->pairs > into->pairs ? from->pairs : into->pairs;
+    into->pairs_of = from->pairs_of > into->pairs_of ? from->pairs_of : into->pairs_of;
+    into->lives += from->lives;
     into->states = from->states > into->states ? from->states : into->states;
     into->failed_runs += from->failed_runs;
     if (!into->failure[0])

@@ -66,9 +66,10 @@ struct tc_hunt_group {
     uint32_t honest, honest_of;         /* the same, without faults that need a Byzantine replica */
     uint32_t choices, kept, tried;      /* decisions; those left after shrinking; runs needed for it */
     uint64_t shrunk_in;                 /* index of the shrunk run: all.index, or another run with the same violation */
-    bool alone;                         /* it was one of the `honest` runs: no Byzantine replica is needed */
-    char first_bad[256];                /* description of the first decision that is needed */
-    char dir[512];                      /* below the directory of the hunt; merged: the directory in its shard */
+    uint64_t seeded_by;  /* on processes: the run whose seed its attack has, such as the first of its life */
+    bool alone;          /* it was one of the `honest` runs: no Byzantine replica is needed */
+    char first_bad[256]; /* description of the first decision that is needed */
+    char dir[512];       /* below the directory of the hunt; merged: the directory in its shard */
     /* On processes a run is a schedule of faults. `choices` and `kept` then count faults, `neighbours_of` is 0, and
      * `honest` and `honest_of` count the runs of the whole hunt without a traitor. */
     bool has_attack;                        /* `dir` holds attack.lua */
@@ -126,9 +127,12 @@ struct tc_hunt_result {
     uint64_t groups_lost; /* violated runs of kinds that were not kept */
     char error[512];      /* the error that ended the hunt; "" none */
 
-    char world[16];       /* its name; "" in the results of older versions, which are of the simulation */
-    char cluster[512];    /* the cluster file; "": none */
-    uint64_t states;      /* different abstract states; 0: not counted; merged: the most of one shard */
+    char world[16];    /* its name; "" in the results of older versions, which are of the simulation */
+    char cluster[512]; /* the cluster file; "": none */
+    uint64_t states;   /* different abstract states; 0: not counted; merged: the most of one shard */
+    uint64_t pairs,
+        pairs_of;   /* of a kind of fault and an event at which it took effect; all that exist. Merged: likewise */
+    uint64_t lives; /* clusters that were started for the runs; 0: not counted */
     uint64_t corpus_size; /* schedules in the corpus */
     char corpus[512];     /* its directory; "": there is none */
     uint64_t failed_runs; /* runs that ended without a verdict; the sums of the strategies count them as runs */

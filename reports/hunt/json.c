@@ -73,6 +73,8 @@ static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_g
     tc_json_set(o, "decisions", json_integer(g->choices));
     tc_json_set(o, "shrunk", json_integer(g->kept));
     tc_json_set(o, "shrunk_run", tc_json_count(g->shrunk_in));
+    if (g->seeded_by != g->shrunk_in && g->faults[0])
+        tc_json_set(o, "seeded_by_run", tc_json_count(g->seeded_by));
     tc_json_set(o, "shrunk_alone", json_boolean(g->alone));
     tc_json_set(o, "shrink_runs", json_integer(g->tried));
     tc_json_set(o, "minimal", json_boolean(g->minimal));
@@ -123,6 +125,9 @@ static void add_coverage(json_t *o, const struct tc_hunt_result *r)
         tc_json_set(point, "findings", tc_json_count(r->points[i].findings));
         json_array_append_new(points, point);
     }
+    tc_json_set(o, "lives", r->lives ? tc_json_count(r->lives) : json_null());
+    tc_json_set(o, "pairs", r->pairs_of ? tc_json_count(r->pairs) : json_null());
+    tc_json_set(o, "pairs_of", r->pairs_of ? tc_json_count(r->pairs_of) : json_null());
     tc_json_set(o, "states", r->states ? tc_json_count(r->states) : json_null());
     tc_json_set(o, "corpus", tc_json_text(r->corpus));
     tc_json_set(o, "corpus_size", tc_json_count(r->corpus_size));
@@ -287,6 +292,7 @@ static void read_group(const json_t *o, struct tc_hunt_result *r, struct tc_hunt
     g->kept = (uint32_t)read_count_member(o, "shrunk");
     g->tried = (uint32_t)read_count_member(o, "shrink_runs");
     g->shrunk_in = json_object_get(o, "shrunk_run") ? read_count_member(o, "shrunk_run") : g->all.index;
+    g->seeded_by = json_object_get(o, "seeded_by_run") ? read_count_member(o, "seeded_by_run") : g->shrunk_in;
     g->alone = json_is_true(json_object_get(o, "shrunk_alone"));
     g->has_attack = tc_json_true(o, "has_attack");
     copy_member(o, "faults", g->faults, sizeof g->faults);
@@ -310,6 +316,9 @@ static void read_coverage(const json_t *o, struct tc_hunt_result *r)
 {
     const json_t *item;
     size_t i;
+    r->lives = read_count_member(o, "lives");
+    r->pairs = read_count_member(o, "pairs");
+    r->pairs_of = read_count_member(o, "pairs_of");
     r->states = read_count_member(o, "states");
     r->corpus_size = read_count_member(o, "corpus_size");
     copy_member(o, "corpus", r->corpus, sizeof r->corpus);

@@ -106,6 +106,10 @@ void tc_hunt_notes(const struct tc_hunt_result *r, tc_hunt_note_fn *note, void *
     for (uint32_t i = 0; i < r->strategy_count; i++)
         if (!r->strategies[i].cannot[0])
             send_lacks(&t, r, i);
+    if (r->pairs > 0 && r->pairs < r->pairs_of)
+        add_share(&t.text, r->pairs_of - r->pairs, r->pairs_of,
+                  " pairs of a kind of fault and an event of the protocol");
+    send_note(&t, "never met");
     add_unreached(&r->types, &t.text);
     send_note(&t, "never sent");
     add_unreached(&r->rules, &t.text);

@@ -40,9 +40,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_round_trip(reader, faults);
     const uint32_t count = tc_schedule_count(faults);
     for (uint32_t at = 0; at < count; at++) {
-        check_step(tc_schedule_blame_link(faults, at), count);
         check_step(tc_schedule_without_key(faults, at, "at"), count);
         check_step(tc_schedule_without(faults, at, at + 1), count - 1);
+    }
+    check_step(tc_schedule_blame_links(faults), count);
+    for (uint32_t part = 0, parts = tc_schedule_count_parts(faults); parts > 1 && part < parts; part++) {
+        json_t *fewer = tc_schedule_without_parts(faults, part, part + 1);
+        if (fewer && tc_schedule_count_parts(fewer) != parts - 1)
+            abort();
+        json_decref(fewer);
     }
     json_decref(tc_schedule_without_traitors(faults));
     json_decref(faults);

@@ -16,6 +16,7 @@
 
 #define DROP "{ \"drop\", by = 1, to = { 2, 3 }, at = { kind = \"vote\", decisions = 1 }, lasts = 2 },\n"
 #define KILL "{ \"kill\", node = \"leader\", wait = 1 },\n"
+#define HEAL "{ \"heal\" },\n"
 #define SET  "{ \"set\", by = 1, value = \"a, at = } {\", at = 2 },\n"
 
 #define SCRATCH_SIZE 64
@@ -132,15 +133,46 @@ static void keys_are_removed_at_the_top_level_only(void **state)
     expect_lines(s, DROP KILL SET);
 }
 
-static void a_loss_needs_no_traitor_and_a_lie_does(void **state)
+static void a_traitors_faults_become_faults_of_its_links(void **state)
 {
-    json_t *s = read_lines(state, "{ \"drop\", by = 1, to = 2 }," KILL SET);
-    assert_null(tc_schedule_blame_link(s, 2));
-    json_t *blamed = tc_schedule_blame_link(s, 0), *honest = tc_schedule_without_traitors(blamed);
-    assert_null(tc_schedule_without_traitors(honest));
-    expect_lines(honest, "{ \"drop\", from = 1, to = 2 },\n" KILL);
-    json_decref(blamed);
+    json_t *s = read_lines(state, "{ \"delay\", by = 1, to = 2, seconds = 3 }," KILL SET);
+    json_t *blamed = tc_schedule_blame_links(s);
+    assert_null(tc_schedule_blame_links(blamed));
+    assert_null(tc_schedule_without_traitors(blamed));
+    expect_lines(blamed, "{ \"delay\", from = 1, to = 2, seconds = 3 },\n" KILL "{ \"drop\", from = 1, at = 2 },\n");
+    expect_lines(tc_schedule_without_traitors(s), KILL);
     json_decref(s);
+}
+
+static void parts_are_removed_with_one_of_their_borders(void **state)
+{
+    json_t *s = read_lines(state, DROP HEAL KILL SET HEAL HEAL SET);
+    assert_int_equal(tc_schedule_count_parts(s), 4);
+    expect_lines(tc_schedule_without_parts(s, 0, 1), KILL SET HEAL HEAL SET);
+    expect_lines(tc_schedule_without_parts(s, 1, 3), DROP HEAL SET);
+    expect_lines(tc_schedule_without_parts(s, 0, 3), SET);
+    expect_lines(tc_schedule_without_parts(s, 2, 4), DROP HEAL KILL SET);
+    assert_null(tc_schedule_without_parts(s, 0, 4));
+    json_decref(s);
+}
+
+static void the_limit_of_faults_is_that_of_a_part(void **state)
+{
+    json_t *life = json_array(), *part = json_array();
+    struct tc_error err = {0};
+    for (int i = 0; i < 24; i++)
+        json_array_append_new(part, json_pack("[s]", "drop"));
+    for (int i = 1; i < 32; i++)
+        assert_true(tc_schedule_add_part(life, part));
+    assert_int_equal(tc_schedule_check(life, &err), 0);
+    json_array_append_new(life, json_pack("[s]", "drop"));
+    assert_int_equal(tc_schedule_check(life, &err), TC_ELIMIT);
+    assert_string_equal(err.text, "expected at most 24 faults, found 25");
+    assert_true(tc_schedule_add_part(life, NULL));
+    assert_int_equal(tc_schedule_check(life, &err), TC_ELIMIT);
+    assert_string_equal(err.text, "expected at most 32 parts, found 33");
+    json_decref(life);
+    json_decref(part);
 }
 
 static void the_corpus_keeps_what_is_new_and_reads_it_again(void **state)
@@ -226,7 +258,9 @@ int main(void)
         cmocka_unit_test(a_job_refuses_more_than_it_holds),
         cmocka_unit_test(findings_are_grouped_by_their_fields_in_any_order),
         cmocka_unit_test(keys_are_removed_at_the_top_level_only),
-        cmocka_unit_test(a_loss_needs_no_traitor_and_a_lie_does),
+        cmocka_unit_test(a_traitors_faults_become_faults_of_its_links),
+        cmocka_unit_test(parts_are_removed_with_one_of_their_borders),
+        cmocka_unit_test(the_limit_of_faults_is_that_of_a_part),
         cmocka_unit_test(the_corpus_keeps_what_is_new_and_reads_it_again),
         cmocka_unit_test(virtual_runs_get_different_scratch_directories),
     };

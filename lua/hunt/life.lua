@@ -1,0 +1,142 @@
+-- The life of a cluster in a hunt: it performs the first run that it is offered, and then further ones, one after the other.
+--
+-- A traitor stays one, and counts as faulty from then on. So the runs without a traitor come first, and all others have the same
+-- traitor. Where the leader stays, a traitor that was drawn as the leader must still lead. The hunt offers the remaining runs to the
+-- next life (proxy/hunt/schedule_queue.h).
+
+local strategies, operations, kinds = schedule.use "strategies", schedule.use "operations", schedule.use "draft".kinds
+
+local RUNS_MAX = 20     -- a finding that needs its whole life is shrunk from all of them
+local TEXT_MAX = 16000  -- bytes of faults after which no further run is drawn
+
+---One run that the hunt offers.
+---@class OfferedRun
+---@field strategy string
+---@field seed integer
+---@field run integer its number among those of its strategy
+---@field is_alone boolean it needs a life of its own
+---@field parent table[]? faults to vary
+
+---@class Draw
+---@field runs OfferedRun[]? nil: the run is a survey
+---@field had integer[]? see pairs.lua
+---@field sent SentType[]?
+---@field setting integer? of a survey
+
+---@class Life
+---@field draw Draw
+---@field able table<string, boolean>
+---@field cuts_power boolean its runs do
+---@field is_over boolean?
+---@field is_done table<integer, boolean> by place in the offer
+---@field ranks table<integer, integer> likewise, as last drawn
+---@field count integer of its runs
+---@field bytes integer of their faults
+---@field traitor integer?
+local Life = {}
+Life.__index = Life
+
+---The faults of a run that are known before the cluster starts.
+---@param offered OfferedRun
+---@return table[]
+function Life.foresee(offered)
+  local faults = table.move(offered.parent or {}, 1, #(offered.parent or {}), 1, {})
+  faults[#faults + 1] = operations.foresee(offered)
+  return faults
+end
+
+local function cuts_power(offered)
+  for _, f in ipairs(Life.foresee(offered)) do
+    if kinds[f[1]] and kinds[f[1]].cuts_power then return true end
+  end
+  return false
+end
+
+---What a life may do to processes. It can cut the power only if its first run does, because following the disks costs a fifth more.
+---@param first OfferedRun
+---@return string[] actions each optional
+function Life.list_actions(first)
+  local is_listed, actions = { power_off = not cuts_power(first) }, {}
+  for _, kind in pairs(kinds) do
+    for _, action in ipairs(kind.actions or {}) do
+      if not is_listed[action] then is_listed[action], actions[#actions + 1] = true, action .. "?" end
+    end
+  end
+  return actions
+end
+
+---An optional oracle or a late replica holds for the whole life.
+local function is_alone(offered)
+  for _, f in ipairs(Life.foresee(offered)) do
+    if f.late or kinds[f[1]] and kinds[f[1]].oracle then return true end
+  end
+  return offered.is_alone
+end
+
+local function find_traitor(faults)
+  for _, f in ipairs(faults) do
+    if f.by then return f.by end
+  end
+end
+
+local function is_final(faults)
+  for _, f in ipairs(faults) do
+    if kinds[f[1]].is_final then return true end
+  end
+  return false
+end
+
+---Runs of a lower rank come first.
+local function rank(faults)
+  return (find_traitor(faults) and 2 or 0) + (is_final(faults) and 1 or 0)
+end
+
+local function has_rotating_leader(sent)
+  for _, entry in ipairs(sent or {}) do
+    if entry.rotates then return true end
+  end
+  return false
+end
+
+function Life:fits(c, d)
+  local by = find_traitor(d.faults)
+  for _, f in ipairs(d.faults) do
+    if f.by and f.by ~= by then return false end
+  end
+  if self.traitor and by ~= self.traitor then return false end
+  return not by or not d.cast.is_leading or c:leader() == by or has_rotating_leader(self.draw.sent)
+end
+
+function Life:take(place, d)
+  self.is_done[place], self.count, self.traitor = true, self.count + 1, self.traitor or find_traitor(d.faults)
+  self.bytes = self.bytes + #schedule.use "text"(d.faults)
+  self.is_over = self.count == RUNS_MAX or self.bytes > TEXT_MAX or is_final(d.faults) or is_alone(self.draw.runs[place])
+  return d
+end
+
+---@param c table the context
+---@param draw Draw with runs
+---@return Life life
+---@return Draft first its first run
+function Life.begin(c, draw)
+  local life = setmetatable({ draw = draw, able = strategies.list_able(c), is_done = {}, ranks = {}, count = 0, bytes = 0,
+                              cuts_power = cuts_power(draw.runs[1]) }, Life)
+  return life, life:take(1, strategies.draw(c, life, draw.runs[1]))
+end
+
+---Draws the next run.
+---@param c table the context
+---@return Draft? next nil if the life is over
+---@return integer? place of that run in the offer
+function Life:go_on(c)
+  for wanted = self.traitor and 2 or 0, self.is_over and -1 or 3 do
+    for place, offered in ipairs(self.draw.runs) do
+      local is_open = not self.is_done[place] and (self.ranks[place] or wanted) == wanted
+      local d = is_open and not is_alone(offered) and cuts_power(offered) == self.cuts_power and strategies.draw(c, self, offered)
+      if d then self.ranks[place] = rank(d.faults) end
+      if d and self.ranks[place] == wanted and self:fits(c, d) then return self:take(place, d), place end
+    end
+  end
+end
+
+return Life
