@@ -46,21 +46,10 @@ jobs:
       - name: Allow user namespaces # each replica gets a network of its own; AppArmor forbids that on Ubuntu 24.04
         run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
 
-      - id: corpus
-        uses: actions/cache/restore@v5
-        with:
-          path: ".turncoat/corpus"
-          key: turncoat-corpus-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: turncoat-corpus-
       - name: Gate
         env:
           BASE_BRANCH: ${{ github.base_ref || github.event.repository.default_branch }}
         run: bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua
-      - uses: actions/cache/save@v5
-        if: always()
-        with:
-          path: ".turncoat/corpus"
-          key: ${{ steps.corpus.outputs.cache-primary-key }}
 
       - uses: actions/upload-artifact@v7
         if: always()

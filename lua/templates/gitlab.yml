@@ -15,7 +15,7 @@ turncoat:
     DEBIAN_FRONTEND: noninteractive
   cache:
     key: turncoat
-    paths: [.turncoat/package, ".turncoat/corpus"]
+    paths: [.turncoat/package]
     when: always
   script:
     - apt-get update -q

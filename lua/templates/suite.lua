@@ -13,7 +13,7 @@ return suite "NAME" {
     "equivocate-half",
     { "silent-leader", seeds = 2, protocols = { "pbft", "hotstuff" } },
     -- "probe", -- the questions of 'turncoat probe'
-    -- { "hunt", budget = 300, corpus = "corpus" }, -- 'turncoat hunt' for 300 seconds
+    -- { "hunt", runs = 1000 }, -- 'turncoat hunt' with 1,000 runs
   },
 
   -- Tests your replicas instead of the built-in replicas ('turncoat new cluster mycluster' writes such a file).

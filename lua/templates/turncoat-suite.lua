@@ -17,10 +17,10 @@ return suite "NAME" {
     "partition-and-heal",
     "reorder-and-duplicate",
 
-    -- The probe sends invalid messages. The hunt tries random faults for `budget` seconds.
+    -- The probe sends invalid messages. The hunt tries random faults in so many runs, however fast the machine is.
     -- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.
     { "probe", waive = {} },
-    { "hunt", budget = 60, corpus = ".turncoat/corpus", waive = {} },
+    { "hunt", runs = 200, waive = {} },
   },
 
   -- The time limit of the whole suite, in seconds. The gate does not pass if runs are left over.

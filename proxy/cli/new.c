@@ -17,17 +17,15 @@
 
 #define TEMPLATE_BYTES_MAX 16384
 #define SUITE_FILE         "turncoat-suite.lua" /* as the workflows name it */
-#define CORPUS_FOLDER      ".turncoat/corpus"   /* relative to the suite */
 #define GITHUB_FOLDER      ".github/workflows"
 #define GITLAB_FILE        ".gitlab-ci.yml"
 #define GITLAB_INCLUDED    "turncoat.gitlab-ci.yml" /* in a project that has GITLAB_FILE */
 
 struct place {
-    char path[512];   /* of the file to write */
-    char name[64];    /* of the attack or scenario */
-    char word[600];   /* replaces FILE: the path as a word for a shell, or the cluster of a suite */
-    char suite[600];  /* replaces SUITE_FILE: the suite's path as a word for a shell; "": it stays */
-    char corpus[600]; /* replaces CORPUS_FOLDER; "": it stays */
+    char path[512];  /* of the file to write */
+    char name[64];   /* of the attack or scenario */
+    char word[600];  /* replaces FILE: the path as a word for a shell, or the cluster of a suite */
+    char suite[600]; /* replaces SUITE_FILE: the suite's path as a word for a shell; "": it stays */
 };
 
 /* Splits "attacks/mine" or "attacks/mine.lua". The name becomes part of a Lua string and the path part of a comment. */
@@ -91,8 +89,7 @@ static void write_text(const char *text, const struct place *place, FILE *file)
 {
     const struct {
         const char *from, *to;
-    } words[] = {
-        {"NAME", place->name}, {"FILE", place->word}, {SUITE_FILE, place->suite}, {CORPUS_FOLDER, place->corpus}};
+    } words[] = {{"NAME", place->name}, {"FILE", place->word}, {SUITE_FILE, place->suite}};
     for (const char *at = text; *at;) {
         const char *start = at;
         const bool is_start = at == text || !is_in_word(at[-1]);
@@ -232,9 +229,6 @@ static int write_workflow(const char *lua_dir, bool is_github, const char *clust
     snprintf(suite.word, sizeof suite.word, "%s", cluster);
     choose_suite(cluster, &suite);
     tc_shell_add(workflow.suite, sizeof workflow.suite, suite.path);
-    const char *last = strrchr(suite.path, '/');
-    if (last)
-        snprintf(workflow.corpus, sizeof workflow.corpus, "%.*s/" CORPUS_FOLDER, (int)(last - suite.path), suite.path);
     int status = check_cluster_path(cluster, err);
     if (status == 0 && access(workflow.path, F_OK) == 0)
         status = tc_error_set(err, TC_EUSAGE, "%s: exists already; delete it to get a new one", workflow.path);
