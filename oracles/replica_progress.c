@@ -107,6 +107,7 @@ static void record_execution(struct tc_oracle *o, const struct tc_observation *o
     const uint16_t node = observation->node;
     if (!tc_oracle_binds(o->env, node))
         return;
+    tc_progress_settle_offers(o, observation);
     const struct track *t = &o->replicas[node].tracks[DECIDING];
     if (!t->has_stepped || sequence != t->place) /* after a restart it may begin anew */
         record_step(o, node, DECIDING, sequence, observation->time_ns);
@@ -143,8 +144,10 @@ static void record_vote(struct tc_oracle *o, uint32_t node, const struct tc_stat
     } else if (place < r->proposed && view == r->proposed_view && place >= r->voted) {
         o->leader_votes++;
     }
-    if (s->kind == TC_KIND_VOTE)
+    if (s->kind == TC_KIND_VOTE) {
         tc_progress_record_phase(o, node, s, place, now_ns);
+        tc_progress_record_answer(o, node, s, now_ns);
+    }
     /* Also behind its own proposal: votes may count in larger units than proposals, such as epochs. */
     const bool is_new_vote = s->kind == TC_KIND_VOTE && place >= r->voted;
     if (is_new_vote)
@@ -168,6 +171,8 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     const uint32_t node = s && s->signer != TC_NODE_NONE ? s->signer : m->from;
     if (s && s->kind == TC_KIND_SYNC)
         tc_progress_record_sync(o, observation);
+    if (s && s->kind == TC_KIND_PROPOSE && observation->message.delivered)
+        tc_progress_record_offer(o, m, observation->time_ns);
     if (!observation->message.sent || m->touched || !tc_oracle_binds(o->env, node) || m->to >= TC_CLIENT_FIRST)
         return;
     struct replica *r = &o->replicas[node];
@@ -176,6 +181,8 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
         r->asked_view = tc_later_ns(r->asked_view, s->view);
         r->was_isolated = false; /* it has told its view since */
     }
+    if (s && s->kind == TC_KIND_VIEW_CHANGE && node == m->from)
+        r->refusals.asked_ns = observation->time_ns;
     if (!s || s->kind == TC_KIND_OTHER)
         r->unknown_ns = observation->time_ns;
     else if ((s->kind == TC_KIND_VOTE || s->kind == TC_KIND_PROPOSE) && (s->has_sequence || s->has_view))
@@ -197,6 +204,7 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
         r->was_isolated |= r->is_cut && !is_cut && !r->is_heard;
         r->is_heard &= r->is_cut;
         r->is_cut = is_cut;
+        tc_progress_clear_refusals(o, node);
         if (is_disturbed(o, node))
             tc_progress_owe_phases(r);
         for (int duty = 0; duty < DUTY_COUNT && is_disturbed(o, node); duty++) {

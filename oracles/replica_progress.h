@@ -1,6 +1,6 @@
 /* The state of the oracle replica-progress, for replica_progress.c (the tracks), replica_progress_phases.c (the votes
- * of each phase), replica_progress_joining.c (replicas that start late or empty) and replica_progress_standing.c (what
- * they amount to). */
+ * of each phase), replica_progress_joining.c (replicas that start late or empty), replica_progress_refusals.c (valid
+ * proposals without a vote) and replica_progress_standing.c (what the tracks amount to). */
 #ifndef TC_REPLICA_PROGRESS_H
 #define TC_REPLICA_PROGRESS_H
 
@@ -12,6 +12,8 @@
 #define DOWN_FACTOR 3                   /* times a replica's time down: its peers' back-off before they dial again */
 
 #define SEARCH_NS UINT64_C(30000000000) /* that a joining replica gets to find snapshots, or peers by gossip */
+
+#define OFFERS_MAX 8 /* proposals that are followed for one replica at a time */
 
 enum duty { DECIDING, VOTING, DUTY_COUNT }; /* 1 << duty is its enum tc_duty */
 
@@ -43,7 +45,33 @@ struct join {
     bool is_hindered;            /* meanwhile it lost messages, or a peer was faulty */
 };
 
+/* A replica's first vote after a proposal. UNCLEAR: it is for nothing, but a timer may have caused it. */
+enum answer { SILENT, ACCEPTED, AGAINST, UNCLEAR };
+
+/* A proposal that a replica has received, until it decides that sequence number. */
+struct offer {
+    uint64_t sequence, view;
+    uint64_t time_ns;    /* of its delivery; 0: the entry is free */
+    uint64_t decided_ns; /* first decision of its value; 0: none */
+    struct tc_value value;
+    enum answer answer;
+    bool is_due;   /* the replica was at this sequence number, and had not left the view */
+    bool is_alone; /* all other receivers had voted by the first decision */
+};
+
+/* What a replica has done with valid proposals since the last fault. */
+struct refusals {
+    struct offer offers[OFFERS_MAX];   /* by sequence number */
+    struct offer last;                 /* the latest that it refused */
+    uint64_t first_sequence, first_ns; /* of the first that counts */
+    uint64_t counted_ns;               /* when the latest was counted */
+    uint64_t asked_ns;                 /* its latest request for another view; 0: none */
+    uint64_t slow_until;               /* the first sequence number at which its silence counts again */
+    uint32_t count, accepted;          /* refused proposals, and accepted ones since the last of them */
+};
+
 struct replica {
+    struct refusals refusals;
     struct join join;
     struct track tracks[DUTY_COUNT];
     struct phase_track phases[TC_PHASE_COUNT];
@@ -52,10 +80,11 @@ struct replica {
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
     uint64_t proposed_view;
-    bool is_cut, is_heard; /* it is cut off now; a message of its own has been on a link since */
-    bool has_left;         /* its process has exited unasked, and no other has started */
-    bool was_isolated;     /* since its last vote, a cut has ended during which it was not heard */
-    uint64_t asked_view;   /* highest view that it has asked for */
+    bool is_cut, is_heard;  /* it is cut off now; a message of its own has been on a link since */
+    bool has_left;          /* its process has exited unasked, and no other has started */
+    bool was_isolated;      /* since its last vote, a cut has ended during which it was not heard */
+    bool has_refused_often; /* its refusals have been reported */
+    uint64_t asked_view;    /* highest view that it has asked for */
     /* Its catching up since its last fault, or its last vote that was level: 1 + the least number of decisions by which
      * it was behind (0: it has not begun), and the time at which it reached that. */
     uint64_t least_lag, gained_ns;
@@ -80,9 +109,10 @@ struct tc_oracle {
     uint64_t busy_ns;                /* last time at which the attack was active, or more than f were faulty */
     uint64_t proposals;              /* in a row, of `proposer` */
     uint32_t proposer;
-    uint64_t leader_votes;  /* places at which a replica voted beside its own proposal */
-    uint64_t watched_place; /* the run waits for this decision, since a bad snapshot may show only after some */
-    uint64_t end_ns;        /* 0: the run goes on */
+    uint64_t leader_votes;     /* places at which a replica voted beside its own proposal */
+    uint64_t watched_place;    /* the run waits for this decision, since a bad snapshot may show only after some */
+    uint64_t end_ns;           /* 0: the run goes on */
+    enum tc_phase first_phase; /* of the first vote for the foremost sequence number */
     bool has_checkpoints, has_view_changes;
 };
 
@@ -138,6 +168,21 @@ void tc_progress_owe_phases(struct replica *r);
 
 /* The first of r->phases in which the replica has owed a vote for many places; NULL: there is none. */
 const struct phase_track *tc_progress_find_debt(const struct replica *r);
+
+/* Whether the replica has voting power, and its votes would pass through turncoat. */
+bool tc_progress_are_votes_seen(const struct tc_oracle *o, uint32_t node);
+
+/* Read a delivered proposal, a vote that the replica has sent, and a decision of a replica that has duties. Call them
+ * before the tracks change. The last one reports a replica that has refused too many proposals. */
+void tc_progress_record_offer(struct tc_oracle *o, const struct tc_message *m, uint64_t now_ns);
+void tc_progress_record_answer(struct tc_oracle *o, uint32_t node, const struct tc_statement *vote, uint64_t now_ns);
+void tc_progress_settle_offers(struct tc_oracle *o, const struct tc_observation *decision);
+
+/* Forgets the replica's offers and refusals if o->faults has a fault that may touch it. */
+void tc_progress_clear_refusals(struct tc_oracle *o, uint32_t node);
+
+/* Whether the replica has lately refused proposals, and more time can show whether it goes on doing so. */
+bool tc_progress_suspects_refusal(const struct tc_oracle *o, uint32_t node, uint64_t now_ns);
 
 /* A process of the replica has started late or empty. */
 void tc_progress_begin_join(struct tc_oracle *o, uint32_t node, enum tc_how how, uint64_t now_ns);

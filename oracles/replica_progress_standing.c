@@ -93,7 +93,7 @@ static enum standing weigh_wait(const struct tc_oracle *o, uint32_t node, enum d
     return tc_since_ns(now_ns, t->since_ns) > LAG_NS || t->own_ns < r->disturbed_ns ? LAGS : FOLLOWS;
 }
 
-static bool are_votes_seen(const struct tc_oracle *o, uint32_t node)
+bool tc_progress_are_votes_seen(const struct tc_oracle *o, uint32_t node)
 {
     return o->env->links_complete && o->fronts[VOTING].step_ns > 0 && has_power(o, node);
 }
@@ -104,7 +104,7 @@ static bool is_trailing(const struct tc_oracle *o, uint32_t node)
 {
     const struct track *t = &o->replicas[node].tracks[DECIDING], *votes = &o->replicas[node].tracks[VOTING];
     const struct front *front = &o->fronts[DECIDING];
-    if (!are_votes_seen(o, node))
+    if (!tc_progress_are_votes_seen(o, node))
         return tc_since_ns(t->is_disturbed ? front->old : front->overdue, t->place) >= STEPS_MIN;
     return tc_since_ns(front->overdue, t->place) >= STEPS_MIN && votes->place < o->fronts[VOTING].old;
 }
@@ -163,7 +163,7 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
 {
     const struct track *t = &o->replicas[node].tracks[duty];
     const bool is_awaited = t->is_joining && o->fronts[duty].step_ns > 0;
-    const bool is_seen = duty == DECIDING ? t->has_stepped || is_awaited : are_votes_seen(o, node);
+    const bool is_seen = duty == DECIDING ? t->has_stepped || is_awaited : tc_progress_are_votes_seen(o, node);
     const bool may_return =
         o->faults.active || o->faults.away || o->faults.is_settling || tc_nodeset_has(&o->faults.down, node);
     if (!is_seen || !tc_oracle_binds(o->env, node) || has_refused(o, node))
@@ -343,7 +343,8 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
 void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
 {
     const struct track *t = &o->replicas[node].tracks[duty];
-    if (t->steps < STEPS_MIN || t->is_reported || tc_since_ns(now_ns, t->since_ns) <= LAG_NS)
+    if (t->steps < STEPS_MIN || t->is_reported || (duty == VOTING && o->replicas[node].has_refused_often) ||
+        tc_since_ns(now_ns, t->since_ns) <= LAG_NS)
         return;
     tc_progress_review(o, node, now_ns);
     if (weigh_track(o, node, duty, now_ns) == STUCK)
@@ -379,7 +380,7 @@ bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
         for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
             const enum standing standing = weigh_track(o, node, duty, now_ns);
             if (standing == UNSETTLED || (standing == LAGS && o->replicas[node].tracks[duty].own_ns < asked_ns) ||
-                may_end_excuse(o, node, standing, now_ns, asked_ns) ||
+                may_end_excuse(o, node, standing, now_ns, asked_ns) || tc_progress_suspects_refusal(o, node, now_ns) ||
                 (o->fronts[DECIDING].place < o->watched_place && is_moving(o, DECIDING, now_ns)))
                 return true;
         }

@@ -384,6 +384,7 @@ static void read_entries(struct job *job)
     rules->has_blocks |= read_flag(job, "blocks") || !has_sequences(d);
     rules->has_epochs = read_flag(job, "epochs");
     rules->leaves = read_flag(job, "leaves");
+    rules->complains = read_flag(job, "complains");
     rules->unlocks = read_flag(job, "unlocks");
     rules->reports = read_carried(job, "reports", TC_KIND_VIEW_CHANGE, &rules->has_reports);
     rules->adopts = read_carried(job, "adopts", TC_KIND_NEW_VIEW, &has_orders);

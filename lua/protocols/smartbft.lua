@@ -44,7 +44,8 @@ return protocol "smartbft" {
   rules   = pbft {
     proposal_votes = false,                                 -- the leader sends a prepare, too
     commit   = any { quorum "prepare", later "new_view" },  -- a new view finishes the proposal in flight under its old view
-    leaves   = false,                                       -- for the same reason; and a ViewChange is only a complaint
+    leaves   = false,                                       -- for the same reason
+    complains = true,                                       -- a replica goes on voting after its ViewChange
     catch_up = { "ViewData", "SignedViewData", "NewView", "StateTransferResponse" }, -- view data has its sender's last decision
     ignore   = { "R", "HeartBeatResponse" },
   },

@@ -12,7 +12,7 @@ local DEFAULTS = { proposal_votes = false, rounds = false, blocks = false, lock 
                    adopts = false, window = false }
 
 -- Entries that describe the protocol, and are no rules.
-local FACTS = { proposal_votes = true, rounds = true, blocks = true, epochs = true, unlocks = true }
+local FACTS = { proposal_votes = true, rounds = true, blocks = true, epochs = true, unlocks = true, complains = true }
 
 local words = { proposal = { word = "proposal" } }
 

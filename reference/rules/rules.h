@@ -75,6 +75,7 @@ struct tc_rules {
     bool has_rounds;           /* views restart with each sequence number */
     bool has_blocks;           /* a view has one proposal, which extends an earlier one */
     bool has_epochs;           /* each epoch has a chain of its own, whose views restart */
+    bool complains;            /* tc_protocol.only_complains */
     bool has_leaders;          /* only they propose */
     bool is_proposal_vote, leaves, reports, adopts, unlocks;
     bool has_reports;   /* the file says where view changes hold them, so one without any reports nothing */

@@ -14,6 +14,7 @@ WAY = os.environ.get("WAY", "print")
 FOLDER = os.environ.get("FOLDER", ".")
 FORK_AT = int(os.environ.get("FORK_AT", 0))  # replica 3 tells another value for this sequence number
 LAST = int(os.environ.get("LAST", 0))  # nothing is proposed after this sequence number
+REFUSES = int(os.environ.get("REFUSES", 0))  # replica 3 answers every so many proposals with a view change, and no vote
 PAUSE_S = 0.05
 
 
@@ -54,10 +55,12 @@ class Replica:
         self.done, self.due = 0, 0.0
 
     def send(self, kind: str, sequence: int, digest: str) -> None:
+        if ME == 3 and REFUSES and sequence % REFUSES == 0:
+            kind = "view_change"
         if (kind, sequence) in self.sent:
             return
         self.sent.add((kind, sequence))
-        message = {"kind": kind, "view": 0, "seq": sequence, "digest": digest, "node": ME}
+        message = {"kind": kind, "view": int(kind == "view_change"), "seq": sequence, "digest": digest, "node": ME}
         self.latest = [*self.latest[-5:], json.dumps(message).encode() + b"\n"]
         for other, peer in list(self.peers.items()):
             try:
