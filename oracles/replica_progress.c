@@ -181,8 +181,8 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
         r->asked_view = tc_later_ns(r->asked_view, s->view);
         r->was_isolated = false; /* it has told its view since */
     }
-    if (s && s->kind == TC_KIND_VIEW_CHANGE && node == m->from)
-        r->refusals.asked_ns = observation->time_ns;
+    if (s && node == m->from)
+        tc_progress_record_objection(o, node, s, observation->time_ns);
     if (!s || s->kind == TC_KIND_OTHER)
         r->unknown_ns = observation->time_ns;
     else if ((s->kind == TC_KIND_VOTE || s->kind == TC_KIND_PROPOSE) && (s->has_sequence || s->has_view))

@@ -178,6 +178,9 @@ void tc_progress_record_offer(struct tc_oracle *o, const struct tc_message *m, u
 void tc_progress_record_answer(struct tc_oracle *o, uint32_t node, const struct tc_statement *vote, uint64_t now_ns);
 void tc_progress_settle_offers(struct tc_oracle *o, const struct tc_observation *decision);
 
+/* Reads any statement that the replica has sent on its own link, for requests for another view. */
+void tc_progress_record_objection(struct tc_oracle *o, uint32_t node, const struct tc_statement *s, uint64_t now_ns);
+
 /* Forgets the replica's offers and refusals if o->faults has a fault that may touch it. */
 void tc_progress_clear_refusals(struct tc_oracle *o, uint32_t node);
 

@@ -6,7 +6,7 @@
  * has refused it in one of these cases:
  *  - Its first vote is for nothing, and comes so early that its timer cannot have expired.
  *  - It had decided the sequence number before, and is the only receiver without a vote. It then asks for another view,
- *    or still has not decided one lag after the others.
+ *    or still has not decided 0.1 s after the others.
  * A silent replica that decides with the others may only be slow, and is not counted. Silence is no evidence either if
  * gossip may leave a vote out, if messages were not read, or if the replica was lately late also when it did vote.
  *
@@ -23,7 +23,8 @@
 #define REFUSALS_MIN 6
 #define ACCEPTED_MAX 16 /* in a row; then earlier refusals are forgotten */
 #define AWAITED      4  /* accepted proposals that the run waits for, for each refusal */
-#define MARGIN       4  /* a quarter of a timer is early, and a quarter of a lag is late */
+#define MARGIN       4  /* a quarter of a timer is early, and a quarter of BEHIND_NS is late after a vote */
+#define BEHIND_NS    UINT64_C(100000000)
 
 static struct offer *find_offer(struct tc_oracle *o, uint32_t node, uint64_t sequence)
 {
@@ -97,6 +98,15 @@ void tc_progress_record_answer(struct tc_oracle *o, uint32_t node, const struct 
     offer->answer = !is_nil ? ACCEPTED : is_against ? AGAINST : UNCLEAR;
 }
 
+/* A replica may complain only once in a view. If it fetches decisions while its complaint stands, it still objects. */
+void tc_progress_record_objection(struct tc_oracle *o, uint32_t node, const struct tc_statement *s, uint64_t now_ns)
+{
+    struct replica *r = &o->replicas[node];
+    if (s->kind == TC_KIND_VIEW_CHANGE ||
+        (s->kind == TC_KIND_SYNC && o->env->protocol->only_complains && waits_in_later_view(o, r)))
+        r->refusals.asked_ns = now_ns;
+}
+
 /* The first decision of a sequence number shows which offers were valid. Several silent receivers may be those that
  * are not in a committee. */
 static void confirm_offers(struct tc_oracle *o, const struct tc_observation *decision)
@@ -129,7 +139,7 @@ static bool may_hide_votes(const struct tc_oracle *o, uint32_t node)
 static bool was_ignored(const struct tc_oracle *o, uint32_t node, const struct offer *offer, uint64_t now_ns)
 {
     const struct refusals *refusals = &o->replicas[node].refusals;
-    const bool had_time = refusals->asked_ns >= offer->time_ns || tc_since_ns(now_ns, offer->decided_ns) >= LAG_NS;
+    const bool had_time = refusals->asked_ns >= offer->time_ns || tc_since_ns(now_ns, offer->decided_ns) >= BEHIND_NS;
     return offer->answer == SILENT && offer->is_due && offer->is_alone && had_time &&
            offer->sequence >= refusals->slow_until && !may_hide_votes(o, node);
 }
@@ -154,7 +164,7 @@ static void report_refusals(struct tc_oracle *o, uint32_t node, uint64_t now_ns)
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "it received each from a correct leader while no fault was in force; at the last one, %s",
                 last->answer == AGAINST               ? "it voted for nothing before its timer could expire"
-                : refusals->asked_ns >= last->time_ns ? "it did not vote, and asked for another view"
+                : refusals->asked_ns >= last->time_ns ? "it did not vote, and had asked for another view"
                                                       : "it did not vote, and fell behind");
     t = tc_finding_fact(&f, last->time_ns, (uint16_t)node);
     tc_text_add(&t, "it received the proposal for ");
@@ -194,7 +204,7 @@ static void settle_offer(struct tc_oracle *o, uint32_t node, const struct offer 
     if (offer->answer == AGAINST || was_ignored(o, node, offer, now_ns)) {
         count_refusal(o, node, offer, now_ns);
     } else if (offer->answer == ACCEPTED) {
-        if (tc_since_ns(now_ns, offer->decided_ns) > LAG_NS / MARGIN)
+        if (tc_since_ns(now_ns, offer->decided_ns) > BEHIND_NS / MARGIN)
             refusals->slow_until = offer->sequence + ACCEPTED_MAX;
         if (refusals->count > 0 && ++refusals->accepted >= ACCEPTED_MAX)
             refusals->count = 0;

@@ -1,7 +1,7 @@
 /* A replica that refuses valid proposals again and again, and the correct replicas that look like it. */
 #include "claims_bench.h"
 
-#define SLOW_STEPS 6 /* longer than a lag */
+#define SLOW_STEPS 3 /* by which a replica that falls behind decides later */
 
 /* What replica 3 does with a proposal of replica 0. */
 enum conduct {
@@ -10,6 +10,7 @@ enum conduct {
     VOTES_NIL,
     FALLS_BEHIND,
     COMPLAINS,
+    FETCHES,
     SKIPS,          /* it decides with the others, without a vote */
     VOTES_TOO_LATE, /* after its own decision */
     TIMES_OUT,
@@ -45,6 +46,8 @@ static void decide(struct chain *c, enum conduct conduct)
         vote(c, TOY_PREPARE, 3, '-');
     if (conduct == COMPLAINS)
         bench_broadcast(&c->b, (struct toy){.type = TOY_VIEW_CHANGE, .view = 1, .signer = 3});
+    if (conduct == FETCHES)
+        bench_broadcast(&c->b, (struct toy){.type = TOY_SYNC, .signer = 3});
     for (enum toy_type type = TOY_PREPARE; type <= TOY_COMMIT; type++)
         for (uint16_t node = 0; node < 3 + accepts - (conduct == NOT_ALONE); node++)
             vote(c, type, node, 'a');
@@ -128,9 +131,22 @@ static void a_request_for_a_view_excuses_unless_it_is_only_a_complaint(void **st
     }
 }
 
+static void fetching_is_a_refusal_only_after_a_complaint(void **state)
+{
+    for (uint32_t complaints = 0; complaints < 2; complaints++) {
+        struct chain c;
+        chain_init(&c);
+        c.protocol.only_complains = true;
+        begin(&c);
+        repeat(&c, complaints, COMPLAINS);
+        alternate(&c, 10, FETCHES, 2);
+        expect_refusals(&c, complaints > 0);
+    }
+}
+
 static void a_slow_replica_or_a_doubtful_proposal_is_no_refusal(void **state)
 {
-    for (enum conduct conduct = SKIPS; conduct <= NOT_ALONE; conduct++) {
+    for (enum conduct conduct = FETCHES; conduct <= NOT_ALONE; conduct++) {
         struct chain c;
         chain_init(&c);
         begin(&c);
@@ -201,6 +217,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(six_refusals_are_one_finding),
         cmocka_unit_test(a_request_for_a_view_excuses_unless_it_is_only_a_complaint),
+        cmocka_unit_test(fetching_is_a_refusal_only_after_a_complaint),
         cmocka_unit_test(a_slow_replica_or_a_doubtful_proposal_is_no_refusal),
         cmocka_unit_test(silence_counts_only_where_a_vote_would_be_seen_in_time),
         cmocka_unit_test(faults_and_traitors_excuse_refusals),
