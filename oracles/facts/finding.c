@@ -22,7 +22,9 @@ void tc_finding_set_cause(struct tc_finding *f, const char *cause)
 
 const char *tc_finding_key(const struct tc_finding *finding)
 {
-    return strcmp(finding->oracle, "crashes") == 0 ? finding->cause : finding->rule;
+    const bool is_by_cause =
+        strcmp(finding->oracle, "crashes") == 0 || strcmp(finding->cause, "refusing-proposals") == 0;
+    return is_by_cause ? finding->cause : finding->rule;
 }
 
 static struct tc_text append_evidence(struct tc_finding *f, struct tc_evidence evidence)

@@ -91,9 +91,9 @@ struct tc_finding {
     uint64_t order; /* number of observations that the judge had received by then; set by the judge */
 };
 
-/* The key by which findings of one oracle count as the same bug, also across runs: the rule, or the cause of a crash,
- * else "". Other causes are no part of it, because one bug often has several. It points into the finding or is static.
- */
+/* The key by which findings of one oracle count as the same bug, also across runs: the rule, or the cause of a crash
+ * or of refused proposals, else "". Other causes are no part of it, because one bug often has several. It points into
+ * the finding or is static. */
 const char *tc_finding_key(const struct tc_finding *finding);
 
 /* The environment of an oracle, valid as long as the oracle. */

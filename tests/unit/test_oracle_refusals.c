@@ -48,8 +48,9 @@ static void decide(struct chain *c, enum conduct conduct)
         bench_broadcast(&c->b, (struct toy){.type = TOY_VIEW_CHANGE, .view = 1, .signer = 3});
     if (conduct == FETCHES)
         bench_broadcast(&c->b, (struct toy){.type = TOY_SYNC, .signer = 3});
+    const uint16_t voters = accepts ? 4 : conduct == NOT_ALONE ? 2 : 3;
     for (enum toy_type type = TOY_PREPARE; type <= TOY_COMMIT; type++)
-        for (uint16_t node = 0; node < 3 + accepts - (conduct == NOT_ALONE); node++)
+        for (uint16_t node = 0; node < voters; node++)
             vote(c, type, node, 'a');
     if (conduct == COMMITS_NIL)
         vote(c, TOY_COMMIT, 3, '-');
@@ -94,7 +95,7 @@ static void expect_refusals(struct chain *c, bool is_reported)
     assert_int_equal(j->status, is_reported ? TC_VIOLATED : TC_HOLDS);
     assert_int_equal(j->finding_count, is_reported);
     if (is_reported) {
-        assert_string_equal(j->findings[0].cause, "refusing-proposals");
+        assert_string_equal(tc_finding_key(&j->findings[0]), "refusing-proposals");
         assert_true(tc_nodeset_has(&j->findings[0].suspects, 3));
         assert_wording(j->findings[0].text);
         assert_wording(j->findings[0].because);
