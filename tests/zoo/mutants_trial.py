@@ -29,7 +29,7 @@ LOOK_SECONDS = 0.5
 IDLE_SECONDS_MAX = 120  # real time in which a command uses no CPU
 STOP_SECONDS_MAX = 60  # real time from the interrupt to the end of a command
 DRAWING_CPU_SECONDS = 10
-CIRCUMSTANCES = re.compile(r"(-?(no-view-change|in-view-change|in-new-views|replica-down|after-restart))+$")
+CIRCUMSTANCES = re.compile(r"-?(replica-down|after-restart)| < .*")  # " < " begins the callers of a crash's place
 
 
 class Limits(NamedTuple):
@@ -129,7 +129,7 @@ def read_json(path: Path) -> Any:
 
 
 def name_violation(item: Any) -> str:
-    """The oracle and its rule or the cause of the crash, without the circumstances. Older probes name the rule only in `because`."""
+    """The oracle and its rule or the place of the crash, without the circumstances. Older probes name the rule only in `because`."""
     explained = re.match(r"rule ([\w-]+)", item.get("because", ""))
     rule = item.get("rule") or (explained[1] if explained else "")
     return f"oracle {item['oracle']} {CIRCUMSTANCES.sub('', rule)}".strip()
