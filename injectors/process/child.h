@@ -12,6 +12,7 @@ struct tc_process_child {
     uint32_t incarnation;
     bool known, start_again, wipe;
     bool is_paused;
+    bool is_read; /* the coverage counters of this incarnation have been read */
     struct tc_disk_state disk;
     bool is_client, has_terminal;
     bool is_draining; /* it counts as running until its whole process group has ended */

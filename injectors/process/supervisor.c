@@ -2,6 +2,7 @@
  * descendants when turncoat exits, for whatever reason. */
 #define _GNU_SOURCE
 #include "child.h"
+#include "counters.h"
 #include "descendants.h"
 #include "pass.h"
 #include "terminal.h"
@@ -89,7 +90,7 @@ static size_t list_processes(struct relation *list, size_t max)
     return count;
 }
 
-void tc_process_kill_descendants(pid_t root)
+void tc_process_visit_descendants(pid_t root, void (*visit)(pid_t pid, void *self), void *self)
 {
     struct relation *list = malloc(PROCESS_MAX * sizeof *list);
     pid_t *tree = malloc(PROCESS_MAX * sizeof *tree);
@@ -102,10 +103,26 @@ void tc_process_kill_descendants(pid_t root)
                 if (list[i].parent == tree[at] && list[i].pid != root)
                     tree[members++] = list[i].pid;
         for (size_t at = 1; at < members; at++)
-            kill(tree[at], SIGKILL);
+            visit(tree[at], self);
     }
     free(list);
     free(tree);
+}
+
+static void kill_process(pid_t pid, void *unused)
+{
+    kill(pid, SIGKILL);
+}
+
+void tc_process_kill_descendants(pid_t root)
+{
+    tc_process_visit_descendants(root, kill_process, NULL);
+}
+
+static void read_counters(struct tc_process_child *node)
+{
+    if (!node->is_client)
+        node->is_read = tc_counters_read(node->pid, node->is_read);
 }
 
 /* Stops the process first, so that it cannot fork while its descendants are listed. */
@@ -146,6 +163,8 @@ void tc_process_remove_directory(const char *path)
 /* Kills all descendants and exits. Orphans are reparented to this process (subreaper), so the loop terminates. */
 static _Noreturn void kill_all_and_exit(struct supervisor *supervisor)
 {
+    for (size_t i = 0; i < TC_NODES_MAX; i++) /* all first: a replica may exit when it loses a peer */
+        read_counters(&supervisor->nodes[i]);
     for (size_t i = 0; i < TC_NODES_MAX; i++)
         if (supervisor->nodes[i].pid > 0)
             kill(-supervisor->nodes[i].pid, SIGKILL);
@@ -181,8 +200,10 @@ static void start_child(struct supervisor *supervisor, uint16_t id)
     int output[2] = {-1, -1}, errors[2] = {-1, -1};
     const bool has_errors = tc_process_child_has_errors(node);
     node->start_again = false;
-    node->is_paused = false;
+    node->is_paused = node->is_read = false;
     node->incarnation++;
+    if (!node->is_client)
+        tc_counters_count_start();
     pid_t pid = -1;
     if (observer)
         observer->starting(id);
@@ -305,6 +326,7 @@ static void terminate_child(struct tc_process_child *node)
 {
     const pid_t own = getpid();
     node->start_again = false;
+    read_counters(node);
     if (node->pid > 0 && node->stop[0] && fork() == 0)
         tc_process_child_stop(node, own);
     if (node->pid > 0 && !node->stop[0]) {
@@ -339,6 +361,7 @@ static void execute_verb(struct supervisor *supervisor, uint16_t id, enum tc_ver
     /* Until it is reaped the process counts as running: wipe and restart are done by handle_exit. */
     node->start_again = verb == TC_RESTART;
     node->wipe = node->wipe || verb == TC_WIPE;
+    read_counters(node);
     if (node->pid > 0)
         kill_process_tree(node->pid);
     else if (node->wipe)

@@ -2,6 +2,8 @@
  * first effect. The world only counts effects, so the counts are compared before each step. */
 #include "internal.h"
 
+#include "injectors/process/counters.h"
+
 #include <assert.h>
 
 static void observe_clock(struct tc_live *live, uint16_t node, bool is_wrong)
@@ -61,6 +63,9 @@ enum tc_verb tc_live_machine_prepare(struct tc_live *live, const struct tc_actio
         machines->reset_disk(action->node);
     if (action->verb != TC_POWER_OFF)
         return action->verb;
+    if (machines && live->config.supervisor &&
+        action->node < TC_CLIENT_FIRST) /* the scheduler kills it, not the supervisor */
+        (void)tc_counters_read(tc_supervisor_pid(live->config.supervisor, action->node), false);
     if (!machines || !machines->power_off(action->node, action->op->how))
         tc_live_fail(live,
                      tc_error_set(&err, TC_EUSAGE,
