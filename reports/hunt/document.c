@@ -206,6 +206,22 @@ static void add_slowest(struct tc_doc *root, const struct tc_hunt_result *r)
     }
 }
 
+static void add_code(struct tc_doc *root, const struct tc_hunt_code *code)
+{
+    if (code->program_count == 0)
+        return;
+    struct tc_doc *section = tc_doc_section(root, NULL, "Code that the runs reached");
+    section->indent = 2;
+    for (uint32_t i = 0; i < code->program_count; i++)
+        tc_hunt_add_reached(&code->programs[i], tc_doc_buf(tc_doc_add(section, TC_DOC_PARAGRAPH, NULL)));
+    if (!code->has_list)
+        return;
+    tc_hunt_add_unread(code, tc_doc_buf(tc_doc_add(section, TC_DOC_PARAGRAPH, NULL)));
+    struct tc_doc *line = tc_doc_add(section, TC_DOC_PARAGRAPH, NULL);
+    tc_doc_link(line, TC_HUNT_UNREACHED, TC_HUNT_UNREACHED);
+    tc_doc_text(line, " lists the rest by file and function.");
+}
+
 static void add_remarks(struct tc_doc *root, const struct tc_hunt_result *r)
 {
     const int code = tc_hunt_exit_code(r);
@@ -252,6 +268,7 @@ static void add_sections(struct tc_doc *root, const struct tc_hunt_result *r, co
         tc_doc_format(tc_doc_line(root, 2), "%" PRIu64 " more violated runs, of kinds that were not kept",
                       r->groups_lost);
     tc_hunt_describe_reach(root, r);
+    add_code(root, &r->code);
     add_strategies(root, r);
     add_oracles(root, r);
     add_beyond(root, tc_hunt_total(r).expected);

@@ -382,6 +382,7 @@ int tc_hunt_merge(struct tc_hunt_result *into, const struct tc_hunt_result *from
         into->group_count = into->oracle_count = into->slow_count = 0;
         into->types.count = into->rules.count = into->point_count = 0;
         into->groups_lost = into->failed_runs = 0;
+        into->code.program_count = 0; /* the code that the shards reached overlaps */
         into->seconds = 0;
         into->complete = true;
         leave_out_shard(into->command);

@@ -101,6 +101,25 @@ struct tc_hunt_point {
     uint32_t findings; /* different violations */
 };
 
+#define TC_HUNT_PROGRAMS_MAX 16
+#define TC_HUNT_UNREACHED    "unreached.txt" /* in the hunt's directory */
+
+/* How much of a program that is built with coverage the runs reached. */
+struct tc_hunt_program {
+    char name[64], unit[16]; /* unit: "statements", "lines" or "blocks" */
+    uint64_t reached, total; /* unknown if there is a problem */
+    char problem[256];       /* why it was not measured; "": it was */
+    char data[32];           /* with a problem: the folder with its raw data, below the hunt's directory */
+};
+
+struct tc_hunt_code {
+    uint32_t program_count; /* 0: no program is built with coverage, or the result is merged */
+    struct tc_hunt_program programs[TC_HUNT_PROGRAMS_MAX];
+    uint64_t starts, unread; /* starts of replicas; those of them that left no counters */
+    bool is_partial;         /* the runs before the hunt was resumed do not count */
+    bool has_list;           /* TC_HUNT_UNREACHED was written */
+};
+
 struct tc_hunt_result {
     char name[TC_NAME_MAX], scenario[512], protocol[TC_NAME_MAX], bug[TC_NAME_MAX];
     char command[TC_SHELL_LINE_MAX];
@@ -138,6 +157,7 @@ struct tc_hunt_result {
     uint64_t failed_runs; /* runs that ended without a verdict; the sums of the strategies count them as runs */
     char failure[512];    /* the reason of the first */
     struct tc_reach_list types, rules;
+    struct tc_hunt_code code;
     uint32_t point_count;
     struct tc_hunt_point points[TC_HUNT_POINTS_MAX]; /* by time */
     uint32_t name_count;                             /* 0: the replicas have no names */
@@ -219,6 +239,10 @@ void tc_hunt_add_effort(const struct tc_hunt_result *result, struct tc_buf *out)
 void tc_hunt_add_attribution(const struct tc_hunt_group *group, struct tc_buf *out);
 /* "confirmed 3 of 3 times; live 2 of 3; 4 of 5 other seeds" */
 void tc_hunt_add_repeats(const struct tc_hunt_group *group, struct tc_buf *out);
+/* "The runs reached 1,912 of 2,804 statements of smartbft (68 %).", or why that is unknown. */
+void tc_hunt_add_reached(const struct tc_hunt_program *program, struct tc_buf *out);
+/* Sentences on the runs and replicas that these numbers leave out; nothing if there are none. */
+void tc_hunt_add_unread(const struct tc_hunt_code *code, struct tc_buf *out);
 
 /* Calls `note` for each thing that the hunt did not test: runs without a verdict, strategies and kinds of fault that
  * were left out, message types and rules that were never reached. `label` is static, `text` valid during the call. */

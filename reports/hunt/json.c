@@ -136,6 +136,27 @@ static void add_coverage(json_t *o, const struct tc_hunt_result *r)
     tc_json_set(o, "over_time", points);
 }
 
+static json_t *code_json(const struct tc_hunt_code *code)
+{
+    json_t *o = json_object(), *programs = json_array();
+    for (const struct tc_hunt_program *p = code->programs; p < code->programs + code->program_count; p++) {
+        json_t *program = json_object();
+        tc_json_set(program, "name", tc_json_text(p->name));
+        tc_json_set(program, "unit", tc_json_text(p->unit));
+        tc_json_set(program, "reached", p->problem[0] ? json_null() : tc_json_count(p->reached));
+        tc_json_set(program, "total", p->problem[0] ? json_null() : tc_json_count(p->total));
+        tc_json_set(program, "problem", tc_json_text(p->problem));
+        tc_json_set(program, "data", tc_json_text(p->data));
+        json_array_append_new(programs, program);
+    }
+    tc_json_set(o, "programs", programs);
+    tc_json_set(o, "processes", tc_json_count(code->starts));
+    tc_json_set(o, "processes_without_data", tc_json_count(code->unread));
+    tc_json_set(o, "since_resume", json_boolean(code->is_partial));
+    tc_json_set(o, "list", tc_json_text(code->has_list ? TC_HUNT_UNREACHED : ""));
+    return o;
+}
+
 static void add_lists(json_t *o, const struct tc_hunt_result *r)
 {
     json_t *strategies = json_array(), *groups = json_array(), *oracles = json_array(), *next = json_array();
@@ -198,6 +219,8 @@ static json_t *result_json(const struct tc_hunt_result *r)
     tc_json_set(o, "failed_runs", tc_json_count(r->failed_runs));
     tc_json_set(o, "failure", tc_json_text(r->failure));
     add_coverage(o, r);
+    if (r->code.program_count > 0)
+        tc_json_set(o, "code_coverage", code_json(&r->code));
     return o;
 }
 
@@ -335,6 +358,25 @@ static void read_coverage(const json_t *o, struct tc_hunt_result *r)
     }
 }
 
+static void read_code(const json_t *o, struct tc_hunt_code *code)
+{
+    const json_t *programs = json_object_get(o, "programs");
+    while (code->program_count < json_array_size(programs) && code->program_count < TC_HUNT_PROGRAMS_MAX) {
+        const json_t *item = json_array_get(programs, code->program_count);
+        struct tc_hunt_program *p = &code->programs[code->program_count++];
+        copy_member(item, "name", p->name, sizeof p->name);
+        copy_member(item, "unit", p->unit, sizeof p->unit);
+        copy_member(item, "problem", p->problem, sizeof p->problem);
+        copy_member(item, "data", p->data, sizeof p->data);
+        p->reached = read_count_member(item, "reached");
+        p->total = read_count_member(item, "total");
+    }
+    code->starts = read_count_member(o, "processes");
+    code->unread = read_count_member(o, "processes_without_data");
+    code->is_partial = tc_json_true(o, "since_resume");
+    code->has_list = tc_json_string(o, "list")[0] != '\0';
+}
+
 static void read_lists(const json_t *o, struct tc_hunt_result *r)
 {
     const json_t *item;
@@ -404,6 +446,7 @@ static void read_hunt(const json_t *o, struct tc_hunt_result *r)
     r->failed_runs = read_count_member(o, "failed_runs");
     read_lists(o, r);
     read_coverage(o, r);
+    read_code(json_object_get(o, "code_coverage"), &r->code);
 }
 
 bool tc_hunt_is(const char *dir)

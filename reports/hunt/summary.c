@@ -201,6 +201,21 @@ static void add_counts(struct tc_summary *s, const struct tc_hunt_result *r)
                       "A traitor made the cluster up to %.1f times slower. The report says how.", slowest->times);
 }
 
+static void add_code(struct tc_summary *s, const struct tc_hunt_code *code)
+{
+    if (code->program_count == 0)
+        return;
+    struct tc_buf *note = tc_summary_entry(&s->notes);
+    for (uint32_t i = 0; i < code->program_count; i++) {
+        tc_buf_add(note, i > 0 ? " " : "");
+        tc_hunt_add_reached(&code->programs[i], note);
+    }
+    if (!code->has_list)
+        return;
+    tc_buf_format(note, " See " TC_HUNT_UNREACHED " beside the report.%s", code->is_partial || code->unread ? " " : "");
+    tc_hunt_add_unread(code, note);
+}
+
 void tc_hunt_summarise(struct tc_summary *s, const struct tc_hunt_result *r, const char *dir)
 {
     const int exit_code = tc_hunt_exit_code(r);
@@ -215,6 +230,7 @@ void tc_hunt_summarise(struct tc_summary *s, const struct tc_hunt_result *r, con
         if (g != lead)
             add_further(tc_summary_entry(&s->also), r, g, dir);
     tc_hunt_notes(r, add_untested, s);
+    add_code(s, &r->code);
     add_counts(s, r);
     if (s->repeat.len == 0)
         tc_buf_add(&s->repeat, r->command);

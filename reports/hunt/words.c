@@ -53,6 +53,28 @@ void tc_hunt_add_repeats(const struct tc_hunt_group *g, struct tc_buf *out)
         tc_buf_format(out, "; %u of %u other seeds", g->others, g->others_of);
 }
 
+void tc_hunt_add_reached(const struct tc_hunt_program *program, struct tc_buf *out)
+{
+    if (program->problem[0]) {
+        tc_buf_format(out, "The coverage of %s is unknown: %s. Its data is in %s of the hunt's directory.",
+                      program->name, program->problem, program->data);
+        return;
+    }
+    tc_buf_add(out, "The runs reached ");
+    add_share(out, program->reached, program->total, " ");
+    tc_buf_format(out, "%s of %s (%u %%).", program->unit, program->name,
+                  program->total ? (unsigned)(100 * program->reached / program->total) : 0);
+}
+
+void tc_hunt_add_unread(const struct tc_hunt_code *code, struct tc_buf *out)
+{
+    if (code->is_partial)
+        tc_buf_format(out, "Only the runs since --resume count.%s", code->unread > 0 ? " " : "");
+    if (code->unread > 0)
+        add_share(out, code->unread, code->starts,
+                  " replica processes left no counters, as after a crash; they may have reached more.");
+}
+
 static void add_unreached(const struct tc_reach_list *list, struct tc_buf *out)
 {
     uint32_t count = 0;

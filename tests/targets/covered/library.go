@@ -1,0 +1,4 @@
+// A file that no run enters.
+package main
+
+func neverEntered() { println("a library") }
