@@ -5,6 +5,7 @@
  * on with the time that those leave. At the end of the budget all jobs are stopped. */
 #include "schedule_state.h"
 
+#include "code_coverage.h"
 #include "injectors/process/process.h"
 
 #include <inttypes.h>
@@ -170,6 +171,7 @@ static int search_schedules(struct tc_hunt *hunt, struct tc_error *err)
         .jobs = hunt->request->jobs, .fill = fill_job, .take = take_job, .ends_at_budget = true};
     tc_hunt_set_timed(hunt, true);
     tc_hunt_limit_run(hunt, TC_SCHEDULE_RUN_MAX_NS);
+    tc_code_coverage_open(hunt->request->dir, hunt->result);
     int status = open_search(hunt, err);
     if (status == 0)
         status = tc_search_survey(hunt->search, err);
@@ -202,6 +204,7 @@ static int finish_search(struct tc_hunt *hunt, int status, struct tc_error *err)
     }
     snprintf(scratch, sizeof scratch, "%s/" TC_HUNT_SCRATCH, hunt->request->dir);
     tc_process_remove_directory(scratch);
+    tc_code_coverage_finish(hunt->result);
     tc_examiner_free(&s->examiner);
     tc_corpus_free(s->corpus);
     json_decref(s->sent);
