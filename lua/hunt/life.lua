@@ -8,6 +8,7 @@ local strategies, operations, kinds = schedule.use "strategies", schedule.use "o
 
 local RUNS_MAX = 20     -- a finding that needs its whole life is shrunk from all of them
 local TEXT_MAX = 16000  -- bytes of faults after which no further run is drawn
+local REPLICA_KEYS = { by = true, node = true, from = true, to = true, except = true, sees = true }
 
 ---One run that the hunt offers.
 ---@class OfferedRun
@@ -33,6 +34,8 @@ local TEXT_MAX = 16000  -- bytes of faults after which no further run is drawn
 ---@field count integer of its runs
 ---@field bytes integer of their faults
 ---@field traitor integer?
+---@field leaders integer[]? of the next n views, when the present run began
+---@field first_leaders integer[]? the same for the first run
 local Life = {}
 Life.__index = Life
 
@@ -112,6 +115,44 @@ function Life:take(place, d)
   self.bytes = self.bytes + #schedule.use "text"(d.faults)
   self.is_over = self.count == RUNS_MAX or self.bytes > TEXT_MAX or is_final(d.faults) or is_alone(self.draw.runs[place])
   return d
+end
+
+---Notes who leads the next views. Call it when a run begins.
+---@param c table the context
+function Life:note_leaders(c)
+  self.leaders = {}
+  for ahead = 0, c.n - 1 do self.leaders[ahead + 1] = c:leader(c.view + ahead) end
+  self.first_leaders = self.first_leaders or self.leaders
+end
+
+local function rename(value, names)
+  if type(value) ~= "table" then return names[value] or value end
+  local list = {}
+  for at, id in ipairs(value) do list[at] = names[id] or id end
+  return list
+end
+
+local function rename_replicas(f, names)
+  local copy = {}
+  for key, value in pairs(f) do
+    local is_event = (key == "at" or key == "ends") and type(value) == "table"
+    copy[key] = REPLICA_KEYS[key] and rename(value, names) or is_event and rename_replicas(value, names) or value
+  end
+  return copy
+end
+
+---Faults of the present run, for a fresh cluster: each replica is replaced by the one that had its role when the life began.
+---@param faults table[]
+---@return table[]? faults nil if leaders do not simply take turns
+function Life:adapt(faults)
+  local names, is_named, adapted = {}, {}, {}
+  for ahead, id in ipairs(self.leaders) do
+    local first = self.first_leaders[ahead]
+    if names[id] or is_named[first] then return nil end
+    names[id], is_named[first] = first, true
+  end
+  for at, f in ipairs(faults) do adapted[at] = rename_replicas(f, names) end
+  return adapted
 end
 
 ---@param c table the context

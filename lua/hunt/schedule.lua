@@ -300,6 +300,7 @@ end
 
 local function start_run(c, declared, course)
   course.at = course.at + 1
+  if course.life then course.life:note_leaders(c) end
   local run = { faults = course.parts[course.at], n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0,
                 is_brief = declared.brief and not course.survey, is_dag = c.judged.dag ~= nil, batch_ends = 0,
                 survey = course.survey, is_flooding = c.gossips and not c.tracks_peers }
@@ -315,6 +316,7 @@ end
 ---@class Handed
 ---@field faults table[]
 ---@field effective table[]
+---@field adapted table[]? the effective ones for a fresh cluster
 ---@field pairs integer[]? see pairs.lua
 ---@field next integer? the place of the life's next run in the offer
 ---@field limits table<string, Limit>? this and the rest: of a survey
@@ -334,6 +336,7 @@ local function collect_data(c, run, course)
     data.pairs_of = course.survey.pairs_of
   elseif course.life then
     data.pairs = schedule.use "pairs".identify(schedule.use "pairs".list(course.draft), data.effective)
+    data.adapted = course.at > 1 and course.life:adapt(data.effective) or nil
     course.draft, data.next = course.life:go_on(c)
     course.parts[course.at + 1] = course.draft and course.draft.faults
   end

@@ -45,7 +45,8 @@ static int resume_examination(struct tc_examination *e, struct tc_hunt_group *g,
     e->run_count = g->stored ? 0 : 1;
     e->has_best = g->stored;
     e->live_started = g->live_of;
-    run->effective = json_incref(run->faults);
+    const uint32_t parts = tc_schedule_count_parts(run->faults);
+    run->effective = parts > 1 ? tc_schedule_without_parts(run->faults, 0, parts - 1) : json_incref(run->faults);
     run->index = g->stored ? g->shrunk_in : g->all.index;
     run->has_traitor = !tc_nodeset_empty(&g->traitors);
     run->seeded_by = g->seeded_by;

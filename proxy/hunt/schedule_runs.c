@@ -160,9 +160,10 @@ static int read_handed(const struct tc_run_outcome *outcome, size_t begin, size_
     json_t *handed = json_loadb(outcome->schedule + begin, end - begin, 0, NULL);
     if (!handed)
         return tc_error_set(err, TC_EMALFORMED, "cannot read the data of a schedule");
-    int status = tc_schedule_check(json_object_get(handed, "faults"), err);
-    if (status == 0)
-        status = tc_schedule_check(json_object_get(handed, "effective"), err);
+    static const char *const lists[] = {"faults", "effective", "adapted"};
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < sizeof lists / sizeof *lists; i++)
+        status = tc_schedule_check(json_object_get(handed, lists[i]), err);
     if (status == 0)
         *out = handed;
     else
@@ -325,8 +326,12 @@ static int take_outcome(struct tc_search *s, uint64_t index, const struct tc_sea
     struct tc_hunt_result *r = s->result;
     const struct tc_run_outcome *outcome = &run->outcome;
     json_t *faults = json_object_get(run->handed, "effective");
-    const struct tc_examiner_run examined = {
-        .index = index, .life = run->life, .outcome = outcome, .faults = run->history, .effective = faults};
+    json_t *adapted = json_object_get(run->handed, "adapted");
+    const struct tc_examiner_run examined = {.index = index,
+                                             .life = run->life,
+                                             .outcome = outcome,
+                                             .faults = run->history,
+                                             .effective = adapted ? adapted : faults};
     tc_examiner_add(&s->examiner, &examined);
     tc_findings_limit_runs(s->hunt);
     tc_hunt_add_reach(r, &outcome->coverage.reach);

@@ -123,7 +123,7 @@ struct tc_examiner_run {
     uint64_t index, life; /* `life`: the run with which its cluster started */
     const struct tc_run_outcome *outcome;
     json_t *faults;    /* of its life, up to its own */
-    json_t *effective; /* its own faults that had an effect */
+    json_t *effective; /* its own faults that had an effect, as a fresh cluster needs them */
 };
 
 /* Each includes those before it. */
