@@ -7,8 +7,8 @@
  * - the words of a message, without numbers and digests;
  * - the signal or exit code.
  *
- * One bug that is reached through different callers therefore has several causes. An exception counts only if the
- * process ends right after it. */
+ * One bug that is reached through different callers therefore has several causes, which a hunt joins if their faults
+ * are alike. An exception counts only if the process ends right after it. */
 #include "cause.h"
 
 #include <stdio.h>
@@ -123,6 +123,13 @@ static void write_placed_cause(const char *place, const char *message, char caus
         add_rust_error(message, cause, TC_CAUSE_MAX);
     if (has_rising_numbers(message))
         snprintf(cause + strlen(cause), TC_CAUSE_MAX - strlen(cause), ", numbers rising");
+}
+
+bool tc_crash_is_same_place(const char *cause, const char *other)
+{
+    const char *callers = strstr(cause, " < "), *others = strstr(other, " < ");
+    return callers && others && callers - cause == others - other &&
+           memcmp(cause, other, (size_t)(callers - cause)) == 0 && !strchr(callers, ',') == !strchr(others, ',');
 }
 
 void tc_crash_cause(const struct tc_crash *crash, char cause[static TC_CAUSE_MAX])

@@ -19,6 +19,9 @@ struct tc_crash {
  * and slashes. Hunts store it, so its form never changes. */
 void tc_crash_cause(const struct tc_crash *crash, char cause[static TC_CAUSE_MAX]);
 
+/* Whether two such causes differ at most in the callers of their place. */
+bool tc_crash_is_same_place(const char *cause, const char *other);
+
 /* Writes the first words of a line that have no digits and are no digests, with spaces between them. Returns their
  * length, which is less than `size` ≥ 1. `keeps_values`: also those after "=" or ": ". */
 size_t tc_coverage_words(struct tc_slice line, bool keeps_values, char *buffer, size_t size);

@@ -10,7 +10,8 @@
  *                      proposals, whether a replica was down, and whether a replica had been restarted
  *   others             whether a replica had been restarted
  *
- * What follows a fork in the same run is not counted, and neither is a halt after a crash. */
+ * Crashes that differ only in their callers become one finding if their shrunk faults are alike. What follows a fork in
+ * the same run is not counted, and neither is a halt after a crash. */
 #include "parent.h"
 
 #include <assert.h>

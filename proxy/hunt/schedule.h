@@ -28,6 +28,9 @@ json_t *tc_schedule_without_key(const json_t *faults, uint32_t number, const cha
  * so a lie becomes the loss of the same messages. */
 json_t *tc_schedule_blame_links(const json_t *faults);
 
+/* Whether both have the same kinds of fault, on the same kinds, types and fields of message. */
+bool tc_schedule_is_alike(const json_t *faults, const json_t *others);
+
 /* ---- schedule.c: the parts of a schedule, between which stands { "heal" } ---- */
 
 uint32_t tc_schedule_count_parts(const json_t *faults);

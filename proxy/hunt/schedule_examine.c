@@ -10,6 +10,7 @@
  * shrunk in at most 60 runs, and full/ holds the whole run. */
 #include "schedule_search.h"
 
+#include "oracles/facts/cause.h"
 #include "proxy/base/nodeset.h"
 #include "reports/screen.h"
 
@@ -291,6 +292,21 @@ static uint32_t rank_attack(bool has_traitor, uint32_t others, uint32_t kept)
     return (has_traitor ? 0 : 1u << 16) + (others << 8) + (kept < 255 ? 255 - kept : 0);
 }
 
+/* A crash that the same faults cause at the same place is the same bug, whoever has called that place. Gives the run
+ * the finding of such a group. */
+static void join_crashes(const struct tc_examiner *examiner, struct tc_finding_run *run)
+{
+    for (const struct tc_examination *e = examiner->of; e < examiner->of + examiner->hunt->result->group_count; e++) {
+        const struct tc_outcome_finding *known = &e->best.finding;
+        if (e->has_best && strcmp(known->oracle, run->finding.oracle) == 0 &&
+            strcmp(known->rule, run->finding.rule) != 0 && tc_crash_is_same_place(known->rule, run->finding.rule) &&
+            tc_schedule_is_alike(e->best.faults, run->faults)) {
+            run->finding = *known;
+            return;
+        }
+    }
+}
+
 /* `faults` are those that are left; NULL: the finding did not come again. */
 static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_job *job, json_t *faults)
 {
@@ -298,16 +314,17 @@ static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_j
     struct tc_examination *e = &examiner->of[job->group];
     assert(e->shrunk_count > 0);
     const uint32_t choices = tc_schedule_count(e->runs[e->shrunk_count - 1].faults), kept = tc_schedule_count(faults);
-    const struct tc_finding_run run = {.index = job->index,
-                                       .seeded_by = job->seeded_by,
-                                       .has_traitor = !tc_nodeset_empty(&job->traitors),
-                                       .finding = job->finding,
-                                       .faults = faults};
+    struct tc_finding_run run = {.index = job->index,
+                                 .seeded_by = job->seeded_by,
+                                 .has_traitor = !tc_nodeset_empty(&job->traitors),
+                                 .finding = job->finding,
+                                 .faults = faults};
     if (!faults) {
         source->confirmed_of += e->has_best ? 0 : job->runs;
         return;
     }
-    if (strcmp(source->rule, job->finding.rule) != 0) { /* the circumstances of the whole run were not needed */
+    join_crashes(examiner, &run);
+    if (strcmp(source->rule, run.finding.rule) != 0) { /* the circumstances of the whole run were not needed */
         g = count_run(examiner, &run,
                       source->all.index == job->index ? source->all.seconds : examiner->hunt->result->seconds);
         e->moved_to = g ? 1 + (uint32_t)(g - examiner->hunt->result->groups) : 0;
