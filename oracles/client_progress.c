@@ -13,6 +13,7 @@
  * replicas. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "oracles/facts/answers.h"
 #include "oracles/facts/pace.h"
@@ -47,7 +48,7 @@ struct tc_oracle {
     const struct tc_oracle_env *env;
     struct tc_table *requests;
     struct tc_answers *answers; /* NULL: f + 1 answers are enough */
-    struct watch watches[WATCHES_MAX];
+    struct watch *watches;      /* room for WATCHES_MAX; NULL without `requests` */
     uint32_t watch_count;
     uint64_t seen, served, served_ns;
     bool is_ended;
@@ -60,12 +61,17 @@ static bool client_progress_init(struct tc_oracle *o)
     if (o->env->protocol_env.cluster->reads == TC_READS_QUORUM &&
         !(o->answers = tc_answers_new(o->env, &tc_oracle_client_progress)))
         return false;
-    return !o->env->has_claims || (o->requests = tc_table_new(REQUESTS_MAX, sizeof(struct request))) != NULL;
+    if (!o->env->has_claims)
+        return true;
+    o->requests = tc_table_new(REQUESTS_MAX, sizeof(struct request));
+    o->watches = malloc(WATCHES_MAX * sizeof *o->watches);
+    return o->requests && o->watches;
 }
 
 static void client_progress_release(struct tc_oracle *o)
 {
     tc_table_free(o->requests);
+    free(o->watches);
     tc_answers_free(o->answers);
 }
 

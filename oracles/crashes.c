@@ -18,6 +18,7 @@
  * does not crash is not seen. A report of AddressSanitizer ends turncoat, after it has printed the run's seed. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "oracles/facts/cause.h"
@@ -54,8 +55,19 @@ struct tc_oracle {
     uint16_t unread_node;
     uint32_t unread;           /* replicas without a readable log */
     struct tc_nodeset stopped; /* exited, halted or panicked after an injected disk error */
-    struct halt halts[TC_REPLICAS_MAX];
+    struct halt *halts;        /* one for each replica */
 };
+
+static bool crashes_init(struct tc_oracle *o)
+{
+    o->halts = calloc(o->env->protocol_env.cluster->n, sizeof *o->halts);
+    return o->halts != NULL;
+}
+
+static void crashes_release(struct tc_oracle *o)
+{
+    free(o->halts);
+}
 
 static void remember_halt(struct halt *halt, const struct tc_crash *crash)
 {
@@ -320,6 +332,8 @@ const struct tc_oracle_class tc_oracle_crashes = {
                     TC_OBS_BIT(TC_OBS_NOTE),
     .binds_wiped = true,
     .size = sizeof(struct tc_oracle),
+    .init = crashes_init,
     .observe = crashes_observe,
     .finish = crashes_finish,
+    .release = crashes_release,
 };

@@ -7,6 +7,8 @@
  * This file keeps the tracks; replica_progress_standing.c judges them, and enters the excuses of excuses.def. */
 #include "replica_progress.h"
 
+#include <stdlib.h>
+
 static bool replica_progress_init(struct tc_oracle *o)
 {
     const struct tc_protocol *protocol = o->env->protocol;
@@ -16,7 +18,13 @@ static bool replica_progress_init(struct tc_oracle *o)
         o->has_checkpoints |= protocol->rows[i].kind == TC_KIND_CHECKPOINT;
         o->has_view_changes |= protocol->rows[i].kind == TC_KIND_VIEW_CHANGE;
     }
-    return true;
+    o->replicas = calloc(count_replicas(o), sizeof *o->replicas);
+    return o->replicas != NULL;
+}
+
+static void replica_progress_release(struct tc_oracle *o)
+{
+    free(o->replicas);
 }
 
 /* A correct replica made a checkpoint at this place; TC_NEVER_NS: at an unknown one. */
@@ -280,4 +288,5 @@ const struct tc_oracle_class tc_oracle_replica_progress = {
     .tick = tc_progress_tick,
     .finish = tc_progress_finish,
     .needs_time = tc_progress_needs_time,
+    .release = replica_progress_release,
 };

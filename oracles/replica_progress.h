@@ -101,7 +101,7 @@ struct front {
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
-    struct replica replicas[TC_REPLICAS_MAX];
+    struct replica *replicas; /* n of them */
     struct front fronts[DUTY_COUNT];
     uint64_t places[TC_PHASE_COUNT]; /* of the foremost vote of each phase */
     struct tc_faults faults;         /* in force until the present observation; joining is no fault here */

@@ -22,6 +22,7 @@ struct entry {
 
 struct tc_excuses {
     size_t count;
+    bool has_periods;            /* an entry has some */
     char (*refusals)[QUOTE_MAX]; /* for each replica; they follow the entries */
     struct entry entries[];      /* TC_EXCUSE_KINDS for each replica */
 };
@@ -75,6 +76,7 @@ bool tc_excuses_rely(struct tc_excuses *ledger, uint32_t node, enum tc_excuse_ki
 {
     struct entry *entry = &ledger->entries[find_index(ledger, node, kind)];
     if (entry->is_in_force && !entry->is_relied) {
+        ledger->has_periods = true;
         if (entry->periods++ == 0)
             entry->since_ns = entry->granted_ns;
         entry->end_ns = TC_NEVER_NS;
@@ -92,6 +94,8 @@ void tc_excuses_quote_refusal(struct tc_excuses *ledger, uint32_t node, const ch
 
 bool tc_excuses_next(const struct tc_excuses *ledger, size_t *cursor, struct tc_excuse *out)
 {
+    if (!ledger->has_periods)
+        return false;
     while (*cursor < ledger->count && ledger->entries[*cursor].periods == 0)
         ++*cursor;
     if (*cursor == ledger->count)

@@ -28,6 +28,14 @@ void tc_text_add(struct tc_text *t, const char *format, ...)
     t->len += (size_t)wrote < room ? (size_t)wrote : room;
 }
 
+/* As tc_text_add with "%c", without the cost of formatting. */
+static void add_byte(struct tc_text *t, char byte)
+{
+    if (t->len + 1 < t->size)
+        t->buffer[t->len++] = byte;
+    t->buffer[t->len] = '\0';
+}
+
 void tc_text_shortened(struct tc_text *t, const char *text, size_t len_max)
 {
     assert(len_max >= strlen("…"));
@@ -209,7 +217,7 @@ void tc_text_words(struct tc_text *t, const struct tc_protocol *protocol, const 
                !(begins && words[i].word && begins_with_phrase(at, words[i].phrase)))
             i++;
         if (i == sizeof words / sizeof *words) {
-            tc_text_add(t, "%c", *at++);
+            add_byte(t, *at++);
             continue;
         }
         tc_text_add(t, "%s%s", words[i].before, words[i].word);

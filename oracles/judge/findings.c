@@ -229,7 +229,8 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
 static struct outcome weigh_subscriber(const struct tc_judge *judge, const struct subscriber *subscriber)
 {
     struct outcome outcome = {0};
-    if (tc_judge_is_blameless(judge, subscriber) || tc_judge_unjudged(judge, subscriber))
+    const bool has_found = subscriber->violations || subscriber->expected || subscriber->judgement.finding_count;
+    if (!has_found || tc_judge_is_blameless(judge, subscriber) || tc_judge_unjudged(judge, subscriber))
         return outcome;
     outcome.violated = subscriber->violations;
     outcome.expected = subscriber->expected;

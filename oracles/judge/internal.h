@@ -41,7 +41,6 @@ struct tc_judge {
     char noted[1536];       /* the first finding of each oracle that has_noted; "": none */
     uint64_t attack_end_ns; /* when the attack last could cause faults; 0: it still can, or there is none */
     uint64_t decided;       /* highest sequence number executed */
-    struct subscriber subscribers[SUBSCRIBERS_MAX];
     size_t subscriber_count;
     struct listener listeners[SUBSCRIBERS_MAX]; /* in the order of `subscribers` */
     size_t listener_count;
@@ -75,10 +74,11 @@ struct tc_judge {
     void *listener_self;
     struct tc_excuses *excuses; /* owned; the oracles of a group use those of the cluster's judge */
     struct tc_pace pace;
-    struct tc_lies lies;
     size_t check_count, aside_count, claim_count;
     char discarded[1];
     /* placed last: tc_judge_new does not zero them */
+    struct subscriber subscribers[SUBSCRIBERS_MAX];
+    struct tc_lies lies;                   /* zeroed up to `waiting` */
     struct tc_claim checks[TC_CHECKS_MAX]; /* the script's last reports */
     struct tc_claim asides[ASIDES_MAX];    /* for each waived name, the first finding that it has set aside */
     struct tc_claim claims[TC_CLAIMS_MAX]; /* as of the last summary */

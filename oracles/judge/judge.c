@@ -69,6 +69,7 @@ static int make_subscribers(struct tc_judge *judge)
             continue;
         assert(judge->subscriber_count < SUBSCRIBERS_MAX);
         struct subscriber *subscriber = &judge->subscribers[judge->subscriber_count];
+        memset(subscriber, 0, sizeof *subscriber);
         subscriber->judgement.oracle = oracle;
         judge->subscriber_count++;
         if (judge->groups && tc_judge_is_of_log(oracle))
@@ -87,7 +88,8 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
     struct tc_judge *judge = malloc(sizeof *judge);
     if (!judge)
         return NULL;
-    memset(judge, 0, offsetof(struct tc_judge, checks));
+    memset(judge, 0, offsetof(struct tc_judge, subscribers));
+    memset(&judge->lies, 0, offsetof(struct tc_lies, waiting));
     judge->config = *config;
     judge->lies.forged = config->forged;
     judge->n = config->env.cluster->n;

@@ -16,7 +16,7 @@ struct tc_lie {
     uint16_t to;
 };
 
-/* Zeroed but for `forged`. */
+/* Zeroed but for `forged`; `waiting` may be left uninitialised. */
 struct tc_lies {
     const struct tc_nodeset
         *forged;               /* the identities that turncoat has signed for so far; borrowed. NULL: not judged */

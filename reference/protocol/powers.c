@@ -230,8 +230,10 @@ uint64_t tc_powers_unit(const struct tc_power_set *set, uint32_t n)
 static uint32_t count_replicas(const struct tc_nodeset *nodes, uint32_t n)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < n; i++)
-        count += tc_nodeset_has(nodes, i);
+    for (uint32_t first = 0; first < n && first < TC_NODES_MAX; first += 64) {
+        const uint64_t word = nodes->words[first / 64];
+        count += tc_bits_count(n - first < 64 ? word & ((UINT64_C(1) << (n - first)) - 1) : word);
+    }
     return count;
 }
 
