@@ -3,6 +3,7 @@
 #include "trial_search.h"
 
 #include "proxy/net/loop.h"
+#include "proxy/session/guard.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -128,8 +129,8 @@ static int execute_run(const struct tc_hunt *hunt, struct tc_trial *trial, struc
     const struct tc_hunt_request *request = hunt->request;
     struct tc_trial_result result;
     const uint64_t began_ns = busy_ns();
-    const struct tc_trial_request run = {.seed = tc_hunt_seed(request->seed, job->next),
-                                         .index = tc_hunt_index(request, job->next)};
+    const struct tc_trial_request run = {
+        .seed = tc_hunt_seed(request->seed, job->next), .index = tc_hunt_index(request, job->next), .skips_hash = true};
     const int status = tc_trial_run(trial, &run, &result, &job->error);
     if (status < 0)
         return status;
@@ -162,10 +163,12 @@ void tc_trial_job_do(struct tc_hunt *hunt, uint32_t worker, void *shared)
 {
     struct tc_trial_job *job = shared;
     assert(job->step > 0);
+    tc_session_guard_hold();
     while (job->next < job->limit) {
         job->error.code = advance_series(hunt, job);
         if (job->error.code || job->finding_count > 0 || tc_loop_clock_ns() >= job->deadline_ns)
             break;
     }
+    tc_session_guard_release();
     job->greedy = *hunt->request->greedy;
 }

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "guard.h"
 
+#include <assert.h>
 #include <execinfo.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -39,7 +40,7 @@ static struct {
     stack_t stack_before;
     timer_t timer;
     bool is_begun, has_timer, has_looped;
-    uint32_t scale;
+    uint32_t holds, scale;
     uint64_t seed;
     sigjmp_buf back;
     void (*on_slow)(void *argument); /* of the present call */
@@ -112,17 +113,17 @@ static void start_timer(void)
         timer_settime(guard.timer, 0, &period, NULL);
 }
 
-static void begin_guard(uint32_t scale)
+void tc_session_guard_hold(void)
 {
     static char stack[STACK_BYTES];
     static bool is_prepared;
+    if (guard.holds++ > 0)
+        return;
     if (!is_prepared)
         backtrace(guard.frames, 1); /* its first call loads a library, which a handler must not do */
     is_prepared = true;
     if (__sanitizer_set_death_callback)
         __sanitizer_set_death_callback(handle_sanitizer);
-    guard.scale = scale;
-    guard.is_begun = true;
     sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, &guard.stack_before);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         /* SA_NODEFER: the jump out of a handler then leaves no signal blocked. */
@@ -133,14 +134,29 @@ static void begin_guard(uint32_t scale)
     start_timer();
 }
 
-static void end_guard(void)
+void tc_session_guard_release(void)
 {
+    assert(guard.holds > 0);
+    if (--guard.holds > 0)
+        return;
     if (guard.has_timer)
         timer_delete(guard.timer);
     for (size_t i = 0; i < SIGNAL_COUNT; i++)
         if (signals[i].number != TICK_SIGNAL) /* a last tick may still arrive */
             sigaction(signals[i].number, &guard.before[i], NULL);
     sigaltstack(&guard.stack_before, NULL);
+}
+
+static void begin_guard(uint32_t scale)
+{
+    guard.scale = scale;
+    guard.is_begun = true;
+    tc_session_guard_hold();
+}
+
+static void end_guard(void)
+{
+    tc_session_guard_release();
     guard.is_begun = false;
 }
 

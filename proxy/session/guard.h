@@ -12,6 +12,11 @@
 
 extern const struct tc_step_guard tc_session_guard;
 
+/* Keeps the guard's signal handlers and timer installed until the release, which saves each simulation in between some
+ * twenty system calls. Calls may nest. Meanwhile the simulations must run in this thread of this process. */
+void tc_session_guard_hold(void);
+void tc_session_guard_release(void);
+
 /* Sets the seed that this line names. */
 void tc_session_guard_seed(uint64_t seed);
 

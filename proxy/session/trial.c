@@ -172,7 +172,8 @@ static void record_observation(void *self, const struct tc_observation *o)
 {
     struct tc_trial *trial = self;
     const struct tc_sink *sink = &trial->request->sink;
-    mix_observation(trial, o);
+    if (!trial->request->skips_hash)
+        mix_observation(trial, o);
     if (o->kind == TC_OBS_EXECUTED && o->executed.sequence > trial->decided)
         trial->decided = o->executed.sequence;
     if (sink->observe)
@@ -228,7 +229,7 @@ static void read_result(struct tc_trial *trial, const struct tc_sim *sim, struct
     tc_session_verdict(&trial->session, 0, &out->summary);
     out->judge = trial->session.judge;
     mix_numbers(trial, out->now_ns, 0);
-    out->hash = trial->hash;
+    out->hash = trial->request->skips_hash ? 0 : trial->hash;
 }
 
 int tc_trial_run(struct tc_trial *trial, const struct tc_trial_request *request, struct tc_trial_result *out,

@@ -37,6 +37,7 @@ struct tc_trial_request {
     const struct tc_handler *(*wrap)(void *wrap_self, const struct tc_handler *handler, struct tc_ledger *ledger);
     void *wrap_self;
     struct tc_sink sink; /* also receives every observation and decision; zeroed: not needed */
+    bool skips_hash;     /* the result's `hash` is not computed, and is 0 */
 };
 
 struct tc_trial_result {

@@ -1,12 +1,14 @@
 /* A simulated replica that crashes or loops is a finding of its run, and its memory is counted and freed. */
 #define _POSIX_C_SOURCE 200809L
 #include "proxy/cluster/driver.h"
+#include "proxy/session/guard.h"
 #include "proxy/session/trial.h"
 #include "reference/pbft/protocol.h"
 #include "reference/pbft/replica.h"
 #include "reference/registry.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,6 +132,21 @@ static void a_loop_is_a_finding_and_a_wait_is_none(void **state)
     check_mistake(WAITS, NULL);
 }
 
+static void a_held_guard_serves_many_runs_and_then_restores_the_handlers(void **state)
+{
+    struct sigaction before, held, after;
+    sigaction(SIGSEGV, NULL, &before);
+    tc_session_guard_hold();
+    check_mistake(RECURSES, "SIGSEGV on ");
+    check_mistake(LOOPS, "endless loop on ");
+    check_mistake(NONE, NULL);
+    sigaction(SIGSEGV, NULL, &held);
+    tc_session_guard_release();
+    sigaction(SIGSEGV, NULL, &after);
+    assert_true(held.sa_handler != before.sa_handler);
+    assert_true(after.sa_handler == before.sa_handler);
+}
+
 static void the_heap_counts_what_is_not_freed(void **state)
 {
     static void *blocks[1000];
@@ -155,6 +172,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crash_is_a_finding_that_repeats),
         cmocka_unit_test(a_loop_is_a_finding_and_a_wait_is_none),
+        cmocka_unit_test(a_held_guard_serves_many_runs_and_then_restores_the_handlers),
         cmocka_unit_test(the_heap_counts_what_is_not_freed),
     };
     return cmocka_run_group_tests(tests, add_protocol, NULL);
