@@ -5,6 +5,7 @@
  * begin at `floor` or above, and return the position of the first byte written. One below `floor` (also NULL) means
  * that there is no room, or that something is not plain; HEAD_MAX bytes lie below, so that tags need no check. */
 #include "fields_alloc.h"
+#include "wire.pb-c.h"
 
 #include <string.h>
 
@@ -114,11 +115,36 @@ static inline uint8_t *put_list(uint8_t *at, uint8_t *floor, const ProtobufCFiel
     return at < floor ? NULL : put_tag(put_varint(at, (size_t)(end - at)), field->id, DELIMITED);
 }
 
+static inline uint8_t *put_bytes(uint8_t *at, uint8_t *floor, uint32_t id, ProtobufCBinaryData bytes)
+{
+    return at >= floor && bytes.len > 0 ? put_payload(at, floor, id, bytes.data, bytes.len) : at;
+}
+
+static inline uint8_t *put_number(uint8_t *at, uint8_t *floor, uint32_t id, uint64_t number)
+{
+    return at >= floor && number > 0 ? put_tag(put_varint(at, number), id, VARINT) : at;
+}
+
+/* Half of all messages are envelopes: their fields are written without their descriptors. A field that is added to
+ * wire.proto needs a line here. */
+static uint8_t *put_envelope(uint8_t *at, uint8_t *floor, const Wire__Envelope *envelope)
+{
+    if (envelope->n_requests > 0)
+        at = put_list(at, floor, &wire__envelope__descriptor.fields[6 - 1], &envelope->base);
+    at = put_bytes(at, floor, 5, envelope->macs);
+    at = put_bytes(at, floor, 4, envelope->signature);
+    at = put_bytes(at, floor, 3, envelope->body);
+    at = put_number(at, floor, 2, envelope->sender);
+    return put_number(at, floor, 1, envelope->type);
+}
+
 /* Most fields of most messages are empty, and nothing is written for them. */
 static uint8_t *put_message(uint8_t *at, uint8_t *floor, const ProtobufCMessage *message)
 {
     if (message->n_unknown_fields > 0)
         return NULL;
+    if (message->descriptor == &wire__envelope__descriptor)
+        return put_envelope(at, floor, (const Wire__Envelope *)message);
     for (unsigned left = message->descriptor->n_fields; left > 0 && at >= floor; left--) {
         const ProtobufCFieldDescriptor *field = &message->descriptor->fields[left - 1];
         const void *from = (const uint8_t *)message + field->offset;
@@ -131,8 +157,8 @@ static uint8_t *put_message(uint8_t *at, uint8_t *floor, const ProtobufCMessage 
             at = is_empty(field, from) ? at : put_element(at, floor, field, from);
         else if (!get_number(field->type, from, &number))
             return NULL;
-        else if (number > 0)
-            at = put_tag(put_varint(at, number), field->id, VARINT);
+        else
+            at = put_number(at, floor, field->id, number);
     }
     return at;
 }

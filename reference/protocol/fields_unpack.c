@@ -3,6 +3,7 @@
  * valid. */
 #include "fields_alloc.h"
 #include "fields_read.h"
+#include "wire.pb-c.h"
 #include <string.h>
 
 #define VARINT_MAX 9 /* bytes; longer ones are left to protobuf-c */
@@ -105,7 +106,7 @@ static inline const uint8_t *read_number(const uint8_t *at, const uint8_t *end, 
     return at;
 }
 
-static bool copy_text(struct tc_slice bytes, struct tc_arena *arena, char **into)
+static __attribute__((noinline)) bool copy_text(struct tc_slice bytes, struct tc_arena *arena, char **into)
 {
     *into = tc_arena_alloc(arena, bytes.len + 1);
     if (!*into)
@@ -145,8 +146,8 @@ static uint8_t *make_list(const ProtobufCFieldDescriptor *field, size_t count, c
 }
 
 /* Numbers packed into one field: as many as there are bytes that end one. */
-static bool store_packed(const ProtobufCFieldDescriptor *field, struct tc_slice bytes, const struct maker *maker,
-                         ProtobufCMessage *message)
+static __attribute__((noinline)) bool store_packed(const ProtobufCFieldDescriptor *field, struct tc_slice bytes,
+                                                   const struct maker *maker, ProtobufCMessage *message)
 {
     const uint8_t *at = bytes.data, *end = bytes.len > 0 ? at + bytes.len : at;
     size_t count = 0;
@@ -160,10 +161,12 @@ static bool store_packed(const ProtobufCFieldDescriptor *field, struct tc_slice 
 }
 
 /* Reads a list with adjacent elements; `at` is after the tag of the first. */
-static const uint8_t *read_list(const ProtobufCFieldDescriptor *field, uint64_t tag, const uint8_t *at,
-                                const uint8_t *end, const struct maker *maker, unsigned left, ProtobufCMessage *message)
+static __attribute__((noinline)) const uint8_t *read_list(const ProtobufCFieldDescriptor *field, uint64_t tag,
+                                                          const uint8_t *at, const uint8_t *end,
+                                                          const struct maker *maker, unsigned left,
+                                                          ProtobufCMessage *message)
 {
-    struct tc_slice element;
+    struct tc_slice element = {NULL, 0};
     uint64_t next = tag;
     size_t count = 0;
     for (const uint8_t *look = at; look && next == tag; count++) {
@@ -211,6 +214,37 @@ static inline const uint8_t *read_field(const ProtobufCFieldDescriptor *field, u
     return at && store_payload(field, bytes, maker, left, into) ? at : NULL;
 }
 
+/* Reads the field with this tag of one byte, if it is next and has some bytes. */
+static inline const uint8_t *take_bytes(const uint8_t *at, const uint8_t *end, uint8_t tag, ProtobufCBinaryData *into)
+{
+    struct tc_slice bytes;
+    const uint8_t *next = at < end && *at == tag ? read_bytes(at + 1, end, &bytes) : NULL;
+    if (!next || bytes.len == 0)
+        return at;
+    *into = (ProtobufCBinaryData){bytes.len, (uint8_t *)(uintptr_t)bytes.data};
+    return next;
+}
+
+static inline const uint8_t *take_number(const uint8_t *at, const uint8_t *end, uint8_t tag, uint32_t *into)
+{
+    uint64_t value;
+    const uint8_t *next = at < end && *at == tag ? read_varint(at + 1, end, VARINT_MAX_32, &value) : NULL;
+    if (!next)
+        return at;
+    *into = (uint32_t)value;
+    return next;
+}
+
+/* Half of all messages are envelopes. Reads the fields that they usually begin with, without their descriptors, and
+ * returns the position of the first other one. */
+static inline const uint8_t *read_envelope_head(const uint8_t *at, const uint8_t *end, Wire__Envelope *envelope)
+{
+    at = take_number(at, end, 1 << 3 | PROTOBUF_C_WIRE_TYPE_VARINT, &envelope->type);
+    at = take_number(at, end, 2 << 3 | PROTOBUF_C_WIRE_TYPE_VARINT, &envelope->sender);
+    at = take_bytes(at, end, 3 << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED, &envelope->body);
+    return take_bytes(at, end, 4 << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED, &envelope->signature);
+}
+
 /* False if the message is not plain, malformed, nested too deep or too large; the slower reader then tells which. */
 static bool unpack_plain(const ProtobufCMessageDescriptor *descriptor, struct tc_slice bytes, const struct maker *maker,
                          unsigned left, ProtobufCMessage **out)
@@ -221,6 +255,8 @@ static bool unpack_plain(const ProtobufCMessageDescriptor *descriptor, struct tc
     ProtobufCMessage *message = tc_fields_make(descriptor, maker->arena);
     if (!message)
         return false;
+    if (descriptor == &wire__envelope__descriptor && maker->borrows)
+        at = read_envelope_head(at, end, (Wire__Envelope *)message);
     while (at < end) {
         uint64_t tag;
         at = read_varint(at, end, VARINT_MAX_32, &tag);
