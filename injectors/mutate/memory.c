@@ -9,10 +9,9 @@
 
 #define RECENT  32  /* the copies of a broadcast arrive among at most this many messages */
 #define BUCKETS 256 /* hash buckets by key: each links its messages from the newest to the oldest */
-#define FRAME_FIRST                                                                                                    \
-    512 /* bytes of a slot's first buffer; a larger one doubles, and the previous one stays allocated                  \
-         */
-#define ARENA_MAX (2 * (size_t)TC_MEMORY_MAX * TC_MEMORY_FRAME_MAX)
+/* Bytes of a slot's first buffer. A larger one doubles, and the previous one stays allocated. */
+#define FRAME_FIRST 128
+#define ARENA_MAX   (2 * (size_t)TC_MEMORY_MAX * TC_MEMORY_FRAME_MAX)
 
 struct tc_memory {
     uint64_t newest[BUCKETS];      /* number of the newest item; 0: none */

@@ -132,22 +132,19 @@ static uint32_t hash_occurrence(const struct tc_message *m, uint64_t tag)
     return at % TC_OCCURRENCE_SETS;
 }
 
-/* The set at this index, zeroed on first use, because most of the table is never used. */
-static struct tc_occurrence *get_occurrence_set(struct tc_engine *e, uint32_t place)
+/* The entry with this tag in the set of `place`, else a free one, else the least recently used one. A set is zeroed on
+ * first use, because most of the table is never used. */
+static inline struct tc_occurrence *find_occurrence(struct tc_engine *e, uint32_t place, uint64_t tag, uint32_t stamp)
 {
-    const uint32_t set = place & (e->occurrence_sets - 1);
-    struct tc_occurrence *entries = &e->occurrences[(size_t)set * TC_OCCURRENCE_WAYS];
-    uint64_t *word = &e->occurrence_begun[set / 64];
-    if (!(*word >> set % 64 & 1)) {
-        *word |= UINT64_C(1) << set % 64;
-        memset(entries, 0, TC_OCCURRENCE_WAYS * sizeof *entries);
+    const uint32_t index = place & (e->occurrence_sets - 1);
+    struct tc_occurrence *set = &e->occurrences[(size_t)index * TC_OCCURRENCE_WAYS];
+    uint64_t *word = &e->occurrence_begun[index / 64];
+    if (!(*word >> index % 64 & 1)) {
+        *word |= UINT64_C(1) << index % 64;
+        for (size_t i = 0; i < TC_OCCURRENCE_WAYS; i++)
+            set[i].tag = 0;
+        return set;
     }
-    return entries;
-}
-
-/* The entry with this tag, else a free one, else the least recently used one. */
-static inline struct tc_occurrence *find_occurrence(struct tc_occurrence *set, uint64_t tag, uint32_t stamp)
-{
     for (size_t i = 0; i < TC_OCCURRENCE_WAYS; i++)
         if (set[i].tag == tag || set[i].tag == 0)
             return &set[i];
@@ -173,7 +170,7 @@ static uint32_t choose_occurrence_sets_max(const struct tc_engine *e)
 static void move_occurrences(struct tc_engine *e, const struct tc_occurrence *set)
 {
     for (size_t i = 0; i < TC_OCCURRENCE_WAYS && set[i].tag != 0; i++)
-        *find_occurrence(get_occurrence_set(e, set[i].place), set[i].tag, e->occurrence_stamp) = set[i];
+        *find_occurrence(e, set[i].place, set[i].tag, e->occurrence_stamp) = set[i];
 }
 
 /* Creates the table, or doubles it and copies the old entries. False: it has its maximum size, or no memory is left
@@ -187,7 +184,7 @@ static bool grow_occurrences(struct tc_engine *e)
     else if (old_sets >= e->occurrence_sets_max)
         return false;
     struct tc_occurrence *old = e->occurrences;
-    struct tc_occurrence *grown = malloc((size_t)sets * TC_OCCURRENCE_WAYS * sizeof *grown);
+    struct tc_occurrence *grown = aligned_alloc(64, (size_t)sets * TC_OCCURRENCE_WAYS * sizeof *grown);
     uint64_t begun[TC_OCCURRENCE_SETS / 64];
     if (!grown)
         return false;
@@ -214,14 +211,14 @@ uint32_t tc_engine_occurrence(struct tc_engine *e, const struct tc_message *m, u
     uint64_t link = (salt << 16 | (uint64_t)m->from) << 16 | m->to;
     uint64_t tag = (m->key ^ (link + 1) * UINT64_C(0xd6e8feb86659fd93)) | 1;
     const uint32_t place = hash_occurrence(m, tag), stamp = ++e->occurrence_stamp;
-    struct tc_occurrence *entry = find_occurrence(get_occurrence_set(e, place), tag, stamp);
+    struct tc_occurrence *entry = find_occurrence(e, place, tag, stamp);
     if (entry->tag == tag) {
         entry->stamp = stamp;
         entry->count += entry->count < TC_OCCURRENCE_COUNT_MAX;
         return entry->count;
     }
     while (entry->tag != 0 && e->occurrence_sets < e->occurrence_sets_max && grow_occurrences(e))
-        entry = find_occurrence(get_occurrence_set(e, place), tag, stamp);
+        entry = find_occurrence(e, place, tag, stamp);
     *entry = (struct tc_occurrence){.tag = tag, .place = place, .stamp = stamp};
     return 0;
 }

@@ -182,7 +182,7 @@ void tc_pbft_record_snapshot(struct pbft *r)
             add_slot_records(r, &list, slot);
     }
     size_t state_size = pbft__state__get_packed_size(&state), size = 1 + 8 + 1 + 4 + state_size + 4 + list.bytes;
-    uint8_t *bytes = tc_replica_scratch(&r->base, size), *packed = tc_replica_scratch(&r->base, state_size);
+    uint8_t *bytes = tc_replica_scratch_bytes(&r->base, size), *packed = tc_replica_scratch_bytes(&r->base, state_size);
     if (!bytes || !packed)
         return;
     pbft__state__pack(&state, packed);

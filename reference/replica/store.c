@@ -349,26 +349,30 @@ static int compare_keys(const void *left, const void *right)
     return order != 0 ? order : (a->key_len > b->key_len) - (a->key_len < b->key_len);
 }
 
+/* The lowest number from `number` on for which find_client finds one; TC_NODES_MAX: none. */
+static uint32_t find_next_client(const struct tc_store *store, uint32_t number)
+{
+    while (number < TC_NODES_MAX && !find_client(store, number))
+        number += store->clients[number / CLIENT_PAGE] ? 1 : CLIENT_PAGE - number % CLIENT_PAGE;
+    return number;
+}
+
 static size_t snapshot_size(const struct tc_store *store)
 {
     size_t size = 8 + 8 + 4 + store->bytes + 4;
-    for (uint32_t i = 0; i < TC_NODES_MAX; i++) {
-        const struct client *client = find_client(store, i);
-        size += client ? 2 + 8 + 4 + client->result_len : 0;
-    }
+    for (uint32_t i = find_next_client(store, 0); i < TC_NODES_MAX; i = find_next_client(store, i + 1))
+        size += 2 + 8 + 4 + find_client(store, i)->result_len;
     return size;
 }
 
 static void save_clients(const struct tc_store *store, struct tc_writer *writer)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < TC_NODES_MAX; i++)
-        count += find_client(store, i) != NULL;
+    for (uint32_t i = find_next_client(store, 0); i < TC_NODES_MAX; i = find_next_client(store, i + 1))
+        count++;
     tc_writer_u32(writer, count);
-    for (uint32_t i = 0; i < TC_NODES_MAX; i++) {
+    for (uint32_t i = find_next_client(store, 0); i < TC_NODES_MAX; i = find_next_client(store, i + 1)) {
         const struct client *client = find_client(store, i);
-        if (!client)
-            continue;
         tc_writer_u16(writer, (uint16_t)i);
         tc_writer_u64(writer, client->timestamp);
         tc_writer_u32(writer, client->result_len);
