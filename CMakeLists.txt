@@ -125,6 +125,8 @@ function(tc_folder folder)
   add_library(${name} STATIC ${sources})
   target_link_libraries(${name} PUBLIC ${uses} ${FOLDER_LIBS})
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  # Position-independent code alone forbids gcc to inline a file's own exported functions.
+  target_compile_options(${name} PRIVATE -fno-semantic-interposition)
 endfunction()
 
 tc_folder(proxy/base CORE LIBS m)
