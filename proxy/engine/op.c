@@ -307,6 +307,9 @@ static void run_node_op(struct tc_engine *e, const struct tc_op *op)
         tc_engine_resolve(e, &d);
         return;
     }
+    /* A process that was started in this step is not reported yet, but another start ends it. */
+    if (is_start(op->verb) && tc_nodeset_has(&e->restarting, op->node) && tc_nodeset_has(&e->exited, op->node))
+        tc_nodeset_add(&e->exit_asked, op->node);
     if (op->verb == TC_JOIN && !tc_engine_is_late(e, op->node)) {
         act_on_node(e, op->node, TC_WIPE);
         tc_engine_erase_disk(e, op->node, TC_JOIN);
