@@ -52,37 +52,28 @@ static uint64_t get_real_ns(const struct tc_run *run)
     return run->world->real_ns ? run->world->real_ns(run) : 0;
 }
 
-/* NULL: nothing keeps the attack from beginning again. */
-static const char *find_obstacle(const struct tc_run *run)
+static bool is_asked(const struct tc_run *run)
 {
-    if (!run->again.is_after)
-        return "the attack could not begin again, because the run has no phase after it: set --after";
-    if (run->again.earlier.count == TC_EARLIER_ATTACKS_MAX)
-        return "the attack could not begin again, because it has done so as often as a run allows";
-    if (!is_whole(run))
-        return "the attack could not begin again, because a replica was still faulty or behind";
-    return NULL;
+    return run->session.script && tc_script_begins_again(run->session.script) &&
+           !(run->session.judge && tc_judge_must_stop(run->session.judge));
 }
 
 bool tc_run_again_must_wait(struct tc_run *run, uint64_t now_ns)
 {
     const struct tc_run_request *request = run->request;
     struct tc_run_again *again = &run->again;
-    struct tc_judge *judge = run->session.judge;
     if (request->replay) {
         again->is_due = request->lengths && again->earlier.count < request->lengths->earlier.count;
         return false;
     }
-    if (!run->session.script || !tc_script_begins_again(run->session.script) || (judge && tc_judge_must_stop(judge)))
+    if (!again->is_after || !is_asked(run))
         return false;
-    if (again->is_after && !is_whole(run) && may_become_whole(run, now_ns)) {
-        again->has_waited = true;
-        return true;
+    if (!is_whole(run)) {
+        again->has_waited |= may_become_whole(run, now_ns);
+        return may_become_whole(run, now_ns);
     }
-    const char *obstacle = find_obstacle(run);
-    again->is_due = !obstacle && (request->attacks_real_ns == 0 || get_real_ns(run) < request->attacks_real_ns);
-    if (obstacle && judge && request->attacks_real_ns == 0)
-        tc_judge_unsure(judge, obstacle);
+    again->is_due = again->earlier.count < TC_EARLIER_ATTACKS_MAX &&
+                    (request->attacks_real_ns == 0 || get_real_ns(run) < request->attacks_real_ns);
     return false;
 }
 
@@ -101,4 +92,14 @@ bool tc_run_again_begin(struct tc_run *run)
     again->began_real_ns = get_real_ns(run);
     tc_run_outcome_begin_again(run, again->began_real_ns);
     return true;
+}
+
+void tc_run_again_end(struct tc_run *run)
+{
+    if (!run->session.judge || run->request->attacks_real_ns > 0 || !is_asked(run))
+        return;
+    tc_judge_unsure(run->session.judge,
+                    run->again.earlier.count == TC_EARLIER_ATTACKS_MAX
+                        ? "the attack could not begin again, because it has done so as often as a run allows"
+                        : "the attack could not begin again, because the cluster was not seen to recover from it");
 }

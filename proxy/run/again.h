@@ -23,12 +23,15 @@ struct tc_run_again {
 void tc_run_again_observe(struct tc_run *run, const struct tc_observation *observation);
 
 /* Call it when the claims of the phase after the attack are settled. True: that phase must go on, because the cluster
- * is not yet whole. False: the phase ends, and `is_due` tells whether the attack begins again. If the script asked for
- * that in vain, the run becomes inconclusive, unless the request has `attacks_real_ns`. */
+ * is not yet whole. False: the phase ends, and `is_due` tells whether the attack begins again. */
 bool tc_run_again_must_wait(struct tc_run *run, uint64_t now_ns);
 
 /* Call it when the phase after the attack has ended. True: the attack begins again, and the lengths of the phases count
  * from zero. */
 bool tc_run_again_begin(struct tc_run *run);
+
+/* Call it before the judge finishes. If the script has asked in vain to begin again, the run becomes inconclusive,
+ * unless the request has `attacks_real_ns`. */
+void tc_run_again_end(struct tc_run *run);
 
 #endif

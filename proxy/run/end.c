@@ -189,6 +189,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     memset(&summary, 0, sizeof summary);
     uint64_t now_ns = run->world->now_ns(run);
     const char *assumed = tc_run_unread_end(&run->checks, now_ns, unread);
+    tc_run_again_end(run);
     tc_session_finish(&run->session, now_ns);
     int threshold_error = judge_thresholds(run, &input, &missed, &err);
     if (threshold_error < 0 && ended == 0) {
