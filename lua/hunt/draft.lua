@@ -52,8 +52,7 @@ end
 ---@field cast Cast
 ---@field faults table[]
 ---@field surveyed SentType[] all that the hunt's surveys saw
----@field had integer[] see pairs.lua
----@field cuts_power boolean the run is one of those that cut the power
+---@field life Life in which the run takes place
 ---@field able table<string, boolean> the kinds of fault that the cluster can have
 local Draft = { kinds = kinds }
 Draft.__index = Draft

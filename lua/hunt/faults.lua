@@ -4,7 +4,7 @@
 --
 --   draw(c, r, cast)            Returns the keys of a new fault. `r` is from random.lua, and `cast` from draft.lua.
 --   begin(c, f), finish(c, f)   Begin and end the fault `f`. They set f._acted if the fault had an effect.
---   message(c, f, m)            Returns the action for a message that the fault matches.
+--   message(c, f, m)            Returns the action for a message that the fault matches, or true if it has acted and lets it pass.
 --   see(c, f, m)                Receives every message until the fault is over.
 --   can(c)                      Returns true, or nil and the reason why the cluster cannot have this fault.
 --   needs, keys                 The required keys with their types, and the optional keys.

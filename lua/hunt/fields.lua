@@ -146,7 +146,9 @@ local function draw_change(r, part)
 end
 
 ---The first `truth` lies of a fault are followed by the true message: a receiver may refuse a lie, and yet keep a part of it.
-local function tell(f, m, lie, why)
+---An `extra` lie is sent before the message, which further faults may still change.
+local function tell(c, f, m, lie, why)
+  if f.extra then return pcall(c.send, c, lie, { from = f.by, to = m.to }) or nil end
   f._told = (f._told or 0) + 1
   if f._told <= (f.truth or 0) then return replace(lie, m, why .. ", then the truth") end
   return replace(lie, why)
@@ -161,14 +163,14 @@ end
 fields.set = {
   lies    = true,
   weight  = 3,
-  keys    = { "field", "value", "add", "size", "times", "absent", "rehash", "truth" },
+  keys    = { "field", "value", "add", "size", "times", "absent", "rehash", "truth", "extra" },
   can     = has_fields,
   draw    = draw_lie,
   see     = note_type,
   message = function(c, f, m)
     local lie
     if f.field then lie = alter(c, f, m, f) else lie = choose(c, f, m, draw_change, alter) end
-    return lie and tell(f, m, lie, "another " .. f.field) or nil
+    return lie and tell(c, f, m, lie, "another " .. f.field) or nil
   end,
 }
 
@@ -218,7 +220,7 @@ fields.splice = {
     else
       lie = choose(c, f, m, function(r, part) return draw_source(r, part, f, m) end, splice)
     end
-    return lie and tell(f, m, lie, "an earlier " .. f.field) or nil
+    return lie and tell(c, f, m, lie, "an earlier " .. f.field) or nil
   end,
 }
 

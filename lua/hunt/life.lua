@@ -5,10 +5,10 @@
 -- next life (proxy/hunt/schedule_queue.h).
 
 local strategies, operations, kinds = schedule.use "strategies", schedule.use "operations", schedule.use "draft".kinds
+local roles = schedule.use "roles"
 
 local RUNS_MAX = 20     -- a finding that needs its whole life is shrunk from all of them
 local TEXT_MAX = 16000  -- bytes of faults after which no further run is drawn
-local REPLICA_KEYS = { by = true, node = true, from = true, to = true, except = true, sees = true }
 
 ---One run that the hunt offers.
 ---@class OfferedRun
@@ -20,6 +20,7 @@ local REPLICA_KEYS = { by = true, node = true, from = true, to = true, except = 
 
 ---@class Draw
 ---@field runs OfferedRun[]? nil: the run is a survey
+---@field seed integer? the same for all lives of a hunt
 ---@field had integer[]? see pairs.lua
 ---@field sent SentType[]?
 ---@field setting integer? of a survey
@@ -35,7 +36,8 @@ local REPLICA_KEYS = { by = true, node = true, from = true, to = true, except = 
 ---@field bytes integer of their faults
 ---@field traitor integer?
 ---@field leaders integer[]? of the next n views, when the present run began
----@field first_leaders integer[]? the same for the first run
+---@field first_leaders integer[] the same for the first run
+---@field names table<integer, integer> for each replica of a fresh cluster, the one that has its role now
 local Life = {}
 Life.__index = Life
 
@@ -117,42 +119,17 @@ function Life:take(place, d)
   return d
 end
 
----Notes who leads the next views. Call it when a run begins.
+---Call it when a run begins.
 ---@param c table the context
 function Life:note_leaders(c)
-  self.leaders = {}
-  for ahead = 0, c.n - 1 do self.leaders[ahead + 1] = c:leader(c.view + ahead) end
-  self.first_leaders = self.first_leaders or self.leaders
-end
-
-local function rename(value, names)
-  if type(value) ~= "table" then return names[value] or value end
-  local list = {}
-  for at, id in ipairs(value) do list[at] = names[id] or id end
-  return list
-end
-
-local function rename_replicas(f, names)
-  local copy = {}
-  for key, value in pairs(f) do
-    local is_event = (key == "at" or key == "ends") and type(value) == "table"
-    copy[key] = REPLICA_KEYS[key] and rename(value, names) or is_event and rename_replicas(value, names) or value
-  end
-  return copy
+  self.leaders = roles.list(c)
 end
 
 ---Faults of the present run, for a fresh cluster: each replica is replaced by the one that had its role when the life began.
 ---@param faults table[]
----@return table[]? faults nil if leaders do not simply take turns
+---@return table[]
 function Life:adapt(faults)
-  local names, is_named, adapted = {}, {}, {}
-  for ahead, id in ipairs(self.leaders) do
-    local first = self.first_leaders[ahead]
-    if names[id] or is_named[first] then return nil end
-    names[id], is_named[first] = first, true
-  end
-  for at, f in ipairs(faults) do adapted[at] = rename_replicas(f, names) end
-  return adapted
+  return roles.rename(faults, roles.match(self.leaders, self.first_leaders))
 end
 
 ---@param c table the context
@@ -161,7 +138,7 @@ end
 ---@return Draft first its first run
 function Life.begin(c, draw)
   local life = setmetatable({ draw = draw, able = strategies.list_able(c), is_done = {}, ranks = {}, count = 0, bytes = 0,
-                              cuts_power = cuts_power(draw.runs[1]) }, Life)
+                              cuts_power = cuts_power(draw.runs[1]), first_leaders = roles.list(c), names = {} }, Life)
   return life, life:take(1, strategies.draw(c, life, draw.runs[1]))
 end
 
@@ -170,6 +147,7 @@ end
 ---@return Draft? next nil if the life is over
 ---@return integer? place of that run in the offer
 function Life:go_on(c)
+  self.names = has_rotating_leader(self.draw.sent) and {} or roles.match(self.first_leaders, roles.list(c))
   for wanted = self.traitor and 2 or 0, self.is_over and -1 or 3 do
     for place, offered in ipairs(self.draw.runs) do
       local is_open = not self.is_done[place] and (self.ranks[place] or wanted) == wanted

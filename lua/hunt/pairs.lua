@@ -69,22 +69,22 @@ local function find_divisor(a, b)
   return b == 0 and a or find_divisor(b, a % b)
 end
 
----Adds the faults for a pair. The turns go through all pairs in steps that mix kinds and events, and pass over those in d.had.
+---Adds the faults for a pair. The turns go through all pairs in steps that mix kinds and events, and pass over those that were had.
 ---Those that cut the power have turns of their own.
 ---@param d Draft
 ---@param turn integer from 0
 ---@return boolean has_added false if it has had all
 function meetings.draw(d, turn)
   local list, is_had, open = meetings.list(d), {}, {}
-  for _, number in ipairs(d.had) do is_had[number] = true end
+  for _, number in ipairs(d.life.draw.had or {}) do is_had[number] = true end
   for number = 0, list.count - 1 do
-    local is_due = not is_had[number] and (kinds[list.kinds[number % #list.kinds + 1]].cuts_power or false) == d.cuts_power
+    local is_due = not is_had[number] and (kinds[list.kinds[number % #list.kinds + 1]].cuts_power or false) == d.life.cuts_power
     open[#open + 1] = is_due and number or nil
   end
   if #open == 0 then return false end
   local step = #open * 618 // 1000
   while find_divisor(#open, step) ~= 1 do step = step + 1 end
-  local number = open[(turn + 1) * step % #open + 1]
+  local number = open[(d.life.draw.seed + turn * step) % #open + 1]
   local name, at = list.kinds[number % #list.kinds + 1], list.events[number // #list.kinds + 1]
   provoke(d, name_event(at), kinds[name].lies and d.cast.traitor or nil)
   local f = d:add(name)

@@ -152,7 +152,7 @@ local function make_handler(c, run, f)
   local function apply(c, m)
     local verdict = is_affected(run, f, m) and f._kind.message(c, f, m) or nil
     if verdict then f._acted, f._left, f._busy = true, f._left and f._left - 1, run.decisions end
-    return verdict
+    return verdict ~= true and verdict or nil
   end
   return f.by_signer and c.gossips and by_signer(apply) or apply
 end
@@ -410,6 +410,7 @@ return function(name, declared, where)
     on_message = function(c, m) return handle_message(c, run, m) end,
     on_end     = function(c) end_run(c, run, course) end,
     on_decide  = function(c, e)
+      if run.is_brief and e.first then run.sequence = run.sequence or e.sequence - 1 end -- a traitor may always be the first
       if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
       run.sequence = e.sequence
       if run.is_dag and c.now < run.batch_ends then return end -- a DAG orders many units at once

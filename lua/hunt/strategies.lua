@@ -157,7 +157,7 @@ end
 function hunt.draw(c, life, offered)
   local strategy = assert(strategies[offered.strategy], "unknown strategy")
   local d = Draft.new(c, new_random(offered.seed), life.able, life.traitor)
-  d.surveyed, d.had, d.cuts_power = life.draw.sent or {}, life.draw.had or {}, life.cuts_power
+  d.surveyed, d.life = life.draw.sent or {}, life
   d.cast.sent = sweep.select_usual(d.surveyed)
   local incident = strategies.operations.foresee(offered)
   local is_planned = incident and strategies.operations.add(d, incident) or strategy.plan and strategy.plan(d, offered.run)

@@ -16,6 +16,7 @@ local surveys = {}
 local LOOKS = 8         -- messages of a type whose fields are listed
 local KNOWN_LOOKS = 120 -- of a type that the first survey has seen, and that may have further fields now
 local RECEIVERS = 3     -- of a type
+local SENDERS = 8       -- likewise
 local TEXT_MAX = 12000  -- bytes of a survey's list, which each later run has to read
 local SLOTS_MAX = 4     -- that the last setting disturbs
 
@@ -47,8 +48,8 @@ surveys.SETTINGS = {
 ---@field type string
 ---@field setting integer? of SETTINGS; nil: it is sent without faults
 ---@field by integer? a sender that may be a traitor
+---@field senders integer[] the first of all replicas that sent it
 ---@field to integer[] some of its receivers
----@field leads boolean? only a leader sends it
 ---@field rotates boolean? several leaders sent it without any fault
 
 ---By type: the set of paths that the survey without faults has listed.
@@ -116,9 +117,10 @@ local function choose_sender(c, row, senders)
 end
 
 local function describe_row(c, survey, row, senders)
-  local has_several = next(row.links, (next(row.links))) ~= nil
+  local all = {}
+  for id in pairs(row.links) do all[#all + 1] = #all < SENDERS and id or nil end
   local entry = { type = row.type, setting = survey.setting, by = c.f > 0 and choose_sender(c, row, senders) or nil, to = {},
-                  leads = row.is_leading or nil, rotates = row.is_leading and has_several and not survey.setting or nil }
+                  senders = all, rotates = row.is_leading and #all > 1 and not survey.setting or nil }
   for _, id in ipairs(entry.by and c.replicas or {}) do
     if row.links[entry.by][id] and #entry.to < RECEIVERS then table.insert(entry.to, id) end
   end
@@ -137,7 +139,7 @@ function surveys.list(c, survey)
   end
   for _, is_leading in ipairs { true, false } do -- few replicas lead
     for _, row in ipairs(survey.rows) do
-      if row.is_leading == is_leading and fits(row.type, 180) then
+      if row.is_leading == is_leading and fits(row.type, 220) then
         table.insert(sent, describe_row(c, survey, row, senders))
         unlisted = unlisted - 1 + (sent[#sent].by and #row.paths or 0)
       end

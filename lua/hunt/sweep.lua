@@ -8,7 +8,7 @@
 --
 -- Fields that no survey saw, or only a survey with a finding, are left to random changes.
 
-local fields, surveys = schedule.use "fields", schedule.use "survey"
+local fields, surveys, roles = schedule.use "fields", schedule.use "survey", schedule.use "roles"
 
 local sweep = {}
 
@@ -34,22 +34,32 @@ local RELATED = {
   { list = { size = 0 }, is_lasting = true },
   { number = { add = 1 }, is_lasting = true, needs_namesake = true },
 }
+-- A recovery has few messages with many fields. So these are first changed in bulk: a receiver gets many false copies in place of one
+-- message. That tests them all unless it heeds only the first copy, or closes the connection.
+local IN_BULK = { { number = { add = 1 }, bytes = { add = 1 }, list = { size = -1 }, last = { add = 1 }, is_bulk = true } }
+for _, at in ipairs { 1, 3, 5 } do
+  IN_BULK[#IN_BULK + 1] = { is_bulk = true }
+  for _, sort in ipairs(SORTS) do IN_BULK[#IN_BULK][sort] = ROUNDS[at][sort] end
+end
 -- The parts of the sweep take turns. When one is complete, the others get its runs.
-local PARTS = { { rounds = ROUNDS }, { rounds = RELATED }, { rounds = ROUNDS, needs_setting = true } }
--- Of PERIOD runs, these belong to the sweep. None meets the attacks on the first slot (proxy/hunt/schedule_job.c).
-local PERIOD, TURNS = 8, { [0] = 0, [2] = 1, [4] = 2 }
+local PARTS = { { rounds = ROUNDS }, { rounds = RELATED }, { rounds = IN_BULK, needs_setting = true },
+                { rounds = ROUNDS, needs_setting = true, follows = 3 } }
+-- Of PERIOD runs, these SHARE belong to the sweep. None meets the attacks on the first slot (proxy/hunt/schedule_job.c).
+local PERIOD, SHARE, TURNS = 8, 3, { [0] = 0, [2] = 1, [4] = 2 }
 
 ---Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a type, or only one
----that lasts. Returns the run's number.
-local function place(runs, first, lie, is_lasting)
-  local entry = lie.entry
+---that lasts, or any number in bulk. Returns the run's number.
+local function place(runs, first, lie, round)
+  local entry, is_lasting = lie.entry, round.is_lasting
   for at = first, #runs + 1 do
-    local run = runs[at] or { by = entry.by, setting = entry.setting, is_lasting = is_lasting, taken = {} }
+    local run = runs[at] or { by = entry.by, setting = entry.setting, is_lasting = is_lasting, is_bulk = round.is_bulk, taken = {} }
     runs[at] = run
-    for turn = 1, run.by == entry.by and run.setting == entry.setting and #run < AT_ONCE and #entry.to or 0 do
+    local is_alike = run.by == entry.by and run.setting == entry.setting and run.is_lasting == is_lasting
+    for turn = 1, is_alike and #run < AT_ONCE and #entry.to or 0 do
       lie.to = entry.to[(#run + turn) % #entry.to + 1]
       local link = is_lasting and not entry.setting and lie.to or lie.to .. " " .. entry.type
-      if not run.taken[link] then
+      if not run.taken[link] or round.is_bulk then
+        lie.is_extra = run.taken[link]
         run.taken[link], run[#run + 1] = true, lie
         return at
       end
@@ -70,11 +80,11 @@ end
 local function plan_part(rounds, entries)
   local runs = {}
   for _, round in ipairs(rounds) do
-    local first, last = #runs + 1, {}
+    local first, last = math.max(#runs - 1, 1), {} -- the last runs of the round before may have room
     for _, sort in ipairs(SORTS) do
       for _, entry in ipairs(round[sort] and entries or {}) do
         for _, path in ipairs(select_paths(round, entry[sort] or {})) do
-          last[entry] = place(runs, last[entry] or first, { entry = entry, field = path, change = round[sort] }, round.is_lasting)
+          last[entry] = place(runs, last[entry] or first, { entry = entry, field = path, change = round[sort] }, round)
         end
       end
     end
@@ -104,7 +114,10 @@ local planned -- all runs of the sweep, in their order; a life has only one list
 
 local function plan_runs(sent)
   local parts, runs = {}, {}
-  for at, part in ipairs(PARTS) do parts[at] = plan_part(part.rounds, select_types(sent, part.needs_setting)) end
+  for at, part in ipairs(PARTS) do
+    local own, earlier = plan_part(part.rounds, select_types(sent, part.needs_setting)), parts[part.follows] or {}
+    parts[part.follows or at] = table.move(own, 1, #own, #earlier + 1, earlier)
+  end
   for turn = 1, math.max(#parts[1], #parts[2], #parts[3]) do
     for _, part in ipairs(parts) do runs[#runs + 1] = part[turn] end
   end
@@ -146,17 +159,39 @@ local function add_lies(d, run, within)
                 lasts = d.cast.time(d.r, { 3 }), by_signer = d.c.gossips and not d.c.tracks_peers or nil }
     for key, value in pairs(lie.change) do f[key] = value end
     if run.setting then -- a rare message may come only once, and where leaders take turns, its only receiver may be another
-      f.at, f.ends, f.to, f.truth = { type = f.type }, within, lie.entry.to[2] and f.to, at % 2 == 0 and 1 or nil
+      f.at, f.ends, f.to, f.truth = { type = f.type }, within, lie.entry.to[2] and f.to, at % 2 == 0 and not run.is_bulk and 1 or nil
       f.lasts = within * d.cast.timeout + f.lasts
+      if lie.is_extra then f.extra, f.by_signer, f.count = true, nil, d.c.n end
     elseif run.is_lasting then
       f.ends = LASTING
       if d.c.tracks_peers and 2 * #run <= AT_ONCE then delay_copies(d, f) end
     else -- a receiver may close the connection for a lie, so it gets one in each decision
       f.at, f.ends, f.count, told[f.to] = told[f.to], math.min(d.c.n + 1, LASTING), 2, (told[f.to] or 0) + 1
     end
-    d.cast.is_leading = d.cast.is_leading or lie.entry.leads and not run.setting
     table.insert(d.faults, f)
   end
+end
+
+local function sends_all(id, run)
+  for _, lie in ipairs(run) do
+    local is_sender = false
+    for _, sender in ipairs(lie.entry.senders) do is_sender = is_sender or sender == id end
+    if not is_sender then return false end
+  end
+  return true
+end
+
+---The surveys saw a fresh cluster. If the life has a traitor that sends all the types in its present role, that one lies.
+local function fit_to_life(d, run)
+  local names, traitor = d.life.names, d.life.traitor
+  for _, id in ipairs(traitor and d.c.replicas or {}) do
+    if (names[id] or id) == traitor and id ~= run.by and sends_all(id, run) then
+      for at, f in ipairs(d.faults) do
+        if f[1] == "set" or f[1] == "delay" then d.faults[at] = roles.rename({ f }, { [id] = run.by, [run.by] = id })[1] end
+      end
+    end
+  end
+  d.faults, d.cast.is_leading = roles.rename(d.faults, names), false
 end
 
 ---Adds the faults of a run of the sweep.
@@ -166,13 +201,13 @@ end
 function sweep.draw(d, number)
   local turn = d.able.set and TURNS[number % PERIOD]
   planned = planned or turn and plan_runs(d.surveyed)
-  local run = turn and planned[number // PERIOD * #PARTS + turn + 1]
+  local run = turn and planned[number // PERIOD * SHARE + turn + 1]
   if not run then return false end
   local within = LASTING
   if run.setting then d.faults, within = surveys.SETTINGS[run.setting](d.c, d.cast) end
-  d.cast.is_leading = false
   add_lies(d, run, within)
   if not d.c.gossips and d.cast.has[run.setting and "view_change" or "vote"] then delay_quorums(d, run, within) end
+  fit_to_life(d, run)
   return true
 end
 

@@ -150,11 +150,13 @@ void tc_job_run_faults(struct tc_job_work *w, const json_t *faults, const json_t
 }
 
 /* The argument of lua/hunt/life.lua; NULL if there is no memory. */
-static json_t *make_draw(const struct tc_schedule_job *job)
+static json_t *make_draw(const struct tc_job_work *w)
 {
+    const struct tc_schedule_job *job = w->job;
     if (job->kind == TC_JOB_RUN)
-        return json_pack("{s:o, s:o, s:o}", "runs", tc_packed_get(&job->drawn), "had", tc_packed_get(&job->pairs),
-                         "sent", tc_packed_get(&job->sent));
+        return json_pack("{s:I, s:o, s:o, s:o}", "seed", (json_int_t)tc_hunt_seed(w->request->seed, 0), "runs",
+                         tc_packed_get(&job->drawn), "had", tc_packed_get(&job->pairs), "sent",
+                         tc_packed_get(&job->sent));
     if (job->setting > 0)
         return json_pack("{s:i, s:o}", "setting", (int)job->setting, "sent", tc_packed_get(&job->sent));
     return json_object();
@@ -162,7 +164,7 @@ static json_t *make_draw(const struct tc_schedule_job *job)
 
 static void draw_run(struct tc_job_work *w)
 {
-    json_t *draw = make_draw(w->job);
+    json_t *draw = make_draw(w);
     if (draw)
         tc_job_run_faults(w, w->faults, draw, get_seed(w));
     else

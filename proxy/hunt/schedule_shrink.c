@@ -105,7 +105,7 @@ static void remove_faults(struct tc_job_work *w, uint32_t tries)
 /* A fault without these keys is easier to read, and depends less on the timing of one run. */
 static void remove_keys(struct tc_job_work *w, uint32_t tries)
 {
-    static const char *const keys[] = {"wait", "share", "count", "slots", "truth", "at"};
+    static const char *const keys[] = {"wait", "share", "count", "slots", "truth", "extra", "at"};
     for (uint32_t at = 0; at < tc_schedule_count(w->faults); at++)
         for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
             (void)try_faults(w, tc_schedule_without_key(w->faults, at, keys[k]), tries);

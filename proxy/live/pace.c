@@ -11,6 +11,12 @@
 #define ROUND_NS         UINT64_C(2000000000)   /* duration of a decision, without the pause before it */
 #define LENGTHEN_MAX_NS  UINT64_C(300000000000) /* longest extended phase */
 
+/* A brief attack says itself how many decisions it needs, and the oracles how many they need after it. */
+static uint64_t count_wanted(const struct tc_live *live)
+{
+    return live->config.is_brief ? 1 : DECISIONS_WANTED;
+}
+
 void tc_live_pace_decided(struct tc_live *live, uint64_t sequence)
 {
     struct tc_live_pace *pace = &live->pace;
@@ -23,7 +29,7 @@ void tc_live_pace_decided(struct tc_live *live, uint64_t sequence)
         pace->base = pace->top;
         pace->base_ns = pace->top_ns;
     }
-    if (pace->lengthened && pace->top - pace->phase_top >= DECISIONS_WANTED) {
+    if (pace->lengthened && pace->top - pace->phase_top >= count_wanted(live)) {
         pace->lengthened = false;
         live->phase_end_ns = pace->top_ns;
         live->chore_ns = pace->top_ns; /* the chores enter the next phase, outside this step */
@@ -42,12 +48,13 @@ void tc_live_pace_end(struct tc_live *live, enum tc_run_phase phase)
     const uint64_t asked_ns = live->config.plan.phase_ns[phase];
     const uint64_t took_ns = tc_live_time_ns(live) - pace->phase_begin_ns;
     char text[200];
-    if (pace->phase_begin_ns == TC_NEVER_NS || !pace->was_lengthened || took_ns < asked_ns + asked_ns / 4)
+    if (pace->phase_begin_ns == TC_NEVER_NS || !pace->was_lengthened || live->config.is_brief ||
+        took_ns < asked_ns + asked_ns / 4)
         return;
     snprintf(text, sizeof text, "phase '%s' lasted %.3g s in place of %.3g s: %s", tc_run_phase_name(phase),
              (double)took_ns / 1e9, (double)asked_ns / 1e9,
-             pace->top - pace->phase_top >= DECISIONS_WANTED ? "until two decisions were made in it"
-                                                             : "two decisions were awaited in it, and did not come");
+             pace->top - pace->phase_top >= count_wanted(live) ? "until two decisions were made in it"
+                                                               : "two decisions were awaited in it, and did not come");
     tc_live_note(live, TC_NOTE_LENGTHENED, TC_NODE_NONE, "%s", text);
     if (live->config.say && asked_ns > TC_WORLD_STEP_NS) /* a single step only asks for the lengthening */
         live->config.say(live->config.say_self, text);
@@ -68,7 +75,7 @@ bool tc_live_pace_lengthen(struct tc_live *live)
     struct tc_live_pace *pace = &live->pace;
     const uint64_t wait_ns = live->config.plan.decision_wait_ns, now_ns = tc_live_time_ns(live);
     if (pace->phase_begin_ns == TC_NEVER_NS || pace->lengthened || pace->count == 0 ||
-        pace->top - pace->phase_top >= DECISIONS_WANTED)
+        pace->top - pace->phase_top >= count_wanted(live))
         return false;
     const uint64_t known_ns = get_interval_ns(pace);
     if (!known_ns && !wait_ns && now_ns - pace->top_ns >= UNKNOWN_NS)
