@@ -115,7 +115,7 @@ function Draft:draw_timing(f)
   end
   if kind.lasting then return f end
   f.lasts = cast.time(r, kind.lies and { 1, 2, 3 } or kind.message and { 0.2, 1, 1.5, 2.5, 4 } or { 0.05, 0.3, 1, 1.5, 2.5 })
-  f.ends = r:chance(0.8) and r:pick(kind.lies and { 3, 5, 10 } or { 1, 2, 3, 5 }) or nil -- little is new while the cluster just decides
+  f.ends = r:chance(0.8) and r:pick(kind.lies and { 3, 5, 8 } or { 1, 2, 3, 5 }) or nil -- little is new while the cluster just decides
   if cast.has.new_view and when ~= "new_view" and r:chance(0.1) then f.ends = { kind = r:pick { "view_change", "new_view" } } end
   return f
 end

@@ -4,7 +4,7 @@
 
 local new_random, Draft, sweep = schedule.use "random", schedule.use "draft", schedule.use "sweep"
 
-local DECISIONS_MAX = 8 -- under one fault, unless its strategy says otherwise: little is new while the cluster just decides
+local DECISIONS_MAX = 6 -- under one fault, unless its strategy says otherwise: little is new while the cluster just decides
 
 ---@class Strategy
 ---@field is_measured? boolean its faults last for their whole time, because their effect on the speed counts
@@ -122,6 +122,27 @@ local function describe_limits(strategy, able, reasons)
   return { [can and "lacks" or "cannot"] = table.concat(parts, "; ") }
 end
 
+local function count_awaited(f)
+  return type(f.at) == "table" and (f.at.decisions or 0) or f.at ~= "restart" and (f.at or 0) or nil
+end
+
+---Decisions before the first fault test nothing, unless a fault collects their messages or must miss them.
+local function skip_idle_decisions(faults)
+  local idle = math.maxinteger
+  for _, f in ipairs(faults) do
+    local kind = Draft.kinds[f[1]]
+    idle = (kind.see or kind.is_incident) and 0 or math.min(idle, count_awaited(f) or idle)
+  end
+  for _, f in ipairs(idle > 0 and faults or {}) do
+    if type(f.at) == "number" then f.at = f.at - idle end
+    if type(f.at) == "table" then
+      local event = {} -- other faults may share the table
+      for key, value in pairs(f.at) do event[key] = value end
+      f.at, event.decisions = event, event.decisions > idle and event.decisions - idle or nil
+    end
+  end
+end
+
 local hunt = {}
 
 ---@param c table the context
@@ -166,6 +187,7 @@ function hunt.draw(c, life, offered)
   elseif not is_planned then
     strategy.draw(d, offered.run)
   end
+  if life.count > 0 then skip_idle_decisions(d.faults) end
   local is_flooding = c.gossips and not c.tracks_peers
   for _, f in ipairs(d.faults) do
     local kind = Draft.kinds[f[1]]

@@ -37,6 +37,7 @@ struct tc_run_links {
     struct end *ends;
     struct link *links; /* [a * n + b], a < b */
     bool has_unknown_signers;
+    bool was_attacked; /* an attack that begins again has waited for all replicas */
     struct tc_run_network network;
 };
 
@@ -262,7 +263,8 @@ static void check_behind(const struct tc_run_checks *checks)
     char why[128];
     for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
         const struct tc_rpc_identity *identity = network->identities[node];
-        if (!identity || !identity->is_behind ||
+        const bool is_outdated = checks->is_brief && checks->first_senders[node].begun > 0; /* it is seldom queried */
+        if (!identity || !identity->is_behind || is_outdated ||
             (network->members.whole && !tc_nodeset_has(&network->members.listed, node)))
             continue;
         snprintf(
@@ -313,8 +315,9 @@ bool tc_run_links_observe(struct tc_run_checks *checks, const struct tc_observat
     case TC_OBS_PHASE:
         if (checks->session->judge && (o->phase.phase == TC_RUN_DURING || o->phase.phase == TC_RUN_ENDED))
             check_hidden(checks);
-        if (checks->session->judge && o->phase.phase == TC_RUN_DURING)
+        if (checks->session->judge && o->phase.phase == TC_RUN_DURING && !checks->links->was_attacked)
             check_behind(checks);
+        checks->links->was_attacked |= o->phase.phase == TC_RUN_DURING;
         return false;
     default:
         return false;
