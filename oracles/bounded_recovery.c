@@ -203,6 +203,8 @@ static void record_execution(struct tc_oracle *o, const struct tc_observation *o
     if (!tc_oracle_judges(o->env, observation->node) || observation->executed.origin != TC_EXEC_EXECUTED)
         return;
     uint16_t node = observation->node;
+    if (!tc_nodeset_has(&o->env->faults->signed_for, node))
+        o->top_sequence = tc_later_ns(o->top_sequence, observation->executed.sequence);
     if (!tc_nodeset_has(&o->env->faults->liveness, node))
         record_decision(o, observation->executed.sequence, observation->time_ns);
 }
@@ -326,6 +328,7 @@ static void record_attack_end(struct tc_oracle *o, uint64_t now_ns)
 {
     const uint64_t waited_ns = tc_since_ns(now_ns, tc_later_ns(o->lasting_ns, o->gap_ns));
     o->after_ns = now_ns;
+    o->after_sequence = o->top_sequence;
     if (!has_work(o) || !is_judged(o) || tc_nodeset_empty(&o->lasting) || !o->env->faults->active ||
         o->env->faults->away || waited_ns <= tc_since_ns(now_ns, o->attack_ns) / 2 ||
         waited_ns <= tc_pace_pause_ns(o->env->pace, o->env))

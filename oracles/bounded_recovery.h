@@ -16,6 +16,8 @@ struct tc_oracle {
     uint64_t miss;        /* the id of a wait that was reported and still goes on; 0: none */
     uint64_t own_ns;      /* the protocol's own bound, without the allowance for a slow machine */
     uint64_t decided_sequence, decisions, last_decision_ns;
+    uint64_t top_sequence;      /* that a correct replica has executed, even one that was cut off */
+    uint64_t after_sequence;    /* `top_sequence` when the attack ended */
     uint64_t stalled_decisions; /* `decisions` at the latest stall that tc_pace.stall_ns has counted */
     struct tc_nodeset liveness;
     /* nodes that were faulty since the clock started; a further fault of theirs does not restart it */

@@ -48,10 +48,12 @@ static bool is_mostly_unjudged(const struct tc_oracle *o)
            (o->judged_decisions == 0 || o->longest_unjudged_ns > tc_pace_own_ns(o->env->pace, o->env));
 }
 
-/* True if the attack has ended, and the cluster has not decided since. */
+/* True if the attack has ended, and the cluster has not decided since. Replicas that only fetch what one of them had
+ * decided before show no recovery. */
 static bool is_recovery_unseen(const struct tc_oracle *o)
 {
-    return o->active_ns > 0 && o->after_ns != TC_NEVER_NS && o->last_decision_ns <= o->after_ns;
+    return o->active_ns > 0 && o->after_ns != TC_NEVER_NS &&
+           (o->last_decision_ns <= o->after_ns || o->decided_sequence <= o->after_sequence);
 }
 
 /* True if replicas are down, within the bound, and the links that make it more than f may yet turn out to be quiet. */

@@ -60,8 +60,8 @@ static bool is_confirming(struct tc_run *run, uint64_t now_ns)
 static bool has_recorded_length(const struct tc_run *run)
 {
     const struct tc_run_request *request = run->request;
-    return request->replay ||
-           (request->variables && request->header && (request->header->is_bound_exact || tc_run_has_flood(run)));
+    const struct tc_decisions_header *header = request->variables ? request->header : NULL;
+    return request->replay || (header && (header->is_bound_exact || header->takes_all_turns || tc_run_has_flood(run)));
 }
 
 static uint64_t get_recorded_ns(const struct tc_run *run, enum tc_run_phase phase)
