@@ -236,6 +236,26 @@ static void keep_history(struct tc_search_run *run, json_t *history)
     run->history = json_incref(fits ? history : json_object_get(run->handed, "faults"));
 }
 
+/* A run may wait for a whole block before it is taken. Its findings need not, unless the hunt is to stop at the same
+ * one each time. */
+static bool examines_at_once(const struct tc_search *s)
+{
+    return tc_schedule_has_lives(s->request) && s->request->stop_after == 0;
+}
+
+static void examine_run(struct tc_search *s, uint64_t index, const struct tc_search_run *run)
+{
+    json_t *adapted = json_object_get(run->handed, "adapted");
+    const struct tc_examiner_run examined = {.index = index,
+                                             .life = run->life,
+                                             .outcome = &run->outcome,
+                                             .faults = run->history,
+                                             .effective =
+                                                 adapted ? adapted : json_object_get(run->handed, "effective")};
+    if (run->outcome.is_finished && !run->refusal.code)
+        tc_examiner_add(&s->examiner, &examined);
+}
+
 int tc_search_end_runs(struct tc_search *s, const struct tc_schedule_job *job, bool is_cut, struct tc_error *err)
 {
     json_t *history = json_array();
@@ -255,6 +275,8 @@ int tc_search_end_runs(struct tc_search *s, const struct tc_schedule_job *job, b
         }
         if (run->outcome.finding_count > 0 && run->handed)
             keep_history(run, history);
+        if (examines_at_once(s))
+            examine_run(s, job->offer.runs[place], run);
         tc_queue_end(&s->queue, job->offer.runs[place], run);
         has_ended[place] = true;
         place = (uint64_t)tc_json_integer(run->handed, "next") - 1;
@@ -326,13 +348,8 @@ static int take_outcome(struct tc_search *s, uint64_t index, const struct tc_sea
     struct tc_hunt_result *r = s->result;
     const struct tc_run_outcome *outcome = &run->outcome;
     json_t *faults = json_object_get(run->handed, "effective");
-    json_t *adapted = json_object_get(run->handed, "adapted");
-    const struct tc_examiner_run examined = {.index = index,
-                                             .life = run->life,
-                                             .outcome = outcome,
-                                             .faults = run->history,
-                                             .effective = adapted ? adapted : faults};
-    tc_examiner_add(&s->examiner, &examined);
+    if (!examines_at_once(s))
+        examine_run(s, index, run);
     tc_findings_limit_runs(s->hunt);
     tc_hunt_add_reach(r, &outcome->coverage.reach);
     count_pairs(s, index, json_object_get(run->handed, "pairs"));
