@@ -13,7 +13,7 @@ local fields, surveys, roles = schedule.use "fields", schedule.use "survey", sch
 local sweep = {}
 
 local AT_ONCE = 18   -- changes in a run
-local LASTING = 6    -- decisions
+local LASTING = 8    -- decisions
 local COUNT_MAX = 24 -- messages of one change: a receiver may dial again at once for each
 local SORTS = surveys.SORTS
 
@@ -29,11 +29,12 @@ local ROUNDS = {
   { number = { value = math.maxinteger }, bytes = { size = 1 }, list = { size = 1 } },
 }
 -- The few fields that a receiver must often compare with another: lists, which may have a count beside them, and numbers whose name occurs
--- twice in a message.
-local RELATED = {
-  { list = { size = 0 }, is_lasting = true },
-  { number = { add = 1 }, is_lasting = true, needs_namesake = true },
-}
+-- twice in a message. Such a lie does harm only at some moments, so each gets three runs, and only the second has the truth.
+local RELATED = {}
+for turn = 1, 3 do
+  table.insert(RELATED, { list = { size = 0 }, is_lasting = true, is_alone = turn ~= 2 })
+  table.insert(RELATED, { number = { add = 1 }, is_lasting = true, is_alone = turn ~= 2, needs_namesake = true })
+end
 -- A recovery has few messages with many fields. So these are first changed in bulk: a receiver gets many false copies in place of one
 -- message. That tests them all unless it heeds only the first copy, or closes the connection.
 local IN_BULK = { { number = { add = 1 }, bytes = { add = 1 }, list = { size = -1 }, last = { add = 1 }, is_bulk = true } }
@@ -80,11 +81,13 @@ end
 local function plan_part(rounds, entries)
   local runs = {}
   for _, round in ipairs(rounds) do
-    local first, last = math.max(#runs - 1, 1), {} -- the last runs of the round before may have room
+    -- The last runs of the round before may have room, but one run must not repeat a lie.
+    local first, last = round.is_lasting and #runs + 1 or math.max(#runs - 1, 1), {}
     for _, sort in ipairs(SORTS) do
       for _, entry in ipairs(round[sort] and entries or {}) do
         for _, path in ipairs(select_paths(round, entry[sort] or {})) do
-          last[entry] = place(runs, last[entry] or first, { entry = entry, field = path, change = round[sort] }, round)
+          local lie = { entry = entry, field = path, change = round[sort], is_alone = round.is_alone }
+          last[entry] = place(runs, last[entry] or first, lie, round)
         end
       end
     end
@@ -155,8 +158,9 @@ local function add_lies(d, run, within)
   local told = {}
   for at = #run, 1, -1 do -- proposals last: a lie in them may cost the traitor its lead
     local lie = run[at]
-    local f = { "set", by = run.by, type = lie.entry.type, to = lie.to, field = lie.field, count = COUNT_MAX, truth = 1,
-                lasts = d.cast.time(d.r, { 3 }), by_signer = d.c.gossips and not d.c.tracks_peers or nil }
+    local f = { "set", by = run.by, type = lie.entry.type, to = lie.to, field = lie.field, count = COUNT_MAX,
+                truth = not lie.is_alone and 1 or nil, lasts = d.cast.time(d.r, { 3 }),
+                by_signer = d.c.gossips and not d.c.tracks_peers or nil }
     for key, value in pairs(lie.change) do f[key] = value end
     if run.setting then -- a rare message may come only once, and where leaders take turns, its only receiver may be another
       f.at, f.ends, f.to, f.truth = { type = f.type }, within, lie.entry.to[2] and f.to, at % 2 == 0 and not run.is_bulk and 1 or nil
@@ -203,7 +207,7 @@ function sweep.draw(d, number)
   planned = planned or turn and plan_runs(d.surveyed)
   local run = turn and planned[number // PERIOD * SHARE + turn + 1]
   if not run then return false end
-  local within = LASTING
+  local within = run.is_lasting and LASTING or d.c.n + 2
   if run.setting then d.faults, within = surveys.SETTINGS[run.setting](d.c, d.cast) end
   add_lies(d, run, within)
   if not d.c.gossips and d.cast.has[run.setting and "view_change" or "vote"] then delay_quorums(d, run, within) end
