@@ -57,7 +57,8 @@ local function provoke(d, name, traitor)
   local r, cast = d.r, d.cast
   if name == "view_change" or name == "new_view" then
     cast.is_leading = traitor ~= nil
-    d:add("drop", { from = traitor or "leader", kind = r:pick { "propose", false } or nil, at = 0, lasts = cast.time(r, { 2.5 }), ends = 2 })
+    d:add("drop", { from = traitor or "leader", kind = r:pick { "propose", false } or nil, at = 0,
+                    lasts = cast.time(r, { 2.5 }), ends = 2 })
   elseif name == "sync" then
     d:add("drop", { to = r:pick(d.c:backups()), at = 0, lasts = cast.time(r, { 1.5 }), ends = r:pick { 2, 4 } })
   elseif name == "restart" then

@@ -115,7 +115,8 @@ function forms.many_down(d)
   if r:chance(0.4) then add_lag(d) end
   local down = d:add(r:pick { "kill", "kill", "kill", "pause", "cut" }, { node = nodes, at = at, lasts = cast.time(r, { 0.1, 1.5, 3 }) })
   if down and rest[1] and r:chance(0.7) then
-    d:add("kill", { node = r:pick(rest), at = at, wait = r:pick { cast.time(r, { 0.05, 1 }), false } or nil, lasts = cast.time(r, { 0.1 }) })
+    d:add("kill", { node = r:pick(rest), at = at, wait = r:pick { cast.time(r, { 0.05, 1 }), false } or nil,
+                    lasts = cast.time(r, { 0.1 }) })
   end
   if r:chance(0.3) then d:add(r:pick { "down", "cut" }, { node = cast.target(r), at = "restart" }) end
 end
