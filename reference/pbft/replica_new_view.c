@@ -142,6 +142,14 @@ void tc_pbft_try_new_view(struct pbft *r)
 
 /* ---- the backups ---- */
 
+static bool is_same_view_change(const struct view_change *known, const Wire__Envelope *envelope)
+{
+    return envelope->type == PBFT__TYPE__VIEW_CHANGE && known->body_len == envelope->body.len &&
+           memcmp(known->body, envelope->body.data, known->body_len) == 0 &&
+           envelope->signature.len == TC_SIGNATURE_SIZE &&
+           memcmp(known->signature, envelope->signature.data, TC_SIGNATURE_SIZE) == 0;
+}
+
 /* Reads V. View changes that were received directly are valid already. */
 static bool read_view_changes(struct pbft *r, const Pbft__NewView *body, struct view_change *changes,
                               const struct view_change **pointers)
@@ -154,8 +162,7 @@ static bool read_view_changes(struct pbft *r, const Pbft__NewView *body, struct 
             return false;
         tc_nodeset_add(&signers, envelope->sender);
         const struct view_change *known = &r->view_changes[envelope->sender];
-        if (known->view == body->view && known->body_len == envelope->body.len &&
-            memcmp(known->body, envelope->body.data, known->body_len) == 0) {
+        if (known->view == body->view && is_same_view_change(known, envelope)) {
             pointers[i] = known;
             continue;
         }
