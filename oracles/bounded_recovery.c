@@ -313,7 +313,8 @@ static void update_work(struct tc_oracle *o, const struct tc_observation *observ
     o->env->pace->is_done = tc_work_has_load_ended(o->work) && !has_work(o);
 }
 
-/* An attack that begins again is judged like the first: a wait that the cluster has survived earlier excuses none. */
+/* An attack that begins again has a record of its own: a wait that the cluster has survived earlier excuses none. Only
+ * timers that may still be backed off count on. */
 static void record_attack_begin(struct tc_oracle *o, uint64_t now_ns)
 {
     o->attack_ns = now_ns;

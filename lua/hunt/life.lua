@@ -16,6 +16,7 @@ local TEXT_MAX = 16000  -- bytes of faults after which no further run is drawn
 ---@field seed integer
 ---@field run integer its number among those of its strategy
 ---@field is_alone boolean it needs a life of its own
+---@field has_processes boolean false in the simulation
 ---@field parent table[]? faults to vary
 
 ---@class Draw

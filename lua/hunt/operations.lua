@@ -41,7 +41,7 @@ function operations.foresee(draw)
     return { TURNS[turn], is_foreseen = true, late = turn == LATE_TURN, is_total = draw.run == 0 }
   end
   local later = draw.run - SWARM_FIRST
-  if draw.strategy ~= "swarm" or later < 0 or later % SWARM_PERIOD ~= 0 then return nil end
+  if draw.strategy ~= "swarm" or not draw.has_processes or later < 0 or later % SWARM_PERIOD ~= 0 then return nil end
   local name = SWARM_TURNS[later // SWARM_PERIOD % #SWARM_TURNS + 1]
   return { SWARM_KINDS[name] or name, is_foreseen = true, late = name == "late", is_total = later == 0,
            pair = name == "pair" and later // SWARM_PERIOD or nil }

@@ -115,10 +115,11 @@ static struct tc_hunt_group *count_run(struct tc_examiner *examiner, const struc
 {
     const uint32_t known = examiner->hunt->result->group_count;
     struct tc_hunt_group *g = tc_findings_count(examiner->hunt, run->index, &run->finding, seconds);
-    if (g && examiner->hunt->result->group_count > known) {
+    const bool is_new = g && examiner->hunt->result->group_count > known;
+    if (is_new || (g && g->all.index == run->index && g->confirmed == 0))
         describe_group(g, run);
+    if (is_new)
         print_found(examiner, g);
-    }
     return g;
 }
 

@@ -94,18 +94,26 @@ void tc_queue_return(struct tc_queue *queue, const struct tc_queue_offer *offer)
             find_slot(queue, offer->runs[i])->state = WAITING;
 }
 
-bool tc_queue_take(struct tc_queue *queue, uint64_t limit, bool skips, uint64_t *run, void **result)
+bool tc_queue_take_ahead(struct tc_queue *queue, uint64_t run, void **result)
 {
-    for (*run = queue->first; *run < limit && *run - queue->first < queue->window; *run += queue->shards) {
-        struct tc_queue_slot *slot = find_slot(queue, *run);
-        if (slot->state == WAITING && skips)
-            continue;
-        if (slot->state != ENDED)
-            return false;
-        *result = slot->result;
-        *slot = (struct tc_queue_slot){WAITING, NULL};
-        queue->first = *run + queue->shards;
-        return true;
-    }
-    return false;
+    struct tc_queue_slot *slot = find_slot(queue, run);
+    *result = slot->result;
+    slot->result = NULL;
+    return slot->state == ENDED;
+}
+
+bool tc_queue_take(struct tc_queue *queue, uint64_t limit, uint64_t *run, void **result)
+{
+    *run = queue->first;
+    if (*run >= limit || !tc_queue_take_ahead(queue, *run, result))
+        return false;
+    find_slot(queue, *run)->state = WAITING;
+    queue->first += queue->shards;
+    return true;
+}
+
+void tc_queue_pass_over(struct tc_queue *queue, uint64_t run)
+{
+    if (run >= queue->first && run - queue->first < queue->window && (run - queue->first) % queue->shards == 0)
+        find_slot(queue, run)->state = ENDED;
 }

@@ -42,8 +42,13 @@ bool tc_queue_offer(struct tc_queue *queue, uint64_t limit, struct tc_queue_offe
 void tc_queue_end(struct tc_queue *queue, uint64_t run, void *result);
 /* The job of this offer has ended. Its runs that have not ended wait again. */
 void tc_queue_return(struct tc_queue *queue, const struct tc_queue_offer *offer);
-/* Takes the first run if it has ended and is below `limit`. With `skips`, runs that wait are passed over for good if a
- * later one has ended. The caller then owns *result. False: there is no such run. */
-bool tc_queue_take(struct tc_queue *queue, uint64_t limit, bool skips, uint64_t *run, void **result);
+/* Takes the first run if it has ended and is below `limit`. The caller then owns *result. False: it has not. */
+bool tc_queue_take(struct tc_queue *queue, uint64_t limit, uint64_t *run, void **result);
+
+/* For the end of a hunt: takes the result of any run of the window, out of order. False: the run has not ended. */
+bool tc_queue_take_ahead(struct tc_queue *queue, uint64_t run, void **result);
+/* For a resumed hunt, before the first offer: the run has ended, without a result. Nothing unless it is in the window.
+ */
+void tc_queue_pass_over(struct tc_queue *queue, uint64_t run);
 
 #endif

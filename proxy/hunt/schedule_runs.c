@@ -63,10 +63,10 @@ static json_t *describe_run(const struct tc_search *s, uint64_t index)
 {
     const struct tc_adversary_class *strategy = s->request->strategies[tc_hunt_strategy(s->request, index)];
     const bool is_alone = !tc_schedule_shares_life(s->request, &s->examiner.start, index);
-    return json_pack("{s:s, s:I, s:I, s:b, s:O*}", "strategy", strategy->name, "seed",
+    return json_pack("{s:s, s:I, s:I, s:b, s:b, s:O*}", "strategy", strategy->name, "seed",
                      (json_int_t)tc_hunt_seed(s->request->seed, index), "run",
-                     (json_int_t)(index / s->request->strategy_count), "is_alone", is_alone, "parent",
-                     pick_parent(s, index));
+                     (json_int_t)(index / s->request->strategy_count), "is_alone", is_alone, "has_processes",
+                     s->request->run->world->has_processes, "parent", pick_parent(s, index));
 }
 
 static int pack_runs(const struct tc_search *s, struct tc_schedule_job *job, struct tc_error *err)
@@ -117,7 +117,7 @@ int tc_search_fill_runs(struct tc_search *s, struct tc_schedule_job *job, struct
     int status = 0;
     while (status == 0 && job->offer.count == 0 && tc_queue_offer(&s->queue, s->hunt->limit, &job->offer)) {
         remove_skipped(s, &job->offer);
-        status = job->offer.count == 0 ? tc_search_take_runs(s, false, err) : 0;
+        status = job->offer.count == 0 ? tc_search_take_runs(s, err) : 0;
     }
     if (status < 0 || job->offer.count == 0)
         return status;
@@ -212,6 +212,9 @@ struct tc_search_run *tc_search_read_run(const struct tc_schedule_job *job, uint
         return run;
     if (is_last)
         run->outcome = *whole;
+    else if (whole->is_finished &&
+             !job->error.code) /* a doubt is known only at the end, and may be as old as the life */
+        memcpy(run->outcome.doubt, whole->doubt, sizeof whole->doubt);
     cut_outcome(whole, from, to, &run->outcome);
     (void)read_handed(whole, from->schedule_len, to->schedule_len, &run->handed, &run->refusal);
     return run;
@@ -236,11 +239,11 @@ static void keep_history(struct tc_search_run *run, json_t *history)
     run->history = json_incref(fits ? history : json_object_get(run->handed, "faults"));
 }
 
-/* A run may wait for a whole block before it is taken. Its findings need not, unless the hunt is to stop at the same
- * one each time. */
+/* A run may wait for a whole block before it is taken. Its findings need not, unless the hunt must be the same each
+ * time: if it has no budget, or stops at a finding. */
 static bool examines_at_once(const struct tc_search *s)
 {
-    return tc_schedule_has_lives(s->request) && s->request->stop_after == 0;
+    return tc_schedule_has_lives(s->request) && s->request->budget_ns > 0 && s->request->stop_after == 0;
 }
 
 static void examine_run(struct tc_search *s, uint64_t index, const struct tc_search_run *run)
@@ -381,14 +384,33 @@ static int take_run(struct tc_search *s, uint64_t index, const struct tc_search_
     return status;
 }
 
-int tc_search_take_runs(struct tc_search *s, bool skips, struct tc_error *err)
+int tc_search_take_runs(struct tc_search *s, struct tc_error *err)
 {
     uint64_t index;
     void *run;
     int status = 0;
-    while (status == 0 && tc_queue_take(&s->queue, s->hunt->limit, skips, &index, &run)) {
+    while (status == 0 && tc_queue_take(&s->queue, s->hunt->limit, &index, &run)) {
         s->result->next[0] = s->queue.first;
         status = run ? take_run(s, index, run, err) : 0;
+        tc_search_free_run(run);
+    }
+    return status;
+}
+
+int tc_search_take_rest(struct tc_search *s, struct tc_error *err)
+{
+    struct tc_hunt_result *r = s->result;
+    int status = tc_search_take_runs(s, err);
+    r->ahead_count = 0;
+    for (uint64_t index = s->queue.first;
+         index - s->queue.first < s->queue.window && r->ahead_count < TC_HUNT_AHEAD_MAX; index += r->shards) {
+        void *run;
+        if (!tc_queue_take_ahead(&s->queue, index, &run))
+            continue;
+        if (!run || (status == 0 && index < s->hunt->limit)) {
+            status = run ? take_run(s, index, run, err) : status;
+            r->ahead[r->ahead_count++] = index;
+        }
         tc_search_free_run(run);
     }
     return status;

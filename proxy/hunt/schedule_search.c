@@ -93,10 +93,6 @@ static int fill_job(struct tc_hunt *hunt, void *shared, struct tc_error *err)
 {
     struct tc_search *s = hunt->search;
     struct tc_schedule_job *job = shared;
-    const bool has_time = find_search_left_ns(s) > 0;
-    const int status = has_time ? 0 : tc_search_take_runs(s, true, err);
-    if (status < 0)
-        return status;
     const uint64_t shrinking_ns = find_shrinking_ns(s);
     if (!s->request->find_only && tc_examiner_next(&s->examiner, choose_examining(s), job)) {
         job->limit_ns = shrinking_ns;
@@ -120,7 +116,7 @@ static int take_job(struct tc_hunt *hunt, const struct tc_hunt_ended *ended, str
     if (job->kind == TC_JOB_RUN) {
         s->searched_ns += job->took_ns;
         const int status = tc_search_end_runs(s, job, ended->is_cut, err);
-        return status < 0 ? status : tc_search_take_runs(s, ended->is_cut, err);
+        return status < 0 ? status : tc_search_take_runs(s, err);
     }
     s->examining -= job->kind != TC_JOB_LIVE;
     s->examined_ns += job->kind == TC_JOB_LIVE ? 0 : job->took_ns;
@@ -145,6 +141,8 @@ static int open_search(struct tc_hunt *hunt, struct tc_error *err)
     if (status == 0)
         status = tc_queue_init(&s->queue, hunt->result->next[0], request->shards, request->jobs,
                                tc_schedule_has_lives(request), err);
+    for (uint32_t i = 0; status == 0 && i < hunt->result->ahead_count; i++)
+        tc_queue_pass_over(&s->queue, hunt->result->ahead[i]);
     if (status == 0)
         status = tc_examiner_init(&s->examiner, hunt, reader, err);
     if (status == 0)
@@ -199,6 +197,7 @@ static int finish_search(struct tc_hunt *hunt, int status, struct tc_error *err)
     struct tc_search *s = hunt->search;
     char scratch[700];
     if (s->corpus) { /* it is opened last */
+        status = status < 0 ? status : tc_search_take_rest(s, err);
         tc_examiner_finish(&s->examiner);
         tc_search_count_states(s);
     }

@@ -62,9 +62,12 @@ int tc_search_fill_runs(struct tc_search *s, struct tc_schedule_job *job, struct
  * finding. TC_EMEMORY. */
 int tc_search_end_runs(struct tc_search *s, const struct tc_schedule_job *job, bool is_cut, struct tc_error *err);
 
-/* Counts the runs that have ended, in the order of their numbers. `skips`: as for tc_queue_take. Errors of
- * tc_corpus_add. */
-int tc_search_take_runs(struct tc_search *s, bool skips, struct tc_error *err);
+/* Counts the runs that have ended, in the order of their numbers. Errors of tc_corpus_add. */
+int tc_search_take_runs(struct tc_search *s, struct tc_error *err);
+
+/* At the end, also counts those that have ended while an earlier one still waits. The result lists them, so that a
+ * resumed hunt makes exactly the others. Errors of tc_corpus_add. */
+int tc_search_take_rest(struct tc_search *s, struct tc_error *err);
 
 /* Brings the states, the size of the corpus and the plot in the result up to date. */
 void tc_search_count_states(struct tc_search *s);

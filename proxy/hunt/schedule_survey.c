@@ -56,7 +56,7 @@ static bool read_limits(struct tc_search *s, const json_t *limits)
 
 static bool is_resumed(const struct tc_search *s)
 {
-    return s->queue.first != s->request->shard;
+    return s->queue.first != s->request->shard || s->result->ahead_count > 0;
 }
 
 /* Counts the findings of the run without faults as those of run 0. After one that keeps an attack from beginning,

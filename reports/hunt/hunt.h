@@ -14,6 +14,7 @@
 #define TC_HUNT_GROUPS_MAX     32 /* different violations kept; further ones are counted */
 #define TC_HUNT_ORACLES_MAX    48
 #define TC_HUNT_JOBS_MAX       256
+#define TC_HUNT_AHEAD_MAX      8192
 #define TC_HUNT_POINTS_MAX     256
 #define TC_HUNT_FAULTS_SIZE    32768      /* bytes; a hunt refuses a longer schedule */
 #define TC_HUNT_NEVER          UINT64_MAX /* as an index: no run */
@@ -129,8 +130,10 @@ struct tc_hunt_result {
     uint32_t shard, shards, shards_merged; /* merged: the number of merged results; 0: this is a single one */
     uint32_t jobs;
     uint64_t next[TC_HUNT_JOBS_MAX]; /* next run of each job */
-    double seconds;                  /* wall-clock time over all resumptions; merged: the longest */
-    bool complete;                   /* the hunt ended by itself and cannot be resumed */
+    uint32_t ahead_count;
+    uint64_t ahead[TC_HUNT_AHEAD_MAX]; /* a search by schedules: the runs after next[0] that are counted already */
+    double seconds;                    /* wall-clock time over all resumptions; merged: the longest */
+    bool complete;                     /* the hunt ended by itself and cannot be resumed */
     bool interrupted;
     uint32_t strategy_count, group_count, oracle_count;
     struct {

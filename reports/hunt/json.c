@@ -181,6 +181,12 @@ static void add_lists(json_t *o, const struct tc_hunt_result *r)
     tc_json_set(o, "oracles", oracles);
     tc_json_set(o, "slowest", slowest_json(r));
     tc_json_set(o, "next", next);
+    if (r->ahead_count == 0)
+        return;
+    json_t *ahead = json_array();
+    for (uint32_t i = 0; i < r->ahead_count; i++)
+        json_array_append_new(ahead, tc_json_count(r->ahead[i]));
+    tc_json_set(o, "ahead", ahead);
 }
 
 static json_t *result_json(const struct tc_hunt_result *r)
@@ -414,6 +420,11 @@ static void read_lists(const json_t *o, struct tc_hunt_result *r)
     {
         if (i < TC_HUNT_JOBS_MAX && json_integer_value(item) >= 0)
             r->next[i] = (uint64_t)json_integer_value(item);
+    }
+    json_array_foreach(json_object_get(o, "ahead"), i, item)
+    {
+        if (r->ahead_count < TC_HUNT_AHEAD_MAX && json_integer_value(item) > 0)
+            r->ahead[r->ahead_count++] = (uint64_t)json_integer_value(item);
     }
 }
 

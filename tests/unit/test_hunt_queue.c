@@ -45,7 +45,7 @@ static void make_runs(uint32_t jobs, uint64_t seed, uint64_t *lives)
         const uint64_t at = tc_random_mix(seed, step) % busy;
         end_life(&queue, &offers[at], lives);
         offers[at] = offers[--busy];
-        for (; tc_queue_take(&queue, RUNS, false, &run, &result); due += 3) {
+        for (; tc_queue_take(&queue, RUNS, &run, &result); due += 3) {
             assert_int_equal(run, due);
             assert_ptr_equal(result, &lives[run]);
         }
@@ -65,23 +65,24 @@ static void the_lives_do_not_depend_on_the_jobs(void **state)
     }
 }
 
-static void waiting_runs_are_passed_over_only_on_request(void **state)
+static void a_resumed_queue_offers_only_what_was_not_made(void **state)
 {
     struct tc_queue queue;
     struct tc_queue_offer offer;
     uint64_t run;
     void *result;
-    assert_int_equal(tc_queue_init(&queue, 0, 1, 1, true, NULL), 0);
+    assert_int_equal(tc_queue_init(&queue, 1, 1, 1, true, NULL), 0);
+    for (uint64_t made = 0; made < 100000; made += 2)
+        tc_queue_pass_over(&queue, made);
     assert_true(tc_queue_offer(&queue, 100, &offer));
-    tc_queue_end(&queue, 2, NULL);
-    assert_false(tc_queue_take(&queue, 100, true, &run, &result)); /* a job may still make run 0 */
+    assert_int_equal(offer.count, 4);
+    assert_memory_equal(offer.runs, ((uint64_t[]){1, 3, 5, 7}), 4 * sizeof run);
+    tc_queue_end(&queue, 3, &offer);
     tc_queue_return(&queue, &offer);
-    assert_false(tc_queue_take(&queue, 100, false, &run, &result));
-    assert_true(tc_queue_take(&queue, 100, true, &run, &result));
-    assert_int_equal(run, 2);
-    assert_false(tc_queue_take(&queue, 100, true, &run, &result));
-    assert_true(tc_queue_offer(&queue, 100, &offer));
-    assert_int_equal(offer.runs[0], 3);
+    assert_false(tc_queue_take(&queue, 100, &run, &result));
+    assert_false(tc_queue_take_ahead(&queue, 1, &result));
+    assert_true(tc_queue_take_ahead(&queue, 3, &result));
+    assert_ptr_equal(result, &offer);
     tc_queue_free(&queue, release_nothing);
 }
 
@@ -89,7 +90,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_lives_do_not_depend_on_the_jobs),
-        cmocka_unit_test(waiting_runs_are_passed_over_only_on_request),
+        cmocka_unit_test(a_resumed_queue_offers_only_what_was_not_made),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
