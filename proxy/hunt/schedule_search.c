@@ -208,7 +208,7 @@ static int finish_search(struct tc_hunt *hunt, int status, struct tc_error *err)
     tc_corpus_free(s->corpus);
     json_decref(s->sent);
     tc_queue_free(&s->queue, tc_search_free_run);
-    for (size_t i = 0; i < sizeof s->surveys / sizeof *s->surveys; i++)
+    for (size_t i = 0; i < 1 + TC_JOB_SETTINGS; i++)
         tc_search_free_run(s->surveys[i]);
     return status;
 }

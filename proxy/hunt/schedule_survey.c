@@ -103,7 +103,7 @@ static int run_surveys(struct tc_search *s, uint32_t count, struct tc_error *err
     const struct tc_hunt_stage surveys = {
         .jobs = s->request->jobs, .fill = fill_survey, .take = take_survey, .ends_at_budget = true};
     s->surveys_wanted += count;
-    assert(s->surveys_wanted <= sizeof s->surveys / sizeof *s->surveys);
+    assert(s->surveys_wanted <= 1 + TC_JOB_SETTINGS);
     return tc_hunt_do_jobs(s->hunt, &surveys, err);
 }
 

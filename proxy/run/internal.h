@@ -2,9 +2,9 @@
 #ifndef TC_RUN_INTERNAL_H
 #define TC_RUN_INTERNAL_H
 
-#include "again.h"
 #include "proxy/base/shell.h"
 #include "proxy/diagnose/checks.h"
+#include "repeated_attack.h"
 #include "reports/page/report.h"
 #include "reports/record/labels.h"
 #include "run.h"

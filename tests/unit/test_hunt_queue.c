@@ -41,7 +41,8 @@ static void make_runs(uint32_t jobs, uint64_t seed, uint64_t *lives)
     for (uint64_t step = 0; due < RUNS; step++) {
         for (; busy < jobs && tc_queue_offer(&queue, RUNS, &offers[busy]); busy++)
             assert_true(offers[busy].runs[offers[busy].count - 1] < due + queue.window);
-        assert_true(busy > 0);
+        if (busy == 0)
+            break;
         const uint64_t at = tc_random_mix(seed, step) % busy;
         end_life(&queue, &offers[at], lives);
         offers[at] = offers[--busy];
@@ -50,6 +51,7 @@ static void make_runs(uint32_t jobs, uint64_t seed, uint64_t *lives)
             assert_ptr_equal(result, &lives[run]);
         }
     }
+    assert_true(due >= RUNS);
     assert_false(tc_queue_is_waiting(&queue, RUNS));
     tc_queue_free(&queue, release_nothing);
 }

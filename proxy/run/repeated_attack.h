@@ -1,7 +1,7 @@
 /* An attack that asks to begin again (c:again). The phases `during` and `after` then take turns, and the oracles judge
  * each turn like the only one of a run. */
-#ifndef TC_RUN_AGAIN_H
-#define TC_RUN_AGAIN_H
+#ifndef TC_RUN_REPEATED_ATTACK_H
+#define TC_RUN_REPEATED_ATTACK_H
 
 #include "proxy/session/decisions.h"
 

@@ -1,6 +1,6 @@
 /* The attack begins again only on a cluster that is whole: no replica but a traitor is faulty, and each has caught up.
  * Otherwise the next attack would be judged as one with more faults than it has. */
-#include "again.h"
+#include "repeated_attack.h"
 
 #include "internal.h"
 #include "lua/api/script.h"
