@@ -239,6 +239,7 @@ struct tc_lua_message {
     uint32_t generation;
     uint32_t statement; /* the statement that it shows; 0 = the message itself */
     bool owned;         /* its uservalue 1 is the frame, a string */
+    bool is_broken;     /* owned: an earlier call left it with a change that does not encode */
     uint16_t from, to;
     uint32_t conn, occurrence;
 };

@@ -77,6 +77,8 @@ struct tc_lua_message *tc_lua_message_check(lua_State *L, int arg)
     if (!handle->owned && handle->generation != script->generation)
         luaL_error(L, handle->statement ? "statement kept beyond its handler; keep m:copy()"
                                         : "message kept beyond its handler; keep m:copy()");
+    if (handle->is_broken)
+        luaL_error(L, "the message does not encode with the changes that an earlier handler made");
     return handle;
 }
 

@@ -114,19 +114,27 @@ static void store_frame(lua_State *L, int arg, struct tc_slice frame)
     lua_setiuservalue(L, arg, 1);
 }
 
-/* Encodes a changed message and stores its frame in its arena and in the handle. */
-static struct tc_slice encode_message(lua_State *L, int arg, struct tc_decoded *decoded)
+/* Encodes a changed message and stores its frame in its arena and in the handle. Returns the protocol's error. */
+static int try_encode(lua_State *L, int arg, struct tc_decoded *decoded)
 {
     struct tc_script *script = tc_script_of(L);
     struct tc_slice frame;
     tc_sandbox_charge(L, 200);
     int rc = script->protocol->encode(script->protocol, &decoded->message, &decoded->arena, &frame);
     if (rc)
-        tc_lua_fail_in_protocol(L, "the message does not encode", rc, NULL);
+        return rc;
     decoded->message.frame = frame;
     decoded->dirty = false;
     store_frame(L, arg, frame);
-    return frame;
+    return 0;
+}
+
+static struct tc_slice encode_message(lua_State *L, int arg, struct tc_decoded *decoded)
+{
+    const int rc = try_encode(L, arg, decoded);
+    if (rc)
+        tc_lua_fail_in_protocol(L, "the message does not encode", rc, NULL);
+    return decoded->message.frame;
 }
 
 const struct tc_message *tc_lua_message_neutral(lua_State *L, int arg, struct tc_lua_message **handle)
@@ -199,7 +207,8 @@ void tc_lua_push_frame(lua_State *L, struct tc_slice frame, uint16_t from, uint1
     store_frame(L, -1, frame);
 }
 
-/* Runs protected after the call; encodes messages that were changed since their last encoding. */
+/* Runs protected after the call; encodes messages that were changed since their last encoding. One that does not encode
+ * is an error only if it is used again, since the script may have given it up. */
 static int flush_changed(lua_State *L)
 {
     struct tc_script *script = lua_touserdata(L, 1);
@@ -207,8 +216,7 @@ static int flush_changed(lua_State *L)
     for (uint32_t i = 0; i < script->decoded_count; i++) {
         if (lua_rawgeti(L, -1, (lua_Integer)i + 1) == LUA_TUSERDATA) {
             struct tc_lua_message *handle = lua_touserdata(L, -1);
-            if (script->decoded[i]->dirty)
-                encode_message(L, -1, script->decoded[i]);
+            handle->is_broken = script->decoded[i]->dirty && try_encode(L, -1, script->decoded[i]) != 0;
             handle->decoded = NULL;
             handle->message = NULL;
         }

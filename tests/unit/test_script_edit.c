@@ -320,7 +320,13 @@ static void options_of_borsh_are_emptied(void **state)
           "assert(m:with_signers { 2, 2 }.fields.qc.s[1].value == 'cc' and m:with_signers {}.size == m.size - 4)\n"
           "local bare = m:copy() bare.fields.hint = nil assert(bare.size == m.size - 1)\n"
           "local broken = m:copy() broken.fields.qc = nil assert(not pcall(broken.text, broken)) broken.fields.qc = "
-          "m.fields.qc");
+          "m.fields.qc\n"
+          "assert(broken:text() == m:text())");
+    check(w, RECEIVE(w, "\x10\5\7\1\x09\4\3\0\0\0\1aa\0\1cc"),
+          "local kept = c.state.given_up\n"
+          "if kept then return assert(select(2, pcall(kept.text, kept)):find 'does not encode') and nil end\n"
+          "c.state.given_up = m:copy() c.state.given_up.fields.qc = nil");
+    handles(w, RECEIVE(w, "\x10\5\7\1\x09\4\3\0\0\0\1aa\0\1cc"));
 }
 
 #define NEW_VIEW                                                                                                       \
