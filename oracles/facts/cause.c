@@ -121,7 +121,7 @@ static void write_placed_cause(const char *place, const char *message, char caus
     snprintf(cause, TC_CAUSE_MAX, "%.*s", (int)strcspn(place, ","), place);
     if (strstr(cause, ".rs:") && !strstr(message, " panicked at "))
         add_rust_error(message, cause, TC_CAUSE_MAX);
-    if (has_rising_numbers(message))
+    if (has_rising_numbers(message) && !strstr(message, "index out of bounds")) /* Rust names the length first */
         snprintf(cause + strlen(cause), TC_CAUSE_MAX - strlen(cause), ", numbers rising");
 }
 

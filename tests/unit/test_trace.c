@@ -149,6 +149,7 @@ static void a_value_too_low_and_one_too_high_are_two_causes(void **state)
         {"panic: node 3: have=0, want (1).", "a.go:7, numbers rising"},
         {"panic: node 1 has 12 while 9 is decided", "a.go:7"},
         {"panic: index out of range [4] with length 4", "a.go:7"},
+        {"index out of bounds: the len is 4 but the index is 9", "a.go:7"},
         {"panic: node 1 at 0x30 from 10.0.0.1:80 after 5s, digest 77ab", "a.go:7"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
