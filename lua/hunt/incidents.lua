@@ -164,7 +164,8 @@ incidents.exhaust = {
   can     = schedule.use "lies".flood.can,
   lasting = true,
   draw    = function(c, r, cast)
-    return { to = peer_of(c, cast.traitor), kind = cast.has.vote and "vote" or "propose", how = r:pick { "all", "sequence", "view" } }
+    return { to = peer_of(c, cast.traitor), kind = cast.has.vote and "vote" or "propose", how = r:pick { "all", "sequence", "view" },
+             rate = 500 } -- the usual rate would cost as much as twenty other runs
   end,
   message = function(c, f, m)
     if not FLOODED[m.kind] or m:has("signer") and not is_own(m) then return end

@@ -234,6 +234,14 @@ local function count_decisions(c, run)
   return prolong(c, run)
 end
 
+-- A flood lasts until the oracle growth has seen enough of it.
+local function is_flooded(run)
+  for _, f in ipairs(run.faults) do
+    if f._kind.oracle == "growth" and f._state == "active" and f._acted then return true end
+  end
+  return false
+end
+
 local function handle_message(c, run, m)
   if run.has_message_events then trigger(c, run, function(event) return is_event_message(run, event, m) end) end
   local verdict
@@ -415,7 +423,7 @@ return function(name, declared, where)
       run.sequence = e.sequence
       if run.is_dag and c.now < run.batch_ends then return end -- a DAG orders many units at once
       run.decisions, run.batch_ends = run.decisions + 1, c.now + c.pace / 4
-      if not count_decisions(c, run) then c:finish() end
+      if not count_decisions(c, run) and not (run.is_brief and is_flooded(run)) then c:finish() end
     end,
   }
   for _, key in ipairs(KEYS) do

@@ -164,7 +164,7 @@ local function add_lies(d, run, within)
     for key, value in pairs(lie.change) do f[key] = value end
     if run.setting then -- a rare message may come only once, and where leaders take turns, its only receiver may be another
       f.at, f.ends, f.to, f.truth = { type = f.type }, within, lie.entry.to[2] and f.to, at % 2 == 0 and not run.is_bulk and 1 or nil
-      f.lasts = within * d.cast.timeout + f.lasts
+      f.lasts = tonumber(("%.3g"):format(within * d.cast.timeout + f.lasts))
       if lie.is_extra then f.extra, f.by_signer, f.count = true, nil, d.c.n end
     elseif run.is_lasting then
       f.ends = LASTING
