@@ -134,7 +134,8 @@ static void add_findings(struct tc_doc *parent, const struct tc_hunt_result *r)
     tc_buf_add(p.out, "</svg>");
 }
 
-static void add_item(struct tc_doc *list, const struct tc_reach_item *reached, const char *never)
+/* What a life of a cluster reached is known only for all its runs together, so a hunt with lives counts clusters. */
+static void add_item(struct tc_doc *list, const struct tc_reach_item *reached, const char *never, const char *unit)
 {
     struct tc_doc *item = tc_doc_add(list, TC_DOC_ITEM, NULL);
     tc_doc_add(item, TC_DOC_CODE, reached->name);
@@ -144,11 +145,14 @@ static void add_item(struct tc_doc *list, const struct tc_reach_item *reached, c
     }
     struct tc_doc *runs = tc_doc_add(item, TC_DOC_SMALL, "in ");
     tc_buf_count(tc_doc_buf(runs), reached->runs);
-    tc_doc_text(runs, reached->runs == 1 ? " run" : " runs");
+    tc_doc_text(runs, unit);
+    if (reached->runs != 1)
+        tc_doc_text(runs, "s");
 }
 
 /* Those that were never reached come first. */
-static void add_items(struct tc_doc *parent, const struct tc_reach_list *list, const char *title, const char *never)
+static void add_items(struct tc_doc *parent, const struct tc_reach_list *list, const char *title, const char *never,
+                      const char *unit)
 {
     if (list->count == 0)
         return;
@@ -158,7 +162,7 @@ static void add_items(struct tc_doc *parent, const struct tc_reach_list *list, c
     for (int is_reached = 0; is_reached < 2; is_reached++)
         for (uint32_t i = 0; i < list->count; i++)
             if ((list->items[i].runs > 0) == is_reached)
-                add_item(names, &list->items[i], never);
+                add_item(names, &list->items[i], never, unit);
 }
 
 /* Adds a section to the page, and returns the place for its two columns. */
@@ -183,6 +187,7 @@ void tc_hunt_describe_reach(struct tc_doc *root, const struct tc_hunt_result *r)
     struct tc_doc *lists = add_columns(root, "What was reached",
                                        "The hunt says nothing about the code behind a message that no node sent, or "
                                        "behind a rule that never applied.");
-    add_items(lists, &r->types, "Message types", "never sent");
-    add_items(lists, &r->rules, "Rules", "never applied");
+    const char *unit = r->lives > 0 ? " cluster" : " run";
+    add_items(lists, &r->types, "Message types", "never sent", unit);
+    add_items(lists, &r->rules, "Rules", "never applied", unit);
 }

@@ -65,7 +65,7 @@ static void add_cause(struct tc_buf *out, const struct tc_hunt_group *g)
     if (g->confirmed < g->confirmed_of)
         tc_buf_format(out, " It recurred in only %u of %u repetitions.", g->confirmed, g->confirmed_of);
     if (g->live < g->live_of)
-        tc_buf_format(out, " In real time it recurred in %u of %u runs.", g->live, g->live_of);
+        tc_buf_format(out, " It depends on timing: in real time it recurred in %u of %u runs.", g->live, g->live_of);
 }
 
 static void add_leading(struct tc_summary *s, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
