@@ -80,10 +80,11 @@ static uint64_t find_shrinking_ns(const struct tc_search *s)
 
 static enum tc_examining choose_examining(const struct tc_search *s)
 {
-    const bool has_time = find_shrinking_ns(s) >= SHRINK_RUNS_MIN * get_survey_ns(s);
+    const uint64_t least_ns = SHRINK_RUNS_MIN * get_survey_ns(s);
+    const bool has_time = find_shrinking_ns(s) >= least_ns;
     if (!is_searching(s))
         return has_time ? TC_EXAMINE_AGAIN : TC_EXAMINE_NEW;
-    const bool has_share = (SHARE - 1) * s->examined_ns <= s->searched_ns;
+    const bool has_share = (SHARE - 1) * (s->examined_ns + least_ns) <= s->searched_ns;
     return has_time && has_share && 2 * s->examining < s->request->jobs ? TC_EXAMINE_AGAIN : TC_EXAMINE_STORE;
 }
 
