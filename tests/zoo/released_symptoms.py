@@ -146,7 +146,9 @@ def assembles_wrong_block(run: Run) -> bool:
 
 
 def panics_in_bit_array(run: Run) -> bool:
-    panic = re.compile(r"^panic: runtime error: .*\n\ngoroutine .*\n\S+/libs/bits\.", re.MULTILINE)
+    """The panic ends the process, or the connection whose thread recovers from it."""
+    panic = re.compile(r"^panic: runtime error: .*\n\ngoroutine .*\n\S+/libs/bits\.|panicked .*/runtime/panic\.go:\d+ \S+/libs/bits\.",
+                       re.MULTILINE)
     return any(panic.search(log) for log in run.logs.values())
 
 
