@@ -40,6 +40,24 @@ static void a_lower_view_is_a_breach(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_VIOLATED);
 }
 
+static void a_relayed_forgery_in_the_own_name_is_no_step(void **state)
+{
+    struct tc_protocol flooding = toy_protocol;
+    flooding.gossips = true;
+    const struct tc_judge_config config = {.protocol = &flooding, .has_messages = true, .expect = TC_HOLDS};
+    for (int is_forged = 0; is_forged < 2; is_forged++) {
+        struct bench b;
+        const struct toy far = {
+            .type = TOY_COMMIT, .view = 9, .sequence = 10, .value = 'a', .signer = 1, .forged = is_forged};
+        bench_open_config(&b, 4, 1, NAME, config);
+        send_vote(&b, TOY_COMMIT, 1, 9, 'c');
+        bench_message_as(&b, 0, 1, &far, 1, true, true, true);
+        bench_message(&b, 1, 2, &far, 1);
+        send_vote(&b, TOY_COMMIT, 1, 11, 'b');
+        assert_int_equal(bench_verdict(&b, NAME), is_forged ? TC_HOLDS : TC_VIOLATED);
+    }
+}
+
 /* If views restart with every sequence number, the pair of both must not decrease, and the text uses the protocol's
  * terms. */
 static void a_lower_round_of_a_height_is_a_breach(void **state)
@@ -196,6 +214,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lower_view_is_a_breach),
+        cmocka_unit_test(a_relayed_forgery_in_the_own_name_is_no_step),
         cmocka_unit_test(a_lower_round_of_a_height_is_a_breach),
         cmocka_unit_test(repeated_and_old_messages_hold),
         cmocka_unit_test(a_vote_from_before_the_connection_holds),
