@@ -361,8 +361,9 @@ end
 
 local function end_run(c, run, course)
   for _, f in ipairs(run.faults) do
-    if f._random.state == f.seed then f.seed = nil end -- nothing was drawn from it
-    f._state, f._kept = "over", nil                    -- its timers may expire in the next part
+    local is_choosing = f._chooser and not f.field -- with another seed, it might find a change to make
+    if f._random.state == f.seed and not is_choosing then f.seed = nil end -- nothing was drawn from it
+    f._state, f._kept = "over", nil -- its timers may expire in the next part
   end
   local is_drawn = course.life or course.survey
   c:report("schedule", collect_data(c, run, course), is_drawn and "the faults of the schedule were drawn" or describe_faults(run))
