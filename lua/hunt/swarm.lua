@@ -154,6 +154,12 @@ function forms.fork(d)
   if r:chance(0.3) then d:add("kill", { node = cast.target(r), at = cast.decision + r:int(2, 6) }) end
 end
 
+-- Only the leader knows that requests wait, so the others must notice by themselves that one of its decisions has failed.
+function forms.unaware(d)
+  local kind = d.cast.has.vote and d.r:pick { "propose", "vote" } or "propose"
+  d:add("drop", { kind = kind, slots = 1, at = { kind = "propose", decisions = d.cast.decision }, lasts = d.cast.time(d.r, { 0.5, 1.5 }) })
+end
+
 -- Receivers refuse most changed messages, so a run tries many.
 function forms.fields(d)
   if d.r:chance(0.3) then d:add_some(benign, 1) end
@@ -175,8 +181,9 @@ return {
     local contact = d.r:chance(0.12) and d:add "contact"
     if contact then contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED end
     local fork = d.cast.has.propose and not d.cast.has.vote and 6 or nil
+    local unaware = contact and contact.node == "leader" and d.cast.has.propose and 10 or nil
     forms[d.r:weighted { recovery = 5, race = 0.6, bare_quorum = 0.7, many_down = 0.9, long_outage = 0.3, benign = 1.2, traitor = 1.5,
-                         fields = 0.6, fork = fork }](d)
+                         fields = 0.6, fork = fork, unaware = unaware }](d)
     if #d.faults == 0 then forms.benign(d) end
   end,
   vary  = function(d)
