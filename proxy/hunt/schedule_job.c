@@ -243,9 +243,12 @@ static void execute_stored(struct tc_job_work *w, struct tc_run_request run, con
     run.repeats[0] = w->request->repeat;
     execute_run(w, &run);
     job->stored++;
-    if (run.world->can_repeat && job->outcome.is_finished)
+    if (!tc_job_find_again(job) && tc_hunt_interrupted()) { /* its report would not show the finding */
+        tc_process_remove_directory(dir);
+        (void)remove(to);
+    } else if (run.world->can_repeat && job->outcome.is_finished) {
         (void)tc_hunt_copy(from, to, &job->error);
-    (void)tc_job_find_again(job);
+    }
 }
 
 /* Shrinks the decisions that the scenario's own attack made in the stored run. */
