@@ -33,14 +33,14 @@ struct tc_counters_program {
     uint64_t entry, main;                      /* addresses; main is 0 if there is no such symbol */
     uint64_t start, size;                      /* of the counters, in bytes */
     uint64_t table, table_size;                /* of -fsanitize-coverage=pc-table, in bytes; 0: there is none */
-    uint64_t reads;                            /* processes whose counters are in the sums */
+    uint64_t reads;                            /* processes that have their counters in the sums */
     uint64_t sums[TC_COUNTERS_WORDS_MAX];      /* added for TC_COUNTERS_PROFILE, else joined by a bitwise or */
     uint64_t addresses[TC_COUNTERS_WORDS_MAX]; /* if has_table: for each counter, its address and a word of flags */
 };
 
 struct tc_counters {
     char dir[PATH_MAX];    /* DIR/N/program is the copy of programs[N], if it has counters */
-    uint64_t starts, read; /* starts of replicas; those of them whose counters were read */
+    uint64_t starts, read; /* starts of replicas; those of them that left counters */
     struct tc_counters_program programs[TC_COUNTERS_PROGRAMS_MAX];
 };
 

@@ -54,7 +54,7 @@ struct tc_judge {
     uint64_t order;                 /* observations received so far */
     uint64_t strangers;             /* spliced connections of unknown diallers */
     struct tc_nodeset spoken;       /* replicas that sent a message on their own links */
-    struct tc_nodeset impersonated; /* replicas in whose name turncoat sent a message on another's link */
+    struct tc_nodeset impersonated; /* replicas that turncoat imitated in a message on another's link */
     uint64_t overflows;
     enum tc_note_kind overflow_kind; /* of the first */
     bool has_undecoded;  /* a correct replica sent a message that was too large: it may justify any later step */

@@ -32,7 +32,7 @@ struct tc_run_checks {
     bool quiet;              /* print no notes */
     bool silent;             /* print no errors either */
     bool verify_all;         /* turncoat verifies every signature */
-    bool is_brief;           /* nodes whose output is read are queried seldom */
+    bool is_brief;           /* nodes are queried seldom if their output is read */
     bool pass_through;       /* turncoat decodes no message */
     /* Ends the run with a copy of this error: the cluster file is wrong. */
     void (*abort)(void *self, const struct tc_error *err);

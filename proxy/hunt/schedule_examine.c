@@ -293,8 +293,8 @@ static uint32_t rank_attack(bool has_traitor, uint32_t others, uint32_t kept)
     return (has_traitor ? 0 : 1u << 16) + (others << 8) + (kept < 255 ? 255 - kept : 0);
 }
 
-/* A crash that the same faults cause at the same place is the same bug, whoever has called that place. Gives the run
- * the finding of such a group. */
+/* A crash that the same faults cause at the same place is the same bug, also if its callers differ. Gives the run the
+ * finding of such a group. */
 static void join_crashes(const struct tc_examiner *examiner, struct tc_finding_run *run)
 {
     for (const struct tc_examination *e = examiner->of; e < examiner->of + examiner->hunt->result->group_count; e++) {

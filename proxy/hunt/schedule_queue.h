@@ -21,7 +21,7 @@ struct tc_queue_offer {
 
 struct tc_queue {
     uint64_t first;  /* the number of the next run to take */
-    uint64_t window; /* a run is offered only when all runs whose number is so much lower have been taken */
+    uint64_t window; /* a run is offered only when all runs with a number so much lower have been taken */
     /* private */
     uint32_t shards, size;
     bool has_blocks;

@@ -41,7 +41,7 @@ struct tc_job_start {
 struct tc_schedule_job {
     enum tc_job_kind kind;
     uint64_t index;
-    uint64_t seeded_by;            /* the run whose seed and start the cluster has; SHRINK may choose another */
+    uint64_t seeded_by;            /* the cluster has the seed and start of this run; SHRINK may choose another */
     uint64_t limit_ns;             /* RUN, SHRINK: the real time after which it begins nothing new; TC_NEVER_NS: none */
     struct tc_queue_offer offer;   /* RUN */
     struct tc_packed drawn, pairs; /* RUN: `runs` and `had` of lua/hunt/life.lua */
@@ -141,7 +141,7 @@ uint32_t tc_examiner_count_waiting(const struct tc_examiner *examiner);
 uint64_t tc_examiner_live_ns(const struct tc_examiner *examiner, uint32_t jobs, uint64_t most_ns);
 /* Fills in the next job to shrink or store a finding. False: there is none. */
 bool tc_examiner_next(struct tc_examiner *examiner, enum tc_examining examining, struct tc_schedule_job *job);
-/* The same for a live run that can end within `left_ns`. Findings whose live runs cannot are given up. */
+/* The same for a live run that can end within `left_ns`. Live runs that cannot are given up. */
 bool tc_examiner_next_live(struct tc_examiner *examiner, uint64_t left_ns, struct tc_schedule_job *job);
 /* Takes the result of one of these jobs. `is_cut`: it was stopped at the end of the budget. */
 void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job *job, bool is_cut);

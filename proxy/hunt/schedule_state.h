@@ -11,7 +11,7 @@
 struct tc_search_run {
     uint64_t took_ns;               /* real time */
     uint64_t life;                  /* the run with which its cluster started */
-    json_t *handed;                 /* its table, whose lists have passed tc_schedule_check; NULL: it has none */
+    json_t *handed;                 /* its table, with lists that passed tc_schedule_check; NULL: it has none */
     json_t *history;                /* if it has a finding: the faults of its whole life, which repeat the finding */
     struct tc_error error, refusal; /* why it could not begin or end; why its table cannot be kept */
     struct tc_run_outcome outcome;  /* of this run alone; only the last run of a life has its types and rules */

@@ -67,7 +67,7 @@ struct tc_hunt_group {
     uint32_t honest, honest_of;         /* the same, without faults that need a Byzantine replica */
     uint32_t choices, kept, tried;      /* decisions; those left after shrinking; runs needed for it */
     uint64_t shrunk_in;                 /* index of the shrunk run: all.index, or another run with the same violation */
-    uint64_t seeded_by;  /* on processes: the run whose seed its attack has, such as the first of its life */
+    uint64_t seeded_by;  /* on processes: its attack has the seed of this run, such as the first of its life */
     bool alone;          /* it was one of the `honest` runs: no Byzantine replica is needed */
     char first_bad[256]; /* description of the first decision that is needed */
     char dir[512];       /* below the directory of the hunt; merged: the directory in its shard */
