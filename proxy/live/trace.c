@@ -6,6 +6,7 @@
  *           /src/main.go:12 +0x1d
  *
  *   thread 'main' panicked at src/main.rs:7:9:     Rust; before 1.73 the message stands before the place
+ *   memory allocation of 4096 bytes failed         Rust aborts
  *
  *   Traceback (most recent call last):             Python: the innermost frame is the last
  *     File "replica.py", line 12, in f
@@ -280,6 +281,8 @@ static bool read_beginning(struct tc_trace *t, const char *line)
     } else if (begins(line, "thread '") && strstr(line, " panicked at ")) {
         begin_trace(t, line[strlen(line) - 1] == ':' ? RUST_MESSAGE : RUST_STACK, true, line);
         read_rust_place(t, line);
+    } else if (begins(line, "memory allocation of ") && strstr(line, " bytes failed")) {
+        begin_trace(t, RUST_STACK, true, line);
     } else if (begins(line, "Traceback (most recent call last):")) {
         begin_trace(t, PYTHON, false, "");
     } else if (is_assertion || (begins(line, "SUMMARY: ") && strstr(line, "Sanitizer: "))) {

@@ -71,6 +71,9 @@ static void other_forms_are_read(void **state)
               "   0: core::time::sub\n     at /rustc/5980/library/core/src/time.rs:9:1\n"
               "   1: node::pace\n     at ./src/pace.rs:31:5\n   2: node::main\n     at ./src/main.rs:2:5\n");
     expect(false, "src/pace.rs:31", "overflow");
+    read_text(
+        "memory allocation of 377957121872 bytes failed\nstack backtrace:\n   0: std::alloc::rust_oom\nAborted\n");
+    expect(true, "", "memory allocation of 377957121872 bytes failed");
     read_text("SUMMARY: AddressSanitizer: SEGV /src/replica.c:12:3 in vote\n");
     expect(false, "replica.c:12", "SEGV");
     read_text("terminate called after throwing an instance of 'std::out_of_range'\n  what():  no such view\n");
