@@ -359,6 +359,6 @@ void tc_schedule_job_write_attack(struct tc_hunt *hunt, struct tc_schedule_job *
     struct tc_job_work w;
     if (job->error.code || !begin_work(hunt, job, &w))
         return;
-    (void)write_attack(&w, true, &run);
+    (void)write_attack(&w, false, &run); /* no run has shown that the finding also comes under its own name */
     json_decref(w.faults);
 }
