@@ -13,6 +13,7 @@ struct tc_job_work {
     char dir[700];                                 /* scratch */
     char summary[TC_CAUSE_MAX + TC_NAME_MAX + 64]; /* of the attack that is stored */
     uint64_t began_ns;                             /* real */
+    uint64_t found_ns;                             /* real time of the latest run of shrinking that had the finding */
     uint32_t parts;                                /* of all schedules that shrinking has tried */
 };
 

@@ -15,7 +15,6 @@
 #define SHARE           5 /* examinations get one part in so many of the time */
 #define LIVE_SHARE      3 /* live runs that need more than one part in so many of the budget get no time reserved */
 #define SHRINK_RUNS_MIN 8 /* with less time than so many surveys take, shrinking waits for the end of the search */
-#define STORE_RUNS      3 /* storing a finding takes about as long as so many surveys */
 
 const struct tc_adversary_class tc_hunt_swarm = {
     .name = "swarm",
@@ -75,7 +74,7 @@ static uint64_t find_shrinking_ns(const struct tc_search *s)
                    share_ns = subtract_ns(s->request->budget_ns / SHARE * jobs, s->examined_ns);
     if (is_searching(s))
         return share_ns < left_ns / 2 ? share_ns : left_ns / 2;
-    return subtract_ns(waiting > jobs ? left_ns / waiting * jobs : left_ns, STORE_RUNS * get_survey_ns(s));
+    return waiting > jobs ? left_ns / waiting * jobs : left_ns;
 }
 
 static enum tc_examining choose_examining(const struct tc_search *s)
@@ -97,6 +96,7 @@ static int fill_job(struct tc_hunt *hunt, void *shared, struct tc_error *err)
     const uint64_t shrinking_ns = find_shrinking_ns(s);
     if (!s->request->find_only && tc_examiner_next(&s->examiner, choose_examining(s), job)) {
         job->limit_ns = shrinking_ns;
+        job->is_limit_final = !is_searching(s);
         s->examining++;
         return 1;
     }

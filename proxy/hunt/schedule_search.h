@@ -43,6 +43,7 @@ struct tc_schedule_job {
     uint64_t index;
     uint64_t seeded_by;            /* the cluster has the seed and start of this run; SHRINK may choose another */
     uint64_t limit_ns;             /* RUN, SHRINK: the real time after which it begins nothing new; TC_NEVER_NS: none */
+    bool is_limit_final;           /* SHRINK: storing its result must also fit into the limit */
     struct tc_queue_offer offer;   /* RUN */
     struct tc_packed drawn, pairs; /* RUN: `runs` and `had` of lua/hunt/life.lua */
     uint32_t group;                /* not of SURVEY and RUN: its place in the result */

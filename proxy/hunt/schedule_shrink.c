@@ -13,6 +13,7 @@
 #define OTHER_SEEDS   4
 #define HALVED_ABOVE  4   /* faults */
 #define SHRINK_PARTS  120 /* that are tried in all; most schedules have one */
+#define CLOSING_RUNS  6   /* trying without the traitor, and storing, take about as long as so many runs */
 #define SHRINK_MAX_NS UINT64_C(240000000000)
 
 static uint64_t get_seed(const struct tc_job_work *w)
@@ -31,7 +32,8 @@ static bool is_known(const struct tc_schedule_job *job)
 static bool has_time(const struct tc_job_work *w)
 {
     const uint64_t took_ns = tc_loop_clock_ns() - w->began_ns;
-    return !tc_hunt_interrupted() && took_ns < SHRINK_MAX_NS && took_ns < w->job->limit_ns;
+    const uint64_t closing_ns = w->job->is_limit_final ? CLOSING_RUNS * w->found_ns : 0;
+    return !tc_hunt_interrupted() && took_ns < SHRINK_MAX_NS && took_ns + closing_ns < w->job->limit_ns;
 }
 
 static bool can_go_on(const struct tc_job_work *w)
@@ -44,11 +46,13 @@ static bool check_faults(struct tc_job_work *w, json_t *faults, uint32_t tries)
 {
     struct tc_schedule_job *job = w->job;
     for (; faults && tries > 0 && !tc_hunt_interrupted(); tries--) {
+        const uint64_t began_ns = tc_loop_clock_ns();
         w->parts += tc_schedule_count_parts(faults);
         tc_job_run_faults(w, faults, NULL, get_seed(w));
         const struct tc_outcome_finding *found = tc_job_find_again(job);
         if (!found)
             continue;
+        w->found_ns = tc_loop_clock_ns() - began_ns;
         job->finding = *found;
         job->traitors = job->outcome.traitors;
         json_decref(w->faults);
