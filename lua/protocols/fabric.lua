@@ -11,6 +11,7 @@
 local SEEK_INFO, FORBIDDEN, PRINTABLE = 5, 403, 19
 local channel -- as the orderers name it to each other
 local config_of, config = {}, 0 -- the number of configuration changes before each block, and before the latest one
+local value_of = {} -- of each decided block, by the hash of its signed parts
 
 -- ---- proposals and votes ----
 
@@ -95,7 +96,8 @@ local function seek(c)
   return encode(message("Seek", { payload = payload, signature = c:sign(payload) }))
 end
 
--- A block without its signatures is what was proposed.
+-- A block without its signatures is what was proposed. No signature covers the other entries of its metadata, so an orderer that has
+-- fetched the block may have other ones. It is still the same block.
 local function delivered(m, c)
   if not m.block and m.status == FORBIDDEN then
     error(("the orderer refuses a reader of %s: is that its MSP ID?"):format(c.organisation), 0)
@@ -107,10 +109,12 @@ local function delivered(m, c)
   local consenter = decode("OrdererMetadata", signed).consenter_metadata
   metadata.entries[1] = encode(message("Signed", { value = signed }))
   config_of[header.number] = config_of[header.number] or config
-  return { sequence = header.number, view = decode("ViewMetadata", consenter).view_id, value = digest {
-    payload = der { encode(m.block.data), encode(metadata) }, header = der { header.number, header.previous_hash, header.data_hash },
-    metadata = consenter, verification_sequence = config_of[header.number],
-  } }
+  local data, head = encode(m.block.data), der { header.number, header.previous_hash, header.data_hash }
+  local block = sha256(der { head, data, signed })
+  value_of[block] = value_of[block] or digest {
+    payload = der { data, encode(metadata) }, header = head, metadata = consenter, verification_sequence = config_of[header.number],
+  }
+  return { sequence = header.number, view = decode("ViewMetadata", consenter).view_id, value = value_of[block] }
 end
 
 local slot = { view = "view", sequence = "seq", value = "digest" }
