@@ -10,7 +10,6 @@
 #include "oracles/facts/proofs.h"
 #include "oracles/facts/unread.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/relay.h"
 
 static bool is_oracle_disabled(const struct tc_judge_config *config, const struct tc_oracle_class *oracle)
 {
@@ -175,21 +174,23 @@ static uint32_t message_kinds(const struct tc_message *m)
     return kinds;
 }
 
-/* A replica that relays without checking also passes on a forgery in its own name. That is no word of its own. */
-static bool is_relayed_forgery(struct tc_judge *judge, const struct tc_message *m)
+/* A replica that relays a message without checking its content also passes on a forgery in its own name. That is no
+ * word of its own. */
+static bool is_relayed_forgery(struct tc_judge *judge, const struct tc_observation *observation)
 {
-    if (!tc_relay_is_blind(judge->config.protocol) || m->statement_count == 0 || m->statements[0].signer >= judge->n)
+    const struct tc_message *m = observation->message.message;
+    if (!judge->config.protocol->gossips || m->statement_count == 0 || m->statements[0].signer >= judge->n)
         return false;
     const struct tc_statement *s = m->statements;
     if (m->touched && s->signer != m->from)
         tc_nodeset_add(&judge->impersonated, s->signer);
-    return !m->touched && s->signer == m->from && tc_nodeset_has(&judge->impersonated, s->signer) &&
+    return observation->message.sent && s->signer == m->from && tc_nodeset_has(&judge->impersonated, s->signer) &&
            tc_votes_check(judge->env.votes, s) == TC_ESIGNATURE;
 }
 
 static void feed_message(struct tc_judge *judge, const struct tc_observation *observation)
 {
-    if (!judge->groups && is_relayed_forgery(judge, observation->message.message))
+    if (!judge->groups && is_relayed_forgery(judge, observation))
         return;
     if (observation->message.sent)
         tc_nodeset_add(&judge->spoken, observation->message.message->from);
