@@ -6,7 +6,8 @@
  *  - An operation with a result that a client accepted was executed by a correct replica (f+1 replicas sent the same
  * result), and one of them still has it at the end.
  *  - A replica that asked for a view before a restart votes in no earlier view after it. A second value for one slot is
- *    reported by the oracle equivocation only. Unless views are known to last, this binds one sequence number only.
+ *    reported by the oracle equivocation only. Unless views are known to last, this binds one sequence number only. A
+ *    request that is only a complaint binds nothing.
  *
  * No false alarm: a replica with a wiped disk is in the Byzantine set. A state transfer may skip sequence numbers.
  * The output of a described protocol does not say whether a decision is new, replayed or fetched, so a repeated one is
@@ -328,7 +329,7 @@ static void observe_durability_message(struct tc_oracle *o, const struct tc_obse
     struct replica *r = &o->replicas[m->from];
     if (s->signer != m->from || !s->has_view)
         return;
-    if (s->kind == TC_KIND_VIEW_CHANGE) {
+    if (s->kind == TC_KIND_VIEW_CHANGE && !o->env->protocol->only_complains) {
         /* messages of an earlier incarnation may be read late: they do not lower the view */
         const uint64_t at = s->has_sequence ? s->sequence + 1 : 0;
         if (is_later_request(o, s->view, at, r->asked, r->asked_at)) {

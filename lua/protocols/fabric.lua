@@ -152,6 +152,7 @@ return protocol "fabric" {
     proposal_votes = false,
     commit   = any { quorum "prepare", later "new_view" },
     leaves   = false,
+    complains = true,
     catch_up = { "Delivered", "SignedViewData", "NewView", "StateTransferResponse" },
     ignore   = { "HeartBeatResponse" },
   },

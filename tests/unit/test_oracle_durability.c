@@ -293,10 +293,28 @@ static void described_rounds_may_restart(void **state)
     }
 }
 
+static void a_complaint_is_no_promise(void **state)
+{
+    struct tc_protocol protocol = toy_protocol;
+    for (int only_complains = 0; only_complains < 2; only_complains++) {
+        struct bench b;
+        protocol.only_complains = only_complains;
+        bench_open_config(&b, 4, 1, NAME,
+                          (struct tc_judge_config){.protocol = &protocol, .has_messages = true, .expect = TC_HOLDS});
+        execute(&b, 1, 3, 1, TC_EXEC_EXECUTED);
+        send_view_change(&b, 1);
+        restart(&b, 1);
+        bench_link_up(&b, 1, 0);
+        send_prepare(&b, 0, 6);
+        assert_int_equal(bench_verdict(&b, NAME) == TC_VIOLATED, !only_complains);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(losing_executions_is_a_breach),
+        cmocka_unit_test(a_complaint_is_no_promise),
         cmocka_unit_test(a_decision_may_be_repeated_after_a_loss_of_power),
         cmocka_unit_test(a_log_may_begin_with_sequence_0),
         cmocka_unit_test(a_complete_recovery_holds),
