@@ -10,6 +10,7 @@
 #include "oracles/facts/proofs.h"
 #include "oracles/facts/unread.h"
 #include "proxy/base/nodeset.h"
+#include "reference/protocol/relay.h"
 
 static bool is_oracle_disabled(const struct tc_judge_config *config, const struct tc_oracle_class *oracle)
 {
@@ -179,7 +180,7 @@ static uint32_t message_kinds(const struct tc_message *m)
 static bool is_relayed_forgery(struct tc_judge *judge, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
-    if (!judge->config.protocol->gossips || m->statement_count == 0 || m->statements[0].signer >= judge->n)
+    if (!tc_relay_is_blind(judge->config.protocol) || m->statement_count == 0 || m->statements[0].signer >= judge->n)
         return false;
     const struct tc_statement *s = m->statements;
     if (m->touched && s->signer != m->from)

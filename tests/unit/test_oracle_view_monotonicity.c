@@ -47,16 +47,16 @@ static void a_relayed_forgery_in_the_own_name_is_no_step(void **state)
     const struct tc_judge_config config = {.protocol = &flooding, .has_messages = true, .expect = TC_HOLDS};
     for (int variant = 0; variant < 4; variant++) {
         struct bench b;
-        const bool is_forged = variant & 1;
-        flooding.tracks_peers = variant & 2;
+        const bool is_forged = variant > 0, is_marked = variant == 2;
+        flooding.tracks_peers = variant == 3; /* its replicas check what they relay */
         const struct toy far = {
             .type = TOY_COMMIT, .view = 9, .sequence = 10, .value = 'a', .signer = 1, .forged = is_forged};
         bench_open_config(&b, 4, 1, NAME, config);
         send_vote(&b, TOY_COMMIT, 1, 9, 'c');
         bench_message_as(&b, 0, 1, &far, 1, true, true, true);
-        bench_message_as(&b, 1, 2, &far, 1, true, true, is_forged && flooding.tracks_peers);
+        bench_message_as(&b, 1, 2, &far, 1, true, true, is_marked);
         send_vote(&b, TOY_COMMIT, 1, 11, 'b');
-        assert_int_equal(bench_verdict(&b, NAME), is_forged ? TC_HOLDS : TC_VIOLATED);
+        assert_int_equal(bench_verdict(&b, NAME), is_forged && !flooding.tracks_peers ? TC_HOLDS : TC_VIOLATED);
     }
 }
 
