@@ -221,6 +221,7 @@ static bool fill_examination(struct tc_examiner *examiner, uint32_t at, enum tc_
         name_directory(examiner, g);
     job->kind = e->must_store ? TC_JOB_STORE : TC_JOB_SHRINK;
     fill_job(examiner, at, e->must_store ? &e->best : &e->runs[e->shrunk_count++], job);
+    e->is_storing = e->must_store;
     e->must_store = false;
     e->is_busy = true;
     return true;
@@ -379,8 +380,9 @@ void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job
 {
     struct tc_hunt_group *g = &examiner->hunt->result->groups[job->group];
     struct tc_examination *e = &examiner->of[job->group];
-    e->is_busy = false;
-    if (is_cut && (job->kind != TC_JOB_SHRINK || !job->is_repeated)) {
+    e->is_busy = e->is_storing = false;
+    /* No time is left to store a better attack in place of a stored one. */
+    if (is_cut && (job->kind != TC_JOB_SHRINK || !job->is_repeated || g->stored)) {
         e->must_store |= job->kind == TC_JOB_STORE;
     } else if (job->kind == TC_JOB_SHRINK) {
         json_t *faults = job->is_repeated ? tc_packed_get(&job->faults) : NULL;
@@ -424,14 +426,14 @@ void tc_examiner_finish(struct tc_examiner *examiner)
         is_merged[at] = !e->has_best && e->moved_to > 0 && !g->dir[0];
         if (is_merged[at])
             merge_group(&r->groups[e->moved_to - 1], g, e->shrunk_count);
-        if (is_merged[at] || (g->stored && !e->must_store && !e->is_busy) || examiner->hunt->request->find_only)
+        if (is_merged[at] || (g->stored && !e->must_store && !e->is_storing) || examiner->hunt->request->find_only)
             continue;
         if (!e->has_best && e->run_count == 0) /* its faults are not known */
             continue;
         memset(&job, 0, sizeof job);
         name_directory(examiner, g);
         fill_job(examiner, at, e->has_best ? &e->best : &e->runs[0], &job);
-        g->stored &= !e->must_store;
+        g->stored = false;
         tc_schedule_job_write_attack(examiner->hunt, &job);
         take_files(examiner, g, &job);
     }

@@ -100,7 +100,7 @@ struct tc_examination {
     struct tc_finding_run runs[TC_FINDING_RUNS];
     uint32_t run_count, shrunk_count;
     struct tc_finding_run best; /* shrunk; valid if `has_best` */
-    bool has_best, is_busy, must_store;
+    bool has_best, is_busy, must_store, is_storing;
     uint32_t moved_to;     /* 1 + the group that one of its runs belonged to after shrinking; 0: none */
     uint32_t live_started; /* runs */
     uint64_t duration_ns;  /* of the stored run, on its own clock; 0: not known */
