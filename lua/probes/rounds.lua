@@ -107,7 +107,8 @@ end
 local function route_planned(c, s, plan, m, round)
   if m.kind == "propose" then return m.to == plan.absent and m.to ~= s.subject and "drop" or "pass" end
   if m.kind ~= "vote" or m.phase ~= c.rules.phases[1] or not round.proposal or m.value ~= round.proposal.value then return "pass" end
-  return (plan.sees[m.to][scene.author(m)] or plan.locks and m.to == s.subject) and "pass" or "drop"
+  local is_locking = plan.locks and m.to == s.subject and not s.restarted -- votes that are sent again would restore a lost lock
+  return (plan.sees[m.to][scene.author(m)] or is_locking) and "pass" or "drop"
 end
 
 -- Opens a height, and plays the rounds of q.rounds. Of the round after them the subject gets nothing yet.
