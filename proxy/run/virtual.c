@@ -69,10 +69,8 @@ static int open_world(struct tc_run *run, struct tc_error *err)
 {
     if (may_cut_power(run))
         tc_warp_track_disks();
-    if (run->attack.is_brief) {
-        tc_warp_spare_collections();
+    if (run->attack.is_brief)
         set_poll(run, BRIEF_POLL_FACTOR);
-    }
     return tc_run_live_world.open(run, err);
 }
 

@@ -44,7 +44,7 @@ struct tc_warp_shared {
     volatile bool is_suspended; /* the caller is */
     struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
     uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
-    bool tracks_disks, has_attack_begun, spares_collections;
+    bool tracks_disks, has_attack_begun;
     enum tc_how how; /* argument of COMMAND_POWER_OFF */
     struct tc_warp_loss losses[TC_REPLICAS_MAX * LOSSES_MAX];
     uint32_t loss_count;

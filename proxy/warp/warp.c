@@ -104,13 +104,6 @@ void tc_warp_set_poll(uint64_t poll_ns)
 void tc_warp_take_environment(void)
 {
     environ = nodes_environment ? nodes_environment : environ;
-    if (tc_warp.shared->spares_collections)
-        setenv("GOGC", "400", 0);
-}
-
-void tc_warp_spare_collections(void)
-{
-    tc_warp.shared->spares_collections = true;
 }
 
 void tc_warp_start_node(uint16_t node)

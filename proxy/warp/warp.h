@@ -39,9 +39,6 @@ const struct tc_virtual *tc_warp_record(void);
 /* Changes the record's poll_ns from 1 ms. */
 void tc_warp_set_poll(uint64_t poll_ns);
 
-/* Go programs that are started from now on collect their garbage less often, unless the user has set GOGC. */
-void tc_warp_spare_collections(void);
-
 /* From now on the record lists no programs and files. */
 void tc_warp_omit_files(void);
 
