@@ -23,6 +23,7 @@ struct row {
 /* The end of a replica's log. */
 struct log_end {
     uint64_t sequence;
+    uint64_t highest; /* sequence number that it has reported in any incarnation */
     uint32_t incarnation;
     bool is_known; /* false until its first execution, and again after a restart */
     /* Exits that may still explain a gap. The log of an external replica does not show where a new process begins. */
@@ -158,8 +159,22 @@ static uint64_t hash_operations(const struct tc_observation *observation)
     return h;
 }
 
-/* Moves the end of the replica's log, and returns where it was. A late line for an earlier sequence number (fetched to
- * catch up, and reported by RPC after later ones were printed) does not move the end back. */
+/* Whether this is the first report of a decision that the replica fetched to catch up. RPC may give it after later
+ * decisions were printed, also after a restart. A replay of the replica's own journal repeats earlier reports. */
+static bool is_late_report(const struct tc_executions *store, const struct tc_observation *observation)
+{
+    const uint64_t sequence = observation->executed.sequence;
+    if (observation->executed.origin != TC_EXEC_REPLAYED || sequence >= store->ends[observation->node].highest)
+        return false;
+    const struct row *row = tc_table_find(store->rows, sequence);
+    for (const struct executors *executors = row ? &row->earliest : NULL; executors; executors = executors->next)
+        if (executors->executed.source != TC_SOURCE_CHECKPOINT && has_replica(executors, observation->node))
+            return false;
+    return true;
+}
+
+/* Moves the end of the replica's log, and returns where it was. A replayed line does not move the end back, and a late
+ * report does not show where it is. */
 static uint64_t advance_log(struct tc_executions *store, const struct tc_observation *observation)
 {
     struct log_end *end = &store->ends[observation->node];
@@ -176,8 +191,9 @@ static uint64_t advance_log(struct tc_executions *store, const struct tc_observa
     const bool is_unshown = store->env->protocol->has_gaps && observation->executed.origin == TC_EXEC_TRANSFERRED &&
                             observation->executed.value.state == TC_VALUE_ABSENT;
     *end = (struct log_end){.sequence = sequence,
+                            .highest = sequence > end->highest ? sequence : end->highest,
                             .incarnation = observation->incarnation,
-                            .is_known = !is_unshown,
+                            .is_known = !is_unshown && !is_late_report(store, observation),
                             .exits = end->exits - is_gap_of_exit};
     return predecessor;
 }
@@ -211,7 +227,7 @@ void tc_executions_begin(struct tc_executions *store, const struct tc_observatio
         return;
     assert(observation->node < TC_REPLICAS_MAX);
     if (observation->kind == TC_OBS_NODE_UP)
-        store->ends[observation->node] = (struct log_end){0};
+        store->ends[observation->node] = (struct log_end){.highest = store->ends[observation->node].highest};
     if (observation->kind == TC_OBS_NODE_EXIT)
         store->ends[observation->node].exits++;
 

@@ -145,6 +145,34 @@ static void late_reports_do_not_change_the_last_height(void **state)
     }
 }
 
+static void execute_restarted(struct bench *b, uint64_t sequence, enum tc_execution_origin origin)
+{
+    struct tc_observation line = {.kind = TC_OBS_EXECUTED, .node = 1, .incarnation = 2};
+    line.executed.sequence = sequence;
+    line.executed.value = toy_value('a');
+    line.executed.origin = origin;
+    bench_observe(b, line);
+}
+
+/* A node fetches 2 and 3, prints 4, and is restarted before RPC has reported the fetched heights. If it had printed
+ * them, the same lines are a replay of its journal, after which 4 is missing. */
+static void late_reports_after_a_restart_leave_no_gap(void **state)
+{
+    for (int has_printed = 0; has_printed <= 1; has_printed++) {
+        struct bench b;
+        bench_open(&b, 4, 1, NAME);
+        bench_execute(&b, 2, 0, 1, 'a');
+        for (uint64_t sequence = 1; sequence <= (has_printed ? 3u : 1u); sequence++)
+            bench_execute(&b, 1, 0, sequence, 'a');
+        bench_execute_as(&b, 1, 0, 4, 'a', TC_EXEC_TRANSFERRED, 0, 0, 0);
+        bench_observe(&b, (struct tc_observation){.kind = TC_OBS_NODE_UP, .node = 1, .incarnation = 2});
+        execute_restarted(&b, 2, TC_EXEC_REPLAYED);
+        execute_restarted(&b, 3, TC_EXEC_REPLAYED);
+        execute_restarted(&b, 5, TC_EXEC_EXECUTED);
+        assert_int_equal(bench_verdict(&b, NAME), has_printed ? TC_VIOLATED : TC_HOLDS);
+    }
+}
+
 static void executions_of_a_traitor_are_not_judged(void **state)
 {
     struct bench b;
@@ -258,6 +286,7 @@ int main(void)
         cmocka_unit_test(different_operations_are_a_breach),
         cmocka_unit_test(transfers_and_restarts_may_leave_gaps),
         cmocka_unit_test(late_reports_do_not_change_the_last_height),
+        cmocka_unit_test(late_reports_after_a_restart_leave_no_gap),
         cmocka_unit_test(executions_of_a_traitor_are_not_judged),
         cmocka_unit_test(after_a_fork_the_order_is_not_judged),
         cmocka_unit_test(gaps_by_design_are_the_same_for_all),
