@@ -233,7 +233,9 @@ local function ask(c, q)
       return "skipped", q.is_collected and "the votes go to all replicas, not to a collector" or "the votes go to a collector"
     end
   end
-  return (q.ask or trial.ask)(c, q, q.attempt)
+  local answer, details = (q.ask or trial.ask)(c, q, q.attempt)
+  if absent[q.series] and type(details) == "table" then details.alone = false end -- the rest of the series needs no cluster
+  return answer, details
 end
 
 return probe "contents" {
