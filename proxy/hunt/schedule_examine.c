@@ -309,13 +309,19 @@ static void join_crashes(const struct tc_examiner *examiner, struct tc_finding_r
     }
 }
 
+/* The borders between the parts of a life are no faults. */
+static uint32_t count_faults(const json_t *faults)
+{
+    return tc_schedule_count(faults) + 1 - tc_schedule_count_parts(faults);
+}
+
 /* `faults` are those that are left; NULL: the finding did not come again. */
 static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_job *job, json_t *faults)
 {
     struct tc_hunt_group *source = &examiner->hunt->result->groups[job->group], *g = source;
     struct tc_examination *e = &examiner->of[job->group];
     assert(e->shrunk_count > 0);
-    const uint32_t choices = tc_schedule_count(e->runs[e->shrunk_count - 1].faults), kept = tc_schedule_count(faults);
+    const uint32_t choices = count_faults(e->runs[e->shrunk_count - 1].faults), kept = count_faults(faults);
     struct tc_finding_run run = {.index = job->index,
                                  .seeded_by = job->seeded_by,
                                  .has_traitor = !tc_nodeset_empty(&job->traitors),
