@@ -183,9 +183,10 @@ int tc_cometbft_verify(const struct tc_protocol *self, const struct tc_protocol_
     if (s->signer == TC_NODE_NONE)
         return is_proposal(s) && has_unknown_scheme(env) ? TC_EKEY : TC_ESIGNATURE;
     tc_arena_init(&arena, 4096);
-    int rc = encode_signed_bytes(env, s, &arena, &bytes);
-    if (rc == 0)
-        rc = tc_cometbft_key_verify(env->keys, s->signer, bytes, s->signature);
+    /* Only a hash that is much longer than CometBFT accepts makes the bytes too long. */
+    const int rc = encode_signed_bytes(env, s, &arena, &bytes) == 0
+                       ? tc_cometbft_key_verify(env->keys, s->signer, bytes, s->signature)
+                       : TC_ESIGNATURE;
     tc_arena_free(&arena);
     return rc;
 }

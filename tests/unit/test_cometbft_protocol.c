@@ -143,6 +143,17 @@ static void test_vote_round_trip(void **state)
     assert_memory_equal(again.data, vote.frame.data, again.len);
 }
 
+/* The oracles would take any other error for a vote that they cannot verify, and give no verdict. */
+static void test_a_vote_with_an_overlong_hash_is_forged(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t hash[1000] = {9};
+    const struct tc_message vote = make_vote(f, "precommit", 2, hash);
+    const Cometbft__Vote *body = vote.statements[0].fields.base;
+    body->block_id->hash = (ProtobufCBinaryData){sizeof hash, hash};
+    assert_int_equal(tc_cometbft_verify(&tc_cometbft, &f->env, &vote.statements[0]), TC_ESIGNATURE);
+}
+
 /* A vote for nil as CometBFT writes it: block_id is present, with an empty part set header: 22 02 12 00. */
 static void test_nil_vote(void **state)
 {
@@ -359,6 +370,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_vote_bytes),
         cmocka_unit_test(test_vote_round_trip),
+        cmocka_unit_test(test_a_vote_with_an_overlong_hash_is_forged),
         cmocka_unit_test(test_nil_vote),
         cmocka_unit_test(test_two_votes_conflict),
         cmocka_unit_test(test_a_changed_vote_is_rejected),
