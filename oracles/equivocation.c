@@ -89,7 +89,10 @@ static void check_conflict(struct tc_oracle *o, const struct tc_observation *obs
         o->conflicts[vote->signer]++;
         return;
     }
-    int status = tc_votes_attribute(votes, vote->slot, vote->column, vote->value, vote->signer);
+    /* Another oracle may have verified the vote first, which drops it if it is forged. */
+    int status = tc_votes_knows(votes, vote->slot, vote->column, vote->value, vote->signer)
+                     ? tc_votes_attribute(votes, vote->slot, vote->column, vote->value, vote->signer)
+                     : TC_ESIGNATURE;
     uint8_t value;
     while (status == 0 && find_other_value(o, vote, &value)) {
         status = tc_votes_attribute(votes, vote->slot, vote->column, value, vote->signer);

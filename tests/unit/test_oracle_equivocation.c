@@ -133,6 +133,23 @@ static void a_forged_message_convicts_no_replica(void **state)
     bench_close(&b);
 }
 
+/* The oracle certificate-uniqueness verifies a second quorum first, and drops its forged votes. */
+static void a_forged_quorum_leaves_no_conflict_open(void **state)
+{
+    struct bench b;
+    struct toy votes[3];
+    bench_open(&b, 4, 1, NULL);
+    bench_traitor(&b, 3);
+    for (uint16_t signer = 0; signer < 3; signer++) {
+        votes[signer] = (struct toy){.type = TOY_COMMIT, .sequence = 1, .value = 'a', .signer = signer};
+        bench_broadcast(&b, votes[signer]);
+        votes[signer].value = 'b';
+        votes[signer].forged = true;
+    }
+    bench_message_as(&b, 3, 0, votes, 3, false, true, true);
+    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+}
+
 static void a_forged_message_does_not_hide_a_valid_one(void **state)
 {
     struct bench b;
@@ -267,6 +284,7 @@ int main(void)
         cmocka_unit_test(faults_are_read_at_the_end),
         cmocka_unit_test(an_embedded_vote_convicts),
         cmocka_unit_test(a_forged_message_convicts_no_replica),
+        cmocka_unit_test(a_forged_quorum_leaves_no_conflict_open),
         cmocka_unit_test(a_forged_message_does_not_hide_a_valid_one),
         cmocka_unit_test(corrupted_values_do_not_fill_a_slot),
         cmocka_unit_test(retransmission_is_no_equivocation),
