@@ -1,5 +1,7 @@
--- Which view changes does the next leader count? It gets one fewer than a quorum, and then a doubtful one.
+-- Which view changes does the next leader count? It gets one fewer than a quorum, and then a doubtful one. And does a backup follow
+-- a single view change?
 local ballots, change, lead, premises = probe.use "ballots", probe.use "change", probe.use "lead", probe.use "premises"
+local desertion = probe.use "desertion"
 
 -- The traitor's view change with a single vote as the proof of one report: that of the scene's slot, or the first.
 local function strip_report(is_of_slot)
@@ -39,12 +41,14 @@ local function list_questions(c)
     add("masking-report", "a broken report that hides a good one", { make = strip_report(false), prepared = "leader", alone = true,
       differs = { "certificates" }, is_step = overlooks })
   end
+  list[#list + 1] = { name = "join-alone", text = "a view change that only one replica asks for", series = "join", alone = true,
+                      attempt = desertion.attempt, limit = 600 * c.slowness }
   return list
 end
 
 return probe "view-changes" {
-  summary   = "Which view changes does the next leader count?",
+  summary   = "Which view changes does the next leader count, and how many make a backup join them?",
   tags      = { "slow" },
   questions = list_questions,
-  ask       = function(c, q) return change.ask(c, q, lead.attempt) end,
+  ask       = function(c, q) return change.ask(c, q, q.attempt or lead.attempt) end,
 }
