@@ -22,17 +22,11 @@ struct tc_oracle {
     bool spent; /* the budget of verifications was spent on an identity not convicted yet */
 };
 
-/* Finds the other value that this signer voted for. */
-static bool find_other_value(const struct tc_oracle *o, const struct tc_vote *vote, uint8_t *value)
+/* Whether the signer has also voted for this other value. */
+static bool has_rival(const struct tc_oracle *o, const struct tc_vote *vote, uint8_t value)
 {
-    for (uint8_t i = 0; i < vote->slot->value_count; i++) {
-        if (i == vote->value || !tc_votes_knows(o->env->votes, vote->slot, vote->column, i, vote->signer) ||
-            !tc_votes_are_rivals(o->env->votes, vote->slot, vote->column, i, vote->value))
-            continue;
-        *value = i;
-        return true;
-    }
-    return false;
+    return value != vote->value && tc_votes_knows(o->env->votes, vote->slot, vote->column, value, vote->signer) &&
+           tc_votes_are_rivals(o->env->votes, vote->slot, vote->column, value, vote->value);
 }
 
 static void report_equivocation(struct tc_oracle *o, const struct tc_observation *observation,
@@ -78,6 +72,23 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     o->env->report(o->env->judge, &f);
 }
 
+/* Whether the signer's vote for this value is its own. Counts a vote that is forged, or that cannot be verified. */
+static bool is_proven(struct tc_oracle *o, const struct tc_vote *vote, uint8_t value)
+{
+    struct tc_votes *votes = o->env->votes;
+    /* Another oracle may have verified the vote first, which drops it if it is forged. */
+    const int status = tc_votes_knows(votes, vote->slot, vote->column, value, vote->signer)
+                           ? tc_votes_attribute(votes, vote->slot, vote->column, value, vote->signer)
+                           : TC_ESIGNATURE;
+    if (status == TC_ELIMIT)
+        o->spent |= o->proven[vote->signer] == 0;
+    else if (status == TC_ESIGNATURE)
+        o->forged++;
+    else
+        o->unproven += status != 0;
+    return status == 0;
+}
+
 static void check_conflict(struct tc_oracle *o, const struct tc_observation *observation, const struct tc_vote *vote)
 {
     struct tc_votes *votes = o->env->votes;
@@ -89,28 +100,17 @@ static void check_conflict(struct tc_oracle *o, const struct tc_observation *obs
         o->conflicts[vote->signer]++;
         return;
     }
-    /* Another oracle may have verified the vote first, which drops it if it is forged. */
-    int status = tc_votes_knows(votes, vote->slot, vote->column, vote->value, vote->signer)
-                     ? tc_votes_attribute(votes, vote->slot, vote->column, vote->value, vote->signer)
-                     : TC_ESIGNATURE;
-    uint8_t value;
-    while (status == 0 && find_other_value(o, vote, &value)) {
-        status = tc_votes_attribute(votes, vote->slot, vote->column, value, vote->signer);
-        if (status == 0) {
-            report_equivocation(o, observation, vote, value);
-            tc_votes_convict(votes, vote->slot, vote->signer);
-            o->proven[vote->signer]++;
-            o->conflicts[vote->signer]++;
-            return;
-        }
-        if (status != TC_ESIGNATURE)
-            break;
-        status = 0; /* that vote was forged and has been dropped: look for another one */
-        o->forged++;
+    if (!is_proven(o, vote, vote->value))
+        return;
+    for (uint8_t value = 0; value < vote->slot->value_count; value++) {
+        if (!has_rival(o, vote, value) || !is_proven(o, vote, value))
+            continue;
+        report_equivocation(o, observation, vote, value);
+        tc_votes_convict(votes, vote->slot, vote->signer);
+        o->proven[vote->signer]++;
+        o->conflicts[vote->signer]++;
+        return;
     }
-    o->forged += status == TC_ESIGNATURE;
-    o->unproven += status == TC_ENOT_FOUND || status == TC_EKEY;
-    o->spent |= status == TC_ELIMIT && o->proven[vote->signer] == 0;
 }
 
 static void check_names(struct tc_oracle *o, const struct tc_observation *observation)

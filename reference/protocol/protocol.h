@@ -305,7 +305,8 @@ struct tc_protocol {
     int (*sign)(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
                 uint16_t node, struct tc_arena *arena, struct tc_message *out);
 
-    /* Verifies the statement's signature. 0, TC_ESIGNATURE, TC_EKEY; 0 for types without signature. */
+    /* Verifies the statement's signature. 0, also for types without one; TC_ESIGNATURE; TC_EKEY or another error if
+     * that cannot be told. */
     int (*verify)(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_statement *s);
 
     /* Whether an inner signature of the statement is known to be wrong. Its signer has still made the statement, but a

@@ -118,6 +118,16 @@ static void test_a_new_signature_keeps_its_prefix(void **state)
     assert_int_equal(p->verify(p, &env, &out.statements[0]), 0);
 }
 
+static void test_a_signature_that_is_not_hexadecimal_is_wrong(void **state)
+{
+    const struct tc_protocol *p = tc_protocol_find("signed-ed25519");
+    const struct tc_slice line =
+        slice_of("{\"type\":\"vote\",\"view\":1,\"seq\":2,\"digest\":\"" DIGEST "\",\"node\":1,\"sig\":\"zz\"}\n");
+    tc_arena_reset(&arena);
+    const struct tc_message m = decode_from(p, tc_arena_copy(&arena, line), 1);
+    assert_int_equal(p->verify(p, &env, &m.statements[0]), TC_ESIGNATURE);
+}
+
 static void test_missing_key(void **state)
 {
     const struct tc_protocol *p = tc_protocol_find("signed-ed25519");
@@ -259,6 +269,7 @@ int main(void)
         cmocka_unit_test(test_signatures),
         cmocka_unit_test(test_a_key_of_another_kind_is_refused),
         cmocka_unit_test(test_a_new_signature_keeps_its_prefix),
+        cmocka_unit_test(test_a_signature_that_is_not_hexadecimal_is_wrong),
         cmocka_unit_test(test_missing_key),
         cmocka_unit_test(test_second),
         cmocka_unit_test(test_no_second),

@@ -274,6 +274,20 @@ static void without_a_key_only_the_own_link_convicts(void **state)
     }
 }
 
+/* Another replica relays a vote that cannot be verified, before the replica itself equivocates. */
+static void an_unverifiable_vote_hides_no_equivocation(void **state)
+{
+    struct bench b;
+    struct toy relayed = first;
+    const struct toy second = make_second();
+    relayed.value = 'z';
+    open_described(&b, 4, NAME)->verify = verify_without_key;
+    bench_message(&b, 1, 3, &relayed, 1);
+    bench_message(&b, 0, 2, &first, 1);
+    bench_message(&b, 0, 3, &second, 1);
+    assert_int_equal(bench_verdict(&b, NAME), TC_VIOLATED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -292,6 +306,7 @@ int main(void)
         cmocka_unit_test(every_replica_may_propose_in_a_slot),
         cmocka_unit_test(votes_for_different_proposers_do_not_conflict),
         cmocka_unit_test(without_a_key_only_the_own_link_convicts),
+        cmocka_unit_test(an_unverifiable_vote_hides_no_equivocation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

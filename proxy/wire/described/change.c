@@ -239,8 +239,10 @@ int tc_described_verify(const struct tc_protocol *self, const struct tc_protocol
     if (rc == TC_ESCRIPT && s->parts && !((const struct tc_parts *)s->parts)->is_forged &&
         s->signer < TC_REPLICAS_MAX && tc_kind_is_vital(s->kind))
         tc_described_doubt(p); /* the oracles drop a finding that they cannot verify */
-    if (rc == 0 && says->signing.in_text)
+    if (rc == 0 && says->signing.in_text) {
         rc = tc_text_decode(s->signature, says->signing.in_hex, &p->scratch, &what.signature);
+        rc = rc == TC_EMALFORMED ? TC_ESIGNATURE : rc;
+    }
     if (rc == 0 && node == TC_NODE_NONE)
         return tc_signers_find_keyless(p) == TC_NODE_NONE ? TC_ESIGNATURE : TC_EKEY;
     return rc != 0 ? rc : tc_signers_verify(p, env, &what, &p->scratch, &node);
