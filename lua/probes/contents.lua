@@ -234,7 +234,8 @@ local function ask(c, q)
     end
   end
   local answer, details = (q.ask or trial.ask)(c, q, q.attempt)
-  if absent[q.series] and type(details) == "table" then details.alone = false end -- the rest of the series needs no cluster
+  -- The rest of the series will be skipped, so it needs no fresh cluster.
+  if absent[q.series] and type(details) == "table" and details.has_recovered then details.alone = false end
   return answer, details
 end
 

@@ -159,7 +159,7 @@ local function judge(c, q, s, outcome, doubt, details)
   local count = traffic.count
   local state = s:recover()
   details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
-  if outcome == "skipped" then return outcome, { text = s.why, alone = details.alone } end
+  if outcome == "skipped" then return outcome, { text = s.why, alone = details.alone, has_recovered = state == "recovered" } end
   local has_halted = state ~= "recovered" and traffic.count <= count + 1
   if has_halted and traffic.has_calls and not doubt and (outcome == "unasked" or outcome == "never") then
     return "inconclusive", trial.explain(c, BLOCKED, details)
