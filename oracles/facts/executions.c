@@ -23,9 +23,9 @@ struct row {
 /* The end of a replica's log. */
 struct log_end {
     uint64_t sequence;
-    uint64_t highest; /* sequence number that it has reported in any incarnation */
+    uint64_t highest; /* the highest sequence number that it has reported, in any incarnation */
     uint32_t incarnation;
-    bool is_known; /* false until its first execution, and again after a restart */
+    bool is_known; /* false until its first execution, and again after a restart or a late report */
     /* Exits that may still explain a gap. The log of an external replica does not show where a new process begins. */
     uint32_t exits;
 };

@@ -309,7 +309,7 @@ static void join_crashes(const struct tc_examiner *examiner, struct tc_finding_r
     }
 }
 
-/* The borders between the parts of a life are no faults. */
+/* An entry { "heal" } is not a fault. */
 static uint32_t count_faults(const json_t *faults)
 {
     return tc_schedule_count(faults) + 1 - tc_schedule_count_parts(faults);

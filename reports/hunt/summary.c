@@ -184,7 +184,7 @@ static void add_counts(struct tc_summary *s, const struct tc_hunt_result *r)
     const struct tc_hunt_slow *slowest = NULL;
     if (total.inconclusive > 0 && r->group_count == 0) {
         add_counted(tc_summary_entry(&s->notes), total.inconclusive, "run");
-        tc_buf_format(&s->notes, " %s inconclusive.", total.inconclusive == 1 ? "was" : "were");
+        tc_buf_format(&s->notes, " %s inconclusive: no fault took effect.", total.inconclusive == 1 ? "was" : "were");
     }
     if (total.expected > 0) {
         add_counted(tc_summary_entry(&s->notes), total.expected, "run");
