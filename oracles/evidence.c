@@ -184,16 +184,18 @@ static bool is_two_votes(const struct tc_statement *a, const struct tc_statement
            (a->value.state != b->value.state || memcmp(a->value.bytes, b->value.bytes, sizeof a->value.bytes) != 0);
 }
 
+/* A block lists its votes in pairs. The second vote of one pair and the first of the next are no accusation. */
 static void observe_block_message(struct tc_oracle *o, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
     for (uint32_t i = 1; i + 1 < m->statement_count; i++) {
         const struct tc_statement *s = &m->statements[i];
-        if (!is_two_votes(s, s + 1) || s->parent >= i)
+        if (s->kind != TC_KIND_VOTE || s->parent >= i || s[1].parent != s->parent)
             continue;
         const struct tc_statement *block = &m->statements[s->parent];
-        if (block->kind == TC_KIND_SYNC && block->value.state == TC_VALUE_BYTES)
+        if (block->kind == TC_KIND_SYNC && block->value.state == TC_VALUE_BYTES && is_two_votes(s, s + 1))
             record_accusation(o, observation, &block->value, s, s + 1);
+        i++;
     }
 }
 

@@ -71,6 +71,22 @@ static void a_forged_accusation_is_a_breach(void **state)
     bench_close(&b);
 }
 
+/* Three votes give three pieces of evidence. In the second block, the votes of the first piece stand side by side. */
+static void neighbours_of_two_pieces_are_no_accusation(void **state)
+{
+    struct bench b;
+    struct toy statements[5] = {{.type = TOY_SYNC, .sequence = 9, .value = 'c', .signer = 0}};
+    for (size_t i = 0; i < 4; i++)
+        statements[i + 1] = (struct toy){.type = TOY_PREPARE, .sequence = 7, .value = "zyxz"[i], .signer = 3};
+    bench_open(&b, 4, 1, NAME);
+    bench_traitor(&b, 3);
+    send_accusation(&b, 'b', 3, 'x', 'y', false);
+    decide_block(&b, 8, 'b');
+    bench_message(&b, 0, 1, statements, 5);
+    decide_block(&b, 9, 'c');
+    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+}
+
 static void a_second_accusation_is_a_breach(void **state)
 {
     struct bench b;
@@ -224,6 +240,7 @@ int main(void)
         cmocka_unit_test(a_block_may_arrive_after_its_decision),
         cmocka_unit_test(a_forged_accusation_is_a_breach),
         cmocka_unit_test(a_second_accusation_is_a_breach),
+        cmocka_unit_test(neighbours_of_two_pieces_are_no_accusation),
         cmocka_unit_test(a_third_vote_is_new_evidence),
         cmocka_unit_test(invalid_accusations_are_not_judged),
         cmocka_unit_test(an_accusation_may_be_reported_by_rpc),
