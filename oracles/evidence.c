@@ -176,11 +176,17 @@ static void record_accusation(struct tc_oracle *o, const struct tc_observation *
             put_on_chain(o, a, o->executed[i].height, o->executed[i].node, observation->time_ns);
 }
 
-static bool is_two_votes(const struct tc_statement *a, const struct tc_statement *b)
+/* Whether both are carried votes of one signer for one slot, as in a piece of evidence. */
+static bool is_pair(const struct tc_statement *a, const struct tc_statement *b)
 {
     return a->kind == TC_KIND_VOTE && b->kind == TC_KIND_VOTE && a->origin == TC_ORIGIN_EMBEDDED &&
            b->origin == TC_ORIGIN_EMBEDDED && a->parent == b->parent && a->signer != TC_NODE_NONE &&
-           a->signer == b->signer && a->slot != 0 && a->slot == b->slot &&
+           a->signer == b->signer && a->slot != 0 && a->slot == b->slot;
+}
+
+static bool is_two_votes(const struct tc_statement *a, const struct tc_statement *b)
+{
+    return is_pair(a, b) &&
            (a->value.state != b->value.state || memcmp(a->value.bytes, b->value.bytes, sizeof a->value.bytes) != 0);
 }
 
@@ -190,7 +196,7 @@ static void observe_block_message(struct tc_oracle *o, const struct tc_observati
     const struct tc_message *m = observation->message.message;
     for (uint32_t i = 1; i + 1 < m->statement_count; i++) {
         const struct tc_statement *s = &m->statements[i];
-        if (s->kind != TC_KIND_VOTE || s->parent >= i || s[1].parent != s->parent)
+        if (!is_pair(s, s + 1) || s->parent >= i)
             continue;
         const struct tc_statement *block = &m->statements[s->parent];
         if (block->kind == TC_KIND_SYNC && block->value.state == TC_VALUE_BYTES && is_two_votes(s, s + 1))

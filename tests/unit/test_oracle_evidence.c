@@ -87,6 +87,21 @@ static void neighbours_of_two_pieces_are_no_accusation(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
 }
 
+static void a_single_vote_hides_no_forged_accusation(void **state)
+{
+    struct bench b;
+    const struct toy statements[] = {
+        {.type = TOY_SYNC, .sequence = 8, .value = 'b', .signer = 0},
+        {.type = TOY_PREPARE, .sequence = 7, .value = 'x', .signer = 1},
+        {.type = TOY_PREPARE, .sequence = 7, .value = 'x', .signer = 2},
+        {.type = TOY_PREPARE, .sequence = 7, .value = 'y', .signer = 2, .forged = true},
+    };
+    bench_open(&b, 4, 1, NAME);
+    bench_message(&b, 0, 1, statements, 4);
+    decide_block(&b, 8, 'b');
+    assert_int_equal(bench_verdict(&b, NAME), TC_VIOLATED);
+}
+
 static void a_second_accusation_is_a_breach(void **state)
 {
     struct bench b;
@@ -240,6 +255,7 @@ int main(void)
         cmocka_unit_test(a_block_may_arrive_after_its_decision),
         cmocka_unit_test(a_forged_accusation_is_a_breach),
         cmocka_unit_test(a_second_accusation_is_a_breach),
+        cmocka_unit_test(a_single_vote_hides_no_forged_accusation),
         cmocka_unit_test(neighbours_of_two_pieces_are_no_accusation),
         cmocka_unit_test(a_third_vote_is_new_evidence),
         cmocka_unit_test(invalid_accusations_are_not_judged),
