@@ -1,7 +1,7 @@
 -- Which view changes does the next leader count? It gets one fewer than a quorum, and then a doubtful one. And does a backup follow
 -- a single view change?
 local ballots, change, lead, premises = probe.use "ballots", probe.use "change", probe.use "lead", probe.use "premises"
-local desertion = probe.use "desertion"
+local suspicion = probe.use "suspicion"
 
 -- The traitor's view change with a single vote as the proof of one report: that of the scene's slot, or the first.
 local function strip_report(is_of_slot)
@@ -42,7 +42,7 @@ local function list_questions(c)
       differs = { "certificates" }, is_step = overlooks })
   end
   list[#list + 1] = { name = "join-alone", text = "a view change that only one replica asks for", series = "join", alone = true,
-                      attempt = desertion.attempt, limit = 600 * c.slowness }
+                      attempt = suspicion.attempt, limit = 600 * c.slowness }
   return list
 end
 
