@@ -212,8 +212,10 @@ int tc_image_engine_build(const struct tc_container_spec *container, const char 
 
 int tc_image_engine_save(const struct tc_image_built *image, const char *path, struct tc_error *err)
 {
-    char tail[TAIL_MAX];
-    if (run_engine((const char *const[]){image->engine, "save", "-o", path, image->id, NULL}, WORK_MS, tail))
+    char tail[TAIL_MAX], digest[sizeof "sha256:" + sizeof image->id];
+    /* With the containerd image store, Docker refuses the digits alone. */
+    snprintf(digest, sizeof digest, "sha256:%s", image->id);
+    if (run_engine((const char *const[]){image->engine, "save", "-o", path, digest, NULL}, WORK_MS, tail))
         return 0;
     return tc_error_set(err, TC_EUSAGE, "'%s save' failed; its last output:\n%s", image->engine, tail);
 }
