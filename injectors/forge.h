@@ -3,7 +3,7 @@
 #define TC_FORGE_H
 
 #include "ledger.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 /* Signs `message` as `node` (protocol->sign). The ledger allows this only for traitors and records it, which adds the
  * node to the Byzantine set. The new message is allocated in `arena`. TC_EREFUSED if node is not a traitor (or there is

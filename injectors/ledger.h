@@ -5,7 +5,7 @@
 
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 struct tc_ledger {
     struct tc_nodeset traitors;   /* frozen when the attack begins; then only tc_ledger_extend adds some */

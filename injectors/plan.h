@@ -118,7 +118,7 @@ enum tc_call_kind {
     TC_CALL_COUNT
 };
 
-struct tc_leaders; /* reference/protocol/leaders.h */
+struct tc_leaders; /* proxy/protocol/leaders.h */
 struct tc_links;   /* network.h */
 
 /* A message on hold. Borrowed for the call. */

@@ -8,7 +8,7 @@
 #ifndef TC_SIGNATURE_COST_H
 #define TC_SIGNATURE_COST_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 #include "signature_scheme.h"
 
 /* Of the delivered messages of one type; each copy of a broadcast counts. */

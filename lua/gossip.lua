@@ -14,7 +14,7 @@ local HELD = "relayed copies are held, so their links count as slow. Progress is
 
 local has_held = false
 
----@class GossipTools from lua/api/gossip.c
+---@class GossipTools from lua/host/api/gossip.c
 ---@field find_author fun(m: Message): integer?, boolean? of a message between replicas, and whether it is a relayed forgery
 ---@field hash_content fun(m: Message): integer the same for all copies
 ---@field copy_to_link fun(m: Message, from: integer, to: integer): Message

@@ -14,7 +14,7 @@
 
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/pace.h"
-#include "reference/protocol/powers.h"
+#include "proxy/protocol/powers.h"
 
 #define TOLERANCE_NS UINT64_C(10000000000) /* unless the cluster file has time_tolerance */
 #define MARKS_BACK   4

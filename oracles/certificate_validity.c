@@ -17,7 +17,7 @@
 #include "oracles/facts/table.h"
 #include "oracles/facts/unread.h"
 #include "proxy/base/random.h"
-#include "reference/protocol/relay.h"
+#include "proxy/protocol/relay.h"
 
 #define CARRIERS                                                                                                       \
     (TC_KIND_BIT(TC_KIND_CERTIFICATE) | TC_KIND_BIT(TC_KIND_NEW_VIEW) | TC_KIND_BIT(TC_KIND_VIEW_CHANGE) |             \

@@ -18,7 +18,7 @@
 #include "oracles/facts/pace.h"
 #include "oracles/facts/table.h"
 #include "oracles/facts/work.h"
-#include "reference/protocol/transactions.h"
+#include "proxy/protocol/transactions.h"
 
 #define ROWS_MAX       131072 /* transactions that are remembered */
 #define OVERDUE_BLOCKS 3      /* a transaction that misses so many blocks is looked for in the mempools */

@@ -1,6 +1,6 @@
 /* A pace that collapses under harmless faults: duplicates, short delays, and votes of at most f replicas that are late
- * or lost. The simulation repeats the seed without them (proxy/session/watch.c). The run may take longer by the sum of
- * its delays, and by a few view timers for a timeout that comes by chance.
+ * or lost. The simulation repeats the seed without them (proxy/run/session/watch.c). The run may take longer by the sum
+ * of its delays, and by a few view timers for a timeout that comes by chance.
  *
  * A delay is short up to an eighth of the view timer. Requests must take three times as long, and four view timers
  * longer. A world with regions, bandwidth, loss, slow disks or a latency above an eighth of the view timer is not

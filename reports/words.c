@@ -1,7 +1,7 @@
 #include "words.h"
 
 #include "oracles/facts/text.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 const struct tc_protocol *tc_words_protocol(const json_t *result)
 {

@@ -3,7 +3,7 @@
 #define TC_WORDS_H
 
 #include "json.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 /* The result's protocol; NULL if it is not known: then the usual words are used. */
 const struct tc_protocol *tc_words_protocol(const json_t *result);

@@ -8,12 +8,12 @@ add_compile_definitions(TC_SOURCE_DIR="${CMAKE_SOURCE_DIR}" TC_SOURCE_LUA_DIR="$
 
 file(GLOB TC_TEST_LIB CONFIGURE_DEPENDS lib/*.c)
 add_library(tc_testlib STATIC EXCLUDE_FROM_ALL ${TC_TEST_LIB})
-target_link_libraries(tc_testlib PUBLIC oracles_judge proxy_engine reference proxy_wire_schema)
+target_link_libraries(tc_testlib PUBLIC oracles_judge proxy_engine proxy_protocol_registry proxy_wire_schema)
 
 # tc_program(NAME sources…): a program that may use every folder.
 function(tc_program name)
   add_executable(${name} EXCLUDE_FROM_ALL ${ARGN})
-  target_link_libraries(${name} PRIVATE tc_testlib proxy_cli PkgConfig::CMOCKA)
+  target_link_libraries(${name} PRIVATE tc_testlib proxy_commands_cli PkgConfig::CMOCKA)
 endfunction()
 
 # tc_joined(NAME MAIN ENTRY sources…): one program of sources that each define the function ENTRY. Each ENTRY gets the name
@@ -68,7 +68,7 @@ endif()
 file(GLOB TC_ZOO_SOURCES CONFIGURE_DEPENDS zoo/*.c)
 tc_program(zoo ${TC_ZOO_SOURCES})
 add_executable(compose_services EXCLUDE_FROM_ALL differential/compose/services.c)
-target_link_libraries(compose_services PRIVATE lua_compose PkgConfig::JANSSON)
+target_link_libraries(compose_services PRIVATE lua_host_compose PkgConfig::JANSSON)
 add_executable(dialler EXCLUDE_FROM_ALL targets/dialler.c)
 add_executable(tunnel EXCLUDE_FROM_ALL targets/tunnel.c)
 target_link_libraries(tunnel PRIVATE PkgConfig::SSL)

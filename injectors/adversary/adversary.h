@@ -6,7 +6,7 @@
 
 #include "injectors/ledger.h"
 #include "injectors/plan.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 /* Limits of a strategy in one run. 0: the strategy's default. */
 struct tc_adversary_limits {
@@ -71,7 +71,7 @@ const char *tc_adversary_cannot(const struct tc_adversary_class *strategy, const
 /* The number of candidate actions of the strategy `performance` for a protocol, and the description of a candidate
  * (from 1): "pre-prepare dropped". Run 0 uses none (the baseline), runs 1 … tc_performance_count one each, later runs a
  * pair. The damage of a run is the baseline's decisions per second divided by its own, for the same seed;
- * proxy/session/trial_greedy.h measures it and continues with the worst candidates. */
+ * proxy/run/session/trial_greedy.h measures it and continues with the worst candidates. */
 uint32_t tc_performance_count(const struct tc_protocol *protocol);
 const char *tc_performance_text(const struct tc_protocol *protocol, uint32_t candidate, char *buffer, size_t size);
 

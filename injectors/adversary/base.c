@@ -1,7 +1,7 @@
 #include "base.h"
 
 #include "injectors/forge.h"
-#include "reference/protocol/groups.h"
+#include "proxy/protocol/groups.h"
 
 #include <string.h>
 

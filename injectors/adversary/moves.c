@@ -3,7 +3,7 @@
  * changes. */
 #include "strategic.h"
 
-#include "reference/protocol/editor.h"
+#include "proxy/protocol/editor.h"
 
 #include <stdlib.h>
 #include <string.h>

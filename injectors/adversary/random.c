@@ -1,6 +1,6 @@
 /* The baseline: drops or corrupts each message of a traitor independently with a fixed probability. */
 #include "base.h"
-#include "reference/protocol/groups.h"
+#include "proxy/protocol/groups.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "injectors/forge.h"
 #include "parts.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef TC_MUTATE_MEMORY_H
 #define TC_MUTATE_MEMORY_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #define TC_MEMORY_MAX       256         /* messages stored */
 #define TC_MEMORY_FRAME_MAX (64u << 10) /* bytes; longer messages are not stored */

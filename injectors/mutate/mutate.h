@@ -8,7 +8,7 @@
 
 #include "injectors/ledger.h"
 #include "memory.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 enum tc_operator {
     TC_OP_NUDGE = 0,  /* a number of the body plus or minus one; small scope */

@@ -13,7 +13,7 @@
 
 #include "mutate.h"
 #include "proxy/base/random.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #define TC_MUTATE_PARTS_MAX 128
 #define TC_MUTATE_DEPTH_MAX 2 /* maximum nesting of messages that operators change */

@@ -1,6 +1,6 @@
 -- The kinds of fault that need no traitor: of the network, of processes and of the load.
 --
--- To add a kind, add a table here or in lies.lua, and describe it in proxy/cli/catalogue.def. The strategy swarm then draws it.
+-- To add a kind, add a table here or in lies.lua, and describe it in proxy/commands/cli/catalogue.def. The strategy swarm then draws it.
 --
 --   draw(c, r, cast)            Returns the keys of a new fault. `r` is from random.lua, and `cast` from draft.lua.
 --   begin(c, f), finish(c, f)   Begin and end the fault `f`. They set f._acted if the fault had an effect.

@@ -3,7 +3,7 @@
 --
 -- { "heal" } parts a schedule: the attack ends there, and begins again with the next part once the cluster has recovered. A schedule
 -- with `draw` is a life of `turncoat hunt`, whose parts life.lua draws. At its end, each part hands over a table
--- (proxy/hunt/schedule_runs.c).
+-- (proxy/commands/hunt/schedule_runs.c).
 
 local new_random = schedule.use "random"
 

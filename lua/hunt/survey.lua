@@ -33,7 +33,7 @@ local function lose_commits(c, cast)
   return faults
 end
 
--- Each returns its faults, and the decisions within which its messages are sent. proxy/hunt/schedule_search.h has their number.
+-- Each returns its faults, and the decisions within which its messages are sent. proxy/commands/hunt/schedule_search.h has their number.
 ---@type (fun(c: table, cast: Cast): table[], integer)[]
 surveys.SETTINGS = {
   function(c) return { { "drop", from = "leader", lasts = 2.5 * c.view_timeout, ends = 2 } }, 4 end,

@@ -45,7 +45,7 @@ end
 -- The parts of the sweep take turns. When one is complete, the others get its runs.
 local PARTS = { { rounds = ROUNDS }, { rounds = RELATED }, { rounds = IN_BULK, needs_setting = true },
                 { rounds = ROUNDS, needs_setting = true, follows = 3 } }
--- Of PERIOD runs, these SHARE belong to the sweep. None meets the attacks on the first slot (proxy/hunt/schedule_job.c).
+-- Of PERIOD runs, these SHARE belong to the sweep. None meets the attacks on the first slot (proxy/commands/hunt/schedule_job.c).
 local PERIOD, SHARE, TURNS = 8, 3, { [0] = 0, [2] = 1, [4] = 2 }
 
 ---Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a type, or only one

@@ -1,5 +1,5 @@
 ---@meta
--- The global `host`, which proxy/init makes for the files of this folder. This file is only read by people and editors.
+-- The global `host`, which proxy/commands/init makes for the files of this folder. This file is only read by people and editors.
 
 ---@class Host
 ---@field directory string a temporary directory, absolute

@@ -94,7 +94,7 @@ local function write_files(options, setup, model)
   return is_usable and 0 or EXIT_INCOMPLETE
 end
 
----@param options table the command line, as proxy/cli/init.c passes it
+---@param options table the command line, as proxy/commands/cli/init.c passes it
 ---@return integer exit_code
 return function(options)
   local present = not options.check and lists.find(FILES, function(name) return host.stat(options.out .. "/" .. name) end)

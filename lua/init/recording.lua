@@ -2,7 +2,7 @@
 local lists = host.use "lists"
 local recording = {}
 
-local SEGMENT, NO_NODE = "=I8I4I2I2I2I2s4", 0xffff -- struct head of proxy/init/streams.c
+local SEGMENT, NO_NODE = "=I8I4I2I2I2I2s4", 0xffff -- struct head of proxy/commands/init/streams.c
 local LINES_MAX, LINE_MAX = 40000, 4000           -- of one replica; bytes
 
 ---@class Side one direction of a connection

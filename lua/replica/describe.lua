@@ -117,7 +117,7 @@ local function write_schema(types)
     "  Type type = 1; uint32 sender = 2; bytes body = 3; bytes signature = 4; }\n" .. table.concat(lines, "\n")
 end
 
----What reference/protocol/wire.proto says is signed.
+---What proxy/protocol/wire.proto says is signed.
 local function signed_text(c, number, body) return "turncoat/" .. c.id .. "/" .. c.node .. "/" .. number .. "\0" .. body end
 
 local function sign_aggregate(t, types)

@@ -6,7 +6,7 @@
 
 #include "oracles.h"
 #include "pace.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 /* The ordered request that a client waits for. */
 struct request {

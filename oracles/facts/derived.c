@@ -19,7 +19,7 @@
 
 #include "agreement.h"
 #include "oracles.h"
-#include "reference/protocol/auditor.h"
+#include "proxy/protocol/auditor.h"
 #include "table.h"
 
 #define CANDIDATES_MAX 6

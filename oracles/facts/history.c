@@ -1,5 +1,5 @@
 #include "history.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #include <stdio.h>
 #include <stdlib.h>

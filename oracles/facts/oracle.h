@@ -7,8 +7,8 @@
 #include "proxy/base/meter.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/types.h"
-#include "reference/protocol/groups.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/groups.h"
+#include "proxy/protocol/protocol.h"
 #include "votes.h"
 
 #define TC_EVIDENCE_MAX 16 /* messages attached to one finding */

@@ -10,7 +10,7 @@
 
 #include "histogram.h"
 #include "history.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 /* An answered get. The pointers are valid until the log is changed or freed. */
 struct tc_dated_read {

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "proxy/base/names.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 struct tc_text tc_text_begin(char *buffer, size_t size)
 {

@@ -4,7 +4,7 @@
 #ifndef TC_FACTS_UNREAD_H
 #define TC_FACTS_UNREAD_H
 
-#include "reference/protocol/auditor.h"
+#include "proxy/protocol/auditor.h"
 #include "text.h"
 
 #define TC_UNREAD_KINDS_MAX 32 /* with those that stand for all further kinds, one for each weight */

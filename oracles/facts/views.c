@@ -1,6 +1,6 @@
 #include "views.h"
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #define KEPT_MIN   2
 #define RAISED_MIN 8

@@ -8,7 +8,7 @@
 #define TC_VOTES_H
 
 #include "frames.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #define TC_COLUMNS_MAX (3 * TC_PHASE_COUNT) /* proposals, votes and checkpoints of every phase */
 #define TC_NO_COLUMN   0xffu

@@ -5,7 +5,7 @@
 
 #include "oracles.h"
 #include "proxy/base/random.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 #include "table.h"
 
 #define REQUESTS_MAX 4096

@@ -1,4 +1,4 @@
-/* Judges each group of a cluster with groups (reference/protocol/groups.h) by itself.
+/* Judges each group of a cluster with groups (proxy/protocol/groups.h) by itself.
  *
  * A group has a judge of its own, with the oracles that read one log. That gets what the members do and the statements
  * that they signed, and knows only their faults. Its findings go to the cluster's judge, which also combines the

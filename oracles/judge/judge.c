@@ -10,7 +10,7 @@
 #include "oracles/facts/proofs.h"
 #include "oracles/facts/unread.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/relay.h"
+#include "proxy/protocol/relay.h"
 
 static bool is_oracle_disabled(const struct tc_judge_config *config, const struct tc_oracle_class *oracle)
 {

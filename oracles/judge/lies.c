@@ -1,7 +1,7 @@
 #include "lies.h"
 
-#include "reference/protocol/editor.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/editor.h"
+#include "proxy/protocol/fields.h"
 
 #include <string.h>
 

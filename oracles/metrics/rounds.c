@@ -8,7 +8,7 @@
 #include "internal.h"
 #include "oracles/facts/pace.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #define STEP_PROPOSE 3 /* RoundStepPropose of consensus/types/round_state.go: a proposal is due from here on */
 

@@ -3,7 +3,7 @@
 #define TC_POLL_H
 
 #include "feature.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #define TC_POLL_OPEN_NS UINT64_C(1000000000) /* a ballot takes votes for so long after its first */
 

@@ -5,7 +5,7 @@
 #define TC_SUSPECTS_H
 
 #include "detector.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 /* One window: at least a second, and longer until the cluster has voted often enough. */
 struct tc_suspects_window {

@@ -15,8 +15,8 @@
 #include "proxy/base/error.h"
 #include "proxy/base/machine.h"
 #include "proxy/base/types.h"
-#include "reference/protocol/protocol.h"
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/protocol.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_PAIRS_MAX       32768
 #define TC_CONN_NEAR(pair) ((uint32_t)(pair) << 1)

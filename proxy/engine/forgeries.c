@@ -1,6 +1,6 @@
 #include "forgeries.h"
 
-#include "reference/protocol/relay.h"
+#include "proxy/protocol/relay.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include "own.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/leaders.h"
+#include "proxy/protocol/leaders.h"
 #include "whole.h"
 
 #define TC_LANE_BUDGET_DEFAULT    ((size_t)4 << 20)

@@ -11,7 +11,7 @@
 #include "injectors/reach.h"
 #include "internal.h"
 #include "proxy/base/outage.h"
-#include "reference/protocol/powers.h"
+#include "proxy/protocol/powers.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * the lines of decisions.jsonl with which it can be repeated. */
 #include "internal.h"
 
-#include "lua/api/script.h"
+#include "lua/host/api/script.h"
 #include "reference/replica/bugs.h"
 
 #include <limits.h>

@@ -1,8 +1,8 @@
 /* `turncoat check` and `turncoat watch`. Messages come from the capture; executions, phases and faulty nodes, which a
  * capture does not contain, from the observations of the captured run, if given. */
 #include "capture_internal.h"
-#include "proxy/attach/keys.h"
-#include "proxy/attach/settings.h"
+#include "proxy/nodes/attach/keys.h"
+#include "proxy/nodes/attach/settings.h"
 
 #include "proxy/base/nodeset.h"
 

@@ -4,8 +4,8 @@
 
 #include "internal.h"
 
-#include "proxy/capture/read.h"
-#include "proxy/cluster/places.h"
+#include "proxy/nodes/start/places.h"
+#include "proxy/worlds/capture/read.h"
 #include "reports/record/stream.h"
 
 /* The observations of the captured run are read by two streams. Facts of the run itself (faulty nodes, phases,

@@ -1,8 +1,8 @@
 /* `turncoat run --dry-run`: prints which address each node must dial and to which node turncoat forwards, without
  * starting anything. */
 #include "internal.h"
-#include "lua/config/compose_output.h"
-#include "proxy/attach/keys.h"
+#include "lua/host/config/compose_output.h"
+#include "proxy/nodes/attach/keys.h"
 
 #include <stdio.h>
 #include <stdlib.h>

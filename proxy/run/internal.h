@@ -3,7 +3,7 @@
 #define TC_RUN_INTERNAL_H
 
 #include "proxy/base/shell.h"
-#include "proxy/diagnose/checks.h"
+#include "proxy/nodes/diagnose/checks.h"
 #include "repeated_attack.h"
 #include "reports/page/report.h"
 #include "reports/record/labels.h"

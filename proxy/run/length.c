@@ -6,11 +6,11 @@
  * on until the cluster, each replica and each client have followed, or their bounds are over. A violation ends the
  * lengthening, except that a missed bound is followed up. A replay lasts as long as its recording. */
 #include "internal.h"
-#include "lua/api/script.h"
+#include "lua/host/api/script.h"
 #include "oracles/facts/pace.h"
 #include "oracles/facts/text.h"
 #include "proxy/engine/outage.h"
-#include "proxy/session/feed.h"
+#include "proxy/run/session/feed.h"
 
 #define NOTED_NS         UINT64_C(1000000000)
 #define PROLONGED_MAX_NS UINT64_C(3600000000000)

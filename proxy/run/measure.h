@@ -2,7 +2,7 @@
 #ifndef TC_MEASURE_H
 #define TC_MEASURE_H
 
-#include "lua/config/scenario.h"
+#include "lua/host/config/scenario.h"
 #include "oracles/metrics/metrics.h"
 
 /* In the run directory: { "measures": [ { "value", "processor_bound" } … ], "holds": [ { "value", "met", … } … ] }, in

@@ -4,7 +4,7 @@
 
 #include "oracles/facts/oracle.h"
 #include "oracles/metrics/coverage.h"
-#include "proxy/session/decisions.h"
+#include "proxy/run/session/decisions.h"
 
 #define TC_OUTCOME_FINDINGS_MAX 8
 #define TC_OUTCOME_SCHEDULE_MAX 131072 /* bytes */

@@ -3,7 +3,7 @@
 #include "repeated_attack.h"
 
 #include "internal.h"
-#include "lua/api/script.h"
+#include "lua/host/api/script.h"
 #include "proxy/base/nodeset.h"
 
 #include <assert.h>

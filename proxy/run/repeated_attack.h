@@ -3,7 +3,7 @@
 #ifndef TC_RUN_REPEATED_ATTACK_H
 #define TC_RUN_REPEATED_ATTACK_H
 
-#include "proxy/session/decisions.h"
+#include "proxy/run/session/decisions.h"
 
 struct tc_run;
 

@@ -2,7 +2,7 @@
 #ifndef TC_REPETITION_H
 #define TC_REPETITION_H
 
-#include "proxy/session/decisions.h"
+#include "proxy/run/session/decisions.h"
 
 struct tc_repetition {
     const struct tc_decisions_end *then, *now; /* both with a virtual_record */

@@ -4,7 +4,7 @@
 
 #include "injectors/forge.h"
 #include "proxy/base/nodeset.h"
-#include "proxy/sim/sim.h"
+#include "proxy/worlds/sim/sim.h"
 
 #include <stdlib.h>
 

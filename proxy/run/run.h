@@ -3,12 +3,12 @@
 #ifndef TC_RUN_H
 #define TC_RUN_H
 
-#include "lua/config/scenario.h"
+#include "lua/host/config/scenario.h"
 #include "oracles/facts/flood.h"
 #include "oracles/facts/oracle.h"
 #include "proxy/base/error.h"
 #include "proxy/base/worlds.h"
-#include "proxy/session/decisions.h"
+#include "proxy/run/session/decisions.h"
 
 /* `turncoat check` and `turncoat watch`: a capture is judged, nothing is attacked. */
 struct tc_check {

@@ -1,11 +1,11 @@
 /* Output on the terminal during a run. */
 #include "internal.h"
-#include "lua/config/compose_output.h"
-#include "proxy/attach/identities.h"
-#include "proxy/attach/tls.h"
+#include "lua/host/config/compose_output.h"
 #include "proxy/base/pattern.h"
-#include "proxy/cluster/names.h"
-#include "proxy/diagnose/links.h"
+#include "proxy/nodes/attach/identities.h"
+#include "proxy/nodes/attach/tls.h"
+#include "proxy/nodes/diagnose/links.h"
+#include "proxy/nodes/start/names.h"
 #include "signatures.h"
 
 #include "oracles/facts/text.h"

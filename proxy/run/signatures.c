@@ -1,6 +1,6 @@
 #include "signatures.h"
 
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 #include "reports/record/signatures.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* The simulated world. run->world_state is a struct tc_sim. */
-#include "proxy/sim/sim.h"
+#include "proxy/worlds/sim/sim.h"
 #include "internal.h"
-#include "proxy/session/trial.h"
-#include "proxy/session/watch.h"
+#include "proxy/run/session/trial.h"
+#include "proxy/run/session/watch.h"
 #include "reference/replica/bugs.h"
 
 static int derive_keys(struct tc_run *run, struct tc_error *err)

@@ -1,10 +1,10 @@
 /* The sink of a run. An observation passes the checks of the set-up, then the session, which judges it, and then the
  * records and the terminal. */
 #include "internal.h"
-#include "proxy/attach/join.h"
-#include "proxy/diagnose/follow.h"
-#include "proxy/monitor/monitor.h"
-#include "proxy/session/feed.h"
+#include "proxy/nodes/attach/join.h"
+#include "proxy/nodes/diagnose/follow.h"
+#include "proxy/run/monitor/monitor.h"
+#include "proxy/run/session/feed.h"
 #include "usage.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* A scenario with a sweep: simulates it for each protocol and number of replicas, and counts the messages and bytes of
  * one decision. */
 #include "internal.h"
-#include "proxy/session/trial_cost.h"
+#include "proxy/run/session/trial_cost.h"
 #include "reports/page/cost.h"
 #include "reports/page/report.h"
 

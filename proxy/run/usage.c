@@ -1,10 +1,10 @@
 #include "usage.h"
 
 #include "internal.h"
-#include "lua/api/script.h"
+#include "lua/host/api/script.h"
 #include "outcome.h"
-#include "proxy/attach/sampler.h"
-#include "proxy/session/feed.h"
+#include "proxy/nodes/attach/sampler.h"
+#include "proxy/run/session/feed.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
-/* The virtual world: the live world's functions, in a process under the scheduler of proxy/warp. */
+/* The virtual world: the live world's functions, in a process under the scheduler of proxy/worlds/virtual. */
 #include "confirm.h"
 #include "internal.h"
 
-#include "lua/api/script.h"
-#include "lua/config/protocol_file.h"
-#include "proxy/sockets/listeners.h"
-#include "proxy/warp/warp.h"
+#include "lua/host/api/script.h"
+#include "lua/host/config/protocol_file.h"
+#include "proxy/nodes/sockets/listeners.h"
+#include "proxy/worlds/virtual/warp.h"
 #include "reports/failure.h"
 #include "reports/virtual.h"
 

@@ -1,7 +1,7 @@
 /* `turncoat watch`: captures packets of an interface until the time is up or a signal arrives. */
 #define _GNU_SOURCE
 #include "capture_internal.h"
-#include "proxy/capture/live.h"
+#include "proxy/worlds/capture/live.h"
 #include "reports/screen.h"
 
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /* Declarations shared by the files justify*.c.
  *
- * Statements are in a store (reference/protocol/ballots.h) with a slot for each view. The step of a ballot is a type of
+ * Statements are in a store (proxy/protocol/ballots.h) with a slot for each view. The step of a ballot is a type of
  * votes or JUSTIFY_BLOCK, and its tag the block's height; or NEW_VIEW, with the view of the certificate as its tag. */
 #ifndef TC_HOTSTUFF_JUSTIFY_PARTS_H
 #define TC_HOTSTUFF_JUSTIFY_PARTS_H
 
 #include "protocol_parts.h"
-#include "reference/protocol/ballots.h"
+#include "proxy/protocol/ballots.h"
 
 #define JUSTIFY_VIEWS   1024 /* slots of the store */
 #define JUSTIFY_CARRIED 64   /* cached results; a power of two */

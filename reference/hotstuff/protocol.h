@@ -3,7 +3,7 @@
 #ifndef TC_HOTSTUFF_PROTOCOL_H
 #define TC_HOTSTUFF_PROTOCOL_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 extern const struct tc_protocol tc_hotstuff;         /* basic: prepare, pre-commit, commit, decide */
 extern const struct tc_protocol tc_chained_hotstuff; /* one generic phase, three-chain rule */

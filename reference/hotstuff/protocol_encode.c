@@ -1,6 +1,6 @@
 /* Messages for equivocation, parents of blocks, certificates, and the editor. */
 #include "protocol_parts.h"
-#include "reference/protocol/editor.h"
+#include "proxy/protocol/editor.h"
 #include <string.h>
 
 /* ---- a second proposal ---- */

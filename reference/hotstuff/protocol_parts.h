@@ -4,8 +4,8 @@
 #define TC_HOTSTUFF_PROTOCOL_PARTS_H
 
 #include "protocol.h"
-#include "reference/protocol/base.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/base.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "wire.h"
 
 /* Types of rows for parts without an envelope of their own. */

@@ -1,5 +1,5 @@
 /* Votes, quorum certificates and timeout certificates; certificates are lists of signatures. */
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
 #include <stdlib.h>

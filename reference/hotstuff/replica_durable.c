@@ -7,7 +7,7 @@
  *
  * The last VOTING record counts. After a restart, blocks up to its executed height are executed again, from the
  * snapshot's state on. */
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 #include "wire.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 /* The digest of a block: view, height, parent and the digest of its batch. */
 static void block_digest(uint64_t view, uint64_t sequence, const uint8_t parent[static TC_VALUE_SIZE],

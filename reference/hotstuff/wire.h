@@ -1,10 +1,10 @@
 /* HotStuff's own part of the wire format (hotstuff.proto). Frames, envelopes, signatures, requests and replies are
- * common to all protocols (reference/protocol/wire.h). Pure; results are allocated in the caller's arena. */
+ * common to all protocols (proxy/protocol/wire.h). Pure; results are allocated in the caller's arena. */
 #ifndef TC_HOTSTUFF_WIRE_H
 #define TC_HOTSTUFF_WIRE_H
 
 #include "hotstuff.pb-c.h"
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 
 /* The envelope's type: a number of wire.proto or of hotstuff.proto. */
 static inline uint32_t tc_hotstuff_type(const Wire__Envelope *envelope)

@@ -2,7 +2,7 @@
 #include "client.h"
 
 #include "client_internal.h"
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -6,8 +6,8 @@
 #include "config.h"
 #include "dial.h"
 #include "output.h"
-#include "proxy/net/loop.h"
-#include "reference/registry.h"
+#include "proxy/base/net/loop.h"
+#include "proxy/protocol/registry/registry.h"
 #include "reference/replica/client_operations.h"
 
 /* ---- client_histogram.c: latencies in log-linear buckets, accurate to 1 % ---- */

@@ -22,7 +22,7 @@
 
 #include "proxy/base/clean.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -12,8 +12,8 @@
 #define TC_CONFIG_H
 
 #include "proxy/base/error.h"
-#include "reference/protocol/cluster.h"
-#include "reference/protocol/crypto.h"
+#include "proxy/protocol/cluster.h"
+#include "proxy/protocol/crypto.h"
 
 struct tc_node_config {
     char protocol[TC_NAME_MAX];

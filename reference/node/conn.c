@@ -1,8 +1,8 @@
 #define _GNU_SOURCE
 #include "conn.h"
 
-#include "proxy/net/listen.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/base/net/listen.h"
+#include "proxy/protocol/protocol.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -8,8 +8,8 @@
 #define TC_NODE_CONN_H
 
 #include "proxy/base/error.h"
+#include "proxy/base/net/loop.h"
 #include "proxy/base/types.h"
-#include "proxy/net/loop.h"
 
 struct tc_node_conn;
 

@@ -3,7 +3,7 @@
 #define TC_NODE_DIAL_H
 
 #include "conn.h"
-#include "proxy/net/listen.h"
+#include "proxy/base/net/listen.h"
 
 struct tc_node_dial {
     struct tc_node_conn conn; /* conn.node is the peer */

@@ -7,8 +7,8 @@
 #include "dial.h"
 #include "node.h"
 #include "output.h"
-#include "proxy/net/loop.h"
-#include "reference/registry.h"
+#include "proxy/base/net/loop.h"
+#include "proxy/protocol/registry/registry.h"
 #include "reference/replica/replica.h"
 #include "wal.h"
 

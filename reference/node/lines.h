@@ -18,7 +18,7 @@
 #include "proxy/base/arena.h"
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
-#include "reference/protocol/driver.h"
+#include "proxy/protocol/driver.h"
 
 /* Writes the line of an observation with its newline and returns its length. TC_EUNSUPPORTED: this kind has no line;
  * TC_ELIMIT: it does not fit. */

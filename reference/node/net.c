@@ -2,10 +2,10 @@
 #define _GNU_SOURCE
 #include "internal.h"
 
+#include "proxy/base/net/listen.h"
 #include "proxy/base/nodeset.h"
-#include "proxy/net/listen.h"
-#include "reference/protocol/fields.h"
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/fields.h"
+#include "proxy/protocol/wire.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,13 +1,13 @@
 /* Declarations shared by the files justify_*.c.
  *
- * Statements are in two stores (reference/protocol/ballots.h): proposals and votes by sequence number, view changes and
+ * Statements are in two stores (proxy/protocol/ballots.h): proposals and votes by sequence number, view changes and
  * new views by view. A vote that is not known to be genuine is kept as a *text* of its ballot, and verified only if a
  * breach would be reported without it. */
 #ifndef TC_PBFT_JUSTIFY_PARTS_H
 #define TC_PBFT_JUSTIFY_PARTS_H
 
 #include "protocol.h"
-#include "reference/protocol/ballots.h"
+#include "proxy/protocol/ballots.h"
 #include "wire.h"
 
 #define GENUINE_FIRST 256   /* cached verdicts on signatures; the cache grows to */

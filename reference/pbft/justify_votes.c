@@ -1,6 +1,6 @@
 /* Rules for pre-prepares, prepares and commits (OSDI'99 §4.2). */
 #include "justify_parts.h"
-#include "reference/protocol/base.h"
+#include "proxy/protocol/base.h"
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Messages for equivocation: a second proposal for the same slot, a vote for another proposal, and the editor. */
 #include "protocol_parts.h"
-#include "reference/protocol/editor.h"
+#include "proxy/protocol/editor.h"
 
 static int compute_digest(const Wire__Envelope *envelope, const ProtobufCMessage *body, struct tc_arena *arena,
                           uint8_t *digest)

@@ -10,7 +10,7 @@
  * receiver may ignore it and use the rest. */
 #include "protocol_parts.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include <string.h>
 
 const uint8_t tc_pbft_null_digest[TC_VALUE_SIZE];

@@ -3,8 +3,8 @@
 #define TC_PBFT_PROTOCOL_PARTS_H
 
 #include "protocol.h"
-#include "reference/protocol/base.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/base.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "wire.h"
 
 /* Rows of tc_pbft.rows: wire types in their order, then Prepared, which has no envelope of its own. */

@@ -12,7 +12,7 @@
  *
  * Integers are big-endian. A snapshot replaces all earlier records, so it contains those still needed. */
 #include "proxy/base/cursor.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Reads the durable records after a restart, in the order they were written. Signatures were verified before writing
  * and are not verified again; a damaged record gives TC_EMALFORMED. */
 #include "proxy/base/cursor.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* PBFT's own part of the wire format (pbft.proto). Frames, envelopes, signatures, requests and replies are common to
- * all protocols (reference/protocol/wire.h). */
+ * all protocols (proxy/protocol/wire.h). */
 #ifndef TC_PBFT_WIRE_H
 #define TC_PBFT_WIRE_H
 
 #include "pbft.pb-c.h"
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 
 /* The digest of the null request, which fills gaps: 32 zero bytes. No batch has this digest. */
 extern const uint8_t tc_pbft_null_digest[TC_VALUE_SIZE];

@@ -2,7 +2,7 @@
  * (records, frames, observations). A protocol's replica struct begins with a tc_replica_base; its rules are in its own
  * folder (pbft/replica*.c, hotstuff/replica*.c). Private to the replicas.
  *
- * Leader, quorum and timeouts are computed here independently of the oracles' rules (reference/protocol/base.h explains
+ * Leader, quorum and timeouts are computed here independently of the oracles' rules (proxy/protocol/base.h explains
  * why).
  *
  * A failed allocation sets `out_of_memory`; the step then returns TC_EMEMORY and the replica is unusable. */
@@ -13,7 +13,7 @@
 #include "heap_calls.h"
 #include "pending.h"
 #include "proxy/base/arena.h"
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 #include "replica.h"
 #include "store.h"
 #include "verified.h"

@@ -1,12 +1,12 @@
 /* Seeded bugs. Each is a line of the bugs.def in its protocol's folder and a condition in the replica. A protocol has a
- * table of them in its row of the registry (reference/registry.h, which also implements the functions below). A bug's
- * index in that table is its bit in tc_replica_config.bugs, so a bit has a meaning only together with a protocol: files
- * and command lines hold names. Bugs of the same name in several tables are listed as one. */
+ * table of them in its row of the registry (proxy/protocol/registry/registry.h, which also implements the functions
+ * below). A bug's index in that table is its bit in tc_replica_config.bugs, so a bit has a meaning only together with a
+ * protocol: files and command lines hold names. Bugs of the same name in several tables are listed as one. */
 #ifndef TC_BUGS_H
 #define TC_BUGS_H
 
 #include "proxy/base/types.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #define TC_PROTOCOL_BUGS_MAX  64 /* in one table: the bits of a uint64_t */
 #define TC_BUGS_MAX           ((size_t)TC_PROTOCOLS_MAX * TC_PROTOCOL_BUGS_MAX)

@@ -14,7 +14,8 @@ struct tc_step_failure {
     const char *place; /* functions and lines, the innermost first; "": not known */
 };
 
-/* Catches crashes and endless loops. That needs signals and a clock, so an edge supplies it (proxy/session/guard.h). */
+/* Catches crashes and endless loops. That needs signals and a clock, so an edge supplies it
+ * (proxy/run/session/guard.h). */
 struct tc_step_guard {
     /* Calls are guarded between these two. `scale`: how many times longer than with four replicas and cheap signatures
      * a step may take. */

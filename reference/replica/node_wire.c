@@ -1,7 +1,7 @@
 #include "node_wire.h"
 
-#include "reference/protocol/fields_alloc.h"
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/fields_alloc.h"
+#include "proxy/protocol/wire.h"
 
 static int make_request(const struct tc_protocol_env *env, uint16_t client, uint64_t timestamp,
                         const struct tc_kv_operation *operation, struct tc_arena *arena, struct tc_wire_request *out)

@@ -6,7 +6,7 @@
 #include "proxy/base/arena.h"
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 /* A request to send, allocated in the arena. */
 struct tc_wire_request {
@@ -34,7 +34,7 @@ struct tc_node_wire {
                  struct tc_arena *arena, struct tc_wire_reply *out);
 };
 
-/* For protocols with the envelope of reference/protocol/wire.proto. */
+/* For protocols with the envelope of proxy/protocol/wire.proto. */
 extern const struct tc_node_wire tc_reference_client;
 
 #endif

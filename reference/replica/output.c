@@ -1,6 +1,6 @@
 /* Outputs of a step: records, frames and observations; signing and verifying of messages. */
 #include "base.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 #include <stdarg.h>
 #include <stdio.h>

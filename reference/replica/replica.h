@@ -14,9 +14,9 @@
 
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
-#include "reference/protocol/cluster.h"
-#include "reference/protocol/crypto.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/cluster.h"
+#include "proxy/protocol/crypto.h"
+#include "proxy/protocol/protocol.h"
 
 enum tc_replica_event_kind {
     TC_REPLICA_RECORD, /* a durable record, oldest first, before START */
@@ -81,7 +81,7 @@ struct tc_replica_class {
     bool has_unordered_reads; /* it follows tc_cluster.reads */
 };
 
-/* The replica in the protocol's row of the registry (reference/registry.h), or NULL. */
+/* The replica in the protocol's row of the registry (proxy/protocol/registry/registry.h), or NULL. */
 const struct tc_replica_class *tc_replica_find(const char *protocol);
 
 #endif

@@ -1,7 +1,7 @@
 #include "store.h"
 #include "heap_calls.h"
 #include "proxy/base/cursor.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 #include <stdlib.h>
 #include <string.h>

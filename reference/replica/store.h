@@ -4,7 +4,7 @@
 #ifndef TC_STORE_H
 #define TC_STORE_H
 
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 
 #define TC_STORE_BYTES_MAX (2u << 20) /* keys and values, plus 8 bytes per entry */
 

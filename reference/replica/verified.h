@@ -3,9 +3,9 @@
 #ifndef TC_REPLICA_VERIFIED_H
 #define TC_REPLICA_VERIFIED_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 
 /* Zero-initialise; release with tc_verified_free. */
 struct tc_verified {

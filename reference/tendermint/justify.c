@@ -1,6 +1,6 @@
 /* Collects what each replica sent and was offered. The rules are in justify_rules.c and justify_prevote.c. */
 #include "justify_parts.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #include <stdlib.h>
 

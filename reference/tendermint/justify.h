@@ -13,7 +13,7 @@
 #ifndef TC_TENDERMINT_JUSTIFY_H
 #define TC_TENDERMINT_JUSTIFY_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 /* How a validator treats its lock. */
 enum tc_tendermint_locking {

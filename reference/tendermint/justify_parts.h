@@ -1,12 +1,12 @@
 /* Shared by the files justify*.c of Tendermint.
  *
- * Statements are in a store (reference/protocol/ballots.h) with a slot for each height. The view of a ballot is the
+ * Statements are in a store (proxy/protocol/ballots.h) with a slot for each height. The view of a ballot is the
  * round, and the tag of a proposal its pol_round + 1. */
 #ifndef TC_TENDERMINT_JUSTIFY_PARTS_H
 #define TC_TENDERMINT_JUSTIFY_PARTS_H
 
 #include "justify.h"
-#include "reference/protocol/ballots.h"
+#include "proxy/protocol/ballots.h"
 
 #define JUSTIFY_HEIGHTS      64          /* open at once; an older one is judged and dropped */
 #define JUSTIFY_HEIGHT_BYTES (2u << 20)  /* of one height; what it cannot keep is not judged */

@@ -3,7 +3,7 @@
 #ifndef TC_TENDERMINT_PROTOCOL_H
 #define TC_TENDERMINT_PROTOCOL_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 extern const struct tc_protocol tc_tendermint;
 

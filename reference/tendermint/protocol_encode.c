@@ -1,6 +1,6 @@
 /* Messages that traitors send: another proposal for the same round, and votes for it. */
 #include "protocol_parts.h"
-#include "reference/protocol/editor.h"
+#include "proxy/protocol/editor.h"
 
 /* ---- a second proposal ---- */
 

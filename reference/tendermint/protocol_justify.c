@@ -1,7 +1,7 @@
 /* Justification: the rules of the paper, and the proposer as tendermint.proto defines it. */
 #include "justify.h"
 #include "protocol_parts.h"
-#include "reference/protocol/powers.h"
+#include "proxy/protocol/powers.h"
 
 static uint64_t power_of(const struct tc_power_set *powers, uint32_t replica)
 {

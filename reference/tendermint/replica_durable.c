@@ -8,7 +8,7 @@
  *
  * After a restart, the decisions since the snapshot are executed again. The last VOTING record of the present height
  * counts; without one, nothing was signed there. */
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
 #include <string.h>

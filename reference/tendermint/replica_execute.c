@@ -1,5 +1,5 @@
 /* Decisions: executing a block, and beginning the next height. */
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Votes: casting them, and checking those of others, which may come from their signer or through a peer. */
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
 #include <string.h>

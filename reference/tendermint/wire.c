@@ -1,5 +1,5 @@
 #include "wire.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 int tc_tendermint_block_id(const Tendermint__Block *block, const Wire__Envelope *envelope, struct tc_arena *arena,
                            uint8_t id[static TC_VALUE_SIZE])

@@ -1,9 +1,9 @@
 /* Tendermint's own part of the wire format (tendermint.proto). Frames, envelopes, signatures, requests and replies are
- * common to all protocols (reference/protocol/wire.h). Pure; results are allocated in the caller's arena. */
+ * common to all protocols (proxy/protocol/wire.h). Pure; results are allocated in the caller's arena. */
 #ifndef TC_TENDERMINT_WIRE_H
 #define TC_TENDERMINT_WIRE_H
 
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 #include "tendermint.pb-c.h"
 
 /* The envelope's type: a number of wire.proto or of tendermint.proto. */

@@ -1,5 +1,5 @@
 /* What a gate or probe did not test: the member `untested` of its result.json. It is a list of objects with the texts
- * `name`, `bugs`, `file`, `part` and `line`, as in lua/config/gaps.h. NULL counts as an empty list. */
+ * `name`, `bugs`, `file`, `part` and `line`, as in lua/host/config/gaps.h. NULL counts as an empty list. */
 #ifndef TC_UNTESTED_H
 #define TC_UNTESTED_H
 

@@ -1,7 +1,7 @@
 #include "cost.h"
 
 #include "proxy/base/worlds.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 #include "render.h"
 #include "reports/document/write.h"
 #include "reports/json.h"

@@ -6,7 +6,7 @@
 #ifndef TC_SEQUENCE_H
 #define TC_SEQUENCE_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 #include "reports/replica_names.h"
 #include "reports/story/events.h"
 

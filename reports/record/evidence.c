@@ -2,8 +2,8 @@
 #include "evidence.h"
 #include "oracles/judge/live.h"
 #include "proxy/base/names.h"
+#include "proxy/protocol/fields.h"
 #include "recorder_parts.h"
-#include "reference/protocol/fields.h"
 #include "reports/json.h"
 
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
-#include "reference/protocol/protocol.h"
-#include "reference/protocol/transactions.h"
+#include "proxy/protocol/protocol.h"
+#include "proxy/protocol/transactions.h"
 #include "reports/story/disk.h"
 
 #include <assert.h>

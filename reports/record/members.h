@@ -3,7 +3,7 @@
 #ifndef TC_REPORT_MEMBERS_H
 #define TC_REPORT_MEMBERS_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #include <jansson.h>
 

@@ -3,7 +3,7 @@
 
 #include "oracles/facts/text.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/crypto.h"
+#include "proxy/protocol/crypto.h"
 #include "reports/json.h"
 
 #include <inttypes.h>

@@ -10,7 +10,7 @@
 #define TC_MEMBERS_NEAR        20 /* greatest distance in sequence numbers between evidence in a block and its consequence */
 
 struct tc_member {
-    uint8_t key[32]; /* its name, as in reference/protocol/crypto.h; zero: not known */
+    uint8_t key[32]; /* its name, as in proxy/protocol/crypto.h; zero: not known */
     uint64_t power;
     uint16_t node; /* TC_NODE_NONE: not in the cluster file */
 };

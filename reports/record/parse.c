@@ -8,8 +8,8 @@
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
-#include "reference/protocol/protocol.h"
-#include "reference/protocol/transactions.h"
+#include "proxy/protocol/protocol.h"
+#include "proxy/protocol/transactions.h"
 #include "reports/story/disk.h"
 
 /* The recorder writes numbers above 63 bits as hexadecimal texts; other programs may write any number as one. */

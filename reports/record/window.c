@@ -1,5 +1,5 @@
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 #include "window_parts.h"
 
 #include <stdlib.h>

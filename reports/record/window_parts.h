@@ -2,7 +2,7 @@
 #ifndef TC_WINDOW_PARTS_H
 #define TC_WINDOW_PARTS_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 #include "window.h"
 
 #define TC_WINDOW_RECORD_SIZE 64

@@ -7,7 +7,7 @@
  * earlier line that has the same. */
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 #include "window_parts.h"
 
 #include <stdlib.h>

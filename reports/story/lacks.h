@@ -3,7 +3,7 @@
 #define TC_LACKS_H
 
 #include "oracles/facts/text.h"
-#include "reference/protocol/groups.h"
+#include "proxy/protocol/groups.h"
 #include "standing_parts.h"
 
 struct tc_waiter {

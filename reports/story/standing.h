@@ -4,7 +4,7 @@
 #ifndef TC_STANDING_H
 #define TC_STANDING_H
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 #include "reports/json.h"
 
 struct tc_standing;

@@ -5,7 +5,7 @@
  *   bench_described [ROUNDS]                  nanoseconds a message, the smallest of the rounds, in turns
  *   bench_described pbft|described MESSAGE    decodes that message alone 6000 times, for callgrind */
 #include "../lib/pbft_make.h"
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
 
 #include <sodium.h>
 #include <stdio.h>

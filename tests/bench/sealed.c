@@ -2,11 +2,11 @@
  * bare loop that opens and seals the same 1028-byte frames with libsodium. Same thread, interleaved; no sockets.
  *
  *   sealed [ROUNDS]       nanoseconds per frame of both, and their ratio: full frames (blocks), small ones (votes) */
+#include "proxy/wire/cometbft/protocol.h"
 #include "proxy/wire/link/identity.h"
 #include "proxy/wire/link/link.h"
 #include "proxy/wire/link/mconnection.h"
 #include "proxy/wire/link/secret.h"
-#include "reference/cometbft/protocol.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * of one decision of a large cluster, and its memory. Time is this process's CPU time, since the machine may be busy.
  *   bench_sim [RUNS [SEED [LARGEST_N [SCENARIO [STRATEGY [safety]]]]]] */
 #define _GNU_SOURCE
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 
 #include <inttypes.h>
 #include <sodium.h>

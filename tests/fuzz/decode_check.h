@@ -4,8 +4,8 @@
 #ifndef TC_FUZZ_DECODE_CHECK_H
 #define TC_FUZZ_DECODE_CHECK_H
 
-#include "reference/protocol/fields.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/fields.h"
+#include "proxy/protocol/protocol.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Arbitrary bytes as the answers of an adapter, one on each line and in turn, to every kind of request. A failure has
  * a reason, and a connection yields whole frames. */
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
 #include "proxy/wire/described/described.h"
 
 #include <stdio.h>

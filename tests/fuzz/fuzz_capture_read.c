@@ -1,6 +1,6 @@
 /* Arbitrary bytes as a capture file: the reader accepts or rejects them; it never crashes. */
 #define _GNU_SOURCE
-#include "proxy/capture/read.h"
+#include "proxy/worlds/capture/read.h"
 
 #include <stdlib.h>
 

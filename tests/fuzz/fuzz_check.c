@@ -2,7 +2,7 @@
  * oracle. The first byte selects the protocol and whether the traitors are known. */
 #define _GNU_SOURCE
 #include "oracles/judge/judge.h"
-#include "proxy/capture/world.h"
+#include "proxy/worlds/capture/world.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* Arbitrary bytes as frames of CometBFT: decode, walk all statements, encode, decode again. After one round trip the
  * bytes are stable; every query that a script can make of a message is harmless. */
+#include "proxy/nodes/cometbft/lines.h"
+#include "proxy/protocol/fields.h"
+#include "proxy/wire/cometbft/protocol.h"
 #include "proxy/wire/link/mconnection.h"
-#include "reference/cometbft/node/lines.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/protocol/fields.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* Arbitrary bytes as the files in a CometBFT node's home and as its log: configuration, genesis file, keys, log lines.
  */
-#include "reference/cometbft/node/address.h"
-#include "reference/cometbft/node/home.h"
-#include "reference/cometbft/node/lines.h"
-#include "reference/cometbft/node/rpc.h"
-#include "reference/cometbft/node/settings.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/nodes/cometbft/address.h"
+#include "proxy/nodes/cometbft/home.h"
+#include "proxy/nodes/cometbft/lines.h"
+#include "proxy/nodes/cometbft/rpc.h"
+#include "proxy/nodes/cometbft/settings.h"
+#include "proxy/wire/cometbft/protocol.h"
 #include "reference/node/lines.h"
 
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* A hostile peer: arbitrary bytes into the handshake, and arbitrary plaintext into the packet reader behind it. The
  * plaintext gives the same frames whether it arrives in pieces or at once; each frame is complete, and encoding the
  * frames gives the same frames again. */
+#include "proxy/nodes/cometbft/home.h"
 #include "proxy/wire/link/mconnection.h"
 #include "proxy/wire/link/secret.h"
-#include "reference/cometbft/node/home.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Arbitrary bytes as responses to every RPC request that turncoat sends to a CometBFT node: no crash, observations are
  * well-formed, and a polling round ends. */
-#include "reference/cometbft/node/rpc.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/nodes/cometbft/rpc.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* An arbitrary Compose file, with the .env that follows its first form feed, is loaded or refused with a reason of its
  * own: no error of Lua escapes from the reader. */
-#include "lua/config/scenario.h"
+#include "lua/host/config/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

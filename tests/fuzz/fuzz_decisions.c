@@ -1,7 +1,7 @@
 /* Arbitrary bytes as a decisions file: the reader accepts them or names the place of the error. What it accepts is
  * written again, item by item. */
 #define _GNU_SOURCE
-#include "proxy/session/decisions.h"
+#include "proxy/run/session/decisions.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* Arbitrary bytes as messages of described protocols: the first byte chooses the description. What decodes is encoded
  * as it came; fields that are written, signatures, second proposals and votes give messages that decode, or an error.
  */
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
+#include "proxy/protocol/alter.h"
+#include "proxy/protocol/crypto.h"
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/described/described.h"
 #include "proxy/wire/keys/keys.h"
-#include "reference/protocol/alter.h"
-#include "reference/protocol/crypto.h"
-#include "reference/protocol/fields.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Arbitrary bytes as a packet in a replica's network, of each kind and in both directions. */
-#include "proxy/lab/dials.h"
+#include "proxy/nodes/lab/dials.h"
 
 #include <linux/if_ether.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Arbitrary bytes as a Dockerfile. */
-#include "proxy/images/internal.h"
+#include "proxy/nodes/images/internal.h"
 
 #include <assert.h>
 

@@ -1,7 +1,7 @@
 /* Arbitrary bytes as the archive of an image. Nothing may appear beside the directory into which it is unpacked. */
 #define _GNU_SOURCE
 #include "injectors/process/paths.h"
-#include "proxy/images/internal.h"
+#include "proxy/nodes/images/internal.h"
 
 #include <fcntl.h>
 #include <stdio.h>

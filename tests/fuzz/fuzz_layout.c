@@ -1,7 +1,7 @@
 /* An encoding (one byte), types up to a NUL, and a message. Any text is read or refused. What decodes must encode to
  * the same bytes, also from a copy. Without types, the message is of those below. */
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/layout.h"
-#include "reference/protocol/fields.h"
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Arbitrary bytes for a node of a model: as a record of its disk, as a frame, and as the body of a validly signed
  * message. The first byte chooses. The node may refuse them; it never fails on a message, and what it echoes of one is
  * accepted by another node. */
-#include "lua/config/protocol_file.h"
-#include "proxy/sim/sim.h"
-#include "reference/protocol/wire.h"
-#include "reference/registry.h"
+#include "lua/host/config/protocol_file.h"
+#include "proxy/protocol/registry/registry.h"
+#include "proxy/protocol/wire.h"
+#include "proxy/worlds/sim/sim.h"
 
 #include <stdlib.h>
 

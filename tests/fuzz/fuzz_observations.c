@@ -3,7 +3,7 @@
  * first byte selects the protocol and the kind of lines. */
 #include "oracles/judge/judge.h"
 #include "oracles/metrics/metrics.h"
-#include "proxy/capture/world.h"
+#include "proxy/worlds/capture/world.h"
 #include "reference/node/lines.h"
 #include "reports/record/parse.h"
 

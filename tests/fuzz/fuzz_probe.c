@@ -1,7 +1,7 @@
 /* Arbitrary bytes as the files that `turncoat probe` and `turncoat report` read. The first line is a result.json, of a
  * run and of a probe; the others are the run's observations.jsonl. */
 #define _GNU_SOURCE
-#include "proxy/probe/probe.h"
+#include "proxy/commands/probe/probe.h"
 #include "reports/out.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Arbitrary bytes as a .proto file, and what follows a byte 0xff in them as a message of each type in it. What decodes
  * must be written to the same bytes, and after a change to bytes that decode to the changed message. */
+#include "proxy/protocol/fields_alloc.h"
 #include "proxy/wire/schema/proto.h"
-#include "reference/protocol/fields_alloc.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Arbitrary histories for the justifier of described protocols: the first byte chooses the rules, and each further four
  * are a message or a decision. Whatever they are, it ends, stays within its memory, and words its findings. */
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
 #include "proxy/wire/described/parts.h"
 
 #include <stdio.h>

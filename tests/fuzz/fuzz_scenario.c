@@ -1,6 +1,6 @@
 /* An arbitrary scenario, cluster or protocol file is loaded, or rejected with a reason; the loader neither crashes nor
  * hangs. The step budget stops a file that loops, the memory limit one that grows. */
-#include "lua/config/protocol_read.h"
+#include "lua/host/config/protocol_read.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

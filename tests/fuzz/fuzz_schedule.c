@@ -1,5 +1,5 @@
 /* Arbitrary bytes as a file of a corpus, and every step of shrinking on what is read from it. */
-#include "proxy/hunt/schedule.h"
+#include "proxy/commands/hunt/schedule.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * plan that it returns is within the limits of a plan. */
 #define _GNU_SOURCE
 #include "injectors/plan.h"
-#include "lua/api/script.h"
+#include "lua/host/api/script.h"
 
 #include <pbft.pb-c.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Any output of a replica gives a place and a message that are terminated and have no control characters, and words
  * without digits. */
 #include "oracles/metrics/coverage.h"
-#include "proxy/live/trace.h"
+#include "proxy/worlds/live/trace.h"
 
 #include <stdlib.h>
 #include <string.h>

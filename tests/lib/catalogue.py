@@ -21,7 +21,7 @@ MARK = "<!-- The rest is generated. To rewrite it: TC_GOLDEN_UPDATE=1 tests/run 
 NEED_SCHEMAS = ("smartbft", "relab-hotstuff")
 PROBED = ("pbft", "hotstuff", "chained-hotstuff", "tendermint", "aleph")
 STRING = r'"(?:[^"\\]|\\.)*"'
-# The pages of keys, each with its scopes of lua/api/api.h and their headings.
+# The pages of keys, each with its scopes of lua/host/api/api.h and their headings.
 KEYS = {
     "attack": {"ATTACK": "The attack file", "HANDLER": "Handlers", "VERDICT": "Actions", "CONTEXT": "The context `c`",
                "MESSAGE": "A message `m`", "EVENT": "An event `e`", "GLOBAL": "Other globals"},
@@ -77,9 +77,9 @@ def read_table(path: str, macro: str) -> list[list[str]]:
 def read_entries(kind: str, names: Iterable[str]) -> dict[str, str]:
     """The explanations in catalogue.def, which must have exactly these names."""
     found = {name: prose(text) + ("\n\n" + prose(needs, "**Needs:** ") if needs else "")
-             for of, name, text, needs in read_table("proxy/cli/catalogue.def", "TC_ENTRY") if of == kind}
+             for of, name, text, needs in read_table("proxy/commands/cli/catalogue.def", "TC_ENTRY") if of == kind}
     if differing := set(found) ^ set(names):
-        sys.exit(f"proxy/cli/catalogue.def and the program differ in the {kind} {', '.join(sorted(differing))}")
+        sys.exit(f"proxy/commands/cli/catalogue.def and the program differ in the {kind} {', '.join(sorted(differing))}")
     return found
 
 
@@ -127,7 +127,7 @@ def without_bug_reports(source: str) -> str:
 
 def attacks() -> Blocks:
     fitting = {protocol: list_fitting(protocol) for protocol in list_kind("protocols") | list_kind("models")}
-    longer = {name: text for of, name, text, _ in read_table("proxy/cli/catalogue.def", "TC_ENTRY") if of == "attack"}
+    longer = {name: text for of, name, text, _ in read_table("proxy/commands/cli/catalogue.def", "TC_ENTRY") if of == "attack"}
     for name, summary in (list_kind("attacks") | longer).items():
         said = functools.partial(read_labelled, ask("help", f"lua/attacks/{name}.lua"))
         fits = [protocol for protocol in fitting if name in fitting[protocol]]
@@ -187,7 +187,7 @@ def oracles() -> Blocks:
 def rules() -> Blocks:
     yield "## What to check"
     yield from advise("justification", "###")
-    table = read_table("proxy/cli/rule.def", "TC_RULE")
+    table = read_table("proxy/commands/cli/rule.def", "TC_RULE")
     for protocol in dict.fromkeys(row[0] for row in table):
         yield f"## The rules of {protocol}"
         for _, names, text, source in (row for row in table if row[0] == protocol):
@@ -250,7 +250,7 @@ def commands() -> Blocks:
 
 
 def keys(scopes: dict[str, str]) -> Blocks:
-    table = [row for path in sorted(Path("lua/api").glob("*.def")) for row in read_table(str(path), "TC_API")]
+    table = [row for path in sorted(Path("lua/host/api").glob("*.def")) for row in read_table(str(path), "TC_API")]
     if homeless := {row[0] for row in table}.difference(*KEYS.values()):
         sys.exit(f"{sys.argv[0]}: KEYS has no page for {', '.join(homeless)}")
     for scope, heading in scopes.items():

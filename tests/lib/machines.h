@@ -2,8 +2,8 @@
 #ifndef TC_TESTS_MACHINES_H
 #define TC_TESTS_MACHINES_H
 
-#include "lua/api/script.h"
-#include "lua/config/scenario.h"
+#include "lua/host/api/script.h"
+#include "lua/host/config/scenario.h"
 
 /* Whether the scenario's attack changes clocks, processors or disks. */
 static inline bool scenario_needs_machines(const struct tc_scenario *scenario)

@@ -1,5 +1,5 @@
 -- The reference PBFT as a file outside of turncoat would describe it, for tests and measurements beside the built-in one.
--- The signature covers cluster, sender and type beside the body: reference/protocol/wire.proto.
+-- The signature covers cluster, sender and type beside the body: proxy/protocol/wire.proto.
 local function signed(type)
   return ed25519 {
     over = function(m, c) return "turncoat/" .. c.id .. "/" .. c.node .. "/" .. type .. "\0" .. c.bytes end,
@@ -11,7 +11,7 @@ local function slot(type, body)
 end
 
 return protocol "described-pbft" {
-  schema = proto { path = { "../../reference/pbft", "../../reference/protocol" }, "pbft.proto" },
+  schema = proto { path = { "../../reference/pbft", "../../proxy/protocol" }, "pbft.proto" },
   frame  = length { bytes = 4 },
   layers = { "wire.Envelope.body" },
   type   = "type",

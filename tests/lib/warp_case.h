@@ -1,9 +1,9 @@
-/* Tests of proxy/warp. A case is a function that runs as node 0 in virtual time. It is in a process of its own, so it
- * checks with the macros below and not with cmocka's. */
+/* Tests of proxy/worlds/virtual. A case is a function that runs as node 0 in virtual time. It is in a process of its
+ * own, so it checks with the macros below and not with cmocka's. */
 #ifndef TC_TESTS_WARP_CASE_H
 #define TC_TESTS_WARP_CASE_H
 
-#include "proxy/warp/warp.h"
+#include "proxy/worlds/virtual/warp.h"
 
 #include <errno.h>
 #include <fcntl.h>

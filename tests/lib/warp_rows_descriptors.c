@@ -1,4 +1,4 @@
-/* The rows of proxy/warp/calls.c for descriptors and sockets. Calls of one family share a case. */
+/* The rows of proxy/worlds/virtual/calls.c for descriptors and sockets. Calls of one family share a case. */
 #define _GNU_SOURCE
 #include "warp_case.h"
 

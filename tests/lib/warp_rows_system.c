@@ -1,4 +1,4 @@
-/* The rows of proxy/warp/calls.c for files, processes, signals and the machine. */
+/* The rows of proxy/worlds/virtual/calls.c for files, processes, signals and the machine. */
 #define _GNU_SOURCE
 #include "injectors/process/terminal.h"
 #include "warp_case.h"
@@ -13,7 +13,7 @@
 #include <sys/uio.h>
 
 #define BAD_ADDRESS    8
-#define COMMAND_OPTION 0x74637770 /* of proxy/warp/internal.h */
+#define COMMAND_OPTION 0x74637770 /* of proxy/worlds/virtual/internal.h */
 
 static const struct timespec hour = {3600, 0};
 

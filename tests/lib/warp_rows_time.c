@@ -1,4 +1,4 @@
-/* The rows of proxy/warp/calls.c for clocks, sleeps and timers. */
+/* The rows of proxy/worlds/virtual/calls.c for clocks, sleeps and timers. */
 #define _GNU_SOURCE
 #include "warp_case.h"
 

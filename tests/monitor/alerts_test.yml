@@ -1,5 +1,5 @@
 # For 'promtool test rules'.
-rule_files: [../../proxy/monitor/alerts.yml]
+rule_files: [../../proxy/run/monitor/alerts.yml]
 evaluation_interval: 1m
 tests:
   - name: a healthy cluster with short disturbances

@@ -2,9 +2,9 @@
 #ifndef TC_TEST_RANDOM_JUDGED_H
 #define TC_TEST_RANDOM_JUDGED_H
 
+#include "proxy/protocol/powers.h"
+#include "proxy/protocol/protocol.h"
 #include "random_lab.h"
-#include "reference/protocol/powers.h"
-#include "reference/protocol/protocol.h"
 
 #define STALL_NS (30000 * MS)
 

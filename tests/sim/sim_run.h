@@ -1,9 +1,9 @@
 /* One simulated run of a scenario, from file to verdict, without a run directory: the work of `turncoat run --world
- * sim`, for tests and the benchmark. It runs a trial (proxy/session/trial.h) and counts events for the tests. */
+ * sim`, for tests and the benchmark. It runs a trial (proxy/run/session/trial.h) and counts events for the tests. */
 #ifndef TC_TESTS_SIM_RUN_H
 #define TC_TESTS_SIM_RUN_H
 
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 
 #include <stdio.h>
 #include <stdlib.h>

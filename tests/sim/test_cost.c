@@ -1,6 +1,6 @@
 /* The cost of a failure-free decision equals the protocol's formula, for every protocol of lua/scenarios/cost.lua, and
  * an extra message is counted. */
-#include "proxy/session/trial_cost.h"
+#include "proxy/run/session/trial_cost.h"
 #include "reports/page/cost.h"
 
 #include <setjmp.h>

@@ -2,9 +2,9 @@
  * runs and must not report correct replicas. */
 #include "random_judged.h"
 
+#include "proxy/protocol/fields_alloc.h"
 #include "reference/hotstuff/protocol.h"
 #include "reference/hotstuff/wire.h"
-#include "reference/protocol/fields_alloc.h"
 
 enum strategy { EQUIVOCATE = 1, WITHHOLD = 2, SILENT = 4, STALE = 8, WILD_VOTES = 16, DOUBLE_SIGNERS = 32, HIDE = 64 };
 

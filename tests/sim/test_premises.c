@@ -1,5 +1,5 @@
 /* Whole runs: faults that take effect are not enough for an attack whose premise is not met. */
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

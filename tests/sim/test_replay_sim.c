@@ -2,7 +2,7 @@
  * violates the same oracle, and none of its decisions can be left out. */
 #include "injectors/replay/replay.h"
 #include "proxy/base/nodeset.h"
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 #include "reference/replica/bugs.h"
 
 #include <setjmp.h>

@@ -3,7 +3,7 @@
 #include "sim_run.h"
 
 #include "../lib/machines.h"
-#include "reference/registry.h"
+#include "proxy/protocol/registry/registry.h"
 #include "reference/replica/bugs.h"
 
 #include <dirent.h>

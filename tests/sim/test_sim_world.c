@@ -1,6 +1,6 @@
 /* The simulation: runs repeat, network and disks behave as configured, and clusters keep deciding in it. */
 #include "proxy/base/random.h"
-#include "proxy/sim/internal.h"
+#include "proxy/worlds/sim/internal.h"
 #include "sim_run.h"
 
 #include <setjmp.h>

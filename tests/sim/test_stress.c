@@ -1,7 +1,7 @@
 /* The strategy stress finds each seeded bug of the rows from 31 on by the oracle that is listed for it, and correct
  * replicas hold in the same run. */
-#include "proxy/session/trial.h"
-#include "reference/registry.h"
+#include "proxy/protocol/registry/registry.h"
+#include "proxy/run/session/trial.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

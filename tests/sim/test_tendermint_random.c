@@ -1,7 +1,7 @@
 /* Random tests of the Tendermint replica (random_lab.h), like test_pbft_random.c for PBFT. */
 #include "random_judged.h"
 
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "reference/tendermint/protocol.h"
 #include "reference/tendermint/wire.h"
 

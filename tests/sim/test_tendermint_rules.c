@@ -1,6 +1,6 @@
 /* Justification for Tendermint: whichever rule is removed from the replica, as a seeded bug, the justifier reports it.
  * It is written from the paper, without the replica's code, and accuses no replica in the same runs without the bug. */
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 #include "reference/tendermint/replica.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Trials: a run in a used trial equals the same run in a fresh trial, whatever ran before it. */
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef TC_TEST_CHECKS_FIXTURE_H
 #define TC_TEST_CHECKS_FIXTURE_H
 
-#include "proxy/diagnose/checks.h"
+#include "proxy/nodes/diagnose/checks.h"
 
 struct checked_run {
     struct tc_session session;

@@ -3,11 +3,11 @@
 #define TC_COMETBFT_FIXTURE_H
 
 #include "proxy/base/random.h"
+#include "proxy/wire/cometbft/protocol.h"
 #include "proxy/wire/link/identity.h"
 #include "proxy/wire/link/link.h"
 #include "proxy/wire/link/mconnection.h"
 #include "proxy/wire/link/secret.h"
-#include "reference/cometbft/protocol.h"
 
 #include <setjmp.h>
 #include <sodium.h>

@@ -2,11 +2,11 @@
 #ifndef TC_DESCRIBED_FIXTURE_H
 #define TC_DESCRIBED_FIXTURE_H
 
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
+#include "proxy/protocol/crypto.h"
+#include "proxy/protocol/fields.h"
+#include "proxy/protocol/groups.h"
 #include "proxy/wire/described/described.h"
-#include "reference/protocol/crypto.h"
-#include "reference/protocol/fields.h"
-#include "reference/protocol/groups.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

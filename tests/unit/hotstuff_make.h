@@ -3,9 +3,9 @@
 #define TC_TEST_HOTSTUFF_MAKE_H
 
 #include "../lib/pbft_make.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "reference/hotstuff/protocol.h"
 #include "reference/hotstuff/wire.h"
-#include "reference/protocol/fields_alloc.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,9 +6,9 @@
 #define _GNU_SOURCE
 #include "live_engine.h"
 #include "live_sockets.h"
-#include "proxy/live/live.h"
-#include "proxy/net/listen.h"
-#include "proxy/net/loop.h"
+#include "proxy/base/net/listen.h"
+#include "proxy/base/net/loop.h"
+#include "proxy/worlds/live/live.h"
 
 #include <errno.h>
 #include <fcntl.h>

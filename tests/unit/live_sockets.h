@@ -3,7 +3,7 @@
 #define TC_LIVE_SOCKETS_H
 
 #define _GNU_SOURCE
-#include "proxy/net/listen.h"
+#include "proxy/base/net/listen.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,5 +1,5 @@
 /* `suites NAME` runs the cmocka suite of the file NAME.c. tests/CMakeLists.txt writes suites.def. */
-#include "proxy/cli/command.h"
+#include "proxy/commands/cli/command.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #ifndef TC_TEST_NODE_CLUSTER_H
 #define TC_TEST_NODE_CLUSTER_H
 
-#include "proxy/cluster/launch.h"
-#include "proxy/net/loop.h"
+#include "proxy/base/net/loop.h"
+#include "proxy/nodes/start/launch.h"
 #include "reference/node/lines.h"
 
 #include <errno.h>

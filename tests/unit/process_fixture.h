@@ -4,8 +4,8 @@
 
 #define _GNU_SOURCE
 #include "injectors/process/process.h"
-#include "proxy/net/listen.h"
-#include "proxy/net/loop.h"
+#include "proxy/base/net/listen.h"
+#include "proxy/base/net/loop.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -10,7 +10,7 @@
 #ifndef TC_RULES_FIXTURE_H
 #define TC_RULES_FIXTURE_H
 
-#include "lua/config/protocol_read.h"
+#include "lua/host/config/protocol_read.h"
 #include "proxy/wire/described/parts.h"
 
 #include "described_fixture.h" /* last: its `arena` would be shadowed */

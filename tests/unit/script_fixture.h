@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "lua/config/scenario.h"
+#include "lua/host/config/scenario.h"
 #include "proxy/base/nodeset.h"
 #include "reference/pbft/protocol.h"
 #include <pbft.pb-c.h>

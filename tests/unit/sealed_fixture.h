@@ -3,7 +3,7 @@
 #ifndef TC_SEALED_FIXTURE_H
 #define TC_SEALED_FIXTURE_H
 
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
 #include "oracles/judge/judge.h"
 #include "proxy/wire/described/described.h"
 #include "script_fixture.h"

@@ -3,8 +3,8 @@
 #define TC_TESTS_TENDERMINT_FIXTURE_H
 
 #include "proxy/base/random.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/cometbft/protocol_parts.h"
+#include "proxy/wire/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol_parts.h"
 #include "reference/tendermint/justify.h"
 
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * process, with shell scripts. */
 #include "described_fixture.h"
 
-#include "proxy/attach/adapter.h"
+#include "proxy/nodes/attach/adapter.h"
 
 #define SAYS                                                                                                           \
     "type = 't', sign = adapter { over = 'value', into = 'sig', as = 'hex' },\n"                                       \

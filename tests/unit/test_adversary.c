@@ -2,7 +2,7 @@
  * drawn uniformly; rounds are ranks of slots. */
 #include "injectors/adversary/base.h"
 #include "injectors/adversary/twin_queue.h"
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

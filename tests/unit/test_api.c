@@ -2,8 +2,8 @@
  * hold. */
 #include "script_fixture.h"
 
-#include "lua/api/api.h"
-#include "lua/config/scenario_read.h"
+#include "lua/host/api/api.h"
+#include "lua/host/config/scenario_read.h"
 
 static bool has_row(enum tc_api_scope scope, const char *name)
 {
@@ -24,14 +24,14 @@ static void check_names(lua_State *L, enum tc_api_scope a, enum tc_api_scope b)
         keys++;
         const char *name = lua_tostring(L, -1);
         if (!has_row(a, name) && !has_row(b, name))
-            fail_msg("'%s' is offered and not in lua/api/api.def (%s)", name, tc_api_scope_title(a));
+            fail_msg("'%s' is offered and not in lua/host/api/api.def (%s)", name, tc_api_scope_title(a));
     }
     for (const struct tc_api_row *row = tc_api_rows; row->name; row++) {
         if (row->scope != a && row->scope != b)
             continue;
         lua_getfield(L, table, row->name);
         if (lua_isnil(L, -1))
-            fail_msg("'%s' is in lua/api/api.def and not offered (%s)", row->name, tc_api_scope_title(row->scope));
+            fail_msg("'%s' is in lua/host/api/api.def and not offered (%s)", row->name, tc_api_scope_title(row->scope));
         lua_pop(L, 1);
     }
     assert_int_equal(keys, rows);

@@ -1,7 +1,7 @@
 /* The store of sent and offered statements: its ring, its limits, its queries, and random operations against a plain
  * model. */
 #include "proxy/base/random.h"
-#include "reference/protocol/ballots.h"
+#include "proxy/protocol/ballots.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,9 +1,9 @@
 /* Capture files as other programs read them: format, checksums of every packet, sequence numbers, gaps, limits. */
 #define _GNU_SOURCE
 #include "../lib/skip.h"
-#include "proxy/capture/packet.h"
-#include "proxy/capture/read.h"
-#include "proxy/capture/write.h"
+#include "proxy/worlds/capture/packet.h"
+#include "proxy/worlds/capture/read.h"
+#include "proxy/worlds/capture/write.h"
 
 #include <poll.h>
 #include <sched.h>

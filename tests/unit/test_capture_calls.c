@@ -1,7 +1,7 @@
 /* HTTP links of a capture, read as the frames of a run. */
-#include "proxy/capture/calls.h"
 #include "proxy/wire/http/call.h"
 #include "proxy/wire/http/http.h"
+#include "proxy/worlds/capture/calls.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* Capture files as users have them: compressed with gzip, and pcapng with several interfaces and sections. */
 #define _GNU_SOURCE
-#include "proxy/capture/packets.h"
-#include "proxy/capture/read.h"
-#include "proxy/capture/unpack.h"
+#include "proxy/worlds/capture/packets.h"
+#include "proxy/worlds/capture/read.h"
+#include "proxy/worlds/capture/unpack.h"
 
 #include <pcap.h>
 #include <setjmp.h>

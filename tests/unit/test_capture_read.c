@@ -1,6 +1,6 @@
 /* The capture reader: returns each stream's bytes in order, whatever order the packets were captured in. */
 #define _GNU_SOURCE
-#include "proxy/capture/read.h"
+#include "proxy/worlds/capture/read.h"
 
 #include <pcap.h>
 #include <setjmp.h>

@@ -2,8 +2,8 @@
  * changed messages, gaps, links without a stream. */
 #include "engine_fixture.h"
 
-#include "proxy/capture/world.h"
 #include "proxy/wire/http/http.h"
+#include "proxy/worlds/capture/world.h"
 
 #define LOOPBACK UINT32_C(0x7f000001)
 

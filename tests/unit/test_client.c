@@ -1,5 +1,5 @@
+#include "proxy/protocol/wire.h"
 #include "reference/node/client_internal.h"
-#include "reference/protocol/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

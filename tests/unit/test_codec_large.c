@@ -1,9 +1,9 @@
 /* The largest messages fit the arenas of a message in every codec: decoded, copied, changed and encoded. */
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/json.h"
 #include "proxy/wire/schema/layout.h"
 #include "proxy/wire/schema/msgpack_codec.h"
 #include "proxy/wire/schema/proto.h"
-#include "reference/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Blocks: Merkle trees of RFC 6962, hash and parts of a block from a stock node, proofs of parts, a conflicting block,
  * and evidence found inside a part. */
-#include "reference/cometbft/block.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/cometbft/transactions.h"
+#include "proxy/wire/cometbft/block.h"
+#include "proxy/wire/cometbft/protocol.h"
+#include "proxy/wire/cometbft/transactions.h"
 
 #include <setjmp.h>
 #include <sodium.h>

@@ -2,8 +2,8 @@
  * conditions under which its sender is reported. Four validators; one was down, so its signature is missing. */
 #include "oracles/judge/judge.h"
 #include "proxy/base/nodeset.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/cometbft/protocol_parts.h"
+#include "proxy/wire/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol_parts.h"
 
 #include <setjmp.h>
 #include <sodium.h>

@@ -5,8 +5,8 @@
 
 #include "proxy/base/nodeset.h"
 #include "proxy/engine/engine.h"
-#include "reference/cometbft/block.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/wire/cometbft/block.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #define EVENTS_MAX 512
 

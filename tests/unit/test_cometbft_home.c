@@ -1,7 +1,7 @@
 /* The surroundings of a CometBFT node: the files of its home directory, its keys, and its log. */
-#include "reference/cometbft/node/home.h"
-#include "reference/cometbft/node/lines.h"
-#include "reference/cometbft/protocol_parts.h"
+#include "proxy/nodes/cometbft/home.h"
+#include "proxy/nodes/cometbft/lines.h"
+#include "proxy/wire/cometbft/protocol_parts.h"
 
 #include <jansson.h>
 #include <setjmp.h>

@@ -1,9 +1,9 @@
 /* Validators with keys of several schemes: key files, addresses, signatures, and what the genesis file tells. */
-#include "reference/cometbft/keys.h"
-#include "reference/cometbft/node/home.h"
-#include "reference/cometbft/node/rpc_parts.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/protocol/powers.h"
+#include "proxy/nodes/cometbft/home.h"
+#include "proxy/nodes/cometbft/rpc_parts.h"
+#include "proxy/protocol/powers.h"
+#include "proxy/wire/cometbft/keys.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #include <setjmp.h>
 #include <sodium.h>

@@ -1,6 +1,6 @@
 /* Logs of CometBFT and Cosmos SDK nodes as users have them: every format, after every prefix. A field's value, which a
  * client may choose, is never taken for a message. */
-#include "reference/cometbft/node/lines.h"
+#include "proxy/nodes/cometbft/lines.h"
 #include "reference/node/lines.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* The responses to the built-in load, valid and not. */
-#include "reference/cometbft/node/rpc.h"
+#include "proxy/nodes/cometbft/rpc.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
 
 #include "proxy/base/cursor.h"
 #include "proxy/engine/engine.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #define LONG_BYTES  ((size_t)5 << 20)
 #define BLOCKS      0x40

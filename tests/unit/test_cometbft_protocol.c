@@ -1,8 +1,8 @@
 /* CometBFT's messages: published vectors of the signed bytes, decoding, attribution, signing, and malformed input. */
 #include "proxy/base/random.h"
+#include "proxy/wire/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol_parts.h"
 #include "proxy/wire/link/mconnection.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/cometbft/protocol_parts.h"
 
 #include <setjmp.h>
 #include <sodium.h>

@@ -1,8 +1,8 @@
 /* RPC responses of CometBFT nodes, recorded from v0.38.25 and v1.0.1 in a run in which replica 0 signed two prevotes
  * (at height 6 and 5): complete, truncated and modified, and the order of the requests. */
 #include "cometbft_rpc_fixture.h"
-#include "reference/cometbft/node/rpc.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/nodes/cometbft/rpc.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* Large or deliberately expensive RPC responses of a CometBFT node: a chain far ahead, more validators than fit on a
  * page, long blocks, a block that is replaced later. The node is simulated. */
-#include "proxy/cluster/driver.h"
-#include "reference/cometbft/node/rpc_parts.h"
+#include "proxy/nodes/cometbft/rpc_parts.h"
+#include "proxy/nodes/start/driver.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

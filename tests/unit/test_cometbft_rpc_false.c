@@ -4,8 +4,8 @@
 #include "cometbft_rpc_fixture.h"
 #include "oracles/judge/judge.h"
 #include "proxy/base/nodeset.h"
-#include "reference/cometbft/node/rpc_parts.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/nodes/cometbft/rpc_parts.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #include <setjmp.h>
 #include <sodium.h>

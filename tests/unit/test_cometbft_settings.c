@@ -1,5 +1,5 @@
 /* The settings in config.toml that a run reads, as programs and editors write them. */
-#include "reference/cometbft/node/settings.h"
+#include "proxy/nodes/cometbft/settings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

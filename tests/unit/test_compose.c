@@ -1,8 +1,8 @@
 /* Cluster files that extend others, and Compose files as clusters: entries, roles, and the error for each mistake. */
 #define _GNU_SOURCE
-#include "lua/config/compose_output.h"
+#include "lua/host/config/compose_output.h"
 #include "proxy/base/nodeset.h"
-#include "proxy/cluster/program.h"
+#include "proxy/nodes/start/program.h"
 #include "script_fixture.h"
 
 #include <ftw.h>

@@ -1,7 +1,7 @@
 /* The copy of an overlay's changes: what it keeps, and its limit. tests/steps/twins mounts such copies. */
 #define _GNU_SOURCE
 #include "injectors/process/copy.h"
-#include "proxy/driver/launch_files.h"
+#include "proxy/nodes/driver/launch_files.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Keys, signatures, MACs and digests, against published vectors where there are any. */
-#include "reference/protocol/crypto.h"
+#include "proxy/protocol/crypto.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* Decisions files: what is written reads back the same; truncated, edited or foreign files are rejected with the line
  * of the error. */
 #include "proxy/base/nodeset.h"
-#include "proxy/session/decisions.h"
+#include "proxy/run/session/decisions.h"
 #include "reports/record/line.h"
 
 #include <jansson.h>

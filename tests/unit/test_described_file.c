@@ -1,7 +1,7 @@
 /* Mistakes in protocol files: each is refused with file, line, what was expected and what is there. */
 #include "described_fixture.h"
 
-#include "lua/config/scenario.h"
+#include "lua/host/config/scenario.h"
 
 #include <errno.h>
 #include <sys/stat.h>

@@ -1,8 +1,8 @@
 /* Functions of a protocol file in place of frame, schema, type and vote_for; what they may use; and their failures. */
 #include "described_fixture.h"
 
-#include "proxy/diagnose/unread.h"
 #include "proxy/engine/engine.h"
+#include "proxy/nodes/diagnose/unread.h"
 #include "proxy/wire/keys/hash.h"
 
 #define SLOT "{ view = 'view', sequence = 'seq', value = 'digest' }"

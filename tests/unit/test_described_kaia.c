@@ -1,6 +1,6 @@
 /* lua/protocols/kaia.lua on what replica 0 of tests/targets/kaia (v1.0.3) sent and logged for block 1, in round 1.
  * golden/kaia-messages.txt has its proposal, prepare, commit and round change. */
-#include "lua/config/scenario.h"
+#include "lua/host/config/scenario.h"
 #include "proxy/wire/link/piece.h"
 #include "sealed_fixture.h"
 

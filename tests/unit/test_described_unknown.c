@@ -2,7 +2,7 @@
 #include "described_fixture.h"
 
 #include "proxy/base/nodeset.h"
-#include "proxy/diagnose/unread.h"
+#include "proxy/nodes/diagnose/unread.h"
 
 #define HEX_A "a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1fb"
 #define HEX_B "a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1ff"

@@ -1,9 +1,9 @@
 /* Processes of this very program that are connected with each other: which of them are found as a cluster, and the
  * cluster file that describes them. */
 #define _GNU_SOURCE
-#include "lua/config/scenario.h"
-#include "proxy/discover/discover.h"
-#include "proxy/net/listen.h"
+#include "lua/host/config/scenario.h"
+#include "proxy/base/net/listen.h"
+#include "proxy/commands/discover/discover.h"
 
 #include <poll.h>
 #include <signal.h>

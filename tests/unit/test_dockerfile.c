@@ -1,5 +1,5 @@
 /* What a Dockerfile says about the start of its program. tests/steps/images runs one. */
-#include "proxy/images/internal.h"
+#include "proxy/nodes/images/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,8 +5,8 @@
 
 #include <cmocka.h>
 
-#include "proxy/cluster/driver.h"
-#include "reference/protocol/settings.h"
+#include "proxy/nodes/start/driver.h"
+#include "proxy/protocol/settings.h"
 
 static void test_every_protocol_has_a_driver(void **state)
 {

@@ -1,7 +1,7 @@
 /* Generic access to fields, with the PBFT schema. */
 #include "pbft.pb-c.h"
-#include "reference/protocol/fields.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields.h"
+#include "proxy/protocol/fields_alloc.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

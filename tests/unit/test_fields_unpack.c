@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "proxy/base/random.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "reference/hotstuff/wire.h"
 #include "reference/pbft/wire.h"
-#include "reference/protocol/fields_alloc.h"
 
 #define ROUNDS    20000
 #define BYTES_MAX 4096

@@ -1,6 +1,6 @@
 /* The RPC follower against a server in the same loop: responses in pieces, closed connections, no listener, malformed
  * responses, and the end of a run. The protocol's part is replaced by a class with two requests. */
-#include "proxy/cluster/follow.h"
+#include "proxy/nodes/start/follow.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,6 +1,6 @@
 /* Where a cluster file may say that the keys of foreign replicas are. */
 #include "keys_fixture.h"
-#include "proxy/attach/keys.h"
+#include "proxy/nodes/attach/keys.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

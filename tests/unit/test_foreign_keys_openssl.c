@@ -1,6 +1,6 @@
 /* Key files that OpenSSL writes, and signatures that it makes and verifies. */
 #include "keys_fixture.h"
-#include "proxy/tls/tls.h"
+#include "proxy/wire/tls/tls.h"
 
 #include <openssl/ec.h>
 #include <openssl/pem.h>

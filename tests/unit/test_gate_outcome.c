@@ -1,6 +1,6 @@
 /* What a gate makes of a run's result.json: quarantine holds no more than its finding, and a run without a result is no
  * pass. */
-#include "proxy/gate/gate.h"
+#include "proxy/commands/gate/gate.h"
 #include "reports/json.h"
 #include "reports/out.h"
 

@@ -1,11 +1,11 @@
 /* A simulated replica that crashes or loops is a finding of its run, and its memory is counted and freed. */
 #define _POSIX_C_SOURCE 200809L
-#include "proxy/cluster/driver.h"
-#include "proxy/session/guard.h"
-#include "proxy/session/trial.h"
+#include "proxy/nodes/start/driver.h"
+#include "proxy/protocol/registry/registry.h"
+#include "proxy/run/session/guard.h"
+#include "proxy/run/session/trial.h"
 #include "reference/pbft/protocol.h"
 #include "reference/pbft/replica.h"
-#include "reference/registry.h"
 
 #include <setjmp.h>
 #include <signal.h>

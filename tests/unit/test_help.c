@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "lua/api/api.h"
-#include "proxy/cli/command.h"
+#include "lua/host/api/api.h"
+#include "proxy/commands/cli/command.h"
 #include "reports/hunt/hunt.h"
 
 #include <ctype.h>

@@ -1,11 +1,11 @@
 /* What home directories say about their network, and directories of them as clusters. */
 #define _GNU_SOURCE
 #include "proxy/base/nodeset.h"
-#include "proxy/cluster/open.h"
-#include "proxy/driver/launch_files.h"
-#include "reference/cometbft/driver/homes.h"
-#include "reference/cometbft/node/address.h"
-#include "reference/cometbft/node/home.h"
+#include "proxy/nodes/cometbft/address.h"
+#include "proxy/nodes/cometbft/driver/homes.h"
+#include "proxy/nodes/cometbft/home.h"
+#include "proxy/nodes/driver/launch_files.h"
+#include "proxy/nodes/start/open.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

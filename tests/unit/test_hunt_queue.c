@@ -1,6 +1,6 @@
 /* The queue of a hunt's runs: which runs a job is offered, and in which order they are taken. */
 #include "proxy/base/random.h"
-#include "proxy/hunt/schedule_queue.h"
+#include "proxy/commands/hunt/schedule_queue.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

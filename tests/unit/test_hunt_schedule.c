@@ -1,10 +1,10 @@
 /* Schedules as data and as Lua, the corpus, the record of findings, and what parallel runs must not share. */
 #define _GNU_SOURCE
 #include "injectors/process/process.h"
-#include "proxy/driver/launch_files.h"
-#include "proxy/hunt/corpus.h"
-#include "proxy/hunt/parent.h"
-#include "proxy/warp/warp.h"
+#include "proxy/commands/hunt/corpus.h"
+#include "proxy/commands/hunt/parent.h"
+#include "proxy/nodes/driver/launch_files.h"
+#include "proxy/worlds/virtual/warp.h"
 #include "tests/lib/skip.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* The inference of 'turncoat init' on made-up recordings. The cases are in tests/init/cases.lua. */
-#include "proxy/init/init.h"
+#include "proxy/commands/init/init.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* The JSON codec: what is a field, and what stays of the text when one is changed. */
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/json.h"
-#include "reference/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Random JSON: it encodes to the text that it came from, also as a copy, and a changed field changes only its own text.
  */
 #include "proxy/base/random.h"
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/json.h"
-#include "reference/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

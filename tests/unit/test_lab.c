@@ -1,7 +1,7 @@
 /* The laboratory: who reaches whom, from which address, and what happens to addresses that it does not know. */
 #define _GNU_SOURCE
 #include "../lib/skip.h"
-#include "proxy/lab/lab.h"
+#include "proxy/nodes/lab/lab.h"
 
 #include <errno.h>
 #include <netinet/in.h>

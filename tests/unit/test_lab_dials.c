@@ -1,5 +1,5 @@
 /* Packets that show a dial which a laboratory made fail, and similar ones that do not. */
-#include "proxy/lab/dials.h"
+#include "proxy/nodes/lab/dials.h"
 
 #include <linux/if_ether.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Connections of a killed turncoat end only after the replicas have their own ways back. */
 #define _GNU_SOURCE
-#include "proxy/lab/guard.h"
+#include "proxy/nodes/lab/guard.h"
 
 #include <fcntl.h>
 #include <poll.h>

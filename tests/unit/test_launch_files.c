@@ -1,7 +1,7 @@
 /* Where the state of the replicas goes that turncoat starts: tmpfs has 64 MiB in a container, and is full after
  * minutes. */
 #include "../lib/skip.h"
-#include "proxy/driver/launch_files.h"
+#include "proxy/nodes/driver/launch_files.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Types from Rust source, and the messages that libraries of Rust made with them (tests/golden/layout). */
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/layout.h"
-#include "reference/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* Random types with random values, written here by a second, simple encoder: they decode, encode to the same bytes,
  * also as a copy, and a changed field that is changed back gives the same bytes again. */
 #include "proxy/base/random.h"
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/layout.h"
-#include "reference/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Leaders that depend on the sequence number, or are known only from proposals and decisions. */
 #include "described_fixture.h"
-#include "reference/protocol/leaders.h"
+#include "proxy/protocol/leaders.h"
 
 #define LEADER_FILE(name, leader)                                                                                      \
     "return protocol '" name "' { summary = 's', schema = json {}, frame = delimited '\\n', type = 'type',\n"          \

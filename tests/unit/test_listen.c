@@ -1,7 +1,7 @@
 /* Addresses and sockets. */
 #define _GNU_SOURCE
-#include "proxy/net/listen.h"
-#include "proxy/net/listen_link.h"
+#include "proxy/base/net/listen.h"
+#include "proxy/base/net/listen_link.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* Deduplication: an execution that a node both prints and returns in an RPC response is observed once; blocks that were
  * fetched leave no gap; a node that contradicts itself is reported. */
-#include "proxy/live/internal.h"
+#include "proxy/worlds/live/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* The files of logs as programs write them: with patterns for names, written anew, without a last newline, and with
  * lines that repeat. */
 #include "live_harness.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 static char dir[64];
 

@@ -2,7 +2,7 @@
  * wait for two decisions. */
 #include "live_harness.h"
 
-#include "reference/cometbft/node/lines.h"
+#include "proxy/nodes/cometbft/lines.h"
 
 #define MS    UINT64_C(1000000)
 #define HASH  "996B52B0180E68B1B0EA1E3477823D7A1BA0E523ACA1ECD6C7F994876E8D62C0"

@@ -1,7 +1,7 @@
 /* Live runs that run out of a local resource: the run reports it, and no node is held responsible. */
 #include "live_harness.h"
 
-#include "proxy/live/internal.h"
+#include "proxy/worlds/live/internal.h"
 
 #include <sys/resource.h>
 

@@ -3,8 +3,8 @@
 #define _GNU_SOURCE
 #include "engine_fixture.h"
 #include "live_sockets.h"
-#include "proxy/live/live.h"
-#include "proxy/net/loop.h"
+#include "proxy/base/net/loop.h"
+#include "proxy/worlds/live/live.h"
 
 #include <pthread.h>
 #include <semaphore.h>

@@ -1,7 +1,7 @@
 /* Live runs apart from their connections: phases, reloads, verification, capture, the watchdog. */
 #include "live_harness.h"
 
-#include "proxy/capture/read.h"
+#include "proxy/worlds/capture/read.h"
 
 #define MS UINT64_C(1000000)
 

@@ -1,6 +1,6 @@
 /* The event loop: descriptors, the deadline, signals, and changes from within callbacks. */
 #define _GNU_SOURCE
-#include "proxy/net/loop.h"
+#include "proxy/base/net/loop.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "oracles/metrics/metrics.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #define MS     UINT64_C(1000000)
 #define HEIGHT 1 /* the node's step */

@@ -1,6 +1,6 @@
 /* The MessagePack codec: what is a field, and which bytes stay when one is changed. */
+#include "proxy/protocol/fields.h"
 #include "proxy/wire/schema/msgpack_codec.h"
-#include "reference/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

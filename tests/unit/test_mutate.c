@@ -3,8 +3,8 @@
 #include "injectors/mutate/mutate.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
-#include "proxy/session/trial.h"
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
+#include "proxy/run/session/trial.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

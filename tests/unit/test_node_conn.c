@@ -1,10 +1,10 @@
 /* Connections and standard output of a reference node, over socket pairs and pipes. */
 #define _GNU_SOURCE
+#include "proxy/protocol/protocol.h"
 #include "reference/node/conn.h"
 #include "reference/node/dial.h"
 #include "reference/node/lines.h"
 #include "reference/node/output.h"
-#include "reference/protocol/protocol.h"
 
 #include <errno.h>
 #include <fcntl.h>

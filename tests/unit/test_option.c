@@ -1,5 +1,5 @@
 /* The command line: valid options, and the errors for invalid ones. */
-#include "proxy/cli/option.c"
+#include "proxy/commands/cli/option.c"
 
 #include <setjmp.h>
 #include <stdarg.h>

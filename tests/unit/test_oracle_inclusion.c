@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
-#include "reference/protocol/transactions.h"
+#include "proxy/protocol/transactions.h"
 
 #define NAME      "inclusion"
 #define SECOND_NS UINT64_C(1000000000)

@@ -1,6 +1,6 @@
 /* PBFT messages changed by turncoat: encoding, signing, conflicting messages. */
 #include "pbft_fixture.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

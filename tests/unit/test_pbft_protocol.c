@@ -1,7 +1,7 @@
 /* PBFT in the proxy: framing, decoding, keys, numbers. */
 #include "pbft_fixture.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

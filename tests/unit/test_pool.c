@@ -1,6 +1,6 @@
 /* The pool of jobs, with real processes. Jobs and tests wait for each other on pipes and signals. */
 #define _GNU_SOURCE
-#include "proxy/jobs/pool.h"
+#include "proxy/commands/jobs/pool.h"
 #include "reports/failure.h"
 
 #include <setjmp.h>

@@ -9,7 +9,7 @@
 
 #include "injectors/ledger.h"
 #include "proxy/base/nodeset.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #define NONE TC_NODE_NONE
 

@@ -1,7 +1,7 @@
 /* `turncoat probe` without a cluster: what is read from a run's files, how questions are asked again or left out (a
  * shell script stands for the runs), and the verdict and reports of a result. */
 #define _GNU_SOURCE
-#include "proxy/probe/probe.h"
+#include "proxy/commands/probe/probe.h"
 #include "reports/out.h"
 
 #include <setjmp.h>

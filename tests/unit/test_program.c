@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "proxy/cluster/program.h"
+#include "proxy/nodes/start/program.h"
 
 #define SHELL "/usr/bin/env"
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 #define VOTE                                                                                                           \
     "syntax = 'proto3'; package demo; import 'google/protobuf/timestamp.proto';"                                       \

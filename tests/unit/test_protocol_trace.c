@@ -1,8 +1,8 @@
 /* 'turncoat protocol FILE --trace CAPTURE': what it finds in a capture and prints; and '--new'. */
 #include "described_fixture.h"
-#include "proxy/capture/write.h"
-#include "proxy/cli/command.h"
-#include "proxy/net/listen_link.h"
+#include "proxy/base/net/listen_link.h"
+#include "proxy/commands/cli/command.h"
+#include "proxy/worlds/capture/write.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,10 +1,10 @@
 /* The registry of protocols: built-in rows, rows that are added at run time, and its limits. Rows cannot be removed, so
  * the test that fills the registry does it in a child process. */
-#include "proxy/cluster/driver.h"
-#include "proxy/session/trial.h"
+#include "proxy/nodes/start/driver.h"
+#include "proxy/protocol/registry/registry.h"
+#include "proxy/run/session/trial.h"
 #include "reference/pbft/protocol.h"
 #include "reference/pbft/replica.h"
-#include "reference/registry.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The user's names of replicas: where they come from, which numbers they replace, and which they must not. */
-#include "proxy/cluster/names.h"
+#include "proxy/nodes/start/names.h"
 #include "reports/document/names.h"
 #include "reports/document/write.h"
 

@@ -1,5 +1,5 @@
 /* `rules` of a protocol file: what is read, and how mistakes are named. */
-#include "reference/rules/rules.h"
+#include "oracles/rules/rules.h"
 #include "rules_fixture.h"
 
 static void mistakes_are_named_with_file_and_line(void **state)

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "checks_fixture.h"
-#include "proxy/diagnose/bypass.c" /* the program's own part, in no library */
+#include "proxy/nodes/diagnose/bypass.c" /* the program's own part, in no library */
 
 #define MS   UINT64_C(1000000)
 #define FULL "00000000000000000000000000000000000000ff"

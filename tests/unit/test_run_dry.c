@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "reference/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol.h"
 
-#include "proxy/attach/cluster.c" /* the program's own parts, in no library */
+#include "proxy/nodes/attach/cluster.c" /* the program's own parts, in no library */
 #include "proxy/run/dry.c"
 
 /* ---- replacements for other parts of the program ---- */

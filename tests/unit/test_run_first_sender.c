@@ -8,11 +8,11 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/cometbft/protocol_parts.h"
+#include "proxy/wire/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol_parts.h"
 
 #include "checks_fixture.h"
-#include "proxy/diagnose/first_sender.c" /* the program's own part, in no library */
+#include "proxy/nodes/diagnose/first_sender.c" /* the program's own part, in no library */
 
 static struct tc_run_network network;
 

@@ -12,7 +12,7 @@
 #include "reference/pbft/protocol.h"
 
 #include "checks_fixture.h"
-#include "proxy/diagnose/follow.c" /* the program's own part, in no library */
+#include "proxy/nodes/diagnose/follow.c" /* the program's own part, in no library */
 
 void tc_run_check_identity(struct tc_run_checks *checks, uint16_t node, const char *network, const uint8_t *public_key)
 {
@@ -46,7 +46,7 @@ void tc_run_bypass_answered(struct tc_run_bypass *bypass, const struct tc_run_ch
     (void)bypass, (void)checks, (void)node, (void)identity, (void)now_ns, (void)to, (void)self;
 }
 
-/* ---- replacement for proxy/cluster/follow.c: the nodes omit what a test sets ---- */
+/* ---- replacement for proxy/nodes/start/follow.c: the nodes omit what a test sets ---- */
 
 static struct tc_rpc_left_out left[8];
 

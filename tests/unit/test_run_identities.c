@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "oracles/judge/internal.h"
-#include "proxy/attach/identities.h"
+#include "proxy/nodes/attach/identities.h"
 #include "proxy/wire/link/link.h"
 #include "tests/lib/judge_bench.h"
 

@@ -2,7 +2,7 @@
  * clients. */
 #define _GNU_SOURCE
 #include "injectors/process/process.h"
-#include "proxy/cli/command.h"
+#include "proxy/commands/cli/command.h"
 #include "proxy/run/outcome.h"
 #include "proxy/run/run.h"
 #include "tests/lib/skip.h"

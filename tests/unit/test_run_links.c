@@ -8,11 +8,11 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/cometbft/protocol_parts.h"
+#include "proxy/wire/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol_parts.h"
 
 #include "checks_fixture.h"
-#include "proxy/diagnose/links.c" /* the program's own part, in no library */
+#include "proxy/nodes/diagnose/links.c" /* the program's own part, in no library */
 
 const char *tc_run_dialled(void *self, uint16_t from, uint16_t to)
 {

@@ -8,12 +8,12 @@
 #include <cmocka.h>
 
 #include "../lib/judge_bench.h"
-#include "reference/cometbft/protocol.h"
-#include "reference/cometbft/protocol_parts.h"
+#include "proxy/wire/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol_parts.h"
 
 #include "checks_fixture.h"
-#include "proxy/diagnose/cluster_file.c" /* the program's own parts, in no library */
-#include "proxy/diagnose/first_sender.c"
+#include "proxy/nodes/diagnose/cluster_file.c" /* the program's own parts, in no library */
+#include "proxy/nodes/diagnose/first_sender.c"
 
 static struct tc_run_network network;
 static struct tc_error refused;

@@ -13,8 +13,8 @@
 #include <cmocka.h>
 
 #include "checks_fixture.h"
-#include "proxy/attach/settings.h"
-#include "reference/cometbft/protocol.h"
+#include "proxy/nodes/attach/settings.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #define MS UINT64_C(1000000)
 

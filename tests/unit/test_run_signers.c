@@ -7,13 +7,13 @@
 
 #include <cmocka.h>
 
-#include "reference/cometbft/protocol.h"
+#include "proxy/wire/cometbft/protocol.h"
 
 #include "checks_fixture.h"
-#include "proxy/attach/settings.h"
-#include "proxy/diagnose/links.h"
-#include "proxy/diagnose/network.h"
-#include "proxy/diagnose/signers.h"
+#include "proxy/nodes/attach/settings.h"
+#include "proxy/nodes/diagnose/links.h"
+#include "proxy/nodes/diagnose/network.h"
+#include "proxy/nodes/diagnose/signers.h"
 
 static struct tc_scenario scenario;
 static struct checked_run run;

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "proxy/diagnose/silence.c" /* the program's own part, in no library */
+#include "proxy/nodes/diagnose/silence.c" /* the program's own part, in no library */
 
 #define MS    UINT64_C(1000000)
 #define LEAST (1000 * MS)

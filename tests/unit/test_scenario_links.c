@@ -1,6 +1,6 @@
 /* The conditions of links in cluster files, and the regions that turncoat knows. */
-#include "lua/api/api.h"
-#include "proxy/session/trial.h"
+#include "lua/host/api/api.h"
+#include "proxy/run/session/trial.h"
 #include "scenario_fixture.h"
 
 #define MS UINT64_C(1000000)

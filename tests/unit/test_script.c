@@ -2,7 +2,7 @@
 #include "reference/pbft/protocol.h"
 #include "script_fixture.h"
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 #include <cometbft.pb-c.h>
 
 static void neutral_fields(void **state)

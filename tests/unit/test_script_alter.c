@@ -1,7 +1,7 @@
 /* m:paths, m:alter and m:garble: every field is reached, changes are signed again, and a traitor forges nothing. */
 #include "script_fixture.h"
 
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
 #include "proxy/wire/keys/keys.h"
 
 #define JSON "schema = json {}, frame = delimited '\\n', type = 't',\n"

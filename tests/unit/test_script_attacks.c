@@ -1,5 +1,5 @@
 /* Each attack of the library, with messages like those of real replicas, does what its summary states. */
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
 #include "reference/pbft/protocol.h"
 #include "script_fixture.h"
 

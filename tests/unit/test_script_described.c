@@ -2,7 +2,7 @@
  * traitors of an organisation. */
 #include "script_fixture.h"
 
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
 
 #define ROWS(slot, vote)                                                                                               \
     "schema = json {}, frame = delimited '\\n', type = 't',\n"                                                         \

@@ -2,9 +2,9 @@
  * The scripts assert; tests/sim/test_script_run.c sends such messages to replicas. */
 #include "script_fixture.h"
 
-#include "lua/config/protocol_file.h"
+#include "lua/host/config/protocol_file.h"
+#include "proxy/protocol/wire.h"
 #include "proxy/wire/keys/keys.h"
-#include "reference/protocol/wire.h"
 
 /* Lua: the signers of a message's certificate as text; whether a method refused with this reason. */
 #define HELPERS                                                                                                        \

@@ -1,8 +1,8 @@
 /* The kernel's table of sockets: connections of this process, their owners, other network namespaces. */
 #define _GNU_SOURCE
 #include "../lib/skip.h"
-#include "proxy/net/listen.h"
-#include "proxy/sockets/survey.h"
+#include "proxy/base/net/listen.h"
+#include "proxy/nodes/sockets/survey.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,7 +1,7 @@
 /* Suites and quarantine files: what they mean, the cases that they make, and the errors for mistakes in them. */
 #include "script_fixture.h"
 
-#include "lua/config/suite.h"
+#include "lua/host/config/suite.h"
 
 static struct tc_suite suite;
 static struct tc_suite_case *cases;

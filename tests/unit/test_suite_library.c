@@ -3,8 +3,8 @@
 #include "script_fixture.h"
 
 #include "../lib/machines.h"
-#include "lua/config/protocol_file.h"
-#include "lua/config/suite.h"
+#include "lua/host/config/protocol_file.h"
+#include "lua/host/config/suite.h"
 #include "reference/replica/replica.h"
 
 #define CASES_MAX 64

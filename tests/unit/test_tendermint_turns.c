@@ -1,7 +1,7 @@
 /* The order of proposers, learnt from a run, against a model of how CometBFT selects them: priorities that grow by the
  * voting power with each turn (types/validator_set.go). Whatever powers and changes a seed draws, no correct validator
  * may be accused. */
-#include "reference/protocol/powers.h"
+#include "proxy/protocol/powers.h"
 #include "tendermint_fixture.h"
 
 #define SEEDS   100

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "oracles/facts/text.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 static char buffer[256];
 

@@ -9,7 +9,7 @@
 #include "../lib/judge_bench.h"
 #include "../lib/wording.h"
 #include "oracles/metrics/coverage.h"
-#include "proxy/live/trace.h"
+#include "proxy/worlds/live/trace.h"
 #include "reports/out.h"
 
 static struct tc_trace trace;

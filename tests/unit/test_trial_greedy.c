@@ -1,6 +1,6 @@
 /* The greedy search of the strategy `performance`: the action of each run, the result of a round, and that a repeated
  * search gives the same result. */
-#include "proxy/session/trial_greedy.h"
+#include "proxy/run/session/trial_greedy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* A case for each row of the table in proxy/warp/calls.c. The cases are in tests/lib/warp_rows_*.c. */
+/* A case for each row of the table in proxy/worlds/virtual/calls.c. The cases are in tests/lib/warp_rows_*.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
-/* The text of reference/protocol/wire.proto, implemented by hand with libsodium alone: another implementation that
+/* The text of proxy/protocol/wire.proto, implemented by hand with libsodium alone: another implementation that
  * follows it is understood, and computes the same digests, MACs and snapshots. */
-#include "reference/protocol/wire.h"
+#include "proxy/protocol/wire.h"
 #include "reference/replica/store.h"
 
 #include <setjmp.h>

@@ -4,7 +4,7 @@
 #define TC_TLS_FIXTURE_H
 
 #define _GNU_SOURCE
-#include "proxy/tls/tls.h"
+#include "proxy/wire/tls/tls.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>

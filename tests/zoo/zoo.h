@@ -11,7 +11,7 @@
 #ifndef ZOO_H
 #define ZOO_H
 
-#include "proxy/session/trial.h"
+#include "proxy/run/session/trial.h"
 #include "reference/replica/bugs.h"
 
 #define ZOO_NAMES_MAX 64

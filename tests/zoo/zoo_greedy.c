@@ -1,7 +1,7 @@
 /* The largest slowdown of each correct protocol, by the greedy search of the hunt's strategy `performance`. */
 #include "zoo.h"
 
-#include "proxy/session/trial_greedy.h"
+#include "proxy/run/session/trial_greedy.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* The table: each bug under each strategy, up to the first find. */
 #include "zoo.h"
 
-#include "reference/registry.h"
+#include "proxy/protocol/registry/registry.h"
 
 #include <stdio.h>
 #include <stdlib.h>

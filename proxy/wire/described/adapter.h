@@ -1,12 +1,12 @@
 /* The adapter: a program of the user's that decodes, encodes, signs and verifies with the classes of the replicas. It
  * gets a request and gives an answer, each a JSON object on one line; reference/manual/adapters.md lists them. This
- * folder makes and reads the lines. The process belongs to proxy/attach/adapter.h. */
+ * folder makes and reads the lines. The process belongs to proxy/nodes/attach/adapter.h. */
 #ifndef TC_DESCRIBED_ADAPTER_H
 #define TC_DESCRIBED_ADAPTER_H
 
 #include "proxy/base/arena.h"
-#include "reference/protocol/outside.h"
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/outside.h"
+#include "proxy/protocol/transport.h"
 
 struct tc_described;
 struct tc_parts;

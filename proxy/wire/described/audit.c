@@ -1,6 +1,6 @@
 /* Holds a description against the messages that it describes. */
 #include "inner.h"
-#include "reference/protocol/base.h"
+#include "proxy/protocol/base.h"
 
 #include <string.h>
 

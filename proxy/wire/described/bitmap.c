@@ -2,7 +2,7 @@
  * row of words. */
 #include "parts.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #define WORDS_MAX 1024
 

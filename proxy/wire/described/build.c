@@ -2,8 +2,8 @@
 #include "edit.h"
 #include "named.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/protocol/base.h"
 #include "proxy/wire/schema/proto.h"
-#include "reference/protocol/base.h"
 
 #define HEAD_MAX 1024 /* bytes */
 

@@ -11,7 +11,7 @@
  * message without an entry in `says`. */
 #include "decode.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #define DEPTH_MAX 12 /* of statements in statements; PBFT's new view has 4 */
 

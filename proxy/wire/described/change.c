@@ -2,8 +2,8 @@
  * of a frame, encoded, and decoded again. */
 #include "inner.h"
 #include "names.h"
-#include "reference/protocol/base.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/base.h"
+#include "proxy/protocol/fields.h"
 #include "signers.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 #include "signers.h"
 
 #include <string.h>

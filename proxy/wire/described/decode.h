@@ -3,7 +3,7 @@
 #define TC_DECODE_H
 
 #include "parts.h"
-#include "reference/protocol/base.h"
+#include "proxy/protocol/base.h"
 
 struct tc_builder {
     struct tc_described *p;

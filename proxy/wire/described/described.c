@@ -25,10 +25,10 @@
 #include "named.h"
 #include "names.h"
 #include "parts.h"
+#include "proxy/protocol/base.h"
+#include "proxy/protocol/fields.h"
+#include "proxy/protocol/groups.h"
 #include "proxy/wire/link/link.h"
-#include "reference/protocol/base.h"
-#include "reference/protocol/fields.h"
-#include "reference/protocol/groups.h"
 #include "signers.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Protocols that a user describes in a Lua file: from the description a struct tc_protocol is made at run time, so the
- * engine, scripts and oracles treat it like a built-in one. lua/config/protocol_*.c read the file and fill struct
+ * engine, scripts and oracles treat it like a built-in one. lua/host/config/protocol_*.c read the file and fill struct
  * tc_description; what the file computes by functions is asked through struct tc_functions.
  *
  *   frame → head, payload → plain → layers (a message, with a field for the bytes of the next one, …) → statements
@@ -13,11 +13,11 @@
 #define TC_DESCRIBED_H
 
 #include "adapter.h"
+#include "proxy/protocol/auditor.h"
+#include "proxy/protocol/driver.h"
 #include "proxy/wire/http/http.h"
 #include "proxy/wire/keys/keys.h"
 #include "proxy/wire/schema/codec.h"
-#include "reference/protocol/auditor.h"
-#include "reference/protocol/driver.h"
 
 #define TC_PATH_STEPS_MAX  8
 #define TC_PATH_EVERY      UINT32_MAX /* every element of a repeated field */

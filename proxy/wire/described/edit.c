@@ -2,7 +2,7 @@
 #include "edit.h"
 #include "inner.h"
 #include "names.h"
-#include "reference/protocol/base.h"
+#include "proxy/protocol/base.h"
 
 #include <inttypes.h>
 #include <stdio.h>

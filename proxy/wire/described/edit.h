@@ -1,9 +1,9 @@
-/* The editor of described protocols (reference/protocol/editor.h), and what it shares with change.c. */
+/* The editor of described protocols (proxy/protocol/editor.h), and what it shares with change.c. */
 #ifndef TC_DESCRIBED_EDIT_H
 #define TC_DESCRIBED_EDIT_H
 
 #include "parts.h"
-#include "reference/protocol/editor.h"
+#include "proxy/protocol/editor.h"
 
 extern const struct tc_editor tc_described_editor;
 

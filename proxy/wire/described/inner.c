@@ -1,6 +1,6 @@
 #include "inner.h"
 #include "names.h"
-#include "reference/protocol/base.h"
+#include "proxy/protocol/base.h"
 #include "signers.h"
 
 #include <assert.h>

@@ -1,9 +1,9 @@
-/* Connects a description to the justifier of reference/rules, and finds what the description leaves out: messages and
+/* Connects a description to the justifier of oracles/rules, and finds what the description leaves out: messages and
  * fields that could carry votes. */
 #include "justify.h"
 #include "named.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #include <inttypes.h>
 #include <protobuf-c/protobuf-c.h>

@@ -8,7 +8,7 @@
  * for that. */
 #include "parts.h"
 #include "proxy/base/nodeset.h"
-#include "reference/protocol/groups.h"
+#include "proxy/protocol/groups.h"
 
 #include <inttypes.h>
 #include <stdio.h>

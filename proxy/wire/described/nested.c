@@ -1,7 +1,7 @@
 /* Values that are lists or messages: everything in them goes into one digest. */
 #include "parts.h"
+#include "proxy/protocol/crypto.h"
 #include "proxy/wire/schema/json.h"
-#include "reference/protocol/crypto.h"
 
 /* The digest of what was added so far. While all of that was bytes, they are kept instead. */
 struct sum {

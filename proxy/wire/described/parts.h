@@ -4,8 +4,8 @@
 #define TC_PARTS_H
 
 #include "described.h"
+#include "proxy/protocol/fields_alloc.h"
 #include "proxy/wire/http/call.h"
-#include "reference/protocol/fields_alloc.h"
 #include "value.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Paths to fields: "Block.QC.View", "Sigs[1].Signer", "frame.sender". */
 #include "parts.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #include <string.h>
 

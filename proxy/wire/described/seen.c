@@ -1,6 +1,6 @@
 /* The latest proposals: votes may name only their value, and logs only the first digits of it. */
 #include "parts.h"
-#include "reference/protocol/groups.h"
+#include "proxy/protocol/groups.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Frames with several messages: layers = { "Batch.items[]", … }. Each message gets a frame of its own, so that attacks
  * can treat them one by one. */
 #include "parts.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 #include <string.h>
 

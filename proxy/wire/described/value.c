@@ -1,7 +1,7 @@
 /* Digests and numbers, which protocols write in many ways. */
 #include "parts.h"
-#include "reference/protocol/crypto.h"
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/crypto.h"
+#include "proxy/protocol/fields.h"
 
 #include <string.h>
 

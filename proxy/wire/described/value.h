@@ -2,7 +2,7 @@
 #ifndef TC_DESCRIBED_VALUE_H
 #define TC_DESCRIBED_VALUE_H
 
-#include "reference/protocol/fields.h"
+#include "proxy/protocol/fields.h"
 
 /* The neutral value of a field. Bytes and text are read alike, see tc_value_read_bytes; a message is hashed. */
 void tc_value_read(const struct tc_field_value *field, struct tc_value *out);

@@ -1,6 +1,6 @@
 #include "call.h"
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #include <string.h>
 

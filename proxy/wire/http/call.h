@@ -15,7 +15,7 @@
 #ifndef TC_CALL_H
 #define TC_CALL_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_CALL_HEAD     13
 #define TC_CALL_BODY_MAX ((size_t)TC_LARGE_FRAME_MAX - TC_CALL_HEAD - UINT16_MAX) /* bytes; fits beside any path */

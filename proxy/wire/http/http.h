@@ -7,7 +7,7 @@
 #ifndef TC_HTTP_H
 #define TC_HTTP_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_HTTP_SILENT UINT16_MAX /* in place of a status: the caller gets no answer */
 

@@ -9,7 +9,7 @@
 
 #include "fields.h"
 #include "proxy/base/arena.h"
-#include "reference/protocol/crypto.h"
+#include "proxy/protocol/crypto.h"
 
 /* How the text of a node's key becomes its secret of HMAC. */
 enum tc_secret_form {

@@ -2,7 +2,7 @@
 #ifndef TC_LINK_IDENTITY_H
 #define TC_LINK_IDENTITY_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 /* Computes the identity with this secret, which for Ed25519 is the seed. TC_EKEY: it is no secret of this kind. */
 int tc_identity_make(enum tc_identity_kind kind, const uint8_t secret[static 32], struct tc_identity *out);

@@ -1,9 +1,9 @@
 /* The encodings and keys that the layers of libp2p share. */
 #include "libp2p.h"
 
+#include "proxy/protocol/fields_read.h"
+#include "proxy/protocol/protocol.h"
 #include "proxy/wire/keys/secp256k1.h"
-#include "reference/protocol/fields_read.h"
-#include "reference/protocol/protocol.h"
 
 #include <assert.h>
 #include <sodium.h>

@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-/* TLS needs a clock and randomness, so proxy/live ends it before the engine. It never enters tc_link.layers. */
+/* TLS needs a clock and randomness, so proxy/worlds/live ends it before the engine. It never enters tc_link.layers. */
 const struct tc_layer_class tc_tls_layer = {.name = "tls", .role = TC_LAYER_SECURITY, .below = "tcp"};
 
 const struct tc_layer_class *tc_link_layer_at(size_t index)

@@ -2,7 +2,7 @@
 #ifndef TC_LINK_LINK_H
 #define TC_LINK_LINK_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_LINK_LAYERS_MAX       10
 #define TC_LINK_CAPABILITIES_MAX 32
@@ -27,7 +27,7 @@ struct tc_link {
     const char *name; /* for the user: "rlpx" */
     const struct tc_layer_class *layers[TC_LINK_LAYERS_MAX];
     size_t layer_count;
-    bool needs_tls;      /* TLS lies below the layers; proxy/live ends it */
+    bool needs_tls;      /* TLS lies below the layers; proxy/worlds/live ends it */
     bool is_always_read; /* a connection that cannot be read is closed, and none is forwarded unread */
 
     const struct tc_compression *compression; /* of whole messages; NULL: none */

@@ -11,7 +11,7 @@
 #ifndef TC_LINK_MCONNECTION_H
 #define TC_LINK_MCONNECTION_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_CHANNEL_NODE_INFO   0xff
 #define TC_CHANNEL_LONG        0xfe

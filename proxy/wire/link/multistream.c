@@ -7,7 +7,7 @@
  * connection passes unread. */
 #include "libp2p.h"
 
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #define KEPT_MAX       ((size_t)4 << 20) /* bytes that a side may send before the negotiation has ended */
 #define PROPOSALS_MAX  256

@@ -8,7 +8,7 @@
 #ifndef TC_LINK_NOISE_SESSION_H
 #define TC_LINK_NOISE_SESSION_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_NOISE_KEY_SIZE  32
 #define TC_NOISE_TAG_SIZE  16

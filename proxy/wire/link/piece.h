@@ -9,7 +9,7 @@
 #ifndef TC_LINK_PIECE_H
 #define TC_LINK_PIECE_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_PIECE_HEAD         15
 #define TC_PIECE_NAME_MAX     1024               /* bytes */

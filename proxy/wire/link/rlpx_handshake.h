@@ -13,7 +13,7 @@
 #ifndef TC_LINK_RLPX_HANDSHAKE_H
 #define TC_LINK_RLPX_HANDSHAKE_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 enum tc_rlpx_step { TC_RLPX_AUTH = 0, TC_RLPX_ACK }; /* equal to the side that sends it */
 

@@ -4,7 +4,7 @@
 #ifndef TC_LINK_SECRET_H
 #define TC_LINK_SECRET_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 #define TC_SECRET_DATA_MAX    1024 /* bytes of application data in one frame */
 #define TC_SECRET_PLAIN_SIZE  (4 + TC_SECRET_DATA_MAX)

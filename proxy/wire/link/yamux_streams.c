@@ -8,7 +8,7 @@
 #include "yamux.h"
 
 #include "proxy/base/random.h"
-#include "reference/protocol/protocol.h"
+#include "proxy/protocol/protocol.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Message types that are made at run time: protobuf-c descriptors from declarations, for readers of schemas. Messages
- * of these types are structs in memory like those of generated code, and reference/protocol/fields.h reads and writes
+ * of these types are structs in memory like those of generated code, and proxy/protocol/fields.h reads and writes
  * them.
  *
  *     tc_build_init(&build, TC_BUILD_MEMORY_MAX);
@@ -13,7 +13,7 @@
 #define TC_BUILD_H
 
 #include "codec.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 #define TC_BUILD_MEMORY_MAX ((size_t)64 << 20) /* bytes; some 100,000 fields */
 #define TC_BUILD_FIELDS_MAX 4096               /* of one message, and values of one enum */

@@ -1,6 +1,6 @@
 /* Codecs of protocols that are described at run time. A codec turns the bytes of a message into fields and back; its
  * descriptors are those of protobuf-c, whatever the encoding is, so scripts, mutation and reports read and write them
- * with reference/protocol/fields.h. No I/O, no clock, no randomness, no global state. */
+ * with proxy/protocol/fields.h. No I/O, no clock, no randomness, no global state. */
 #ifndef TC_CODEC_H
 #define TC_CODEC_H
 

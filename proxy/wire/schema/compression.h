@@ -10,7 +10,7 @@
 #ifndef TC_COMPRESSION_H
 #define TC_COMPRESSION_H
 
-#include "reference/protocol/transport.h"
+#include "proxy/protocol/transport.h"
 
 struct tc_compression;
 

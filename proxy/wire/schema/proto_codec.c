@@ -1,7 +1,7 @@
 /* The codec of messages whose types come from .proto files. */
 #include "proto_parts.h"
 
-#include "reference/protocol/fields_read.h"
+#include "proxy/protocol/fields_read.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "reference/protocol/fields_read.h"
+#include "proxy/protocol/fields_read.h"
 
 struct output {
     struct tc_output bytes;

@@ -5,7 +5,7 @@
 
 #include "codec.h"
 #include "output.h"
-#include "reference/protocol/fields_alloc.h"
+#include "proxy/protocol/fields_alloc.h"
 
 #define TC_TREE_DEPTH_MAX 64 /* objects and arrays around a value */
 

@@ -1,7 +1,7 @@
 /* compose_services FILE…: prints the services that turncoat reads from Compose files, given by absolute paths, as JSON.
  * Exit code 1: the files are refused. */
-#include "lua/compose/compose.h"
-#include "lua/sandbox/sandbox.h"
+#include "lua/host/compose/compose.h"
+#include "lua/host/sandbox/sandbox.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
--- The reference chained HotStuff as a user would describe it, from reference/protocol/wire.proto and
+-- The reference chained HotStuff as a user would describe it, from proxy/protocol/wire.proto and
 -- reference/hotstuff/hotstuff.proto.
 local function signed_text(c, type, body) return "turncoat/" .. c.id .. "/" .. c.node .. "/" .. type .. "\0" .. body end
 
@@ -47,7 +47,7 @@ return protocol "described-chained-hotstuff" {
   summary  = "the reference chained HotStuff, read and judged by a description",
   replicas = "chained-hotstuff",
 
-  schema   = proto { path = { "../../../reference/protocol", "../../../reference/hotstuff" }, "wire.proto", "hotstuff.proto" },
+  schema   = proto { path = { "../../../proxy/protocol", "../../../reference/hotstuff" }, "wire.proto", "hotstuff.proto" },
   frame    = length { bytes = 4 },
   layers   = { "wire.Envelope.body" },
   type     = "type",

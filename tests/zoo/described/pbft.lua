@@ -1,4 +1,4 @@
--- The reference PBFT as a user would describe it, from reference/protocol/wire.proto and reference/pbft/pbft.proto.
+-- The reference PBFT as a user would describe it, from proxy/protocol/wire.proto and reference/pbft/pbft.proto.
 local function signed_text(c, type, body) return "turncoat/" .. c.id .. "/" .. c.node .. "/" .. type .. "\0" .. body end
 
 local function digest(...)
@@ -31,7 +31,7 @@ return protocol "described-pbft" {
   summary  = "the reference PBFT, read and judged by a description",
   replicas = "pbft",
 
-  schema   = proto { path = { "../../../reference/protocol", "../../../reference/pbft" }, "wire.proto", "pbft.proto" },
+  schema   = proto { path = { "../../../proxy/protocol", "../../../reference/pbft" }, "wire.proto", "pbft.proto" },
   frame    = length { bytes = 4 },
   layers   = { "wire.Envelope.body" },
   type     = "type",

@@ -1,4 +1,4 @@
--- The reference Tendermint as a user would describe it, from reference/protocol/wire.proto and
+-- The reference Tendermint as a user would describe it, from proxy/protocol/wire.proto and
 -- reference/tendermint/tendermint.proto.
 local function signed_text(c, type, body) return "turncoat/" .. c.id .. "/" .. c.node .. "/" .. type .. "\0" .. body end
 
@@ -56,7 +56,7 @@ return protocol "described-tendermint" {
   summary  = "the reference Tendermint, read and judged by a description",
   replicas = "tendermint",
 
-  schema   = proto { path = { "../../../reference/protocol", "../../../reference/tendermint" }, "wire.proto", "tendermint.proto" },
+  schema   = proto { path = { "../../../proxy/protocol", "../../../reference/tendermint" }, "wire.proto", "tendermint.proto" },
   frame    = length { bytes = 4 },
   layers   = { "wire.Envelope.body" },
   type     = "type",

@@ -1,0 +1,353 @@
+/* Links and processes: peers; partition, sever, heal; pause, resume, kill, restart, wipe; broken handshakes; twins;
+ * incidents of operation. */
+#include "injectors/network.h"
+#include "internal.h"
+#include "proxy/base/names.h"
+#include "proxy/base/outage.h"
+#include "proxy/protocol/transport.h"
+
+#include <math.h>
+#include <string.h>
+
+/* c:peers(replica): the replicas with which it has had a connection; all others where none is known. */
+static int context_peers(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    const uint16_t node = tc_lua_node(L, 2);
+    struct tc_nodeset others = {0}, linked = {0};
+    for (uint32_t peer = 0; peer < script->env.cluster->n; peer++) {
+        if (peer != node)
+            tc_nodeset_add(&others, peer);
+        if (script->call->linked && tc_links_has(script->call->linked, node, peer))
+            tc_nodeset_add(&linked, peer);
+    }
+    tc_lua_push_nodes(L, tc_nodeset_empty(&linked) ? &others : &linked);
+    return 1;
+}
+
+/* c:partition{ {0, 1}, {2, 3} }: nodes of different blocks cannot communicate; nodes that are not listed form one more
+ * block. */
+static int context_partition(lua_State *L)
+{
+    luaL_checktype(L, 2, LUA_TTABLE);
+    size_t count = lua_rawlen(L, 2);
+    struct tc_op *op = tc_plan_op(L, TC_PARTITION);
+    if (count < 1 || count > sizeof op->blocks / sizeof op->blocks[0])
+        return luaL_error(L, "partition: expected 1 to 8 blocks, found %d", (int)count);
+    struct tc_nodeset all = {0};
+    for (size_t i = 0; i < count; i++) {
+        lua_rawgeti(L, 2, (lua_Integer)i + 1);
+        tc_lua_nodeset(L, -1, &op->blocks[i]);
+        lua_pop(L, 1);
+        for (size_t w = 0; w < TC_NODES_MAX / 64; w++)
+            if (all.words[w] & op->blocks[i].words[w])
+                return luaL_error(L, "partition: a node is in two blocks");
+        tc_nodeset_union(&all, &op->blocks[i]);
+    }
+    op->block_count = (uint32_t)count;
+    return 0;
+}
+
+static void add_sever(lua_State *L, uint16_t from, uint16_t to)
+{
+    struct tc_op *op = tc_plan_op(L, TC_SEVER);
+    op->from = from;
+    op->to = to;
+}
+
+/* c:sever{ from = a, to = b }: that direction; c:sever(a, b): both. */
+static int context_sever(lua_State *L)
+{
+    if (lua_istable(L, 2)) {
+        lua_getfield(L, 2, "from");
+        lua_getfield(L, 2, "to");
+        if (!lua_isinteger(L, -2) || !lua_isinteger(L, -1))
+            return luaL_error(L, "sever: expected { from = node, to = node }, or two nodes");
+        uint16_t from = tc_lua_node(L, -2), to = tc_lua_node(L, -1);
+        add_sever(L, from, to);
+        return 0;
+    }
+    uint16_t a = tc_lua_node(L, 2);
+    uint16_t b = tc_lua_node(L, 3);
+    add_sever(L, a, b);
+    add_sever(L, b, a);
+    return 0;
+}
+
+/* c:heal(): ends all partitions and restores all cut links. */
+static int context_heal(lua_State *L)
+{
+    tc_plan_op(L, TC_HEAL);
+    return 0;
+}
+
+static int node_action(lua_State *L, enum tc_verb verb)
+{
+    uint16_t node = tc_lua_node(L, 2);
+    if (node >= TC_CLIENT_FIRST)
+        return tc_lua_expected(L, 2, "a replica");
+    tc_plan_op(L, verb)->node = node;
+    return 0;
+}
+
+static int context_pause(lua_State *L)
+{
+    return node_action(L, TC_PAUSE);
+}
+
+static int context_resume(lua_State *L)
+{
+    return node_action(L, TC_RESUME);
+}
+
+static int context_stop(lua_State *L)
+{
+    return node_action(L, TC_STOP);
+}
+
+static int context_kill(lua_State *L)
+{
+    return node_action(L, TC_KILL);
+}
+
+static int context_restart(lua_State *L)
+{
+    return node_action(L, TC_RESTART);
+}
+
+static int context_wipe(lua_State *L)
+{
+    return node_action(L, TC_WIPE);
+}
+
+/* c:break_handshake(fault, from, to [, times]): damages the next handshakes of the link, towards `to`. */
+static int context_break_handshake(lua_State *L)
+{
+    static const char *const faults[] = {"ephemeral-withheld", "ephemeral-bad", "auth-withheld",
+                                         "auth-bad",           "auth-garbled",  NULL};
+    const int fault = luaL_checkoption(L, 2, NULL, faults);
+    const uint16_t from = tc_lua_node(L, 3), to = tc_lua_node(L, 4);
+    const lua_Integer times = luaL_optinteger(L, 5, 1);
+    if (from >= TC_CLIENT_FIRST || to >= TC_CLIENT_FIRST)
+        return tc_lua_expected(L, from >= TC_CLIENT_FIRST ? 3 : 4, "a replica");
+    if (times < 1 || times > 1000000)
+        return tc_lua_expected(L, 5, "1 to 1000000");
+    struct tc_op *op = tc_plan_op(L, TC_HANDSHAKE);
+    op->handshake = (uint8_t)(TC_HANDSHAKE_EPHEMERAL_WITHHELD + fault);
+    op->from = from;
+    op->to = to;
+    op->times = (uint32_t)times;
+    return 0;
+}
+
+/* Why the world or the cluster cannot do this; NULL: it can. */
+static const char *find_obstacle(const struct tc_call *call, enum tc_verb verb)
+{
+    if (call->cannot)
+        return call->cannot[verb];
+    if (TC_VERB_BIT(verb) & TC_VERBS_OF_MACHINES)
+        return "it needs --world virtual";
+    return TC_VERB_BIT(verb) & TC_VERBS_OF_PROGRAMS || verb == TC_LIMIT_SNAPSHOT
+               ? "it needs real processes: run with --world virtual or live"
+               : NULL;
+}
+
+/* c:can(action) */
+static int context_can(lua_State *L)
+{
+    const struct tc_call *call = tc_script_running(L)->call;
+    const char *name = luaL_checkstring(L, 2);
+    enum tc_verb verb = TC_PARTITION;
+    while (verb < TC_VERB_COUNT && (verb == TC_HANDSHAKE || strcmp(name, tc_verb_name(verb)) != 0))
+        verb++;
+    if (verb == TC_LIMIT_SNAPSHOT && strcmp(name, tc_how_name(TC_HOW_SNAPSHOT)) != 0)
+        return tc_lua_expected(L, 2, "an action on links, processes or machines, such as \"kill\" or \"twin\"");
+    const char *why = find_obstacle(call, verb);
+    if (!why) {
+        lua_pushboolean(L, 1);
+        return 1;
+    }
+    lua_pushnil(L);
+    lua_pushstring(L, why);
+    return 2;
+}
+
+/* c:twin(replica, nodes) */
+static int context_twin(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    const char *why = find_obstacle(script->call, TC_TWIN);
+    const uint16_t node = tc_lua_node(L, 2);
+    struct tc_nodeset nodes;
+    if (node >= TC_CLIENT_FIRST)
+        return tc_lua_expected(L, 2, "a replica");
+    tc_lua_nodeset(L, 3, &nodes);
+    if (why)
+        return luaL_error(L, "twin: %s", why);
+    if (!tc_nodeset_has(&script->traitors, node) &&
+        !(script->call->traitors && tc_nodeset_has(script->call->traitors, node)))
+        return luaL_error(L, "twin: replica %d is no traitor; name it in `traitors`, or by c:betray", node);
+    struct tc_op *op = tc_plan_op(L, TC_TWIN);
+    op->node = node;
+    op->blocks[0] = nodes;
+    op->block_count = 1;
+    return 0;
+}
+
+/* Adds an action on the replica in argument 2. Raises an error if the cluster does not allow it. */
+static struct tc_op *add_operation(lua_State *L, enum tc_verb verb)
+{
+    const char *const *cannot = tc_script_running(L)->call->cannot;
+    const uint16_t node = tc_lua_node(L, 2);
+    if (node >= TC_CLIENT_FIRST)
+        tc_lua_expected(L, 2, "a replica");
+    if (cannot && cannot[verb])
+        luaL_error(L, "%s: %s", tc_verb_name(verb), cannot[verb]);
+    struct tc_op *op = tc_plan_op(L, verb);
+    op->node = node;
+    return op;
+}
+
+static enum tc_how read_how(lua_State *L, int argument, enum tc_verb verb, const char *expected)
+{
+    const int how = tc_how_parse(verb, luaL_optstring(L, argument, ""));
+    if (how < 0)
+        tc_lua_expected(L, argument, expected);
+    return (enum tc_how)how;
+}
+
+/* c:power_off(replica [, how]) */
+static int context_power_off(lua_State *L)
+{
+    const enum tc_how how = read_how(L, 3, TC_POWER_OFF, "\"all\", \"suffix\" or \"torn\"");
+    add_operation(L, TC_POWER_OFF)->how = how;
+    return 0;
+}
+
+/* c:damage(replica [, how [, files]]) */
+static int context_damage(lua_State *L)
+{
+    const enum tc_how how = read_how(L, 3, TC_DAMAGE, "\"truncate\" or \"flip\"");
+    const char *files = luaL_optstring(L, 4, NULL);
+    if (files && lua_rawlen(L, 4) > UINT8_MAX)
+        return tc_lua_expected(L, 4, "a pattern of at most 255 bytes");
+    struct tc_op *op = add_operation(L, TC_DAMAGE);
+    op->how = how;
+    op->name = files ? tc_plan_text(L, files) : NULL;
+    return 0;
+}
+
+static int context_is_damaged(lua_State *L)
+{
+    const struct tc_nodeset *damaged = tc_script_running(L)->call->damaged;
+    const uint16_t node = tc_lua_node(L, 2);
+    lua_pushboolean(L, damaged && tc_nodeset_has(damaged, node));
+    return 1;
+}
+
+static int context_back_up(lua_State *L)
+{
+    add_operation(L, TC_BACK_UP);
+    return 0;
+}
+
+static int context_restore(lua_State *L)
+{
+    add_operation(L, TC_RESTORE);
+    return 0;
+}
+
+/* c:join(replica [, how]) */
+static int context_join(lua_State *L)
+{
+    const enum tc_how how = read_how(L, 3, TC_JOIN, "\"blocks\" or \"snapshot\"");
+    const char *why = how == TC_HOW_SNAPSHOT ? find_obstacle(tc_script_running(L)->call, TC_LIMIT_SNAPSHOT) : NULL;
+    if (why)
+        return luaL_error(L, "join by a snapshot: %s", why);
+    add_operation(L, TC_JOIN)->how = how;
+    return 0;
+}
+
+static int context_upgrade(lua_State *L)
+{
+    add_operation(L, TC_UPGRADE);
+    return 0;
+}
+
+static int context_downgrade(lua_State *L)
+{
+    add_operation(L, TC_DOWNGRADE);
+    return 0;
+}
+
+/* c:burst(replica, count [, bytes | "queries"]) */
+static int context_burst(lua_State *L)
+{
+    static const char expected[] = "a size of at most 32 MiB in bytes, or \"queries\"";
+    const bool has_word = lua_type(L, 4) == LUA_TSTRING;
+    const enum tc_how how = has_word ? read_how(L, 4, TC_BURST, expected) : TC_HOW_ANY;
+    const lua_Integer count = luaL_checkinteger(L, 3), bytes = has_word ? 0 : luaL_optinteger(L, 4, 0);
+    if (count < 1 || count > TC_BURST_COUNT_MAX)
+        return tc_lua_expected(L, 3, "1 to 100,000 requests");
+    if (bytes < 0 || bytes > TC_BURST_BYTES_MAX)
+        return tc_lua_expected(L, 4, expected);
+    struct tc_op *op = add_operation(L, TC_BURST);
+    op->how = how;
+    op->request_count = (uint32_t)count;
+    op->request_bytes = (uint32_t)bytes;
+    return 0;
+}
+
+/* c:outage(replicas, seconds [, "exact"]) */
+static int context_outage(lua_State *L)
+{
+    const char *const *cannot = tc_script_running(L)->call->cannot;
+    const lua_Number seconds = luaL_checknumber(L, 3);
+    const enum tc_how how = read_how(L, 4, TC_OUTAGE, "\"exact\"");
+    struct tc_nodeset nodes;
+    tc_lua_nodeset(L, 2, &nodes);
+    for (uint32_t node = TC_CLIENT_FIRST; node < TC_NODES_MAX; node++)
+        if (tc_nodeset_has(&nodes, node))
+            return tc_lua_expected(L, 2, "replicas, and no client");
+    if (tc_nodeset_empty(&nodes))
+        return tc_lua_expected(L, 2, "at least one replica");
+    if (!(seconds >= 0.001 && seconds <= TC_OUTAGE_MAX_S))
+        return tc_lua_expected(L, 3, "seconds from 0.001 to 172,800");
+    if (cannot && cannot[TC_OUTAGE])
+        return luaL_error(L, "outage: %s", cannot[TC_OUTAGE]);
+    struct tc_op *op = tc_plan_op(L, TC_OUTAGE);
+    op->blocks[0] = nodes;
+    op->block_count = 1;
+    op->amount_ns = llround(seconds * 1e9);
+    op->how = how;
+    return 0;
+}
+
+void tc_api_cluster_methods(lua_State *L)
+{
+    static const luaL_Reg methods[] = {{"peers", context_peers},
+                                       {"partition", context_partition},
+                                       {"sever", context_sever},
+                                       {"heal", context_heal},
+                                       {"outage", context_outage},
+                                       {"pause", context_pause},
+                                       {"resume", context_resume},
+                                       {"stop", context_stop},
+                                       {"kill", context_kill},
+                                       {"restart", context_restart},
+                                       {"wipe", context_wipe},
+                                       {"twin", context_twin},
+                                       {"power_off", context_power_off},
+                                       {"damage", context_damage},
+                                       {"is_damaged", context_is_damaged},
+                                       {"back_up", context_back_up},
+                                       {"restore", context_restore},
+                                       {"join", context_join},
+                                       {"upgrade", context_upgrade},
+                                       {"downgrade", context_downgrade},
+                                       {"burst", context_burst},
+                                       {"can", context_can},
+                                       {"break_handshake", context_break_handshake},
+                                       {NULL, NULL}};
+    tc_lua_register(L, methods);
+}

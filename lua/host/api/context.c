@@ -1,0 +1,554 @@
+/* The context `c`: the cluster, the view, the traitors, and deterministic random choices by key. */
+#include "frame.h"
+#include "groups.h"
+#include "internal.h"
+
+#include "plain.h"
+#include "proxy/base/names.h"
+#include "proxy/base/random.h"
+
+#include "proxy/protocol/leaders.h"
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+enum field {
+    F_N = 1,
+    F_F,
+    F_QUORUM,
+    F_VIEW,
+    F_NOW,
+    F_PACE,
+    F_STATE,
+    F_ARGS,
+    F_TRAITORS,
+    F_REPLICAS,
+    F_GROUPS,
+    F_PROTOCOL,
+    F_GOSSIPS,
+    F_TRACKS_PEERS,
+    F_ROUNDS,
+    F_PHASE,
+    F_TYPES,
+    F_RULES,
+    F_JUDGED,
+    F_SETTINGS,
+    F_WINDOW,
+    F_VIEW_TIMEOUT,
+    F_START_TIME,
+    F_RECOVERY_BOUND
+};
+
+static const struct {
+    const char *name;
+    enum field field;
+} fields[] = {{"n", F_N},
+              {"f", F_F},
+              {"quorum", F_QUORUM},
+              {"view", F_VIEW},
+              {"now", F_NOW},
+              {"pace", F_PACE},
+              {"state", F_STATE},
+              {"args", F_ARGS},
+              {"traitors", F_TRAITORS},
+              {"replicas", F_REPLICAS},
+              {"groups", F_GROUPS},
+              {"protocol", F_PROTOCOL},
+              {"gossips", F_GOSSIPS},
+              {"tracks_peers", F_TRACKS_PEERS},
+              {"rounds", F_ROUNDS},
+              {"phase", F_PHASE},
+              {"types", F_TYPES},
+              {"rules", F_RULES},
+              {"judged", F_JUDGED},
+              {"settings", F_SETTINGS},
+              {"window", F_WINDOW},
+              {"view_timeout", F_VIEW_TIMEOUT},
+              {"start_time", F_START_TIME},
+              {"recovery_bound", F_RECOVERY_BOUND}};
+
+struct tc_script *tc_script_running(lua_State *L)
+{
+    struct tc_script *script = tc_script_of(L);
+    if (!script || !script->call)
+        luaL_error(L, "this works in handlers only: there is no run yet");
+    return script;
+}
+
+uint16_t tc_lua_node(lua_State *L, int arg)
+{
+    struct tc_script *script = tc_script_of(L);
+    int is_whole = 0;
+    lua_Integer node = lua_tointegerx(L, arg, &is_whole);
+    const struct tc_cluster *cluster = script ? script->env.cluster : NULL;
+    lua_Integer n = cluster ? cluster->n : TC_REPLICAS_MAX;
+    lua_Integer clients = cluster && cluster->client_count ? cluster->client_count : TC_NODES_MAX - TC_CLIENT_FIRST;
+    bool known = is_whole && ((node >= 0 && node < n) || (node >= TC_CLIENT_FIRST && node < TC_CLIENT_FIRST + clients));
+    if (!known) { /* not on Lua's stack: `arg` may be relative to its top */
+        char expected[80];
+        snprintf(expected, sizeof expected, "a replica 0 to %d or a client from %d", (int)n - 1, TC_CLIENT_FIRST);
+        tc_lua_expected(L, arg, expected);
+    }
+    return (uint16_t)node;
+}
+
+void tc_lua_nodeset(lua_State *L, int arg, struct tc_nodeset *set)
+{
+    arg = lua_absindex(L, arg);
+    *set = (struct tc_nodeset){0};
+    if (lua_type(L, arg) == LUA_TNUMBER) {
+        tc_nodeset_add(set, tc_lua_node(L, arg));
+        return;
+    }
+    if (!lua_istable(L, arg))
+        tc_lua_expected(L, arg, "a node or a list of nodes");
+    lua_pushnil(L);
+    while (lua_next(L, arg)) {
+        tc_sandbox_charge(L, 2);
+        if (lua_type(L, -1) == LUA_TNUMBER)
+            tc_nodeset_add(set, tc_lua_node(L, -1));
+        else if (lua_toboolean(L, -1))
+            tc_nodeset_add(set, tc_lua_node(L, -2));
+        lua_pop(L, 1);
+    }
+}
+
+void tc_lua_push_nodes(lua_State *L, const struct tc_nodeset *set)
+{
+    lua_createtable(L, (int)tc_nodeset_count(set), 0);
+    lua_Integer at = 0;
+    for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
+        if (tc_nodeset_has(set, node)) {
+            lua_pushinteger(L, node);
+            lua_rawseti(L, -2, ++at);
+        }
+    }
+}
+
+/* Mixes one key value into h. A message counts by its content and its link. */
+static uint64_t mix_key_value(lua_State *L, uint64_t h, int index)
+{
+    struct tc_lua_message *handle;
+    size_t len;
+    switch (lua_type(L, index)) {
+    case LUA_TNUMBER:
+        if (lua_isinteger(L, index))
+            return tc_random_mix(tc_random_mix(h, 1), (uint64_t)lua_tointeger(L, index));
+        lua_Number number = lua_tonumber(L, index);
+        uint64_t bits;
+        memcpy(&bits, &number, sizeof bits);
+        return tc_random_mix(tc_random_mix(h, 2), bits);
+    case LUA_TSTRING: {
+        const char *text = lua_tolstring(L, index, &len);
+        return tc_random_mix_bytes(tc_random_mix(h, 3), (struct tc_slice){(const uint8_t *)text, len});
+    }
+    case LUA_TBOOLEAN:
+        return tc_random_mix(tc_random_mix(h, 4), (uint64_t)lua_toboolean(L, index));
+    case LUA_TUSERDATA: {
+        const struct tc_message *m = tc_lua_message_neutral(L, index, &handle);
+        h = tc_random_mix(tc_random_mix(h, 5), m->key);
+        return tc_random_mix(tc_random_mix(h, handle->occurrence), (uint64_t)handle->from << 16 | handle->to);
+    }
+    default:
+        tc_lua_expected(L, index, "a key of numbers, strings or messages");
+        return 0;
+    }
+}
+
+uint64_t tc_lua_mix(lua_State *L, uint64_t h, int first, int last)
+{
+    for (int i = first; i <= last; i++)
+        h = mix_key_value(L, h, i);
+    return h;
+}
+
+/* c:random(key): 0 ≤ x < 1; c:random(key, n): a whole number 1 … n. The same key gives the same number. */
+static int context_random(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    luaL_checkany(L, 2);
+    uint64_t h = tc_lua_mix(L, tc_random_mix_text(script->seed_rule, "random"), 2, 2);
+    if (lua_isnoneornil(L, 3)) {
+        lua_pushnumber(L, (lua_Number)(tc_random_mix(h, 0) >> 11) * (1.0 / 9007199254740992.0));
+        return 1;
+    }
+    lua_Integer n = luaL_checkinteger(L, 3);
+    luaL_argcheck(L, n >= 1, 3, "expected a whole number from 1");
+    lua_pushinteger(L, (lua_Integer)tc_random_below(tc_random_mix(h, 1), (uint64_t)n) + 1);
+    return 1;
+}
+
+/* c:split(set, share, key): { [id] = true } for the share of the set, rounded to the nearest (at least one if share >
+ * 0), chosen by the key. */
+static int context_split(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    struct tc_nodeset set;
+    tc_lua_nodeset(L, 2, &set);
+    lua_Number share = luaL_checknumber(L, 3);
+    if (!(share >= 0 && share <= 1))
+        return tc_lua_expected(L, 3, "a share from 0 to 1");
+    uint32_t members[TC_NODES_MAX], order[TC_NODES_MAX], count = 0;
+    for (uint32_t node = 0; node < TC_NODES_MAX; node++)
+        if (tc_nodeset_has(&set, node))
+            members[count++] = node;
+    uint32_t take = (uint32_t)floor(share * count + 0.5);
+    if (take == 0 && share > 0 && count > 0)
+        take = 1;
+    uint64_t h = tc_random_mix_text(script->seed_rule, "split");
+    tc_random_order(lua_isnoneornil(L, 4) ? h : tc_lua_mix(L, h, 4, 4), order, count);
+    lua_createtable(L, 0, (int)take);
+    for (uint32_t i = 0; i < take; i++) {
+        lua_pushboolean(L, 1);
+        lua_rawseti(L, -2, members[order[i]]);
+    }
+    return 1;
+}
+
+/* c:prolong(seconds) */
+static int context_prolong(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    script->prolonged_ns = script->call->now_ns + tc_lua_seconds(L, 2);
+    return 0;
+}
+
+/* c:again() */
+static int context_again(lua_State *L)
+{
+    tc_script_running(L)->begins_again = true;
+    return 0;
+}
+
+static uint64_t read_number_argument(lua_State *L, int arg, uint64_t otherwise, const char *expected)
+{
+    if (lua_isnoneornil(L, arg))
+        return otherwise;
+    lua_Integer number = luaL_checkinteger(L, arg);
+    luaL_argcheck(L, number >= 0, arg, expected);
+    return (uint64_t)number;
+}
+
+/* The sequence number of the message or decision that is being handled, else the cluster's. */
+static uint64_t find_sequence(const struct tc_call *call)
+{
+    if (call->message && call->message->statement_count > 0 && call->message->statements[0].has_sequence &&
+        call->message->statements[0].kind != TC_KIND_REQUEST)
+        return call->message->statements[0].sequence;
+    if (call->kind == TC_CALL_DECIDE)
+        return call->observation->executed.sequence;
+    return call->leaders ? call->leaders->sequence : 0;
+}
+
+/* Of the arguments ([view [, sequence]]). */
+static uint16_t find_leader(lua_State *L, const struct tc_script *script)
+{
+    static const struct tc_leaders none;
+    const struct tc_call *call = script->call;
+    const uint64_t view = read_number_argument(L, 2, call->view, "expected a view from 0");
+    const uint64_t sequence = read_number_argument(L, 3, find_sequence(call), "expected a sequence number from 0");
+    struct tc_cluster cluster;
+    struct tc_protocol_env env = script->env;
+    tc_lua_select_group(script, &cluster);
+    env.cluster = &cluster;
+    return tc_leaders_find(call->leaders ? call->leaders : &none, script->protocol, &env, view, sequence);
+}
+
+static int context_leader(lua_State *L)
+{
+    lua_pushinteger(L, find_leader(L, tc_script_running(L)));
+    return 1;
+}
+
+static int context_backups(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    const uint16_t leader = find_leader(L, script);
+    struct tc_nodeset set = tc_group_members(script->env.cluster, tc_group_of(script->env.cluster, leader));
+    tc_nodeset_remove(&set, leader);
+    tc_lua_push_nodes(L, &set);
+    return 1;
+}
+
+/* The current traitors: those of the engine, or those that the script has just named. */
+static const struct tc_nodeset *current_traitors(const struct tc_script *script)
+{
+    bool told = script->call && script->call->traitors && !tc_nodeset_subset(script->call->traitors, &script->traitors);
+    return told ? script->call->traitors : &script->traitors;
+}
+
+static int context_is_traitor(lua_State *L)
+{
+    struct tc_script *script = tc_script_of(L);
+    lua_Integer node = luaL_checkinteger(L, 2);
+    lua_pushboolean(L, script && node >= 0 && node < TC_NODES_MAX &&
+                           tc_nodeset_has(current_traitors(script), (uint32_t)node));
+    return 1;
+}
+
+static int context_is_connected(lua_State *L)
+{
+    const struct tc_script *script = tc_script_of(L);
+    const lua_Integer from = luaL_checkinteger(L, 2), to = luaL_checkinteger(L, 3);
+    const struct tc_call *call = script ? script->call : NULL;
+    const bool are_nodes = from >= 0 && from < TC_NODES_MAX && to >= 0 && to < TC_NODES_MAX;
+    lua_pushboolean(L, call && are_nodes &&
+                           (!call->is_connected || call->is_connected(call->engine, (uint16_t)from, (uint16_t)to)));
+    return 1;
+}
+
+/* c:is_answer(m) */
+static int context_is_answer(lua_State *L)
+{
+    const struct tc_call *call = tc_script_running(L)->call;
+    const struct tc_lua_message *handle = tc_lua_message_check(L, 2);
+    luaL_argcheck(L, !handle->owned, 2, "expected the message of this handler, not a copy");
+    lua_pushboolean(L, call->is_answer && call->is_answer(call->engine, handle->message));
+    return 1;
+}
+
+/* c:unsent(replica) */
+static int context_unsent(lua_State *L)
+{
+    const struct tc_call *call = tc_script_running(L)->call;
+    const uint16_t node = tc_lua_node(L, 2);
+    const struct tc_unsent unsent = call->get_unsent ? call->get_unsent(call->engine, node) : (struct tc_unsent){0};
+    lua_pushinteger(L, (lua_Integer)unsent.lost);
+    lua_pushinteger(L, unsent.waiting);
+    return 2;
+}
+
+/* Whether the replica votes, and the cluster tolerates it as Byzantine. */
+static bool can_be_traitor(const struct tc_power_set *set, uint32_t node)
+{
+    return set->of[node] > 0 && 3 * set->of[node] < set->total;
+}
+
+/* c:traitor(node): that replica or, where votes have weights and it has no power or too much, or no key for an attack
+ * that signs, the next suitable one. */
+static int context_traitor(lua_State *L)
+{
+    struct tc_script *script = tc_script_running(L);
+    const uint32_t n = script->env.cluster->n;
+    const uint16_t wanted = tc_lua_node(L, 2);
+    const struct tc_powers *powers = script->env.powers;
+    const struct tc_power_set *set = powers && wanted < n ? tc_powers_at(powers, TC_SEQUENCE_LATEST) : NULL;
+    const bool needs_key = script->info.needs_keys && script->env.keys;
+    lua_pushinteger(L, wanted);
+    for (uint32_t i = 0; set && i < n; i++) {
+        const uint32_t node = (wanted + i) % n;
+        if (!can_be_traitor(set, node) || (needs_key && !tc_keyring_has_secret(script->env.keys, node)))
+            continue;
+        lua_pushinteger(L, node);
+        break;
+    }
+    return 1;
+}
+
+struct tc_nodeset tc_lua_organisation(lua_State *L, const char *name)
+{
+    const struct tc_script *script = tc_script_running(L);
+    struct tc_nodeset members = {0};
+    for (uint32_t node = 0; script->organisations && name[0] && node < script->env.cluster->n; node++)
+        if (strcmp(script->organisations[node], name) == 0)
+            tc_nodeset_add(&members, node);
+    if (tc_nodeset_count(&members) == 0)
+        luaL_error(L, "no replica has organisation = \"%s\" in the cluster file", name);
+    return members;
+}
+
+/* c:organisation(name) */
+static int context_organisation(lua_State *L)
+{
+    const struct tc_nodeset members = tc_lua_organisation(L, luaL_checkstring(L, 2));
+    tc_lua_push_nodes(L, &members);
+    return 1;
+}
+
+/* c.judged and c.settings, which are made once. */
+static void push_words(lua_State *L, const struct tc_script *script, enum field field)
+{
+    const char *key = field == F_JUDGED ? "tc.judged" : "tc.settings";
+    if (lua_getfield(L, LUA_REGISTRYINDEX, key) == LUA_TTABLE)
+        return;
+    tc_lua_push_json(L, field == F_JUDGED ? script->protocol->words : NULL);
+    if (field == F_SETTINGS)
+        tc_lua_fill_settings(L, script->protocol->settings, script->env.cluster);
+    lua_pushvalue(L, -1);
+    lua_setfield(L, LUA_REGISTRYINDEX, key);
+}
+
+/* The fields that are times. */
+static uint64_t get_time_ns(const struct tc_script *script, enum field field)
+{
+    const struct tc_cluster *cluster = script->env.cluster;
+    switch (field) {
+    case F_NOW:
+        return script->call->now_ns;
+    case F_PACE:
+        return script->call->pace_ns;
+    case F_START_TIME:
+        return script->call->start_time_ns;
+    case F_RECOVERY_BOUND:
+        return script->protocol->recovery_bound_ns(script->protocol, cluster, cluster->view_timeout_ns);
+    default:
+        return cluster->view_timeout_ns;
+    }
+}
+
+static void push_context_field(lua_State *L, struct tc_script *script, enum field field)
+{
+    const struct tc_cluster *cluster = script->env.cluster;
+    switch (field) {
+    case F_N:
+        lua_pushinteger(L, cluster->n);
+        break;
+    case F_F:
+        lua_pushinteger(L, cluster->f);
+        break;
+    case F_QUORUM:
+        tc_lua_push_quorum(L, script);
+        break;
+    case F_VIEW:
+        lua_pushinteger(L, (lua_Integer)script->call->view);
+        break;
+    case F_NOW:
+    case F_PACE:
+    case F_VIEW_TIMEOUT:
+    case F_START_TIME:
+    case F_RECOVERY_BOUND:
+        lua_pushnumber(L, (lua_Number)get_time_ns(script, field) / 1e9);
+        break;
+    case F_STATE:
+        tc_lua_push_state(L);
+        break;
+    case F_ARGS:
+        lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
+        break;
+    case F_TRAITORS:
+        tc_lua_push_nodes(L, current_traitors(script));
+        break;
+    case F_REPLICAS:
+        tc_lua_push_replicas(L, cluster);
+        break;
+    case F_GROUPS:
+        tc_lua_push_groups(L, cluster);
+        break;
+    case F_PROTOCOL:
+        lua_pushstring(L, script->protocol->name);
+        break;
+    case F_GOSSIPS:
+        lua_pushboolean(L, script->protocol->gossips);
+        break;
+    case F_TRACKS_PEERS:
+        lua_pushboolean(L, script->protocol->tracks_peers);
+        break;
+    case F_ROUNDS:
+        lua_pushboolean(L, script->protocol->views_restart);
+        break;
+    case F_RULES:
+        tc_lua_push_rules(L);
+        break;
+    case F_JUDGED:
+    case F_SETTINGS:
+        push_words(L, script, field);
+        break;
+    case F_WINDOW:
+        lua_pushinteger(L, cluster->window);
+        break;
+    case F_TYPES:
+        tc_lua_push_types(L);
+        break;
+    case F_PHASE:
+        lua_pushstring(L, tc_run_phase_name(script->call->phase));
+        break;
+    }
+}
+
+/* c.name. Upvalue 1: names → field number or method. */
+static int context_index(lua_State *L)
+{
+    lua_pushvalue(L, 2);
+    int type = lua_rawget(L, lua_upvalueindex(1));
+    if (type == LUA_TFUNCTION)
+        return 1;
+    if (type == LUA_TNUMBER) {
+        push_context_field(L, tc_script_running(L), (enum field)lua_tointeger(L, -1));
+        return 1;
+    }
+    const char *words[96], *name = luaL_tolstring(L, 2, NULL);
+    size_t count = 0;
+    lua_pushnil(L);
+    while (lua_next(L, lua_upvalueindex(1)) && count < 96) {
+        lua_pop(L, 1);
+        words[count++] = lua_tostring(L, -1);
+    }
+    const char *near = tc_lua_nearest(name, words, count);
+    if (near)
+        return luaL_error(L, "the context has no '%s'; did you mean '%s'?", name, near);
+    return luaL_error(L, "the context has no '%s'", name);
+}
+
+static int context_newindex(lua_State *L)
+{
+    return luaL_error(L, "c.%s cannot be set; keep what you need in c.state", luaL_tolstring(L, 2, NULL));
+}
+
+/* phase_word(c, word): the protocol's name of the phase "prepare" or "commit"; any other word is returned as it is. */
+static int phase_word(lua_State *L)
+{
+    const struct tc_protocol *protocol = tc_script_running(L)->protocol;
+    const char *word = lua_type(L, 2) == LUA_TSTRING ? lua_tostring(L, 2) : "";
+    const char *own = strcmp(word, "prepare") == 0  ? protocol->prepare_word
+                      : strcmp(word, "commit") == 0 ? protocol->commit_word
+                                                    : NULL;
+    lua_settop(L, 2);
+    if (own)
+        lua_pushstring(L, own);
+    return 1;
+}
+
+void tc_api_context_open(lua_State *L)
+{
+    static const luaL_Reg methods[] = {{"random", context_random},
+                                       {"prolong", context_prolong},
+                                       {"again", context_again},
+                                       {"split", context_split},
+                                       {"leader", context_leader},
+                                       {"backups", context_backups},
+                                       {"is_connected", context_is_connected},
+                                       {"is_answer", context_is_answer},
+                                       {"unsent", context_unsent},
+                                       {"is_traitor", context_is_traitor},
+                                       {"traitor", context_traitor},
+                                       {"organisation", context_organisation},
+                                       {NULL, NULL}};
+    const int env = lua_gettop(L);
+    lua_pushcfunction(L, phase_word);
+    lua_setfield(L, -2, "phase_word"); /* into the environment */
+    lua_newuserdatauv(L, 0, 0);
+    luaL_newmetatable(L, TC_META_CONTEXT);
+    lua_createtable(L, 0, 64);
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        lua_pushinteger(L, fields[i].field);
+        lua_setfield(L, -2, fields[i].name);
+    }
+    tc_lua_register(L, methods);
+    tc_api_act_methods(L);
+    tc_api_cluster_methods(L);
+    tc_api_machine_methods(L);
+    tc_api_build_methods(L);
+    tc_api_heard_methods(L);
+    tc_api_await_methods(L);
+    tc_api_release_methods(L);
+    tc_api_member_methods(L);
+    tc_api_flood_method(L, env);
+    lua_pushcclosure(L, context_index, 1);
+    lua_setfield(L, -2, "__index");
+    lua_pushcfunction(L, context_newindex);
+    lua_setfield(L, -2, "__newindex");
+    lua_pushboolean(L, 0);
+    lua_setfield(L, -2, "__metatable");
+    lua_setmetatable(L, -2);
+    lua_setfield(L, LUA_REGISTRYINDEX, "tc.context_object");
+}

@@ -1,0 +1,106 @@
+/* The script engine: loads an attack file, runs its handlers in a deterministic and bounded Lua 5.4, and provides them
+ * to the engine as a `struct tc_handler`. */
+#ifndef TC_SCRIPT_H
+#define TC_SCRIPT_H
+
+#include "injectors/ledger.h"
+#include "injectors/plan.h"
+#include "proxy/protocol/protocol.h"
+
+#define TC_SCRIPT_ARGS_MAX  32
+#define TC_SCRIPT_NEED_MAX  96 /* bytes of an entry of `needs` */
+#define TC_SCRIPT_KINDS_ALL ((1u << TC_KIND_COUNT) - 1)
+
+enum tc_expect { TC_EXPECT_UNSET = -1, TC_EXPECT_NO = 0, TC_EXPECT_YES = 1 };
+
+struct tc_script_arg {
+    char name[TC_NAME_MAX];
+    char value[128]; /* the default, as text */
+    char help[256];
+    bool has_min, has_max; /* a number outside of them is refused when the script is loaded */
+    double min, max;
+    double timers, starts; /* unless it is given, it lasts at least so many view timers and times to start */
+};
+
+/* The declarations of an attack. Owned by the script. */
+struct tc_script_info {
+    char name[TC_NAME_MAX];
+    char path[512];
+    char summary[512];
+    char source[256];         /* its paper or report, may be "" */
+    char verdict_sample[512]; /* a sample verdict line, may be "" */
+    char tags[8][32];
+    uint32_t tag_count;
+    uint32_t kinds;                    /* bit set of enum tc_kind */
+    uint32_t kinds_optional;           /* those of them that a protocol may lack */
+    char protocols[4][TC_NAME_MAX];    /* those whose fields it knows */
+    uint32_t protocol_count;           /* 0: any protocol */
+    char needs[8][TC_SCRIPT_NEED_MAX]; /* parts that a protocol must have */
+    uint32_t need_count;
+    char require[8][TC_NAME_MAX]; /* claims and oracles that its runs must show */
+    uint32_t require_count;
+    struct tc_script_arg args[TC_SCRIPT_ARGS_MAX];
+    uint32_t arg_count;
+    enum tc_expect expect_safety, expect_liveness, expect_evidence;
+    char protocol[TC_NAME_MAX];      /* of a scenario: its cluster's protocol; "" for an attack */
+    bool needs_keys;                 /* it signs messages: the traitors' secret keys are needed */
+    bool tells_kinds;                /* it tells them apart; else any one of its kinds will do */
+    bool needs_second;               /* it asks for second proposals (m:perturb) */
+    bool needs_slots;                /* it is of the library, and chooses messages by their view or slot */
+    bool needs_vote_for;             /* it makes votes name other proposals (m:vote_for) */
+    bool floods;                     /* it calls c:flood */
+    bool needs_build;                /* it makes messages of its own (c:build, c:certificate) */
+    uint64_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
+    uint64_t calls;                  /* the same for all that it may do: its calls, and all that it declares */
+    uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
+    uint64_t pace_ns;                /* of `pace`; 0: not given */
+    bool is_brief;                   /* of `brief` */
+    bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
+};
+
+struct tc_script_config {
+    const char *path;    /* file to load */
+    const char *lua_dir; /* folder of prelude.lua and the library */
+    const struct tc_protocol *protocol;
+    struct tc_protocol_env env;
+    struct tc_ledger *ledger;
+    uint64_t seed;
+    const char *const *args; /* "name=value" */
+    size_t arg_count;
+    const char *const *organisations; /* of each replica, "" for none; must outlive the script. NULL: not known */
+    const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
+    uint64_t steps_max;               /* instructions for each call; 0 = 10 million */
+    size_t memory_max;                /* bytes; 0 = 64 MiB */
+};
+
+struct tc_script;
+
+/* Loads and checks a file. TC_EUSAGE (unknown argument, missing field: names file, line, and what was expected),
+ * TC_ESCRIPT (a syntax or runtime error), TC_ENOT_FOUND, TC_EMEMORY. */
+int tc_script_load(const struct tc_script_config *config, struct tc_script **out, struct tc_error *err);
+/* Safe on NULL. The handler must not be used afterwards. */
+void tc_script_free(struct tc_script *script);
+
+/* The declarations of the file, with its arguments as given. Borrowed, valid as long as the script. */
+const struct tc_script_info *tc_script_info(const struct tc_script *script);
+
+/* Whether the protocol lacks a part of the attack's `needs`; `text` then describes the first such part. */
+bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack, char *text, size_t size);
+
+/* The time until which c:prolong keeps the attack up; 0: it was not called. */
+uint64_t tc_script_prolonged_ns(const struct tc_script *script);
+
+/* Whether c:again was called since the attack last began. */
+bool tc_script_begins_again(const struct tc_script *script);
+
+/* Makes c:flood send nothing, for a control run. Call it before the first handler. */
+void tc_script_omit_flood(struct tc_script *script);
+
+/* Ends the current call and all later ones with an error. Another thread calls it if a script blocks the run; it is the
+ * only function here that another thread may call. */
+void tc_script_halt(struct tc_script *script);
+
+/* The handler for the engine; valid as long as the script. */
+const struct tc_handler *tc_script_handler(struct tc_script *script);
+
+#endif

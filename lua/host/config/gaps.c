@@ -1,0 +1,219 @@
+#include "gaps.h"
+
+#include "oracles/rules/rules.h"
+#include "proxy/protocol/editor.h"
+#include "proxy/wire/described/described.h"
+
+#include <stdio.h>
+
+/* Each is a row of the table below. */
+enum gap {
+    FRAME,
+    DECIDED,
+    PROPOSALS,
+    VOTES,
+    SLOTS,
+    ENCODE,
+    CLOSE,
+    SIGN,
+    SECOND,
+    VOTE_FOR,
+    RULES,
+    CERTIFICATES,
+    VIEW_CHANGES,
+    ENTER,
+    NEW_VIEW_PROOFS,
+    REPORTED,
+    REPORTS,
+    ADOPTS,
+    CATCH_UP,
+    CATCH_UP_PROOFS,
+    WINDOW,
+    HISTORY,
+    KEY,
+    START,
+    GAP_COUNT
+};
+
+#define SLOT               "view = \"FIELD\", sequence = \"FIELD\", value = \"FIELD\""
+#define CERTIFICATE(phase) "certificate(\"" phase "\", { " SLOT ", signers = \"FIELD[].FIELD\" })"
+
+static const struct {
+    const char *name, *part, *bugs, *line;
+} table[GAP_COUNT] = {
+    [FRAME] = {"frame", "", "bugs that only forged messages reveal, because turncoat cannot read any message",
+               "frame = length { bytes = 4 } -- or another frame or link, with schema and says"},
+    [DECIDED] = {"decided", "", "replicas that execute different values, or lose a decision",
+                 "decided = log(\"PATTERN\", function(sequence, value) return { sequence = tonumber(sequence), value = "
+                 "value } end)"},
+    [PROPOSALS] = {"proposals", "says", "replicas that accept an invalid proposal", "TYPE = propose { " SLOT " }"},
+    [VOTES] = {"votes", "says", "votes that are counted wrongly or cast twice", "TYPE = vote(\"PHASE\", { " SLOT " })"},
+    [SLOTS] = {"slots", "says", "votes that are counted for the wrong view or sequence number",
+               "view = \"FIELD\", sequence = \"FIELD\""},
+    [ENCODE] = {"encode", "", "bugs that only changed messages reveal", "encode = function(m, c) return BYTES end"},
+    [CLOSE] = {"close", "frame", "bugs that only changed messages reveal",
+               "close = function(payload, head) return BYTES end"},
+    [SIGN] = {TC_GAP_SIGN, "",
+              "unchecked signatures, and bugs that only forged messages reveal (if your messages are signed)",
+              "sign = ed25519 { over = without \"FIELD\", into = \"FIELD\" } -- or another scheme, or other bytes"},
+    [SECOND] = {"second", "",
+                "forks when a leader proposes two values, and replicas that forget their votes in a restart",
+                "second = function(m) m.FIELD = OTHER end"},
+    [VOTE_FOR] = {"vote-for", "", "votes that are counted for the wrong value",
+                  "vote_for = function(m, proposal) m.FIELD = proposal.FIELD end"},
+    [RULES] = {TC_GAP_RULES, "", "quorums that are too small and other missing checks, unless they lead to a fork",
+               "rules = pbft {} -- or ibft, tendermint, hotstuff, diem"},
+    [CERTIFICATES] = {"certificates", "says", "certificates that are accepted with too few or repeated signers",
+                      "signers = \"FIELD[].FIELD\""},
+    [VIEW_CHANGES] = {"view-changes", "says", "view changes that are counted wrongly, or lose a prepared value",
+                      "TYPE = view_change { view = \"FIELD\", signer = \"FIELD\" }"},
+    [ENTER] = {"enter", "rules", "views that begin without a quorum", "enter = quorum \"view_change\""},
+    [NEW_VIEW_PROOFS] = {"new-view-proofs", "says", "replicas that accept a new view without checking its view changes",
+                         "carries = { [\"FIELD[]\"] = \"TYPE\" } -- the type of the view changes"},
+    [REPORTED] = {"reported", "says", "view changes that omit or invent a prepared value",
+                  "carries = { FIELD = " CERTIFICATE("prepare") " }"},
+    [REPORTS] = {"reports", "rules", "replicas that do not report what they have prepared", "reports = true"},
+    [ADOPTS] = {"adopts", "rules", "new leaders that ignore what was prepared", "adopts = true"},
+    [CATCH_UP] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
+                  "TYPE = sync { sequence = \"FIELD\", value = \"FIELD\" }"},
+    [CATCH_UP_PROOFS] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
+                         "sequence = \"FIELD\", value = \"FIELD\" -- in the `sync` entry that transfers decisions. Or "
+                         "list their certificates in `carries`"},
+    [WINDOW] = {"window", "rules", "votes for sequence numbers far ahead", "window = NUMBER"},
+    [HISTORY] = {"history", "", "stale reads and lost writes, as clients see them",
+                 "history = log(\"PATTERN\", function(…) return OPERATION end)"},
+    [KEY] = {TC_GAP_KEY, "", "bugs that only forged messages with valid signatures reveal",
+             "key = function(id) return \"FILE\" .. id end"},
+    [START] = {"start", "", "state that a replica loses in a restart",
+               "start = function(id) return \"COMMAND \" .. id end"},
+};
+
+struct search {
+    const struct tc_protocol *protocol;
+    const struct tc_description *d;
+    bool is_open[GAP_COUNT];
+    const char *rows[GAP_COUNT]; /* the key of the row that lacks the line; NULL: no single row does */
+};
+
+static uint32_t count_rows(const struct search *s, enum tc_kind kind)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < s->d->says_count; i++)
+        count += s->d->rows[i + 1].kind == kind;
+    return count;
+}
+
+/* Opens the gap if the protocol has rows of this kind. */
+static void open_in_row(struct search *s, enum gap gap, enum tc_kind kind)
+{
+    for (uint32_t i = 0; i < s->d->says_count; i++) {
+        if (s->d->rows[i + 1].kind != kind)
+            continue;
+        s->rows[gap] = s->is_open[gap] || s->d->says[i].is_inline ? NULL : s->d->says[i].key;
+        s->is_open[gap] = true;
+    }
+}
+
+static bool can_carry(const struct search *s, enum tc_kind outer, enum tc_kind inner)
+{
+    const struct tc_editor *editor = s->protocol->editor;
+    return editor && editor->carries && editor->carries(s->protocol, outer, inner);
+}
+
+static void search_lies(struct search *s)
+{
+    const struct tc_description *d = s->d;
+    bool is_signed = false, has_signers = can_carry(s, TC_KIND_CERTIFICATE, TC_KIND_VOTE);
+    for (uint32_t i = 0; i < d->says_count; i++) {
+        is_signed |= d->says[i].signing.given;
+        has_signers |= d->says[i].signers.count > 0 || d->says[i].recovers_signers;
+    }
+    s->is_open[ENCODE] = d->decode > 0 && d->encode == 0;
+    s->is_open[CLOSE] = d->frame.open > 0 && d->frame.close == 0;
+    s->is_open[SIGN] = !is_signed && !d->is_model;
+    s->is_open[SECOND] = d->second < 0;
+    if (!tc_described_has_slots(d, TC_KIND_VOTE))
+        open_in_row(s, SLOTS, TC_KIND_VOTE);
+    if (tc_described_cannot_vote(d))
+        open_in_row(s, VOTE_FOR, TC_KIND_VOTE);
+    if (!has_signers)
+        open_in_row(s, CERTIFICATES, TC_KIND_CERTIFICATE);
+}
+
+/* A protocol with locks keeps its decisions without reports, and need not have view changes. */
+static void search_view_changes(struct search *s)
+{
+    const struct tc_rules *rules = s->d->rules;
+    if (rules && (rules->has_blocks || rules->lock_phase != TC_PHASE_NONE))
+        return;
+    s->is_open[VIEW_CHANGES] = count_rows(s, TC_KIND_VIEW_CHANGE) == 0;
+    if (s->is_open[VIEW_CHANGES])
+        return;
+    s->is_open[ENTER] = rules && !rules->enter.premise;
+    s->is_open[REPORTS] = rules && !rules->reports;
+    s->is_open[ADOPTS] = rules && !rules->adopts;
+    if (!can_carry(s, TC_KIND_NEW_VIEW, TC_KIND_VIEW_CHANGE))
+        open_in_row(s, NEW_VIEW_PROOFS, TC_KIND_NEW_VIEW);
+    if (!can_carry(s, TC_KIND_VIEW_CHANGE, TC_KIND_CERTIFICATE) && !can_carry(s, TC_KIND_VIEW_CHANGE, TC_KIND_PROPOSE))
+        open_in_row(s, REPORTED, TC_KIND_VIEW_CHANGE);
+}
+
+/* The conditions are those under which lua/probes/transfers.lua has questions. */
+static void search_catch_up(struct search *s)
+{
+    const bool has_blocks = s->d->rules && s->d->rules->has_blocks;
+    bool is_asked = !has_blocks && can_carry(s, TC_KIND_SYNC, TC_KIND_CERTIFICATE);
+    for (uint32_t i = 1; i <= s->d->says_count; i++)
+        is_asked |= s->d->rows[i].kind == TC_KIND_SYNC && s->d->rows[i].is_placed;
+    s->is_open[CATCH_UP] = count_rows(s, TC_KIND_SYNC) == 0;
+    if (!is_asked)
+        open_in_row(s, CATCH_UP_PROOFS, TC_KIND_SYNC);
+}
+
+static void search_description(struct search *s)
+{
+    const struct tc_description *d = s->d;
+    s->is_open[FRAME] = d->frame.kind == TC_FRAME_RAW;
+    s->is_open[DECIDED] = d->decided < 0 && !d->decided_by_reply && !d->is_model;
+    s->is_open[HISTORY] = d->history == 0 && !d->is_model;
+    /* A family such as the DAGs has neither votes nor views, and probes of its own. */
+    const bool has_votes = count_rows(s, TC_KIND_VOTE) > 0, is_voteless = d->own_oracles && !has_votes;
+    s->is_open[RULES] = !d->rules && !is_voteless;
+    if (s->is_open[FRAME])
+        return;
+    s->is_open[PROPOSALS] = count_rows(s, TC_KIND_PROPOSE) == 0;
+    search_lies(s);
+    if (is_voteless)
+        return;
+    s->is_open[VOTES] = !has_votes;
+    s->is_open[WINDOW] = d->rules && d->rules->window == 0 && !d->rules->has_rounds && !d->rules->has_blocks;
+    search_view_changes(s);
+    search_catch_up(s);
+}
+
+static void search_cluster(struct search *s, const struct tc_cluster_spec *spec)
+{
+    bool has_key = s->protocol->signs_without_keys;
+    for (uint32_t i = 0; i < spec->cluster.n; i++)
+        has_key |= spec->nodes[i].key[0] || (spec->nodes[i].home[0] && !s->d);
+    s->is_open[KEY] = !has_key;
+    s->is_open[START] = !spec->commands;
+}
+
+void tc_gaps_each(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec, tc_gap_fn *each, void *self)
+{
+    const struct tc_described *described = tc_described_of(protocol);
+    struct search s = {.protocol = protocol, .d = described ? described->description : NULL};
+    if (s.d)
+        search_description(&s);
+    if (spec && !spec->start)
+        search_cluster(&s, spec);
+    for (int i = 0; i < GAP_COUNT; i++) {
+        char part[128];
+        if (!s.is_open[i])
+            continue;
+        snprintf(part, sizeof part, "%s%s%s", table[i].part, s.rows[i] ? "." : "", s.rows[i] ? s.rows[i] : "");
+        const char *file = spec && i >= KEY ? spec->path : protocol->files.path;
+        each(self, &(struct tc_gap){table[i].name, table[i].bugs, file ? file : "", part, table[i].line});
+    }
+}

@@ -1,0 +1,237 @@
+/* turncoat gate: reads the suite and the options, makes the runs, and prints and writes the result. */
+#define _GNU_SOURCE
+#include "command.h"
+#include "proxy/commands/gate/compare.h"
+
+#include "proxy/base/virtual.h"
+#include "proxy/run/run.h"
+#include "reference/replica/bugs.h"
+#include "reports/ci/ci.h"
+#include "reports/gate/document.h"
+#include "reports/out.h"
+#include "reports/screen.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define BASELINE_SEEDS 6 /* with fewer, no test can tell live runs from stored ones */
+
+/* Everything that a gate needs, too large for the stack. */
+struct parts {
+    struct tc_suite suite;
+    struct tc_quarantine quarantine;
+    struct tc_suite_case *cases;
+    struct tc_gate_request request;
+    struct tc_gate_result result;
+    char program[512];
+};
+
+/* Applies options of the command line to all entries: names of claims are added, other values replace the suite's. */
+static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *suite, struct tc_error *err)
+{
+    const char *cluster = a->values[TC_OPTION_CLUSTER], *name = a->values[TC_OPTION_WORLD];
+    const char *quarantine = a->values[TC_OPTION_QUARANTINE];
+    const struct tc_world *world = NULL;
+    uint64_t max_wait_ns;
+    if ((name && tc_world_parse(name, &world, err) < 0) ||
+        tc_arguments_time_ns(a, TC_OPTION_MAX_WAIT, 0, &max_wait_ns, err) < 0)
+        return TC_EUSAGE;
+    if ((cluster && strlen(cluster) >= TC_PATH_MAX) || (quarantine && strlen(quarantine) >= TC_PATH_MAX))
+        return tc_error_set(err, TC_EUSAGE, "a path is longer than %d bytes", TC_PATH_MAX - 1);
+    for (uint32_t i = 0; i < suite->entry_count; i++) {
+        struct tc_suite_entry *e = &suite->entries[i];
+        if (world)
+            e->world = world;
+        if (cluster)
+            snprintf(e->cluster, sizeof e->cluster, "%s", cluster);
+        if (tc_arguments_has(a, TC_OPTION_MAX_WAIT))
+            e->max_wait = (struct tc_suite_time){.is_given = true, .ns = max_wait_ns};
+        if (!tc_claim_names_add(e->require, tc_arguments_text(a, TC_OPTION_REQUIRE, "")) ||
+            !tc_claim_names_add(e->waive, tc_arguments_text(a, TC_OPTION_WAIVE, "")))
+            return tc_error_set(err, TC_EUSAGE, "--require, --waive: too many names, with those of the suite");
+    }
+    suite->is_overridden = world || cluster;
+    if (quarantine)
+        snprintf(suite->quarantine, sizeof suite->quarantine, "%s", quarantine);
+    return 0;
+}
+
+static int read_gate_options(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    const long processors = sysconf(_SC_NPROCESSORS_ONLN);
+    struct tc_gate_request *request = &p->request;
+    const char *bug = a->values[TC_OPTION_BUG];
+    uint64_t jobs;
+    int status = tc_arguments_u64(a, TC_OPTION_SEED, 1, &request->first_seed, err);
+    if (status == 0)
+        status = tc_arguments_u64(a, TC_OPTION_JOBS, processors > 0 ? (uint64_t)processors : 1, &jobs, err);
+    if (status == 0)
+        status = tc_arguments_time_ns(a, TC_OPTION_BUDGET, p->suite.budget_ns, &request->budget_ns, err);
+    if (status < 0)
+        return status;
+    if (jobs < 1 || jobs > TC_JOBS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_JOBS_MAX);
+    if (tc_arguments_has(a, TC_OPTION_BUDGET) && request->budget_ns == 0)
+        return tc_error_set(err, TC_EUSAGE, "--budget expects a time greater than 0");
+    if (bug && !tc_bug_find(bug))
+        return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs", bug);
+    request->jobs = (uint32_t)jobs;
+    request->bug = bug;
+    request->lua_dir = a->values[TC_OPTION_LUA_DIR];
+    request->library = tc_command_lua_dir(a);
+    request->out_dir = tc_arguments_text(a, TC_OPTION_OUT, "out");
+    request->terminal = isatty(STDOUT_FILENO);
+    request->keeps_files = tc_arguments_has(a, TC_OPTION_KEEP_FILES);
+    request->quiet = tc_arguments_has(a, TC_OPTION_QUIET);
+    return 0;
+}
+
+/* Gives all runs one date, also in a gate that lasts past midnight. */
+static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    const char *given = a->values[TC_OPTION_DATE];
+    int64_t date_s = tc_virtual_default_date(time(NULL));
+    if (given && tc_virtual_parse_date(given, &date_s, err) < 0)
+        return TC_EUSAGE;
+    for (uint32_t i = 0; !p->request.date && i < p->request.case_count; i++)
+        if (p->cases[i].world->has_machines)
+            p->request.date = tc_virtual_format_date(date_s, p->result.date);
+    if (given && !p->request.date)
+        return tc_error_set(err, TC_EUSAGE,
+                            "--date expects virtual runs, and this suite has none: add --world virtual");
+    return 0;
+}
+
+/* Makes OUT/gate-NAME/TIME-SEED, and the link `latest` to it. */
+static int make_gate_dir(const struct tc_gate_request *request, struct tc_gate_result *r, struct tc_error *err)
+{
+    char parent[512], link[600], safe[TC_NAME_MAX];
+    struct tm utc;
+    const time_t now = time(NULL);
+    gmtime_r(&now, &utc);
+    strftime(r->started, sizeof r->started, "%Y-%m-%dT%H:%M:%SZ", &utc);
+    tc_out_safe_name(r->name, safe, sizeof safe);
+    if (snprintf(parent, sizeof parent, "%s/gate-%s", request->out_dir, safe) >= (int)sizeof parent)
+        return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", request->out_dir);
+    snprintf(link, sizeof link, "%s/latest", parent);
+    int status = tc_out_path(parent, err);
+    if (status == 0)
+        status = tc_out_new_directory(parent, now, request->first_seed, "", r->dir, sizeof r->dir, err);
+    return status == 0 ? tc_out_link(link, r->dir + strlen(parent) + 1, err) : status;
+}
+
+static void print_gate_head(const struct parts *p)
+{
+    uint32_t runs = 0, runs_in[TC_WORLD_COUNT] = {0};
+    for (uint32_t i = 0; i < p->request.case_count; i++) {
+        const uint32_t planned = tc_gate_count_planned(&p->request, i);
+        runs += planned;
+        runs_in[p->cases[i].world - tc_worlds] += planned;
+    }
+    printf("gate      %s: %u case%s, %u run%s", p->suite.name, p->request.case_count,
+           p->request.case_count == 1 ? "" : "s", runs, runs == 1 ? "" : "s");
+    for (size_t i = 0; i < TC_WORLD_COUNT; i++)
+        if (runs_in[i] > 0 && tc_worlds[i].has_virtual_time)
+            printf(" · %u %s, %u at a time", runs_in[i], tc_worlds[i].label, p->request.jobs);
+    for (size_t i = 0; i < TC_WORLD_COUNT; i++)
+        if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
+            printf(" · %u %s", runs_in[i], tc_worlds[i].label);
+    printf("%s%s\n", p->request.date ? " · date " : "", p->result.date);
+    for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {
+        if (tc_compare_is_exact(p->cases[i].world) || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
+            continue;
+        printf("warning   --baseline needs %d or more runs of a %s case: give the suite seeds = %d\n", BASELINE_SEEDS,
+               p->cases[i].world->label, BASELINE_SEEDS);
+        break;
+    }
+    fflush(stdout);
+}
+
+/* Prints the result, and writes its files. */
+static int report_gate(const struct tc_arguments *a, const struct tc_gate_result *r, struct tc_error *err)
+{
+    struct tc_buf text = {0};
+    struct tc_error unwritten = {0};
+    int status = tc_gate_write(r, a->values[TC_OPTION_JUNIT], err);
+    const int page = tc_gate_page(r, status < 0 ? &unwritten : err);
+    status = status < 0 ? status : page;
+    if (tc_arguments_has(a, TC_OPTION_VERBOSE))
+        tc_gate_terminal(r, tc_command_has_color(a), &text);
+    else
+        tc_gate_terminal_summary(r, tc_command_has_color(a), &text);
+    tc_screen_painted(tc_buf_get(&text));
+    tc_buf_free(&text);
+    if (page == 0)
+        printf("report    %s/report.html\n", r->dir);
+    tc_run_index(tc_arguments_text(a, TC_OPTION_OUT, "out"));
+    tc_ci_show_gate(r);
+    const int code = tc_gate_exit_code(r);
+    if (status < 0 && code != 0) /* a file that is missing must not hide the verdict */
+        fprintf(stderr, "turncoat: %s\n", err->text);
+    return status < 0 && code == 0 ? status : code;
+}
+
+/* Adds the cases of --against and --baseline. */
+static int add_comparisons(const struct tc_arguments *a, struct parts *p, const char *lua_dir, struct tc_error *err)
+{
+    struct tc_gate_request *request = &p->request;
+    uint64_t runs;
+    int status = tc_arguments_u64(a, TC_OPTION_RUNS, 0, &runs, err);
+    request->against = a->values[TC_OPTION_AGAINST];
+    request->baseline = a->values[TC_OPTION_BASELINE];
+    return status < 0 ? status : tc_gate_add_compared(request, lua_dir, runs, &p->cases, err);
+}
+
+static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    const char *lua_dir = tc_command_lua_dir(a);
+    struct tc_gate_request *request = &p->request;
+    *request = (struct tc_gate_request){.suite = &p->suite, .quarantine = &p->quarantine, .program = p->program};
+    int status = tc_suite_load(lua_dir, a->operands[0], &p->suite, err);
+    if (status == 0)
+        status = apply_suite_options(a, &p->suite, err);
+    if (status == 0)
+        status = read_gate_options(a, p, err);
+    if (status == 0 && p->suite.quarantine[0])
+        status = tc_quarantine_load(lua_dir, p->suite.quarantine, &p->quarantine, err);
+    if (status == 0)
+        status = tc_suite_cases(&p->suite, lua_dir, &p->cases, &request->case_count, err);
+    if (status == 0)
+        status = choose_date(a, p, err);
+    if (status == 0)
+        status = tc_command_program(p->program, err);
+    if (status == 0)
+        status = add_comparisons(a, p, lua_dir, err);
+    if (status < 0)
+        return status;
+    request->cases = p->cases;
+    snprintf(p->result.name, sizeof p->result.name, "%s", p->suite.name);
+    p->result.command = a->line;
+    if ((status = tc_gate_check(request, err)) < 0 || (status = make_gate_dir(request, &p->result, err)) < 0)
+        return status;
+    if (!tc_arguments_has(a, TC_OPTION_QUIET))
+        print_gate_head(p);
+    status = tc_gate(request, &p->result, err);
+    /* What has run is reported also if a later run could not be started. */
+    struct tc_error writing = {0};
+    const int reported = report_gate(a, &p->result, status < 0 ? &writing : err);
+    return status < 0 ? status : reported;
+}
+
+int tc_command_gate(const struct tc_arguments *a, struct tc_error *err)
+{
+    static struct parts parts;
+    if (a->operand_count != 1)
+        return tc_error_set(
+            err, TC_EUSAGE,
+            "'turncoat gate' needs one suite: a file, a directory of scenarios, or a name from 'turncoat "
+            "list suites'");
+    const int status = run_gate(a, &parts, err);
+    tc_gate_result_free(&parts.result);
+    free(parts.cases);
+    tc_suite_free(&parts.suite);
+    return status;
+}

@@ -1,0 +1,192 @@
+/* turncoat list: attacks, scenarios, suites, probes, protocols, models, families, oracles, bugs, strategies. */
+#include "command.h"
+
+#include "injectors/adversary/adversary.h"
+#include "lua/host/config/protocol_file.h"
+#include "lua/host/config/scenario.h"
+#include "oracles/facts/oracle.h"
+#include "proxy/commands/hunt/hunt.h"
+#include "proxy/protocol/protocol.h"
+#include "reference/replica/bugs.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define NAME_COLUMN 38 /* columns: the length of the longest name in the library */
+
+enum form { COUNT_ONLY, NAMES_ONLY, FULL };
+
+struct listing {
+    const char *lua_dir;
+    const char *tag;                    /* NULL: any */
+    const struct tc_protocol *protocol; /* NULL: any */
+    enum form form;
+    size_t count; /* of the entries of the present kind so far */
+};
+
+static void add_entry(void *self, const char *name, const char *summary)
+{
+    struct listing *list = self;
+    list->count++;
+    if (list->form == NAMES_ONLY)
+        printf("%s\n", name);
+    else if (list->form == FULL)
+        printf("  %-*s  %s\n", NAME_COLUMN, name, summary);
+}
+
+static void add_script(void *self, const struct tc_script_info *info)
+{
+    struct listing *list = self;
+    bool matches = !list->tag;
+    for (uint32_t i = 0; i < info->tag_count && !matches; i++)
+        matches = strcmp(info->tags[i], list->tag) == 0;
+    if (list->protocol && *info->protocol) /* a scenario has the protocol of its cluster */
+        matches = matches && strcmp(info->protocol, list->protocol->name) == 0;
+    else if (list->protocol)
+        matches = matches && !tc_protocol_lacks(list->protocol, info);
+    if (matches)
+        add_entry(list, info->name, info->summary);
+}
+
+static bool has_attacks(const char *lua_dir)
+{
+    char path[TC_PATH_MAX];
+    snprintf(path, sizeof path, "%s/attacks", lua_dir);
+    return access(path, R_OK) == 0;
+}
+
+static int list_scripts(struct listing *list, const char *kind, struct tc_error *err)
+{
+    int result = tc_script_each(list->lua_dir, kind, add_script, list);
+    if (result == TC_EIO && has_attacks(list->lua_dir))
+        result = 0; /* the library of an older version has fewer folders */
+    if (result < 0)
+        return tc_error_set(err, result == TC_EMEMORY ? result : TC_EUSAGE,
+                            "cannot read %s/%s; --lua-dir must be the directory of the library", list->lua_dir, kind);
+    if (list->count == 0 && list->form != COUNT_ONLY) {
+        fflush(stdout); /* so that the message follows its heading if both streams have the same target */
+        fprintf(stderr, "no match\n");
+    }
+    return 0;
+}
+
+static void list_protocols(struct listing *list)
+{
+    for (size_t i = 0; tc_protocols[i]; i++)
+        add_entry(list, tc_protocols[i]->name, tc_protocols[i]->summary);
+    tc_protocol_each(list->lua_dir, "protocols", add_entry, list);
+}
+
+static void list_models(struct listing *list)
+{
+    tc_protocol_each(list->lua_dir, "models", add_entry, list);
+}
+
+static void list_families(struct listing *list)
+{
+    tc_protocol_each(list->lua_dir, "families", add_entry, list);
+}
+
+static void list_oracles(struct listing *list)
+{
+    for (size_t i = 0; tc_oracle_classes[i]; i++)
+        add_entry(list, tc_oracle_classes[i]->name, tc_oracle_classes[i]->summary);
+}
+
+static void list_bugs(struct listing *list)
+{
+    const struct tc_bug_row *bugs[TC_BUGS_MAX];
+    const size_t count = tc_bug_list(bugs);
+    for (size_t i = 0; i < count; i++)
+        add_entry(list, bugs[i]->name, bugs[i]->summary);
+}
+
+static void list_strategies(struct listing *list)
+{
+    for (size_t i = 0; tc_adversaries[i]; i++)
+        add_entry(list, tc_adversaries[i]->name, tc_adversaries[i]->summary);
+    add_entry(list, tc_hunt_swarm.name, tc_hunt_swarm.summary);
+    add_entry(list, tc_hunt_operations.name, tc_hunt_operations.summary);
+}
+
+/* The kinds of entries, in the order of the list. */
+static const struct {
+    const char *name;
+    void (*list)(struct listing *list); /* NULL: a folder of scripts in the library */
+    const char *meaning;
+} kinds[] = {
+    {"attacks", NULL, "scripts that inject faults, such as silent-leader"},
+    {"scenarios", NULL, "attacks with a ready-made cluster and an expected outcome"},
+    {"suites", NULL, "lists of scenarios for 'turncoat gate'"},
+    {"probes", NULL, "sets of invalid messages that a replica must refuse"},
+    {"protocols", list_protocols, "protocols whose messages turncoat can already read"},
+    {"models", list_models, "protocols written in Lua, which run in the simulation"},
+    {"families", list_families, "further oracles for one class of protocols, such as dag"},
+    {"oracles", list_oracles, "checkers of one property each, such as agreement"},
+    {"bugs", list_bugs, "bugs that --bug switches on in turncoat's own replicas"},
+    {"strategies", list_strategies, "ways in which a hunt chooses its faults"},
+};
+
+#define KIND_COUNT (sizeof kinds / sizeof *kinds)
+
+static int list_kind(struct listing *list, size_t at, struct tc_error *err)
+{
+    list->count = 0;
+    if (!kinds[at].list)
+        return list_scripts(list, kinds[at].name, err);
+    kinds[at].list(list);
+    return 0;
+}
+
+static int print_overview(const char *lua_dir, struct tc_error *err)
+{
+    struct listing list = {.lua_dir = lua_dir, .form = COUNT_ONLY};
+    size_t counts[KIND_COUNT];
+    /* Backwards, because scenarios load models, whose bugs 'turncoat list bugs' does not show. */
+    for (size_t i = KIND_COUNT; i-- > 0;) {
+        const int result = list_kind(&list, i, err);
+        if (result < 0)
+            return result;
+        counts[i] = list.count;
+    }
+    for (size_t i = 0; i < KIND_COUNT; i++)
+        printf("%5zu %-11s %s\n", counts[i], kinds[i].name, kinds[i].meaning);
+    printf("\nturncoat list attacks                       lists one kind in full\n"
+           "turncoat list attacks --protocol mine.lua   lists the attacks that fit\n"
+           "turncoat help silent-leader                 explains one entry\n");
+    return 0;
+}
+
+int tc_command_list(const struct tc_arguments *a, struct tc_error *err)
+{
+    struct listing list = {.lua_dir = tc_command_lua_dir(a),
+                           .tag = a->values[TC_OPTION_TAG],
+                           .form = tc_arguments_has(a, TC_OPTION_NAMES) ? NAMES_ONLY : FULL};
+    const char *kind = a->operand_count > 0 ? a->operands[0] : NULL;
+    bool is_known = !kind;
+    int result = 0;
+    if (tc_arguments_has(a, TC_OPTION_PROTOCOL))
+        result = tc_protocol_named(list.lua_dir, a->values[TC_OPTION_PROTOCOL], &list.protocol, err);
+    if (result < 0)
+        return result;
+    if (!kind && !list.tag && !list.protocol && list.form == FULL)
+        return print_overview(list.lua_dir, err);
+    for (size_t i = 0; i < KIND_COUNT && result == 0; i++) {
+        if (kind && strcmp(kind, kinds[i].name) != 0)
+            continue;
+        is_known = true;
+        /* Only attacks have tags; only attacks and scenarios have a protocol. */
+        if (!kind && ((i >= 1 && list.tag) || (i >= 2 && list.protocol)))
+            continue;
+        if (!kind && list.form == FULL)
+            printf("%s%s\n", i > 0 ? "\n" : "", kinds[i].name);
+        result = list_kind(&list, i, err);
+    }
+    if (!is_known)
+        return tc_error_set(err, TC_EUSAGE,
+                            "'turncoat list' expects attacks, scenarios, suites, probes, protocols, models, families, "
+                            "oracles, bugs or strategies, found '%s'",
+                            kind);
+    return result;
+}

@@ -1,0 +1,320 @@
+/* turncoat probe: reads the cluster and the options, asks the questions, and prints and writes the result. */
+#define _GNU_SOURCE
+#include "proxy/commands/probe/probe.h"
+#include "command.h"
+#include "lua/host/config/compose_output.h"
+
+#include "proxy/base/net/loop.h"
+#include "proxy/base/virtual.h"
+#include "proxy/commands/gate/gate.h"
+#include "proxy/nodes/start/names.h"
+#include "proxy/protocol/registry/registry.h"
+#include "proxy/run/run.h"
+#include "reference/replica/replica.h"
+#include "reports/failure.h"
+#include "reports/out.h"
+#include "reports/record/recorder.h"
+#include "reports/screen.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define SCENARIO "correct" /* its cluster and load are used; the probes take the place of its attack and phases */
+#define DURING   "86400s"  /* the frame ends the attack */
+
+/* Everything that the command needs, too large for the stack. */
+struct parts {
+    struct tc_arguments arguments; /* as the runs get them */
+    struct tc_scenario scenario;
+    struct tc_probe_plan plan;
+    struct tc_probe_request request;
+    const struct tc_world *world;
+    uint64_t seed;
+    char scenario_name[TC_NAME_MAX], program[512], dir[512];
+    char before[24], seed_text[24], date[TC_VIRTUAL_DATE_SIZE], repeat_with[TC_SHELL_LINE_MAX];
+};
+
+/* The options that runs and the line that repeats a question get as they were given. */
+static const enum tc_option_id passed_options[] = {
+    TC_OPTION_CLUSTER, TC_OPTION_PROTOCOL, TC_OPTION_BUG,   TC_OPTION_REPLICAS,  TC_OPTION_CLIENTS, TC_OPTION_PROGRAM,
+    TC_OPTION_BEFORE,  TC_OPTION_AFTER,    TC_OPTION_WAIVE, TC_OPTION_INTERCEPT, TC_OPTION_POLL,    TC_OPTION_LUA_DIR};
+
+#define PASSED_COUNT (sizeof passed_options / sizeof *passed_options)
+
+/* A protocol that has a scenario of its own, as one without a simulated replica does, gets that scenario's cluster. */
+static int load_cluster(const char *lua_dir, struct parts *p, struct tc_error *err)
+{
+    const char *protocol = p->arguments.values[TC_OPTION_PROTOCOL];
+    struct tc_error ignored = {0};
+    int status = TC_ENOT_FOUND;
+    if (protocol && !tc_script_is_path(protocol) && !tc_arguments_has(&p->arguments, TC_OPTION_CLUSTER)) {
+        tc_scenario_name_on(protocol, SCENARIO, p->scenario_name);
+        status = tc_scenario_load(lua_dir, p->scenario_name, &p->scenario, &ignored);
+    }
+    if (status == 0) {
+        p->arguments.values[TC_OPTION_PROTOCOL] = NULL;
+    } else {
+        snprintf(p->scenario_name, sizeof p->scenario_name, SCENARIO);
+        status = tc_scenario_load(lua_dir, SCENARIO, &p->scenario, err);
+    }
+    return status < 0 ? status : tc_command_apply(&p->arguments, lua_dir, &p->scenario, err);
+}
+
+static int choose_world(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    struct tc_error why = {0};
+    const int status = tc_command_choose_world(a, &p->scenario.cluster, &p->world, &why, err);
+    if (status == 0 && why.code)
+        tc_probe_note(&p->plan.notes, "the questions were asked live, since virtual time is not available: %s",
+                      why.text);
+    return status;
+}
+
+static int choose_jobs(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    cpu_set_t allowed;
+    const int processors = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
+    uint64_t jobs = processors < TC_JOBS_MAX ? (uint64_t)processors : TC_JOBS_MAX;
+    const int status = tc_arguments_u64(a, TC_OPTION_JOBS, jobs, &jobs, err);
+    if (status == 0 && (jobs < 1 || jobs > TC_JOBS_MAX))
+        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_JOBS_MAX);
+    p->request.jobs = tc_command_can_run_twice(a, &p->scenario.cluster, p->world) ? (uint32_t)jobs : 1;
+    return status;
+}
+
+/* Adds an option to the command of the runs; a value of NULL: a flag. */
+static void add_run_option(struct parts *p, enum tc_option_id id, const char *value)
+{
+    static char names[TC_OPTION_COUNT][32];
+    struct tc_probe_request *request = &p->request;
+    assert(request->run_word_count + 2 <= TC_PROBE_WORDS_MAX);
+    snprintf(names[id], sizeof names[id], "--%s", tc_options[id].name);
+    request->run_words[request->run_word_count++] = names[id];
+    if (value)
+        request->run_words[request->run_word_count++] = value;
+}
+
+static void add_shared_option(struct parts *p, enum tc_option_id id, const char *value)
+{
+    add_run_option(p, id, value);
+    tc_shell_option(p->repeat_with, sizeof p->repeat_with, tc_options[id].name, value);
+}
+
+/* Writes the command of the runs, and the options of the line that repeats a question. */
+static int write_commands(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    const char *phase = p->world->has_processes ? "0.5s" : "0.1s";
+    const double before_s = (double)p->scenario.cluster.cluster.view_timeout_ns / 4e9;
+    snprintf(p->before, sizeof p->before, "%gs", before_s);
+    int64_t date_s = tc_virtual_default_date(time(NULL));
+    if (tc_arguments_has(a, TC_OPTION_DATE) && tc_virtual_parse_date(a->values[TC_OPTION_DATE], &date_s, err) < 0)
+        return TC_EUSAGE;
+    const bool wants_date = tc_arguments_has(a, TC_OPTION_DATE) && tc_arguments_has(a, TC_OPTION_WORLD);
+    if (!p->world->has_machines && (wants_date || tc_arguments_has(a, TC_OPTION_POLL)))
+        return tc_error_set(err, TC_EUSAGE, "--date and --poll expect --world virtual");
+    p->request.run_words[0] = "turncoat";
+    p->request.run_words[1] = "run";
+    p->request.run_words[2] = p->scenario_name;
+    p->request.run_word_count = 3;
+    add_run_option(p, TC_OPTION_DURING, DURING);
+    if (!tc_arguments_has(a, TC_OPTION_BEFORE))
+        add_run_option(p, TC_OPTION_BEFORE, before_s > 0.5 ? p->before : phase);
+    if (!tc_arguments_has(a, TC_OPTION_AFTER))
+        add_run_option(p, TC_OPTION_AFTER, phase);
+    add_run_option(p, TC_OPTION_MAX_WAIT, "0s");
+    for (size_t i = 0; i < PASSED_COUNT; i++) {
+        const enum tc_option_id id = passed_options[i];
+        const char *value = tc_options[id].argument ? a->values[id] : NULL;
+        if (tc_arguments_has(&p->arguments, id))
+            add_run_option(p, id, value);
+        if (tc_arguments_has(a, id))
+            tc_shell_option(p->repeat_with, sizeof p->repeat_with, tc_options[id].name, value);
+    }
+    add_shared_option(p, TC_OPTION_WORLD, p->world->name);
+    if (p->world->has_machines)
+        add_shared_option(p, TC_OPTION_DATE, tc_virtual_format_date(date_s, p->date));
+    snprintf(p->seed_text, sizeof p->seed_text, "0x%08" PRIx64, p->seed);
+    add_shared_option(p, TC_OPTION_SEED, p->seed_text);
+    return 0;
+}
+
+static int make_request(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    p->request =
+        (struct tc_probe_request){.program = p->program,
+                                  .dir = p->dir,
+                                  .repeat_with = p->repeat_with,
+                                  .waived = tc_arguments_text(a, TC_OPTION_WAIVE, ""),
+                                  .can_renew = tc_command_can_renew(a, &p->scenario.cluster),
+                                  .keeps_runs = tc_arguments_has(a, TC_OPTION_VERBOSE),
+                                  .shows_progress = isatty(STDOUT_FILENO) && !tc_arguments_has(a, TC_OPTION_QUIET)};
+    int status = tc_command_seed(a, &p->seed, err);
+    if (status == 0)
+        status = tc_command_program(p->program, err);
+    if (status == 0)
+        status = choose_world(a, p, err);
+    if (status == 0)
+        status = choose_jobs(a, p, err);
+    if (status < 0)
+        return status;
+    p->request.can_repeat = p->world->can_repeat && p->request.can_renew;
+    return write_commands(a, p, err);
+}
+
+static void describe_subject(const struct parts *p, struct tc_buf *out)
+{
+    const struct tc_cluster_spec *spec = &p->scenario.cluster;
+    const struct tc_registry_row *row = tc_registry_find(spec->protocol);
+    tc_buf_format(out, "%s, %u replicas (f=%u), ", spec->protocol, spec->cluster.n, spec->cluster.f);
+    if (!spec->start)
+        tc_buf_format(out, "%s %s", p->request.can_renew ? "started from" : "already running,", spec->path);
+    else
+        tc_buf_add(out, !row || !row->replica ? "set up by turncoat"
+                        : row->is_model       ? "a model"
+                                              : "turncoat's own reference replicas");
+    if (spec->bug[0])
+        tc_buf_format(out, " with the seeded bug %s", spec->bug);
+    if (spec->program[0])
+        tc_buf_format(out, ", program %s", spec->program);
+}
+
+/* The members of the result that are known before the first run. */
+static json_t *begin_result(const struct tc_arguments *a, const struct parts *p, const char *name)
+{
+    char started[32];
+    struct tm utc;
+    const time_t now = time(NULL);
+    struct tc_buf subject = {0};
+    json_t *result = json_object();
+    strftime(started, sizeof started, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
+    describe_subject(p, &subject);
+    const char *const texts[][2] = {{"version", TC_VERSION},
+                                    {"name", name},
+                                    {"protocol", p->scenario.cluster.protocol},
+                                    {"subject", tc_buf_get(&subject)},
+                                    {"assumed", tc_compose_join_notes(&p->scenario.cluster)},
+                                    {"bug", p->scenario.cluster.bug},
+                                    {"world", p->world->name},
+                                    {"seed", p->seed_text},
+                                    {"command", a->line},
+                                    {"started", started},
+                                    {"error", ""}};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        tc_json_set(result, texts[i][0], tc_json_text(texts[i][1]));
+    tc_json_set(result, "untested",
+                tc_gate_list_gaps(tc_protocol_find(p->scenario.cluster.protocol), &p->scenario.cluster));
+    tc_json_set(result, "format", json_integer(1));
+    json_t *names = tc_cluster_names(&p->scenario.cluster);
+    tc_names_store(result, names);
+    json_decref(names);
+    tc_buf_free(&subject);
+    return result;
+}
+
+static int make_probe_dir(const struct tc_arguments *a, struct parts *p, const char *name, struct tc_error *err)
+{
+    const char *given = a->values[TC_OPTION_RUN_DIR];
+    char runs[sizeof p->dir + 8];
+    if (!given)
+        return tc_recorder_directory(tc_arguments_text(a, TC_OPTION_OUT, "out"), name, p->seed, p->dir, err);
+    if ((size_t)snprintf(p->dir, sizeof p->dir, "%s", given) >= sizeof p->dir)
+        return tc_error_set(err, TC_EUSAGE, "%.100s…: the path is too long", given);
+    snprintf(runs, sizeof runs, "%s/runs", p->dir);
+    if (access(runs, F_OK) == 0) /* its entries would be taken for runs of this command, and deleted */
+        return tc_error_set(err, TC_EUSAGE, "--run-dir: %s exists already; choose another directory", runs);
+    return tc_out_path(p->dir, err);
+}
+
+/* Prints the result and writes its files. A file that is missing does not hide a finding. */
+static int report_probes(const struct tc_arguments *a, const struct parts *p, json_t *result, int ended,
+                         struct tc_error *err)
+{
+    struct tc_buf table = {0};
+    const int code = tc_probe_judge(result, ended);
+    const bool has_answers =
+        tc_probe_count(result, TC_ANSWER_NOT_ASKED) + tc_probe_count(result, TC_ANSWER_SKIPPED) < p->plan.item_count;
+    int status = tc_json_save(p->dir, "result.json", result, err);
+    if (status == 0)
+        status = tc_probe_render(result, p->dir, a->values[TC_OPTION_JUNIT], err);
+    if (tc_arguments_has(a, TC_OPTION_VERBOSE))
+        tc_probe_terminal(result, p->dir, tc_command_has_color(a), &table);
+    else
+        tc_probe_terminal_summary(result, tc_command_has_color(a), &table);
+    if (code > 3 && !has_answers)
+        tc_failure_print(tc_json_string(result, "error"));
+    else
+        tc_screen_painted(tc_buf_get(&table));
+    tc_buf_free(&table);
+    if (status == 0 && (code <= 3 || has_answers))
+        printf("report    %s/report.html\n", p->dir);
+    if (!tc_arguments_has(a, TC_OPTION_RUN_DIR)) { /* else a gate shows it */
+        tc_run_index(tc_arguments_text(a, TC_OPTION_OUT, "out"));
+        tc_probe_show_ci(result, p->dir);
+    }
+    if (status < 0 && code != 0)
+        tc_failure_print(err->text);
+    return status < 0 && code == 0 ? status : code;
+}
+
+static int ask_questions(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    char name[TC_NAME_MAX];
+    const uint64_t began_ns = tc_loop_clock_ns();
+    snprintf(name, sizeof name, "probe-%s", p->scenario.cluster.protocol);
+    int status = make_request(a, p, err);
+    if (status == 0)
+        status = make_probe_dir(a, p, name, err);
+    if (status < 0)
+        return status;
+    json_t *result = begin_result(a, p, name);
+    if (!tc_arguments_has(a, TC_OPTION_QUIET)) {
+        printf("cluster   %s\n", tc_json_string(result, "subject"));
+        tc_cluster_print_names(&p->scenario.cluster);
+        tc_compose_print_notes(&p->scenario.cluster);
+        printf("probe     %u question%s · %s, %u run%s at a time\nseed      %s\n", p->plan.item_count,
+               p->plan.item_count == 1 ? "" : "s", p->world->label, p->request.jobs, p->request.jobs == 1 ? "" : "s",
+               p->seed_text);
+    }
+    (void)fflush(stdout);
+    const int ended = tc_probe_ask(&p->request, &p->plan, result);
+    tc_json_set(result, "seconds", json_real((double)(tc_loop_clock_ns() - began_ns) / 1e9));
+    status = report_probes(a, p, result, ended, err);
+    json_decref(result);
+    return status;
+}
+
+static void print_questions(const struct tc_probe_plan *plan)
+{
+    int width = 0;
+    for (uint32_t i = 0; i < plan->item_count; i++)
+        if ((int)strlen(plan->items[i].question.name) > width)
+            width = (int)strlen(plan->items[i].question.name);
+    for (uint32_t i = 0; i < plan->item_count; i++) {
+        const struct tc_probe_item *item = &plan->items[i];
+        if (i == 0 || item->file != item[-1].file)
+            printf("%s\n", plan->files[item->file].name);
+        printf("  %-*s  %s\n", width, item->question.name, item->question.text);
+    }
+}
+
+int tc_command_probe(const struct tc_arguments *a, struct tc_error *err)
+{
+    static struct parts parts;
+    const char *lua_dir = tc_command_lua_dir(a);
+    parts.arguments = *a;
+    int status = load_cluster(lua_dir, &parts, err);
+    if (status == 0)
+        status = tc_probe_plan(lua_dir, &parts.scenario, a->operands, a->operand_count,
+                               tc_arguments_text(a, TC_OPTION_ASK, ""), &parts.plan, err);
+    if (status == 0 && tc_arguments_has(a, TC_OPTION_LIST))
+        print_questions(&parts.plan);
+    else if (status == 0)
+        status = ask_questions(a, &parts, err);
+    tc_probe_plan_free(&parts.plan);
+    return status;
+}

@@ -1,0 +1,396 @@
+/* turncoat replay and shrink: restore a run from its decisions file and repeat it. */
+#define _GNU_SOURCE
+#include "command.h"
+#include "proxy/commands/gate/prune.h"
+#include "proxy/commands/hunt/shrink.h"
+#include "proxy/run/repetition.h"
+#include "proxy/run/run.h"
+#include "reports/ci/ci.h"
+#include "reports/record/line.h"
+#include "sweep.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define CHANGED_MAX 320
+
+static int read_recording(const char *path, struct tc_decisions *out, struct tc_error *err)
+{
+    const int status = tc_decisions_read(path, out, err);
+    return status < 0 && access(path, F_OK) != 0 ? tc_gate_explain_pruned(path, status, err) : status;
+}
+
+/* Restores the options of the recorded run, as if `turncoat run` had received them. Values point into the header. */
+static int restore_options(const struct tc_decisions_header *h, const char *path, struct tc_arguments *out,
+                           struct tc_error *err)
+{
+    for (uint32_t i = 0; i < h->option_count; i++) {
+        const char *value = strchr(h->options[i], '=');
+        const size_t len = value ? (size_t)(value - h->options[i]) : 0;
+        int id = 0;
+        while (id < TC_OPTION_COUNT &&
+               (strlen(tc_options[id].name) != len || strncmp(tc_options[id].name, h->options[i], len) != 0))
+            id++;
+        if (!value || id == TC_OPTION_COUNT)
+            return tc_error_set(err, TC_EMALFORMED, "%s:1: expected options of 'turncoat run', found '%s'", path,
+                                h->options[i]);
+        if (id == TC_OPTION_SET && out->set_count < TC_OPTION_SETS_MAX)
+            out->sets[out->set_count++] = value + 1;
+        else if (id != TC_OPTION_ARG && id != TC_OPTION_THRESHOLD)
+            out->values[id] = value + 1;
+        else if (id == TC_OPTION_ARG && out->arg_count < TC_OPTION_ARGS_MAX)
+            out->args[out->arg_count++] = value + 1;
+        else if (id == TC_OPTION_THRESHOLD && out->threshold_count < TC_OPTION_THRESHOLDS_MAX && strchr(value + 1, '='))
+            out->thresholds[out->threshold_count++] = value + 1;
+    }
+    return 0;
+}
+
+/* The library given to this command; else the one given to the recorded run, if it still exists; else the default. */
+static const char *choose_library(const struct tc_arguments *a, const struct tc_arguments *then)
+{
+    const char *recorded = then->values[TC_OPTION_LUA_DIR];
+    char prelude[700];
+    snprintf(prelude, sizeof prelude, "%s/prelude.lua", recorded ? recorded : "");
+    const bool is_there = recorded && access(prelude, R_OK) == 0;
+    return is_there && !tc_arguments_has(a, TC_OPTION_LUA_DIR) ? recorded : tc_command_lua_dir(a);
+}
+
+/* Loads a scenario file by its recorded path and a scenario of the library by its name; if that is not found, the other
+ * way round. */
+static int load_recorded_scenario(const char *lua_dir, const struct tc_decisions_header *h, struct tc_scenario *out,
+                                  struct tc_error *err)
+{
+    struct tc_error other = {0};
+    const bool is_file = tc_script_is_path(h->scenario);
+    int status = tc_scenario_load(lua_dir, is_file ? h->path : h->scenario, out, err);
+    if (status == TC_ENOT_FOUND && tc_scenario_load(lua_dir, is_file ? h->scenario : h->path, out, &other) == 0)
+        status = 0;
+    if (status == 0)
+        tc_scenario_choose(out, h->protocol); /* if it cannot, check_recorded_scenario reports it */
+    return status;
+}
+
+/* TC_EUSAGE if the scenario has another protocol now, because the decisions name messages of the recorded one. If the
+ * scenario or its attack has changed, the decisions may still match their messages; `changed` is then a clause for the
+ * error in case they do not, otherwise "". */
+static int check_recorded_scenario(const char *lua_dir, const char *path, const struct tc_decisions_header *h,
+                                   const struct tc_scenario *scenario, char changed[static CHANGED_MAX],
+                                   struct tc_error *err)
+{
+    uint64_t content;
+    changed[0] = '\0';
+    if (strcmp(h->protocol, scenario->cluster.protocol) != 0)
+        return tc_error_set(err, TC_EUSAGE, "%s: recorded with protocol %s, but scenario %s now has protocol %s", path,
+                            h->protocol, scenario->path, scenario->cluster.protocol);
+    const int status = tc_run_content(scenario, lua_dir, &content, err);
+    if (status == 0 && content != h->content)
+        snprintf(changed, CHANGED_MAX, "; scenario %.200s or its attack was changed after the recording",
+                 scenario->path);
+    return status;
+}
+
+/* Restores the scenario of a decisions file, and a request that repeats the run. `a` belongs to the command that reads
+ * the file. TC_EUSAGE: recorded by another version or with another protocol; errors of tc_scenario_load,
+ * tc_command_apply and tc_command_request. */
+static int restore_request(const struct tc_arguments *a, const char *path, const struct tc_decisions *decisions,
+                           struct tc_scenario *scenario, struct tc_run_request *request,
+                           char changed[static CHANGED_MAX], struct tc_error *err)
+{
+    static struct tc_arguments then;
+    const struct tc_decisions_header *h = &decisions->header;
+    memset(&then, 0, sizeof then);
+    then.command = TC_COMMAND_RUN;
+    if (strcmp(h->version, TC_VERSION) != 0)
+        return tc_error_set(err, TC_EUSAGE, "%s: recorded by turncoat %s; only that version can repeat it, this is %s",
+                            path, h->version, TC_VERSION);
+    int status = restore_options(h, path, &then, err);
+    const char *lua_dir = choose_library(a, &then);
+    if (status == 0)
+        status = tc_command_set(&then, err);
+    if (status == 0)
+        status = load_recorded_scenario(lua_dir, h, scenario, err);
+    scenario->has_fixed_phases |= !h->has_fitted_phases;
+    if (status == 0)
+        status = tc_command_apply(&then, lua_dir, scenario, err);
+    if (status == 0 && *h->bug)
+        snprintf(scenario->cluster.bug, sizeof scenario->cluster.bug, "%s", h->bug);
+    if (status == 0)
+        status = check_recorded_scenario(lua_dir, path, h, scenario, changed, err);
+    if (status == 0)
+        status = tc_command_request(a, scenario, request, err);
+    if (status < 0)
+        return status;
+    request->lua_dir = lua_dir;
+    if (!tc_arguments_has(a, TC_OPTION_WORLD))
+        request->world = tc_world_of(h->world);
+    request->ed25519 = strcmp(h->signatures, "ed25519") == 0;
+    request->seed = h->seed;
+    request->verify_all |= tc_arguments_has(&then, TC_OPTION_VERIFY_ALL);
+    request->is_repetition = true;
+    request->header = h;
+    request->replay = &decisions->tape;
+    request->lengths = &decisions->end;
+    request->has_claims = h->has_claims;
+    if (decisions->end.virtual_record && !tc_arguments_has(a, TC_OPTION_PROGRAM)) /* another one may need more */
+        request->variables = decisions->end.virtual_record->variables;
+    /* Another build may send other values, for which only the script itself can sign. */
+    if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy)
+        request->replay = NULL;
+    return tc_command_apply_virtual(&then, request, err);
+}
+
+/* ---- comparing the two runs ---- */
+
+static FILE *open_observations(const char *path, bool directory)
+{
+    char name[1200];
+    const char *slash = strrchr(path, '/');
+    const int len = directory ? (int)strlen(path) : slash ? (int)(slash - path) : 0;
+    snprintf(name, sizeof name, "%.*s%sobservations.jsonl", len, path, len ? "/" : "");
+    return fopen(name, "re");
+}
+
+/* The length of a line up to its closing brace, without the members that a recording does not repeat. */
+static size_t measure_hashed(const char *line)
+{
+    const char *end = strstr(line, TC_RECORD_UNHASHED);
+    if (!end)
+        end = strrchr(line, '}');
+    return end ? (size_t)(end - line) : strlen(line);
+}
+
+static bool has_same_lines(FILE *then, FILE *now)
+{
+    char *a = NULL, *b = NULL;
+    size_t a_size = 0, b_size = 0;
+    bool is_same = true;
+    while (is_same && getline(&a, &a_size, then) > 0) {
+        const size_t len = measure_hashed(a);
+        is_same = getline(&b, &b_size, now) > 0 && measure_hashed(b) == len && memcmp(a, b, len) == 0;
+    }
+    free(a);
+    free(b);
+    return is_same && getc(now) == EOF;
+}
+
+/* Compares observations.jsonl of both runs. 1: equal; 0: different; -1: one of the files does not exist. */
+static int compare_observations(const char *decisions, const char *dir)
+{
+    FILE *then = open_observations(decisions, false), *now = open_observations(dir, true);
+    const int equal = then && now ? has_same_lines(then, now) : -1;
+    if (then)
+        fclose(then);
+    if (now)
+        fclose(now);
+    return equal;
+}
+
+static int check_repetition(const char *path, const struct tc_decisions *recorded, const struct tc_run_result *result,
+                            const char *changed, struct tc_error *err)
+{
+    const struct tc_decisions_end *then = &recorded->end, *now = &result->end;
+    const int observations = compare_observations(path, result->dir);
+    if (then->hash != now->hash || strcmp(then->verdict, now->verdict) != 0 || observations == 0)
+        return tc_error_set(err, TC_EINTERNAL,
+                            "%s: the run did not repeat: recorded %s, hash %016" PRIx64 "; now %s, hash %016" PRIx64
+                            "%s%s",
+                            path, then->verdict, then->hash, now->verdict, now->hash,
+                            observations == 0 ? "; observations.jsonl differs" : "", changed);
+    printf("repeated  to the byte: %" PRIu64 " faults, hash %016" PRIx64 "%s, %s%s%s as recorded\n", now->decisions,
+           now->hash, observations == 1 ? ", observations.jsonl equal" : "", now->verdict, *now->oracle ? " " : "",
+           now->oracle);
+    return 0;
+}
+
+/* Prints how a replay in virtual time compares, and returns the exit code. A pass of the same programs that did not
+ * repeat a failed run shows no fix. */
+static int explain_repetition(const struct tc_arguments *a, const struct tc_decisions *recorded,
+                              const struct tc_run_result *result, const char *changed)
+{
+    char dir[1100];
+    const char *path = a->operands[0], *slash = strrchr(path, '/');
+    struct tc_buf text = {0};
+    snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
+    const struct tc_repetition repetition = {&recorded->end, &result->end, dir, result->dir, *changed != '\0'};
+    const bool is_unexplained = tc_repetition_explain(&repetition, &text) == TC_REPETITION_DIFFERENT &&
+                                result->exit_code == 0 && recorded->end.exit_code != 0;
+    printf("%s%s", tc_buf_get(&text),
+           is_unexplained ? "          the programs are the same, so this pass shows no fix\n" : "");
+    tc_buf_free(&text);
+    return is_unexplained ? 3 : result->exit_code;
+}
+
+/* Puts --program among the recorded options, where it replaces an earlier one. TC_EUSAGE. */
+static int replace_program(const struct tc_arguments *a, struct tc_decisions_header *h, struct tc_error *err)
+{
+    const char *program = a->values[TC_OPTION_PROGRAM], *world = tc_arguments_text(a, TC_OPTION_WORLD, h->world);
+    char path[PATH_MAX];
+    uint32_t at = 0;
+    if (!program)
+        return 0;
+    if (!tc_world_of(world)->has_processes)
+        return tc_error_set(err, TC_EUSAGE, "--program expects real processes: the simulation has its own replicas");
+    while (at < h->option_count && strncmp(h->options[at], "program=", strlen("program=")) != 0)
+        at++;
+    if (at == TC_DECISIONS_OPTIONS_MAX ||
+        snprintf(h->options[at], sizeof h->options[at], "program=%s", realpath(program, path) ? path : program) >=
+            (int)sizeof h->options[at])
+        return tc_error_set(err, TC_EUSAGE, "--program %s: the path is too long", program);
+    h->option_count += at == h->option_count;
+    return 0;
+}
+
+int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
+{
+    static struct tc_scenario scenario;
+    static struct tc_decisions decisions;
+    static char repeat[TC_SHELL_LINE_MAX];
+    char changed[CHANGED_MAX];
+    struct tc_run_request request;
+    struct tc_run_result result;
+    if (a->operand_count != 1)
+        return tc_error_set(err, TC_EUSAGE,
+                            "'turncoat replay' needs one file: decisions.jsonl of a simulated or virtual run, or "
+                            "shrunk.jsonl of a hunt");
+    const char *path = a->operands[0];
+    int status = read_recording(path, &decisions, err);
+    if (status == 0)
+        status = replace_program(a, &decisions.header, err);
+    if (status == 0)
+        status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
+    if (status == 0) {
+        tc_shell_line(repeat, sizeof repeat, "replay", path);
+        if (!tc_run_is_in_recorded_world(&request))
+            tc_shell_option(repeat, sizeof repeat, "world", request.world->name);
+        if (tc_arguments_has(a, TC_OPTION_PROGRAM))
+            tc_shell_option(repeat, sizeof repeat, "program", a->values[TC_OPTION_PROGRAM]);
+        request.repeat = repeat;
+        status = tc_run(&request, &result, err);
+    }
+    if (status == 0)
+        tc_ci_show_run("replay", path, result.dir);
+    const bool is_compared =
+        status == 0 && tc_run_is_in_recorded_world(&request) && !decisions.cut && result.exit_code != 130;
+    if (is_compared && decisions.end.virtual_record && result.end.virtual_record)
+        result.exit_code = explain_repetition(a, &decisions, &result, changed);
+    else if (is_compared)
+        status = check_repetition(path, &decisions, &result, changed, err);
+    else if (status == 0 && !request.replay)
+        printf("replayed  the attack with the recorded seed%s\n",
+               decisions.cut ? "; the recording is incomplete, so nothing is compared" : "");
+    else if (status == 0)
+        printf("replayed  %u of %u faults matched the message that they name%s\n", result.replay_matched,
+               result.replay_wanted, decisions.cut ? "; the recording is incomplete, so a pass proves nothing" : "");
+    tc_decisions_free(&decisions);
+    return status < 0 ? status : decisions.cut && result.exit_code == 0 ? 3 : result.exit_code;
+}
+
+/* ---- shrink ---- */
+
+static int shrink_simulated_run(const struct tc_decisions *decisions, const struct tc_run_request *request,
+                                struct tc_hunt_shrunk *out, struct tc_error *err)
+{
+    static struct tc_scenario lengthened;
+    struct tc_trial *trial;
+    lengthened = *request->scenario;
+    for (int phase = 0; phase < TC_RUN_PHASE_COUNT; phase++)
+        lengthened.phase_ns[phase] += decisions->end.added_ns[phase];
+    const struct tc_trial_setup setup = {.scenario = &lengthened,
+                                         .has_claims = decisions->header.has_claims,
+                                         .is_bound_exact = decisions->header.is_bound_exact,
+                                         .lua_dir = request->lua_dir,
+                                         .strategy = tc_adversary_find(decisions->header.strategy),
+                                         .limits = decisions->header.limits,
+                                         .decisions_max = decisions->header.decisions_max,
+                                         .ed25519 = request->ed25519};
+    int status = tc_trial_new(&setup, &trial, err);
+    if (status == 0)
+        status = tc_hunt_shrink(trial, decisions->header.seed, decisions->header.index, &decisions->tape,
+                                request->scenario, "", "", out, err);
+    tc_trial_free(trial);
+    return status;
+}
+
+/* Makes the request follow the recorded decisions. */
+static int shrink_virtual_run(struct tc_decisions *decisions, struct tc_run_request *request,
+                              struct tc_hunt_shrunk *out, struct tc_error *err)
+{
+    struct tc_outcome_finding finding = {0};
+    snprintf(decisions->header.strategy, sizeof decisions->header.strategy, TC_HUNT_RECORDED);
+    request->replay = &decisions->tape;
+    return tc_hunt_shrink_recording(request, &finding, NULL, out, err);
+}
+
+/* The path of shrunk.jsonl in the folder of `path`. */
+static void make_shrunk_path(const char *path, char *out, size_t size)
+{
+    const char *slash = strrchr(path, '/');
+    snprintf(out, size, "%.*sshrunk.jsonl", slash ? (int)(slash - path) + 1 : 0, path);
+}
+
+/* Repeats the shrunk run with a run directory, which contains its report, and copies its decisions to shrunk.jsonl. */
+static int store_smallest_run(const char *path, struct tc_run_request *request, const struct tc_decisions *decisions,
+                              const struct tc_hunt_shrunk *shrunk, struct tc_run_result *result, struct tc_error *err)
+{
+    static char to[1100], from[700], repeat[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX], note[600];
+    make_shrunk_path(path, to, sizeof to);
+    if (strcmp(to, path) == 0)
+        return tc_error_set(err, TC_EUSAGE, "%s: the result would overwrite this file; rename it first", path);
+    tc_shell_line(repeat, sizeof repeat, "replay", to);
+    tc_shell_line(whole, sizeof whole, "replay", path);
+    if (shrunk->result.kept == 0)
+        snprintf(note, sizeof note, "shrunk from %u faults to 0: no fault is needed, it also occurs without one",
+                 decisions->tape.choice_count);
+    else
+        snprintf(
+            note, sizeof note, "shrunk from %u faults to %u%s%s%s; %s", decisions->tape.choice_count,
+            shrunk->result.kept, shrunk->result.minimal ? "" : " (perhaps not minimal: the limit of runs was reached)",
+            shrunk->first_bad[0] ? "; first fault kept " : "", shrunk->first_bad, tc_hunt_cause_name(shrunk->cause));
+    request->left_out = shrunk->left_out;
+    request->repeat = repeat;
+    request->repeats[0] = whole;
+    request->notes[0] = note;
+    printf("shrunk    from %u faults to %u in %u run%s%s: %s\n", decisions->tape.choice_count, shrunk->result.kept,
+           shrunk->result.tried, shrunk->result.tried == 1 ? "" : "s",
+           shrunk->result.minimal ? "" : " (perhaps not minimal)", to);
+    (void)fflush(stdout);
+    int status = tc_run(request, result, err);
+    snprintf(from, sizeof from, "%s/decisions.jsonl", result->dir);
+    if (status == 0)
+        status = tc_hunt_copy(from, to, err);
+    return status;
+}
+
+int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
+{
+    static struct tc_scenario scenario;
+    static struct tc_decisions decisions;
+    struct tc_run_request request;
+    struct tc_run_result result = {0};
+    struct tc_hunt_shrunk shrunk = {0};
+    char changed[CHANGED_MAX];
+    if (a->operand_count != 1)
+        return tc_error_set(
+            err, TC_EUSAGE,
+            "'turncoat shrink' needs one file: decisions.jsonl of a simulated or virtual run that was violated");
+    const char *path = a->operands[0];
+    int status = read_recording(path, &decisions, err);
+    if (status == 0)
+        status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
+    if (status == 0)
+        status = request.world->has_processes ? shrink_virtual_run(&decisions, &request, &shrunk, err)
+                                              : shrink_simulated_run(&decisions, &request, &shrunk, err);
+    if (status == 0 && !shrunk.fails)
+        status = tc_error_set(err, TC_EUSAGE, "%s: expected a run with a violation, found none (%s%s)", path,
+                              decisions.cut ? "the run was killed" : decisions.end.verdict, changed);
+    if (status == 0)
+        status = store_smallest_run(path, &request, &decisions, &shrunk, &result, err);
+    free(shrunk.left_out);
+    tc_decisions_free(&decisions);
+    return status < 0 ? status : result.exit_code;
+}

@@ -1,0 +1,57 @@
+/* The world of the commands that make many runs, each with a fresh cluster. */
+#include "command.h"
+
+#include "lua/host/config/scenario.h"
+#include "proxy/base/worlds.h"
+#include "proxy/worlds/virtual/warp.h"
+#include "reference/replica/replica.h"
+
+#include <time.h>
+
+bool tc_command_can_renew(const struct tc_arguments *a, const struct tc_cluster_spec *cluster)
+{
+    return (cluster->start || cluster->commands) && !tc_arguments_has(a, TC_OPTION_INTERCEPT);
+}
+
+static int do_nothing(void *self, struct tc_error *err)
+{
+    return 0;
+}
+
+static bool has_virtual_time(struct tc_error *why)
+{
+    char unused = 0;
+    const struct tc_warp_config config = {.date_s = tc_virtual_default_date(time(NULL)),
+                                          .host = do_nothing,
+                                          .result = &unused,
+                                          .result_size = sizeof unused};
+    return tc_warp_run(&config, why) == 0;
+}
+
+int tc_command_choose_world(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
+                            const struct tc_world **world, struct tc_error *why, struct tc_error *err)
+{
+    if (tc_arguments_has(a, TC_OPTION_WORLD))
+        return tc_world_parse(a->values[TC_OPTION_WORLD], world, err) < 0 ? TC_EUSAGE : 0;
+    if (cluster->start && tc_replica_find(cluster->protocol) && !tc_arguments_has(a, TC_OPTION_PROGRAM))
+        *world = TC_WORLD(sim);
+    else if (tc_command_can_renew(a, cluster) && has_virtual_time(why))
+        *world = TC_WORLD(virtual);
+    else
+        *world = TC_WORLD(live);
+    return why->code == TC_EINTERRUPTED ? tc_error_set(err, why->code, "interrupted") : 0;
+}
+
+bool tc_command_can_run_twice(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
+                              const struct tc_world *world)
+{
+    if (!world->has_processes)
+        return true;
+    if (!tc_command_can_renew(a, cluster) || cluster->data_dir[0] ||
+        (cluster->commands && cluster->network != TC_NETWORK_LAB))
+        return false;
+    for (uint32_t i = 0; cluster->start && !world->has_virtual_time && i < cluster->cluster.n; i++)
+        if (cluster->nodes[i].address[0] || cluster->nodes[i].listen[0])
+            return false;
+    return true;
+}

@@ -1,0 +1,10 @@
+/* What a process's command line, open files and configuration say of its protocol. */
+#ifndef TC_RECOGNISE_H
+#define TC_RECOGNISE_H
+
+#include "proxy/nodes/driver/inspect.h"
+
+/* `arguments`: as of tc_process_arguments. */
+void tc_recognise(pid_t pid, const char *arguments, size_t len, struct tc_program *program);
+
+#endif

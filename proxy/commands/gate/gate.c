@@ -1,0 +1,279 @@
+/* Makes the runs of a gate: those in virtual time in parallel, live ones alone, those that missed their premise again,
+ * until the time is over. */
+#define _GNU_SOURCE
+#include "gate.h"
+
+#include "compare.h"
+#include "prune.h"
+
+#include "proxy/base/net/loop.h"
+#include "reports/json.h"
+#include "reports/out.h"
+#include "reports/page/html_links.h"
+#include "reports/record/recorder.h"
+#include "reports/screen.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SECOND_NS   UINT64_C(1000000000)
+#define PROGRESS_NS (SECOND_NS / 4)
+#define LOG_NS      (60 * SECOND_NS) /* between two lines of progress in a log */
+#define SEED_STEP   1000             /* from a run to its repetition: more than a case has seeds */
+
+struct gate {
+    const struct tc_gate_request *request;
+    struct tc_gate_result *result;
+    struct tc_jobs *pool;
+    bool is_exclusive; /* a run takes place with which nothing else may run */
+    uint32_t next;     /* the first run that has not begun */
+    uint64_t began_ns;
+    uint64_t logged_ns; /* last line of progress */
+    bool is_stopped;    /* all runs were interrupted */
+};
+
+/* ---- starting ---- */
+
+static bool needs_machine(const struct gate *g, uint32_t run)
+{
+    return g->result->cases[g->result->runs[run].at].is_exclusive;
+}
+
+/* The job for the next run; NULL: none can start now. */
+static struct tc_gate_job *take_job(const struct gate *g)
+{
+    if (g->next == g->result->run_count || g->is_exclusive)
+        return NULL;
+    return tc_jobs_take(g->pool, needs_machine(g, g->next) ? 1 : g->request->jobs);
+}
+
+static int start_runs(struct gate *g, struct tc_error *err)
+{
+    for (struct tc_gate_job *job = take_job(g); job; job = take_job(g)) {
+        struct tc_gate_run *run = &g->result->runs[g->next];
+        const struct tc_suite_case *what = &g->request->cases[run->at];
+        int status = tc_recorder_directory(g->request->out_dir, what->run_name, run->seed, job->dir, err);
+        if (status == 0)
+            status = tc_html_mark_gate(job->dir, g->result->dir, err);
+        if (status == 0)
+            status = tc_gate_start(g->request, run, g->pool, job, err);
+        if (status < 0)
+            return status;
+        tc_gate_set_text(&run->dir, job->dir);
+        g->is_exclusive = needs_machine(g, g->next);
+        job->run = g->next++;
+    }
+    return 0;
+}
+
+/* ---- ending ---- */
+
+/* Plans a run that missed its premise again. The simulation would repeat it to the byte, so it gets another seed. */
+static int repeat_run(struct gate *g, uint32_t at, struct tc_error *err)
+{
+    const struct tc_gate_run old = g->result->runs[at];
+    if (old.verdict != TC_GATE_INCONCLUSIVE || !old.can_repeat || old.attempt == g->request->suite->repeats ||
+        g->is_stopped)
+        return 0;
+    struct tc_gate_run *run = tc_gate_add_run(g->result);
+    if (!run)
+        return tc_error_set(err, TC_EMEMORY, "out of memory");
+    run->at = old.at;
+    run->attempt = old.attempt + 1;
+    run->seed = old.seed + SEED_STEP;
+    g->result->runs[at].is_repeated = true;
+    return 0;
+}
+
+/* Replicas that check signatures ignore the lies of a description without `sign`, with every seed. */
+static void excuse_unsigned(const struct gate *g, struct tc_gate_run *run)
+{
+    struct tc_gate_case *c = &g->result->cases[run->at];
+    if (!c->may_need_sign || run->verdict != TC_GATE_INCONCLUSIVE || !run->can_repeat ||
+        run->attempt < g->request->suite->repeats)
+        return;
+    run->verdict = TC_GATE_UNTESTED;
+    snprintf(c->need, sizeof c->need, "the replicas ignored its lies, and the protocol file has no `sign`");
+}
+
+/* Why the run found that its attack does not apply to the cluster; NULL: it did not. A claim that the user requires
+ * does not count. */
+static const char *find_inapplicable(const struct tc_gate_run *run, const char *required)
+{
+    for (size_t i = 0; run->verdict == TC_GATE_INCONCLUSIVE && i < json_array_size(run->claims); i++) {
+        const json_t *claim = json_array_get(run->claims, i);
+        const char *name = tc_json_string(claim, "name");
+        if (strcmp(tc_json_string(claim, "outcome"), "open") == 0 && !strstr(required, name) &&
+            (strcmp(name, "applicable") == 0 || strcmp(tc_json_string(claim, "cause"), "not-applicable") == 0))
+            return tc_json_string(claim, "text");
+    }
+    return NULL;
+}
+
+static void excuse_unfit(const struct gate *g, const char *dir, struct tc_gate_run *run)
+{
+    struct tc_gate_case *c = &g->result->cases[run->at];
+    struct tc_buf why = {0};
+    const char *found = find_inapplicable(run, g->request->cases[run->at].entry->require);
+    if (g->request->suite->is_partial &&
+        (found || tc_out_read(dir, TC_HTML_UNFIT_FILE, TC_ERROR_TEXT_MAX, &why, NULL) == 0)) {
+        run->verdict = TC_GATE_UNTESTED;
+        snprintf(c->need, sizeof c->need, "%s", found ? found : tc_buf_get(&why));
+    }
+    tc_buf_free(&why);
+}
+
+static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_error *err)
+{
+    const struct tc_gate_job *job = end->job;
+    struct tc_gate_run *run = &g->result->runs[job->run];
+    run->seconds = (double)end->took_ns / 1e9;
+    run->exit_code = end->exit_code;
+    g->is_exclusive = false;
+    tc_gate_read_outcome(g->request, tc_gate_last_line(end), g->result, job->run);
+    /* An interrupt that came from this gate says nothing about the run. */
+    if (g->is_stopped && run->verdict == TC_GATE_ERROR)
+        run->verdict = TC_GATE_NOT_RUN;
+    if (run->is_other && run->dir) /* only its times count; it may lack any, which is said */
+        run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
+    excuse_unsigned(g, run);
+    excuse_unfit(g, job->dir, run);
+    return repeat_run(g, job->run, err);
+}
+
+/* Interrupts all runs. They write their reports, and stop the clusters that they started. */
+static void stop_runs(struct gate *g)
+{
+    tc_jobs_stop(g->pool);
+    g->is_stopped = true;
+}
+
+/* ---- the loop ---- */
+
+/* A log shows nothing for minutes otherwise, and some CI services end such a job. */
+static void show_progress(struct gate *g)
+{
+    char line[160];
+    uint32_t failed = 0;
+    const uint64_t now_ns = tc_loop_clock_ns();
+    if (g->request->quiet || (!g->request->terminal && now_ns - g->logged_ns < LOG_NS))
+        return;
+    for (uint32_t i = 0; i < g->next; i++)
+        failed += g->result->runs[i].exit_code >= 0 && !g->result->runs[i].is_repeated &&
+                  tc_gate_fails(g->result->runs[i].verdict);
+    snprintf(line, sizeof line, "%u of %u runs have ended, %u failed · %.0f s", g->next - tc_jobs_busy(g->pool),
+             g->result->run_count, failed, (double)(now_ns - g->began_ns) / 1e9);
+    g->logged_ns = now_ns;
+    if (g->request->terminal) {
+        tc_screen_progress(line);
+    } else {
+        printf("          %s\n", line);
+        fflush(stdout);
+    }
+}
+
+/* What is left of the budget; TC_NEVER_NS: there is none to watch. */
+static uint64_t find_budget_left_ns(const struct gate *g)
+{
+    const uint64_t spent_ns = tc_loop_clock_ns() - g->began_ns;
+    if (g->request->budget_ns == 0 || g->is_stopped)
+        return TC_NEVER_NS;
+    return spent_ns < g->request->budget_ns ? g->request->budget_ns - spent_ns : 0;
+}
+
+/* The time until the next line of progress; TC_NEVER_NS: none is shown. */
+static uint64_t find_progress_wait_ns(const struct gate *g)
+{
+    const uint64_t period_ns = g->request->terminal ? PROGRESS_NS : LOG_NS;
+    const uint64_t silent_ns = tc_loop_clock_ns() - g->logged_ns;
+    if (g->request->quiet)
+        return TC_NEVER_NS;
+    return silent_ns < period_ns ? period_ns - silent_ns : 0;
+}
+
+static void note_interrupt(struct gate *g)
+{
+    g->result->interrupted = true;
+    g->is_stopped = true;
+    snprintf(g->result->missing, sizeof g->result->missing, "the gate was interrupted");
+}
+
+/* Waits for the end of a run, an interrupt, the end of the budget, or the next line of progress. */
+static int await_run(struct gate *g, struct tc_error *err)
+{
+    struct tc_jobs_end end;
+    const uint64_t budget_ns = find_budget_left_ns(g);
+    const uint64_t progress_ns = find_progress_wait_ns(g);
+    const bool has_ended = tc_jobs_wait(g->pool, budget_ns < progress_ns ? budget_ns : progress_ns, &end);
+    if (tc_jobs_is_interrupted(g->pool))
+        note_interrupt(g);
+    if (find_budget_left_ns(g) == 0) {
+        snprintf(g->result->missing, sizeof g->result->missing, "the budget of %.0f s was over",
+                 (double)g->request->budget_ns / 1e9);
+        stop_runs(g);
+    }
+    return has_ended ? end_run(g, &end, err) : 0;
+}
+
+static int make_runs(struct gate *g, struct tc_error *err)
+{
+    const struct tc_jobs_options options = {.job_size = sizeof(struct tc_gate_job)};
+    int status = tc_jobs_open(&options, &g->pool, err);
+    if (status < 0)
+        return status;
+    status = start_runs(g, err);
+    while (status == 0 && tc_jobs_busy(g->pool) > 0) {
+        show_progress(g);
+        status = await_run(g, err);
+        if (status == 0)
+            status = start_runs(g, err);
+    }
+    stop_runs(g); /* runs are left only after an error */
+    while (tc_jobs_busy(g->pool) > 0) {
+        show_progress(g);
+        (void)await_run(g, NULL);
+    }
+    if (tc_jobs_close(g->pool))
+        note_interrupt(g);
+    return status;
+}
+
+/* Says of each run that did not end why. */
+static void explain_missing(struct tc_gate_result *r)
+{
+    for (uint32_t i = 0; i < r->run_count; i++)
+        if (r->runs[i].verdict == TC_GATE_NOT_RUN)
+            tc_gate_set_text(&r->runs[i].text, r->missing);
+}
+
+/* Comparisons that were not made are no passes. */
+static void report_uncompared(const struct tc_gate_request *request, struct tc_gate_result *result, const char *why)
+{
+    const enum tc_gate_verdict verdict = result->interrupted ? TC_GATE_NOT_RUN : TC_GATE_ERROR;
+    for (uint32_t i = request->first_compared; i < result->case_count; i++)
+        (void)tc_gate_add_finding(result, i, verdict, NULL, why, NULL, NULL);
+}
+
+int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err)
+{
+    struct gate gate = {.request = request, .result = result, .began_ns = tc_loop_clock_ns()};
+    gate.logged_ns = gate.began_ns;
+    int status = tc_gate_plan(request, result, err);
+    if (status < 0)
+        return status;
+    status = make_runs(&gate, err);
+    tc_screen_progress("");
+    if (status < 0)
+        snprintf(result->missing, sizeof result->missing, "a run could not be started");
+    explain_missing(result);
+    if (status < 0 || result->interrupted)
+        report_uncompared(request, result, result->missing);
+    else if ((status = tc_gate_compare(request, result, err)) < 0)
+        report_uncompared(request, result, err->text);
+    result->seconds = (double)(tc_loop_clock_ns() - gate.began_ns) / 1e9;
+    tc_gate_judge(result);
+    tc_gate_note_quarantine(request, result);
+    if (!request->keeps_files)
+        tc_gate_prune(request, result);
+    return status;
+}

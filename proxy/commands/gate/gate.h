@@ -1,0 +1,125 @@
+/* `turncoat gate`: makes the runs of a suite, each as a process `turncoat run …`, and collects their results. */
+#ifndef TC_GATE_H
+#define TC_GATE_H
+
+#include "lua/host/config/suite.h"
+#include "proxy/base/shell.h"
+#include "proxy/commands/jobs/pool.h"
+#include "reports/gate/gate.h"
+
+struct tc_metrics;
+
+struct tc_gate_request {
+    const struct tc_suite *suite;
+    const struct tc_suite_case *cases;
+    uint32_t case_count;
+    struct tc_quarantine *quarantine; /* its entries are marked as used */
+    const char *program, *out_dir;
+    const char *lua_dir; /* for --lua-dir of each run; NULL: not given */
+    const char *library; /* the directory that the runs use, given or not */
+    const char *bug;     /* for --bug of each run; NULL: none */
+    const char *date;    /* for --date of each run in a world that has_machines */
+    uint64_t first_seed; /* of the cases that do not list theirs */
+    uint64_t budget_ns;  /* 0: no limit */
+    uint32_t jobs;       /* runs in virtual time that take place at once */
+    bool keeps_files;    /* runs that pass keep all their files */
+    bool quiet;          /* show no progress */
+    bool terminal;       /* standard output is a terminal: progress is one line that changes */
+    /* Comparisons with another build: compare.h. */
+    const char *against;     /* its program; NULL: none */
+    const char *baseline;    /* a directory with its runs; NULL: none */
+    uint32_t first_compared; /* the cases from this one on only compare timings */
+    uint32_t runs_compared;  /* of each build in such a case */
+    uint32_t identical;      /* bit set of such cases, from the first: both programs are the same, so nothing runs */
+};
+
+/* Checks thresholds and quarantine, so that a mistake ends the gate before its first run. TC_EUSAGE with file and line:
+ * a threshold that cannot be read, or an entry for a finding that does not exist or is one of safety; TC_EMEMORY. */
+int tc_gate_check(const struct tc_gate_request *request, struct tc_error *err);
+/* Whether a threshold with this metric and condition could be read in a run of the protocol. TC_EUSAGE, TC_EMEMORY. */
+int tc_gate_check_condition(const struct tc_protocol *protocol, const char *metric, const char *condition,
+                            struct tc_error *err);
+
+/* Plans and makes all runs, and judges them. The caller has set name, dir, command and started of `result`, and frees
+ * it. Returns 0 whatever the verdict, also after an interrupt. TC_EMEMORY, TC_EIO: a run could not be started; the
+ * result has the others. */
+int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err);
+
+/* ---- plan.c ---- */
+
+/* Adds the cases and their runs to the result: those in virtual time first. TC_EMEMORY. */
+int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err);
+
+/* ---- untested.c ---- */
+
+/* The gaps of lua/host/config/gaps.h as a list of reports/gate/untested.h, which the caller releases. Both may be NULL.
+ */
+json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec);
+/* Adds the gaps of a case to result->untested. In a partial suite, sets `need` and `may_need_sign` of the case. */
+void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result);
+
+/* ---- replicas.c ---- */
+
+/* The scenario and cluster as the case's runs will read them. NULL after an error; else valid until the next call. */
+struct tc_scenario *tc_gate_load_scenario(const struct tc_gate_request *request, const struct tc_suite_case *c,
+                                          struct tc_error *err);
+/* Describes the replicas that a case runs, and how they are started. */
+void tc_gate_describe_replicas(const struct tc_gate_request *request, const struct tc_suite_case *what, char *text,
+                               size_t size);
+/* The same for reference replicas or a model; `bug` may be "". */
+void tc_gate_describe_own(const char *protocol, const char *bug, const char *world, char *text, size_t size);
+/* Whether the case's runs must take place alone: they measure real time, or all keep their state in one `data_dir`. */
+bool tc_gate_is_exclusive(const struct tc_gate_request *request, const struct tc_suite_case *what);
+
+/* Builds and unpacks the images of the case's cluster, once for all runs. Sets *note, if it is NULL, to that of
+ * tc_images_note. Errors as tc_images_resolve. */
+int tc_gate_prepare_images(const struct tc_gate_request *request, const struct tc_suite_case *what, const char **note,
+                           struct tc_error *err);
+/* Finds out whether request->against has the same bytes as the program of each of the case's replicas. TC_EUSAGE: it
+ * cannot take the place of that program, or the program's file is not found; errors of loading the cluster. */
+int tc_gate_check_against(const struct tc_gate_request *request, const struct tc_suite_case *what, bool *is_identical,
+                          struct tc_error *err);
+
+/* ---- child.c: one run ---- */
+
+/* A job of the gate's pool. */
+struct tc_gate_job {
+    uint32_t run;  /* index in the result */
+    char dir[512]; /* its run directory */
+};
+
+/* Starts the run as this job of the pool, and sets run->repeat to the command without the directory. TC_EIO. */
+int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_jobs *pool,
+                  struct tc_gate_job *job, struct tc_error *err);
+/* The last line of the error with which a run ended, or else of its output. Borrowed from `end`. */
+const char *tc_gate_last_line(const struct tc_jobs_end *end);
+
+/* ---- outcome.c ---- */
+
+/* Reads the result of a run that ended: its directory's result.json, or else `last_line`, and its exit code. */
+void tc_gate_read_outcome(const struct tc_gate_request *request, const char *last_line, struct tc_gate_result *result,
+                          uint32_t run);
+
+/* ---- questions.c ---- */
+
+/* Takes from the result of `turncoat probe` which replicas ran, and the questions that fail the case. Returns the exit
+ * code that counts: 0 if `is_partial` and only gaps of the description keep questions open. */
+int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run);
+
+/* ---- hunts.c ---- */
+
+/* Judges a run of `turncoat hunt` by the result in its directory. False: that does not explain its exit code. */
+bool tc_gate_read_hunt(struct tc_quarantine *quarantine, struct tc_gate_case *what, struct tc_gate_run *run);
+
+/* ---- quarantine.c ---- */
+
+/* The part of tc_gate_check for one entry, whose case has this protocol. */
+int tc_gate_check_quarantine(const struct tc_quarantine *quarantine, const struct tc_quarantine_entry *entry,
+                             const struct tc_protocol *protocol, struct tc_error *err);
+/* The entry that holds this finding of a case today, marked as used; NULL if there is none. */
+const struct tc_quarantine_entry *tc_gate_use_quarantine(struct tc_quarantine *quarantine, const char *name,
+                                                         const char *finding);
+/* Notes the entries that have expired or that no run needed. */
+void tc_gate_note_quarantine(const struct tc_gate_request *request, struct tc_gate_result *result);
+
+#endif

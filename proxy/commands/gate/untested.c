@@ -1,0 +1,83 @@
+/* What the files of a case do not let it test. */
+#include "gate.h"
+
+#include "lua/host/config/gaps.h"
+#include "lua/host/config/protocol_file.h"
+#include "reports/gate/untested.h"
+
+#include <stdio.h>
+
+static void add_gap(void *self, const struct tc_gap *gap)
+{
+    json_t *untested = self, *item = json_object();
+    bool is_known = false;
+    tc_json_set(item, "name", tc_json_text(gap->name));
+    tc_json_set(item, "bugs", tc_json_text(gap->bugs));
+    tc_json_set(item, "file", tc_json_text(gap->file));
+    tc_json_set(item, "part", tc_json_text(gap->part));
+    tc_json_set(item, "line", tc_json_text(gap->line));
+    for (size_t i = 0; i < json_array_size(untested); i++)
+        is_known |= json_equal(json_array_get(untested, i), item) != 0;
+    if (!is_known)
+        json_array_append(untested, item);
+    json_decref(item);
+}
+
+json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec)
+{
+    json_t *untested = json_array();
+    if (protocol)
+        tc_gaps_each(protocol, spec, add_gap, untested);
+    return untested;
+}
+
+/* NULL: the case has no attack, or its run will report why it does not load. Valid until the next call. */
+static const struct tc_script_info *describe_attack(const char *library, const char *name)
+{
+    static struct tc_script_info info;
+    struct tc_error ignored = {0};
+    char path[512];
+    bool is_attack = false;
+    if (!*name || tc_script_find(library, "attacks", name, path, &ignored) < 0 ||
+        tc_script_describe(library, path, &info, &is_attack, &ignored) < 0)
+        return NULL;
+    return is_attack ? &info : NULL;
+}
+
+/* What the case needs and its files lack; NULL: it can run. */
+static const char *find_need(const struct tc_suite_case *what, const struct tc_protocol *protocol,
+                             const struct tc_script_info *attack, const json_t *gaps)
+{
+    if (what->is_probe && what->entry->probe_count == 0 && tc_untested_has(gaps, TC_GAP_RULES))
+        return "`rules` in the protocol file";
+    if (attack && attack->needs_keys && tc_untested_has(gaps, TC_GAP_KEY))
+        return "`key` in the cluster file";
+    return attack && protocol->has_partial_rows ? tc_protocol_lacks(protocol, attack) : NULL;
+}
+
+void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result)
+{
+    const struct tc_suite_case *what = &request->cases[at];
+    struct tc_gate_case *c = &result->cases[at];
+    struct tc_error ignored = {0}; /* the runs report it */
+    const struct tc_scenario *scenario = tc_gate_load_scenario(request, what, &ignored);
+    const struct tc_protocol *protocol = scenario ? tc_protocol_find(scenario->cluster.protocol) : NULL;
+    if (what->is_probe && what->protocol[0])
+        protocol = tc_protocol_find(what->protocol);
+    if (!scenario || !protocol)
+        return;
+    c->is_provided = scenario->cluster.start;
+    tc_gaps_each(protocol, &scenario->cluster, add_gap, result->untested);
+    if (!request->suite->is_partial || what->is_hunt)
+        return;
+    json_t *gaps = tc_gate_list_gaps(protocol, &scenario->cluster);
+    const struct tc_script_info *attack =
+        describe_attack(request->library, what->attack ? what->attack : scenario->attack);
+    const char *need = find_need(what, protocol, attack, gaps);
+    if (need) {
+        snprintf(c->need, sizeof c->need, "it needs %s", need);
+        snprintf(c->protocol, sizeof c->protocol, "%s", protocol->name);
+    }
+    c->may_need_sign = attack && attack->needs_keys && tc_untested_has(gaps, TC_GAP_SIGN);
+    json_decref(gaps);
+}

@@ -1,0 +1,174 @@
+/* A job of the search by trials: executes runs, and sums them up. */
+#define _GNU_SOURCE
+#include "trial_search.h"
+
+#include "proxy/base/net/loop.h"
+#include "proxy/run/session/guard.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+/* Processor time of this process, so that the load of the machine does not change the measured speed. */
+static uint64_t busy_ns(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+/* The protocol of the run if its index depends on the greedy search; otherwise NULL. */
+static const struct tc_protocol *find_searched_protocol(const struct tc_hunt_request *request, uint64_t index)
+{
+    const struct tc_adversary_class *strategy = request->strategies[tc_hunt_strategy(request, index)];
+    return strategy == tc_adversary_find("performance") ? tc_protocol_find(request->scenario->cluster.protocol) : NULL;
+}
+
+uint64_t tc_hunt_index(const struct tc_hunt_request *request, uint64_t index)
+{
+    const struct tc_protocol *protocol = find_searched_protocol(request, index);
+    const uint64_t run = index / request->strategy_count;
+    return protocol ? tc_greedy_index(request->greedy, protocol, run) : run;
+}
+
+int tc_hunt_open_trial(const struct tc_hunt_request *request, uint32_t strategy, struct tc_trial **out,
+                       struct tc_error *err)
+{
+    const struct tc_trial_setup setup = {.scenario = request->scenario,
+                                         .lua_dir = request->run->lua_dir,
+                                         .strategy = request->strategies[strategy],
+                                         .limits = request->limits,
+                                         .decisions_max = request->header.decisions_max,
+                                         .ed25519 = request->run->ed25519};
+    return tc_trial_new(&setup, out, err);
+}
+
+int tc_hunt_measure(const struct tc_hunt_request *request, uint64_t index, struct tc_trial *trial, struct tc_error *err)
+{
+    const struct tc_protocol *protocol = find_searched_protocol(request, index);
+    if (!protocol || request->greedy->ended ||
+        request->greedy->round_count >= tc_greedy_needs(protocol, index / request->strategy_count))
+        return 0;
+    const int status = tc_greedy_step(request->greedy, trial, protocol, err);
+    return status < 0 ? status : 1;
+}
+
+static bool is_first_of_rule(const struct tc_judgement *j, size_t at)
+{
+    for (size_t i = 0; i < at; i++)
+        if (strcmp(tc_finding_key(&j->findings[i]), tc_finding_key(&j->findings[at])) == 0)
+            return false;
+    return true;
+}
+
+static bool is_unprovoked(const struct tc_hunt *hunt, const struct tc_finding *finding)
+{
+    struct tc_outcome_finding flat = {0};
+    tc_outcome_copy_finding(finding, &flat);
+    return tc_findings_is_unprovoked(hunt, &flat);
+}
+
+/* Adds each rule of the run that is broken without any attack. Returns the earliest of the other findings, or NULL. */
+static const struct tc_finding *add_unprovoked(const struct tc_hunt *hunt, const struct tc_judge *judge,
+                                               struct tc_trial_job *job)
+{
+    const struct tc_finding *first = NULL;
+    for (size_t i = 0; i < tc_judge_count(judge); i++) {
+        const struct tc_judgement *j = tc_judge_get(judge, i);
+        for (size_t k = 0; j->status == TC_VIOLATED && k < j->finding_count; k++) {
+            const struct tc_finding *f = &j->findings[k];
+            if (!is_first_of_rule(j, k))
+                continue;
+            if (!is_unprovoked(hunt, f))
+                first = first && first->order <= f->order ? first : f;
+            else if (job->finding_count < TC_HUNT_GROUPS_MAX)
+                tc_outcome_copy_finding(f, &job->findings[job->finding_count++]);
+            else
+                job->findings_lost++;
+        }
+    }
+    return first;
+}
+
+static void add_violation(const struct tc_hunt *hunt, const struct tc_trial_result *result, struct tc_trial_job *job)
+{
+    const struct tc_finding *first = result->summary.first;
+    const struct tc_protocol *protocol = tc_protocol_find(hunt->request->scenario->cluster.protocol);
+    assert(job->finding_count == 0);
+    for (size_t i = 0; i < TC_HUNT_ORACLES_MAX && tc_oracle_at(protocol, i); i++)
+        if (tc_hunt_is_violated(result, tc_oracle_at(protocol, i)->name, ""))
+            job->violated |= UINT64_C(1) << i;
+    if (!first) {
+        struct tc_outcome_finding *unknown = &job->findings[job->finding_count++];
+        snprintf(unknown->oracle, sizeof unknown->oracle, "unknown");
+        snprintf(unknown->text, sizeof unknown->text, "%s", result->summary.sentence);
+        return;
+    }
+    if (is_unprovoked(hunt, first))
+        first = add_unprovoked(hunt, result->judge, job);
+    if (first)
+        tc_outcome_copy_finding(first, &job->findings[job->finding_count++]);
+}
+
+static void add_run(struct tc_hunt_sum *sum, const struct tc_trial_result *result, uint64_t took_ns)
+{
+    sum->runs++;
+    sum->violated += result->summary.status == TC_VIOLATED;
+    sum->expected += result->summary.status == TC_EXPECTED;
+    sum->inconclusive += result->effective == 0;
+    sum->effective += result->effective;
+    for (int verb = 0; verb < TC_VERB_COUNT; verb++)
+        sum->choices += result->engine_stats.asked[verb];
+    sum->decided += result->decided;
+    sum->busy_ns += took_ns;
+}
+
+static int execute_run(const struct tc_hunt *hunt, struct tc_trial *trial, struct tc_trial_job *job)
+{
+    const struct tc_hunt_request *request = hunt->request;
+    struct tc_trial_result result;
+    const uint64_t began_ns = busy_ns();
+    const struct tc_trial_request run = {
+        .seed = tc_hunt_seed(request->seed, job->next), .index = tc_hunt_index(request, job->next), .skips_hash = true};
+    const int status = tc_trial_run(trial, &run, &result, &job->error);
+    if (status < 0)
+        return status;
+    for (size_t i = 0; result.summary.status != TC_VIOLATED && i < tc_judge_count(result.judge); i++)
+        if (tc_judge_get(result.judge, i)->result.has_failed) /* else the hunt would pass without this oracle */
+            return tc_error_set(&job->error, TC_ESCRIPT, "%s", tc_judge_get(result.judge, i)->result.reason);
+    add_run(&job->sums[tc_hunt_strategy(request, job->next)], &result, busy_ns() - began_ns);
+    if (result.summary.status == TC_VIOLATED)
+        add_violation(hunt, &result, job);
+    job->next += job->step;
+    return 0;
+}
+
+/* Makes the next run, or one of the measurements that it depends on. */
+static int advance_series(const struct tc_hunt *hunt, struct tc_trial_job *job)
+{
+    struct tc_trial_search *s = hunt->search;
+    const uint32_t strategy = tc_hunt_strategy(hunt->request, job->next);
+    int status = 0;
+    if (!s->trials[strategy])
+        status = tc_hunt_open_trial(hunt->request, strategy, &s->trials[strategy], &job->error);
+    if (status == 0)
+        status = tc_hunt_measure(hunt->request, job->next, s->trials[strategy], &job->error);
+    if (status == 0)
+        status = execute_run(hunt, s->trials[strategy], job);
+    return status < 0 ? status : 0;
+}
+
+void tc_trial_job_do(struct tc_hunt *hunt, uint32_t worker, void *shared)
+{
+    struct tc_trial_job *job = shared;
+    assert(job->step > 0);
+    tc_session_guard_hold();
+    while (job->next < job->limit) {
+        job->error.code = advance_series(hunt, job);
+        if (job->error.code || job->finding_count > 0 || tc_loop_clock_ns() >= job->deadline_ns)
+            break;
+    }
+    tc_session_guard_release();
+    job->greedy = *hunt->request->greedy;
+}

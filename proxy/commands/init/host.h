@@ -1,0 +1,46 @@
+/* The table `host` of lua/init. The library runs in the sandbox of a protocol file, so an expression that it has
+ * verified means the same in the file that it writes. lua/init/host.d.lua describes each function. */
+#ifndef TC_INIT_HOST_H
+#define TC_INIT_HOST_H
+
+#include "init.h"
+#include "lua/host/config/protocol_read.h"
+#include "proxy/commands/jobs/pool.h"
+
+#define TC_INIT_SCHEMAS_MAX 256
+
+struct tc_init_host {
+    const struct tc_init_request *request;
+    struct tc_protocol_file *file;
+    struct tc_jobs *pool;
+    struct tc_arena messages; /* all decoded messages, until the end */
+    struct tc_arena scratch;  /* what `decode` and `encode` make inside host.evaluate */
+    struct tc_schema *schemas[TC_INIT_SCHEMAS_MAX];
+    const struct tc_codec_class *codecs[TC_INIT_SCHEMAS_MAX]; /* of each schema */
+    size_t schema_count;
+    struct tc_bytes buffer;       /* a result on its way to Lua, which may raise an error */
+    struct tc_scenario *scenario; /* for reading cluster files */
+    char directory[PATH_MAX];     /* temporary */
+    struct tc_error failure;      /* the reason of tc_init_fail */
+    int exit_code;
+};
+
+/* The host of a function of the table. */
+static inline struct tc_init_host *tc_init_host_of(lua_State *L)
+{
+    return lua_touserdata(L, lua_upvalueindex(1));
+}
+
+/* Raises a Lua error that ends tc_init_run with this one. */
+int tc_init_fail(lua_State *L, const struct tc_error *err);
+
+/* Sets a member of the table on top; nothing if the text is NULL or empty. */
+void tc_init_set_text(lua_State *L, const char *key, const char *text);
+
+/* Pushes host->buffer as a string. Returns 1. */
+int tc_init_push_buffer(lua_State *L);
+
+/* Each is the part of the table that its file defines. */
+extern const luaL_Reg tc_init_files[], tc_init_runs[], tc_init_streams[], tc_init_codecs[], tc_init_keys[];
+
+#endif

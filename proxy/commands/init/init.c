@@ -1,0 +1,222 @@
+/* Opens the sandbox of lua/init, and calls a module.
+ *
+ * lua/init/main.lua is the command. trials.lua orders the runs, experiment.lua is their attack, and learn.lua calls
+ * the steps of the inference, one file each. These modules run in the sandbox of a protocol file, with the functions
+ * of this folder (lua/init/host.d.lua). A formula that they verify therefore means the same in the file that they
+ * write. To teach them a new format, first add a made-up run to tests/init/cases.lua.
+ *
+ * Each experiment runs on a fresh cluster. It is stopped after 150 real seconds, or after ten minutes in a live run.
+ * All links have a latency of 5 ms, which separates the voting phases. The experiments are:
+ *  - "calm" injects no fault for 4 s, or for up to 120 s until there are 12 sequence numbers. It shows the framing,
+ *    message types, proposals, votes, signers, digests and the log line.
+ *  - "silent" silences the leader for up to 65 s, and then withholds all proposals for a while. It shows views, view
+ *    changes, the order of leaders and the timeouts.
+ *  - "prepared" drops the last votes of a sequence number and silences its leader. It shows what view changes and
+ *    new views carry.
+ *  - "deaf" keeps all messages from one replica for six sequence numbers. It shows catch-up and `loss`.
+ *  - "restart" kills and restarts a replica. It shows `start_time`.
+ *  - "resign" encodes and signs a vote that the quorum needs, first correctly and then wrongly. It tests `sign` and
+ *    the keys.
+ *  - "second" sends all backups a changed proposal, and tries up to five changes. It tests `second`.
+ *
+ * Finally, "prepared" and "deaf" are repeated with the complete protocol file, and the oracles judge them.
+ *
+ * The inference recognises these formats:
+ *  - Messages travel over HTTP, gRPC, WebSocket or TCP. On TCP they have a length (2, 4 or 8 bytes, a varint or
+ *    digits), a delimiter, a connection each, or no framing. A header or trailer may surround the payload.
+ *  - JSON and msgpack may be inside an envelope or a protobuf field. Protobuf is read with the project's .proto
+ *    files. Without them it is read by field numbers, which are written to messages.proto.
+ *  - RLP is read by the places of its items, which are written to messages.rs.
+ *  - RLPx and libp2p are recognised by their first bytes (stacks.lua), and opened with keys from the project's files
+ *    (identities.lua). Their payloads may be compressed. If a protocol of the library fits (stock.lua), only the
+ *    experiment "restart" follows.
+ *  - Votes go to all replicas or to a collector, and may be relayed.
+ *  - The hashed or signed bytes are a field, a part of the message, or up to nine fields in a row. A part may omit
+ *    members, and may be sorted or spaced. Fields in a row have a separator, are packed, or are in DER.
+ *  - Signatures use the schemes and key files of proxy/wire/keys.
+ *  - A decision is a line that all replicas print after the votes. It may contain the sequence number, the digest or
+ *    its prefix, or the request, but need not. Without such a line, replies to clients are used if they contain the
+ *    sequence number. */
+#define _GNU_SOURCE
+#include "host.h"
+
+#include "lua/host/api/plain.h"
+#include "proxy/nodes/driver/launch_files.h"
+#include "reports/screen.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define MEMORY_MAX ((size_t)2 << 30) /* bytes, of Lua and of decoded messages each */
+
+int tc_init_fail(lua_State *L, const struct tc_error *err)
+{
+    tc_init_host_of(L)->failure = *err;
+    return luaL_error(L, "%s", err->text);
+}
+
+void tc_init_set_text(lua_State *L, const char *key, const char *text)
+{
+    if (!text || !text[0])
+        return;
+    lua_pushstring(L, text);
+    lua_setfield(L, -2, key);
+}
+
+int tc_init_push_buffer(lua_State *L)
+{
+    const struct tc_bytes *buffer = &tc_init_host_of(L)->buffer;
+    lua_pushlstring(L, (const char *)buffer->data, buffer->len);
+    return 1;
+}
+
+/* Gives the chunk on top the sandbox's globals, which are upvalue 2, and replaces it by its result. */
+static int run_chunk(lua_State *L)
+{
+    lua_pushvalue(L, lua_upvalueindex(2));
+    lua_setupvalue(L, -2, 1);
+    lua_call(L, 0, 1);
+    return 1;
+}
+
+static int use_module(lua_State *L)
+{
+    const char *path = lua_pushfstring(L, "%s/init/%s.lua", tc_sandbox_of(L)->lua_dir, luaL_checkstring(L, 1));
+    if (lua_getfield(L, LUA_REGISTRYINDEX, path) != LUA_TNIL)
+        return 1;
+    if (luaL_loadfilex(L, path, "t") != LUA_OK)
+        return lua_error(L);
+    run_chunk(L);
+    lua_pushvalue(L, -1);
+    lua_setfield(L, LUA_REGISTRYINDEX, path);
+    return 1;
+}
+
+static int compile_text(lua_State *L)
+{
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len);
+    return luaL_loadbufferx(L, text, len, text, "t") == LUA_OK ? run_chunk(L) : lua_error(L);
+}
+
+/* The pool takes the signals, so long computations call this to end after an interrupt. */
+static int show_progress(lua_State *L)
+{
+    if (tc_jobs_is_interrupted(tc_init_host_of(L)->pool))
+        return tc_init_fail(L, &(struct tc_error){TC_EINTERRUPTED, "interrupted; no file was written"});
+    if (isatty(STDOUT_FILENO))
+        tc_screen_progress(luaL_checkstring(L, 1));
+    return 0;
+}
+
+static int print_line(lua_State *L)
+{
+    puts(luaL_checkstring(L, 1));
+    (void)fflush(stdout);
+    return 0;
+}
+
+static int refuse_input(lua_State *L)
+{
+    struct tc_error err = {0};
+    const lua_Integer exit_code = luaL_optinteger(L, 2, 0);
+    int code = -TC_ERROR_COUNT;
+    while (code != TC_EUSAGE && tc_error_exit(code) != exit_code)
+        code++;
+    tc_error_set(&err, code, "%s", luaL_checkstring(L, 1));
+    return tc_init_fail(L, &err);
+}
+
+static int parse_json(lua_State *L)
+{
+    return tc_lua_push_json(L, luaL_checkstring(L, 1));
+}
+
+/* The host is at 1, and the globals are at 2. */
+static int call_module(lua_State *L)
+{
+    static const luaL_Reg own[] = {
+        {"use", use_module},  {"compile", compile_text},   {"print", print_line}, {"refuse", refuse_input},
+        {"json", parse_json}, {"progress", show_progress}, {NULL, NULL}};
+    static const luaL_Reg *const parts[] = {own,          tc_init_files, tc_init_runs, tc_init_streams, tc_init_codecs,
+                                            tc_init_keys, NULL};
+    struct tc_init_host *host = lua_touserdata(L, 1);
+    lua_newtable(L);
+    for (size_t i = 0; parts[i]; i++) {
+        lua_pushvalue(L, 1);
+        lua_pushvalue(L, 2);
+        luaL_setfuncs(L, parts[i], 2);
+    }
+    tc_init_set_text(L, "directory", host->directory);
+    tc_init_set_text(L, "library", host->request->lua_dir);
+    lua_pushliteral(L, "host");
+    lua_pushvalue(L, -2);
+    lua_rawset(L, 2);
+    lua_getfield(L, -1, "use");
+    lua_pushstring(L, host->request->module);
+    lua_call(L, 1, 1);
+    tc_lua_push_json(L, host->request->options);
+    lua_call(L, 1, 1);
+    host->exit_code = (int)luaL_checkinteger(L, -1);
+    return 0;
+}
+
+static int open_host(struct tc_init_host *host, struct tc_error *err)
+{
+    const char *temporary = getenv("TMPDIR");
+    char path[PATH_MAX];
+    tc_arena_init(&host->messages, MEMORY_MAX);
+    tc_arena_init(&host->scratch, TC_DECODED_BYTES);
+    host->scenario = calloc(1, sizeof *host->scenario);
+    if (!host->scenario)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a cluster");
+    temporary = temporary && temporary[0] ? temporary : "/tmp";
+    if (!realpath(temporary, path) || !tc_make_scratch(path, host->directory, sizeof host->directory)) {
+        host->directory[0] = '\0';
+        return tc_error_set(err, TC_EIO, "cannot make a directory in %s; set TMPDIR to another one", temporary);
+    }
+    snprintf(path, sizeof path, "%s/protocols/tcp.lua", host->request->lua_dir);
+    const int rc = tc_protocol_file_open(host->request->lua_dir, path, "", &host->file, err);
+    return rc != 0 ? rc : tc_jobs_open(&(struct tc_jobs_options){.job_size = sizeof(lua_Integer)}, &host->pool, err);
+}
+
+static void close_host(struct tc_init_host *host)
+{
+    tc_screen_progress("");
+    (void)tc_jobs_close(host->pool);
+    if (host->file)
+        host->file->description.codec = NULL; /* the schemas are the host's */
+    tc_protocol_file_free(host->file);
+    for (size_t i = 0; i < host->schema_count; i++)
+        host->codecs[i]->free(host->schemas[i]);
+    tc_arena_free(&host->messages);
+    tc_arena_free(&host->scratch);
+    tc_bytes_free(&host->buffer);
+    free(host->scenario);
+    if (host->directory[0] && !host->request->keeps_runs)
+        (void)tc_remove_tree(host->directory, &(struct tc_error){0});
+}
+
+int tc_init_run(const struct tc_init_request *request, struct tc_error *err)
+{
+    struct tc_init_host host = {.request = request};
+    int rc = open_host(&host, err);
+    if (rc == 0 && host.file) {
+        struct tc_sandbox *box = &host.file->script.box;
+        host.file->arena = &host.messages;
+        box->memory_max = MEMORY_MAX;
+        box->steps_max = INT64_MAX; /* each search has a bound of its own */
+        tc_sandbox_arm(box);
+        lua_pushcfunction(box->L, call_module);
+        lua_pushlightuserdata(box->L, &host);
+        lua_pushvalue(box->L, TC_AT_ENV);
+        rc = tc_sandbox_call(box, 2, 0, err);
+    }
+    if (host.failure.code != 0) {
+        *err = host.failure;
+        rc = err->code;
+    }
+    close_host(&host);
+    return rc != 0 ? rc : host.exit_code;
+}

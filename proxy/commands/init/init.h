@@ -1,0 +1,24 @@
+/* Learns the description of a cluster by experiment. The inference is the Lua library lua/init; this folder gives it
+ * files, runs, captures, codecs and keys. An edge. */
+#ifndef TC_INIT_H
+#define TC_INIT_H
+
+#include "proxy/base/error.h"
+#include "proxy/commands/discover/discover.h"
+
+/* All texts are borrowed. */
+struct tc_init_request {
+    const char *lua_dir;
+    const char *program; /* this program, which makes the runs */
+    const char *module;  /* the file of lua/init, without ".lua", that returns the function to call */
+    const char *options; /* a JSON object, which is that function's argument */
+    uint32_t jobs;       /* runs at a time; at least 1 */
+    bool keeps_runs;     /* the temporary directory is not removed */
+    const struct tc_found_cluster *running; /* the cluster that host.watch captures; NULL: none */
+};
+
+/* Calls the module, which prints its results, and returns its exit code. TC_EUSAGE: a mistake in the user's files;
+ * TC_EINTERRUPTED; TC_EIO, TC_EMEMORY, TC_ELIMIT, TC_ESCRIPT. No pool of jobs may be open. */
+int tc_init_run(const struct tc_init_request *request, struct tc_error *err);
+
+#endif

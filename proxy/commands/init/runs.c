@@ -1,0 +1,145 @@
+/* The functions of `host` that read cluster files and make runs. */
+#define _GNU_SOURCE
+#include "host.h"
+
+#include "proxy/nodes/images/images.h"
+#include "proxy/nodes/start/names.h"
+#include "proxy/nodes/start/open.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define WORDS_MAX 96
+
+static void append_text(lua_State *L, const char *text)
+{
+    lua_pushstring(L, text);
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+}
+
+static void set_row(lua_State *L, const char *key, const char *row, uint32_t count)
+{
+    lua_newtable(L);
+    for (uint32_t i = 0; i < count; i++, row += strlen(row) + 1)
+        append_text(L, row);
+    lua_setfield(L, -2, key);
+}
+
+/* The same of a row that ends with an empty text, or is NULL. */
+static void set_open_row(lua_State *L, const char *key, const char *row)
+{
+    uint32_t count = 0;
+    for (const char *text = row; text && *text; text += strlen(text) + 1)
+        count++;
+    set_row(L, key, row, count);
+}
+
+static void set_flag(lua_State *L, const char *key, bool value)
+{
+    lua_pushboolean(L, value);
+    lua_setfield(L, -2, key);
+}
+
+static void push_replica(lua_State *L, const struct tc_cluster_node *node)
+{
+    lua_newtable(L);
+    tc_init_set_text(L, "key", node->key);
+    tc_init_set_text(L, "identity", node->identity);
+    tc_init_set_text(L, "key_password", node->key_password);
+    tc_init_set_text(L, "directory", node->start.directory);
+    set_row(L, "command", node->start.command, node->start.argument_count);
+    set_row(L, "environment", node->start.environment, node->start.environment_count);
+    lua_newtable(L);
+    for (uint32_t i = 0; i < node->start.container.mount_count; i++)
+        if (node->start.container.mounts[i].source)
+            append_text(L, node->start.container.mounts[i].source);
+    lua_setfield(L, -2, "mounts");
+}
+
+static int read_cluster(lua_State *L)
+{
+    const struct tc_init_host *host = tc_init_host_of(L);
+    struct tc_cluster_spec *spec = &host->scenario->cluster;
+    struct tc_error err = {0};
+    memset(spec, 0, sizeof *spec);
+    if (tc_cluster_open(host->request->lua_dir, luaL_checkstring(L, 1), false, spec, &err) != 0 ||
+        tc_images_resolve(spec, &err) != 0)
+        return tc_init_fail(L, &err);
+    tc_names_set_current(tc_cluster_names(spec));
+    lua_newtable(L);
+    set_open_row(L, "notes", spec->base_notes);
+    tc_init_set_text(L, "fallback", tc_images_note(spec));
+    set_open_row(L, "secrets", spec->base_secrets);
+    set_flag(L, "has_start_time", spec->start_time_ns > 0);
+    set_flag(L, "has_commands", spec->commands);
+    set_flag(L, "has_load", tc_start_is_given(&spec->clients));
+    set_flag(L, "has_upgrade", spec->nodes[0].others[TC_START_UPGRADE] != NULL);
+    set_flag(L, "has_timer", spec->view_timeout_given);
+    set_flag(L, "is_isolated", spec->network == TC_NETWORK_LAB && !spec->data_dir[0]);
+    for (uint32_t i = 0; i < spec->cluster.n; i++) {
+        push_replica(L, &spec->nodes[i]);
+        lua_rawseti(L, -2, i + 1);
+    }
+    lua_newtable(L);
+    for (char **variable = environ; *variable; variable++)
+        append_text(L, *variable);
+    lua_setfield(L, -2, "environment");
+    return 1;
+}
+
+/* Starts the command that has this place in the list at 1. */
+static void start_command(lua_State *L, lua_Integer *job, lua_Integer place)
+{
+    const struct tc_init_host *host = tc_init_host_of(L);
+    const char *words[WORDS_MAX] = {host->request->program};
+    struct tc_error err = {0};
+    lua_rawgeti(L, 1, place);
+    luaL_argcheck(L, lua_istable(L, -1) && lua_rawlen(L, -1) + 1 < WORDS_MAX, 1, "expected lists of words");
+    for (int i = 1; i + 1 < WORDS_MAX && lua_rawgeti(L, -1, i) == LUA_TSTRING; i++) {
+        words[i] = lua_tostring(L, -1);
+        lua_pop(L, 1);
+    }
+    lua_settop(L, 2);
+    *job = place;
+    if (tc_jobs_spawn(host->pool, job, words[0], words, &err) != 0)
+        tc_init_fail(L, &err);
+}
+
+static int run_commands(lua_State *L)
+{
+    const struct tc_init_host *host = tc_init_host_of(L);
+    luaL_checktype(L, 1, LUA_TTABLE);
+    const lua_Integer count = (lua_Integer)lua_rawlen(L, 1);
+    struct tc_jobs_end end;
+    tc_jobs_set_limit(host->pool, (uint64_t)luaL_checkinteger(L, 2) * UINT64_C(1000000000));
+    lua_settop(L, 1);
+    lua_newtable(L);
+    for (lua_Integer next = 1, *job;;) {
+        while (next <= count && (job = tc_jobs_take(host->pool, host->request->jobs)))
+            start_command(L, job, next++);
+        if (!tc_jobs_wait(host->pool, TC_NEVER_NS, &end))
+            break;
+        lua_newtable(L);
+        tc_init_set_text(L, "error", end.error);
+        set_flag(L, "is_overdue", end.is_overdue);
+        lua_pushinteger(L, end.exit_code);
+        lua_setfield(L, -2, "exit");
+        lua_rawseti(L, 2, *(const lua_Integer *)end.job);
+    }
+    if (tc_jobs_is_interrupted(host->pool))
+        return tc_init_fail(L, &(struct tc_error){TC_EINTERRUPTED, "interrupted; no file was written"});
+    return 1;
+}
+
+static int name_replicas(lua_State *L)
+{
+    static struct tc_buf named; /* static, because Lua may raise an error before it is freed */
+    tc_buf_free(&named);
+    tc_names_apply(tc_names_current(), luaL_checkstring(L, 1), &named);
+    lua_pushstring(L, named.failed ? lua_tostring(L, 1) : tc_buf_get(&named));
+    tc_buf_free(&named);
+    return 1;
+}
+
+const luaL_Reg tc_init_runs[] = {
+    {"named", name_replicas}, {"cluster", read_cluster}, {"run", run_commands}, {NULL, NULL}};

@@ -1,0 +1,308 @@
+#include "proxy/nodes/lab/lab.h"
+#include "lab.h"
+#include "proxy/base/net/listen_link.h"
+#include "proxy/nodes/lab/names.h"
+#include "proxy/nodes/start/commands.h"
+#include "twins.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct tc_run_lab {
+    struct tc_lab *lab; /* NULL: the replicas are in this machine's network */
+    struct tc_commands *commands;
+    struct tc_lab_names names;
+    uint32_t n;
+    struct tc_endpoint endpoints[TC_LAB_MEMBERS_MAX]; /* of the replicas, then of the clients */
+    char addresses[TC_REPLICAS_MAX][TC_ENDPOINT_TEXT_MAX], rpc[TC_REPLICAS_MAX][TC_ENDPOINT_TEXT_MAX];
+};
+
+/* ---- opening ---- */
+
+static int find_addresses(struct tc_run_lab *lab, const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    for (uint32_t i = 0; i < lab->n; i++) {
+        const struct tc_cluster_node *node = &spec->nodes[i];
+        struct tc_endpoint rpc;
+        if (tc_lab_names_find(&lab->names, node->address, &lab->endpoints[i], err) < 0)
+            return tc_error_wrap(err, "%s:%u: address of replica %u", spec->path, node->address_line, i);
+        tc_endpoint_text(&lab->endpoints[i], lab->addresses[i]);
+        if (node->rpc[0] && tc_lab_names_find(&lab->names, node->rpc, &rpc, err) < 0)
+            return tc_error_wrap(err, "%s:%u: rpc of replica %u", spec->path, node->rpc_line, i);
+        if (node->rpc[0])
+            tc_endpoint_text(&rpc, lab->rpc[i]);
+        for (uint32_t other = 0; other < i; other++)
+            if (strcmp(lab->addresses[i], lab->addresses[other]) == 0)
+                return tc_error_set(err, TC_EUSAGE,
+                                    "%s:%u: address of replica %u: expected one of its own, found replica %u's, %s",
+                                    spec->path, node->address_line, i, other, node->address);
+    }
+    return 0;
+}
+
+/* An address for the clients that no replica has. */
+static struct tc_endpoint choose_client_address(const struct tc_run_lab *lab)
+{
+    char text[TC_ENDPOINT_TEXT_MAX];
+    struct tc_endpoint address = {0};
+    const bool is_ipv4 = tc_endpoint_ipv4(&lab->endpoints[0]) != 0;
+    if (tc_endpoint_is_loopback(&lab->endpoints[0]))
+        return lab->endpoints[0];
+    bool is_taken = true;
+    for (unsigned last = 254; is_taken && last > 0; last--) {
+        snprintf(text, sizeof text, is_ipv4 ? "10.78.0.%u:1" : "[fd78::%x]:1", last);
+        tc_endpoint_parse(text, &address, NULL);
+        is_taken = false;
+        for (uint32_t i = 0; i < lab->n; i++)
+            is_taken |= tc_endpoint_same_host(&address, &lab->endpoints[i]);
+    }
+    return address;
+}
+
+static int find_client_address(struct tc_run_lab *lab, const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    struct tc_endpoint *address = &lab->endpoints[lab->n];
+    if (!spec->client_address[0]) {
+        *address = choose_client_address(lab);
+        return 0;
+    }
+    if (tc_lab_names_find(&lab->names, spec->client_address, address, err) < 0)
+        return tc_error_wrap(err, "%s: load.address", spec->path);
+    for (uint32_t i = 0; i < lab->n; i++)
+        if (tc_endpoint_equal(address, &lab->endpoints[i]))
+            return tc_error_set(err, TC_EUSAGE, "%s: load.address: expected one of its own, found replica %u's, %s",
+                                spec->path, i, spec->client_address);
+    if (tc_endpoint_is_loopback(address) == tc_endpoint_is_loopback(&lab->endpoints[0]) &&
+        (tc_endpoint_is_loopback(address) || address->address.ss_family == lab->endpoints[0].address.ss_family))
+        return 0;
+    return tc_error_set(err, TC_EUSAGE,
+                        "%s: load.address: expected an address of the same kind as the replicas' %s (loopback, IPv4 or "
+                        "IPv6; a name is IPv4), found %s",
+                        spec->path, spec->nodes[0].address, spec->client_address);
+}
+
+static int add_names(struct tc_run_lab *lab, const struct tc_start_spec *start, uint32_t member, struct tc_error *err)
+{
+    const char *name = start->container.names.row;
+    int status = 0;
+    for (uint32_t i = 0; status == 0 && i < start->container.names.count; i++, name += strlen(name) + 1)
+        status = tc_lab_names_alias(&lab->names, name, &lab->endpoints[member], err);
+    return status;
+}
+
+static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    struct tc_lab_member members[TC_LAB_MEMBERS_MAX] = {0};
+    int status = find_addresses(lab, spec, err);
+    if (status == 0)
+        status = find_client_address(lab, spec, err);
+    for (uint32_t i = 0; i <= lab->n; i++)
+        members[i].address = lab->endpoints[i];
+    for (uint32_t i = 0; status == 0 && i < lab->n; i++)
+        status = add_names(lab, &spec->nodes[i].start, i, err);
+    if (status == 0)
+        status = add_names(lab, &spec->clients, lab->n, err);
+    for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
+        status = spec->setup[i].left_out ? 0 : add_names(lab, &spec->setup[i], lab->n, err);
+    if (status == 0)
+        status = tc_lab_open(members, lab->n + 1, &lab->lab, err);
+    return status < 0 ? status : tc_lab_names_write(&lab->names, tc_commands_scratch(lab->commands), err);
+}
+
+/* What a replica writes goes to a copy of its directory. */
+static int find_logs(struct tc_run_nodes *nodes, struct tc_error *err)
+{
+    int status = 0;
+    for (uint16_t node = 0; status == 0 && node < nodes->lab->n; node++)
+        if (nodes->logs[node][0])
+            status = tc_commands_log(nodes->lab->commands, node, nodes->logs[node], err);
+    return status;
+}
+
+int tc_run_lab_open(struct tc_run_nodes *nodes, struct tc_error *err)
+{
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    struct tc_run_lab *lab = calloc(1, sizeof *lab);
+    if (!lab)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
+    nodes->lab = lab;
+    lab->n = spec->cluster.n;
+    int status = tc_commands_prepare(spec, &lab->commands, err);
+    if (status == 0)
+        status = find_logs(nodes, err);
+    return status < 0 || spec->network == TC_NETWORK_HOST ? status : open_separate(lab, spec, err);
+}
+
+void tc_run_lab_close(struct tc_run_lab *lab)
+{
+    if (!lab)
+        return;
+    tc_run_lab_ports_close();
+    tc_run_twins_reset();
+    tc_lab_close(lab->lab);
+    tc_commands_free(lab->commands);
+    free(lab);
+}
+
+bool tc_run_lab_is_separate(const struct tc_run_lab *lab)
+{
+    return lab && lab->lab;
+}
+
+bool tc_run_lab_is_made(const struct tc_run_lab *lab)
+{
+    return lab && lab->lab && lab->commands;
+}
+
+int tc_run_lab_join(struct tc_run_nodes *nodes, const int *pids, const struct tc_endpoint *addresses,
+                    struct tc_error *err)
+{
+    struct tc_lab_member members[TC_LAB_MEMBERS_MAX];
+    struct tc_run_lab *lab = calloc(1, sizeof *lab);
+    if (!lab)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
+    nodes->lab = lab;
+    lab->n = nodes->session->cluster.n;
+    for (uint32_t i = 0; i < lab->n; i++) {
+        lab->endpoints[i] = addresses[i];
+        tc_endpoint_text(&addresses[i], lab->addresses[i]);
+        members[i] = (struct tc_lab_member){addresses[i], pids[i]};
+    }
+    members[lab->n] = (struct tc_lab_member){choose_client_address(lab), 0};
+    return tc_lab_open(members, lab->n + 1, &lab->lab, err);
+}
+
+void tc_run_lab_restore(struct tc_run_nodes *nodes)
+{
+    tc_lab_close(nodes->lab->lab);
+    nodes->lab->lab = NULL;
+}
+
+int tc_run_lab_divert(struct tc_run_nodes *nodes, enum tc_lab_half pairs, struct tc_error *err)
+{
+    return tc_lab_divert_pairs(nodes->lab->lab, pairs, err);
+}
+
+const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node)
+{
+    return node < lab->n ? lab->addresses[node] : "";
+}
+
+const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node)
+{
+    return node < lab->n ? lab->rpc[node] : "";
+}
+
+const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint16_t node)
+{
+    return &lab->endpoints[node];
+}
+
+bool tc_run_lab_has_name(const struct tc_run_lab *lab, const char *name)
+{
+    return tc_lab_names_has(&lab->names, name);
+}
+
+/* ---- turncoat's sockets ---- */
+
+static size_t find_member(const struct tc_run_lab *lab, uint16_t node)
+{
+    return node < lab->n ? node : lab->n;
+}
+
+/* Listens where `from` arrives when it dials `to`. In the record the listener has the link's address, so that it
+ * differs from the replica's own. */
+static int listen_inside(struct tc_run_lab *lab, uint16_t from, uint16_t to, struct tc_live_listener *listener,
+                         struct tc_error *err)
+{
+    char host[TC_LINK_HOST_MAX];
+    struct tc_endpoint address = lab->endpoints[to];
+    snprintf(listener->address, sizeof listener->address, "%s:%u", tc_link_host(from, to, host),
+             (unsigned)tc_endpoint_port(&address));
+    listener->from = from;
+    listener->to = to;
+    listener->fd = tc_lab_listen(lab->lab, find_member(lab, from), &address, err);
+    return listener->fd < 0 ? tc_error_wrap(err, "in place of replica %u", to) : 0;
+}
+
+int tc_run_lab_listen(struct tc_run_nodes *nodes, struct tc_live_listener *listeners, size_t *count,
+                      struct tc_error *err)
+{
+    struct tc_run_lab *lab = nodes->lab;
+    const bool has_clients = tc_run_lab_has_clients(nodes);
+    int status = 0;
+    for (uint16_t to = 0; status == 0 && to < lab->n; to++) {
+        struct tc_live_listener *outside = &listeners[(*count)++];
+        const char *wanted = nodes->scenario->cluster.nodes[to].listen;
+        snprintf(outside->address, sizeof outside->address, "%s", *wanted ? wanted : "127.0.0.1:0");
+        outside->from = TC_NODE_NONE;
+        outside->to = to;
+        for (uint16_t from = 0; status == 0 && from < lab->n; from++)
+            if (from != to)
+                status = listen_inside(lab, from, to, &listeners[(*count)++], err);
+        if (status == 0 && has_clients)
+            status = listen_inside(lab, TC_NODE_NONE, to, &listeners[(*count)++], err);
+    }
+    return status;
+}
+
+struct tc_lab *tc_run_lab_network(const struct tc_run_lab *lab)
+{
+    return lab->lab;
+}
+
+struct tc_commands *tc_run_lab_commands(const struct tc_run_lab *lab)
+{
+    return lab->commands;
+}
+
+int tc_run_lab_connect(void *self, uint16_t from, uint16_t to, struct tc_error *err)
+{
+    struct tc_run_lab *lab = ((struct tc_run_nodes *)self)->lab;
+    struct tc_endpoint address = lab->endpoints[to];
+    const uint16_t member = tc_run_twin_route(self, to, from);
+    if (tc_run_lab_is_made(lab))
+        (void)tc_run_lab_find_link(member, &address);
+    return tc_lab_connect(lab->lab, member, find_member(lab, from), &address, err);
+}
+
+int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *address)
+{
+    const struct tc_run_nodes *nodes = self;
+    return tc_lab_socket(nodes->lab->lab, node, address);
+}
+
+/* ---- processes ---- */
+
+/* A copy of the first files is taken only for attacks that may need it. Without a script that is not known. */
+static bool may_change_disks(const struct tc_session *session)
+{
+    const uint64_t verbs = TC_VERBS_THAT_ERASE | TC_VERB_BIT(TC_BACK_UP) | TC_VERB_BIT(TC_JOIN);
+    const struct tc_script_info *info = session->script ? tc_script_info(session->script) : NULL;
+    return info ? (info->processes | info->calls) & verbs : session->handler != NULL;
+}
+
+int tc_run_lab_start_node(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
+{
+    struct tc_run_lab *lab = nodes->lab;
+    int user_fd = -1, net_fd = -1;
+    int status = lab->lab ? tc_lab_namespaces(lab->lab, find_member(lab, node), &user_fd, &net_fd, err) : 0;
+    if (status == 0 && node < lab->n && may_change_disks(nodes->session))
+        status = tc_commands_set_disk(lab->commands, nodes->supervisor, node, err);
+    return status < 0 ? status : tc_commands_start(lab->commands, nodes->supervisor, node, user_fd, net_fd, err);
+}
+
+const char *tc_run_lab_scratch(const struct tc_run_lab *lab)
+{
+    return tc_commands_scratch(lab->commands);
+}
+
+bool tc_run_lab_has_clients(const struct tc_run_nodes *nodes)
+{
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    for (uint32_t i = 0; i < spec->setup_count; i++)
+        if (spec->setup[i].runs != TC_RUNS_ONCE)
+            return true;
+    return spec->clients.argument_count > 0;
+}

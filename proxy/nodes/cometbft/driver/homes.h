@@ -1,0 +1,51 @@
+/* The home directories of CometBFT nodes say where the nodes listen and to which chain they belong, so a cluster file
+ * need not repeat it. An edge. */
+#ifndef TC_HOMES_H
+#define TC_HOMES_H
+
+#include "invocation.h"
+#include "proxy/nodes/cometbft/settings.h"
+#include "proxy/nodes/driver/homes.h"
+#include "proxy/protocol/identity.h"
+
+#define TC_COMETBFT_CHAIN_FILE "config/app.toml" /* only the nodes of a Cosmos SDK chain have it */
+
+/* One node's home. */
+struct tc_home {
+    char path[2 * TC_PATH_MAX];       /* from the working directory */
+    char id[TC_IDENTITY_ID_SIZE];     /* as its peers know it; "": not read */
+    struct tc_slice config;           /* config.toml; empty: not read */
+    struct tc_cometbft_places places; /* parts of it, or of the invocation */
+    struct tc_settings settings;
+    struct tc_invocation *invocation; /* owned */
+};
+
+/* Reads config.toml of the node's home, and what overrides it: the node's process if the cluster file has its pid, else
+ * its command. TC_EUSAGE with file and reason; TC_EMEMORY. Call tc_home_close after errors, too. */
+int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err);
+void tc_home_close(struct tc_home *home);
+
+/* Parses the text of config.toml with what the invocation overrides. `is_chain`: the home has TC_COMETBFT_CHAIN_FILE.
+ */
+int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain,
+                  struct tc_settings *settings, struct tc_cometbft_places *places, struct tc_error *err);
+
+/* As tc_homes_class.settings. */
+int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
+                               struct tc_error *err);
+
+/* As tc_homes_class.write_settings. */
+int tc_cometbft_write_settings(const struct tc_cluster_spec *spec, uint32_t node, const struct tc_trust *trust,
+                               const char *path, struct tc_error *err);
+
+/* True if a node of this machine runs with this home: it locks its databases. */
+bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node);
+
+/* True if the node is configured to dial turncoat in place of its peers. */
+bool tc_home_dials_turncoat(const struct tc_home *home);
+
+/* Finds in the nodes' homes what the cluster file leaves out: the chain's id, and address and rpc of each node.
+ * TC_EUSAGE with file and reason: a file is missing or cannot be read, or two homes have one key; TC_EMEMORY. */
+int tc_cometbft_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err);
+
+#endif

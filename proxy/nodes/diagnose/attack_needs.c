@@ -1,0 +1,111 @@
+/* Whether protocol, world and cluster have what the attack needs. */
+#include "checks.h"
+
+#include "lua/host/api/script.h"
+#include "lua/host/config/protocol_file.h"
+#include "proxy/base/nodeset.h"
+#include "proxy/nodes/attach/settings.h"
+#include "signers.h"
+
+#include <string.h>
+
+/* Whether the attack signs messages, and the protocol has signatures. */
+static bool needs_keys(const struct tc_run_checks *checks)
+{
+    const struct tc_protocol *protocol = checks->session->protocol;
+    return checks->session->script && tc_script_info(checks->session->script)->needs_keys &&
+           !protocol->signs_without_keys;
+}
+
+static bool needs_time(const struct tc_script_info *info)
+{
+    for (uint32_t i = 0; i < info->need_count; i++)
+        if (strcmp(info->needs[i], "time") == 0)
+            return true;
+    return false;
+}
+
+int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err)
+{
+    const struct tc_script_info *info = tc_script_info(checks->session->script);
+    const char *lacks = checks->session->protocol->has_partial_rows || needs_time(info)
+                            ? tc_protocol_lacks(checks->session->protocol, info)
+                            : NULL;
+    if (lacks)
+        return tc_error_set(err, TC_EUSAGE,
+                            "attack '%s' needs %s; 'turncoat list attacks --protocol %s' lists the attacks that work",
+                            info->name, lacks, checks->session->protocol->name);
+    if (info->needs_machines && !checks->nodes->world->has_machines)
+        return tc_error_set(
+            err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --world %s", info->name,
+            info->processes & TC_VERB_BIT(TC_OUTAGE) ? "skips through a long outage"
+                                                     : "changes the clock, processor or disk of a replica",
+            checks->nodes->world->name, TC_WORLD(virtual)->name);
+    if (info->processes & TC_VERBS_OF_PROGRAMS && !checks->nodes->world->has_processes)
+        return tc_error_set(
+            err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --cluster FILE and --world %s",
+            info->name,
+            info->processes & TC_VERB_BIT(TC_TWIN) ? "starts a replica a second time" : "operates real programs",
+            checks->nodes->world->name, TC_WORLD(virtual)->name);
+    if (info->floods && !checks->nodes->world->has_processes)
+        return tc_error_set(err, TC_EUSAGE,
+                            "attack '%s' measures the processes of replicas, which the world '%s' does not have: run "
+                            "it with --world %s",
+                            info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
+    if (!needs_keys(checks))
+        return 0;
+    /* A replica that turncoat starts may still make its key; tc_run_traitor_keys checks that. */
+    const bool may_come = tc_run_has_commands(checks->nodes) && checks->nodes->key_missing.code;
+    for (uint32_t node = 0; node < checks->session->cluster.n; node++)
+        if (tc_keyring_has_secret(checks->session->keys, node) ||
+            (may_come && checks->scenario->cluster.nodes[node].key[0]))
+            return 0;
+    return tc_error_set(err, TC_EKEY,
+                        "attack '%s' needs the secret keys of its traitors, but no replica's key is available: %s%s%s",
+                        tc_script_info(checks->session->script)->name,
+                        checks->nodes->key_missing.code ? "" : checks->scenario->cluster.path,
+                        checks->nodes->key_missing.code     ? ""
+                        : checks->nodes->driver->identities ? ": give the replicas home = \"DIR\""
+                                                            : ": give the replicas key = \"FILE\"",
+                        checks->nodes->key_missing.text);
+}
+
+static int refuse_traitor(const struct tc_run_checks *checks, uint16_t node, struct tc_error *err)
+{
+    const struct tc_cluster_node *given = &checks->scenario->cluster.nodes[node];
+    const struct tc_keyring *keys = checks->session->keys;
+    const bool has_homes = checks->nodes->driver->identities != NULL;
+    char path[TC_RUN_HOME_PATH_MAX];
+    if (given->key[0]) {
+        tc_error_set(err, TC_EKEY, "there is no file %s", given->key);
+    } else if (has_homes && tc_run_signs_remotely(checks->nodes, node)) {
+        tc_error_set(err, TC_EKEY,
+                     "it has a remote signer; name another traitor, or choose an attack that does not sign");
+    } else if (tc_keyring_public(keys, node) && !tc_keyring_can_verify(keys, node)) {
+        tc_error_set(
+            err, TC_EKEY,
+            "it is neither Ed25519 nor secp256k1; name another traitor, or choose an attack that does not sign");
+    } else if (has_homes && given->home[0]) {
+        tc_run_signing_file(checks->nodes, node, path);
+        tc_error_set(err, TC_EKEY, "expected %s", path);
+    } else {
+        tc_error_set(err, TC_EKEY, "expected %s", has_homes ? "home = \"DIR\" with its keys" : "key = \"FILE\"");
+    }
+    return tc_error_wrap(err, "attack '%s' needs the secret key of replica %u",
+                         tc_script_info(checks->session->script)->name, node);
+}
+
+int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err)
+{
+    const uint16_t awaited = tc_run_signer_awaited(checks);
+    if (awaited != TC_NODE_NONE)
+        return tc_error_set(err, TC_EKEY,
+                            "replica %u has no key in its home, and has not reported one at rpc %s. Check that the "
+                            "replica and its signer run, or set its public_key in the cluster file",
+                            awaited, checks->scenario->cluster.nodes[awaited].rpc);
+    for (uint16_t node = 0; needs_keys(checks) && node < checks->session->cluster.n; node++)
+        if (tc_nodeset_has(&checks->session->ledger->traitors, node) &&
+            !tc_keyring_has_secret(checks->session->keys, node))
+            return refuse_traitor(checks, node, err);
+    return 0;
+}

@@ -1,0 +1,85 @@
+#define _GNU_SOURCE
+#include "adopt.h"
+
+#include "proxy/nodes/driver/launch_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PATH_SIZE   4096
+#define UNMAPPED_ID 65534
+
+int tc_copy_file(const char *from, const char *to, mode_t mode, struct tc_error *err)
+{
+    const int in = open(from, O_RDONLY | O_CLOEXEC), out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    ssize_t sent = in < 0 || out < 0 ? -1 : 1;
+    while (sent > 0)
+        sent = sendfile(out, in, NULL, (size_t)1 << 30);
+    const int reason = errno;
+    if (in >= 0)
+        close(in);
+    if (out >= 0)
+        close(out);
+    return sent < 0 ? tc_error_set(err, TC_EIO, "%s: cannot be copied to %s: %s", from, to, strerror(reason)) : 0;
+}
+
+/* In a user namespace, as in virtual time, other users and groups show as 65534, which may be this user's own id. */
+static bool are_owners_hidden(void)
+{
+    unsigned long count = 0;
+    FILE *map = geteuid() == UNMAPPED_ID || getegid() == UNMAPPED_ID ? fopen("/proc/self/uid_map", "re") : NULL;
+    const bool is_read = map && fscanf(map, "%*u %*u %lu", &count) == 1;
+    if (map)
+        fclose(map);
+    return is_read && count == 1;
+}
+
+static bool is_foreign(const FTSENT *entry, bool is_hidden)
+{
+    const struct stat *st = entry->fts_statp;
+    return (is_hidden || st->st_uid != geteuid() || st->st_gid != getegid()) && access(entry->fts_accpath, W_OK) == 0;
+}
+
+static int adopt_entry(const FTSENT *entry, const char *to, uint64_t *bytes_left, struct tc_error *err)
+{
+    const struct stat *st = entry->fts_statp;
+    char path[PATH_SIZE], *slash;
+    snprintf(path, sizeof path, "%s", to);
+    if (entry->fts_info == FTS_D)
+        return tc_make_directories(path, err);
+    if ((uint64_t)st->st_size > *bytes_left)
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s belongs to another user or group, and with files like it is too large to copy: run "
+                            "'chown -R $(id -u):$(id -g)' on its directory, or name a smaller 'directory'",
+                            entry->fts_path);
+    *bytes_left -= (uint64_t)st->st_size;
+    slash = strrchr(path, '/');
+    *slash = '\0';
+    const int status = tc_make_directories(path, err);
+    return status < 0 ? status : tc_copy_file(entry->fts_accpath, to, st->st_mode & 0777, err);
+}
+
+int tc_adopt_files(const char *from, const char *to, uint64_t bytes_max, struct tc_error *err)
+{
+    char *const roots[] = {(char *)(uintptr_t)from, NULL};
+    char path[PATH_SIZE];
+    int status = 0;
+    const bool is_hidden = are_owners_hidden();
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    if (!walk)
+        return tc_error_set(err, TC_EIO, "%s: cannot be read: %s", from, strerror(errno));
+    for (FTSENT *entry; status == 0 && (entry = fts_read(walk));) {
+        if ((entry->fts_info != FTS_D && entry->fts_info != FTS_F) || !is_foreign(entry, is_hidden))
+            continue;
+        snprintf(path, sizeof path, "%s%s", to, entry->fts_path + strlen(from));
+        status = adopt_entry(entry, path, &bytes_max, err);
+    }
+    fts_close(walk);
+    return status;
+}
