@@ -9,3 +9,17 @@ void tc_held_id(const struct tc_held_message *held, uint8_t id[static TC_HELD_ID
     for (int i = 0; i < TC_HELD_ID_SIZE; i++)
         id[i] = (uint8_t)(hash >> 8 * i);
 }
+
+void tc_progress_add(struct tc_progress replicas[static TC_REPLICAS_MAX], const struct tc_observation *o)
+{
+    if (o->node >= TC_REPLICAS_MAX)
+        return;
+    struct tc_progress *progress = &replicas[o->node];
+    if (o->kind == TC_OBS_VIEW) {
+        progress->view = o->view.view;
+        progress->has_view = true;
+    } else if (!progress->has_decided || o->executed.sequence > progress->decided) {
+        progress->decided = o->executed.sequence;
+        progress->has_decided = true;
+    }
+}

@@ -34,7 +34,7 @@
 /* The verdict on the current message. Zeroed: forward. `delay_ns` applies to delay, duplicate (the copies are spread
  * evenly over it; 0: they follow at once) and replace. */
 struct tc_verdict {
-    enum tc_verb verb; /* FORWARD … HOLD */
+    enum tc_verb verb; /* TC_FORWARD, or one with TC_IS_VERDICT */
     uint64_t delay_ns;
     uint32_t duplicates;        /* DUPLICATE: extra copies */
     uint64_t reorder_window_ns; /* REORDER: due at a random time within the window; others may overtake it */
@@ -46,9 +46,9 @@ struct tc_verdict {
 
 /* An action other than a verdict on the current message. */
 struct tc_op {
-    enum tc_verb verb; /* SEND … BURST */
+    enum tc_verb verb; /* one for which tc_verb_is_op holds */
     uint16_t from, to; /* SEND, SEVER, HANDSHAKE (TC_NODE_NONE, TC_NODE_NONE: none) */
-    uint16_t node;     /* PAUSE … WIPE, STOP … BURST */
+    uint16_t node;     /* of a verb with TC_ON_REPLICA */
     struct tc_slice
         frame; /* SEND: whole frames; RELEASE: only the messages with these ids (tc_held_id), sorted; empty = all */
     const char *name; /* RELEASE: hold name; DAMAGE: pattern of files; NULL = all */
@@ -172,6 +172,15 @@ struct tc_call {
     const char *const *cannot;                /* as of tc_engine_set_limits; NULL: the world has no processes */
 };
 
+/* What the events since the attack began say of a replica. */
+struct tc_progress {
+    uint64_t decided, view; /* highest sequence number; latest view */
+    bool has_decided, has_view;
+};
+
+/* Adds a decision or a view of a replica to that replica's entry. Observations of other nodes are ignored. */
+void tc_progress_add(struct tc_progress replicas[static TC_REPLICAS_MAX], const struct tc_observation *o);
+
 /* A script or strategy, as the engine calls it. */
 struct tc_handler {
     void *self;
@@ -183,6 +192,8 @@ struct tc_handler {
      * traitors and send in their name. Its traitors stay faulty, the links of other nodes do not. */
     bool goes_on;
     struct tc_nodeset late; /* the replicas that are not started with the others */
+    /* An entry for each replica, which the engine keeps up to date whatever `calls` says. NULL: they are not needed. */
+    struct tc_progress *progress;
     /* 0, or negative: the run ends with an error (TC_ESCRIPT, TC_ELIMIT); err has script, line and message. */
     int (*call)(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
 };

@@ -326,11 +326,12 @@ static int call_without_forging(void *self, const struct tc_call *call, struct t
         h->_ledger->signed_for = signed_for;
     if (status < 0)
         return status;
-    const uint64_t byzantine = TC_VERB_BIT(TC_SEND) | TC_VERB_BIT(TC_TWIN) | TC_VERBS_THAT_ERASE;
     uint32_t kept = 0;
-    for (uint32_t i = 0; i < plan->op_count; i++)
-        if (!(TC_VERB_BIT(plan->ops[i].verb) & byzantine))
+    for (uint32_t i = 0; i < plan->op_count; i++) {
+        const enum tc_verb verb = plan->ops[i].verb;
+        if (verb != TC_SEND && verb != TC_TWIN && !tc_action_has(verb, TC_ERASES))
             plan->ops[kept++] = plan->ops[i];
+    }
     plan->op_count = kept;
     if (plan->verdict.verb == TC_REPLACE && plan->verdict.frame_count > 0)
         plan->verdict.verb = TC_FORWARD;

@@ -179,11 +179,6 @@ static void append_item(struct tc_tape *tape, struct tc_tape_item item)
         tape->full = true;
 }
 
-static bool is_verdict(const struct tc_verdict *v)
-{
-    return v->verb > TC_FORWARD && v->verb <= TC_HOLD;
-}
-
 static void append_verdict(struct tc_tape *tape, const struct tc_verdict *v)
 {
     struct tc_tape_item item = {.kind = TC_TAPE_VERDICT};
@@ -202,7 +197,7 @@ static void record_answer(struct tc_tape *tape, const struct tc_call *call, cons
                           const struct tc_plan *plan, const struct tc_nodeset *newly)
 {
     const bool on_message = call->kind == TC_CALL_MESSAGE || call->kind == TC_CALL_HEAR;
-    const bool verdict = on_message && is_verdict(&plan->verdict);
+    const bool verdict = on_message && tc_action_has(plan->verdict.verb, TC_IS_VERDICT);
     const bool named = call->kind == TC_CALL_BEGIN || !tc_nodeset_empty(&plan->traitors);
     const bool signs = tc_nodeset_count(newly) > 0;
     if (!named && !signs && !verdict && !plan->finish &&
@@ -229,7 +224,7 @@ static void record_answer(struct tc_tape *tape, const struct tc_call *call, cons
                                                           .token = plan->timers[i].token}});
     }
     for (uint32_t i = 0; i < plan->op_count; i++)
-        if (plan->ops[i].verb >= TC_SEND && plan->ops[i].verb < TC_VERB_COUNT) /* the engine ignores others */
+        if (tc_verb_is_op(plan->ops[i].verb)) /* the engine ignores others */
             append_item(tape, (struct tc_tape_item){.kind = TC_TAPE_OP, .op = &plan->ops[i]});
     if (verdict)
         append_verdict(tape, &plan->verdict);

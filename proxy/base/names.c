@@ -7,12 +7,6 @@ static const char *const kinds[TC_KIND_COUNT] = {
     "other", "request", "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "reply", "sync",
 };
 static const char *const phases[TC_PHASE_OWN] = {"", "prepare", "precommit", "commit", "decide", "prevote"};
-static const char *const verbs[TC_VERB_COUNT] = {
-    "forward",   "drop",   "delay",      "duplicate", "reorder",   "replace",   "hold",      "send",   "release",
-    "partition", "sever",  "heal",       "pause",     "resume",    "kill",      "restart",   "wipe",   "handshake",
-    "stop",      "skew",   "step_clock", "slow_down", "slow_sync", "fail_sync", "fill_disk", "repair", "twin",
-    "power_off", "damage", "back_up",    "restore",   "join",      "upgrade",   "downgrade", "burst",  "outage",
-};
 static const char *const hows[TC_HOW_COUNT] = {"",     "all",    "suffix",   "torn",    "truncate",
                                                "flip", "blocks", "snapshot", "queries", "exact"};
 static const char *const observations[TC_OBS_COUNT] = {
@@ -50,7 +44,7 @@ const char *tc_phase_name(enum tc_phase phase)
 
 const char *tc_verb_name(enum tc_verb verb)
 {
-    return find_name(verbs, TC_VERB_COUNT, (size_t)verb);
+    return verb < TC_VERB_COUNT ? tc_action_name(verb) : "?";
 }
 
 const char *tc_how_name(enum tc_how how)

@@ -10,6 +10,8 @@
 #ifndef TC_TYPES_H
 #define TC_TYPES_H
 
+#include "actions.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -126,63 +128,6 @@ struct tc_message {
 };
 
 /* ---- verdicts and decisions ---- */
-
-enum tc_verb {
-    TC_FORWARD = 0,
-    TC_DROP,
-    TC_DELAY,
-    TC_DUPLICATE,
-    TC_REORDER,
-    TC_REPLACE,
-    TC_HOLD,
-    /* actions of a script other than a verdict on the current message */
-    TC_SEND,
-    TC_RELEASE,
-    TC_PARTITION,
-    TC_SEVER,
-    TC_HEAL,
-    TC_PAUSE,
-    TC_RESUME,
-    TC_KILL,
-    TC_RESTART,
-    TC_WIPE,
-    TC_HANDSHAKE, /* makes the next handshakes of an encrypted link fail */
-    TC_STOP,      /* asks a process to exit */
-    /* faults of a replica's machine (machine.h), and their end */
-    TC_SKEW,
-    TC_STEP_CLOCK,
-    TC_SLOW_DOWN,
-    TC_SLOW_SYNC,
-    TC_FAIL_SYNC,
-    TC_FILL_DISK,
-    TC_REPAIR,
-    TC_TWIN, /* a second process of a replica */
-    /* incidents and chores of operation */
-    TC_POWER_OFF, /* kills a replica, and discards what it has not made durable */
-    TC_DAMAGE,    /* kills a replica, and damages one of its files */
-    TC_BACK_UP,   /* copies a replica's data */
-    TC_RESTORE,   /* kills a replica, and puts that copy back */
-    TC_JOIN,      /* starts a replica without data */
-    TC_UPGRADE,   /* restarts a replica with its second program */
-    TC_DOWNGRADE, /* restarts a replica with its first program */
-    TC_BURST,     /* the built-in load sends many requests to a replica at once */
-    TC_OUTAGE,    /* cuts replicas off for a long time */
-    TC_VERB_COUNT
-};
-
-/* Sets of verbs. */
-#define TC_VERB_BIT(verb)     (UINT64_C(1) << (verb))
-#define TC_VERBS(first, last) (2 * TC_VERB_BIT(last) - TC_VERB_BIT(first))
-/* These need virtual time. */
-#define TC_VERBS_OF_MACHINES (TC_VERBS(TC_SKEW, TC_REPAIR) | TC_VERB_BIT(TC_POWER_OFF) | TC_VERB_BIT(TC_OUTAGE))
-#define TC_VERBS_OF_PROGRAMS TC_VERBS(TC_TWIN, TC_BURST)                                 /* need real processes */
-#define TC_VERBS_THAT_START  (TC_VERB_BIT(TC_RESTART) | TC_VERBS(TC_JOIN, TC_DOWNGRADE)) /* a new process follows */
-/* After these the replica may have lost its votes through no fault of its own. */
-#define TC_VERBS_THAT_ERASE (TC_VERB_BIT(TC_WIPE) | TC_VERB_BIT(TC_DAMAGE) | TC_VERB_BIT(TC_RESTORE))
-
-/* What a cluster may be unable to do: each verb, and to join by a snapshot. */
-#define TC_LIMIT_SNAPSHOT TC_VERB_COUNT
-#define TC_LIMIT_COUNT    (TC_VERB_COUNT + 1)
 
 /* The variant of a verb. */
 enum tc_how {

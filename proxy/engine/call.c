@@ -221,6 +221,14 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
     return true;
 }
 
+void tc_engine_call_progress(struct tc_engine *e, enum tc_call_kind kind, const struct tc_observation *observation)
+{
+    if (tc_engine_script_active(e) && e->handler->progress)
+        tc_progress_add(e->handler->progress, observation);
+    if (tc_engine_wants(e, kind))
+        tc_engine_call(e, kind, NULL, observation, 0);
+}
+
 static void end_attack(struct tc_engine *e)
 {
     if (tc_engine_wants(e, TC_CALL_END))

@@ -84,7 +84,7 @@ static bool refuse_verdict(struct tc_engine *e, uint32_t conn, const struct tc_m
     char text[200], from[8], to[8];
     tc_engine_resolve(e, d);
     if (!(e->refused_verbs >> d->verb & 1u)) {
-        e->refused_verbs |= 1u << d->verb;
+        e->refused_verbs |= TC_ACTION_BIT(d->verb);
         snprintf(text, sizeof text,
                  "%s → %s: bytes that cannot be decoded can be delayed, held or dropped, but not changed or repeated: "
                  "%s had no effect",

@@ -197,7 +197,7 @@ struct tc_engine;
 struct tc_engine *tc_engine_new(const struct tc_engine_config *config);
 void tc_engine_free(struct tc_engine *e);
 
-/* Says what a world with processes cannot do to them: cannot[verb] is the reason, or NULL. The TC_LIMIT_COUNT entries
+/* Says what a world with processes cannot do to them: cannot[verb] is the reason, or NULL. The TC_ACTION_COUNT entries
  * are borrowed as long as the engine. Without this call there are no twins. */
 void tc_engine_set_limits(struct tc_engine *e, const char *const *cannot);
 

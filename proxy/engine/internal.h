@@ -2,6 +2,7 @@
 #ifndef TC_ENGINE_INTERNAL_H
 #define TC_ENGINE_INTERNAL_H
 
+#include "call.h"
 #include "engine.h"
 #include "injectors/network.h"
 #include "injectors/schedule.h"
@@ -243,7 +244,7 @@ struct tc_engine {
     size_t held_count, held_size, held_bytes;
     char hold_names[TC_HOLD_NAMES_MAX][TC_NAME_MAX];
     uint32_t hold_name_count;
-    uint32_t refused_verbs; /* bit i: it was noted that verb i has no effect on undecoded bytes */
+    uint64_t refused_verbs; /* bit i: it was noted that verb i has no effect on undecoded bytes */
 
     /* the script */
     struct tc_plan *plan;
@@ -540,23 +541,6 @@ void tc_engine_release_chunks(struct tc_engine *e); /* all: dropped ones would d
 /* ---- delivery.c ---- */
 
 void tc_engine_deliver_due(struct tc_engine *e); /* delivers what is due, messages and timers */
-
-/* ---- call.c: the script ---- */
-
-bool tc_engine_script_active(const struct tc_engine *e);                 /* a script is loaded, and the attack is on */
-bool tc_engine_wants(const struct tc_engine *e, enum tc_call_kind call); /* … and it has this handler */
-/* Calls the handler, then executes the plan's notes, timers and actions. False: the script failed; otherwise
- * e->plan->verdict is its verdict. */
-bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc_message *m,
-                    const struct tc_observation *observation, uint64_t token);
-/* TC_EV_PHASE: reports it, begins or ends the attack. */
-void tc_engine_phase(struct tc_engine *e, enum tc_run_phase phase);
-/* TC_EV_RELOAD: replaces the handler; the set of traitors stays the same. */
-void tc_engine_reload(struct tc_engine *e, const struct tc_handler *handler);
-/* After a script error (e->error): stops calling the script and ends the run. */
-void tc_engine_script_failed(struct tc_engine *e) __attribute__((cold));
-/* Sets the rule that later decisions are attributed to; copies the name. False: out of memory. */
-bool tc_engine_set_rule(struct tc_engine *e, const char *name);
 
 /* ---- op.c ---- */
 

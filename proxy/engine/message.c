@@ -229,12 +229,12 @@ static void update_view(struct tc_engine *e, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
     if (!e->config.env.cluster || !tc_leaders_observe(&e->leaders, e->protocol, &e->config.env, s) ||
-        !e->protocol->hides_views || !tc_engine_wants(e, TC_CALL_VIEW))
+        !e->protocol->hides_views)
         return;
     struct tc_observation entered = {.kind = TC_OBS_VIEW, .node = s->signer, .time_ns = e->now_ns, .text = ""};
     entered.view.view = s->view;
     entered.view.active = true;
-    tc_engine_call(e, TC_CALL_VIEW, NULL, &entered, 0);
+    tc_engine_call_progress(e, TC_CALL_VIEW, &entered);
 }
 
 /* An unsigned statement is its link's owner's, and that was not known when the first frame was decoded. */
@@ -344,7 +344,7 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
     if (verdict->verb == TC_FORWARD && tc_nodeset_has(&e->traitors, m->to) && e->handler &&
         has_message_handler(e, TC_CALL_HEAR, m) && tc_engine_call(e, TC_CALL_HEAR, m, NULL, 0))
         verdict = &e->plan->verdict;
-    if (verdict->verb <= TC_FORWARD || verdict->verb > TC_HOLD)
+    if (!tc_action_has(verdict->verb, TC_IS_VERDICT))
         tc_engine_forward_message(e, conn, m);
     else
         tc_engine_verdict(e, conn, m, verdict);

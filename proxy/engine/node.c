@@ -126,16 +126,14 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
         o->client.result = tc_arena_copy(&e->arena, o->client.result);
     }
     if (o->kind == TC_OBS_EXECUTED && o->executed.origin == TC_EXEC_EXECUTED) {
-        if (tc_engine_wants(e, TC_CALL_DECIDE))
-            tc_engine_call(e, TC_CALL_DECIDE, NULL, o, 0);
+        tc_engine_call_progress(e, TC_CALL_DECIDE, o);
         if (o->executed.sequence >= e->leaders.decided)
             measure_pace(e);
         tc_leaders_decide(&e->leaders, o->executed.view, o->executed.sequence);
     } else if (o->kind == TC_OBS_EXECUTED && o->executed.origin == TC_EXEC_TRANSFERRED) {
-        if (tc_engine_wants(e, TC_CALL_TRANSFER))
-            tc_engine_call(e, TC_CALL_TRANSFER, NULL, o, 0);
-    } else if (o->kind == TC_OBS_VIEW && o->view.active && tc_engine_wants(e, TC_CALL_VIEW)) {
-        tc_engine_call(e, TC_CALL_VIEW, NULL, o, 0);
+        tc_engine_call_progress(e, TC_CALL_TRANSFER, o);
+    } else if (o->kind == TC_OBS_VIEW && o->view.active) {
+        tc_engine_call_progress(e, TC_CALL_VIEW, o);
     }
 }
 

@@ -194,7 +194,7 @@ bool tc_engine_heal_links(struct tc_engine *e)
 
 static bool is_start(enum tc_verb verb)
 {
-    return TC_VERB_BIT(verb) & TC_VERBS_THAT_START;
+    return tc_action_has(verb, TC_STARTS);
 }
 
 static struct tc_action *act_on_node(struct tc_engine *e, uint16_t node, enum tc_verb verb)
@@ -302,8 +302,9 @@ static void run_node_op(struct tc_engine *e, const struct tc_op *op)
         observe_note(e, TC_NODE_NONE, TC_NODE_NONE, "there is no such node to act on");
         return;
     }
-    const struct tc_op *kept = op->verb >= TC_POWER_OFF ? keep_op(e, op) : NULL;
-    if (op->verb >= TC_POWER_OFF && (!kept || !e->cannot || e->cannot[op->verb] || op->node >= TC_REPLICAS_MAX)) {
+    const bool needs_programs = tc_action_has(op->verb, TC_NEEDS_PROGRAMS);
+    const struct tc_op *kept = needs_programs ? keep_op(e, op) : NULL;
+    if (needs_programs && (!kept || !e->cannot || e->cannot[op->verb] || op->node >= TC_REPLICAS_MAX)) {
         tc_engine_resolve(e, &d);
         return;
     }
@@ -369,22 +370,6 @@ void tc_engine_run_ops(struct tc_engine *e)
             d.effective = tc_engine_heal_links(e);
             tc_engine_resolve(e, &d);
             break;
-        case TC_PAUSE:
-        case TC_RESUME:
-        case TC_STOP:
-        case TC_KILL:
-        case TC_RESTART:
-        case TC_WIPE:
-        case TC_POWER_OFF:
-        case TC_DAMAGE:
-        case TC_BACK_UP:
-        case TC_RESTORE:
-        case TC_JOIN:
-        case TC_UPGRADE:
-        case TC_DOWNGRADE:
-        case TC_BURST:
-            run_node_op(e, op);
-            break;
         case TC_HANDSHAKE:
             d = start_decision(e, op);
             tc_engine_handshake_op(e, op, &d);
@@ -393,7 +378,9 @@ void tc_engine_run_ops(struct tc_engine *e)
             tc_engine_twin_op(e, op);
             break;
         default: /* verdicts are handled in verdict.c */
-            if (op->verb >= TC_SKEW && op->verb <= TC_REPAIR)
+            if (tc_action_has(op->verb, TC_ON_PROCESS))
+                run_node_op(e, op);
+            else if (tc_action_has(op->verb, TC_ON_MACHINE))
                 tc_engine_machine_op(e, op);
             break;
         }

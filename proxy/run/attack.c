@@ -56,6 +56,34 @@ static void report_reload(struct tc_run *run)
              (double)now_ns / 1e9, digest);
 }
 
+/* The function `check` of the script's host. The traitors are known only once the attack has begun. */
+static int check_actions(void *self, struct tc_error *err)
+{
+    const struct tc_run *run = self;
+    const int result = tc_run_attack_needs(&run->checks, err);
+    const bool signs = tc_script_needs(tc_script_info(run->session.script), TC_NEEDS_KEYS);
+    return result == 0 && signs && run->session.ledger->frozen ? tc_run_traitor_keys(&run->checks, err) : result;
+}
+
+/* Tells the session's script what this run can do. Errors as tc_run_attack_needs. */
+static int host_script(struct tc_run *run, struct tc_error *err)
+{
+    const struct tc_world *world = run->request->world;
+    const bool has_commands = tc_run_has_commands(&run->nodes);
+    struct tc_error warning = {0};
+    struct tc_script_host host = {.self = run, .check = check_actions, .known = run->request->known_actions};
+    host.is_cautious = world->has_processes && !has_commands && !run->scenario->cluster.start;
+    host.missing = (has_commands ? TC_PREPARES_FILES : 0) | (world->has_machines ? TC_PREPARES_WRITES : 0);
+    if (!run->attack.previous) /* a script that is reloaded finds the preparations for the first one */
+        run->attack.preparations = tc_actions_traits(tc_script_info(run->session.script)->prepared | host.known);
+    host.missing &= ~run->attack.preparations;
+    tc_script_set_host(run->session.script, &host, &warning);
+    const int result = tc_run_attack_needs(&run->checks, err);
+    if (result == 0 && warning.code && !tc_run_is_quiet(run))
+        fprintf(stderr, "turncoat: warning: by its text, %s\n", warning.text);
+    return result;
+}
+
 int tc_run_reload(void *self, const struct tc_handler **handler, struct tc_error *err)
 {
     struct tc_run *run = self;
@@ -69,6 +97,7 @@ int tc_run_reload(void *self, const struct tc_handler **handler, struct tc_error
     tc_script_free(run->attack.previous); /* the engine uses only the newest handler */
     run->attack.previous = run->session.script;
     run->session.script = fresh;
+    (void)host_script(run, &(struct tc_error){0}); /* an impossible action ends the run when the script uses it */
     *handler = tc_script_handler(fresh);
     report_reload(run);
     return 0;
@@ -237,7 +266,7 @@ int tc_run_attack_open(void *self, struct tc_session *session, struct tc_error *
     read_savings(run);
     if (session->script) {
         format_digest(session->attack_path, run->attack.digest);
-        result = tc_run_attack_needs(&run->checks, err);
+        result = host_script(run, err);
         run->attack.is_unfit = result < 0 && result != TC_EKEY;
     }
     return result == 0 ? write_header(run, err) : result;

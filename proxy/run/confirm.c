@@ -63,7 +63,7 @@ static int run_live(const struct tc_run_request *request, struct tc_run_outcome 
     memset(outcome, 0, sizeof *outcome);
     live.world = TC_WORLD(live);
     live.silent = live.quiet = true;
-    live.terminal = false;
+    live.terminal = live.may_start_again = false;
     live.outcome = outcome;
     live.monitor = NULL;
     live.control = &no_control;

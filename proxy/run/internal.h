@@ -22,6 +22,7 @@ struct tc_run_attack {
     struct tc_tape tape;      /* simulation with a header: every decision of the attack */
     uint32_t tape_next;       /* first item of `tape` that is not yet written to decisions.jsonl */
     struct tc_decisions_end end;
+    uint32_t preparations; /* the traits of the actions for which the run is prepared */
     bool is_unfit; /* it was refused, because the world, the protocol file or the cluster file lacks what it needs */
 };
 
@@ -84,7 +85,8 @@ void tc_run_init(struct tc_run *run, const struct tc_run_request *request);
 int tc_run_here(const struct tc_run_request *request, const struct tc_run_world *world, struct tc_run_result *result,
                 struct tc_error *err);
 
-/* tc_run_here in the request's world, which may contain it in another process. */
+/* tc_run_here in the request's world, which may contain it in another process. The run starts again if its attack uses
+ * an action for which it was not prepared. */
 int tc_run_once(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err);
 
 /* Finds protocol and driver, opens the session, resolves the paths of logs and reads the nodes' configuration files.

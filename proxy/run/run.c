@@ -2,6 +2,7 @@
  * reverse. */
 #include "internal.h"
 #include "lua/host/config/overrides.h"
+#include "outcome.h"
 #include "proxy/nodes/attach/adapter.h"
 #include "proxy/nodes/attach/keys.h"
 #include "proxy/nodes/attach/rpc.h"
@@ -266,25 +267,29 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
         tc_run_show_end(&run);
         if (ended == TC_EINTERRUPTED && request->interrupt_ends)
             ended = 0;
-        if (ended < 0)
+        if (run.session.script && request->may_start_again && !run.attack.previous && ended != TC_EINTERRUPTED)
+            result->unprepared = tc_script_unprepared(run.session.script) & ~request->known_actions;
+        if (ended < 0 && !result->unprepared)
             tc_failure_print(err->text);
         if (run.world->stop)
             ended = run.world->stop(&run, ended);
         snprintf(result->dir, sizeof result->dir, "%s", request->is_lean ? "" : run.dir);
         if (ended == 0)
             tc_run_usage_end(&run, result);
-        if (request->judge && result->control_ns == 0)
+        if (request->judge && result->control_ns == 0 && !result->unprepared)
             tc_run_report(&run, ended, err, result);
         else
             result->exit_code = tc_error_exit(ended);
+        run.attack.is_unfit = run.session.script && tc_script_is_unfit(run.session.script) && result->exit_code == 64;
         result->end = run.attack.end;
         result->replay_wanted = run.attack.replay ? tc_replay_wanted(run.attack.replay) : 0;
         result->replay_matched = run.attack.replay ? tc_replay_matched(run.attack.replay) : 0;
     }
     if (outcome < 0)
         (void)tc_run_junit(request, NULL, err->text);
-    /* The run did not begin because of a mistake in a file: its directory contains nothing useful. */
-    if (outcome < 0 && tc_error_exit(outcome) == 64)
+    /* The run did not begin because of a mistake in a file, or it starts again: its directory contains nothing useful.
+     */
+    if ((outcome < 0 && tc_error_exit(outcome) == 64) || result->unprepared)
         tc_recorder_discard(run.recorder);
     if (run.attack.is_unfit)
         mark_unfit(request->dir, err);
@@ -295,7 +300,23 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
 int tc_run_once(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
 {
     const struct tc_run_world *world = tc_run_world_of(request->world);
-    return world->contain ? world->contain(request, result, err) : tc_run_here(request, world, result, err);
+    struct tc_run_request attempt = *request;
+    attempt.may_start_again = true;
+    for (;;) { /* each round adds at least one action */
+        const int status =
+            world->contain ? world->contain(&attempt, result, err) : tc_run_here(&attempt, world, result, err);
+        if (status < 0 || !result->unprepared)
+            return status;
+        assert(!(result->unprepared & attempt.known_actions));
+        attempt.known_actions |= result->unprepared;
+        *err = (struct tc_error){0};
+        if (attempt.outcome)
+            memset(attempt.outcome, 0, sizeof *attempt.outcome);
+        if (!attempt.quiet && !attempt.silent)
+            printf("\nattack    uses %s, which must be prepared, so the run starts again\n\n",
+                   tc_action_name((unsigned)__builtin_ctzll(result->unprepared)));
+        fflush(stdout);
+    }
 }
 
 int tc_run(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)

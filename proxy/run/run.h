@@ -80,6 +80,10 @@ struct tc_run_request {
     /* Set by tc_run for the further runs of usage.h: this one omits the flood; what that run measured, or NULL. */
     bool is_control;
     const struct tc_flood_levels *control;
+    /* Only within tc_run: whether the run may start again, and the actions that its earlier starts were not prepared
+     * for. */
+    bool may_start_again;
+    uint64_t known_actions;
 };
 
 struct tc_run_result {
@@ -91,6 +95,7 @@ struct tc_run_result {
     uint32_t replay_matched;     /* of these, decisions with a moment that occurred in this run */
     /* Only within tc_run: */
     struct tc_flood_levels flood;
+    uint64_t unprepared; /* there is no verdict, because the run must start again with these actions; 0: none */
     uint64_t control_ns; /* there is no verdict before a control run with an attack of this length; 0: none is needed */
 };
 

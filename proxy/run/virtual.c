@@ -60,9 +60,9 @@ static bool may_cut_power(const struct tc_run *run)
 {
     const struct tc_tape *tape = run->request->replay;
     for (uint32_t i = 0; tape && i < tape->item_count; i++)
-        if (tape->items[i].kind == TC_TAPE_OP && tape->items[i].op->verb == TC_POWER_OFF)
+        if (tape->items[i].kind == TC_TAPE_OP && tc_action_has(tape->items[i].op->verb, TC_PREPARES_WRITES))
             return true;
-    return run->session.script && tc_script_info(run->session.script)->calls & TC_VERB_BIT(TC_POWER_OFF);
+    return run->session.script && tc_actions_traits(tc_script_info(run->session.script)->prepared) & TC_PREPARES_WRITES;
 }
 
 static int open_world(struct tc_run *run, struct tc_error *err)

@@ -36,12 +36,10 @@ static void add_decision(struct tc_lanes *lanes, const json_t *line)
 {
     if (!tc_json_true(line, "bitten"))
         return;
-    for (enum tc_verb verb = TC_DROP; verb <= TC_SEND; verb++)
-        if (strcmp(tc_verb_name(verb), tc_json_string(line, "verb")) == 0) {
-            tc_lanes_count_fault(lanes, tc_json_ns(line, "t"), read_node(line, "from"), read_node(line, "to"));
-            return;
-        }
-    tc_lanes_add_action(lanes, line);
+    if (tc_action_has(tc_verb_parse(tc_json_string(line, "verb")), TC_ON_MESSAGE))
+        tc_lanes_count_fault(lanes, tc_json_ns(line, "t"), read_node(line, "from"), read_node(line, "to"));
+    else
+        tc_lanes_add_action(lanes, line);
 }
 
 /* Passes on each line that has a time, up to the first that cannot be read. False: there is no such file. */

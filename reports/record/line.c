@@ -359,7 +359,7 @@ void tc_record_decision(struct tc_buf *t, const struct tc_protocol *protocol, co
         add_number_member(t, "from", d->from);
     if (d->to != TC_NODE_NONE)
         add_number_member(t, "to", d->to);
-    if (d->verb >= TC_PAUSE && d->node != TC_NODE_NONE)
+    if (tc_action_has(d->verb, TC_ON_REPLICA) && d->node != TC_NODE_NONE)
         add_number_member(t, "node", d->node);
     add_bool_member(t, "bitten", d->effective);
     tc_buf_format(t, ",\"key\":\"%016llx\"", (unsigned long long)d->key);

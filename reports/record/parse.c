@@ -221,12 +221,11 @@ static bool parse_disk(const json_t *line, struct tc_observation *o)
 {
     o->disk.offset = tc_record_number(line, "offset");
     o->disk.bytes = tc_record_number(line, "bytes");
-    while (o->disk.verb < TC_VERB_COUNT && strcmp(tc_verb_name(o->disk.verb), tc_json_string(line, "fault")) != 0)
-        o->disk.verb++;
+    o->disk.verb = tc_verb_parse(tc_json_string(line, "fault"));
     while (o->disk.change < TC_DISK_CHANGE_COUNT &&
            strcmp(tc_disk_change_name(o->disk.change), tc_json_string(line, "change")) != 0)
         o->disk.change++;
-    return o->disk.verb < TC_VERB_COUNT && o->disk.change < TC_DISK_CHANGE_COUNT;
+    return o->disk.verb != TC_FORWARD && o->disk.change < TC_DISK_CHANGE_COUNT;
 }
 
 static bool parse_phase(const json_t *line, struct tc_observation *o)
@@ -285,10 +284,9 @@ static void parse_exit(const json_t *line, struct tc_arena *arena, struct tc_obs
 
 static void parse_start(const json_t *line, struct tc_observation *o)
 {
-    const char *kind = copy_string(line, "kind");
-    for (enum tc_verb verb = TC_WIPE; kind && verb < TC_VERB_COUNT; verb++)
-        if (strcmp(kind, tc_verb_name(verb)) == 0)
-            o->erased_by = verb;
+    const enum tc_verb verb = tc_verb_parse(copy_string(line, "kind"));
+    if (tc_action_has(verb, TC_ERASES | TC_NEEDS_PROGRAMS))
+        o->erased_by = verb;
 }
 
 static bool parse_transaction(const json_t *line, struct tc_observation *o)

@@ -298,7 +298,7 @@ void tc_recorder_decide(struct tc_recorder *r, const struct tc_decision *d)
         r->extra.more(r->extra.self, &r->line, d);
         tc_buf_add(&r->line, "}\n");
     }
-    if (d->effective && d->verb <= TC_SEND)
+    if (d->effective && tc_action_has(d->verb, TC_ON_MESSAGE))
         tc_lanes_count_fault(r->lanes, d->time_ns, d->from, d->to);
     else if (d->effective)
         add_action(r);

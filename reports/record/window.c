@@ -206,9 +206,9 @@ void tc_window_decide(struct tc_window *w, const struct tc_decision *d)
     if (!d->effective)
         return;
     const bool continues = w->last->has_faults || (w->blocks.count > 1 && w->last[-1].has_faults);
-    if (d->verb > TC_SEND || !continues)
+    if (!tc_action_has(d->verb, TC_ON_MESSAGE) || !continues)
         tc_window_raise(w, TC_WINDOW_EVENT);
-    w->last->has_faults |= d->verb <= TC_SEND;
+    w->last->has_faults |= tc_action_has(d->verb, TC_ON_MESSAGE);
     w->last->worth = w->last->worth > TC_WINDOW_FAULTY ? w->last->worth : TC_WINDOW_FAULTY;
 }
 

@@ -57,10 +57,8 @@ static void widen_span(struct span *span, struct span more)
 /* False: the line is no fault on a message that took effect. */
 static bool read_fault(const json_t *line, struct group *fault)
 {
-    enum tc_verb verb = TC_DROP;
-    while (verb <= TC_SEND && strcmp(tc_verb_name(verb), tc_json_string(line, "verb")) != 0)
-        verb++;
-    if (verb > TC_SEND || !tc_json_true(line, "bitten"))
+    const enum tc_verb verb = tc_verb_parse(tc_json_string(line, "verb"));
+    if (!tc_action_has(verb, TC_ON_MESSAGE) || !tc_json_true(line, "bitten"))
         return false;
     *fault = (struct group){.verb = verb,
                             .count = 1,

@@ -13,7 +13,8 @@ static inline bool scenario_needs_machines(const struct tc_scenario *scenario)
     struct tc_error err = {0};
     bool is_attack = false;
     return scenario->attack[0] && tc_script_find(TC_SOURCE_LUA_DIR, "attacks", scenario->attack, path, &err) == 0 &&
-           tc_script_describe(TC_SOURCE_LUA_DIR, path, &info, &is_attack, &err) == 0 && info.needs_machines;
+           tc_script_describe(TC_SOURCE_LUA_DIR, path, &info, &is_attack, &err) == 0 &&
+           tc_script_needs(&info, TC_NEEDS_VIRTUAL_TIME);
 }
 
 #endif

@@ -145,6 +145,8 @@ static inline int world_call(struct world *w, struct tc_call call)
     call.view = w->view;
     call.traitors = &w->ledger.traitors;
     const struct tc_handler *handler = tc_script_handler(w->script);
+    if (call.observation)
+        tc_progress_add(handler->progress, call.observation);
     return handler->call(handler->self, &call, w->plan, &w->err);
 }
 

@@ -3,7 +3,7 @@
 
 static struct fixture fixture, *const f = &fixture;
 static struct tc_op next_op; /* of the handler's next call; verb TC_FORWARD: none */
-static const char *cannot[TC_VERB_COUNT];
+static const char *cannot[TC_ACTION_COUNT];
 
 static int answer(struct fixture *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {

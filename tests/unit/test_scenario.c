@@ -424,7 +424,7 @@ static void one_file_is_described(void **state)
                      0);
     assert_true(is_attack);
     assert_string_equal(info.name, "equivocate-half");
-    assert_true(info.arg_count > 0 && info.needs_keys);
+    assert_true(info.arg_count > 0 && tc_script_needs(&info, TC_NEEDS_KEYS));
     assert_int_equal(
         tc_script_describe(TC_SOURCE_LUA_DIR, TC_SOURCE_LUA_DIR "/scenarios/hunt-pbft.lua", &info, &is_attack, &err),
         0);

@@ -333,7 +333,7 @@ static void a_complete_example_runs(void **state)
     assert_int_equal(info->kinds, 1u << TC_KIND_PROPOSE | 1u << TC_KIND_VOTE);
     assert_int_equal(info->expect_evidence, TC_EXPECT_YES);
     assert_int_equal(info->expect_liveness, TC_EXPECT_UNSET);
-    assert_true(info->needs_keys);
+    assert_true(tc_script_needs(info, TC_NEEDS_KEYS));
     int split = 0, voted = 0;
     for (uint16_t to = 1; to < 4; to++) {
         handles(w, make_proposal(w, 0, to, 0, 5, 2));

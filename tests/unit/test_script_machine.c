@@ -45,7 +45,7 @@ static void calls_become_operations(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const struct tc_op *op = w->plan->ops;
         load("", rows[i].call);
-        assert_int_equal(tc_script_info(w->script)->needs_machines, rows[i].verb != TC_REPAIR);
+        assert_int_equal(tc_script_needs(tc_script_info(w->script), TC_NEEDS_VIRTUAL_TIME), rows[i].verb != TC_REPAIR);
         assert_int_equal(world_begin(w), 0);
         assert_true(w->plan->op_count == 1 && op->verb == rows[i].verb && op->node == 2);
         assert_true(op->amount_ns == rows[i].amount_ns && op->drift_ppm == rows[i].drift_ppm);
@@ -71,11 +71,11 @@ static void wrong_arguments_are_errors(void **state)
 static void a_declaration_overrides_the_calls(void **state)
 {
     load("", "c:pause(2) c:stop(2)");
-    assert_false(tc_script_info(w->script)->needs_machines);
+    assert_false(tc_script_needs(tc_script_info(w->script), TC_NEEDS_VIRTUAL_TIME));
     load("processes = function() return { 'pause' } end,", "c:skew(2, 1)");
-    assert_false(tc_script_info(w->script)->needs_machines);
+    assert_false(tc_script_needs(tc_script_info(w->script), TC_NEEDS_VIRTUAL_TIME));
     load("processes = function() return { 'skew' } end,", "c['skew'](c, 2, 1)");
-    assert_true(tc_script_info(w->script)->needs_machines);
+    assert_true(tc_script_needs(tc_script_info(w->script), TC_NEEDS_VIRTUAL_TIME));
 }
 
 static void a_script_can_ask_what_is_possible(void **state)

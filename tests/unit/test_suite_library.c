@@ -94,8 +94,9 @@ static bool is_of_operations(const struct tc_script_info *info)
 
 static void check_attack(void *self, const struct tc_script_info *info)
 {
-    if (is_of_operations(info) || tc_protocol_lacks(tc_protocol_find(protocol), info) || info->needs_machines ||
-        info->processes & TC_VERBS_OF_PROGRAMS || has_no_effect(info->name) || is_of_family(info->name))
+    if (is_of_operations(info) || tc_protocol_lacks(tc_protocol_find(protocol), info) ||
+        tc_script_needs(info, TC_NEEDS_VIRTUAL_TIME) || tc_script_needs(info, TC_NEEDS_PROGRAMS) ||
+        has_no_effect(info->name) || is_of_family(info->name))
         return;
     checked++;
     for (uint32_t i = 0; i < run_count; i++)

@@ -32,6 +32,7 @@ const char *tc_plan_text(lua_State *L, const char *text)
 struct tc_op *tc_plan_op(lua_State *L, enum tc_verb verb)
 {
     struct tc_plan *plan = tc_script_running(L)->plan;
+    tc_script_use(L, verb);
     if (plan->op_count == TC_PLAN_OPS_MAX)
         tc_lua_raise_mistake(L, "more than %d actions in one call", TC_PLAN_OPS_MAX);
     struct tc_op *op = &plan->ops[plan->op_count++];

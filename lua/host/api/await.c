@@ -105,6 +105,7 @@ static int context_await(lua_State *L)
 /* c:intercept(function or nil) */
 static int context_intercept(lua_State *L)
 {
+    tc_script_use(L, TC_USE_INTERCEPT);
     struct tc_script *script = tc_script_running(L);
     lua_settop(L, 2);
     if (!lua_isnil(L, 2) && !lua_isfunction(L, 2))

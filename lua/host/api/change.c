@@ -182,6 +182,7 @@ static int message_with(lua_State *L)
 /* m:perturb{ omit_requests = true, extends = message }: a second proposal for the slot, or nil and the reason. */
 static int message_perturb(lua_State *L)
 {
+    tc_script_use(L, TC_USE_PERTURB);
     struct tc_script *script = tc_script_running(L);
     struct tc_lua_message *handle;
     bool omit = false;
@@ -220,6 +221,7 @@ static int message_perturb(lua_State *L)
 /* m:vote_for(proposal), m:vote_for(NIL) */
 static int message_vote_for(lua_State *L)
 {
+    tc_script_use(L, TC_USE_VOTE_FOR);
     struct tc_script *script = tc_script_running(L);
     struct tc_lua_message *vote_handle, *proposal_handle;
     const struct tc_message *vote = tc_lua_message_neutral(L, 1, &vote_handle);
@@ -276,6 +278,7 @@ static int message_relabel(lua_State *L)
 /* m:sign(id): the message with traitor `id` as sender and signer. */
 static int message_sign(lua_State *L)
 {
+    tc_script_use(L, TC_USE_SIGN);
     struct tc_script *script = tc_script_running(L);
     struct tc_lua_message *handle;
     if (lua_type(L, 2) == LUA_TSTRING && strcmp(lua_tostring(L, 2), "stranger") == 0)
@@ -300,6 +303,7 @@ static int message_sign(lua_State *L)
 /* c:build(type, fields): a new unsigned message. */
 static int context_build(lua_State *L)
 {
+    tc_script_use(L, TC_USE_BUILD);
     struct tc_script *script = tc_script_running(L);
     const char *type = luaL_checkstring(L, 2);
     if (!lua_isnoneornil(L, 3))
@@ -322,6 +326,7 @@ static int context_build(lua_State *L)
 /* c:certificate(votes): the protocol's certificate as bytes, or nil and the reason. */
 static int context_certificate(lua_State *L)
 {
+    tc_script_use(L, TC_USE_BUILD);
     struct tc_script *script = tc_script_running(L);
     luaL_checktype(L, 2, LUA_TTABLE);
     const struct tc_message *votes[TC_REPLICAS_MAX];

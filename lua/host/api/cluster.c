@@ -141,28 +141,24 @@ static int context_break_handshake(lua_State *L)
 }
 
 /* Why the world or the cluster cannot do this; NULL: it can. */
-static const char *find_obstacle(const struct tc_call *call, enum tc_verb verb)
+static const char *find_obstacle(const struct tc_call *call, unsigned action)
 {
     if (call->cannot)
-        return call->cannot[verb];
-    if (TC_VERB_BIT(verb) & TC_VERBS_OF_MACHINES)
+        return call->cannot[action];
+    if (tc_action_has(action, TC_NEEDS_VIRTUAL_TIME))
         return "it needs --world virtual";
-    return TC_VERB_BIT(verb) & TC_VERBS_OF_PROGRAMS || verb == TC_LIMIT_SNAPSHOT
-               ? "it needs real processes: run with --world virtual or live"
-               : NULL;
+    return tc_action_has(action, TC_NEEDS_PROGRAMS) ? "it needs real processes: run with --world virtual or live"
+                                                    : NULL;
 }
 
 /* c:can(action) */
 static int context_can(lua_State *L)
 {
     const struct tc_call *call = tc_script_running(L)->call;
-    const char *name = luaL_checkstring(L, 2);
-    enum tc_verb verb = TC_PARTITION;
-    while (verb < TC_VERB_COUNT && (verb == TC_HANDSHAKE || strcmp(name, tc_verb_name(verb)) != 0))
-        verb++;
-    if (verb == TC_LIMIT_SNAPSHOT && strcmp(name, tc_how_name(TC_HOW_SNAPSHOT)) != 0)
+    const unsigned action = (unsigned)tc_action_parse(luaL_checkstring(L, 2));
+    if (!tc_action_has(action, TC_ON_LINKS | TC_ON_REPLICA | TC_NEEDS_SNAPSHOT))
         return tc_lua_expected(L, 2, "an action on links, processes or machines, such as \"kill\" or \"twin\"");
-    const char *why = find_obstacle(call, verb);
+    const char *why = find_obstacle(call, action);
     if (!why) {
         lua_pushboolean(L, 1);
         return 1;
@@ -176,14 +172,12 @@ static int context_can(lua_State *L)
 static int context_twin(lua_State *L)
 {
     const struct tc_script *script = tc_script_running(L);
-    const char *why = find_obstacle(script->call, TC_TWIN);
     const uint16_t node = tc_lua_node(L, 2);
     struct tc_nodeset nodes;
     if (node >= TC_CLIENT_FIRST)
         return tc_lua_expected(L, 2, "a replica");
     tc_lua_nodeset(L, 3, &nodes);
-    if (why)
-        return luaL_error(L, "twin: %s", why);
+    tc_script_use(L, TC_TWIN);
     if (!tc_nodeset_has(&script->traitors, node) &&
         !(script->call->traitors && tc_nodeset_has(script->call->traitors, node)))
         return luaL_error(L, "twin: replica %d is no traitor; name it in `traitors`, or by c:betray", node);
@@ -197,12 +191,9 @@ static int context_twin(lua_State *L)
 /* Adds an action on the replica in argument 2. Raises an error if the cluster does not allow it. */
 static struct tc_op *add_operation(lua_State *L, enum tc_verb verb)
 {
-    const char *const *cannot = tc_script_running(L)->call->cannot;
     const uint16_t node = tc_lua_node(L, 2);
     if (node >= TC_CLIENT_FIRST)
         tc_lua_expected(L, 2, "a replica");
-    if (cannot && cannot[verb])
-        luaL_error(L, "%s: %s", tc_verb_name(verb), cannot[verb]);
     struct tc_op *op = tc_plan_op(L, verb);
     op->node = node;
     return op;
@@ -261,9 +252,8 @@ static int context_restore(lua_State *L)
 static int context_join(lua_State *L)
 {
     const enum tc_how how = read_how(L, 3, TC_JOIN, "\"blocks\" or \"snapshot\"");
-    const char *why = how == TC_HOW_SNAPSHOT ? find_obstacle(tc_script_running(L)->call, TC_LIMIT_SNAPSHOT) : NULL;
-    if (why)
-        return luaL_error(L, "join by a snapshot: %s", why);
+    if (how == TC_HOW_SNAPSHOT)
+        tc_script_use(L, TC_USE_SNAPSHOT);
     add_operation(L, TC_JOIN)->how = how;
     return 0;
 }
@@ -301,7 +291,6 @@ static int context_burst(lua_State *L)
 /* c:outage(replicas, seconds [, "exact"]) */
 static int context_outage(lua_State *L)
 {
-    const char *const *cannot = tc_script_running(L)->call->cannot;
     const lua_Number seconds = luaL_checknumber(L, 3);
     const enum tc_how how = read_how(L, 4, TC_OUTAGE, "\"exact\"");
     struct tc_nodeset nodes;
@@ -313,8 +302,6 @@ static int context_outage(lua_State *L)
         return tc_lua_expected(L, 2, "at least one replica");
     if (!(seconds >= 0.001 && seconds <= TC_OUTAGE_MAX_S))
         return tc_lua_expected(L, 3, "seconds from 0.001 to 172,800");
-    if (cannot && cannot[TC_OUTAGE])
-        return luaL_error(L, "outage: %s", cannot[TC_OUTAGE]);
     struct tc_op *op = tc_plan_op(L, TC_OUTAGE);
     op->blocks[0] = nodes;
     op->block_count = 1;

@@ -333,12 +333,14 @@ static int context_traitor(lua_State *L)
     const uint16_t wanted = tc_lua_node(L, 2);
     const struct tc_powers *powers = script->env.powers;
     const struct tc_power_set *set = powers && wanted < n ? tc_powers_at(powers, TC_SEQUENCE_LATEST) : NULL;
-    const bool needs_key = script->info.needs_keys && script->env.keys;
+    const bool needs_key = tc_script_needs(&script->info, TC_NEEDS_KEYS);
     lua_pushinteger(L, wanted);
     for (uint32_t i = 0; set && i < n; i++) {
         const uint32_t node = (wanted + i) % n;
-        if (!can_be_traitor(set, node) || (needs_key && !tc_keyring_has_secret(script->env.keys, node)))
+        const bool lacks_key = script->env.keys && !tc_keyring_has_secret(script->env.keys, node);
+        if (!can_be_traitor(set, node) || (needs_key && lacks_key))
             continue;
+        script->has_keyless_traitor |= lacks_key && !script->protocol->signs_without_keys;
         lua_pushinteger(L, node);
         break;
     }

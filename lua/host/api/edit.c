@@ -272,6 +272,7 @@ static size_t read_length(lua_State *L, int list)
 /* m:with_signers(list [, which]) */
 static int message_with_signers(lua_State *L)
 {
+    tc_script_use(L, TC_USE_SIGN);
     uint16_t signers[TC_EDIT_ENTRIES_MAX];
     struct tc_quorum quorum;
     struct tc_edit e;
@@ -324,6 +325,7 @@ static size_t read_sources(lua_State *L, struct tc_edit_source sources[static TC
 /* m:with_statements{ [index] = message, list of messages, or false } */
 static int message_with_statements(lua_State *L)
 {
+    tc_script_use(L, TC_USE_SIGN);
     struct tc_edit_source sources[TC_EDIT_ENTRIES_MAX];
     struct tc_edit e;
     luaL_checktype(L, 2, LUA_TTABLE);
@@ -371,6 +373,7 @@ static int take_certificate(lua_State *L, int arg, struct tc_edit *e, struct tc_
 /* m:with_certificate(other) */
 static int message_with_certificate(lua_State *L)
 {
+    tc_script_use(L, TC_USE_SIGN);
     struct tc_edit_source source;
     struct tc_edit e;
     int rc = tc_lua_edit_open(L, 1, &e);

@@ -1,5 +1,5 @@
 /* The globals `probe` and `schedule`. Each declares an attack in another form: a Lua file of the library, its frame,
- * makes an ordinary attack of the table. */
+ * makes an ordinary attack of the table. They and `attack` load modules with NAME.use. */
 #include "frame.h"
 
 #include "gossip.h"
@@ -11,21 +11,22 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MODULES    "tc.modules"    /* registry: path → what the file returned; false while it runs */
-#define USES_HEARD "tc.uses_heard" /* registry: true if a shared file uses c:heard */
-#define NO_FLOOD   "tc.no_flood"   /* registry: true in a control run */
+#define MODULES  "tc.modules"  /* registry: path → what the file returned; false while it runs */
+#define NO_FLOOD "tc.no_flood" /* registry: true in a control run */
 
 struct frame {
     const char *name;
-    const char *file;   /* below the library */
-    const char *shared; /* the folder of NAME.use, below the library */
-    const char *beside; /* a folder beside the script that comes before it; NULL: none */
-    const char *behind; /* a folder below the library that comes after it; NULL: none */
-    bool owns_shared;   /* the files in `shared` are parts of the frame, and come from the same library */
+    const char *file;      /* below the library; NULL: the form is an attack already */
+    const char *beside;    /* the first folder of NAME.use, beside the script; NULL: none */
+    const char *shared[4]; /* its further folders, below the library, up to a NULL */
+    bool owns_shared;      /* the files in `shared` are parts of the frame, and come from the same library */
 };
 
-static const struct frame frames[] = {{TC_FRAME_PROBE, "probe_prelude.lua", "probes/lib", "lib", NULL, false},
-                                      {TC_FRAME_SCHEDULE, "hunt/schedule.lua", "hunt", NULL, "probes/lib", true}};
+static const struct frame frames[] = {
+    {"attack", NULL, "lib", {"attacks/lib"}, false},
+    {TC_FRAME_PROBE, "probe_prelude.lua", "lib", {"probes/lib"}, false},
+    {TC_FRAME_SCHEDULE, "hunt/schedule.lua", NULL, {"hunt", "probes/lib", "attacks/lib"}, true},
+};
 
 static const char *own_library;
 
@@ -48,7 +49,7 @@ static const struct frame *get_frame(lua_State *L)
 }
 
 /* Pushes the file as a function, or an error's text. Returns TC_ENOT_FOUND, another negative code, or 0. */
-static int push_chunk(lua_State *L, const char *path, bool *uses_heard)
+static int push_chunk(lua_State *L, const char *path)
 {
     struct tc_source source;
     struct tc_error err = {0};
@@ -56,7 +57,6 @@ static int push_chunk(lua_State *L, const char *path, bool *uses_heard)
     int rc = tc_source_read(path, &source, &err);
     if (rc == 0) {
         snprintf(name, sizeof name, "@%s", source.chunk);
-        *uses_heard = tc_source_uses(&source, "heard");
         rc = luaL_loadbufferx(L, source.text ? source.text : "", source.len, name, "t") == LUA_OK ? 0 : TC_ESCRIPT;
     }
     tc_source_free(&source);
@@ -69,22 +69,17 @@ static int push_chunk(lua_State *L, const char *path, bool *uses_heard)
  * there is no such file. Raises on other errors. */
 static bool push_module(lua_State *L, const char *path)
 {
-    bool uses_heard = false;
     luaL_getsubtable(L, LUA_REGISTRYINDEX, MODULES);
     const int modules = lua_gettop(L), type = lua_getfield(L, modules, path);
     if (type == LUA_TBOOLEAN)
         luaL_error(L, "%s uses itself, directly or through other files", path);
     if (type != LUA_TNIL)
         return true;
-    const int rc = push_chunk(L, path, &uses_heard);
+    const int rc = push_chunk(L, path);
     if (rc == TC_ENOT_FOUND)
         return false;
     if (rc < 0)
         lua_error(L);
-    if (uses_heard) {
-        lua_pushboolean(L, 1);
-        lua_setfield(L, LUA_REGISTRYINDEX, USES_HEARD);
-    }
     lua_pushboolean(L, 0);
     lua_setfield(L, modules, path);
     lua_pushvalue(L, lua_upvalueindex(1));
@@ -103,18 +98,20 @@ static int use_module(lua_State *L)
     const struct tc_sandbox *box = tc_sandbox_of(L);
     const struct frame *frame = get_frame(L);
     size_t len;
+    luaL_checkstack(L, 32, NULL); /* each folder that lacks the file leaves some values */
     const char *name = luaL_checklstring(L, 1, &len);
     if (len == 0 || len >= TC_NAME_MAX || strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_") != len)
         return tc_lua_expected(L, 1, "a name of lower-case letters, digits and dashes");
     const char *own = box->source ? box->source->path : "", *slash = strrchr(own, '/');
     const char *folder = lua_pushlstring(L, own, slash ? (size_t)(slash - own) + 1 : 0);
     const char *library = frame->owns_shared ? tc_frame_library(box->lua_dir) : box->lua_dir;
-    if ((frame->beside && push_module(L, lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name))) ||
-        push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, frame->shared, name)) ||
-        (frame->behind && push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, frame->behind, name))))
+    if (frame->beside && push_module(L, lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name)))
         return 1;
+    for (const char *const *shared = frame->shared; *shared; shared++)
+        if (push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, *shared, name)))
+            return 1;
     const char *first = frame->beside ? lua_pushfstring(L, "%s%s or ", folder, frame->beside) : "";
-    return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, library, frame->shared);
+    return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, library, frame->shared[0]);
 }
 
 /* by_signer(handler). Its file is loaded at the first call. */
@@ -132,6 +129,7 @@ static int wrap_by_signer(lua_State *L)
 /* c:flood(m [, options]). Its file is loaded at the first call. */
 static int context_flood(lua_State *L)
 {
+    tc_script_use(L, TC_USE_FLOOD);
     const struct tc_script *script = tc_script_running(L);
     tc_lua_message_check(L, 2);
     lua_settop(L, 3);
@@ -209,7 +207,10 @@ void tc_api_frames_open(lua_State *L)
         push_table(L, env, i, "use", use_module);
         lua_pushcfunction(L, tc_lua_is_mistake);
         lua_setfield(L, -2, "is_mistake");
-        push_table(L, env, i, "__call", declare_name);
+        if (frames[i].file)
+            push_table(L, env, i, "__call", declare_name);
+        else
+            tc_declare_push_metatable(L, env, frames[i].name);
         lua_setmetatable(L, -2);
         lua_setfield(L, env, frames[i].name);
     }
@@ -223,16 +224,4 @@ bool tc_frame_is(struct tc_script *script, const char *name)
     const bool has_value = lua_getfield(script->box.L, LUA_REGISTRYINDEX, name) != LUA_TNIL;
     lua_pop(script->box.L, 1);
     return has_value;
-}
-
-int tc_frame_finish_load(struct tc_script *script, struct tc_error *err)
-{
-    struct tc_script_info *info = &script->info;
-    if (!tc_frame_is(script, TC_FRAME_PROBE))
-        return 0;
-    info->needs_keys = info->needs_second = info->needs_vote_for = info->needs_build = false;
-    if (script->heard || !tc_frame_is(script, USES_HEARD))
-        return 0;
-    script->heard = calloc(TC_HEARD_MAX, sizeof *script->heard);
-    return script->heard ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the messages of c:heard");
 }

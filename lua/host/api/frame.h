@@ -19,10 +19,6 @@ void tc_api_flood_method(struct lua_State *L, int env);
 /* Whether the script's file uses the frame of this name, and that has returned a second value. */
 bool tc_frame_is(struct tc_script *script, const char *name);
 
-/* Call it last when a script is loaded. A probe skips the questions that a cluster cannot be asked, so this clears what
- * its source seems to need. TC_EMEMORY. */
-int tc_frame_finish_load(struct tc_script *script, struct tc_error *err);
-
 #define TC_FRAME_ENCODER "hunt/data.lua" /* in a library: makes a schedule fit for c:report */
 
 /* Frames hand their results to this program as tables, which the frames in a copy of an older library do not do.

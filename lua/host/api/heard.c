@@ -1,5 +1,4 @@
-/* c:heard{…}: recent messages of the declared kinds, in a ring of 4096. Recorded only for scripts that use the word
- * `heard`, so that others have no cost. */
+/* c:heard{…}: recent messages of the declared kinds, in a ring of 4096. */
 #include "internal.h"
 
 #include <stdlib.h>
@@ -14,6 +13,8 @@ static void forget_recent(struct tc_script *script, struct tc_heard *heard)
 
 void tc_heard_add(struct tc_script *script, const struct tc_message *message)
 {
+    if (!script->heard)
+        script->heard = calloc(TC_HEARD_MAX, sizeof *script->heard);
     if (!script->heard || !message->decoded || message->frame.len > TC_HEARD_BYTES / 4)
         return;
     struct tc_heard *heard = &script->heard[script->heard_next % TC_HEARD_MAX];
@@ -47,6 +48,7 @@ static int context_heard(lua_State *L)
 {
     static const char *const own_keys[] = {"limit", "each_link", NULL};
     struct tc_script *script = tc_script_running(L);
+    tc_script_use(L, TC_USE_HEARD);
     luaL_checktype(L, 2, LUA_TTABLE);
     tc_filter_check_keys(L, 2, "heard", true, own_keys);
     lua_getfield(L, 2, "limit");

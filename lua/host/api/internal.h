@@ -76,12 +76,6 @@ struct tc_routine {
     int64_t steps_left;   /* its budget after the deadline */
 };
 
-/* What the events since the attack began say of a replica. */
-struct tc_progress {
-    uint64_t decided, view; /* highest sequence number; latest view */
-    bool has_decided, has_view;
-};
-
 struct tc_script {
     struct tc_sandbox box;
     struct tc_source source;
@@ -111,6 +105,16 @@ struct tc_script {
 
     struct tc_decoded *decoded[TC_DECODED_MAX]; /* reused by later calls, reset after each */
     uint32_t decoded_count;
+
+    /* script_actions.c; the sets are of actions */
+    struct tc_script_host host;
+    uint64_t guessed;    /* those of info.actions that only the text suggests */
+    uint64_t allowed;    /* they need no further check */
+    uint64_t unprepared; /* as of tc_script_unprepared */
+    int refusal;         /* the error code for an action that was refused in the current call; 0: none */
+    bool is_unfit;       /* as of tc_script_is_unfit */
+    bool declares_processes;
+    bool has_keyless_traitor; /* c:traitor has chosen a replica whose secret key is not known */
 
     struct tc_progress progress[TC_REPLICAS_MAX];
     struct tc_routine routine;
@@ -158,8 +162,17 @@ void tc_script_fit_times(lua_State *L, struct tc_script *script, int args);
 
 /* ---- script_processes.c ---- */
 
-/* Fills in info.processes; call it once the arguments are set. TC_ESCRIPT: the attack's own `processes` is wrong. */
-int tc_script_find_processes(struct tc_script *script, struct tc_error *err);
+/* Fills in info.actions; call it once the arguments are set. TC_ESCRIPT: the attack's own `processes` is wrong. */
+int tc_script_find_actions(struct tc_script *script, struct tc_error *err);
+
+/* ---- script_actions.c ---- */
+
+/* Makes the preparations for info.prepared that concern the handler. */
+void tc_script_prepare(struct tc_script *script);
+/* Call it before an action is done. Raises if the action is impossible, or if the run is not prepared for it. */
+void tc_script_use(lua_State *L, unsigned action);
+/* The error of a handler in which tc_script_use has raised. `rc` is what the handler returned. */
+int tc_script_fail_action(struct tc_script *script, int rc, struct tc_error *err);
 
 /* script_call.c */
 int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
@@ -191,11 +204,10 @@ bool tc_filter_asks(lua_State *L, int filter);
 
 /* ---- members.c ---- */
 
-const char *tc_lua_phase_name(lua_State *L, enum tc_phase phase);               /* in the script's protocol */
-enum tc_phase tc_lua_phase(lua_State *L, int index);                            /* of that name; raises */
-void tc_lua_push_types(lua_State *L);                                           /* c.types */
-void tc_lua_push_rules(lua_State *L);                                           /* c.rules */
-void tc_progress_add(struct tc_script *script, const struct tc_observation *o); /* of a DECIDE or VIEW call */
+const char *tc_lua_phase_name(lua_State *L, enum tc_phase phase); /* in the script's protocol */
+enum tc_phase tc_lua_phase(lua_State *L, int index);              /* of that name; raises */
+void tc_lua_push_types(lua_State *L);                             /* c.types */
+void tc_lua_push_rules(lua_State *L);                             /* c.rules */
 
 /* ---- api_*.c: each makes its metatables (nothing left on the stack) ---- */
 

@@ -140,20 +140,6 @@ static int context_is_quorum(lua_State *L)
     return 1;
 }
 
-void tc_progress_add(struct tc_script *script, const struct tc_observation *o)
-{
-    if (o->node >= TC_REPLICAS_MAX)
-        return;
-    struct tc_progress *progress = &script->progress[o->node];
-    if (o->kind == TC_OBS_VIEW) {
-        progress->view = o->view.view;
-        progress->has_view = true;
-    } else if (!progress->has_decided || o->executed.sequence > progress->decided) {
-        progress->decided = o->executed.sequence;
-        progress->has_decided = true;
-    }
-}
-
 /* c:decided(replica) */
 static int context_decided(lua_State *L)
 {

@@ -339,6 +339,8 @@ static int message_index(lua_State *L)
     struct tc_lua_message *handle = lua_touserdata(L, 1);
     if (!handle->owned && handle->generation != tc_script_of(L)->generation)
         tc_lua_message_check(L, 1);
+    if (field == F_KIND)
+        tc_script_use(L, TC_USE_KIND);
     if (field == F_KIND && push_kind(L, handle))
         return 1;
     if (!push_message_field(L, handle, field))

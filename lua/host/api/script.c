@@ -80,12 +80,9 @@ static void fill_handler(struct tc_script *script)
             calls |= 1u << call;
     if (script->has_run)
         calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_TRANSFER | 1u << TC_CALL_VIEW | 1u << TC_CALL_END;
-    if (script->has_run || tc_source_calls(&script->source, "intercept"))
+    if (script->has_run)
         calls |= 1u << TC_CALL_MESSAGE;
-    if (tc_source_calls(&script->source, "decided") || tc_source_uses(&script->source, "await_program"))
-        calls |= 1u << TC_CALL_DECIDE | 1u << TC_CALL_TRANSFER;
-    if (tc_source_calls(&script->source, "view_of"))
-        calls |= 1u << TC_CALL_VIEW;
+    script->handler.progress = script->progress;
     script->handler.calls = calls;
 }
 
@@ -142,19 +139,15 @@ static int load_script(const struct tc_script_config *config, struct tc_script *
     if (!rc)
         rc = tc_script_set_args(script, config->args, config->arg_count, err);
     if (!rc)
-        rc = tc_script_find_processes(script, err);
+        rc = tc_script_find_actions(script, err);
     if (!rc)
         rc = push_places(script, err);
     if (rc)
         return rc;
     script->seed_rule = tc_random_mix_text(tc_random_mix(0, config->seed), script->info.name);
-    if (tc_source_uses(&script->source, "heard")) {
-        script->heard = calloc(TC_HEARD_MAX, sizeof *script->heard);
-        if (!script->heard)
-            return tc_error_set(err, TC_EMEMORY, "no memory for the messages of c:heard");
-    }
     fill_handler(script);
-    return tc_frame_finish_load(script, err);
+    tc_script_prepare(script);
+    return 0;
 }
 
 int tc_script_load(const struct tc_script_config *config, struct tc_script **out, struct tc_error *err)

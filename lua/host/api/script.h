@@ -42,20 +42,14 @@ struct tc_script_info {
     struct tc_script_arg args[TC_SCRIPT_ARGS_MAX];
     uint32_t arg_count;
     enum tc_expect expect_safety, expect_liveness, expect_evidence;
-    char protocol[TC_NAME_MAX];      /* of a scenario: its cluster's protocol; "" for an attack */
-    bool needs_keys;                 /* it signs messages: the traitors' secret keys are needed */
-    bool tells_kinds;                /* it tells them apart; else any one of its kinds will do */
-    bool needs_second;               /* it asks for second proposals (m:perturb) */
-    bool needs_slots;                /* it is of the library, and chooses messages by their view or slot */
-    bool needs_vote_for;             /* it makes votes name other proposals (m:vote_for) */
-    bool floods;                     /* it calls c:flood */
-    bool needs_build;                /* it makes messages of its own (c:build, c:certificate) */
-    uint64_t processes;              /* what it does to processes with its arguments: bit set of enum tc_verb */
-    uint64_t calls;                  /* the same for all that it may do: its calls, and all that it declares */
+    char protocol[TC_NAME_MAX]; /* of a scenario: its cluster's protocol; "" for an attack */
+    bool needs_slots;           /* it is of the library, and chooses messages by their view or slot */
+    /* Sets of actions (proxy/base/actions.h). The attack is refused where one of `actions` is impossible. The run is
+     * prepared for all of `prepared`, which includes them. See also tc_script_set_host. */
+    uint64_t actions, prepared;
     uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
     uint64_t pace_ns;                /* of `pace`; 0: not given */
     bool is_brief;                   /* of `brief` */
-    bool needs_machines; /* with its arguments it changes clocks, processors or disks: see tc_world.has_machines */
 };
 
 struct tc_script_config {
@@ -86,6 +80,32 @@ const struct tc_script_info *tc_script_info(const struct tc_script *script);
 
 /* Whether the protocol lacks a part of the attack's `needs`; `text` then describes the first such part. */
 bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_info *attack, char *text, size_t size);
+
+/* Whether the action is one of info->actions, and whether one of them has one of these traits. */
+bool tc_script_does(const struct tc_script_info *info, unsigned action);
+bool tc_script_needs(const struct tc_script_info *info, uint32_t traits);
+
+/* The run in which a script acts. */
+struct tc_script_host {
+    void *self;
+    /* 0 if world, protocol and keys allow all of the script's info.actions. Otherwise an error that says why not. */
+    int (*check)(void *self, struct tc_error *err);
+    uint64_t known;   /* the actions that an earlier start of this run has shown the attack to use */
+    uint32_t missing; /* those of TC_PREPARES_FILES and TC_PREPARES_WRITES that this run has left out */
+    bool is_cautious; /* an attack that ends halfway could harm the cluster, so a guess suffices to refuse it */
+};
+
+/* Until this call, info.actions includes what the script's text suggests. Afterwards it has only what is certain, and
+ * every other action is checked when the script first uses it. `warning` gets an error if the text suggests an action
+ * that is impossible. Call it once, before the first handler. `host` is copied. */
+void tc_script_set_host(struct tc_script *script, const struct tc_script_host *host, struct tc_error *warning);
+
+/* The actions for which the run was not prepared when the script used them. The handler has then failed with
+ * TC_EUSAGE, and the run can start again with them in tc_script_host.known. */
+uint64_t tc_script_unprepared(const struct tc_script *script);
+
+/* Whether a handler has failed because the world, the protocol file or the cluster does not allow an action. */
+bool tc_script_is_unfit(const struct tc_script *script);
 
 /* The time until which c:prolong keeps the attack up; 0: it was not called. */
 uint64_t tc_script_prolonged_ns(const struct tc_script *script);

@@ -219,9 +219,6 @@ static int call_other(lua_State *L)
     struct tc_script *script = tc_script_of(L);
     if (script->call->kind == TC_CALL_BEGIN)
         begin_attack(L, script, 2, 3);
-    if (script->call->kind == TC_CALL_DECIDE || script->call->kind == TC_CALL_VIEW ||
-        script->call->kind == TC_CALL_TRANSFER)
-        tc_progress_add(script, script->call->observation);
     if (script->call->kind == TC_CALL_END)
         tc_routine_end(L);
     if (script->call->kind == TC_CALL_TIMER) {
@@ -302,10 +299,11 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
     script->plan = plan;
     script->unreturned = NULL;
     script->has_protocol_failed = false;
+    script->refusal = 0;
     if (++script->generation == 0)
         script->generation = 1;
     tc_sandbox_arm(&script->box);
-    if (message && script->heard && call->kind == TC_CALL_MESSAGE)
+    if (call->kind == TC_CALL_MESSAGE)
         tc_heard_add(script, call->message);
     int rc = 0;
     if (!message)
@@ -319,7 +317,9 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
         rc = tc_sandbox_protect(&script->box, note_unreturned, NULL, err);
     int flushed = tc_decoded_flush(script, rc ? NULL : err);
     rc = rc ? rc : flushed;
-    if (rc)
+    if (script->unprepared || (rc && script->refusal))
+        rc = tc_script_fail_action(script, rc, err);
+    else if (rc)
         rc = excuse_failure(script, rc, err);
     script->call = NULL;
     script->plan = NULL;

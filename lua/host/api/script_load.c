@@ -120,7 +120,7 @@ static int read_kinds(struct tc_script *script, struct tc_error *err)
     static const char expected[] = "a list of kinds (request, propose, vote, certificate, new_view, view_change, "
                                    "checkpoint, reply, sync, other), or \"all\"";
     int type = lua_getfield(L, script->at_attack, "kinds");
-    const bool is_unlimited = type == LUA_TNIL && (script->has_run || tc_source_calls(&script->source, "intercept"));
+    const bool is_unlimited = type == LUA_TNIL && script->has_run;
     if (is_unlimited || (type == LUA_TSTRING && strcmp(lua_tostring(L, -1), "all") == 0)) {
         script->info.kinds = TC_SCRIPT_KINDS_ALL;
     } else if (type == LUA_TTABLE) {
@@ -384,18 +384,6 @@ int tc_script_check(struct tc_script *script, struct tc_error *err)
         else
             lua_pop(L, 1);
     }
-    script->info.floods = tc_source_calls_on(&script->source, "c", "flood");
-    script->info.needs_keys = script->info.floods || tc_source_uses(&script->source, "sign") ||
-                              tc_source_calls(&script->source, "with_signers") ||
-                              tc_source_calls(&script->source, "with_statements") ||
-                              tc_source_calls(&script->source, "with_certificate");
-    script->info.tells_kinds = tc_source_uses(&script->source, "kind");
-    script->info.needs_second = tc_source_calls(&script->source, "perturb");
-    script->info.needs_vote_for = tc_source_calls(&script->source, "vote_for");
-    script->info.needs_slots =
-        script->is_of_library && (tc_source_uses(&script->source, "view") || tc_source_uses(&script->source, "slot"));
-    script->info.needs_build =
-        tc_source_calls(&script->source, "build") || tc_source_calls(&script->source, "certificate");
     return 0;
 }
 

@@ -1,58 +1,93 @@
-/* What an attack does to processes. It is known before the attack begins, because turncoat cannot do everything to
- * processes that it did not start, and not every world owns their machines. */
+/* What is known of an attack's actions before it begins: what it declares, and what its text suggests.
+ * script_actions.c checks what it really does. */
 #include "internal.h"
 
-#include "proxy/base/names.h"
+#include "frame.h"
 #include "proxy/base/nodeset.h"
 #include <stdio.h>
 #include <string.h>
 
-#define VERBS                                                                                                          \
-    (TC_VERB_BIT(TC_PAUSE) | TC_VERBS(TC_KILL, TC_WIPE) | TC_VERBS(TC_STOP, TC_FILL_DISK) |                            \
-     TC_VERBS(TC_TWIN, TC_OUTAGE))
-
-static uint64_t find_calls(const struct tc_source *source)
+/* Whether `processes` may list the action. */
+static bool is_declarable(unsigned action)
 {
-    uint64_t found = tc_source_uses(source, "pause_for") ? TC_VERB_BIT(TC_PAUSE) : 0;
-    for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++) {
-        /* A script's own objects may have methods with such common names as join and restore. */
-        const char *name = tc_verb_name(verb);
-        if (verb > TC_POWER_OFF ? tc_source_calls_on(source, "c", name) : tc_source_calls(source, name))
-            found |= TC_VERB_BIT(verb);
-    }
-    return found & VERBS;
+    return tc_action_has(action, TC_ON_REPLICA | TC_NEEDS_VIRTUAL_TIME | TC_NEEDS_SNAPSHOT) &&
+           !tc_action_has(action, TC_ENDS_FAULT);
 }
 
-/* The verb of the name on top of the stack; 0: none. *is_optional: the name ends in a question mark. */
+static bool is_suggested(const struct tc_source *source, unsigned action)
+{
+    const char *name = tc_action_name(action);
+    switch (action) {
+    case TC_PAUSE:
+        return tc_source_calls(source, name) || tc_source_uses(source, "pause_for");
+    case TC_USE_SIGN:
+        return tc_source_uses(source, name) || tc_source_calls(source, "with_signers") ||
+               tc_source_calls(source, "with_statements") || tc_source_calls(source, "with_certificate");
+    case TC_USE_BUILD:
+        return tc_source_calls(source, name) || tc_source_calls(source, "certificate");
+    case TC_USE_KIND:
+        return tc_source_uses(source, name);
+    case TC_USE_SNAPSHOT:
+        return false;
+    default: /* A script's own objects may have methods with such common names as join and restore. */
+        return tc_action_has(action, TC_NEEDS_PROGRAMS) ? tc_source_calls_on(source, "c", name)
+                                                        : tc_source_calls(source, name);
+    }
+}
+
+static void guess_actions(struct tc_script *script)
+{
+    struct tc_script_info *info = &script->info;
+    const bool is_probe = tc_frame_is(script, TC_FRAME_PROBE);
+    const bool is_frame = is_probe || tc_frame_is(script, TC_FRAME_SCHEDULE);
+    for (unsigned action = 0; action < TC_ACTION_COUNT; action++) {
+        const bool is_of_messages = tc_action_has(action, TC_NEEDS_DESCRIPTION);
+        /* The library's code tries what the protocol allows, and deals with a failure by itself. */
+        if (is_of_messages && (is_frame || script->is_of_library))
+            script->allowed |= TC_ACTION_BIT(action);
+        if (!(is_declarable(action) || tc_action_has(action, TC_NEEDS_DESCRIPTION | TC_PREPARES_MESSAGES)) ||
+            !is_suggested(&script->source, action))
+            continue;
+        info->prepared |= TC_ACTION_BIT(action);
+        if (is_of_messages ? !is_probe || action == TC_USE_KIND : !script->declares_processes)
+            script->guessed |= TC_ACTION_BIT(action) & ~info->actions;
+    }
+    info->actions |= script->guessed;
+    info->prepared |= info->actions;
+    info->needs_slots =
+        script->is_of_library && (tc_source_uses(&script->source, "view") || tc_source_uses(&script->source, "slot"));
+}
+
+/* The actions of the name on top of the stack; 0: none. *is_optional: the name ends in a question mark. */
 static uint64_t parse_verb(lua_State *L, bool *is_optional)
 {
     char name[TC_NAME_MAX];
     const char *word = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : "";
     *is_optional = *word && word[strlen(word) - 1] == '?';
     snprintf(name, sizeof name, "%.*s", (int)strlen(word) - *is_optional, word);
-    for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++)
-        if (strcmp(name, tc_verb_name(verb)) == 0)
-            return TC_VERB_BIT(verb) & VERBS;
-    return strcmp(name, tc_how_name(TC_HOW_SNAPSHOT)) == 0 ? TC_VERB_BIT(TC_JOIN) | TC_VERB_BIT(TC_LIMIT_SNAPSHOT) : 0;
+    const int action = tc_action_parse(name);
+    if (action < 0 || !is_declarable((unsigned)action))
+        return 0;
+    return TC_ACTION_BIT(action) | (action == TC_USE_SNAPSHOT ? TC_ACTION_BIT(TC_JOIN) : 0);
 }
 
 static int refuse_verb(lua_State *L)
 {
     luaL_Buffer names;
     luaL_buffinit(L, &names);
-    for (enum tc_verb verb = TC_PAUSE; verb < TC_VERB_COUNT; verb++)
-        if (TC_VERB_BIT(verb) & VERBS) {
-            luaL_addstring(&names, verb == TC_PAUSE ? "" : ", ");
-            luaL_addstring(&names, tc_verb_name(verb));
+    for (unsigned action = 0; action < TC_ACTION_COUNT; action++)
+        if (is_declarable(action)) {
+            luaL_addstring(&names, luaL_bufflen(&names) ? ", " : "");
+            luaL_addstring(&names, tc_action_name(action));
         }
     luaL_pushresult(&names);
-    return luaL_error(L, "processes: expected names out of %s, snapshot", lua_tostring(L, -1));
+    return luaL_error(L, "processes: expected names out of %s", lua_tostring(L, -1));
 }
 
 /* processes = function(a) return { "pause" } end */
 static int read_declared(lua_State *L)
 {
-    struct tc_script_info *info = lua_touserdata(L, 1);
+    struct tc_script *script = lua_touserdata(L, 1);
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
     const int type = lua_getfield(L, -1, "processes");
     if (type == LUA_TNIL)
@@ -61,14 +96,14 @@ static int read_declared(lua_State *L)
         return luaL_error(L, "processes: expected a function that returns a list, found %s", luaL_typename(L, -1));
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
     lua_call(L, 1, 1);
-    info->processes = 0;
+    script->declares_processes = true;
     for (lua_Integer i = 1; lua_istable(L, -1) && lua_rawgeti(L, -1, i) != LUA_TNIL; i++) {
         bool is_optional;
         const uint64_t verb = parse_verb(L, &is_optional);
         if (!verb)
             return refuse_verb(L);
-        info->calls |= verb;
-        info->processes |= is_optional ? 0 : verb;
+        script->info.prepared |= verb;
+        script->info.actions |= is_optional ? 0 : verb;
         lua_pop(L, 1);
     }
     return 0;
@@ -97,17 +132,19 @@ static int read_late(lua_State *L)
             return luaL_error(L, "%s:%d: late: expected replicas from 0 to %d, found %s", file, line, n - 1,
                               tc_lua_found(L, -1));
         tc_nodeset_add(&script->handler.late, (uint32_t)node);
-        script->info.processes |= TC_VERB_BIT(TC_JOIN);
+        script->info.actions |= TC_ACTION_BIT(TC_JOIN);
     }
     if (tc_nodeset_count(&script->handler.late) == (uint32_t)n)
         return luaL_error(L, "%s:%d: late: expected a cluster to join, but all %d replicas are late", file, line, n);
     return 0;
 }
 
-int tc_script_find_processes(struct tc_script *script, struct tc_error *err)
+int tc_script_find_actions(struct tc_script *script, struct tc_error *err)
 {
-    script->info.processes = script->info.calls = find_calls(&script->source);
-    const int result = tc_sandbox_protect(&script->box, read_declared, &script->info, err);
-    script->info.needs_machines = script->info.processes & TC_VERBS_OF_MACHINES;
-    return result ? result : tc_sandbox_protect(&script->box, read_late, script, err);
+    int result = tc_sandbox_protect(&script->box, read_declared, script, err);
+    if (result == 0)
+        result = tc_sandbox_protect(&script->box, read_late, script, err);
+    if (result == 0)
+        guess_actions(script);
+    return result;
 }

@@ -34,11 +34,11 @@ static bool knows_fields(const struct tc_script_info *attack, const struct tc_pr
 /* `has`: bit set of the protocol's kinds. An attack with second proposals uses optional votes wherever they exist. */
 static bool lacks_slots(const struct tc_description *d, const struct tc_script_info *attack, uint32_t has)
 {
-    const uint32_t unused = attack->kinds_optional & (attack->needs_second ? ~has : UINT32_MAX);
+    const uint32_t unused = attack->kinds_optional & (tc_script_does(attack, TC_USE_PERTURB) ? ~has : UINT32_MAX);
     const uint32_t kinds = attack->kinds == TC_SCRIPT_KINDS_ALL ? 0 : attack->kinds & ~unused;
-    if (attack->needs_second && unused >> TC_KIND_VOTE & 1u)
+    if (tc_script_does(attack, TC_USE_PERTURB) && unused >> TC_KIND_VOTE & 1u)
         return !tc_described_has_slots(d, TC_KIND_PROPOSE);
-    if (!(kinds >> TC_KIND_VOTE & 1u) || (!attack->tells_kinds && kinds != 1u << TC_KIND_VOTE))
+    if (!(kinds >> TC_KIND_VOTE & 1u) || (!tc_script_does(attack, TC_USE_KIND) && kinds != 1u << TC_KIND_VOTE))
         return false;
     return !tc_described_has_slots(d, TC_KIND_VOTE) ||
            (kinds >> TC_KIND_PROPOSE & 1u && !tc_described_has_slots(d, TC_KIND_PROPOSE));
@@ -58,7 +58,9 @@ const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct t
     /* What a file does not describe may be of no use to the attack, but without proposals and votes nothing is. */
     uint32_t needed = UINT32_MAX;
     if (attack->kinds & has)
-        needed = !attack->tells_kinds ? 0 : described ? 1u << TC_KIND_PROPOSE | 1u << TC_KIND_VOTE : UINT32_MAX;
+        needed = !tc_script_does(attack, TC_USE_KIND) ? 0
+                 : described                          ? 1u << TC_KIND_PROPOSE | 1u << TC_KIND_VOTE
+                                                      : UINT32_MAX;
     const uint32_t missing =
         attack->kinds == TC_SCRIPT_KINDS_ALL ? 0 : attack->kinds & ~attack->kinds_optional & ~has & needed;
     for (int kind = 0; kind < TC_KIND_COUNT; kind++)
@@ -71,15 +73,16 @@ const char *tc_protocol_lacks(const struct tc_protocol *protocol, const struct t
         return "messages of the kind propose or vote";
     if (tc_script_lacks(protocol, attack, text, sizeof text))
         return text;
-    if (described && attack->needs_second && described->description->second < 0)
+    if (described && tc_script_does(attack, TC_USE_PERTURB) && described->description->second < 0)
         return "a second proposal: the protocol's file has no function 'second'";
-    if (described && (attack->needs_second || attack->needs_keys) && tc_described_cannot_change(described->description))
+    if (described && (tc_script_does(attack, TC_USE_PERTURB) || tc_script_needs(attack, TC_NEEDS_KEYS)) &&
+        tc_described_cannot_change(described->description))
         return tc_described_cannot_change(described->description);
-    if (described && attack->needs_vote_for && tc_described_cannot_vote(described->description))
+    if (described && tc_script_does(attack, TC_USE_VOTE_FOR) && tc_described_cannot_vote(described->description))
         return tc_described_cannot_vote(described->description);
     if (described && attack->needs_slots && lacks_slots(described->description, attack, has))
         return "`view` or `sequence` in the entries of proposals and votes";
-    if (described && attack->needs_build && !tc_described_can_build(described->description))
+    if (described && tc_script_does(attack, TC_USE_BUILD) && !tc_described_can_build(described->description))
         return "messages of its own making, which a described protocol has only as protobuf behind a length";
     return NULL;
 }

@@ -71,6 +71,22 @@ static int declare_name(lua_State *L)
     return 1;
 }
 
+/* The same as the metamethod __call, whose first argument is the table that is called. */
+static int call_declare_name(lua_State *L)
+{
+    lua_remove(L, 1);
+    return declare_name(L);
+}
+
+void tc_declare_push_metatable(lua_State *L, int env, const char *kind)
+{
+    lua_createtable(L, 0, 1);
+    lua_pushstring(L, kind);
+    lua_pushvalue(L, env);
+    lua_pushcclosure(L, call_declare_name, 2);
+    lua_setfield(L, -2, "__call");
+}
+
 /* cluster { … }, reference { … }, quarantine { … }. Upvalue 1: the kind. */
 static int declare_table(lua_State *L)
 {

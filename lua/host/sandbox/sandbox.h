@@ -154,6 +154,8 @@ void tc_string_open(lua_State *L);
 void tc_list_open(lua_State *L);    /* table library on top */
 void tc_pattern_open(lua_State *L); /* string library on top */
 void tc_declare_open(lua_State *L); /* attack, scenario, suite, cluster, reference, quarantine, load */
+/* Pushes a metatable with which a table can be called as the function `kind` is. `env` is an absolute index. */
+void tc_declare_push_metatable(lua_State *L, int env, const char *kind);
 
 /* The text of any value, without addresses. Pushes and returns it. */
 const char *tc_lua_text(lua_State *L, int index);

@@ -83,13 +83,13 @@ static void print_needs(const struct tc_script_info *info)
         if (tc_script_lacks(NULL, &one, text, sizeof text))
             print_labelled("needs", text);
     }
-    if (info->needs_keys)
+    if (tc_script_needs(info, TC_NEEDS_KEYS))
         print_labelled("needs", "the traitors' secret keys, if messages are signed");
-    if (info->needs_second)
+    if (tc_script_does(info, TC_USE_PERTURB))
         print_labelled("needs", "a way to make a second proposal (`second` in a protocol file)");
-    if (info->processes != 0)
+    if (tc_script_needs(info, TC_ON_REPLICA | TC_NEEDS_VIRTUAL_TIME))
         print_labelled("needs", "control of the replicas' processes (for example `start` in the cluster file)");
-    if (info->needs_machines)
+    if (tc_script_needs(info, TC_NEEDS_VIRTUAL_TIME))
         print_labelled("needs", "virtual time (--world virtual)");
 }
 
@@ -130,9 +130,9 @@ static void print_attack(const struct tc_script_info *info, const char *run)
     if (info->source[0])
         printf("source    %s\n", info->source);
     printf("file      %s\nrun       turncoat run %s%s\n", info->path, run,
-           info->processes & TC_VERBS_OF_PROGRAMS ? " --cluster mine.lua --world virtual"
-           : info->needs_machines                 ? " --world virtual"
-                                                  : "");
+           tc_script_needs(info, TC_NEEDS_PROGRAMS)       ? " --cluster mine.lua --world virtual"
+           : tc_script_needs(info, TC_NEEDS_VIRTUAL_TIME) ? " --world virtual"
+                                                          : "");
 }
 
 static void match_attack(void *self, const struct tc_script_info *info)

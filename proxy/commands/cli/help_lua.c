@@ -97,7 +97,8 @@ static const char *const lua_globals[] = {
 /* Globals whose signatures are not those of functions with parameters. */
 static const struct pair declared_globals[] = {
     {"NIL", "---@type turncoat.Nil\nNIL = nil"},
-    {"attack", "---@param name string\n---@return fun(attack: turncoat.Attack): table\nfunction attack(name) end"},
+    {"attack", "---@class turncoat.Attacks\n---@field use fun(name: string): any\n"
+               "---@overload fun(name: string): fun(attack: turncoat.Attack): table\nattack = {}"},
     {"scenario",
      "---@param name string\n---@return fun(scenario: turncoat.Scenario): table\nfunction scenario(name) end"},
     {"model", "---@param name string\n---@return fun(model: turncoat.Model): table\nfunction model(name) end"},

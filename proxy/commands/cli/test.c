@@ -52,9 +52,9 @@ static void print_verdict(const struct tc_message *m, const struct tc_verdict *v
 static void print_op(const struct tc_op *op, uint64_t now_ns)
 {
     printf("%9.6f  %s", (double)now_ns / 1e9, tc_verb_name(op->verb));
-    if (op->verb >= TC_SKEW)
+    if (tc_action_has(op->verb, TC_ON_MACHINE | TC_NEEDS_PROGRAMS))
         printf(" replica %u", op->node);
-    if (op->verb >= TC_SKEW && op->verb <= TC_SLOW_SYNC)
+    if (tc_action_has(op->verb, TC_HAS_AMOUNT))
         printf(" by %.9g s", (double)op->amount_ns / 1e9);
     if (op->verb == TC_SKEW)
         printf(", rate %.9g", 1 + (double)op->drift_ppm / 1e6);

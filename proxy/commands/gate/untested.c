@@ -50,7 +50,7 @@ static const char *find_need(const struct tc_suite_case *what, const struct tc_p
 {
     if (what->is_probe && what->entry->probe_count == 0 && tc_untested_has(gaps, TC_GAP_RULES))
         return "`rules` in the protocol file";
-    if (attack && attack->needs_keys && tc_untested_has(gaps, TC_GAP_KEY))
+    if (attack && tc_script_needs(attack, TC_NEEDS_KEYS) && tc_untested_has(gaps, TC_GAP_KEY))
         return "`key` in the cluster file";
     return attack && protocol->has_partial_rows ? tc_protocol_lacks(protocol, attack) : NULL;
 }
@@ -78,6 +78,6 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
         snprintf(c->need, sizeof c->need, "it needs %s", need);
         snprintf(c->protocol, sizeof c->protocol, "%s", protocol->name);
     }
-    c->may_need_sign = attack && attack->needs_keys && tc_untested_has(gaps, TC_GAP_SIGN);
+    c->may_need_sign = attack && tc_script_needs(attack, TC_NEEDS_KEYS) && tc_untested_has(gaps, TC_GAP_SIGN);
     json_decref(gaps);
 }

@@ -56,7 +56,7 @@ void tc_hunt_decision_text(const struct tc_decision *d, uint64_t number, char *b
     if (used < size && (d->from != TC_NODE_NONE || d->to != TC_NODE_NONE))
         used += (size_t)snprintf(buffer + used, size - used, " %s→%s", tc_node_name(d->from, from),
                                  tc_node_name(d->to, to));
-    if (used < size && d->verb >= TC_PAUSE && d->node != TC_NODE_NONE)
+    if (used < size && tc_action_has(d->verb, TC_ON_REPLICA) && d->node != TC_NODE_NONE)
         used += (size_t)snprintf(buffer + used, size - used, " %s", tc_node_name(d->node, from));
     if (used < size && d->has_view)
         used += (size_t)snprintf(buffer + used, size - used, " view %" PRIu64, d->view);

@@ -278,9 +278,8 @@ int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *addre
 /* A copy of the first files is taken only for attacks that may need it. Without a script that is not known. */
 static bool may_change_disks(const struct tc_session *session)
 {
-    const uint64_t verbs = TC_VERBS_THAT_ERASE | TC_VERB_BIT(TC_BACK_UP) | TC_VERB_BIT(TC_JOIN);
     const struct tc_script_info *info = session->script ? tc_script_info(session->script) : NULL;
-    return info ? (info->processes | info->calls) & verbs : session->handler != NULL;
+    return info ? tc_actions_traits(info->prepared) & TC_PREPARES_FILES : session->handler != NULL;
 }
 
 int tc_run_lab_start_node(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)

@@ -83,15 +83,22 @@ static uint16_t find_missing(const struct tc_run_nodes *nodes, const struct tc_r
     return node;
 }
 
+/* Whether the action needs more of running replicas than that turncoat knows their processes. */
+static bool lacks_start(const struct tc_run_processes *processes, unsigned action)
+{
+    return tc_action_has(action, TC_NEEDS_OWN_START) ||
+           (tc_action_has(action, TC_NEEDS_COMMAND) && !tc_adopted_can_start(processes->adopted));
+}
+
 /* Refuses an attack that does to processes what cannot be done to those of this cluster. Replicas are started again
  * only by what started them. */
 static int check_attack(const struct tc_run_nodes *nodes, struct tc_run_processes *processes, struct tc_error *err)
 {
     const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
-    const uint64_t needs = info ? info->processes : 0;
+    const bool needs = info && tc_script_needs(info, TC_ON_REPLICA);
     const uint64_t until_ns = tc_loop_clock_ns() + AWAIT_NS;
-    for (enum tc_verb verb = TC_RESTART; needs && verb <= TC_WIPE; verb++)
-        if (needs & 1u << verb && (verb == TC_WIPE || !tc_adopted_can_start(processes->adopted)))
+    for (enum tc_verb verb = 0; needs && verb < TC_VERB_COUNT; verb++)
+        if (tc_script_does(info, verb) && lacks_start(processes, verb))
             return tc_error_set(err, TC_EUNSUPPORTED,
                                 "attack '%s' needs to %s replicas, but those of %s run already: let turncoat start "
                                 "them, by start = \"…\" in the cluster file and without --intercept",
@@ -125,45 +132,51 @@ int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
 }
 
 /* Why this cannot be done to the replicas; NULL: it can. */
-static const char *find_obstacle(const struct tc_run_nodes *nodes, enum tc_verb verb)
+static const char *find_obstacle(const struct tc_run_nodes *nodes, unsigned action)
 {
     const struct tc_run_processes *processes = nodes->processes;
-    if (TC_VERB_BIT(verb) & TC_VERBS_OF_MACHINES)
-        return nodes->world->has_machines ? NULL : "it needs --world virtual";
-    if (verb == TC_BURST)
-        return tc_run_load_obstacle(nodes);
-    if (verb == TC_TWIN)
-        return tc_run_twin_obstacle(nodes);
-    if (verb == TC_UPGRADE || verb == TC_DOWNGRADE)
-        return tc_run_upgrade_obstacle(nodes);
-    if (!processes || verb < TC_PAUSE || verb == TC_HANDSHAKE)
-        return NULL;
-    if (verb == TC_WIPE || verb >= TC_POWER_OFF || (verb == TC_RESTART && !tc_adopted_can_start(processes->adopted)))
+    const char *why = NULL;
+    if (tc_action_has(action, TC_NEEDS_VIRTUAL_TIME) && !nodes->world->has_machines)
+        return "it needs --world virtual";
+    if (tc_action_has(action, TC_NEEDS_LOAD))
+        why = tc_run_load_obstacle(nodes);
+    if (!why && tc_action_has(action, TC_NEEDS_TWIN))
+        why = tc_run_twin_obstacle(nodes);
+    if (!why && tc_action_has(action, TC_NEEDS_UPGRADE))
+        why = tc_run_upgrade_obstacle(nodes);
+    if (!why && tc_action_has(action, TC_NEEDS_SNAPSHOT))
+        why = tc_run_snapshot_obstacle(nodes);
+    if (why || !processes)
+        return why;
+    if (lacks_start(processes, action))
         return "the replicas run already, and turncoat did not start them";
-    return find_missing(nodes, processes) < nodes->session->cluster.n ? "the process of a replica is out of reach"
-                                                                      : NULL;
+    if (tc_action_has(action, TC_NEEDS_REACH) && find_missing(nodes, processes) < nodes->session->cluster.n)
+        return "the process of a replica is out of reach";
+    return NULL;
+}
+
+static int refuse_action(const char *attack, unsigned action, const char *why, struct tc_error *err)
+{
+    if (action == TC_TWIN)
+        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot start a replica a second time: %s", attack, why);
+    if (action == TC_USE_SNAPSHOT)
+        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot let a replica join by a snapshot: %s", attack,
+                            why);
+    return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot use c:%s: %s", attack, tc_action_name(action), why);
 }
 
 int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    static const char *cannot[TC_LIMIT_COUNT]; /* one run at a time */
+    static const char *cannot[TC_ACTION_COUNT]; /* one run at a time */
     const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
-    if (info && info->processes & 1u << TC_TWIN && tc_run_twin_obstacle(nodes))
-        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot start a replica a second time: %s", info->name,
-                            tc_run_twin_obstacle(nodes));
-    for (enum tc_verb verb = TC_POWER_OFF; info && verb < TC_VERB_COUNT; verb++)
-        if (info->processes & TC_VERB_BIT(verb) && find_obstacle(nodes, verb))
-            return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot use c:%s: %s", info->name, tc_verb_name(verb),
-                                find_obstacle(nodes, verb));
-    cannot[TC_LIMIT_SNAPSHOT] = tc_run_snapshot_obstacle(nodes);
-    if (info && info->processes & TC_VERB_BIT(TC_LIMIT_SNAPSHOT) && cannot[TC_LIMIT_SNAPSHOT])
-        return tc_error_set(err, TC_EUNSUPPORTED, "attack '%s' cannot let a replica join by a snapshot: %s", info->name,
-                            cannot[TC_LIMIT_SNAPSHOT]);
+    for (unsigned action = 0; info && action < TC_ACTION_COUNT; action++)
+        if (tc_script_does(info, action) && tc_action_has(action, TC_NEEDS_PROGRAMS) && find_obstacle(nodes, action))
+            return refuse_action(info->name, action, find_obstacle(nodes, action), err);
     if (nodes->processes)
         tc_run_start_again(nodes, nodes->processes->adopted);
     const int result = nodes->processes ? check_attack(nodes, nodes->processes, err) : 0;
-    for (enum tc_verb verb = 0; verb < TC_VERB_COUNT; verb++)
-        cannot[verb] = find_obstacle(nodes, verb);
+    for (unsigned action = 0; action < TC_ACTION_COUNT; action++)
+        cannot[action] = find_obstacle(nodes, action);
     tc_engine_set_limits(nodes->session->engine, cannot);
     return result < 0 ? result : tc_run_joins_open(nodes, err);
 }

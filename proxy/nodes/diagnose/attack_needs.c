@@ -13,7 +13,7 @@
 static bool needs_keys(const struct tc_run_checks *checks)
 {
     const struct tc_protocol *protocol = checks->session->protocol;
-    return checks->session->script && tc_script_info(checks->session->script)->needs_keys &&
+    return checks->session->script && tc_script_needs(tc_script_info(checks->session->script), TC_NEEDS_KEYS) &&
            !protocol->signs_without_keys;
 }
 
@@ -35,23 +35,22 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
         return tc_error_set(err, TC_EUSAGE,
                             "attack '%s' needs %s; 'turncoat list attacks --protocol %s' lists the attacks that work",
                             info->name, lacks, checks->session->protocol->name);
-    if (info->needs_machines && !checks->nodes->world->has_machines)
-        return tc_error_set(
-            err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --world %s", info->name,
-            info->processes & TC_VERB_BIT(TC_OUTAGE) ? "skips through a long outage"
-                                                     : "changes the clock, processor or disk of a replica",
-            checks->nodes->world->name, TC_WORLD(virtual)->name);
-    if (info->processes & TC_VERBS_OF_PROGRAMS && !checks->nodes->world->has_processes)
-        return tc_error_set(
-            err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --cluster FILE and --world %s",
-            info->name,
-            info->processes & TC_VERB_BIT(TC_TWIN) ? "starts a replica a second time" : "operates real programs",
-            checks->nodes->world->name, TC_WORLD(virtual)->name);
-    if (info->floods && !checks->nodes->world->has_processes)
+    if (tc_script_needs(info, TC_NEEDS_VIRTUAL_TIME) && !checks->nodes->world->has_machines)
+        return tc_error_set(err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --world %s",
+                            info->name,
+                            tc_script_does(info, TC_OUTAGE) ? "skips through a long outage"
+                                                            : "changes the clock, processor or disk of a replica",
+                            checks->nodes->world->name, TC_WORLD(virtual)->name);
+    if (tc_script_does(info, TC_USE_FLOOD) && !checks->nodes->world->has_processes)
         return tc_error_set(err, TC_EUSAGE,
                             "attack '%s' measures the processes of replicas, which the world '%s' does not have: run "
                             "it with --world %s",
                             info->name, checks->nodes->world->name, TC_WORLD(virtual)->name);
+    if (tc_script_needs(info, TC_NEEDS_PROGRAMS) && !checks->nodes->world->has_processes)
+        return tc_error_set(
+            err, TC_EUSAGE, "attack '%s' %s, which the world '%s' cannot do: run it with --cluster FILE and --world %s",
+            info->name, tc_script_does(info, TC_TWIN) ? "starts a replica a second time" : "operates real programs",
+            checks->nodes->world->name, TC_WORLD(virtual)->name);
     if (!needs_keys(checks))
         return 0;
     /* A replica that turncoat starts may still make its key; tc_run_traitor_keys checks that. */

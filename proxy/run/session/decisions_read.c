@@ -274,21 +274,18 @@ static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_v
 
 static void read_choice(struct tc_decisions_reader *r, const json_t *line, struct tc_decisions_entry *e)
 {
-    const char *word = json_string_value(json_object_get(line, "verb"));
-    int verb = TC_DROP;
-    while (word && verb < TC_VERB_COUNT && strcmp(word, tc_verb_name((enum tc_verb)verb)) != 0)
-        verb++;
-    if (!word || verb == TC_VERB_COUNT) {
+    const enum tc_verb verb = tc_verb_parse(json_string_value(json_object_get(line, "verb")));
+    if (verb == TC_FORWARD) {
         tc_decisions_error(r, TC_EMALFORMED, "expected \"verb\", what was decided");
         return;
     }
     e->item.decision = tc_decisions_number(r, line, "id", 0);
-    if (verb >= TC_SEND) {
+    if (tc_verb_is_op(verb)) {
         e->rank = 4;
-        read_op(r, line, (enum tc_verb)verb, &e->item);
+        read_op(r, line, verb, &e->item);
     } else {
         e->rank = 5;
-        e->item.verdict.verb = (enum tc_verb)verb;
+        e->item.verdict.verb = verb;
         read_verdict(r, line, &e->item);
     }
 }

@@ -206,11 +206,11 @@ static void add_op(struct tc_buf *out, const struct tc_op *op)
 {
     if (op->verb == TC_RELEASE && op->name)
         add_text(out, "hold", op->name);
-    if (op->verb >= TC_SKEW && op->amount_ns)
+    if (tc_action_has(op->verb, TC_HAS_AMOUNT) && op->amount_ns)
         tc_buf_format(out, ",\"amount_ns\":%" PRId64, op->amount_ns);
     if (op->verb == TC_SKEW && op->drift_ppm)
         tc_buf_format(out, ",\"drift_ppm\":%" PRId64, op->drift_ppm);
-    if (op->verb >= TC_POWER_OFF && op->how)
+    if (tc_action_has(op->verb, TC_NEEDS_PROGRAMS | TC_NEEDS_VIRTUAL_TIME) && op->how)
         add_text(out, "how", tc_how_name(op->how));
     if (op->verb == TC_DAMAGE && op->name)
         add_text(out, "files", op->name);

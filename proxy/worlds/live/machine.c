@@ -59,7 +59,7 @@ enum tc_verb tc_live_machine_prepare(struct tc_live *live, const struct tc_actio
 {
     const struct tc_machines *machines = live->config.machines;
     struct tc_error err = {0};
-    if (machines && TC_VERB_BIT(action->verb) & (TC_VERBS_THAT_ERASE | TC_VERB_BIT(TC_JOIN)))
+    if (machines && (tc_action_has(action->verb, TC_ERASES) || action->verb == TC_JOIN))
         machines->reset_disk(action->node);
     if (action->verb != TC_POWER_OFF)
         return action->verb;

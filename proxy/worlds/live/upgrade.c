@@ -139,7 +139,7 @@ bool tc_live_upgrade_act(struct tc_live *live, uint16_t node, enum tc_verb verb)
         return true;
     }
     r->change = UNCHANGED;
-    r->is_held = !(TC_VERB_BIT(verb) & TC_VERBS_THAT_START);
+    r->is_held = !tc_action_has(verb, TC_STARTS);
     if (!r->is_held)
         r->process = ORDERED;
     else if (r->process == ORDERED) /* the start may be cancelled, but an exit follows in any case */
