@@ -5,7 +5,7 @@ local function encode_string(text)
   return { _bytes = { text:byte(1, -1) } }
 end
 
----@param value any a number, string, boolean, NIL, or a table of these; keys that begin with _ are left out
+---@param value any a number, string, boolean, NIL, or a table of these
 ---@return any data
 local function encode(value)
   if type(value) == "string" then return encode_string(value) end
@@ -17,7 +17,7 @@ local function encode(value)
   local items, entries = {}, {}
   for i, item in ipairs(value) do items[i] = encode(item) end
   for key, entry in pairs(value) do
-    if type(key) == "string" and key:sub(1, 1) ~= "_" then entries[key] = encode(entry) end
+    if type(key) == "string" then entries[key] = encode(entry) end
   end
   if not next(entries) then return items end
   if #items > 0 then entries._items = items end

@@ -3,7 +3,7 @@
 -- To add a kind, add a table here or in lies.lua, and describe it in proxy/commands/cli/catalogue.def. The strategy swarm then draws it.
 --
 --   draw(c, r, cast)            Returns the keys of a new fault. `r` is from random.lua, and `cast` from draft.lua.
---   begin(c, f), finish(c, f)   Begin and end the fault `f`. They set f._acted if the fault had an effect.
+--   begin(c, f), finish(c, f)   Begin and end the fault `f`. They set f.state.has_acted if the fault had an effect.
 --   message(c, f, m)            Returns the action for a message that the fault matches, or true if it has acted and lets it pass.
 --   see(c, f, m)                Receives every message until the fault is over.
 --   can(c)                      Returns true, or nil and the reason why the cluster cannot have this fault.
@@ -18,8 +18,8 @@
 --   actions                     What it does to processes.
 --   restarts                    Its end counts as the event "restart".
 --
--- Keys of a fault that begin with `_` hold its state during a run. All other keys are printed, and the printed line
--- must be enough to repeat the fault.
+-- All keys of a fault are printed, and the printed line must be enough to repeat the fault. What changes during a run
+-- is in f.state and f.memory (fault_state.lua).
 
 local faults = {}
 
@@ -91,8 +91,8 @@ faults.delay = {
 faults.hold = {
   weight  = 2,
   draw    = draw_messages,
-  message = function(_, f) return hold("fault " .. f._number) end,
-  finish  = function(c, f) c:release("fault " .. f._number) end,
+  message = function(_, f) return hold("fault " .. f.state.number) end,
+  finish  = function(c, f) c:release("fault " .. f.state.number) end,
 }
 
 faults.reorder = {
@@ -126,11 +126,11 @@ local cuts = {} -- the faults "cut" that have begun, by their number
 local function apply_cuts(c)
   c:heal()
   for number, f in pairs(cuts) do
-    if f._state ~= "active" then cuts[number] = nil end -- it has ended, perhaps with an earlier part of the schedule
+    if f.state.stage ~= "active" then cuts[number] = nil end -- it has ended, perhaps with an earlier part of the schedule
   end
   for _, f in pairs(cuts) do
     local inside, outside = {}, {}
-    for _, id in ipairs(c.replicas) do table.insert(f._node[id] and inside or outside, id) end
+    for _, id in ipairs(c.replicas) do table.insert(f.state.node[id] and inside or outside, id) end
     if #inside == 1 and c.n <= SEVERED_MAX then
       for _, id in ipairs(outside) do c:sever(inside[1], id) end -- its clients stay connected
     else
@@ -147,7 +147,7 @@ faults.cut = {
     return { node = side and #side > 1 and side or cast.target(r) }
   end,
   begin   = function(c, f)
-    cuts[f._number], f._acted = f, true
+    cuts[f.state.number], f.state.has_acted = f, true
     apply_cuts(c)
   end,
   finish  = apply_cuts,
@@ -158,8 +158,8 @@ faults.cut = {
 local function on_nodes(action, ...)
   local keys = { ... }
   return function(c, f)
-    for id in pairs(f._node) do c[action](c, id, f[keys[1]], f[keys[2]]) end
-    f._acted = true
+    for id in pairs(f.state.node) do c[action](c, id, f[keys[1]], f[keys[2]]) end
+    f.state.has_acted = true
   end
 end
 
@@ -171,7 +171,7 @@ local restarted = {} -- by replica: when a fault started it again, unless one ha
 
 -- Two faults may end at once. The second restart would kill a process before turncoat knows of its start.
 local function restart_nodes(c, f)
-  for id in pairs(f._node) do
+  for id in pairs(f.state.node) do
     if restarted[id] ~= c.now then c:restart(id) end
     restarted[id] = c.now
   end
@@ -189,7 +189,7 @@ local function define_restart(action, weight)
       return draw_node(c, r, cast)
     end,
     begin   = function(c, f)
-      for id in pairs(f._node) do restarted[id] = nil end
+      for id in pairs(f.state.node) do restarted[id] = nil end
       on_nodes(action)(c, f)
     end,
     finish  = restart_nodes,
@@ -217,15 +217,15 @@ faults.split_locks = {
   can        = function(c) return schedule.use "locks".can(c) end,
   draw       = function() return {} end,
   begin      = function(c, f)
-    f._split = schedule.use "locks".begin(c)
-    f._due = f._split.due
+    f.memory.split = schedule.use "locks".begin(c)
+    f.state.due = f.memory.split.due
   end,
   message    = function(c, f, m)
-    local action = schedule.use "locks".handle_message(c, f._split, m)
-    f._due = f._split.due
+    local action = schedule.use "locks".handle_message(c, f.memory.split, m)
+    f.state.due = f.memory.split.due
     return action
   end,
-  finish     = function(c, f) schedule.use "locks".finish(c, f._split) end,
+  finish     = function(c, f) schedule.use "locks".finish(c, f.memory.split) end,
 }
 
 faults.pause = {
@@ -268,7 +268,7 @@ faults.twin = {
   draw    = function(c, r, cast) return { sees = list_replicas(c, r, cast.traitor) } end,
   begin   = function(c, f)
     c:twin(f.by, f.sees)
-    f._acted = true
+    f.state.has_acted = true
   end,
 }
 
@@ -292,7 +292,7 @@ faults.contact = {
     local is_leader = cast.has.view_change and r:chance(0.75)
     return is_leader and { node = "leader", ends = { kind = "view_change" } } or { node = cast.target(r), lasts = cast.time(r, { 1, 2 }) }
   end,
-  message = function(_, f, m) return not f._node[m.to] and drop() or nil end,
+  message = function(_, f, m) return not f.state.node[m.to] and drop() or nil end,
 }
 
 return faults

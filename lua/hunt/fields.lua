@@ -57,22 +57,22 @@ end
 
 ---Notes the types that the traitor sends before a fault without a type begins.
 local function note_type(_, f, m)
-  if f.type or f._state == "active" or m.from ~= f.by or m.to >= 128 or not LYING[m.kind] then return end
-  if f._sees_copies and m.decoded and m.origin == "relayed" then return end
-  f._sent = f._sent or {}
-  if not f._sent[m.type] then f._sent[m.type], f._sent[#f._sent + 1] = true, m.type end
+  if f.type or f.state.stage == "active" or m.from ~= f.by or m.to >= 128 or not LYING[m.kind] then return end
+  if f.state.sees_copies and m.decoded and m.origin == "relayed" then return end
+  f.memory.sent = f.memory.sent or {}
+  if not f.memory.sent[m.type] then f.memory.sent[m.type], f.memory.sent[#f.memory.sent + 1] = true, m.type end
 end
 
 ---Whether a fault without a type takes that of this message: one of those that were noted, else one of the first three. A type is
 ---taken from its first message on, so a line with it repeats the run. With `share` or `slots` it would not: such a fault gets none.
 local function takes_type(f, m, r)
   if f.type or f.share or f.slots then return true end
-  f._takes = f._takes or f._sent and r:chance(0.85) and { [r:pick(f._sent)] = true, is_fixed = true } or {}
-  if f._takes[m.type] == nil and m.kind ~= "request" and not f._takes.is_fixed then
-    f._asked = (f._asked or 0) + 1
-    f._takes[m.type] = r:chance(TYPE_CHANCES[f._asked] or 1)
+  f.memory.takes = f.memory.takes or f.memory.sent and r:chance(0.85) and { [r:pick(f.memory.sent)] = true, is_fixed = true } or {}
+  if f.memory.takes[m.type] == nil and m.kind ~= "request" and not f.memory.takes.is_fixed then
+    f.memory.asked = (f.memory.asked or 0) + 1
+    f.memory.takes[m.type] = r:chance(TYPE_CHANCES[f.memory.asked] or 1)
   end
-  return f._takes[m.type]
+  return f.memory.takes[m.type]
 end
 
 ---Tries changes until the message can have one, and writes that into the fault. The choice has a generator of its own: the fault's
@@ -80,11 +80,11 @@ end
 ---@param draw fun(r: Random, part: table): table? the keys of a change
 ---@param apply fun(c: table, f: table, m: Message, change: table): Message?
 local function choose(c, f, m, draw, apply)
-  local r = f._chooser or new_random(~(f.seed or 0))
-  f._chooser = r
+  local r = f.memory.chooser or new_random(~(f.seed or 0))
+  f.memory.chooser = r
   if not f.hide and not takes_type(f, m, r) then return end
-  f._choices = (f._choices or 0) + 1
-  local groups = f._choices <= CHOICES_MAX and group_parts(c, m) or {}
+  f.memory.choices = (f.memory.choices or 0) + 1
+  local groups = f.memory.choices <= CHOICES_MAX and group_parts(c, m) or {}
   for _ = 1, groups[1] and TRIES_MAX or 0 do
     local part = r:pick(r:pick(groups))
     local change = (not part.path:find("^envelope%.") or r:chance(0.1)) and draw(r, part)
@@ -149,8 +149,8 @@ end
 ---An `extra` lie is sent before the message, which further faults may still change.
 local function tell(c, f, m, lie, why)
   if f.extra then return pcall(c.send, c, lie, { from = f.by, to = m.to }) or nil end
-  f._told = (f._told or 0) + 1
-  if f._told <= (f.truth or 0) then return replace(lie, m, why .. ", then the truth") end
+  f.memory.told = (f.memory.told or 0) + 1
+  if f.memory.told <= (f.truth or 0) then return replace(lie, m, why .. ", then the truth") end
   return replace(lie, why)
 end
 
@@ -192,7 +192,7 @@ end
 local function draw_source(r, part, f, m)
   local change, names, alike = { back = r:pick { 1, 1, 2, 3, 4, 6, 9, 14 }, rehash = r:chance(0.25) or nil }, {}, {}
   if r:chance(0.6) then return change end
-  for name in pairs(f._kept or {}) do names[#names + 1] = name end
+  for name in pairs(f.memory.kept or {}) do names[#names + 1] = name end
   local source = r:pick(names)
   local earlier = source and traitor.recall(f, source, change.back - (source == m.type and 0 or 1))
   for _, other in ipairs(earlier and earlier:paths() or {}) do
@@ -235,8 +235,8 @@ fields.corrupt = {
     return f
   end,
   message = function(c, f, m)
-    f._garbled = (f._garbled or -1) + 1
-    local lie = traitor.permit(c, f, try(m, "garble", (tonumber(f.variant) or 0) * 1000 + f._garbled // (c.n - 1)))
+    f.memory.garbled = (f.memory.garbled or -1) + 1
+    local lie = traitor.permit(c, f, try(m, "garble", (tonumber(f.variant) or 0) * 1000 + f.memory.garbled // (c.n - 1)))
     return lie and not is_relabelled(c, m, lie) and replace(lie, "other bytes") or nil
   end,
 }

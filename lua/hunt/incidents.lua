@@ -17,15 +17,15 @@ end
 
 local function list_nodes(f)
   local nodes = {}
-  for id in pairs(f._node) do table.insert(nodes, id) end
+  for id in pairs(f.state.node) do table.insert(nodes, id) end
   return nodes
 end
 
 ---The function that calls `act(c, id, f)` for each replica of a fault.
 local function for_nodes(act)
   return function(c, f)
-    for id in pairs(f._node) do act(c, id, f) end
-    f._acted = true
+    for id in pairs(f.state.node) do act(c, id, f) end
+    f.state.has_acted = true
   end
 end
 
@@ -135,7 +135,7 @@ incidents.outage = {
   draw    = function(c, r) return { node = c.replicas, lasts = r:pick { 60, 120, 300 } } end,
   begin   = function(c, f)
     c:outage(list_nodes(f), f.lasts)
-    f._acted = true
+    f.state.has_acted = true
   end,
 }
 
@@ -170,7 +170,7 @@ incidents.exhaust = {
   message = function(c, f, m)
     if not FLOODED[m.kind] or m:has("signer") and not is_own(m) then return end
     c:flood(m, { to = m.to, rate = f.rate, vary = f.how })
-    f._acted = true
+    f.state.has_acted = true
   end,
 }
 

@@ -92,8 +92,8 @@ end
 
 local function usurp(c, f)
   local seen = recall(f, "what", 0)
-  if not seen or (f._usurped or 0) >= USURPED_MAX then return end
-  f._usurped = (f._usurped or 0) + 1
+  if not seen or (f.memory.usurped or 0) >= USURPED_MAX then return end
+  f.memory.usurped = (f.memory.usurped or 0) + 1
   local own = shift(f, seen, get_number(f, "views", 0), get_number(f, "sequences", 0))
   local second = own and own.kind == "propose" and try(own, "perturb")
   traitor.send(c, f, second and try(second, "sign", f.by) or own)
@@ -110,7 +110,7 @@ lies.usurp = {
   end,
   begin   = usurp,
   see     = function(c, f, m)
-    if m.kind == (f.what or "propose") and traitor.remember(f, m, "what") and f._state == "active" then usurp(c, f) end
+    if m.kind == (f.what or "propose") and traitor.remember(f, m, "what") and f.state.stage == "active" then usurp(c, f) end
   end,
 }
 
@@ -232,14 +232,14 @@ lies.replay = {
 
 local function flood(c, f, like)
   local total, step = math.min(get_number(f, "messages", 100), FLOOD_MAX), get_number(f, "step", 1)
-  for _ = 1, math.min(SENDS_MAX // (c.n - 1) + 1, total - f._flooded) do
-    f._flooded = f._flooded + 1
-    local ahead = f._flooded * step
+  for _ = 1, math.min(SENDS_MAX // (c.n - 1) + 1, total - f.memory.flooded) do
+    f.memory.flooded = f.memory.flooded + 1
+    local ahead = f.memory.flooded * step
     traitor.send(c, f, shift(f, like, f.ahead == "view" and ahead or 0, f.ahead == "view" and 0 or ahead))
   end
-  if f._flooded >= total or not f._acted then return end
+  if f.memory.flooded >= total or not f.state.has_acted then return end
   c:after(FLOOD_PAUSE, function(c)
-    if f._state == "active" then flood(c, f, like) end
+    if f.state.stage == "active" then flood(c, f, like) end
   end)
 end
 
@@ -250,8 +250,8 @@ local function begin_flood(c, f)
     like = try(c, "build", f.what, { view = c.view })
     like = like and like.kind == "view_change" and like or nil
   end
-  if not like or f._flooded or not like:has(f.ahead == "view" and "view" or "sequence") then return end
-  f._flooded = 0
+  if not like or f.memory.flooded or not like:has(f.ahead == "view" and "view" or "sequence") then return end
+  f.memory.flooded = 0
   flood(c, f, like)
 end
 
@@ -269,7 +269,7 @@ lies.flood = {
   end,
   begin   = begin_flood,
   see     = function(c, f, m)
-    if not f._flooded and m.type == f.what and traitor.remember(f, m, "what") and f._state == "active" then begin_flood(c, f) end
+    if not f.memory.flooded and m.type == f.what and traitor.remember(f, m, "what") and f.state.stage == "active" then begin_flood(c, f) end
   end,
 }
 

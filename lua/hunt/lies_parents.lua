@@ -18,14 +18,14 @@ local CHANGES = {
 
 local function make_unit(c, f, m)
   local form = parents.form(c)
-  local list = form and form.read(m, f._seen)
+  local list = form and form.read(m, f.memory.seen)
   if not list then return nil end
   local others, lie, by_creator = {}, {}, {}
   for i = 1, #list do
     local parent = list[(i + (f.skip or 0) - 1) % #list + 1]
     others[#others + 1] = parent.creator ~= f.by and parent or nil
   end
-  local changed = others[1] and CHANGES[f.how](c, others, f._seen)
+  local changed = others[1] and CHANGES[f.how](c, others, f.memory.seen)
   if not changed then return nil end
   for _, parent in ipairs(changed) do by_creator[parent.creator] = parent end
   for _, parent in ipairs(list) do lie[#lie + 1] = parent.creator == f.by and parent or by_creator[parent.creator] end
@@ -51,14 +51,14 @@ return {
     if not CHANGES[f.how] then error("parents: expected how = \"fewest\", \"too-few\", \"older\" or \"unknown\", found " .. f.how, 0) end
   end,
   see     = function(_, f, m)
-    f._seen = f._seen or { at = {}, of = {} }
-    parents.note(f._seen, m)
+    f.memory.seen = f.memory.seen or { at = {}, of = {} }
+    parents.note(f.memory.seen, m)
   end,
   message = function(c, f, m)
     if not parents.is_unit(m) then return end
-    if f._genuine ~= m.value then f._genuine, f._unit = m.value, make_unit(c, f, m) end
-    if not f._unit then return end
-    if f.beside == "before" then return replace(f._unit, m, "two units") end
-    return f.beside and replace(m, f._unit, "two units") or replace(f._unit, "other parents")
+    if f.memory.genuine ~= m.value then f.memory.genuine, f.memory.unit = m.value, make_unit(c, f, m) end
+    if not f.memory.unit then return end
+    if f.beside == "before" then return replace(f.memory.unit, m, "two units") end
+    return f.beside and replace(m, f.memory.unit, "two units") or replace(f.memory.unit, "other parents")
   end,
 }

@@ -86,10 +86,10 @@ end
 function traitor.remember(f, m, name)
   local from, to = m.from, m.to
   if from ~= f.by and to ~= f.by or from >= 128 or to >= 128 or not m.decoded then return false end
-  f._kept = f._kept or {}
-  local kept, size = f._kept[name] or {}, m.size
-  f._kept[name] = kept
-  local copy = f._sees_copies and ("%s %s %s %s %d"):format(m.type, get(m, "sender"), get(m, "slot"), get(m, "value"), size)
+  f.memory.kept = f.memory.kept or {}
+  local kept, size = f.memory.kept[name] or {}, m.size
+  f.memory.kept[name] = kept
+  local copy = f.state.sees_copies and ("%s %s %s %s %d"):format(m.type, get(m, "sender"), get(m, "slot"), get(m, "value"), size)
   if copy and from == f.by and m.origin == "relayed" then return false end
   for _, entry in ipairs(copy and kept or {}) do
     if entry.copy == copy then return false end
@@ -99,13 +99,13 @@ function traitor.remember(f, m, name)
     if kept.size == size and kept.slot == slot and kept.to ~= to then return false end
     kept.size, kept.slot, kept.to = size, slot, to
   end
-  local bytes = (f._bytes or 0) + size
+  local bytes = (f.memory.bytes or 0) + size
   while kept[1] and (#kept >= KEPT_MAX or bytes > KEPT_BYTES_MAX) do bytes = bytes - table.remove(kept, 1).size end
   if bytes > KEPT_BYTES_MAX and bytes > size then
-    f._bytes = bytes - size
+    f.memory.bytes = bytes - size
     return false
   end
-  kept[#kept + 1], f._bytes = { message = m:copy(), size = size, copy = copy }, bytes
+  kept[#kept + 1], f.memory.bytes = { message = m:copy(), size = size, copy = copy }, bytes
   return true
 end
 
@@ -114,7 +114,7 @@ end
 ---@param back integer 0 for the latest one
 ---@return Message?
 function traitor.recall(f, name, back)
-  local kept = f._kept and f._kept[name]
+  local kept = f.memory.kept and f.memory.kept[name]
   local entry = kept and kept[#kept - back]
   return entry and entry.message
 end
@@ -160,8 +160,8 @@ end
 function traitor.send(c, f, m)
   if not traitor.permit(c, f, m) then return end
   for _, id in ipairs(c.replicas) do
-    if id ~= f.by and (not f._to or f._to[id]) and c:is_connected(f.by, id) then
-      f._acted = pcall(c.send, c, m, { from = f.by, to = id }) or f._acted
+    if id ~= f.by and (not f.state.to or f.state.to[id]) and c:is_connected(f.by, id) then
+      f.state.has_acted = pcall(c.send, c, m, { from = f.by, to = id }) or f.state.has_acted
     end
   end
 end
@@ -175,17 +175,17 @@ end
 function traitor.lead(c, f, m, make)
   local kind = m.kind
   if kind ~= "propose" and kind ~= "vote" or not is_own(m) or not m:has("slot") then return end
-  f._seconds, f._slots = f._seconds or {}, f._slots or {}
-  local second = f._seconds[m.slot]
+  f.memory.seconds, f.memory.slots = f.memory.seconds or {}, f.memory.slots or {}
+  local second = f.memory.seconds[m.slot]
   if kind == "vote" then
     local vote = second and get(m, "value") ~= NIL and try(m, "vote_for", second)
     second = vote and try(vote, "sign", f.by)
   elseif second == nil or second and second.type ~= m.type then
     second = make(c, f, m)
     second = second and traitor.permit(c, f, try(second, "sign", f.by))
-    if f._seconds[m.slot] == nil then
-      f._seconds[m.slot], f._slots[#f._slots + 1] = second or false, m.slot
-      if #f._slots > SLOTS_MAX then f._seconds[table.remove(f._slots, 1)] = nil end
+    if f.memory.seconds[m.slot] == nil then
+      f.memory.seconds[m.slot], f.memory.slots[#f.memory.slots + 1] = second or false, m.slot
+      if #f.memory.slots > SLOTS_MAX then f.memory.seconds[table.remove(f.memory.slots, 1)] = nil end
     end
   end
   if not second then return end

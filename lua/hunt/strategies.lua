@@ -2,7 +2,7 @@
 -- A strategy uses only the kinds of fault that the protocol and the cluster allow, and the hunt reports a strategy that can do
 -- nothing. A new strategy needs a `struct tc_adversary_class` with its name.
 
-local new_random, Draft, sweep = schedule.use "random", schedule.use "draft", schedule.use "sweep"
+local new_random, Draft, field_scan = schedule.use "random", schedule.use "draft", schedule.use "field_scan"
 
 local DECISIONS_MAX = 6 -- under one fault, unless its strategy says otherwise: little is new while the cluster just decides
 
@@ -179,7 +179,7 @@ function hunt.draw(c, life, offered)
   local strategy = assert(strategies[offered.strategy], "unknown strategy")
   local d = Draft.new(c, new_random(offered.seed), life.able, life.traitor)
   d.surveyed, d.life = life.draw.sent or {}, life
-  d.cast.sent = sweep.select_usual(d.surveyed)
+  d.cast.sent = field_scan.select_usual(d.surveyed)
   local incident = strategies.operations.foresee(offered)
   local is_planned = incident and strategies.operations.add(d, incident) or strategy.plan and strategy.plan(d, offered.run)
   if not is_planned and strategy.vary and d:inherit(offered.parent or {}) then

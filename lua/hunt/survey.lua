@@ -1,4 +1,4 @@
--- A survey lists the types of message that replicas send, and their fields, for the sweep. A hunt makes one without faults, and one
+-- A survey lists the types of message that replicas send, and their fields, for the field scan. A hunt makes one without faults, and one
 -- with each of the settings, which bring about the messages of recoveries. Those list only what the first has not seen, such as
 -- the certificate that a proposal carries after a view change.
 --

@@ -1,10 +1,10 @@
 -- The strategy swarm. Each run has one of a few forms, and its own subset of the kinds of fault.
 -- With --corpus DIR, half of the drawn runs vary a schedule of the corpus.
 
-local Draft, sweep = schedule.use "draft", schedule.use "sweep"
+local Draft, field_scan = schedule.use "draft", schedule.use "field_scan"
 
 local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" } -- alone in the first runs, which then need no shrinking
-local SPLIT_RUN, SPLIT_PERIOD = 8, 64 -- the runs that split locks, which belong neither to the sweep nor to an incident
+local SPLIT_RUN, SPLIT_PERIOD = 8, 64 -- the runs that split locks, which belong neither to the field scan nor to an incident
 local PAIR_RUN, PAIR_PERIOD = 3, 8 -- likewise for the runs of pairs.lua
 local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
 
@@ -173,7 +173,7 @@ return {
     local later = run - #FIRST_KINDS
     if run % SPLIT_PERIOD == SPLIT_RUN and d:add("split_locks", { at = run // SPLIT_PERIOD % d.c.n }) then return true end
     if later >= 0 and run % PAIR_PERIOD == PAIR_RUN then return schedule.use "pairs".draw(d, run // PAIR_PERIOD) end
-    if later >= 0 then return sweep.draw(d, later) end
+    if later >= 0 then return field_scan.draw(d, later) end
     d.cast.traitor, d.cast.is_leading = d.cast.leader, true
     return d:add(FIRST_KINDS[run + 1]) ~= nil
   end,

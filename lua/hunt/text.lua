@@ -17,7 +17,7 @@ local function write_number(number)
   return tonumber(tostring(number)) == number and tostring(number) or ("%.17g"):format(number)
 end
 
----@param value any a number, string, boolean, NIL, or a table of these; keys that begin with _ are left out
+---@param value any a number, string, boolean, NIL, or a table of these
 ---@return string
 local function write(value)
   if type(value) == "string" then return quote(value) end
@@ -27,7 +27,7 @@ local function write(value)
   local parts, keys = {}, {}
   for i, element in ipairs(value) do parts[i] = write(element) end
   for key in pairs(value) do
-    if type(key) == "string" and key:sub(1, 1) ~= "_" then keys[#keys + 1] = key end
+    if type(key) == "string" then keys[#keys + 1] = key end
   end
   table.sort(keys, function(a, b) return (places[a] or places[""]) < (places[b] or places[""]) end)
   for _, key in ipairs(keys) do parts[#parts + 1] = key .. " = " .. write(value[key]) end

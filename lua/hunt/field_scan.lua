@@ -1,7 +1,7 @@
--- The sweep, or field scan: each field of each type of message gets each of a few changes. Random changes would try many twice
+-- The field scan: each field of each type of message gets each of a few changes. Random changes would try many twice
 -- before they have tried all. The hunt's surveys list the fields (survey.lua).
 --
--- The sweep takes three of every eight runs of swarm until it is complete. It empties each field, changes it by one, and sets it to
+-- The field scan takes three of every eight runs of swarm until it is complete. It empties each field, changes it by one, and sets it to
 -- its boundary values. Up to 18 changes share a run. The other replicas' messages are delayed, so that a lie arrives while its
 -- receiver still needs the message. Each lie is repeated, first with the true message after it, and then alone. Fields that appear
 -- only in a recovery are changed in runs with the faults of their survey.
@@ -10,7 +10,7 @@
 
 local fields, surveys, roles = schedule.use "fields", schedule.use "survey", schedule.use "roles"
 
-local sweep = {}
+local field_scan = {}
 
 local AT_ONCE = 18   -- changes in a run
 local LASTING = 8    -- decisions
@@ -42,10 +42,10 @@ for _, at in ipairs { 1, 3, 5 } do
   IN_BULK[#IN_BULK + 1] = { is_bulk = true }
   for _, sort in ipairs(SORTS) do IN_BULK[#IN_BULK][sort] = ROUNDS[at][sort] end
 end
--- The parts of the sweep take turns. When one is complete, the others get its runs.
+-- The parts of the field scan take turns. When one is complete, the others get its runs.
 local PARTS = { { rounds = ROUNDS }, { rounds = RELATED }, { rounds = IN_BULK, needs_setting = true },
                 { rounds = ROUNDS, needs_setting = true, follows = 3 } }
--- Of PERIOD runs, these SHARE belong to the sweep. None meets the attacks on the first slot (proxy/commands/hunt/schedule_job.c).
+-- Of PERIOD runs, these SHARE belong to the field scan. None meets the attacks on the first slot (proxy/commands/hunt/schedule_job.c).
 local PERIOD, SHARE, TURNS = 8, 3, { [0] = 0, [2] = 1, [4] = 2 }
 
 ---Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a type, or only one
@@ -113,7 +113,7 @@ local function select_types(sent, needs_setting)
   return entries
 end
 
-local planned -- all runs of the sweep, in their order; a life has only one list of types
+local planned -- all runs of the field scan, in their order; a life has only one list of types
 
 local function plan_runs(sent)
   local parts, runs = {}, {}
@@ -129,7 +129,7 @@ end
 
 ---@param sent SentType[]
 ---@return SentType[] usual those that are sent without faults
-function sweep.select_usual(sent)
+function field_scan.select_usual(sent)
   return select_types(sent, false)
 end
 
@@ -198,11 +198,11 @@ local function fit_to_life(d, run)
   d.faults, d.cast.is_leading = roles.rename(d.faults, names), false
 end
 
----Adds the faults of a run of the sweep.
+---Adds the faults of a run of the field scan.
 ---@param d Draft
----@param number integer of the run since the sweep began, from 0
----@return boolean has_added false if the run does not belong to the sweep, or the sweep is complete
-function sweep.draw(d, number)
+---@param number integer of the run since the field scan began, from 0
+---@return boolean has_added false if the run does not belong to the field scan, or the field scan is complete
+function field_scan.draw(d, number)
   local turn = d.able.set and TURNS[number % PERIOD]
   planned = planned or turn and plan_runs(d.surveyed)
   local run = turn and planned[number // PERIOD * SHARE + turn + 1]
@@ -215,4 +215,4 @@ function sweep.draw(d, number)
   return true
 end
 
-return sweep
+return field_scan

@@ -1,0 +1,232 @@
+-- Performs one part of a schedule: begins and ends its faults at their events, and passes messages to them.
+
+local form, reset_state = schedule.use "form", schedule.use "fault_state"
+local course = {}
+
+local RECOVERED = 2 -- decisions that follow the last fault
+-- A fault of a brief schedule ends after n decisions without a message for it, but within these bounds.
+local IDLE_MIN, IDLE_MAX = 4, 8
+
+---@class PartRun one part of a schedule while it is performed
+---@field faults Fault[]
+---@field n integer replicas
+---@field decisions integer since the part began
+---@field least integer the decisions for which it lasts at least
+---@field recovered integer the decisions after which the cluster has recovered from the latest fault
+---@field sequence integer? of the latest decision
+---@field batch_ends number the time until which further units of a DAG count as the same decision
+---@field survey table?
+---@field is_brief boolean?
+---@field is_dag boolean
+---@field is_flooding boolean
+---@field has_message_events boolean? a fault begins or ends at a message
+
+-- ---- messages and events ----
+
+local function make_set(c, value)
+  local set = {}
+  for _, element in ipairs(form.as_list(value)) do
+    set[element == "leader" and c:leader() or element == "next" and c:leader(c.view + 1) or element] = true
+  end
+  return set
+end
+
+local function is_event_message(run, event, m)
+  if type(event) ~= "table" or run.decisions < (event.decisions or 0) or m.from >= run.n then return false end
+  if event.from and run.is_flooding and m.decoded and m.origin == "relayed" then return false end
+  for _, key in ipairs(form.FILTERS) do
+    if event[key] ~= nil and not form.has(event[key], m[key]) then return false end
+  end
+  return true
+end
+
+-- Whether the message is one of the first `slots` sequence numbers that the fault meets.
+local function is_in_slots(f, m)
+  local slot = m:has("sequence") and m.sequence or m:has("view") and m.view or 0
+  f.state.first_slot = f.state.first_slot or slot
+  f.state.is_spent = slot >= f.state.first_slot + f.slots
+  return slot >= f.state.first_slot and not f.state.is_spent
+end
+
+local function is_on_link(run, f, from, to)
+  local state = f.state
+  if f.by and from ~= f.by then return false end
+  if state.from and not state.from[from] then return false end
+  if state.to and not state.to[to] then return false end
+  if from >= run.n and not state.from then return false end -- a client is affected only if it is named
+  if to >= run.n and not state.to then return false end
+  if state.except and state.except[to] then return false end
+  return not state.node or state.node[from] or state.node[to]
+end
+
+local function is_affected(run, f, m)
+  if f.state.kind.clients then return m.from >= run.n end
+  if not is_on_link(run, f, m.from, m.to) then return false end
+  if f.kind and not form.has(f.kind, m.kind) then return false end
+  if f.phase and not form.has(f.phase, m.phase) then return false end
+  if f.type and not form.has(f.type, m.type) then return false end
+  if f.slots and not is_in_slots(f, m) then return false end
+  return not f.share or f.state.random:chance(f.share)
+end
+
+local function make_handler(c, run, f)
+  local function apply(c, m)
+    local verdict = is_affected(run, f, m) and f.state.kind.message(c, f, m) or nil
+    if verdict then 
+f.state.has_acted = true
+f.state.left = f.state.left and f.state.left - 1
+f.state.busy = run.decisions
+ end
+    return verdict ~= true and verdict or nil
+  end
+  return f.by_signer and c.gossips and by_signer(apply) or apply
+end
+
+local function release_copies(c, run)
+  for _, f in ipairs(run.faults) do
+    if f.by_signer and f.state.stage == "active" then return end
+  end
+  c:release("relayed copies")
+end
+
+-- ---- the course of a fault: waiting for its event, due, active, over ----
+
+-- The attack lasts while a fault is timed, and while decisions that are still to come can be expected. In a longer standstill the
+-- oracles keep it up, with its lasting faults, until the cluster decides or their bound is over. Returns whether it must last.
+-- A brief schedule leaves the recovery from its last fault to the phase after the attack.
+local function prolong(c, run)
+  local needed, ends = math.max(run.least, run.is_brief and 0 or run.recovered), c.now
+  for _, f in ipairs(run.faults) do
+    if f.state.stage ~= "over" then needed = math.max(needed, run.recovered) end
+    if f.state.due then ends = math.max(ends, f.state.due) end
+    local at = f.state.stage == "waiting" and f.at
+    if at and at ~= "restart" then needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + 1 or at) end
+  end
+  if run.decisions < needed then ends = math.max(ends, c.now + math.max(c.view_timeout, 4 * c.pace)) end
+  c:prolong(math.min(ends - c.now, 3600))
+  return ends > c.now
+end
+
+local trigger
+
+local function end_fault(c, run, f)
+  if f.state.stage ~= "active" then return end
+  f.state.stage, f.state.due = "over", nil
+  if f.state.kind.finish then f.state.kind.finish(c, f) end
+  if f.by_signer then c:after(0, function(c) release_copies(c, run) end) end -- the current message may still be put on hold
+  if f.state.has_acted then run.recovered = run.decisions + RECOVERED end
+  if f.state.kind.restarts then trigger(c, run, function(event) return event == "restart" end) end
+  prolong(c, run)
+end
+
+local function begin_fault(c, run, f)
+  if f.state.stage ~= "due" then return end
+  f.state.stage, f.state.due = "over", nil
+  if f.by and not c:is_traitor(f.by) and not c:betray(f.by) then return end
+  f.state.stage = "active"
+  f.state.due = f.lasts and c.now + f.lasts
+  f.state.left = f.count
+  f.state.begun = run.decisions
+  for _, key in ipairs(form.NODE_KEYS) do f.state[key] = f[key] and make_set(c, f[key]) end
+  if f.state.kind.begin then f.state.kind.begin(c, f) end
+  if f.lasts then c:after(f.lasts, function(c) end_fault(c, run, f) end) end
+  run.recovered = run.decisions + RECOVERED
+  prolong(c, run)
+end
+
+-- Ends the active faults, and then begins the waiting ones, whose event has come. `has_come` gets the event, and the decisions
+-- before the time from which it is counted.
+function trigger(c, run, has_come)
+  for _, f in ipairs(run.faults) do
+    if f.state.stage == "active" and f.ends and has_come(f.ends, f.state.begun) then end_fault(c, run, f) end
+  end
+  for _, f in ipairs(run.faults) do
+    if f.state.stage == "waiting" and has_come(f.at or 0, 0) then
+      f.state.stage, f.state.due = "due", f.wait and c.now + f.wait
+      if f.wait then c:after(f.wait, function(c) begin_fault(c, run, f) end) else begin_fault(c, run, f) end
+      prolong(c, run)
+    end
+  end
+end
+
+local function end_idle_faults(c, run)
+  for _, f in ipairs(run.faults) do
+    local may_end = f.state.stage == "active" and f.lasts and f.state.kind.message and not f.state.kind.clients
+    if may_end and run.decisions >= (f.state.busy or f.state.begun) + math.min(math.max(c.n, IDLE_MIN), IDLE_MAX) then end_fault(c, run, f) end
+  end
+end
+
+local function count_decisions(c, run)
+  if run.is_brief then end_idle_faults(c, run) end
+  trigger(c, run, function(event, since) return type(event) == "number" and run.decisions >= since + event end)
+  return prolong(c, run)
+end
+
+-- A flood lasts until the oracle growth has seen enough of it.
+local function is_flooded(run)
+  for _, f in ipairs(run.faults) do
+    if f.state.kind.oracle == "growth" and f.state.stage == "active" and f.state.has_acted then return true end
+  end
+  return false
+end
+
+---@param c table
+---@param run PartRun
+---@param m userdata
+---@return userdata? action
+function course.handle_message(c, run, m)
+  if run.has_message_events then trigger(c, run, function(event) return is_event_message(run, event, m) end) end
+  local verdict
+  for _, f in ipairs(run.faults) do
+    local kind = f.state.kind
+    if kind.see and f.state.stage ~= "over" then kind.see(c, f, m) end
+    if not verdict and f.state.stage == "active" and kind.message then
+      verdict = f.state.handler(c, m)
+      if f.state.is_spent or f.state.left == 0 then end_fault(c, run, f) end
+    end
+  end
+  if run.survey and not verdict then schedule.use "survey".see(c, run.survey, m) end
+  return verdict
+end
+
+---@param c table
+---@param run PartRun
+---@param e table the event of on_decide
+function course.handle_decision(c, run, e)
+      if run.is_brief and e.first then run.sequence = run.sequence or e.sequence - 1 end -- a traitor may always be the first
+      if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
+      run.sequence = e.sequence
+      if run.is_dag and c.now < run.batch_ends then return end -- a DAG orders many units at once
+      run.decisions, run.batch_ends = run.decisions + 1, c.now + c.pace / 4
+      if not count_decisions(c, run) and not (run.is_brief and is_flooded(run)) then c:finish() end
+end
+
+---@param c table
+---@param declared table the schedule
+---@param faults Fault[] one of its parts
+---@param survey table?
+---@return PartRun
+function course.begin(c, declared, faults, survey)
+  local run = { faults = faults, n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0,
+                is_brief = declared.brief and not survey, is_dag = c.judged.dag ~= nil, batch_ends = 0,
+                survey = survey, is_flooding = c.gossips and not c.tracks_peers }
+  for i, f in ipairs(faults) do
+    reset_state(f, i, form.find_kind(f[1]), run.is_flooding)
+    f.state.handler = make_handler(c, run, f)
+    run.has_message_events = run.has_message_events or type(f.at) == "table" or type(f.ends) == "table"
+  end
+  count_decisions(c, run)
+  return run
+end
+
+---@param run PartRun
+function course.finish(run)
+  for _, f in ipairs(run.faults) do
+    local is_choosing = f.memory.chooser and not f.field -- with another seed, it might find a change to make
+    if f.state.random.state == f.seed and not is_choosing then f.seed = nil end -- nothing was drawn from it
+    f.state.stage = "over" -- its timers may expire in the next part
+    f.memory.kept = nil
+  end
+end
+
+return course

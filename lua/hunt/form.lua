@@ -1,0 +1,165 @@
+-- The form of schedules: their keys, their parts, and the mistakes that a file can have.
+
+local form = {}
+
+local FAULTS_MAX, PARTS_MAX = 24, 32 -- of a part; of a schedule
+local LASTS_MAX, OUTAGE_MAX = 3600, 86400 -- seconds
+local MESSAGE_KINDS = { request = true, propose = true, vote = true, certificate = true, new_view = true, view_change = true,
+                        checkpoint = true, reply = true, sync = true, other = true }
+local TIME_KEYS = { "share", "count", "slots", "seed", "at", "wait", "lasts", "ends" }
+
+form.KEYS = { "summary", "source", "tags", "verdict", "expect", "phases", "pace", "brief" } -- shared with attacks
+form.FILTERS = { "kind", "phase", "type", "from", "to" }
+form.NODE_KEYS = { "node", "from", "to", "except" }
+
+---@param name string
+---@return table? kind see faults.lua
+function form.find_kind(name)
+  return schedule.use "faults"[name] or schedule.use "lies"[name] or schedule.use "incidents"[name]
+end
+
+---@param value any a list, or its only element
+---@return any[]
+function form.as_list(value)
+  return type(value) == "table" and value or { value }
+end
+
+---@param value any a list, or its only element
+---@param wanted any
+---@return boolean
+function form.has(value, wanted)
+  if type(value) ~= "table" then return value == wanted end
+  for _, element in ipairs(value) do
+    if element == wanted then return true end
+  end
+  return false
+end
+
+local function is_heal(f)
+  return type(f) == "table" and f[1] == "heal" and next(f, 1) == nil
+end
+
+---@param declared table
+---@return Fault[][] parts
+function form.split_parts(declared)
+  local parts = { {} }
+  for _, f in ipairs(declared) do
+    if is_heal(f) then table.insert(parts, {}) else table.insert(parts[#parts], f) end
+  end
+  return parts
+end
+
+local function list_keys(set)
+  local keys = {}
+  for key in pairs(set) do table.insert(keys, key) end
+  return table.concat(keys, ", ")
+end
+
+local function is_nodes(value, n, has_clients)
+  for _, id in ipairs(form.as_list(value)) do
+    local is_number = math.type(id) == "integer" and id >= 0 and (id < n or has_clients and id >= 128 and id < 256)
+    if not is_number and id ~= "leader" and id ~= "next" then return false end
+  end
+  return value ~= nil
+end
+
+local function is_within(value, low, high)
+  return value == nil or type(value) == "number" and value >= low and value <= high
+end
+
+local function make_key_set(...)
+  local set = {}
+  for _, keys in ipairs { ... } do
+    for key, name in pairs(keys) do set[type(key) == "string" and key or name] = true end
+  end
+  return set
+end
+
+---What is wrong with a fault or an event as a choice of messages; nil if nothing is.
+local function find_filter_mistake(filter, known, n)
+  for key in pairs(filter) do
+    if key ~= 1 and not known[key] then return ("unknown key '%s'; expected %s"):format(key, list_keys(known)) end
+  end
+  for _, kind in ipairs(form.as_list(filter.kind)) do
+    if not MESSAGE_KINDS[kind] then return ("kind: expected %s, found %s"):format(list_keys(MESSAGE_KINDS), kind) end
+  end
+  for _, key in ipairs(form.NODE_KEYS) do
+    if filter[key] ~= nil and not is_nodes(filter[key], n, key ~= "node") then
+      return key .. ": expected replicas of this cluster, \"leader\" or \"next\""
+    end
+  end
+  for _, key in ipairs { "count", "slots", "seed", "decisions", "truth" } do
+    if filter[key] ~= nil and math.type(filter[key]) ~= "integer" then return key .. ": expected a whole number" end
+  end
+end
+
+local function find_event_mistake(event, n)
+  if type(event) == "table" then return find_filter_mistake(event, make_key_set(form.FILTERS, { "decisions" }), n) end
+  if event == nil or event == "restart" or math.type(event) == "integer" then return nil end
+  return "at, ends: expected a number of decisions, \"restart\" or { kind = … }"
+end
+
+---What is wrong with a fault in a cluster of n replicas; nil if nothing is.
+---@param f any
+---@param n integer
+---@return string? mistake
+function form.find_mistake(f, n)
+  local kind = type(f) == "table" and type(f[1]) == "string" and form.find_kind(f[1])
+  if not kind then return "expected { KIND, … } with one of the kinds " .. list_keys(schedule.use "draft".kinds) end
+  local known = make_key_set({ "by", "by_signer", kind.words and "how" }, form.FILTERS, form.NODE_KEYS, TIME_KEYS, kind.keys or {}, kind.needs or {})
+  local mistake = find_filter_mistake(f, known, n)
+  for key, wanted in pairs(kind.needs or {}) do
+    local is_given = wanted == "nodes" and is_nodes(f[key], n, key ~= "node") or type(f[key]) == wanted
+    mistake = mistake or not is_given and "expected " .. key .. " = " .. wanted
+  end
+  if mistake then return mistake end
+  if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then return "expected the traitor as by = ID" end
+  if f.by_signer ~= nil and type(f.by_signer) ~= "boolean" then return "by_signer: expected true or false" end
+  if not is_within(f.share, 0, 1) then return "share: expected 0 to 1" end
+  if kind.words and f.how ~= nil and not make_key_set(kind.words)[f.how] then return "how: expected " .. table.concat(kind.words, ", ") end
+  if f.late and math.type(f.node) ~= "integer" then return "late: expected the number of one replica as node" end
+  local is_outage, is_clock = f[1] == "outage", f[1] == "skew" or f[1] == "wrong_time"
+  if not is_within(f.wait, 0, LASTS_MAX) or not is_within(f.lasts, 0, is_outage and OUTAGE_MAX or LASTS_MAX)
+    or not is_within(f.seconds, is_clock and -LASTS_MAX or 0, LASTS_MAX) then
+    return "wait, lasts, seconds: expected 0 to 3600 seconds" .. (is_outage and ", or an outage of at most a day" or "")
+  end
+  return find_event_mistake(f.at, n) or find_event_mistake(f.ends, n)
+end
+
+local function check_parts(where, declared)
+  local parts = form.split_parts(declared)
+  if #parts > PARTS_MAX then error(("%s: expected at most %d parts, found %d"):format(where, PARTS_MAX, #parts), 0) end
+  for at, part in ipairs(parts) do
+    if #part > FAULTS_MAX then error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #part), 0) end
+    for _, f in ipairs(at > 1 and part or {}) do
+      if type(f) == "table" and f.late then error(where .. ": late: expected before the first { \"heal\" }", 0) end
+    end
+  end
+end
+
+---Raises an error for the first fault that is mistaken in a cluster of n replicas.
+---@param where string file and line of the declaration
+---@param declared table
+---@param n integer
+function form.check_faults(where, declared, n)
+  for key, f in pairs(declared) do
+    local is_fault = math.type(key) == "integer" and not is_heal(f)
+    local mistake = is_fault and form.find_mistake(f, n)
+    if mistake then error(("%s: fault %d: %s"):format(where, key, mistake), 0) end
+  end
+end
+
+---Raises an error for the first mistake that does not depend on the cluster.
+---@param where string file and line of the declaration
+---@param declared table
+function form.check(where, declared)
+  if not is_within(declared.decisions, 0, math.huge) then error(where .. ": decisions: expected a number", 0) end
+  check_parts(where, declared)
+  form.check_faults(where, declared, 128)
+  local known = make_key_set(form.KEYS, { "draw", "decisions" })
+  for key in pairs(declared) do
+    if type(key) == "string" and not known[key] then error(("%s: unknown key '%s' in a schedule"):format(where, key), 0) end
+  end
+end
+
+return form
