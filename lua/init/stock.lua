@@ -7,7 +7,7 @@ local stock = {}
 local function list_candidates(model)
   local folder, found = host.library .. "/protocols/", {}
   for name in host.list(folder):gmatch("([^\0]+)%.lua\0") do
-    local link = (host.read(folder .. name .. ".lua") or ""):match("\n +link += " .. model.project.stack.maker .. " (%b{})")
+    local link = (host.read(folder .. name .. ".lua") or ""):match("%f[%w]" .. model.project.stack.maker .. "[%s(]*(%b{})")
     if link and lists.find(model.names, function(seen) return link:find(code.quote(seen), 1, true) end) then found[#found + 1] = name end
   end
   table.sort(found)

@@ -63,7 +63,7 @@ local function of_other_session(_, s)
 end
 
 local function list_questions(c)
-  local list, is_aleph_bft = {}, c.protocol == "aleph-bft"
+  local list, is_aleph_bft = {}, probe.use "parents".are_hashed(c)
   if c.judged.dag.layered == false then return list end
   local function add(name, text, doubt, q)
     q = q or {}

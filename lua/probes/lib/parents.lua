@@ -89,11 +89,18 @@ function aleph_bft.write(m, list)
   return copy
 end
 
+---Whether units have AlephBFT's layout. The family's word `parents_hash` says so, whatever the protocol is called.
+---@param c table
+---@return boolean
+function parents.are_hashed(c)
+  return c.judged.dag ~= nil and c.judged.dag.parents_hash == "unit.parents_hash"
+end
+
 ---The form of this protocol's parents.
 ---@param c table
 ---@return Form? form nil if it is none of the two
 function parents.form(c)
-  if c.protocol == "aleph-bft" then return aleph_bft end
+  if parents.are_hashed(c) then return aleph_bft end
   local path = c.judged.dag and c.judged.dag.parents
   return type(path) == "string" and not path:find("[", 1, true) and list_of_digests(path) or nil
 end
