@@ -26,6 +26,8 @@
 #define TC_MESSAGE_ARENA_MAX ((size_t)256 << 20) /* bytes of what is decoded from such a frame */
 #define TC_FRAME_MAX         (4u << 20) /* bytes of one frame, delimiter included; larger ones are passed through unframed */
 #define TC_NAME_MAX          64         /* bytes of a name (attack, scenario, bug, cluster), NUL included */
+#define TC_PATH_MAX          512        /* bytes of a path that a user gives, or of a run directory */
+#define TC_SUBPATH_MAX       1280       /* bytes of a path below such a one */
 #define TC_STATEMENTS_MAX    32768      /* statements in one message, embedded ones included */
 
 /* Borrowed bytes. `data` may be NULL when len is 0. */

@@ -22,6 +22,12 @@ enum tc_line_silence {
 typedef int tc_parse_line_fn(const struct tc_protocol *protocol, struct tc_slice line, struct tc_arena *arena,
                              struct tc_observation *out, struct tc_error *err);
 
+/* A line with which a program announces a planned stop. */
+struct tc_stop_line {
+    const char *pattern; /* as `log` of `planned_stop` in a cluster file */
+    bool needs_upgrade;  /* it counts only for a replica that has a second program */
+};
+
 struct tc_driver {
     tc_parse_line_fn *parse_line; /* NULL: the nodes' output is not parsed */
     /* The next observation of the line that was parsed last. False: there is none. NULL: a line has one at most. */
@@ -32,6 +38,7 @@ struct tc_driver {
     const struct tc_load_class *load; /* sends requests to that RPC (transactions.h); NULL: there is no built-in load */
     const struct tc_identity_class *identities; /* NULL: links are not encrypted */
     const struct tc_settings_class *settings;   /* NULL: the nodes' configuration is not read */
+    const struct tc_stop_line *stop_lines;      /* up to one without a pattern; NULL: none */
     bool prints_complaints;                     /* its lines report rejected signatures */
     /* In virtual time, a node that only polls is woken at most so often in a view's timeout; 0: as any program. For
      * programs of which it is known that they count no ticks. */

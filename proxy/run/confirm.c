@@ -44,7 +44,7 @@ static void print_line(const char *label, const char *text)
 /* `latest` names the run that gave the exit code. */
 static void point_latest(const char *dir)
 {
-    char link[600];
+    char link[TC_SUBPATH_MAX];
     const char *name = strrchr(dir, '/');
     if (!name)
         return;

@@ -187,72 +187,95 @@ static int start_nodes(struct tc_run *run, struct tc_error *err)
     return result;
 }
 
-static int open_sockets(struct tc_run *run, struct tc_error *err)
+static void configure_links(struct tc_run *run, struct tc_live_config *config)
 {
-    static char capture_path[600], log_dir[600];
+    const struct tc_cluster_spec *spec = &run->scenario->cluster;
+    config->listeners = run->nodes.listeners;
+    config->listener_count = run->nodes.listener_count;
+    config->node_address = tc_run_node_address;
+    if (tc_run_intercept_is_here(&run->nodes)) {
+        config->connect = tc_run_intercept_connect;
+        config->dialler = tc_run_intercept_dialler;
+    }
+    if (tc_run_lab_is_separate(run->nodes.lab))
+        config->connect = tc_run_lab_connect;
+    config->dial_from_link = !run->session.protocol->hello || run->session.protocol->stream;
+    config->tls = tc_run_tls_identities(&run->nodes);
+    if (spec->links.given || run->session.signatures)
+        config->links = &spec->links.conditions;
+    config->signatures = run->session.signatures;
+    config->links_seed = run->request->seed;
+    config->network = tc_run_lab_ports_network(&run->nodes);
+    if (run->request->intercept)
+        config->unconnected = "do the replicas dial each other? Without --intercept they may dial turncoat";
+}
+
+static void configure_processes(struct tc_run *run, struct tc_live_config *config)
+{
+    config->node_self = &run->nodes;
+    config->prepare_join = tc_run_prepare_join;
+    config->supervisor = run->nodes.supervisor;
+    config->adopted = tc_run_adopted(&run->nodes);
+    config->machines = run->nodes.machines;
+    config->counts_no_sleeps = run->nodes.driver->polls_per_timeout > 0;
+    config->starting = tc_run_lab_starting(&run->nodes);
+}
+
+static void configure_phases(struct tc_run *run, struct tc_live_config *config)
+{
+    const struct tc_run_request *request = run->request;
+    const bool is_started = run->scenario->cluster.start;
+    config->plan.start_timeout_ns = get_start_timeout(run);
+    config->plan.wait_first_decision = request->intercept || (!request->interrupt_ends && !has_immediate_attack(run));
+    config->plan.wait_voters = count_voters(run);
+    config->plan.linked = run->checks.links && !is_started ? tc_run_links_known : NULL;
+    config->plan.linked_self = &run->checks;
+    /* Replicas that were started are ready, and would log a connection that checks it. */
+    config->plan.every_node = !request->interrupt_ends && !is_started && !tc_run_is_unknown(&run->nodes);
+    memcpy(config->plan.phase_ns, run->scenario->phase_ns, sizeof config->plan.phase_ns);
+    tc_run_length_plan(run, &config->plan);
+}
+
+static void configure_recording(struct tc_run *run, struct tc_live_config *config)
+{
+    static char capture_path[TC_SUBPATH_MAX], log_dir[TC_SUBPATH_MAX];
     const struct tc_run_request *request = run->request;
     snprintf(capture_path, sizeof capture_path, "%s/trace.pcap", run->dir);
     snprintf(log_dir, sizeof log_dir, "%s%s", run->dir, request->is_lean ? "" : "/logs");
+    config->capture_path = has_capture(request) ? capture_path : NULL;
+    config->capture_plain = run->session.protocol->transport != NULL;
+    config->log_dir = run->dir[0] ? log_dir : NULL;
+    config->line = request->outcome ? tc_run_outcome_line : NULL;
+    config->line_self = run;
+    config->parse_line = run->nodes.driver->parse_line;
+    config->next_of_line = run->nodes.driver->next_of_line;
+    config->line_protocol = run->session.protocol;
+    config->feed = tc_run_feed(&run->checks);
+    tc_run_logs_configure(&run->checks, config);
+    for (uint32_t i = 0; i < run->session.cluster.n; i++)
+        if (run->nodes.logs[i][0])
+            set_log(run, i, config);
+}
+
+static int open_sockets(struct tc_run *run, struct tc_error *err)
+{
     struct tc_live_config config = {
         .engine = run->session.engine,
         .sink = tc_run_sink(run),
-        .listeners = run->nodes.listeners,
-        .listener_count = run->nodes.listener_count,
-        .node_address = tc_run_node_address,
-        .connect = tc_run_lab_is_separate(run->nodes.lab)  ? tc_run_lab_connect
-                   : tc_run_intercept_is_here(&run->nodes) ? tc_run_intercept_connect
-                                                           : NULL,
-        .dialler = tc_run_intercept_is_here(&run->nodes) ? tc_run_intercept_dialler : NULL,
-        .prepare_join = tc_run_prepare_join,
-        .node_self = &run->nodes,
-        .supervisor = run->nodes.supervisor,
-        .adopted = tc_run_adopted(&run->nodes),
-        .machines = run->nodes.machines,
-        .is_clock_exact = request->world->has_virtual_time,
+        .is_clock_exact = run->request->world->has_virtual_time,
         .is_brief = run->attack.is_brief,
-        .counts_no_sleeps = run->nodes.driver->polls_per_timeout > 0,
-        .capture_path = has_capture(request) ? capture_path : NULL,
-        .capture_plain = run->session.protocol->transport != NULL,
-        .dial_from_link = !run->session.protocol->hello || run->session.protocol->stream,
-        .tls = tc_run_tls_identities(&run->nodes),
-        .links = run->scenario->cluster.links.given || run->session.signatures
-                     ? &run->scenario->cluster.links.conditions
-                     : NULL,
-        .signatures = run->session.signatures,
-        .links_seed = request->seed,
-        .plan = {.start_timeout_ns = get_start_timeout(run),
-                 .wait_first_decision = request->intercept || (!request->interrupt_ends && !has_immediate_attack(run)),
-                 .wait_voters = count_voters(run),
-                 .linked = run->checks.links && !run->scenario->cluster.start ? tc_run_links_known : NULL,
-                 .linked_self = &run->checks,
-                 /* Replicas that were started are ready, and would log a connection that checks it. */
-                 .every_node =
-                     !request->interrupt_ends && !run->scenario->cluster.start && !tc_run_is_unknown(&run->nodes)},
-        .line = request->outcome ? tc_run_outcome_line : NULL,
-        .line_self = run,
         .reload = tc_run_reload,
         .reload_self = run,
-        .parse_line = run->nodes.driver->parse_line,
-        .next_of_line = run->nodes.driver->next_of_line,
-        .line_protocol = run->session.protocol,
-        .feed = tc_run_feed(&run->checks),
-        .starting = tc_run_lab_starting(&run->nodes),
-        .network = tc_run_lab_ports_network(&run->nodes),
-        .unconnected =
-            request->intercept ? "do the replicas dial each other? Without --intercept they may dial turncoat" : NULL,
-        .log_dir = run->dir[0] ? log_dir : NULL,
-        .protocol = request->verify_all ? run->session.protocol : NULL,
+        .protocol = run->request->verify_all ? run->session.protocol : NULL,
         .protocol_env = &run->session.env,
         /* Only handlers can hang; without the watchdog's thread the process is faster. */
         .hung = run->session.handler ? halt_script : NULL,
         .hung_self = run,
     };
-    memcpy(config.plan.phase_ns, run->scenario->phase_ns, sizeof config.plan.phase_ns);
-    tc_run_length_plan(run, &config.plan);
-    tc_run_logs_configure(&run->checks, &config);
-    for (uint32_t i = 0; i < run->session.cluster.n; i++)
-        if (run->nodes.logs[i][0])
-            set_log(run, i, &config);
+    configure_links(run, &config);
+    configure_processes(run, &config);
+    configure_phases(run, &config);
+    configure_recording(run, &config);
     int result = tc_live_open(&config, &run->nodes.live, err);
     if (result == 0)
         result = tc_run_lab_ports_open(&run->nodes, err);

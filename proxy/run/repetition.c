@@ -21,7 +21,7 @@ struct difference {
 
 static FILE *open_observations(const char *dir)
 {
-    char path[1200];
+    char path[TC_SUBPATH_MAX];
     snprintf(path, sizeof path, "%s/observations.jsonl", dir);
     return fopen(path, "re");
 }

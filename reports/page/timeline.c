@@ -182,7 +182,7 @@ static void add_log_links(const char *dir, uint32_t node, struct tc_buf *out)
 {
     static const char *const names[][2] = {{"node-", ".log"}, {"node", ".stderr"}, {"node-", "-twin.log"}};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        char name[40], path[700];
+        char name[40], path[TC_SUBPATH_MAX];
         struct stat status;
         snprintf(name, sizeof name, "logs/%s%u%s", names[i][0], node, names[i][1]);
         snprintf(path, sizeof path, "%s/%s", dir, name);

@@ -54,7 +54,7 @@ static int open_regular(const char *path, uint64_t *size)
 static struct index read_index(const char *dir)
 {
     enum { LINE_MIN = 6, LINE_USUAL = 16 };
-    char path[640], line[96];
+    char path[TC_SUBPATH_MAX], line[96];
     uint64_t size = 0, seen[TC_REPLICAS_MAX] = {0};
     snprintf(path, sizeof path, "%s/logs/times.tsv", dir);
     const int fd = open_regular(path, &size);
@@ -199,7 +199,7 @@ void tc_timeline_read_logs(const char *dir, const struct tc_sequence *s, size_t 
     size_t next = 0;
     memset(logs, 0, TC_REPLICAS_MAX * sizeof *logs);
     for (uint32_t node = 0; node < s->events.replica_count; node++) {
-        char path[640];
+        char path[TC_SUBPATH_MAX];
         uint64_t size = 0;
         struct index own = {index.pieces ? index.pieces + next : NULL, 0};
         for (; index.pieces && next < index.count && index.pieces[next].node == node; next++)

@@ -55,7 +55,7 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     const uint32_t at = c->gate.case_count;
     struct tc_gate_run *run = tc_gate_add_run(&c->gate);
     struct tc_buf text = {0};
-    char path[1024];
+    char path[TC_SUBPATH_MAX];
     if (!run)
         return false;
     if (is_question)

@@ -86,7 +86,7 @@ static void write_oldest(struct tc_labels *l)
 {
     const struct held *h = &l->held[l->written++ % HELD];
     const struct tc_suspects_window *w = &h->window;
-    char path[640];
+    char path[TC_SUBPATH_MAX];
     l->line.len = 0;
     if (l->written == 1) {
         snprintf(path, sizeof path, "%s/" TC_LABELS_FILE, l->config.dir);

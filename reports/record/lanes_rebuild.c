@@ -46,7 +46,7 @@ static void add_decision(struct tc_lanes *lanes, const json_t *line)
 static bool read_lines(struct tc_lanes *lanes, const char *dir, const char *name,
                        void (*add)(struct tc_lanes *, const json_t *))
 {
-    char path[640];
+    char path[TC_SUBPATH_MAX];
     struct tc_json_lines lines;
     struct tc_error err = {0};
     json_t *line;

@@ -177,7 +177,7 @@ static void write_group(const struct tc_protocol *protocol, const struct group *
 /* Returns the number of faults. */
 static uint64_t group_faults(const char *dir, uint64_t until_ns, uint64_t sequence, struct grouped *all)
 {
-    char path[640];
+    char path[TC_SUBPATH_MAX];
     struct tc_json_lines lines;
     struct tc_error err = {0};
     uint64_t count = 0;

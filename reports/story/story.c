@@ -293,7 +293,7 @@ const char *tc_story_label(const json_t *line)
  * exactly one. */
 static json_t *read_shrunk(const char *dir, json_t *hunt, const char *oracle)
 {
-    char path[1200] = "";
+    char path[TC_SUBPATH_MAX] = "";
     struct tc_error err = {0};
     const json_t *violations = json_object_get(hunt, "violations");
     size_t count = 0;

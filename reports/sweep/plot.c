@@ -376,7 +376,7 @@ static void add_picture(const json_t *result, const json_t *plot, const json_t *
 {
     struct picture p = {.result = result, .plot = plot, .panel = panel};
     struct tc_error err = {0};
-    char name[32], folder[600];
+    char name[32], folder[TC_SUBPATH_MAX];
     json_t *made = json_object();
     snprintf(name, sizeof name, "sweep-%zu", json_array_size(list) + 1);
     snprintf(folder, sizeof folder, "%s/plots", dir);

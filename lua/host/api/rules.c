@@ -18,7 +18,7 @@ static void run_chunk(lua_State *L, int env)
 
 static void run_file(lua_State *L, const char *name, int env)
 {
-    char path[600], chunk[96];
+    char path[TC_SUBPATH_MAX], chunk[96];
     struct tc_source source;
     struct tc_error err = {0};
     snprintf(path, sizeof path, "%.500s/rules/%.63s.lua", tc_sandbox_of(L)->lua_dir, name);
@@ -53,7 +53,7 @@ static void push_library(lua_State *L)
 /* Every other Lua file beside words.lua is a preset of its name. */
 static size_t list_presets(const char *lua_dir, char names[static PRESETS_MAX][TC_NAME_MAX])
 {
-    char path[600];
+    char path[TC_SUBPATH_MAX];
     size_t count = 0;
     snprintf(path, sizeof path, "%s/rules", lua_dir);
     DIR *folder = opendir(path);

@@ -27,7 +27,6 @@
 #include "proxy/worlds/sim/models.h"
 
 #define TC_ADDRESS_MAX     128
-#define TC_PATH_MAX        512
 #define TC_PUBLIC_KEY_TEXT 65 /* 64 hexadecimal digits, lower case */
 /* A single replica sends no messages to other replicas, so there is nothing to attack or to observe. */
 #define TC_CLUSTER_N_MIN      2

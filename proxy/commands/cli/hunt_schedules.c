@@ -3,7 +3,7 @@
 #include "lua/host/api/frame.h"
 #include "lua/host/config/overrides.h"
 #include "proxy/commands/hunt/hunt.h"
-#include "proxy/commands/hunt/schedule_run.h"
+#include "proxy/commands/hunt/schedule_request.h"
 
 #include <stdio.h>
 #include <stdlib.h>

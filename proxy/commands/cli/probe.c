@@ -35,7 +35,7 @@ struct parts {
     struct tc_probe_request request;
     const struct tc_world *world;
     uint64_t seed;
-    char scenario_name[TC_NAME_MAX], program[512], dir[512];
+    char scenario_name[TC_NAME_MAX], program[512], dir[TC_PATH_MAX];
     char before[24], seed_text[24], date[TC_VIRTUAL_DATE_SIZE], repeat_with[TC_SHELL_LINE_MAX];
 };
 

@@ -352,7 +352,7 @@ int tc_command_sweep(const struct tc_arguments *given, struct tc_error *err)
     static struct tc_arguments arguments;
     static struct tc_scenario scenario;
     static struct tc_sweep_request request;
-    static char dir[512];
+    static char dir[TC_PATH_MAX];
     const struct tc_arguments *a = &arguments;
     struct tc_run_request run = {0};
     char runs[600];

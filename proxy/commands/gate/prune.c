@@ -78,7 +78,7 @@ void tc_gate_prune(const struct tc_gate_request *request, struct tc_gate_result 
 
 int tc_gate_explain_pruned(const char *path, int status, struct tc_error *err)
 {
-    char dir[1024];
+    char dir[TC_SUBPATH_MAX];
     struct tc_error ignored = {0};
     const char *slash = strrchr(path, '/');
     snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);

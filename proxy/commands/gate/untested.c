@@ -36,7 +36,7 @@ static const struct tc_script_info *describe_attack(const char *library, const c
 {
     static struct tc_script_info info;
     struct tc_error ignored = {0};
-    char path[512];
+    char path[TC_PATH_MAX];
     bool is_attack = false;
     if (!*name || tc_script_find(library, "attacks", name, path, &ignored) < 0 ||
         tc_script_describe(library, path, &info, &is_attack, &ignored) < 0)

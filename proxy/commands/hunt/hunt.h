@@ -38,7 +38,7 @@ struct tc_hunt_request {
     const char *dir;                /* directory of the hunt */
     char repeat[TC_SHELL_LINE_MAX]; /* the command that repeats the hunt, for the report */
     /* The rest is for a hunt by schedules. */
-    struct tc_hunt_run *prepared; /* the run that its jobs make (schedule_run.h) */
+    struct tc_hunt_run *prepared; /* the run that its jobs make (schedule_request.h) */
     const char *corpus;           /* its directory; NULL: none is kept */
     bool has_feedback;            /* its schedules are varied */
     uint32_t live_runs;           /* of each attack that is written */

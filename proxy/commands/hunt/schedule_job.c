@@ -10,7 +10,7 @@
  * is known to be pending, from described requests or from decides = "always". */
 #define _GNU_SOURCE
 #include "schedule_job.h"
-#include "schedule_run.h"
+#include "schedule_request.h"
 
 #include "injectors/process/process.h"
 #include "proxy/base/net/loop.h"

@@ -116,7 +116,7 @@ static void read_line(struct reading *r, const char *line)
 
 static void read_observations(struct reading *r, const char *dir)
 {
-    char path[1024], *line = NULL;
+    char path[TC_SUBPATH_MAX], *line = NULL;
     size_t size = 0;
     snprintf(path, sizeof path, "%s/observations.jsonl", dir);
     FILE *file = fopen(path, "re");

@@ -158,7 +158,7 @@ static void start_run(struct asking *a, struct lane *lane, struct lane_job *job)
 {
     const struct tc_probe_request *request = a->request;
     const struct tc_probe_item *first = &a->plan->items[lane->asked[0]];
-    char ask[8 + 8 * TC_PROBE_LANE_MAX] = "ask=", dir[640], control[24], control_run[24];
+    char ask[8 + 8 * TC_PROBE_LANE_MAX] = "ask=", dir[TC_SUBPATH_MAX], control[24], control_run[24];
     const uint32_t count = lane->unconfirmed ? lane->unconfirmed_nth + 1 : lane->asked_count;
     struct tc_error err = {0};
     /* No question is the first of two runs. Names of one length give the nodes the same arguments in each run. */
@@ -364,7 +364,7 @@ static void end_run(struct asking *a, const struct tc_jobs_end *end)
     const struct lane_job *job = end->job;
     struct lane *lane = job->lane;
     struct tc_probe_outcome outcome;
-    char dir[640], control_run[24];
+    char dir[TC_SUBPATH_MAX], control_run[24];
     const bool is_control = lane->unconfirmed != NULL;
     const int exit_code = end->exit_code;
     assert(lane->is_running);

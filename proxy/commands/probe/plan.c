@@ -153,7 +153,7 @@ static bool is_for_protocol(struct planning *p, const struct tc_script_info *inf
 
 static int add_probe(struct planning *p, const char *operand)
 {
-    char path[512];
+    char path[TC_PATH_MAX];
     struct tc_script *script = NULL;
     const struct tc_script_config config = {.path = path,
                                             .lua_dir = p->lua_dir,

@@ -22,7 +22,7 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
 
 void tc_probe_remove_run(const char *dir, const char *run)
 {
-    char path[1024];
+    char path[TC_SUBPATH_MAX];
     snprintf(path, sizeof path, "%s/%s", dir, run);
     (void)nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
@@ -48,7 +48,7 @@ static enum tc_answer weigh_run(const json_t *result, const char *run)
 
 void tc_probe_finish_runs(const char *dir, const json_t *result, bool keeps_runs)
 {
-    char parent[640], run[300], path[1024];
+    char parent[TC_SUBPATH_MAX], run[300], path[TC_SUBPATH_MAX];
     snprintf(parent, sizeof parent, "%s/runs", dir);
     DIR *list = opendir(parent);
     if (!list)

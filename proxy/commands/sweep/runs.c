@@ -69,7 +69,7 @@ static void start_run(struct sweep *s, struct task *task)
 {
     const struct tc_sweep_plan *plan = s->plan;
     const char *words[TC_SWEEP_WORDS_MAX + 2 * TC_SWEEP_VARIABLES_MAX + 16];
-    char sets[TC_SWEEP_VARIABLES_MAX + 1][TC_SWEEP_SET_SIZE], seed[24], dir[600];
+    char sets[TC_SWEEP_VARIABLES_MAX + 1][TC_SWEEP_SET_SIZE], seed[24], dir[TC_SUBPATH_MAX];
     size_t count = s->request->word_count;
     memcpy(words, s->request->words, count * sizeof *words);
     for (uint32_t i = 0; i < plan->variable_count + (plan->bisection.name[0] != '\0'); i++) {
@@ -128,7 +128,7 @@ static json_t *read_run(struct sweep *s, const struct tc_jobs_end *end, json_t *
     struct task *task = end->job;
     const struct tc_sweep_plan *plan = s->plan;
     struct tc_error ignored = {0};
-    char dir[600];
+    char dir[TC_SUBPATH_MAX];
     const char *error = end->error;
     const int code = end->exit_code;
     const bool is_judged = code <= 3, is_sought = plan->bisection.name[0] && plan->condition_count == 0;

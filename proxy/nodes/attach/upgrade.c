@@ -2,6 +2,7 @@
 
 #include "lab.h"
 #include "proxy/nodes/start/commands.h"
+#include "proxy/nodes/start/driver.h"
 #include "proxy/worlds/live/upgrade.h"
 
 #include <stdio.h>
@@ -57,6 +58,15 @@ static bool start_afresh(void *self, uint16_t node)
     return is_fresh && start_program(nodes, node, TC_START_UPGRADE, &ignored) == 0;
 }
 
+/* A chain can also be tested under another protocol, such as tcp. Its nodes still announce their stops in the same way.
+ */
+static const struct tc_stop_line *find_stop_lines(const struct tc_driver *driver)
+{
+    for (size_t i = 0; !driver->stop_lines && tc_protocols[i]; i++)
+        driver = tc_driver_of(tc_protocols[i]);
+    return driver->stop_lines;
+}
+
 int tc_run_upgrades_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
@@ -65,6 +75,7 @@ int tc_run_upgrades_open(struct tc_run_nodes *nodes, struct tc_error *err)
                                               .start = start_program,
                                               .start_afresh = start_afresh,
                                               .planned = &spec->planned_stop,
+                                              .stop_lines = find_stop_lines(nodes->driver),
                                               .count = (uint16_t)nodes->session->cluster.n};
     for (uint16_t node = 0; tc_run_has_commands(nodes) && node < programs.count; node++)
         if (spec->nodes[node].others[TC_START_UPGRADE])

@@ -18,7 +18,7 @@
 void tc_live_copies_flush(struct tc_live *live)
 {
     struct tc_live_copies *copies = &live->copies;
-    char path[1024];
+    char path[TC_SUBPATH_MAX];
     if (copies->times_len == 0)
         return;
     snprintf(path, sizeof path, "%s/times.tsv", live->config.log_dir);
@@ -57,7 +57,7 @@ void tc_live_copy_output(struct tc_live *live, uint16_t node, struct tc_slice by
     if (!live->config.log_dir || *fd == -2)
         return;
     if (*fd == -1) {
-        char path[1024], name[8];
+        char path[TC_SUBPATH_MAX], name[8];
         snprintf(path, sizeof path, "%s/node-%s.log", live->config.log_dir, tc_node_name(node, name));
         *fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
         const off_t size = *fd >= 0 ? lseek(*fd, 0, SEEK_END) : 0;

@@ -39,7 +39,7 @@ static struct tc_live_twin *find_twin(const struct tc_live *live, uint16_t node)
 
 static struct tc_live_twin *add_twin(struct tc_live *live, uint16_t node)
 {
-    char path[1024];
+    char path[TC_SUBPATH_MAX];
     struct tc_live_twin *twin = malloc(sizeof *twin);
     if (!twin)
         return NULL;

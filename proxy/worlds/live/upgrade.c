@@ -8,6 +8,7 @@
 #include "upgrade.h"
 
 #include "internal.h"
+#include "proxy/protocol/driver.h"
 #include "start.h"
 
 #include <assert.h>
@@ -22,11 +23,6 @@
 #define TRIAL_MAX_NS UINT64_C(60000000000)
 #define TRIAL_MS     50                 /* between two looks at the clock */
 #define OUTPUT_MAX   ((size_t)32 << 10) /* bytes that are kept of a second program's first output */
-
-/* What a Cosmos SDK node logs at the height of an upgrade plan, and at its halt-height or halt-time. */
-#define SDK_UPGRADE  "UPGRADE *\" NEEDED at"
-#define SDK_HALT     "halt per configuration"
-#define SDK_OLD_HALT "halting node per configuration"
 
 enum process_state { DOWN = 0, ORDERED, RUNNING };
 enum change_state {
@@ -207,6 +203,14 @@ bool tc_live_has_planned_stop(const struct tc_live *live, uint16_t node)
     return r && r->is_planned;
 }
 
+static bool is_known_stop(const struct tc_live *live, uint16_t node, struct tc_slice line)
+{
+    for (const struct tc_stop_line *stop = live->upgrades->programs.stop_lines; stop && stop->pattern; stop++)
+        if (has_pattern(line, stop->pattern) && (!stop->needs_upgrade || find_name(live, node, TC_START_UPGRADE)))
+            return true;
+    return false;
+}
+
 void tc_live_upgrade_line(struct tc_live *live, uint16_t node, struct tc_slice line)
 {
     struct replica *r = find_replica(live, node);
@@ -221,8 +225,7 @@ void tc_live_upgrade_line(struct tc_live *live, uint16_t node, struct tc_slice l
     /* Without a second program, the oracle crashes finds an upgrade plan in the text of the halt. */
     if (planned->log[0] && has_pattern(line, planned->log))
         begin_planned_stop(live, node, r, planned->restart_ns == 0);
-    else if (has_pattern(line, SDK_HALT) || has_pattern(line, SDK_OLD_HALT) ||
-             (has_pattern(line, SDK_UPGRADE) && find_name(live, node, TC_START_UPGRADE)))
+    else if (is_known_stop(live, node, line))
         begin_planned_stop(live, node, r, true);
 }
 

@@ -19,6 +19,7 @@ struct tc_live_programs {
     /* After the run: likewise with the second program, on files as they were before the run. False: it cannot. */
     bool (*start_afresh)(void *self, uint16_t node);
     const struct tc_planned_stop *planned; /* borrowed */
+    const struct tc_stop_line *stop_lines; /* as in struct tc_driver */
     uint16_t count;                        /* of replicas */
 };
 

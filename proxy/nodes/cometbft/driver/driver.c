@@ -28,6 +28,14 @@ static const struct tc_homes_class homes = {
     .fresh_text = TC_COMETBFT_FRESH_STATE,
 };
 
+/* What a Cosmos SDK node logs at the height of an upgrade plan, and at its halt-height or halt-time. */
+static const struct tc_stop_line stop_lines[] = {
+    {"UPGRADE *\" NEEDED at", true},
+    {"halt per configuration", false},
+    {"halting node per configuration", false},
+    {NULL, false},
+};
+
 const struct tc_driver tc_cometbft_driver = {
     .parse_line = parse_line,
     .launcher = &tc_testnet_launcher,
@@ -36,6 +44,7 @@ const struct tc_driver tc_cometbft_driver = {
     .load = &tc_cometbft_load,
     .identities = &tc_cometbft_identities,
     .settings = &tc_cometbft_settings,
+    .stop_lines = stop_lines,
     .polls_per_timeout = 60, /* its reactor has a ticker of 100 µs */
     /* By default it makes a block a second, and its nodes dial again five to eight seconds after a cut. */
     .phase_ns = {[TC_RUN_BEFORE] = 3 * SECOND_NS, [TC_RUN_DURING] = 10 * SECOND_NS, [TC_RUN_AFTER] = 10 * SECOND_NS},

@@ -1,7 +1,7 @@
 /* The run that the jobs of a hunt by schedules make. The command prepares it once, from its options. A job changes only
  * what struct tc_hunt_order names, in its own process. */
-#ifndef TC_HUNT_SCHEDULE_RUN_H
-#define TC_HUNT_SCHEDULE_RUN_H
+#ifndef TC_HUNT_SCHEDULE_REQUEST_H
+#define TC_HUNT_SCHEDULE_REQUEST_H
 
 #include "proxy/base/shell.h"
 #include "proxy/run/run.h"

@@ -1,6 +1,6 @@
 /* Makes the request for one run from the hunt's prepared run. */
 #define _GNU_SOURCE
-#include "schedule_run.h"
+#include "schedule_request.h"
 
 #include <assert.h>
 #include <limits.h>
