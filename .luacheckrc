@@ -1,6 +1,6 @@
 -- For new files: tests/steps/lint, which adds turncoat's own globals.
 std = "lua54"
-max_line_length = 140
+max_line_length = 120 -- tests/steps/lint allows 140 in the files of .styluaignore
 unused_args = false -- handlers get (c, m, a) whether they need them or not
 ignore = { "432" }  -- a timer's function gets the context again, by the same name
 read_globals = {    -- of protocol files (reference/manual/protocol.md)

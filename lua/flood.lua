@@ -1,15 +1,16 @@
--- c:flood. A traitor sends ever new messages to a victim until the attack ends, and has its connections to a second victim reset.
--- The victims differ because a reset frees what a replica keeps for a connection, and would hide its growth.
+-- c:flood. A traitor sends ever new messages to a victim until the attack ends, and has its connections to a second
+-- victim reset. The victims differ because a reset frees what a replica keeps for a connection, and would hide its
+-- growth.
 
 local traitor = schedule.use "lies_traitor"
 local try, get = traitor.try, traitor.get
 
-local CHECK = "flooding"   -- tells the oracle `growth` when the flood began
-local PAUSE = 0.05         -- seconds between two batches
-local RESET_BATCHES = 10   -- between two resets
-local RATE_MAX = 4000      -- messages a second; a batch must fit into one call
+local CHECK = "flooding" -- tells the oracle `growth` when the flood began
+local PAUSE = 0.05 -- seconds between two batches
+local RESET_BATCHES = 10 -- between two resets
+local RATE_MAX = 4000 -- messages a second; a batch must fit into one call
 local BATCH_BYTES = 100000 -- after which a batch ends early
-local AHEAD = 1000000      -- the cluster does not get this far during a run
+local AHEAD = 1000000 -- the cluster does not get this far during a run
 local KEYS = { to = true, rate = true, vary = true, reconnect = true }
 local WAYS = { "sequence", "view", "value" }
 
@@ -72,8 +73,11 @@ local function send_batch(c)
   end
   if flood.batches % (2 * RESET_BATCHES) == 0 then
     local what = flood.streams[1] and "new" or "repeated"
-    c:check(CHECK, flood.made - lost >= flood.batches or nil,
-      ("replica %d sent %d %s messages to replica %d"):format(by, math.max(flood.made - lost, 0), what, flood.to))
+    c:check(
+      CHECK,
+      flood.made - lost >= flood.batches or nil,
+      ("replica %d sent %d %s messages to replica %d"):format(by, math.max(flood.made - lost, 0), what, flood.to)
+    )
   end
 end
 
@@ -115,11 +119,23 @@ return function(c, m, options, is_control)
   if not flood then
     local by = get(m, "from") or get(m, "signer")
     options = options or {}
-    local mistake = not (by and c:is_traitor(by)) and "expected a message that a traitor sends" or find_mistake(c, by, options)
+    local mistake = not (by and c:is_traitor(by)) and "expected a message that a traitor sends"
+      or find_mistake(c, by, options)
     if mistake then error("flood: " .. mistake, 3) end
-    flood = { by = by, to = options.to or peer_of(c, by), reconnect = options.reconnect, rate = options.rate or 2000,
-              vary = options.vary or "all", view = get(m, "view"), sequence = get(m, "sequence"),
-              latest = {}, streams = {}, made = 0, batches = 0, lost = 0 }
+    flood = {
+      by = by,
+      to = options.to or peer_of(c, by),
+      reconnect = options.reconnect,
+      rate = options.rate or 2000,
+      vary = options.vary or "all",
+      view = get(m, "view"),
+      sequence = get(m, "sequence"),
+      latest = {},
+      streams = {},
+      made = 0,
+      batches = 0,
+      lost = 0,
+    }
     -- Replicas that gossip would turn each value for a near slot into evidence, and fill their blocks with it.
     if c.gossips then flood.slot = { view = flood.view, sequence = flood.sequence and flood.sequence + AHEAD } end
     c:check(CHECK, nil, "the flood has only just begun")

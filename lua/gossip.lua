@@ -1,24 +1,29 @@
--- by_signer(handler). The handler decides once for each message and receiver, as if signers had only direct links. This file applies
--- that decision to every copy. reference/manual/gossip.md describes the effects.
+-- by_signer(handler). The handler decides once for each message and receiver, as if signers had only direct links. This
+-- file applies that decision to every copy. reference/manual/gossip.md describes the effects.
 --
--- A correct relayer's copy is never dropped or changed. It is held until the attack ends, which the engine counts as a slow link.
+-- A correct relayer's copy is never dropped or changed. It is held until the attack ends, which the engine counts as a
+-- slow link.
 
-local MESSAGES_MAX = 4096   -- in each of the two generations of a memory
-local FATES_MAX = 65536     -- likewise; a message has a fate for each replica, which takes about 180 bytes
-local BYTES_MAX = 4 << 20   -- of the messages that a generation keeps whole
-local LEAK_TIMERS = 0.5     -- view timeouts; a copy that comes later belongs to the protocol's recovery
-local UNDECLARED = "%d of %d withheld or delayed messages reached their receivers through other replicas. Add gossips = true to "
+local MESSAGES_MAX = 4096 -- in each of the two generations of a memory
+local FATES_MAX = 65536 -- likewise; a message has a fate for each replica, which takes about 180 bytes
+local BYTES_MAX = 4 << 20 -- of the messages that a generation keeps whole
+local LEAK_TIMERS = 0.5 -- view timeouts; a copy that comes later belongs to the protocol's recovery
+local UNDECLARED = "%d of %d withheld or delayed messages reached their receivers through other replicas. "
+  .. "Add gossips = true to "
   .. "the protocol file"
-local HELD = "relayed copies are held, so their links count as slow. Progress is not judged while more than f replicas are faulty or "
+local HELD = "relayed copies are held, so their links count as slow. "
+  .. "Progress is not judged while more than f replicas are faulty or "
   .. "have slow links, which may be the whole attack"
 
 local has_held = false
 
 ---@class GossipTools from lua/host/api/gossip.c
----@field find_author fun(m: Message): integer?, boolean? of a message between replicas, and whether it is a relayed forgery
+---@field find_author fun(m: Message): integer?, boolean? of a message between replicas, and whether it is a relayed
+---  forgery
 ---@field hash_content fun(m: Message): integer the same for all copies
 ---@field copy_to_link fun(m: Message, from: integer, to: integer): Message
----@field inspect fun(action: any): string?, number?, Message[]? name, delay and replacements; the action counts as returned
+---@field inspect fun(action: any): string?, number?, Message[]? name, delay and replacements; the action counts as
+---  returned
 ---@field postpone fun(seconds: number, why: string): any a delay that later messages overtake
 ---@field hold_name string
 local tools
@@ -66,13 +71,17 @@ local function decide(memory, c, entry, m, a)
   local action = memory.handler(c, m, a)
   local name, seconds, replacements = tools.inspect(action)
   local fate = { name = name or "forward" }
-  if not name or name == "forward" or name == "duplicate" or name == "delay" or name == "reorder" then fate.due = c.now + (seconds or 0) end
+  if not name or name == "forward" or name == "duplicate" or name == "delay" or name == "reorder" then
+    fate.due = c.now + (seconds or 0)
+  end
   for _, other in ipairs(replacements or {}) do
     local forgery = other.decoded and identify(memory, other, entry.author)
     if forgery == entry then
       fate.due = #replacements > 1 and c.now or nil -- alone, it has a change that no signature covers
     elseif forgery then
-      if not forgery.original then forgery.original, memory.bytes = m:copy(), memory.bytes + m.size end
+      if not forgery.original then
+        forgery.original, memory.bytes = m:copy(), memory.bytes + m.size
+      end
       fate.forged = fate.forged or {}
       fate.forged[forgery.content] = true
     end
@@ -81,7 +90,8 @@ local function decide(memory, c, entry, m, a)
   return fate, action
 end
 
----The same for a copy that has overtaken the signer's own. That may never come, so the signer sends the replacements now.
+---The same for a copy that has overtaken the signer's own. That may never come, so the signer sends the replacements
+---now.
 ---@return Fate
 local function decide_early(memory, c, entry, m, to, a)
   local fate, action = decide(memory, c, entry, tools.copy_to_link(m, entry.author, to), a)
@@ -91,7 +101,9 @@ local function decide_early(memory, c, entry, m, to, a)
   if not replacements then return fate end
   memory.bytes = memory.bytes + m.size * #replacements
   if c:is_traitor(entry.author) and c:is_connected(entry.author, to) then
-    for _, other in ipairs(replacements) do c:send(other, { from = entry.author, to = to }) end
+    for _, other in ipairs(replacements) do
+      c:send(other, { from = entry.author, to = to })
+    end
     fate.action = drop("its replacement was sent already")
     tools.inspect(fate.action)
   end
@@ -133,7 +145,10 @@ end
 local function handle_copy(memory, c, entry, m, a, is_forged)
   if m.from == entry.author then return handle_own(memory, c, entry, m, a) end
   if m.to == entry.author then
-    return (is_forged or entry.original) and c:is_traitor(m.to) and drop("the traitor's process must not hear its own lie") or nil
+    return (is_forged or entry.original)
+        and c:is_traitor(m.to)
+        and drop("the traitor's process must not hear its own lie")
+      or nil
   end
   return (entry.original and handle_forged or handle_relayed)(memory, c, entry, m, a)
 end

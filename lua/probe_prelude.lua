@@ -1,9 +1,9 @@
 -- The frame of probes: makes an attack of `probe "name" { … }`, which asks one question after the other.
 --
--- `turncoat probe` reads two tables from the run (proxy/commands/probe/answers.c): "probe.question" before a question, and
--- "probe.answer" after it. probes/lib/experiment.lua adds "probe.experiment" when an experiment begins, and
--- "probe.doubt" at the moment of the invalid message. The tables are attached to notes in observations.jsonl. The
--- texts of these notes are only shown.
+-- `turncoat probe` reads two tables from the run (proxy/commands/probe/answers.c): "probe.question" before a question,
+-- and "probe.answer" after it. probes/lib/experiment.lua adds "probe.experiment" when an experiment begins, and
+-- "probe.doubt" at the moment of the invalid message. The tables are attached to notes in observations.jsonl. The texts
+-- of these notes are only shown.
 --
 -- After each answer the frame calls c:intercept(nil) and c:release(). The probe itself waits for its replica to
 -- catch up. The time limits of questions grow (`slowness`) with a view timer above 2 s, or a time to start above
@@ -17,12 +17,25 @@ local answers = { refused = true, accepted = true, stuck = true, inconclusive = 
 local reasons = { turncoat = true, description = true, replica = true }
 
 -- The keys that a probe shares with attacks.
-local shared = { "summary", "source", "tags", "kinds", "protocols", "needs",
-                 "on_start", "on_message", "on_hear", "on_decide", "on_transfer", "on_view", "on_timer", "on_phase", "on_end" }
+local shared = {
+  "summary",
+  "source",
+  "tags",
+  "kinds",
+  "protocols",
+  "needs",
+  "on_start",
+  "on_message",
+  "on_hear",
+  "on_decide",
+  "on_transfer",
+  "on_view",
+  "on_timer",
+  "on_phase",
+  "on_end",
+}
 
-local function fail(where, format, ...)
-  error(where .. ": " .. format:format(...), 0)
-end
+local function fail(where, format, ...) error(where .. ": " .. format:format(...), 0) end
 
 local function check_type(where, what, value, wanted, is_optional)
   if type(value) == wanted or is_optional and value == nil then return end
@@ -30,9 +43,7 @@ local function check_type(where, what, value, wanted, is_optional)
 end
 
 -- Names are made of the protocol's words, which may contain anything.
-local function clean_name(name)
-  return (name:gsub("[^%w._-]", "-"))
-end
+local function clean_name(name) return (name:gsub("[^%w._-]", "-")) end
 
 local function describe_question(where, given, numbers)
   check_type(where, "a question", given, "table")
@@ -45,20 +56,35 @@ local function describe_question(where, given, numbers)
   for key, wanted in pairs { text = "string", unless = "string", group = "string", limit = "number" } do
     check_type(where, key .. " of question " .. name, given[key], wanted, true)
   end
-  return { name = name, text = given.text or name, group = given.group, alone = not not given.alone,
-           restarts = not not given.restarts, unless = given.unless and numbers[clean_name(given.unless)], given = given }
+  return {
+    name = name,
+    text = given.text or name,
+    group = given.group,
+    alone = not not given.alone,
+    restarts = not not given.restarts,
+    unless = given.unless and numbers[clean_name(given.unless)],
+    given = given,
+  }
 end
 
 -- The factor for limits of time. Those of the library suffice for view timers of 2 s, and for starts of 10 s.
-local function get_slowness(c)
-  return math.max(1, c.view_timeout / 2, c.start_time / 10)
-end
+local function get_slowness(c) return math.max(1, c.view_timeout / 2, c.start_time / 10) end
 
 -- The questions as tc_script_questions reads them, and their numbers by name.
 local function list_questions(where, probe, c)
-  local given = probe.questions { n = c.n, f = c.f, quorum = c.quorum, replicas = c.replicas, protocol = c.protocol,
-                                  gossips = c.gossips, types = c.types, rules = c.rules, judged = c.judged, slowness = get_slowness(c),
-                                  carries = function(_, outer, inner) return c:carries(outer, inner) end }
+  local given = probe.questions {
+    n = c.n,
+    f = c.f,
+    quorum = c.quorum,
+    replicas = c.replicas,
+    protocol = c.protocol,
+    gossips = c.gossips,
+    types = c.types,
+    rules = c.rules,
+    judged = c.judged,
+    slowness = get_slowness(c),
+    carries = function(_, outer, inner) return c:carries(outer, inner) end,
+  }
   check_type(where, "the result of questions", given, "table")
   if #given > QUESTIONS_MAX then fail(where, "expected at most %d questions, found %d", QUESTIONS_MAX, #given) end
   if #given == 0 and next(given) then fail(where, "questions: expected a list of tables, found one table") end
@@ -95,7 +121,9 @@ local function describe_message(m, link)
   link = link or m:has("from") and m:has("to") and m
   local parts = { m.type .. (link and (" %d→%d"):format(link.from, link.to) or "") }
   for _, key in ipairs { "signer", "epoch", "view", "sequence", "value" } do
-    if m:has(key) and (key ~= "epoch" or m.epoch ~= 0) then parts[#parts + 1] = key .. " " .. shorten(tostring(m[key])) end
+    if m:has(key) and (key ~= "epoch" or m.epoch ~= 0) then
+      parts[#parts + 1] = key .. " " .. shorten(tostring(m[key]))
+    end
   end
   return table.concat(parts, ", ")
 end
@@ -109,10 +137,12 @@ end
 -- A reported table holds only UTF-8, but a probe may quote any bytes.
 local function repair_utf8(text)
   if utf8.len(text) then return text end
-  return (text:gsub("[\128-\255][\128-\191]*", function(bytes)
-    local _, invalid = utf8.len(bytes)
-    return invalid and bytes:sub(1, invalid - 1) .. utf8.char(0xFFFD):rep(#bytes - invalid + 1)
-  end))
+  return (
+    text:gsub("[\128-\255][\128-\191]*", function(bytes)
+      local _, invalid = utf8.len(bytes)
+      return invalid and bytes:sub(1, invalid - 1) .. utf8.char(0xFFFD):rep(#bytes - invalid + 1)
+    end)
+  )
 end
 
 -- Returns the line for an item of evidence, and its head: the part before the fields of a message.
@@ -128,8 +158,9 @@ local function describe_evidence(item)
   return format_line(head .. ": " .. m:text()), format_line(head)
 end
 
--- Returns the table "probe.answer", whose keys but `alone` and `hopeless` are those of a question in result.json, and its note.
--- A replay compares the note with the recorded one, so the library gives `noted`: its evidence in the form that recordings have.
+-- Returns the table "probe.answer", whose keys but `alone` and `hopeless` are those of a question in result.json, and
+-- its note. A replay compares the note with the recorded one, so the library gives `noted`: its evidence in the form
+-- that recordings have.
 local function describe_answer(answer, details)
   local report, lines = { answer = answer, alone = not not details.alone }, { "probe answer " .. answer }
   for _, key in ipairs { "replica", "view", "sequence", "text", "reason", "variant", "alone" } do
@@ -142,7 +173,9 @@ local function describe_answer(answer, details)
   if details.text then report.detail = repair_utf8(format_line(details.text)) end
   if details.variant then report.variant = repair_utf8(format_line(details.variant)) end
   if answer == "inconclusive" and details.gap then report.gap = repair_utf8(format_line(details.gap)) end
-  if answer == "inconclusive" then report.reason, report.hopeless = details.reason, not not details.hopeless end
+  if answer == "inconclusive" then
+    report.reason, report.hopeless = details.reason, not not details.hopeless
+  end
   local evidence, heads = {}, {}
   for i, item in ipairs(details.evidence or {}) do
     if i > EVIDENCE_MAX then break end
@@ -152,13 +185,17 @@ local function describe_answer(answer, details)
   for i, item in ipairs(details.noted or details.evidence or {}) do
     if i <= EVIDENCE_MAX then lines[#lines + 1] = "evidence " .. describe_evidence(item) end
   end
-  if #evidence > 0 then report.evidence, report.evidence_heads = evidence, heads end
+  if #evidence > 0 then
+    report.evidence, report.evidence_heads = evidence, heads
+  end
   return report, table.concat(lines, "\n")
 end
 
 local function report_answer(c, q, answer, details)
   local report, note = describe_answer(answer, details)
-  if answer == "accepted" and type(q.given.advice) == "string" then report.advice = repair_utf8(format_line(q.given.advice)) end
+  if answer == "accepted" and type(q.given.advice) == "string" then
+    report.advice = repair_utf8(format_line(q.given.advice))
+  end
   c:report("probe.answer", report, note)
   local sentence = ("%s: %s%s"):format(answer, q.text, details.text and "; " .. tostring(details.text) or "")
   if answer == "accepted" or answer == "stuck" then c:check("probe", false, sentence) end
@@ -181,15 +218,24 @@ local function ask_question(where, probe, c, q)
   is_open = false
   if answer == "again" then answer = "inconclusive" end
   if not answers[answer] then
-    fail(where, "question %s: expected ask to return \"refused\", \"accepted\", \"stuck\", \"inconclusive\" or " ..
-         "\"skipped\", found %s", q.name, tostring(answer))
+    fail(
+      where,
+      'question %s: expected ask to return "refused", "accepted", "stuck", "inconclusive" or ' .. '"skipped", found %s',
+      q.name,
+      tostring(answer)
+    )
   end
   if type(details) == "string" then details = { text = details } end
   check_type(where, "the details of an answer", details, "table", true)
   check_type(where, "the evidence of an answer", details and details.evidence, "table", true)
   details = details or {}
   if details.reason ~= nil and not reasons[details.reason] then
-    fail(where, "question %s: expected \"turncoat\", \"description\" or \"replica\" as reason, found %s", q.name, tostring(details.reason))
+    fail(
+      where,
+      'question %s: expected "turncoat", "description" or "replica" as reason, found %s',
+      q.name,
+      tostring(details.reason)
+    )
   end
   c:intercept(nil)
   c:release()
@@ -216,13 +262,15 @@ end
 ---@return fun(c: table): table[] list the questions
 return function(name, probe, where)
   local made = {
-    kinds     = "all",
-    brief     = true,
-    args      = { ask = { "", "the questions, by name or number and with commas between them; all if empty" },
-                  control = { 0, "the number of a question that is asked without its invalid message", min = 0 } },
-    expect    = { safety = true },
+    kinds = "all",
+    brief = true,
+    args = {
+      ask = { "", "the questions, by name or number and with commas between them; all if empty" },
+      control = { 0, "the number of a question that is asked without its invalid message", min = 0 },
+    },
+    expect = { safety = true },
     processes = function() return {} end,
-    run       = function(c, a) ask_questions(where, probe, c, a) end,
+    run = function(c, a) ask_questions(where, probe, c, a) end,
   }
   local known = { questions = true, ask = true }
   for _, key in ipairs(shared) do
@@ -230,7 +278,9 @@ return function(name, probe, where)
     if probe[key] ~= nil then made[key] = probe[key] end
   end
   for key in pairs(probe) do
-    if not known[key] then fail(where, "unknown key '%s' in a probe; 'turncoat help questions' lists them", tostring(key)) end
+    if not known[key] then
+      fail(where, "unknown key '%s' in a probe; 'turncoat help questions' lists them", tostring(key))
+    end
   end
   check_type(where, "questions", probe.questions, "function")
   check_type(where, "ask", probe.ask, "function")

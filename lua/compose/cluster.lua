@@ -5,7 +5,8 @@ local read_project, mentions, roles = host.import("project"), host.import("menti
 local steps = host.import("steps")
 
 local CONTAINERS_MAX, REPLICAS_MAX, NAMED_MAX = 512, 128, 24
-local OVERRIDES = { "compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml" }
+local OVERRIDES =
+  { "compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml" }
 local LISTS = { replicas = true, setup = true, without = true, profiles = true, env_file = true }
 
 ---@class Container one instance of a service
@@ -22,7 +23,9 @@ local function refuse(format, ...) error({ key = "compose", text = "compose: " .
 local function read_list(key, value)
   local list = type(value) == "table" and value or { value }
   for place, entry in pairs(list) do
-    if math.type(place) ~= "integer" or type(entry) ~= "string" then refuse("%s: expected a name or a list of names", key) end
+    if math.type(place) ~= "integer" or type(entry) ~= "string" then
+      refuse("%s: expected a name or a list of names", key)
+    end
   end
   return list
 end
@@ -47,19 +50,27 @@ local function read_options(given, folder)
     elseif key == "port" or key == "override" and type(value) == "boolean" then
       options[key] = value
     else
-      refuse("expected files, replicas, load, setup, without, port, profiles, env_file or override, found %s = %s", key, value)
+      refuse(
+        "expected files, replicas, load, setup, without, port, profiles, env_file or override, found %s = %s",
+        key,
+        value
+      )
     end
   end
   if #files == 0 then refuse("expected the path of a Compose file, found none") end
   for _, key in ipairs({ "replicas", "load", "setup" }) do
-    for _, name in ipairs(options[key] or {}) do options.wanted[name] = true end
+    for _, name in ipairs(options[key] or {}) do
+      options.wanted[name] = true
+    end
   end
   options.first, options.at = files[1], paths.join(folder, files[1]) .. ":1"
   options.files, options.env_files = find_files(files, folder), find_files(options.env_file or {}, folder)
   local is_default = files[1]:match("[^/]*$"):gsub("^docker%-", ""):find("^compose%.ya?ml$")
   for _, name in ipairs(is_default and options.override ~= false and OVERRIDES or {}) do
     local path = paths.join(paths.folder(options.files[1]), name)
-    if #options.files == 1 and host.find(path) then options.files[2], options.added = path, name end
+    if #options.files == 1 and host.find(path) then
+      options.files[2], options.added = path, name
+    end
   end
   return options
 end
@@ -77,16 +88,20 @@ end
 
 local function list_keys(set)
   local keys = {}
-  for key in pairs(set) do keys[#keys + 1] = key end
+  for key in pairs(set) do
+    keys[#keys + 1] = key
+  end
   return keys
 end
 
 local function join_names(containers)
   local names = {}
   for i = 1, math.min(#containers, NAMED_MAX) do
-    names[i] = containers[i].name .. (containers[i].obstacle and (" (%s)"):format(containers[i].obstacle:gsub("%c", "?")) or "")
+    names[i] = containers[i].name
+      .. (containers[i].obstacle and (" (%s)"):format(containers[i].obstacle:gsub("%c", "?")) or "")
   end
-  return table.concat(names, ", ") .. (#containers > NAMED_MAX and (" and %d more"):format(#containers - NAMED_MAX) or "")
+  return table.concat(names, ", ")
+    .. (#containers > NAMED_MAX and (" and %d more"):format(#containers - NAMED_MAX) or "")
 end
 
 -- Gives services what others say of them: the build of their image, and names by `links` and `extra_hosts`.
@@ -94,14 +109,22 @@ local function connect_services(services)
   local builds, owners = {}, nodes.copy(services)
   for _, service in pairs(services) do
     if service.process.image and service.process.build then builds[service.process.image] = service.process.build end
-    for _, address in ipairs(service.addresses) do owners[address] = service end
+    for _, address in ipairs(service.addresses) do
+      owners[address] = service
+    end
   end
   for name, service in pairs(services) do
     service.process.build = service.process.build or builds[service.process.image or ""]
     for alias, target in pairs(service.hosts) do
-      if owners[target] then add_once(owners[target].aliases, alias) else service.ignored.extra_hosts = true end
+      if owners[target] then
+        add_once(owners[target].aliases, alias)
+      else
+        service.ignored.extra_hosts = true
+      end
     end
-    for i = 2, #service.addresses do service.ignored[("the address %s of %s"):format(service.addresses[i], name)] = true end
+    for i = 2, #service.addresses do
+      service.ignored[("the address %s of %s"):format(service.addresses[i], name)] = true
+    end
   end
 end
 
@@ -110,10 +133,18 @@ local function list_containers(project)
   for name, service in pairs(project.services) do
     for number = 1, service.scale do
       local numbered = ("%s-%s-%d"):format(project.name, name, number)
-      local container = { name = service.scale == 1 and name or numbered, service = service, names = { service.hostname } }
-      for _, alias in ipairs({ container.name, name, numbered }) do add_once(container.names, alias) end
-      for _, alias in ipairs(service.aliases) do add_once(container.names, alias) end
-      container.order = (name .. " " .. number):gsub("%d+", function(digits) return ("0"):rep(20 - #digits) .. digits end)
+      local container =
+        { name = service.scale == 1 and name or numbered, service = service, names = { service.hostname } }
+      for _, alias in ipairs({ container.name, name, numbered }) do
+        add_once(container.names, alias)
+      end
+      for _, alias in ipairs(service.aliases) do
+        add_once(container.names, alias)
+      end
+      container.order = (name .. " " .. number):gsub(
+        "%d+",
+        function(digits) return ("0"):rep(20 - #digits) .. digits end
+      )
       containers[#containers + 1] = container
     end
     if #containers > CONTAINERS_MAX then nodes.refuse(service, "more than %d containers", CONTAINERS_MAX) end
@@ -147,7 +178,9 @@ local function mark_finite(containers)
       if dependency.condition == "service_completed_successfully" then is_awaited[name] = true end
     end
   end
-  for _, container in ipairs(containers) do container.is_finite = is_awaited[container.service.name] end
+  for _, container in ipairs(containers) do
+    container.is_finite = is_awaited[container.service.name]
+  end
 end
 
 local function list_free(containers)
@@ -159,9 +192,16 @@ local function infer_replicas(project, containers, options)
   if not replicas or rivals then
     local why = rivals and ("%s, or %s"):format(join_names(replicas), join_names(rivals))
       or ("no two of the active services (%s) look like replicas of one program"):format(join_names(containers))
-    nodes.refuse(project, "cannot tell which services are the replicas: %s; %s", why, advise(options, 'replicas = { "NAME", … }'))
+    nodes.refuse(
+      project,
+      "cannot tell which services are the replicas: %s; %s",
+      why,
+      advise(options, 'replicas = { "NAME", … }')
+    )
   end
-  for _, replica in ipairs(replicas) do replica.role = "replica" end
+  for _, replica in ipairs(replicas) do
+    replica.role = "replica"
+  end
   return replicas
 end
 
@@ -176,8 +216,12 @@ local function make_plan(project, options)
   if #plan.replicas < 2 or #plan.replicas > REPLICAS_MAX then
     refuse("expected 2 to %d replicas, found %d", REPLICAS_MAX, #plan.replicas)
   end
-  for _, container in ipairs(setup or {}) do steps.add_required(plan, container) end
-  for _, replica in ipairs(plan.replicas) do steps.add_required(plan, replica) end
+  for _, container in ipairs(setup or {}) do
+    steps.add_required(plan, container)
+  end
+  for _, replica in ipairs(plan.replicas) do
+    steps.add_required(plan, replica)
+  end
   loads = loads or { roles.find_load(list_free(containers), plan.replicas) }
   plan.load = loads[1]
   for i, container in ipairs(loads) do
@@ -193,13 +237,17 @@ end
 local function inherit_mounts(services, service)
   local mounts, is_taken, sources = service.process.mounts, {}, service.volumes_from
   service.volumes_from = {}
-  for _, mount in ipairs(mounts) do is_taken[mount.target] = true end
+  for _, mount in ipairs(mounts) do
+    is_taken[mount.target] = true
+  end
   for _, text in ipairs(sources) do
     local other = services[text:match("^[^:]*")]
     if other then inherit_mounts(services, other) end
     for i, mount in ipairs(other and other.process.mounts or {}) do
       if not (mount.source or mount.volume or mount.content) then mount.volume = other.name .. "." .. i end
-      if not is_taken[mount.target] then table.insert(mounts, nodes.copy(mount, { read_only = text:find(":ro$") and true })) end
+      if not is_taken[mount.target] then
+        table.insert(mounts, nodes.copy(mount, { read_only = text:find(":ro$") and true }))
+      end
       is_taken[mount.target] = true
     end
   end
@@ -223,16 +271,27 @@ local function make_replica(plan, id, options)
   local container = plan.replicas[id + 1]
   local replica = make_process(container)
   -- Compose allows some names that `name` refuses.
-  if #container.name < 64 and container.name:find("%a") and not container.name:find("^c%d+$") and not container.name:find("[^%w._-]") then
+  if
+    #container.name < 64
+    and container.name:find("%a")
+    and not container.name:find("^c%d+$")
+    and not container.name:find("[^%w._-]")
+  then
     replica.name = container.name
   end
   if options.port then
     local port = type(options.port) == "function" and options.port(id) or options.port
-    if math.type(port) ~= "integer" or port < 1 or port > 65535 then refuse("port: expected 1 to 65535, found %s", port) end
+    if math.type(port) ~= "integer" or port < 1 or port > 65535 then
+      refuse("port: expected 1 to 65535, found %s", port)
+    end
     container.port, container.port_reason = port, "as the cluster file says"
   elseif not container.port and not options.has_addresses then
-    nodes.refuse(container.service, "cannot tell on which port %s listens for its peers; add `expose`, or %s", container.name,
-      advise(options, "port = 7000"))
+    nodes.refuse(
+      container.service,
+      "cannot tell on which port %s listens for its peers; add `expose`, or %s",
+      container.name,
+      advise(options, "port = 7000")
+    )
   end
   replica.address, replica.after = container.port and make_address(container, container.port), {}
   for place, other in ipairs(plan.replicas) do
@@ -262,7 +321,9 @@ end
 local function describe(project, plan, options)
   local notes, ports, ignored = {}, {}, project.ignored
   local function add(label, text) notes[#notes + 1] = text ~= "" and label .. text or nil end
-  for _, replica in ipairs(plan.replicas) do add_once(ports, replica.port) end
+  for _, replica in ipairs(plan.replicas) do
+    add_once(ports, replica.port)
+  end
   for _, container in ipairs(plan.containers) do
     if container.is_started then ignored = nodes.copy(ignored, container.service.ignored) end
   end
@@ -271,10 +332,17 @@ local function describe(project, plan, options)
     add("port between replicas: ", ("%s (%s)"):format(table.concat(ports, ", "), plan.replicas[1].port_reason))
   end
   add("load: ", plan.load and plan.load.name or "no service")
-  for _, row in ipairs({ { "client", "with the load: " }, { "setup", "set-up: " }, { "service", "beside the replicas: " } }) do
+  for _, row in ipairs({
+    { "client", "with the load: " },
+    { "setup", "set-up: " },
+    { "service", "beside the replicas: " },
+  }) do
     add(row[2], join_names(roles.filter(plan.steps, function(container) return container.role == row[1] end)))
   end
-  add("not started: ", join_names(roles.filter(plan.containers, function(container) return not container.is_started end)))
+  add(
+    "not started: ",
+    join_names(roles.filter(plan.containers, function(container) return not container.is_started end))
+  )
   add("in other profiles: ", table.concat(list_keys(project.inactive), ", "))
   add("also read: ", options.added or "")
   add("variables that are not set: ", table.concat(list_keys(project.unset), ", "))
@@ -285,17 +353,28 @@ end
 ---@param given string|table the entry `compose`
 ---@param folder string of the cluster file
 ---@param has_addresses boolean the cluster file has the replicas' addresses
----@return { entries: table, plan: table, first: string, notes: string[], project: Project } # `first`: the first file, as it is named
+---@return { entries: table, plan: table, first: string, notes: string[], project: Project } # `first`: the first file,
+---  as it is named
 return function(given, folder, has_addresses)
   local options = nodes.copy(read_options(given, folder), { has_addresses = has_addresses })
   local project = read_project(options)
   connect_services(project.services)
-  for _, service in pairs(project.services) do inherit_mounts(project.services, service) end
+  for _, service in pairs(project.services) do
+    inherit_mounts(project.services, service)
+  end
   local plan = make_plan(project, options)
   local entries = { protocol = "tcp", replicas = {}, setup = {}, load = make_load(plan) }
-  for place in ipairs(plan.replicas) do entries.replicas[place] = make_replica(plan, place - 1, options) end
+  for place in ipairs(plan.replicas) do
+    entries.replicas[place] = make_replica(plan, place - 1, options)
+  end
   for i, container in ipairs(plan.steps) do
     entries.setup[i] = nodes.copy(make_process(container), steps.make_entries(plan, container))
   end
-  return { entries = entries, plan = plan, first = options.first, notes = describe(project, plan, options), project = project }
+  return {
+    entries = entries,
+    plan = plan,
+    first = options.first,
+    notes = describe(project, plan, options),
+    project = project,
+  }
 end

@@ -11,9 +11,7 @@ local DIRECTORY_FILES = { "cluster.lua", "compose.yaml", "compose.yml", "docker-
 ---@field prefix string its folder, relative to that of the first file
 ---@field folder string its folder, relative to the working directory
 
-local function refuse(key, format, ...)
-  error({ key = key, text = key .. ": " .. format:format(...) })
-end
+local function refuse(key, format, ...) error({ key = key, text = key .. ": " .. format:format(...) }) end
 
 local function always() return true end
 local function exists(name, layer) return host.find(paths.join(layer.folder, name:match("^[^#]*"))) end
@@ -21,12 +19,22 @@ local function exists(name, layer) return host.find(paths.join(layer.folder, nam
 -- A project often has a folder or a program with the name of its image. A path may be followed by ":TAG".
 local function is_image_file(image, layer)
   local name = image:match("^[^:]*")
-  return name:find("^%.") or name:find("%.tar$") or exists(name .. "/oci-layout", layer) or name:find("%.%w+$") and exists(name, layer)
+  return name:find("^%.")
+    or name:find("%.tar$")
+    or exists(name .. "/oci-layout", layer)
+    or name:find("%.%w+$") and exists(name, layer)
 end
 
 -- Where paths are. A function tells whether a text is one; "*" stands for each entry of a list.
 local PATHS = {
-  key = always, identity = always, log = always, home = always, directory = always, data = always, schemas = always, rpc_ca = always,
+  key = always,
+  identity = always,
+  log = always,
+  home = always,
+  directory = always,
+  data = always,
+  schemas = always,
+  rpc_ca = always,
   image = is_image_file,
   protocol = function(name) return name:find("/") or name:find("%.lua$") end,
   public_key = function(name, layer) return name:find("[.#]") or exists(name, layer) end,
@@ -45,7 +53,9 @@ local function rebase(value, rule, layer)
   end
   if type(rule) ~= "table" or type(value) ~= "table" then return value end
   local rebased = {}
-  for key, entry in pairs(value) do rebased[key] = rebase(entry, rule[key] or rule["*"], layer) end
+  for key, entry in pairs(value) do
+    rebased[key] = rebase(entry, rule[key] or rule["*"], layer)
+  end
   return rebased
 end
 
@@ -55,7 +65,9 @@ local function add_process(process, entries, layer)
   for key, value in pairs(rebase(entries, PATHS, layer)) do
     if key == "environment" and type(value) == "table" and type(process[key]) == "table" then
       process[key] = copy(process[key])
-      for name, text in pairs(value) do process[key][name] = text or nil end
+      for name, text in pairs(value) do
+        process[key][name] = text or nil
+      end
     else
       process[key] = value or nil
     end
@@ -75,7 +87,9 @@ local function add_entry(whole, key, value, layer)
     end
   elseif key == "setup" then
     whole.setup = {}
-    for i, step in pairs(value) do whole.setup[i] = type(step) == "table" and add_process({}, step, layer) or step end
+    for i, step in pairs(value) do
+      whole.setup[i] = type(step) == "table" and add_process({}, step, layer) or step
+    end
   else
     whole[key] = add_process(key == "load" and type(whole.load) == "table" and whole.load or {}, value, layer)
   end
@@ -101,7 +115,9 @@ local function merge_replicas(layers, n, is_replica_key)
   local count = math.min(math.tointeger(n or 0) or 0, REPLICAS_MAX)
   for i, layer in ipairs(layers) do
     listed[i] = index_replicas(layer.entries.replicas)
-    for id in pairs(listed[i]) do count = math.max(count, id + 1) end
+    for id in pairs(listed[i]) do
+      count = math.max(count, id + 1)
+    end
   end
   for id = 0, count - 1 do
     replicas[id + 1] = {}
@@ -192,12 +208,20 @@ local function extend(own, file, is_replica_key, result)
   end
   whole.schemas = whole.schemas or schemas
   whole.replicas = merge_replicas(layers, whole.n, is_replica_key)
-  for i, container in ipairs(plan.replicas) do mark_line(whole.replicas[i], container, file) end
-  for i, container in ipairs(type(whole.setup) == "table" and plan.steps or {}) do mark_line(whole.setup[i], container, file) end
+  for i, container in ipairs(plan.replicas) do
+    mark_line(whole.replicas[i], container, file)
+  end
+  for i, container in ipairs(type(whole.setup) == "table" and plan.steps or {}) do
+    mark_line(whole.setup[i], container, file)
+  end
   if plan.load then mark_line(whole.load, plan.load, file) end
   if #whole.replicas == 0 then whole.replicas = nil end
-  for key in pairs(copy(own)) do own[key] = nil end
-  for key, value in pairs(whole) do own[key] = value end
+  for key in pairs(copy(own)) do
+    own[key] = nil
+  end
+  for key, value in pairs(whole) do
+    own[key] = value
+  end
 end
 
 ---@param own table the cluster, which is changed in place

@@ -50,13 +50,17 @@ local function split_words(node, what)
 end
 
 local function command(node, what)
-  if #(node.text or "") > COMMAND_BYTES_MAX then nodes.refuse(node, "%s: longer than %d bytes", what, COMMAND_BYTES_MAX) end
+  if #(node.text or "") > COMMAND_BYTES_MAX then
+    nodes.refuse(node, "%s: longer than %d bytes", what, COMMAND_BYTES_MAX)
+  end
   return replacing(node.text and { at = node.at, list = split_words(node, what) } or node)
 end
 
 local function assignments(node, what)
   local map = {}
-  for name, value in pairs(node.map or {}) do map[name] = replacing(value) end
+  for name, value in pairs(node.map or {}) do
+    map[name] = replacing(value)
+  end
   for _, entry in ipairs(node.map and {} or nodes.list(node, what)) do
     local name, value = nodes.required(entry, what):match(what == "extra_hosts" and "^(.-)[=:](.*)" or "^(.-)=(.*)")
     map[name or entry.text] = replacing({ at = entry.at, tag = entry.tag, text = value })
@@ -84,7 +88,9 @@ local function map_of(defaults)
   return function(node, what)
     if node.map then return node end
     local map = {}
-    for _, entry in ipairs(nodes.list(node, what)) do map[nodes.required(entry, what)] = nodes.make(entry, defaults) end
+    for _, entry in ipairs(nodes.list(node, what)) do
+      map[nodes.required(entry, what)] = nodes.make(entry, defaults)
+    end
     return nodes.make(node, map)
   end
 end
@@ -149,11 +155,23 @@ local function healthcheck(node, what)
 end
 
 local FORMS = {
-  build = build, command = command, entrypoint = command, healthcheck = healthcheck,
-  environment = assignments, extra_hosts = assignments, env_file = list_of(env_file, true),
-  volumes = list_of(volume), secrets = list_of(grant), configs = list_of(grant), tmpfs = list_of(word, true),
-  ports = list_of(port), expose = list_of(port), profiles = list_of(word), links = list_of(word),
-  depends_on = map_of({ condition = "service_started" }), networks = map_of({}),
+  build = build,
+  command = command,
+  entrypoint = command,
+  healthcheck = healthcheck,
+  environment = assignments,
+  extra_hosts = assignments,
+  env_file = list_of(env_file, true),
+  volumes = list_of(volume),
+  secrets = list_of(grant),
+  configs = list_of(grant),
+  tmpfs = list_of(word, true),
+  ports = list_of(port),
+  expose = list_of(port),
+  profiles = list_of(word),
+  links = list_of(word),
+  depends_on = map_of({ condition = "service_started" }),
+  networks = map_of({}),
 }
 
 ---@param node Node

@@ -4,12 +4,23 @@ local paths = host.import("paths")
 
 local mentions = {}
 local ENTRIES_MAX, FILE_BYTES_MAX, BYTES_MAX, DEPTH_MAX = 200, 64 << 10, 512 << 10, 2
-local ENDINGS = { json = true, toml = true, yaml = true, yml = true, conf = true, config = true, cfg = true, ini = true,
-  properties = true, txt = true }
+local ENDINGS = {
+  json = true,
+  toml = true,
+  yaml = true,
+  yml = true,
+  conf = true,
+  config = true,
+  cfg = true,
+  ini = true,
+  properties = true,
+  txt = true,
+}
 local LINK_WORDS = { "p2p", "peer", "consensus", "cluster", "bft", "gossip", "replica" }
 local OTHER_WORDS = { "rpc", "api", "metric", "prometheus", "admin", "operations", "client", "debug", "prof", "health" }
 
----@alias Scores table<integer, integer> by port: 3 if the words before it speak of peers, 1 if of something else, else 2
+---@alias Scores table<integer, integer> by port: 3 if the words before it speak of peers, 1 if of something else, else
+---  2
 
 local function has_any(text, words)
   for _, word in ipairs(words) do
@@ -34,8 +45,11 @@ local function scan(text, owners, found)
       if owner then
         if word == owners[word].service.addresses[1] then owners[word].is_dialled_by_address = true end
         found[owner] = found[owner] or {}
-        add_port(found[owner], line:match("^:(%d+)", after) or line:match("^/tcp/(%d+)", after)
-          or line:match("^ (%d%d%d%d+)", after) or "", label)
+        add_port(
+          found[owner],
+          line:match("^:(%d+)", after) or line:match("^/tcp/(%d+)", after) or line:match("^ (%d%d%d%d+)", after) or "",
+          label
+        )
       end
     end
   end
@@ -43,7 +57,9 @@ end
 
 local function list_settings(process)
   local lines = { table.concat(process.entrypoint or {}, " "), " " .. table.concat(process.start or {}, " ") }
-  for name, value in pairs(process.environment) do lines[#lines + 1] = name .. "=" .. value end
+  for name, value in pairs(process.environment) do
+    lines[#lines + 1] = name .. "=" .. value
+  end
   return table.concat(lines, "\n")
 end
 
@@ -81,13 +97,19 @@ end
 function mentions.find(containers)
   local search = { owners = {}, cache = {}, bytes = 0 }
   for _, container in ipairs(containers) do
-    for _, name in ipairs(container.names) do search.owners[name] = search.owners[name] or container end
-    for _, address in ipairs(container.service.addresses) do search.owners[address] = container end
+    for _, name in ipairs(container.names) do
+      search.owners[name] = search.owners[name] or container
+    end
+    for _, address in ipairs(container.service.addresses) do
+      search.owners[address] = container
+    end
   end
   for _, container in ipairs(containers) do
     local process, found = container.service.process, {}
     scan(list_settings(process), search.owners, found)
-    for _, mount in ipairs(process.mounts) do scan(mount.content or "", search.owners, found) end
+    for _, mount in ipairs(process.mounts) do
+      scan(mount.content or "", search.owners, found)
+    end
     for _, mount in ipairs(process.mounts) do
       if mount.source then add_path(search, mount.source, found) end
     end
@@ -115,7 +137,9 @@ function mentions.listening(process)
   for line in list_settings(process):lower():gsub("%s%-%-?%f[%a]", "\n"):gmatch("[^\n]+") do
     local label, value = line:match("^([%w_.-]+)[= ](%S+)")
     if label and label:find("port$") then add_port(scores, value:match("^:?(%d+)$") or "", label) end
-    if label and (has_any(label, { "listen", "bind", "laddr" }) or value:find("^:") or value:find("0.0.0.0:", 1, true)) then
+    if
+      label and (has_any(label, { "listen", "bind", "laddr" }) or value:find("^:") or value:find("0.0.0.0:", 1, true))
+    then
       add_port(scores, value:match(":(%d+)$") or value:match("^%d+$") or "", label)
     end
   end
@@ -128,7 +152,9 @@ function mentions.exposed(process)
   local ports, build = {}, process.build or {}
   local text = build.dockerfile and host.read(paths.join(build.context, build.dockerfile)) or ""
   for line in ("\n" .. text:upper()):gmatch("\n[ \t]*EXPOSE([^\n#]*)") do
-    for digits in line:gmatch("%s([1-9]%d*)") do ports[#ports + 1] = tonumber(digits) <= 65535 and tonumber(digits) or nil end
+    for digits in line:gmatch("%s([1-9]%d*)") do
+      ports[#ports + 1] = tonumber(digits) <= 65535 and tonumber(digits) or nil
+    end
   end
   return ports
 end

@@ -12,9 +12,7 @@ local nodes = {}
 --- Ends the reading with a mistake of the user's.
 ---@param where { at: string }
 ---@param format string
-function nodes.refuse(where, format, ...)
-  error({ text = where.at .. ": " .. format:format(...) })
-end
+function nodes.refuse(where, format, ...) error({ text = where.at .. ": " .. format:format(...) }) end
 
 --- A shallow copy of a table, with these entries changed.
 ---@param from table
@@ -22,16 +20,18 @@ end
 ---@return table
 function nodes.copy(from, changes)
   local to = {}
-  for key, value in pairs(from) do to[key] = value end
-  for key, value in pairs(changes or {}) do to[key] = value end
+  for key, value in pairs(from) do
+    to[key] = value
+  end
+  for key, value in pairs(changes or {}) do
+    to[key] = value
+  end
   return to
 end
 
 ---@param node Node?
 ---@return boolean
-function nodes.is_null(node)
-  return not (node and (node.text or node.list or node.map))
-end
+function nodes.is_null(node) return not (node and (node.text or node.list or node.map)) end
 
 local KINDS = { text = "a single value", list = "a list", map = "a mapping" }
 
@@ -59,11 +59,14 @@ end
 ---@type fun(node: Node?, what: string): string[]
 function nodes.texts(node, what)
   local texts = {}
-  for i, entry in ipairs(nodes.list(node, what)) do texts[i] = nodes.required(entry, what) end
+  for i, entry in ipairs(nodes.list(node, what)) do
+    texts[i] = nodes.required(entry, what)
+  end
   return texts
 end
 
-local FLAGS = { ["true"] = true, yes = true, y = true, on = true, ["false"] = false, no = false, n = false, off = false }
+local FLAGS =
+  { ["true"] = true, yes = true, y = true, on = true, ["false"] = false, no = false, n = false, off = false }
 
 ---@type fun(node: Node?, what: string): boolean?
 function nodes.flag(node, what)
@@ -76,7 +79,9 @@ end
 ---@type fun(like: Node, entries: table<string, Node|string>): Node
 function nodes.make(like, entries)
   local map = {}
-  for key, value in pairs(entries) do map[key] = type(value) == "string" and { at = like.at, text = value } or value end
+  for key, value in pairs(entries) do
+    map[key] = type(value) == "string" and { at = like.at, text = value } or value
+  end
   return { at = like.at, tag = like.tag, map = map }
 end
 
@@ -105,7 +110,9 @@ function nodes.merge(base, added, keeps_resets)
   if added.list then return nodes.copy(added, { list = merge_lists(base and base.list or {}, added.list) }) end
   if not added.map then return not added.text and base or added end
   local map = nodes.copy(base and base.map or {})
-  for key, value in pairs(added.map) do map[key] = nodes.merge(map[key], value, keeps_resets) end
+  for key, value in pairs(added.map) do
+    map[key] = nodes.merge(map[key], value, keeps_resets)
+  end
   return nodes.copy(added, { map = map })
 end
 

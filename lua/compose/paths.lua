@@ -3,9 +3,7 @@ local paths = {}
 
 ---@param path string
 ---@return string
-function paths.folder(path)
-  return path:match("^(.+)/") or path:match("^/") or "."
-end
+function paths.folder(path) return path:match("^(.+)/") or path:match("^/") or "." end
 
 --- `path` as seen from outside `folder`. ".." is kept, since the part before it may be a link.
 ---@param folder string

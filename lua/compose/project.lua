@@ -1,4 +1,5 @@
--- Reads Compose files into one project, as `docker compose config` does: variables, include, extends, merging, profiles.
+-- Reads Compose files into one project, as `docker compose config` does: variables, include, extends, merging,
+-- profiles.
 --
 -- This module and service.lua support:
 --  - Files: anchors and <<, several files and documents, !reset, !override, include, extends and profiles. The
@@ -20,8 +21,16 @@ local nodes, paths, forms = host.import("nodes"), host.import("paths"), host.imp
 local variables, parse, read_service = host.import("variables"), host.import("yaml"), host.import("service")
 
 local FILES_MAX, DEPTH_MAX, SERVICES_MAX = 1000, 16, 512
-local TOP_KEYS = { version = true, name = true, include = true, services = true, volumes = true, networks = true,
-  secrets = true, configs = true }
+local TOP_KEYS = {
+  version = true,
+  name = true,
+  include = true,
+  services = true,
+  volumes = true,
+  networks = true,
+  secrets = true,
+  configs = true,
+}
 
 ---@class Project
 ---@field name string
@@ -89,7 +98,9 @@ function Project:extend(file, name, scope, depth)
   local service = forms.service(file.services[name], name, file.folder)
   local extends = service.map.extends
   if nodes.is_null(extends) then return service end
-  if depth == DEPTH_MAX then nodes.refuse(extends, "extends: %s extends itself, or more than %d others", name, DEPTH_MAX) end
+  if depth == DEPTH_MAX then
+    nodes.refuse(extends, "extends: %s extends itself, or more than %d others", name, DEPTH_MAX)
+  end
   local base = extends.text or nodes.required(nodes.map(extends, "extends").service, "extends.service", extends)
   local other = extends.map and nodes.text(extends.map.file, "extends.file")
   if other then
@@ -115,14 +126,22 @@ function Project:include(entry, scope)
   local long = entry.text and { path = entry } or nodes.map(entry, "include")
   local files = list_paths(long.path, "include", scope.folder)
   if #files == 0 then nodes.refuse(entry, "include: expected a path, found nothing") end
-  if scope.depth == DEPTH_MAX then nodes.refuse(entry, "include: a file includes itself, or more than %d are nested", DEPTH_MAX) end
+  if scope.depth == DEPTH_MAX then
+    nodes.refuse(entry, "include: a file includes itself, or more than %d are nested", DEPTH_MAX)
+  end
   local folder = list_paths(long.project_directory, "project_directory", scope.folder)[1] or paths.folder(files[1])
-  return self:merge_files(files, self:open_scope(folder, list_paths(long.env_file, "env_file", scope.folder), scope, entry), entry)
+  return self:merge_files(
+    files,
+    self:open_scope(folder, list_paths(long.env_file, "env_file", scope.folder), scope, entry),
+    entry
+  )
 end
 
 local function change_section(top, key, change)
   local map = {}
-  for name, node in pairs(nodes.map(top[key], key)) do map[name] = change(node, name) end
+  for name, node in pairs(nodes.map(top[key], key)) do
+    map[name] = change(node, name)
+  end
   top[key] = top[key] and nodes.make(top[key], map)
 end
 
@@ -130,9 +149,15 @@ function Project:add_document(whole, document, scope)
   variables.interpolate(document, scope.lookup)
   local top = {}
   for key, node in pairs(get_top(document)) do
-    if TOP_KEYS[key] then top[key] = node elseif not key:find("^x%-") then self.ignored[key] = true end
+    if TOP_KEYS[key] then
+      top[key] = node
+    elseif not key:find("^x%-") then
+      self.ignored[key] = true
+    end
   end
-  for _, entry in ipairs(nodes.list(top.include, "include")) do whole = nodes.merge(whole, self:include(entry, scope)) end
+  for _, entry in ipairs(nodes.list(top.include, "include")) do
+    whole = nodes.merge(whole, self:include(entry, scope))
+  end
   local file = { services = nodes.map(top.services, "services"), folder = scope.folder }
   change_section(top, "services", function(_, name)
     self.scopes[name] = self.scopes[name] or scope
@@ -147,7 +172,9 @@ end
 function Project:merge_files(files, scope, where)
   local whole = { at = self:read(files[1], where).name .. ":1", map = {} }
   for _, path in ipairs(files) do
-    for _, document in ipairs(self:parse(path, scope, where)) do whole = self:add_document(whole, document, scope) end
+    for _, document in ipairs(self:parse(path, scope, where)) do
+      whole = self:add_document(whole, document, scope)
+    end
   end
   return whole
 end
@@ -173,7 +200,9 @@ end
 function Project:read_services(request, scope)
   local profiles, count = {}, 0
   local listed = request.profiles and table.concat(request.profiles, ",") or scope.lookup("COMPOSE_PROFILES") or ""
-  for profile in listed:gmatch("[^,%s]+") do profiles[profile] = true end
+  for profile in listed:gmatch("[^,%s]+") do
+    profiles[profile] = true
+  end
   for name, node in pairs(nodes.map(self.top.services, "services")) do
     count = count + 1
     if count > SERVICES_MAX then nodes.refuse(self, "more than %d services", SERVICES_MAX) end
@@ -197,8 +226,13 @@ function Project:check_dependencies(service, states)
     elseif dependency.is_optional then
       service.depends_on[name] = nil
     else
-      nodes.refuse(dependency, "%s depends on %s, which is %s", service.name, name,
-        self.inactive[name] and "in a profile that is not active" or "no service")
+      nodes.refuse(
+        dependency,
+        "%s depends on %s, which is %s",
+        service.name,
+        name,
+        self.inactive[name] and "in a profile that is not active" or "no service"
+      )
     end
   end
   states[service.name] = "done"
@@ -209,8 +243,17 @@ end
 ---@return Project
 return function(request)
   local self = setmetatable({
-    folder = paths.folder(request.files[1]), here = (select(2, host.find(".")) or "") .. "/", parsed = 0,
-    services = {}, inactive = {}, scopes = {}, ignored = {}, files = {}, texts = {}, values = {}, unset = {},
+    folder = paths.folder(request.files[1]),
+    here = (select(2, host.find(".")) or "") .. "/",
+    parsed = 0,
+    services = {},
+    inactive = {},
+    scopes = {},
+    ignored = {},
+    files = {},
+    texts = {},
+    values = {},
+    unset = {},
   }, Project)
   local function getenv(name) return host.getenv(name) or name == "PWD" and paths.clean(self.here) or nil end
   local scope = self:open_scope(self.folder, request.env_files or {}, { lookup = getenv, depth = 0 }, request)
@@ -219,6 +262,8 @@ return function(request)
   self.top, self.at = whole.map, (whole.map.services or whole).at
   self:read_services(request, scope)
   local states = {}
-  for _, service in pairs(self.services) do self:check_dependencies(service, states) end
+  for _, service in pairs(self.services) do
+    self:check_dependencies(service, states)
+  end
   return self
 end

@@ -18,8 +18,26 @@ local CLIENT_WORDS = { "client", "load", "bench", "stress", "driver", "tester" }
 local REPLICA_WORDS = { "node", "replica", "validator", "orderer", "server" }
 local LEADER_WORDS = { "primary", "leader", "master" }
 local AUXILIARY_WORDS = { "registry", "discovery", "tracker", "directory", "database", "broker" }
-local TOOL_WORDS = { "prometheus", "grafana", "jaeger", "loki", "promtail", "exporter", "explorer", "dashboard", "monitor",
-  "nginx", "haproxy", "traefik", "balancer", "postgres", "mysql", "mongo", "couchdb", "redis" }
+local TOOL_WORDS = {
+  "prometheus",
+  "grafana",
+  "jaeger",
+  "loki",
+  "promtail",
+  "exporter",
+  "explorer",
+  "dashboard",
+  "monitor",
+  "nginx",
+  "haproxy",
+  "traefik",
+  "balancer",
+  "postgres",
+  "mysql",
+  "mongo",
+  "couchdb",
+  "redis",
+}
 
 local function get_stem(container) return (container.service.name:gsub("%d+", ""):gsub("[-_.]%a$", "")) end
 
@@ -48,7 +66,9 @@ end
 
 local function filter(list, keeps)
   local kept = {}
-  for _, entry in ipairs(list) do kept[#kept + 1] = keeps(entry) and entry or nil end
+  for _, entry in ipairs(list) do
+    kept[#kept + 1] = keeps(entry) and entry or nil
+  end
   return kept
 end
 
@@ -68,14 +88,18 @@ end
 
 local function score_equally(ports)
   local scores = {}
-  for _, port in ipairs(ports) do scores[port] = 2 end
+  for _, port in ipairs(ports) do
+    scores[port] = 2
+  end
   return scores
 end
 
 -- A replica that no other names has the port of the others, if they all have the same.
 local function find_common(replicas)
   local common = {}
-  for _, replica in ipairs(replicas) do common = nodes.copy(common, replica.dialled) end
+  for _, replica in ipairs(replicas) do
+    common = nodes.copy(common, replica.dialled)
+  end
   return next(common) and not next(common, (next(common))) and common or {}
 end
 
@@ -101,18 +125,23 @@ local function choose_port(replica, common)
           if not best or score > scores[best] then best = port end
         end
       end
-      if best then return best, #ports == 1 and reason or ("a guess among %s, %s"):format(table.concat(ports, ", "), reason) end
+      if best then
+        return best, #ports == 1 and reason or ("a guess among %s, %s"):format(table.concat(ports, ", "), reason)
+      end
     end
   end
 end
 
--- A registry often has the replicas' image, and all name it. Its name shows it, or a port other than the one that they all have.
+-- A registry often has the replicas' image, and all name it. Its name shows it, or a port other than the one that they
+-- all have.
 local function is_auxiliary(container, group, namesakes)
   local first, second = table.unpack(namesakes)
   if not first or get_stem(first) == get_stem(container) then return false end
   local name, dialled = container.service.name:lower(), mentions.dialled(container, group)
   if has_any(name, AUXILIARY_WORDS) or name:find("%f[%a]db%f[%A]") then return true end
-  local function find_port(member) return choose_port({ service = member.service, dialled = mentions.dialled(member, group) }, {}) end
+  local function find_port(member)
+    return choose_port({ service = member.service, dialled = mentions.dialled(member, group) }, {})
+  end
   local port = find_port(first)
   return port and port == find_port(second) and next(dialled) and not dialled[port] and not has_any(name, LEADER_WORDS)
 end
@@ -121,7 +150,9 @@ end
 local function complete_group(group, candidates)
   local is_member, numbered = {}, {}
   group_by(group, get_stem, numbered)
-  for _, container in ipairs(group) do is_member[container.name] = true end
+  for _, container in ipairs(group) do
+    is_member[container.name] = true
+  end
   return filter(candidates, function(container)
     local fits = is_member[container.name]
       or get_program(container) == get_program(group[1]) and 2 * count_diallers(container, group) > #group
@@ -134,7 +165,9 @@ local function rate_group(group)
   local named = #filter(group, function(container) return count_diallers(container, group) > 0 end)
   local known = #filter(group, function(container) return 2 * count_diallers(container, group) > #group end)
   local called = #filter(group, function(container) return has_any(container.service.name:lower(), REPLICA_WORDS) end)
-  return (known == #group and known > 2 and 4000 or named > 0 and 2000 or 0) + (2 * called > #group and 1000 or 0) + #group
+  return (known == #group and known > 2 and 4000 or named > 0 and 2000 or 0)
+    + (2 * called > #group and 1000 or 0)
+    + #group
 end
 
 ---@param candidates Container[] in their natural order
@@ -142,15 +175,22 @@ end
 ---@return Container[]? rivals others that fit as well
 function roles.find_replicas(candidates)
   local groups, best, rival, best_rate = {}, nil, nil, 0
-  candidates = filter(candidates, function(container) return not is_called_client(container) and not is_tool(container) end)
+  candidates = filter(
+    candidates,
+    function(container) return not is_called_client(container) and not is_tool(container) end
+  )
   group_by(candidates, get_stem, groups)
   group_by(candidates, get_launch, groups)
   if #groups == 0 then group_by(candidates, get_program, groups) end
   for i = 1, #groups do -- a client may differ from the replicas only in that none names it
     local named = filter(groups[i], function(container) return count_diallers(container, groups[i]) > 0 end)
     local stems = {}
-    for _, container in ipairs(named) do stems[get_stem(container)] = true end
-    if #named > 2 then table.insert(groups, filter(groups[i], function(container) return stems[get_stem(container)] end)) end
+    for _, container in ipairs(named) do
+      stems[get_stem(container)] = true
+    end
+    if #named > 2 then
+      table.insert(groups, filter(groups[i], function(container) return stems[get_stem(container)] end))
+    end
   end
   for _, seed in ipairs(groups) do
     local group = complete_group(seed, candidates)
@@ -169,10 +209,14 @@ end
 function roles.find_load(candidates, replicas)
   local best, best_rate = nil, 0
   for _, container in ipairs(candidates) do
-    local rate = (is_called_client(container) and 1000 or 0) + #filter(replicas, function(replica)
-      return container.mentions[replica.name] or container.service.depends_on[replica.service.name]
-    end)
-    if rate > best_rate and not is_tool(container) then best, best_rate = container, rate end
+    local rate = (is_called_client(container) and 1000 or 0)
+      + #filter(replicas, function(replica)
+        local is_mentioned = container.mentions[replica.name]
+        return is_mentioned or container.service.depends_on[replica.service.name]
+      end)
+    if rate > best_rate and not is_tool(container) then
+      best, best_rate = container, rate
+    end
   end
   return best
 end
@@ -180,7 +224,9 @@ end
 --- Sets `port` and `port_reason` of each replica for which something tells them.
 ---@param replicas Container[]
 function roles.find_ports(replicas)
-  for _, replica in ipairs(replicas) do replica.dialled = mentions.dialled(replica, replicas) end
+  for _, replica in ipairs(replicas) do
+    replica.dialled = mentions.dialled(replica, replicas)
+  end
   local common, found = find_common(replicas), {}
   for _, replica in ipairs(replicas) do
     replica.port, replica.port_reason = choose_port(replica, common)

@@ -45,7 +45,9 @@ local function read_name(node, what)
 end
 
 local function read_assignments(node, what, lookup, values)
-  for name, value in pairs(nodes.map(node, what)) do values[name] = nodes.text(value, what .. "." .. name) or lookup(name) end
+  for name, value in pairs(nodes.map(node, what)) do
+    values[name] = nodes.text(value, what .. "." .. name) or lookup(name)
+  end
   return values
 end
 
@@ -65,7 +67,9 @@ local function read_build(service, node, scope)
   if nodes.is_null(node) then return nil end
   local map = take(service, node, "build", "context dockerfile target args")
   local context = read_name(map.context, "build.context") or scope.folder
-  if map.dockerfile_inline then lack(service, map.dockerfile_inline, "dockerfile_inline is not built; move it to a file") end
+  if map.dockerfile_inline then
+    lack(service, map.dockerfile_inline, "dockerfile_inline is not built; move it to a file")
+  end
   if not context:find("^/") then lack(service, node, "its build context is remote, and turncoat downloads nothing") end
   return {
     context = context,
@@ -116,9 +120,12 @@ local function read_volume(project, service, entry)
     mount.source = source
     if source:find("/docker%.sock$") then lack(service, entry, "it mounts the socket of a Docker daemon") end
   elseif kind == "volume" and source then
-    local definition = take(service, find_definition(project, "volumes", source, entry), "volumes", "name external driver_opts")
+    local definition =
+      take(service, find_definition(project, "volumes", source, entry), "volumes", "name external driver_opts")
     local options = nodes.map(definition.driver_opts, "driver_opts")
-    if is_external(definition) then lack(service, entry, "the volume %s is external; mount a directory instead", source) end
+    if is_external(definition) then
+      lack(service, entry, "the volume %s is external; mount a directory instead", source)
+    end
     if (nodes.text(options.o, "o") or ""):find("bind") then
       mount.source = forms.path(project.folder, nodes.required(options.device, "device", options.o))
     else
@@ -138,7 +145,8 @@ local function read_grant(project, service, section, entry, scope)
   local definition = take(service, node, section, "name file content environment external")
   local variable = nodes.text(definition.environment, "environment")
   local source = nodes.text(definition.file, "file")
-  local content = not source and (variable and scope.lookup(variable) or nodes.text(definition.content, "content")) or nil
+  local content = not source and (variable and scope.lookup(variable) or nodes.text(definition.content, "content"))
+    or nil
   if source and not host.find(source) then
     lack(service, node, "%s needs the file %s, which is missing", name, source)
   elseif variable and not source and not content then
@@ -151,8 +159,12 @@ end
 
 local function read_mounts(project, service, map, scope)
   local mounts = {}
-  for i, entry in ipairs(nodes.list(map.volumes, "volumes")) do mounts[i] = read_volume(project, service, entry) end
-  for _, text in ipairs(nodes.texts(map.tmpfs, "tmpfs")) do mounts[#mounts + 1] = { target = text:match("^[^:]*") } end
+  for i, entry in ipairs(nodes.list(map.volumes, "volumes")) do
+    mounts[i] = read_volume(project, service, entry)
+  end
+  for _, text in ipairs(nodes.texts(map.tmpfs, "tmpfs")) do
+    mounts[#mounts + 1] = { target = text:match("^[^:]*") }
+  end
   for _, section in ipairs({ "secrets", "configs" }) do
     for _, entry in ipairs(nodes.list(map[section], section)) do
       mounts[#mounts + 1] = read_grant(project, service, section, entry, scope)
@@ -165,11 +177,14 @@ local function read_ports(node, what)
   local ports = {}
   for _, entry in ipairs(nodes.list(node, what)) do
     local text = nodes.required(entry.map.target, what .. ".target", entry)
-    local first, last = tonumber(text:match("^%d+") or ""), tonumber(text:match("^%d+%-(%d+)$") or text:match("^%d+$") or "")
+    local first, last =
+      tonumber(text:match("^%d+") or ""), tonumber(text:match("^%d+%-(%d+)$") or text:match("^%d+$") or "")
     if not last or first < 1 or last < first or last > 65535 then
       nodes.refuse(entry, "%s: expected a port from 1 to 65535 or a range, found '%s'", what, text)
     end
-    for port = first, math.min(last, first + RANGE_MAX - 1) do ports[#ports + 1] = port end
+    for port = first, math.min(last, first + RANGE_MAX - 1) do
+      ports[#ports + 1] = port
+    end
   end
   return ports
 end
@@ -177,14 +192,20 @@ end
 local function read_network(project, service, map)
   local mode = read_name(map.network_mode, "network_mode") or "bridge"
   if mode == "none" then service.ignored.network_mode = true end
-  if mode:find(":") then lack(service, map.network_mode, "it shares the network of %s, but each node has its own", mode) end
+  if mode:find(":") then
+    lack(service, map.network_mode, "it shares the network of %s, but each node has its own", mode)
+  end
   service.is_on_host = mode == "host"
   service.hostname = read_name(map.hostname, "hostname")
   service.aliases, service.addresses = { read_name(map.container_name, "container_name") }, {}
   for name, node in pairs(nodes.map(map.networks, "networks")) do
-    if name ~= "default" then take(service, find_definition(project, "networks", name, node), "networks", "name ipam") end
+    if name ~= "default" then
+      take(service, find_definition(project, "networks", name, node), "networks", "name ipam")
+    end
     local network = take(service, node, "networks", "aliases ipv4_address ipv6_address")
-    for _, alias in ipairs(nodes.texts(network.aliases, "aliases")) do table.insert(service.aliases, alias) end
+    for _, alias in ipairs(nodes.texts(network.aliases, "aliases")) do
+      table.insert(service.aliases, alias)
+    end
     for _, key in ipairs({ "ipv4_address", "ipv6_address" }) do
       service.addresses[#service.addresses + 1] = read_name(network[key], key)
     end
@@ -207,7 +228,11 @@ local function read_dependencies(service, map)
         lack(service, map[key], "it takes the volumes of a container outside the project")
       else
         service.depends_on[name] = { at = map[key].at, condition = "service_started" }
-        if key == "volumes_from" then table.insert(service.volumes_from, text) elseif rest ~= "" then service.hosts[rest] = name end
+        if key == "volumes_from" then
+          table.insert(service.volumes_from, text)
+        elseif rest ~= "" then
+          service.hosts[rest] = name
+        end
       end
     end
   end
@@ -215,9 +240,13 @@ local function read_dependencies(service, map)
     local entry = take(service, node, "depends_on", "condition required")
     local condition = nodes.text(entry.condition, "condition") or "service_started"
     if not CONDITIONS[condition] then
-      nodes.refuse(entry.condition, "condition: expected service_started, service_healthy or service_completed_successfully")
+      nodes.refuse(
+        entry.condition,
+        "condition: expected service_started, service_healthy or service_completed_successfully"
+      )
     end
-    service.depends_on[name] = { at = node.at, condition = condition, is_optional = nodes.flag(entry.required, "required") == false }
+    service.depends_on[name] =
+      { at = node.at, condition = condition, is_optional = nodes.flag(entry.required, "required") == false }
   end
 end
 
@@ -230,7 +259,8 @@ end
 
 local function read_words(node, what) return not nodes.is_null(node) and nodes.texts(node, what) or nil end
 
-local USED = "image build command entrypoint environment env_file user working_dir healthcheck volumes volumes_from tmpfs "
+local USED = "image build command entrypoint environment env_file user working_dir healthcheck volumes "
+  .. "volumes_from tmpfs "
   .. "secrets configs hostname container_name networks network_mode extra_hosts links expose depends_on deploy scale "
   .. "extends profiles"
 

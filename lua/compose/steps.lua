@@ -25,17 +25,28 @@ local IS_LATE = { replica = true, load = true, client = true }
 ---@field advise fun(entry: string): string how to add an entry to `compose`
 
 local function refuse(plan, node, container, why)
-  nodes.refuse(node, "%s; to leave %s out, %s", why, container.name, plan.advise(('without = "%s"'):format(container.service.name)))
+  nodes.refuse(
+    node,
+    "%s; to leave %s out, %s",
+    why,
+    container.name,
+    plan.advise(('without = "%s"'):format(container.service.name))
+  )
 end
 
 local function list_dependencies(plan, container)
   local depends_on = container.service.depends_on
-  return roles.filter(next(depends_on) and plan.containers or {}, function(other) return depends_on[other.service.name] end)
+  return roles.filter(
+    next(depends_on) and plan.containers or {},
+    function(other) return depends_on[other.service.name] end
+  )
 end
 
 local function is_needed(container, users)
   for _, user in ipairs(users) do
-    if user ~= container and (user.mentions[container.name] or user.service.depends_on[container.service.name]) then return true end
+    if user ~= container and (user.mentions[container.name] or user.service.depends_on[container.service.name]) then
+      return true
+    end
   end
   return false
 end
@@ -46,18 +57,24 @@ local function list_sharers(plan) return table.move(plan.steps, 1, #plan.steps, 
 -- A client's own settings often are those of the replicas, and do not count.
 local function find_clash(plan, container, role)
   container.dialled = mentions.dialled(container, role == "service" and plan.containers or plan.replicas)
-  container.port = role == "service" and roles.choose_port(container, {}) or role ~= "setup" and next(container.dialled) or nil
+  container.port = role == "service" and roles.choose_port(container, {})
+    or role ~= "setup" and next(container.dialled)
+    or nil
   for _, other in ipairs(container.port and list_sharers(plan) or {}) do
     if other ~= container and other.port == container.port then
       return ("%s and %s both listen on port %d, but all services except the replicas share one network"):format(
-        other.name, container.name, container.port)
+        other.name,
+        container.name,
+        container.port
+      )
     end
   end
 end
 
 -- Projects often only depend on the start of such a service, and rely on restarts if it has not ended in time.
 local function is_like_setup(plan, container)
-  return SETUP_NAMES[container.service.name:lower():gsub("%A", "")] and not container.service.process.healthy
+  return SETUP_NAMES[container.service.name:lower():gsub("%A", "")]
+    and not container.service.process.healthy
     and not next(mentions.dialled(container, plan.containers))
 end
 
@@ -75,7 +92,12 @@ function steps.add_required(plan, container)
     if IS_EARLY[other.role] then
       steps.add_required(plan, other)
     elseif IS_EARLY[container.role] and IS_LATE[other.role] then
-      refuse(plan, dependency, container, ("%s needs %s, but has to start before all replicas"):format(container.name, other.name))
+      refuse(
+        plan,
+        dependency,
+        container,
+        ("%s needs %s, but has to start before all replicas"):format(container.name, other.name)
+      )
     end
   end
   if container.role == "replica" then return end
@@ -106,7 +128,9 @@ local function try_optional(plan, container, wants_clients)
   if is_late and not wants_clients and not is_needed(container, { plan.load }) then return end
   local role = is_late and "client" or container.is_finite and "setup" or "service"
   local clash = find_clash(plan, container, role)
-  if clash and not is_late and is_needed(container, plan.replicas) then refuse(plan, container.service, container, clash) end
+  if clash and not is_late and is_needed(container, plan.replicas) then
+    refuse(plan, container.service, container, clash)
+  end
   container.obstacle = obstacle or clash or #plan.steps >= STEPS_MAX and ("%d others run"):format(STEPS_MAX) or nil
   if container.obstacle then return end
   container.role, container.is_optional = role, true
@@ -117,7 +141,9 @@ end
 ---@type fun(plan: Plan, candidates: Container[], wants_clients: boolean)
 function steps.add_optional(plan, candidates, wants_clients)
   for _, container in ipairs(candidates) do
-    if is_needed(container, plan.replicas) or is_needed(container, { plan.load }) then try_optional(plan, container, wants_clients) end
+    if is_needed(container, plan.replicas) or is_needed(container, { plan.load }) then
+      try_optional(plan, container, wants_clients)
+    end
   end
   for _, container in ipairs(candidates) do
     if not roles.is_tool(container) then try_optional(plan, container, wants_clients) end
@@ -127,10 +153,20 @@ end
 --- The container whose fixed address the shared network must have, because others dial that.
 ---@type fun(plan: Plan): Container?
 function steps.find_addressed(plan)
-  local found = roles.filter(list_sharers(plan), function(container) return container.is_dialled_by_address and container.port end)
+  local found = roles.filter(
+    list_sharers(plan),
+    function(container) return container.is_dialled_by_address and container.port end
+  )
   if found[2] then
-    refuse(plan, found[2].service, found[2], ("%s and %s are dialled at their addresses, but all services except the replicas "
-      .. "share one: dial them by name"):format(found[1].name, found[2].name))
+    refuse(
+      plan,
+      found[2].service,
+      found[2],
+      (
+        "%s and %s are dialled at their addresses, but all services except the replicas "
+        .. "share one: dial them by name"
+      ):format(found[1].name, found[2].name)
+    )
   end
   return found[1]
 end
@@ -139,12 +175,15 @@ end
 --- where Compose awaits it.
 ---@type fun(plan: Plan, container: Container): table
 function steps.make_entries(plan, container)
-  local entries = { runs = ({ service = "throughout", client = "with load" })[container.role], optional = container.is_optional }
+  local entries =
+    { runs = ({ service = "throughout", client = "with load" })[container.role], optional = container.is_optional }
   if container.role ~= "service" then return entries end
   local users = roles.filter(plan.containers, function(other) return IS_EARLY[other.role] or IS_LATE[other.role] end)
   for _, user in ipairs(users) do
     local dependency = user.service.depends_on[container.service.name]
-    if dependency and dependency.condition == "service_healthy" then entries.healthy = container.service.process.healthy end
+    if dependency and dependency.condition == "service_healthy" then
+      entries.healthy = container.service.process.healthy
+    end
   end
   entries.ready = not entries.healthy and is_needed(container, users) and container.port or nil
   return entries

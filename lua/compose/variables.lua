@@ -17,8 +17,12 @@ local function expand_braces(inside, lookup, where, depth)
   if operator == "+" then return is_set and variables.expand(rest, lookup, where, depth + 1) or "" end
   if is_set then return value end
   if operator == "?" then
-    nodes.refuse(where, "the variable %s needs a value%s; set it in the environment or in .env", name,
-      rest == "" and "" or " (" .. rest .. ")")
+    nodes.refuse(
+      where,
+      "the variable %s needs a value%s; set it in the environment or in .env",
+      name,
+      rest == "" and "" or " (" .. rest .. ")"
+    )
   end
   return variables.expand(rest, lookup, where, depth + 1)
 end
@@ -38,7 +42,8 @@ function variables.expand(text, lookup, where, depth)
     if word then
       value = lookup(word, true) or ""
     elseif text:find("^{", dollar + 1) then
-      word = text:match("^%b{}", dollar + 1) or text:match("^{.*}", dollar + 1)
+      word = text:match("^%b{}", dollar + 1)
+        or text:match("^{.*}", dollar + 1)
         or nodes.refuse(where, "${ is not closed; write $$ for a dollar sign")
       value = expand_braces(word:sub(2, -2), lookup, where, depth or 0)
     else
@@ -58,10 +63,13 @@ function variables.interpolate(root, lookup)
   if root.is_expanded then return end
   root.is_expanded = true
   root.text = root.text and variables.expand(root.text, lookup, root)
-  for _, child in pairs(root.list or root.map or {}) do variables.interpolate(child, lookup) end
+  for _, child in pairs(root.list or root.map or {}) do
+    variables.interpolate(child, lookup)
+  end
 end
 
-local ESCAPES = { a = "\a", b = "\b", f = "\f", n = "\n", r = "\r", t = "\t", v = "\v", ["\\"] = "\\", ['"'] = '"', ["$"] = "$$" }
+local ESCAPES =
+  { a = "\a", b = "\b", f = "\f", n = "\n", r = "\r", t = "\t", v = "\v", ["\\"] = "\\", ['"'] = '"', ["$"] = "$$" }
 
 -- Returns the value that begins at `from`, and the place after it.
 local function read_value(text, from, lookup, where)

@@ -53,7 +53,9 @@ local function read_map(stream)
   end
   map["<<"] = nil
   for _, other in ipairs(merged) do
-    for name, value in pairs(nodes.map(other, "<<")) do map[name] = map[name] or value end
+    for name, value in pairs(nodes.map(other, "<<")) do
+      map[name] = map[name] or value
+    end
   end
   return map
 end
@@ -61,7 +63,9 @@ end
 local function count_nodes(stream, node, count, height)
   stream.count = stream.count + count
   stream.deepest = math.max(stream.deepest, stream.depth + height)
-  if stream.count > NODES_MAX then nodes.refuse(node, "more than %d values, with those that aliases repeat", NODES_MAX) end
+  if stream.count > NODES_MAX then
+    nodes.refuse(node, "more than %d values, with those that aliases repeat", NODES_MAX)
+  end
   if stream.deepest > DEPTH_MAX then nodes.refuse(node, "nested more than %d levels deep", DEPTH_MAX) end
 end
 
@@ -83,7 +87,9 @@ function read_node(stream)
     node.map = read_map(stream)
   elseif kind == "list" then
     node.list = {}
-    for entry in read_node, stream do node.list[#node.list + 1] = entry end
+    for entry in read_node, stream do
+      node.list[#node.list + 1] = entry
+    end
   elseif text:find("\0", 1, true) then
     nodes.refuse(node, "a value has a NUL byte")
   elseif is_plain and tag ~= "tag:yaml.org,2002:str" then
@@ -91,7 +97,9 @@ function read_node(stream)
   else
     node.text = text
   end
-  if anchor then stream.anchors[anchor] = { node = node, count = stream.count - count, height = stream.deepest - depth } end
+  if anchor then
+    stream.anchors[anchor] = { node = node, count = stream.count - count, height = stream.deepest - depth }
+  end
   stream.depth, stream.deepest = depth, math.max(deepest, stream.deepest)
   return node
 end

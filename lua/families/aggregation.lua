@@ -1,5 +1,6 @@
--- Aggregation of vectors, as in federated learning. The inputs are read from proposals and requests, and replicas report each result:
--- { fact = "aggregate", round = …, authors = { … }, result = { … } }. tests/bench/aggregation.md has examples.
+-- Aggregation of vectors, as in federated learning. The inputs are read from proposals and requests, and replicas
+-- report each result: { fact = "aggregate", round = …, authors = { … }, result = { … } }. tests/bench/aggregation.md
+-- has examples.
 
 local shared = ...
 local read_number = shared.read_number
@@ -16,7 +17,9 @@ end
 
 local function distance(a, b)
   local sum = 0.0
-  for i, x in ipairs(a) do sum = sum + (x - b[i] + 0.0) * (x - b[i]) end
+  for i, x in ipairs(a) do
+    sum = sum + (x - b[i] + 0.0) * (x - b[i])
+  end
   return math.sqrt(sum)
 end
 
@@ -25,7 +28,9 @@ local function find_error(result, vectors)
   local mean = {}
   for i in ipairs(result) do
     mean[i] = 0
-    for _, vector in ipairs(vectors) do mean[i] = mean[i] + vector[i] / #vectors end
+    for _, vector in ipairs(vectors) do
+      mean[i] = mean[i] + vector[i] / #vectors
+    end
   end
   return distance(result, mean) / math.sqrt(#result)
 end
@@ -34,30 +39,42 @@ end
 local function check_range(result, vectors, tolerance)
   for i, x in ipairs(result) do
     local low, high = math.huge, -math.huge
-    for _, vector in ipairs(vectors) do low, high = math.min(low, vector[i]), math.max(high, vector[i]) end
+    for _, vector in ipairs(vectors) do
+      low, high = math.min(low, vector[i]), math.max(high, vector[i])
+    end
     if x < low - tolerance or x > high + tolerance then
-      return ("coordinate %d of the result is %.3f, and the correct inputs range from %.3f to %.3f"):format(i, x, low, high)
+      return ("coordinate %d of the result is %.3f, and the correct inputs range from %.3f to %.3f"):format(
+        i,
+        x,
+        low,
+        high
+      )
     end
   end
 end
 
--- Of m vectors, a correct one has a score of at most (m - f - 2) D², where D is the largest distance between correct ones. Krum's choice
--- has no more, and at least m - 2f - 1 of its neighbours are correct, so the nearest of these has at most that share of the score.
+-- Of m vectors, a correct one has a score of at most (m - f - 2) D², where D is the largest distance between correct
+-- ones. Krum's choice has no more, and at least m - 2f - 1 of its neighbours are correct, so the nearest of these has
+-- at most that share of the score.
 ---@return string? breach
 local function check_distance(result, vectors, tolerance, m, f)
   local nearest, diameter, rounding = math.huge, 0, tolerance * math.sqrt(#result)
   for k, vector in ipairs(vectors) do
     nearest = math.min(nearest, distance(result, vector))
-    for j = 1, k - 1 do diameter = math.max(diameter, distance(vector, vectors[j])) end
+    for j = 1, k - 1 do
+      diameter = math.max(diameter, distance(vector, vectors[j]))
+    end
   end
   local allowed = (diameter + rounding) * math.sqrt((m - f - 2) / (m - 2 * f - 1)) + rounding
   if nearest <= allowed then return nil end
-  return ("the result is %.3f away from the nearest correct input; these are at most %.3f apart, which allows %.3f")
-    :format(nearest, diameter, allowed)
+  return (
+    "the result is %.3f away from the nearest correct input; these are at most %.3f apart, " .. "which allows %.3f"
+  ):format(nearest, diameter, allowed)
 end
 
 local function judge(o, words)
-  local rounds, set_round = shared.bounded(ROUNDS_KEPT) -- own[author]: what it sent; lengths[author][n]: n finite numbers arrived
+  -- own[author]: what it sent; lengths[author][n]: n finite numbers arrived
+  local rounds, set_round = shared.bounded(ROUNDS_KEPT)
   local promise = type(words.promise) == "function" and words.promise() or words.promise
   local oracle = PROMISES[promise] or error('promise: expected "range" or "distance", found ' .. tostring(promise), 0)
   local results, error_sum, error_max, is_reported, newest = 0, 0, 0, {}, nil
@@ -68,9 +85,13 @@ local function judge(o, words)
     o:report(name, { text = ("round %d, at replica %d: %s"):format(f.round, f.node, text) })
   end
 
-  local function round_of(number) return rounds[number] or set_round(number, { own = {}, lengths = {}, judged = {} }) end
+  local function round_of(number)
+    local known = rounds[number]
+    return known or set_round(number, { own = {}, lengths = {}, judged = {} })
+  end
 
-  -- The vector in a message of its own author. Rounds far from those of correct nodes are ignored, or they would push these out.
+  -- The vector in a message of its own author. Rounds far from those of correct nodes are ignored, or they would push
+  -- these out.
   local function read_input(m, is_sent)
     local author, number, vector = words.vector(m.fields)
     if not author or author ~= (m:has("signer") and m.signer or m.from) then return end
@@ -82,14 +103,22 @@ local function judge(o, words)
     local correct = {}
     for _, author in ipairs(f.authors) do
       local lengths = round.lengths[author]
-      if not lengths then return o:open(oracle, ("no message showed the vector of node %s in round %d"):format(author, f.round)) end
+      if not lengths then
+        return o:open(oracle, ("no message showed the vector of node %s in round %d"):format(author, f.round))
+      end
       o:count("aggregate-inputs")
       if not lengths[#f.result] then
-        return report("aggregate-inputs", f, ("node %d's vector counted, though it is not %d finite numbers"):format(author, #f.result))
+        return report(
+          "aggregate-inputs",
+          f,
+          ("node %d's vector counted, though it is not %d finite numbers"):format(author, #f.result)
+        )
       end
       if o:is_correct(author) then
         local own = round.own[author]
-        if not own or #own ~= #f.result then return o:open(oracle, ("node %d sent no such vector in round %d"):format(author, f.round)) end
+        if not own or #own ~= #f.result then
+          return o:open(oracle, ("node %d sent no such vector in round %d"):format(author, f.round))
+        end
         correct[#correct + 1] = own
       end
     end
@@ -98,7 +127,13 @@ local function judge(o, words)
     results, error_sum, error_max = results + 1, error_sum + miss, math.max(error_max, miss)
     if promise == "distance" and #f.authors < 2 * o.f + 2 then return end
     o:count(oracle)
-    local breach = (promise == "range" and check_range or check_distance)(f.result, correct, words.tolerance, #f.authors, o.f)
+    local breach = (promise == "range" and check_range or check_distance)(
+      f.result,
+      correct,
+      words.tolerance,
+      #f.authors,
+      o.f
+    )
     if breach then report(oracle, f, breach) end
   end
 
@@ -119,7 +154,10 @@ local function judge(o, words)
       if f.fact ~= "aggregate" or not f.node or not o:is_correct(f.node) then return end
       f.round = read_number(f.round)
       if not f.round or type(f.authors) ~= "table" or type(f.result) ~= "table" or not is_finite(f.result) then
-        return o:lack(oracle, "a fact `aggregate` needs a whole `round`, the list `authors`, and `result`, a list of finite numbers")
+        return o:lack(
+          oracle,
+          "a fact `aggregate` needs a whole `round`, the list `authors`, and `result`, a list of finite numbers"
+        )
       end
       local round = round_of(f.round)
       local key = table.concat(f.authors, " ") .. "/" .. table.concat(f.result, " ")
@@ -141,19 +179,34 @@ end
 return {
   summary = "Vectors that replicas aggregate, as in federated learning.",
   words = {
-    vector    = { "function(fields) of a proposal or request: returns its author, its round, and a list of numbers; or nil",
-                  type = "function", is_needed = true },
-    promise   = { '"range" (median, trimmed mean) or "distance" (Krum); or a function that says which', default = "range",
-                  type = "string or function" },
+    vector = {
+      "function(fields) of a proposal or request: returns its author, its round, and a list of numbers; or nil",
+      type = "function",
+      is_needed = true,
+    },
+    promise = {
+      '"range" (median, trimmed mean) or "distance" (Krum); or a function that says which',
+      default = "range",
+      type = "string or function",
+    },
     tolerance = { "by how much rounding may move a coordinate", default = 1e-6 },
   },
   oracles = {
-    ["aggregate-range"]    = { "safety", "each coordinate of a result is within the range of the correct inputs", unit = "results" },
-    ["aggregate-distance"] = { "safety", "a result of 2f + 2 or more vectors is as near to a correct one as Krum's", unit = "results" },
-    ["aggregate-inputs"]   = { "safety", "no vector with NaN, infinity or a wrong length counts", unit = "vectors" },
+    ["aggregate-range"] = {
+      "safety",
+      "each coordinate of a result is within the range of the correct inputs",
+      unit = "results",
+    },
+    ["aggregate-distance"] = {
+      "safety",
+      "a result of 2f + 2 or more vectors is as near to a correct one as Krum's",
+      unit = "results",
+    },
+    ["aggregate-inputs"] = { "safety", "no vector with NaN, infinity or a wrong length counts", unit = "vectors" },
   },
   measures = {
-    aggregate_error     = "a result's difference from the mean of its correct inputs: root mean square of coordinates, mean of rounds",
+    aggregate_error = "a result's difference from the mean of its correct inputs: "
+      .. "root mean square of coordinates, mean of rounds",
     aggregate_error_max = "the same in the worst round",
   },
   kinds = { "propose", "request" },

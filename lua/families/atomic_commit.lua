@@ -2,17 +2,21 @@
 --
 --   lock   { transaction, attempt }                                    its group holds an input for the transaction
 --   commit { transaction, attempt, inputs, debit, credit, involved }   it has applied its group's part
---   abort  { transaction, attempt, involved }                          it has refused the transaction, or released its lock
+--   abort  { transaction, attempt, involved }                          it has refused the transaction, or released its
+--          lock
 --
--- `attempt` tells submissions of one transaction apart. `inputs` are spent by the transaction, in any group; `debit` and `credit` are what
--- this group destroys and creates; `involved` is the number of groups that take part. A fact may be repeated, as after a restart.
+-- `attempt` tells submissions of one transaction apart. `inputs` are spent by the transaction, in any group; `debit`
+-- and `credit` are what this group destroys and creates; `involved` is the number of groups that take part. A fact may
+-- be repeated, as after a restart.
 --
--- The protocol file needs at least two `groups`. Transactions and inputs are texts or whole numbers, and digests may differ in case and
--- 0x. `inputs` is one input or a list. Amounts include fees. They are whole numbers, or decimal texts of up to 100 digits. Texts are
--- added exactly, so do not pass them through tonumber. Any other form makes the oracle inconclusive.
+-- The protocol file needs at least two `groups`. Transactions and inputs are texts or whole numbers, and digests may
+-- differ in case and 0x. `inputs` is one input or a list. Amounts include fees. They are whole numbers, or decimal
+-- texts of up to 100 digits. Texts are added exactly, so do not pass them through tonumber. Any other form makes the
+-- oracle inconclusive.
 --
--- A lock is also inconclusive if it is still held when --max-wait ends the run, or if its group never reported a commit, or an abort
--- that could have ended it. A commit that misses a group without a lock is a violation only if a fact or a setting states `involved`.
+-- A lock is also inconclusive if it is still held when --max-wait ends the run, or if its group never reported a
+-- commit, or an abort that could have ended it. A commit that misses a group without a lock is a violation only if a
+-- fact or a setting states `involved`.
 
 local shared = ...
 local read_name, bounded = shared.read_name, shared.bounded
@@ -35,7 +39,8 @@ local function add_decimals(a, b)
     local sum = tonumber(x:sub(i, i)) + tonumber(y:sub(i, i)) + carry
     digits[i], carry = sum % 10, sum // 10
   end
-  local whole, part = table.concat(digits, "", 1, wholes):match("^0*(%d+)$"), table.concat(digits, "", wholes + 1):match("^(.-)0*$")
+  local whole, part =
+    table.concat(digits, "", 1, wholes):match("^0*(%d+)$"), table.concat(digits, "", wholes + 1):match("^(.-)0*$")
   return part == "" and whole or whole .. "." .. part
 end
 
@@ -75,7 +80,9 @@ local function judge(o, words)
   if #o.groups < 2 then error("the protocol file lacks `groups`, with two or more", 0) end
   local group_of = {}
   for group, members in ipairs(o.groups) do
-    for _, id in ipairs(members) do group_of[id] = group end
+    for _, id in ipairs(members) do
+      group_of[id] = group
+    end
   end
   local attempts, set_attempt = bounded(words.keep)
   local spenders, set_spender = bounded(INPUTS * words.keep)
@@ -84,9 +91,9 @@ local function judge(o, words)
   local calm_since, attack_end, has_amounts = 0, nil, true
   local commits, aborts, seconds = 0, 0, 0
   local has_committed, has_aborted = {}, {} -- by group
-  local is_numbered = {}                    -- by the name of a fact: one had `attempt`
-  local overdue, unbalanced = {}, nil       -- findings that wait until the facts prove to be complete
-  local could_decide = true                 -- every group, since the faults last changed
+  local is_numbered = {} -- by the name of a fact: one had `attempt`
+  local overdue, unbalanced = {}, nil -- findings that wait until the facts prove to be complete
+  local could_decide = true -- every group, since the faults last changed
   local has_unread, has_waited, is_miscounted
 
   local function name_of(node) return ("replica %d of group %d"):format(node, group_of[node]) end
@@ -98,16 +105,25 @@ local function judge(o, words)
     if not (commit and abort) or attempt.is_split then return end
     attempt.is_split = true
     if not attempt.is_numbered and (attempt.said[f.node] or f.fact) ~= f.fact then
-      return o:open("atomicity", ("replica %d both aborted and committed transaction %s: one that is submitted again needs `attempt`")
-        :format(f.node, attempt.name))
+      return o:open(
+        "atomicity",
+        ("replica %d both aborted and committed transaction %s: one that is submitted again needs `attempt`"):format(
+          f.node,
+          attempt.name
+        )
+      )
     end
-    o:report("atomicity", { text = ("transaction %s: %s committed it, %s aborted it"):format(attempt.name, name_of(commit), name_of(abort)),
-                            suspects = { commit, abort } })
+    o:report("atomicity", {
+      text = ("transaction %s: %s committed it, %s aborted it"):format(attempt.name, name_of(commit), name_of(abort)),
+      suspects = { commit, abort },
+    })
   end
 
   local function check_inputs(attempt, f)
     local inputs = read_inputs(f.inputs)
-    if not inputs then return o:lack("double-spend", "`inputs` of a fact `commit` must be a text, a whole number, or a list of these") end
+    if not inputs then
+      return o:lack("double-spend", "`inputs` of a fact `commit` must be a text, a whole number, or a list of these")
+    end
     for _, input in ipairs(inputs) do
       local spent = spenders[input] or set_spender(input, {})
       local witness, name = shared.find_witness(o, spent)
@@ -116,8 +132,16 @@ local function judge(o, words)
         o:count("double-spend")
       elseif name ~= attempt.name and not spent.is_reported then
         spent.is_reported = true
-        o:report("double-spend", { text = ("input %s is spent twice: %s committed %s, %s committed %s"):format(input, name_of(witness),
-                                     name, name_of(f.node), attempt.name), suspects = { witness, f.node } })
+        o:report("double-spend", {
+          text = ("input %s is spent twice: %s committed %s, %s committed %s"):format(
+            input,
+            name_of(witness),
+            name,
+            name_of(f.node),
+            attempt.name
+          ),
+          suspects = { witness, f.node },
+        })
       end
     end
   end
@@ -132,8 +156,13 @@ local function judge(o, words)
         if f[side] == nil then return end
         local amount, is_negative = read_amount(f[side])
         if not amount then
-          return o:lack("constant-sum", ("`%s` of transaction %s cannot be added exactly: give a decimal text, without tonumber")
-            :format(side, attempt.name))
+          return o:lack(
+            "constant-sum",
+            ("`%s` of transaction %s cannot be added exactly: give a decimal text, without tonumber"):format(
+              side,
+              attempt.name
+            )
+          )
         end
         local into = (side == "debit") ~= is_negative and "debit" or "credit"
         sums[into] = add_decimals(sums[into], amount)
@@ -142,8 +171,10 @@ local function judge(o, words)
     end
     o:count("constant-sum")
     if sums.debit == sums.credit then return end
-    local finding = { text = ("transaction %s took %s and paid %s in all its groups"):format(attempt.name, sums.debit, sums.credit),
-                      suspects = suspects }
+    local finding = {
+      text = ("transaction %s took %s and paid %s in all its groups"):format(attempt.name, sums.debit, sums.credit),
+      suspects = suspects,
+    }
     if attempt.ended == #o.groups then return o:report("constant-sum", finding) end
     unbalanced = unbalanced or finding -- a further group may yet show that `involved` is too small
   end
@@ -180,7 +211,9 @@ local function judge(o, words)
   local function find_doubt(attempt, group)
     if has_unread then return "a fact was not read" end
     if not next(has_committed) then return "no fact `commit` was seen" end
-    if is_numbered.lock ~= is_numbered.commit and group then return "only one of the facts `lock` and `commit` has `attempt`" end
+    if is_numbered.lock ~= is_numbered.commit and group then
+      return "only one of the facts `lock` and `commit` has `attempt`"
+    end
     for other = group or 1, group or #o.groups do
       if not has_committed[other] then return ("no fact `commit` of group %d was seen"):format(other) end
     end
@@ -204,7 +237,8 @@ local function judge(o, words)
     end
   end
 
-  ---Reports what is overdue. Returns an attempt from before the end of the attack that is still within its bound, if there is one.
+  ---Reports what is overdue. Returns an attempt from before the end of the attack that is still within its bound, if
+  ---there is one.
   local function check_release()
     local waiting
     for name, attempt in pairs(could_decide and unsettled or {}) do
@@ -215,10 +249,16 @@ local function judge(o, words)
       elseif waited > bound then
         unsettled[name] = nil
         local finding = {
-          text    = group and ("group %d still holds its lock for transaction %s"):format(group, name)
-                    or ("transaction %s is committed in %d of its %d groups"):format(name, attempt.ended, attempt.involved or #o.groups),
-          because = ("every group could decide for the last %.3g s (bound %.3g s)"):format(waited, bound) }
-        local key = group and (attempt.commit and group or -group) or attempt.involved and "involved" or "all" -- one for each doubt
+          text = group and ("group %d still holds its lock for transaction %s"):format(group, name)
+            or ("transaction %s is committed in %d of its %d groups"):format(
+              name,
+              attempt.ended,
+              attempt.involved or #o.groups
+            ),
+          because = ("every group could decide for the last %.3g s (bound %.3g s)"):format(waited, bound),
+        }
+        -- one for each doubt
+        local key = group and (attempt.commit and group or -group) or attempt.involved and "involved" or "all"
         overdue[key] = overdue[key] or { attempt = attempt, group = group, finding = finding }
         report_overdue(false)
       elseif attack_end and attempt.since < attack_end then
@@ -231,21 +271,35 @@ local function judge(o, words)
   local on = {}
 
   function on.fact(f)
-    if f.fact ~= "lock" and f.fact ~= "commit" and f.fact ~= "abort" or not group_of[f.node] or not o:is_correct(f.node) then return end
+    if
+      f.fact ~= "lock" and f.fact ~= "commit" and f.fact ~= "abort"
+      or not group_of[f.node]
+      or not o:is_correct(f.node)
+    then
+      return
+    end
     local name, number = read_name(f.transaction), read_name(f.attempt)
     local involved = math.tointeger(tonumber(f.involved or words.involved))
     local flaw = not name and "`transaction` as a text or a whole number"
       or f.attempt ~= nil and not number and "`attempt` as a text or a whole number"
-      or (f.involved or words.involved) and not (involved and involved >= 1 and involved <= #o.groups)
+      or (f.involved or words.involved)
+        and not (involved and involved >= 1 and involved <= #o.groups)
         and ("`involved` as a number from 1 to %d"):format(#o.groups)
     if flaw then
       has_unread = true
-      for _, oracle in ipairs(ORACLES) do o:lack(oracle, ("a fact `%s` needs %s"):format(f.fact, flaw)) end
+      for _, oracle in ipairs(ORACLES) do
+        o:lack(oracle, ("a fact `%s` needs %s"):format(f.fact, flaw))
+      end
       return
     end
-    if number then name, is_numbered[f.fact] = ("%s (attempt %s)"):format(name, number), true end
+    if number then
+      name, is_numbered[f.fact] = ("%s (attempt %s)"):format(name, number), true
+    end
     local attempt = attempts[name]
-      or set_attempt(name, { name = name, is_numbered = number ~= nil, said = {}, outcomes = {}, ended = 0, locked = {}, since = o:now() })
+      or set_attempt(
+        name,
+        { name = name, is_numbered = number ~= nil, said = {}, outcomes = {}, ended = 0, locked = {}, since = o:now() }
+      )
     if f.involved or not attempt.involved then attempt.involved = involved end
     if f.fact ~= "lock" then
       record_outcome(attempt, f)
@@ -266,7 +320,9 @@ local function judge(o, words)
   end
 
   function on.phase(name)
-    if name == "after" then attack_end, calm_since = o:now(), o:now() end
+    if name == "after" then
+      attack_end, calm_since = o:now(), o:now()
+    end
   end
 
   function on.waits(phase)
@@ -280,7 +336,11 @@ local function judge(o, words)
     if waiting then
       local why = "transaction " .. waiting.name .. " is not settled, and the run ended before its bound"
       -- A run that never waits, as in a hunt, does not set out to judge this.
-      if has_waited or o:now() - calm_since > bound / 4 then o:open("lock-release", why) else o:skip("lock-release", why) end
+      if has_waited or o:now() - calm_since > bound / 4 then
+        o:open("lock-release", why)
+      else
+        o:skip("lock-release", why)
+      end
     end
     if unbalanced and not is_miscounted then o:report("constant-sum", unbalanced) end
     if not has_amounts then o:skip("constant-sum", "a fact `commit` lacks `debit` or `credit`") end
@@ -292,23 +352,40 @@ local function judge(o, words)
 end
 
 return {
-  summary  = "Transactions across groups: all of them commit or none, no input is spent twice, and no lock stays.",
-  words    = {
-    involved = { "the number of groups in a transaction whose facts do not say it; all groups if not given", type = "number" },
-    release  = { "seconds within which a transaction is settled while every group can decide; 40 view timers if not given",
-                 type = "number" },
-    keep     = { "the number of latest transactions that are compared, with four inputs each", default = 4096 },
+  summary = "Transactions across groups: all of them commit or none, no input is spent twice, and no lock stays.",
+  words = {
+    involved = {
+      "the number of groups in a transaction whose facts do not say it; all groups if not given",
+      type = "number",
+    },
+    release = {
+      "seconds within which a transaction is settled while every group can decide; 40 view timers if not given",
+      type = "number",
+    },
+    keep = { "the number of latest transactions that are compared, with four inputs each", default = 4096 },
   },
-  oracles  = {
-    ["atomicity"]    = { "safety", "no transaction is committed by one correct replica and aborted by another", unit = "transactions" },
+  oracles = {
+    ["atomicity"] = {
+      "safety",
+      "no transaction is committed by one correct replica and aborted by another",
+      unit = "transactions",
+    },
     ["double-spend"] = { "safety", "no two committed transactions have an input in common", unit = "inputs" },
-    ["constant-sum"] = { "safety", "the groups of a transaction together create as much as they destroy", unit = "transactions" },
-    ["lock-release"] = { "liveness", "while every group can decide, locks end and a commit reaches all its groups", unit = "locks" },
+    ["constant-sum"] = {
+      "safety",
+      "the groups of a transaction together create as much as they destroy",
+      unit = "transactions",
+    },
+    ["lock-release"] = {
+      "liveness",
+      "while every group can decide, locks end and a commit reaches all its groups",
+      unit = "locks",
+    },
   },
   measures = {
     commit_latency = "mean milliseconds from a transaction's first fact to its commit in the last group",
-    abort_share    = "the share of attempts that all their groups aborted, 0 to 1",
+    abort_share = "the share of attempts that all their groups aborted, 0 to 1",
   },
-  facts    = { "lock", "commit", "abort" },
-  judge    = judge,
+  facts = { "lock", "commit", "abort" },
+  judge = judge,
 }

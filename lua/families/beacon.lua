@@ -1,4 +1,5 @@
--- What the nodes of the protocol `beacon` do with evidence of slashable votes. reference/manual/beacon.md is the manual.
+-- What the nodes of the protocol `beacon` do with evidence of slashable votes. reference/manual/beacon.md is the
+-- manual.
 
 local CASES_MAX = 1024 -- keys against which evidence is followed
 
@@ -16,13 +17,18 @@ local function find_convicted(m)
 end
 
 local function judge(o, words)
-  local holders, slashed, cases, case_count = {}, {}, {}, 0 -- by key: its node; the nodes that have slashed it; the evidence against it
+  -- by key: its node; the nodes that have slashed it; the evidence against it
+  local holders, slashed, cases, case_count = {}, {}, {}, 0
   local handlers = {}
 
   local function list_nodes(key, has_slashed)
     local nodes = {}
     for node = 0, o.n - 1 do
-      if o:is_correct(node) and o:is_reachable(node) and (slashed[key] and slashed[key][node] or false) == has_slashed then
+      if
+        o:is_correct(node)
+        and o:is_reachable(node)
+        and (slashed[key] and slashed[key][node] or false) == has_slashed
+      then
         nodes[#nodes + 1] = node
       end
     end
@@ -40,7 +46,8 @@ local function judge(o, words)
     if not m.type:find("attester_slashings$") or not o:is_correct(m.to) or case_count == CASES_MAX then return end
     local key = find_convicted(m)
     if not key or cases[key] then return end
-    cases[key], case_count = { node = m.to, evidence = o:keep(m, "evidence against key " .. key), heads = {} }, case_count + 1
+    cases[key], case_count =
+      { node = m.to, evidence = o:keep(m, "evidence against key " .. key), heads = {} }, case_count + 1
   end
 
   -- A pool lives in memory, so a node that restarts may have lost the evidence.
@@ -60,9 +67,12 @@ local function judge(o, words)
         if case.is_late then
           o:count("evidence-inclusion")
           o:report("evidence-inclusion", {
-            text = ("replica %d was given valid evidence against key %d, and replica %d has not slashed it %d blocks later"):format(
-              case.node, key, node, words.blocks),
-            suspects = { case.node }, evidence = { case.evidence },
+            text = (
+              "replica %d was given valid evidence against key %d, "
+              .. "and replica %d has not slashed it %d blocks later"
+            ):format(case.node, key, node, words.blocks),
+            suspects = { case.node },
+            evidence = { case.evidence },
           })
         end
       end
@@ -87,18 +97,27 @@ local function judge(o, words)
   local function report_slashed(key)
     local nodes, case = list_nodes(key, true), cases[key]
     if #nodes == 0 then return end
-    if not holders[key] then return o:open("slashed", ("key %d is slashed, and no vote has shown which replica holds it"):format(key)) end
+    if not holders[key] then
+      return o:open("slashed", ("key %d is slashed, and no vote has shown which replica holds it"):format(key))
+    end
     o:count("slashed")
     o:report("slashed", {
-      text = ("key %d of replica %d is slashed by replica%s %s"):format(key, holders[key], #nodes > 1 and "s" or "",
-        table.concat(nodes, ", ")),
+      text = ("key %d of replica %d is slashed by replica%s %s"):format(
+        key,
+        holders[key],
+        #nodes > 1 and "s" or "",
+        table.concat(nodes, ", ")
+      ),
       because = case and ("replica %d was given the evidence"):format(case.node),
-      suspects = { holders[key] }, evidence = { case and case.evidence },
+      suspects = { holders[key] },
+      evidence = { case and case.evidence },
     })
   end
 
   function handlers.finish()
-    for key in pairs(slashed) do report_slashed(key) end
+    for key in pairs(slashed) do
+      report_slashed(key)
+    end
     for key, case in pairs(cases) do
       local missing = list_nodes(key, false)[1]
       if not missing then
@@ -118,8 +137,11 @@ return {
   summary = "Ethereum's beacon chain: nodes slash the keys against which they get evidence, and no others.",
   words = { blocks = { "new heads of a node after which it must have slashed", default = 32 } },
   oracles = {
-    ["evidence-inclusion"] = { "liveness", "valid evidence that a correct node is given leads all correct nodes to slash its key",
-                               unit = "keys" },
+    ["evidence-inclusion"] = {
+      "liveness",
+      "valid evidence that a correct node is given leads all correct nodes to slash its key",
+      unit = "keys",
+    },
     ["slashed"] = { "detector", "names the replicas whose keys the correct nodes have slashed", unit = "keys" },
   },
   kinds = { "vote", "other" },

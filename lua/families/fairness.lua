@@ -1,19 +1,20 @@
 -- Delay of inclusion and order fairness. turncoat knows when each request reached each replica, which no replica knows.
 --
--- These are measures and no oracles: the arrival orders abc, bca and cab give each of a < b, b < c and c < a a majority, so no order is
--- fair to all majorities. Only pairs on which all correct replicas agree are counted.
+-- These are measures and no oracles: the arrival orders abc, bca and cab give each of a < b, b < c and c < a a
+-- majority, so no order is fair to all majorities. Only pairs on which all correct replicas agree are counted.
 --
 --   judged = { fairness = { fee = "gas_price" } },
 --
--- The family reads no facts. It needs `request` entries with a `value`, and either proposals that carry requests or the setting
--- `requests`.
+-- The family reads no facts. It needs `request` entries with a `value`, and either proposals that carry requests or the
+-- setting `requests`.
 
 local shared = ...
 
-local KEPT = 4096  -- requests, and proposals
-local WINDOW = 64  -- a request is compared with so many that were decided before it
+local KEPT = 4096 -- requests, and proposals
+local WINDOW = 64 -- a request is compared with so many that were decided before it
 
--- A request's value as m.value has it. `digest`: at most 32 bytes, or 64 hexadecimal digits, perhaps behind 0x. Else nil.
+-- A request's value as m.value has it. `digest`: at most 32 bytes, or 64 hexadecimal digits, perhaps behind 0x. Else
+-- nil.
 local function spell(digest)
   if type(digest) ~= "string" then return nil end
   local digits = digest:match("^0[xX](%x+)$") or digest:match("^%x+$")
@@ -23,7 +24,7 @@ local function spell(digest)
 end
 
 local function judge(o, words)
-  local requests, put_request = shared.bounded(KEPT)   -- by value: when it reached each replica
+  local requests, put_request = shared.bounded(KEPT) -- by value: when it reached each replica
   local proposals, put_proposal = shared.bounded(KEPT) -- by value: leader, time and requests
   local last_sequence, ordered = nil, 0
   local recent, waits = {}, {} -- a ring of decided requests; by leader: the delays of the requests that it included
@@ -51,7 +52,10 @@ local function judge(o, words)
 
   local function note_proposal(m)
     if m.kind ~= "propose" or not m:has("value") or m.value == NIL or proposals[m.value] then return end
-    put_proposal(m.value, { leader = m:has("signer") and m.signer or m.from, time = o:now(), values = list_requests(m) })
+    put_proposal(
+      m.value,
+      { leader = m:has("signer") and m.signer or m.from, time = o:now(), values = list_requests(m) }
+    )
   end
 
   local function note_request(m)
@@ -64,8 +68,8 @@ local function judge(o, words)
     request.times[m.to] = request.times[m.to] or o:now()
   end
 
-  -- Whether every correct replica got a, and before b. Requests on different connections that are written at nearly one time may be
-  -- read in either order.
+  -- Whether every correct replica got a, and before b. Requests on different connections that are written at nearly one
+  -- time may be read in either order.
   local function is_earlier(a, b)
     for id = 0, o.n - 1 do
       local is_first = (a.times[id] or math.huge) + words.margin < (b.times[id] or math.huge)
@@ -83,7 +87,8 @@ local function judge(o, words)
     table.sort(times)
     local delay = math.max(0, proposal.time - (times[o.f + 1] or proposal.time))
     local wait = waits[proposal.leader] or { count = 0, sum = 0 }
-    waits[proposal.leader], wait.count, wait.sum, delay_max = wait, wait.count + 1, wait.sum + delay, math.max(delay_max, delay)
+    waits[proposal.leader], wait.count, wait.sum, delay_max =
+      wait, wait.count + 1, wait.sum + delay, math.max(delay_max, delay)
   end
 
   local function add_order(request)
@@ -101,7 +106,11 @@ local function judge(o, words)
     sent = note_proposal,
 
     delivered = function(m)
-      if m.kind == "request" then note_request(m) else note_proposal(m) end
+      if m.kind == "request" then
+        note_request(m)
+      else
+        note_proposal(m)
+      end
     end,
 
     decided = function(d)
@@ -123,7 +132,9 @@ local function judge(o, words)
       if ordered == 0 then return end
       if words.fee and not has_fee then error("`fee` gave a number for no request", 0) end
       local sum, slowest = 0, 0
-      for _, wait in pairs(waits) do sum, slowest = sum + wait.sum, math.max(slowest, wait.sum / wait.count) end
+      for _, wait in pairs(waits) do
+        sum, slowest = sum + wait.sum, math.max(slowest, wait.sum / wait.count)
+      end
       o:measure("inclusion_delay", 1000 * sum / ordered)
       o:measure("inclusion_delay_max", 1000 * delay_max)
       o:measure("inclusion_delay_by_leader", 1000 * slowest)
@@ -135,17 +146,21 @@ end
 return {
   summary = "How long requests wait for a block, and whether blocks keep the order in which requests arrived.",
   words = {
-    requests = { "of a proposal: the list of its requests' values (at most 32 bytes each), in their order; those it carries if not given",
-                 is_field = true },
-    fee      = { "of a request: what it pays. One that pays more may overtake", is_field = true },
-    margin   = { "seconds by which a request must be ahead of another to count as earlier", default = 0.001 },
+    requests = {
+      "of a proposal: the list of its requests' values (at most 32 bytes each), in their order; "
+        .. "those it carries if not given",
+      is_field = true,
+    },
+    fee = { "of a request: what it pays. One that pays more may overtake", is_field = true },
+    margin = { "seconds by which a request must be ahead of another to count as earlier", default = 0.001 },
   },
   oracles = {},
   measures = {
-    inclusion_delay           = "mean milliseconds from a request's arrival at f + 1 correct replicas to the proposal that decides it",
-    inclusion_delay_max       = "the longest such delay, in milliseconds",
+    inclusion_delay = "mean milliseconds from a request's arrival at f + 1 correct replicas to the proposal "
+      .. "that decides it",
+    inclusion_delay_max = "the longest such delay, in milliseconds",
     inclusion_delay_by_leader = "the highest mean of the requests that one leader included, in milliseconds",
-    unfair_pairs              = "pairs of requests that were decided b, a although all correct replicas got a first",
+    unfair_pairs = "pairs of requests that were decided b, a although all correct replicas got a first",
   },
   kinds = { "request", "propose" },
   judge = judge,

@@ -1,20 +1,24 @@
--- Casper FFG: votes link a source checkpoint to a target checkpoint. Buterin and Griffith, arXiv 1710.09437. For example:
+-- Casper FFG: votes link a source checkpoint to a target checkpoint. Buterin and Griffith, arXiv 1710.09437. For
+-- example:
 --
 --   judged = { ffg = { holder = function(key) return key // 8 end, keys = 32, epoch_length = 8, votes = function(m)
 --     if m.type == "attest" then return { key = m.fields.validator, source = m.fields.from, target = m.fields.to } end
 --   end } },
 --
--- `votes` receives the messages that `says` describes as proposals, votes or certificates. It returns a vote, a list of votes, or nil.
--- A vote's optional `data` is a digest of everything signed. A vote inside another replica's message is evidence only with `is_valid`, or
--- with the `statement` that verifies it. The oracles of votes are inconclusive if a correct replica sends an unreadable vote, or a vote
--- whose key has no `holder` or is not among `keys`. If a vote does not pass through turncoat, report its fields as the fact `vote`.
+-- `votes` receives the messages that `says` describes as proposals, votes or certificates. It returns a vote, a list of
+-- votes, or nil. A vote's optional `data` is a digest of everything signed. A vote inside another replica's message is
+-- evidence only with `is_valid`, or with the `statement` that verifies it. The oracles of votes are inconclusive if a
+-- correct replica sends an unreadable vote, or a vote whose key has no `holder` or is not among `keys`. If a vote does
+-- not pass through turncoat, report its fields as the fact `vote`.
 --
--- longest_chain.lua describes the other facts. A missing block leaves finality inconclusive. finality-quorum needs `sees_all_votes`.
+-- longest_chain.lua describes the other facts. A missing block leaves finality inconclusive. finality-quorum needs
+-- `sees_all_votes`.
 
 local shared = ...
 local read_number, read_digest, shorten = shared.read_number, shared.read_digest, shared.shorten
 
-local BLOCKS_MAX = 6000 -- of the tree; at a power of two, Lua would rehash the full table for each block that replaces another
+-- of the tree; at a power of two, Lua would rehash the full table for each block that replaces another
+local BLOCKS_MAX = 6000
 local PAIRS_MAX = 512 -- of blocks whose ancestry is not known yet
 local LINKS_MAX = 16384 -- that are not yet below the stored epochs
 local REPORTS_MAX = 4 -- for one key or replica, and one oracle
@@ -99,7 +103,9 @@ local function new_comparisons(o)
   -- For each oracle, a pair that could not be compared.
   function comparisons.finish()
     comparisons.retry()
-    for _, item in ipairs(waiting) do give_up(item) end
+    for _, item in ipairs(waiting) do
+      give_up(item)
+    end
     return unknown
   end
 
@@ -113,7 +119,8 @@ local function new_validators(o, words, state)
 
   function validators.holder(key)
     if words.holder then key = read_number((words.holder(key, state))) end
-    return math.type(key) == "integer" and key >= 0 and (key < o.n or words.holder and key >= CLIENT_FIRST) and key or nil
+    return math.type(key) == "integer" and key >= 0 and (key < o.n or words.holder and key >= CLIENT_FIRST) and key
+      or nil
   end
 
   local function get_keys() return type(words.keys) == "function" and (words.keys(state) or 0) or words.keys or o.n end
@@ -146,7 +153,11 @@ local function new_validators(o, words, state)
     local is_list = type(keys) == "table"
     for i = 1, is_list and #keys or keys do
       local key, stake = is_list and (read_number(keys[i]) or keys[i]) or i - 1, 1
-      if words.stake then stake = tonumber(words.stake(key, state)) elseif not words.holder then stake = o:power(key) end
+      if words.stake then
+        stake = tonumber(words.stake(key, state))
+      elseif not words.holder then
+        stake = o:power(key)
+      end
       if not stake then return nil end
       sum, total = sum + (is_counted(key) and stake or 0), total + stake
     end
@@ -166,9 +177,15 @@ local function describe_conflict(a, b)
     local is_visible = a.source ~= b.source or differ(a.target_block, b.target_block)
     if not is_visible and not differ(a.source_block, b.source_block) and not differ(a.data, b.data) then return nil end
     return ("signed two votes for target epoch %d: %s, %s%s"):format(
-      a.target, name_vote(a), name_vote(b), is_visible and "" or " with other contents")
+      a.target,
+      name_vote(a),
+      name_vote(b),
+      is_visible and "" or " with other contents"
+    )
   end
-  if b.target > a.target then a, b = b, a end
+  if b.target > a.target then
+    a, b = b, a
+  end
   if a.source < b.source then return ("signed %s, which surrounds its vote %s"):format(name_vote(a), name_vote(b)) end
 end
 
@@ -189,7 +206,8 @@ local function new_slashing(o, words, validators)
     history.reports = history.reports + 1
     o:report(is_correct and "slashing-conditions" or "slashable", {
       text = validators.name(a.key) .. " " .. conflict,
-      suspects = { holder }, is_beyond = false,
+      suspects = { holder },
+      is_beyond = false,
       evidence = table.move({ a.text, b.text }, 1, a.text and b.text and 2 or 0, 3, { a.evidence, b.evidence }),
     })
     return true
@@ -203,7 +221,8 @@ local function new_slashing(o, words, validators)
     end
   end
 
-  -- Of the votes that no longer fit, the one with the highest source stays: a later vote that surrounds any of them surrounds it.
+  -- Of the votes that no longer fit, the one with the highest source stays: a later vote that surrounds any of them
+  -- surrounds it.
   local function prune(history)
     if #history <= math.max(words.keep, 2) then return end
     local is_first_kept = history[1].source > history[2].source and is_valid(history[1]) or not is_valid(history[2])
@@ -215,8 +234,14 @@ local function new_slashing(o, words, validators)
     local history = histories[entry.key] or histories[read_number(entry.key)] or NONE
     for i = #history, 1, -1 do
       local e = history[i].entry
-      if e.target == entry.target and e.source == entry.source and e.target_block == entry.target_block
-        and e.source_block == entry.source_block and e.data == entry.data and history[i].is_valid ~= false then
+      if
+        e.target == entry.target
+        and e.source == entry.source
+        and e.target_block == entry.target_block
+        and e.source_block == entry.source_block
+        and e.data == entry.data
+        and history[i].is_valid ~= false
+      then
         return history[i]
       end
     end
@@ -252,7 +277,8 @@ local function new_links(o, words, validators)
 
   function links.add(v)
     if v.target < horizon or count > LINKS_MAX then return end
-    local rivals, id = by_target[v.target] or {}, v.source .. " " .. (v.source_block or "") .. " " .. (v.target_block or "")
+    local rivals, id =
+      by_target[v.target] or {}, v.source .. " " .. (v.source_block or "") .. " " .. (v.target_block or "")
     if not rivals[id] then
       local link = { source = v.source, source_block = v.source_block, target_block = v.target_block, keys = {} }
       by_target[v.target], rivals[id], rivals[#rivals + 1], count = rivals, link, link, count + 1
@@ -264,7 +290,9 @@ local function new_links(o, words, validators)
     if finalized - words.keep < horizon + words.keep then return end
     horizon = finalized - words.keep
     for target, rivals in pairs(by_target) do
-      if target < horizon then by_target[target], count = nil, count - #rivals end
+      if target < horizon then
+        by_target[target], count = nil, count - #rivals
+      end
     end
   end
 
@@ -287,7 +315,9 @@ local function new_links(o, words, validators)
 
   function links.check(node, fact, c)
     if c.epoch < horizon or reports >= REPORTS_MAX or validators.gap then return end
-    if count > LINKS_MAX then return o:open("finality-quorum", ("more than %d different links were voted for"):format(LINKS_MAX)) end
+    if count > LINKS_MAX then
+      return o:open("finality-quorum", ("more than %d different links were voted for"):format(LINKS_MAX))
+    end
     local most, total, needed
     if fact == "justified" then
       most, total = weigh(node, c.epoch, function(link) return not is_other_block(link.target_block, c.block) end)
@@ -296,13 +326,18 @@ local function new_links(o, words, validators)
       most = 0
       for distance = 1, words.distance do
         local stake
-        stake, total = weigh(node, c.epoch + distance, function(link)
-          return link.source == c.epoch and not is_other_block(link.source_block, c.block)
-        end)
+        stake, total = weigh(
+          node,
+          c.epoch + distance,
+          function(link) return link.source == c.epoch and not is_other_block(link.source_block, c.block) end
+        )
         most = stake and math.max(most, stake)
         if not most then break end
       end
-      needed = ("one link from it to epoch %d%s"):format(c.epoch + words.distance, words.distance > 1 and " or an earlier one" or "")
+      needed = ("one link from it to epoch %d%s"):format(
+        c.epoch + words.distance,
+        words.distance > 1 and " or an earlier one" or ""
+      )
     end
     if not most then return o:open("finality-quorum", "the stake of a key is not known") end
     o:count("finality-quorum")
@@ -310,11 +345,21 @@ local function new_links(o, words, validators)
     reports = reports + 1
     local finding = {
       text = ("replica %d %s %s: it needs two thirds of the stake on %s, and at most %.1f %% had voted so"):format(
-        node, fact, name_checkpoint(c), needed, 100 * most / total),
-      suspects = { node }, is_beyond = false,
+        node,
+        fact,
+        name_checkpoint(c),
+        needed,
+        100 * most / total
+      ),
+      suspects = { node },
+      is_beyond = false,
     }
     -- Before the first vote is read, the fault may be the description's.
-    if next(by_target) then o:report("finality-quorum", finding) else links.early = links.early or finding end
+    if next(by_target) then
+      o:report("finality-quorum", finding)
+    else
+      links.early = links.early or finding
+    end
   end
 
   return links
@@ -342,9 +387,14 @@ local function new_finality(o, words, validators, tree, comparisons)
     o:report("finality", {
       cause = "fork",
       text = ("replica %d finalized %s, and replica %d finalized %s: they are not on one chain"):format(
-        other, name_checkpoint(rival), node, name_checkpoint(c)),
+        other,
+        name_checkpoint(rival),
+        node,
+        name_checkpoint(c)
+      ),
       because = faulty and ("traitors hold %.1f %% of the stake"):format(100 * faulty / total),
-      suspects = node == other and { node } or { other, node }, is_beyond = faulty and 3 * faulty >= total,
+      suspects = node == other and { node } or { other, node },
+      is_beyond = faulty and 3 * faulty >= total,
     })
   end
 
@@ -361,9 +411,13 @@ local function new_finality(o, words, validators, tree, comparisons)
       rival = is_same_epoch and rival or theirs.highest
       if rival and (is_same_epoch or not compared[rival.block]) and o:is_correct(other) then
         compared[rival.block] = true
-        comparisons.add("finality", is_same_epoch and is_same or tree.share_chain, c.block, rival.block, function()
-          report_fork(node, c, other, rival)
-        end)
+        comparisons.add(
+          "finality",
+          is_same_epoch and is_same or tree.share_chain,
+          c.block,
+          rival.block,
+          function() report_fork(node, c, other, rival) end
+        )
       end
     end
     own.finalized[c.epoch % words.keep], own.latest = c, c
@@ -388,8 +442,13 @@ local function new_finality(o, words, validators, tree, comparisons)
       if own.reports > 1 or not o:is_correct(node) then return end
       o:report("finality", {
         cause = "head-off-chain",
-        text = ("replica %d finalized %s, and then took the head %s on another chain"):format(node, name_checkpoint(c), shorten(block)),
-        suspects = { node }, is_beyond = false,
+        text = ("replica %d finalized %s, and then took the head %s on another chain"):format(
+          node,
+          name_checkpoint(c),
+          shorten(block)
+        ),
+        suspects = { node },
+        is_beyond = false,
       })
     end)
   end
@@ -406,11 +465,16 @@ local function judge_accountability(o, validators, convicted, fork)
   local stake, total = validators.sum(function(key) return convicted[key] end)
   if stake and not validators.gap then o:measure("slashable_stake", stake / total) end
   if not fork then return o:skip("accountable-safety", "no conflicting checkpoints were finalized") end
-  if not stake or validators.gap then return o:open("accountable-safety", validators.gap or "the stake of a key is not known") end
+  if not stake or validators.gap then
+    return o:open("accountable-safety", validators.gap or "the stake of a key is not known")
+  end
   o:count("accountable-safety")
   local share = ("%.1f %% of the stake"):format(100 * stake / total)
   if 3 * stake < total then
-    return o:open("accountable-safety", ("%s are final, but the votes that were seen convict only %s"):format(fork, share))
+    return o:open(
+      "accountable-safety",
+      ("%s are final, but the votes that were seen convict only %s"):format(fork, share)
+    )
   end
   local suspects, is_listed, evidence, keys = {}, {}, {}, 0
   for key, pair in pairs(convicted) do
@@ -424,7 +488,9 @@ local function judge_accountability(o, validators, convicted, fork)
   if #suspects == 0 then return end -- slashing-conditions has reported the correct ones
   o:report("accountable-safety", {
     text = ("%d key%s with %s broke a slashing condition"):format(keys, keys == 1 and "" or "s", share),
-    because = fork .. " are both final", suspects = suspects, evidence = evidence,
+    because = fork .. " are both final",
+    suspects = suspects,
+    evidence = evidence,
   })
 end
 
@@ -432,9 +498,20 @@ end
 local function read_vote(entry)
   local key, source, target = read_number(entry.key) or entry.key, read_number(entry.source), read_number(entry.target)
   local from, to = read_digest(entry.source_block), read_digest(entry.target_block)
-  if not (key and source and target) or entry.source_block and not from or entry.target_block and not to then return nil end
-  return { key = key, source = source, target = target, text = entry.text, is_valid = entry.is_valid, entry = entry,
-           source_block = from, target_block = to, data = read_digest(entry.data) or entry.data }
+  if not (key and source and target) or entry.source_block and not from or entry.target_block and not to then
+    return nil
+  end
+  return {
+    key = key,
+    source = source,
+    target = target,
+    text = entry.text,
+    is_valid = entry.is_valid,
+    entry = entry,
+    source_block = from,
+    target_block = to,
+    data = read_digest(entry.data) or entry.data,
+  }
 end
 
 local function judge(o, words)
@@ -445,7 +522,8 @@ local function judge(o, words)
   local unrelated, has_finalized, has_read, has_blocks = 0, false, false, false
   local origins, origin_count, unproved = {}, 0, {} -- by key
 
-  -- The words must cover the keys of correct nodes. A key that an attack has brought up says nothing, even if it is passed on.
+  -- The words must cover the keys of correct nodes. A key that an attack has brought up says nothing, even if it is
+  -- passed on.
   local function check_key(key, sender)
     if origins[key] == "correct" or origins[key] == "attack" or origin_count >= KEYS_MAX then return end
     origin_count = origin_count + (origins[key] and 0 or 1)
@@ -461,13 +539,19 @@ local function judge(o, words)
       if unrelated > REPORTS_MAX then return end
       o:report("vote-ancestry", {
         text = ("%s voted %s, whose target does not descend from its source %s"):format(
-          validators.name(v.key), name_vote(v), shorten(v.source_block)),
-        suspects = { validators.holder(v.key) }, evidence = { v.evidence }, is_beyond = false,
+          validators.name(v.key),
+          name_vote(v),
+          shorten(v.source_block)
+        ),
+        suspects = { validators.holder(v.key) },
+        evidence = { v.evidence },
+        is_beyond = false,
       })
     end)
   end
 
-  -- Whether the key has signed the vote. A program's own votes are taken as valid; one that only stands in another's message is no proof.
+  -- Whether the key has signed the vote. A program's own votes are taken as valid; one that only stands in another's
+  -- message is no proof.
   local function is_proved(v, m, statement, is_sent)
     if v.is_valid ~= nil then return v.is_valid end
     local holder = validators.holder(v.key)
@@ -481,14 +565,19 @@ local function judge(o, words)
     if known then return not is_sent and not known.is_public and slashing.publish(known) end
     local v = read_vote(entry)
     if not v and (is_sent or not m) then
-      validators.gap = validators.gap or "votes have no key, source or target, or a block that is not in hexadecimal digits"
+      validators.gap = validators.gap
+        or "votes have no key, source or target, or a block that is not in hexadecimal digits"
     end
     if not v then return end
     has_read, has_blocks = true, has_blocks or v.source_block and v.target_block
     check_key(v.key, is_sent and m.from or not m and (entry.node or CLIENT_FIRST))
     if links then links.add(v) end
     if slashing.is_settled(v.key) then return end
-    if m then v.is_valid = is_proved(v, m, entry.statement or m, is_sent) elseif v.is_valid == nil then v.is_valid = true end
+    if m then
+      v.is_valid = is_proved(v, m, entry.statement or m, is_sent)
+    elseif v.is_valid == nil then
+      v.is_valid = true
+    end
     if v.is_valid == nil and is_sent and origins[v.key] == "correct" then unproved[v.key] = m.from end
     if not v.is_valid then return end
     local text = ("vote %s of %s"):format(name_vote(v), validators.name(v.key))
@@ -499,13 +588,19 @@ local function judge(o, words)
 
   local function see_message(m, is_sent)
     local entries = words.votes and words.votes(m, state) or NONE
-    if type(entries) ~= "table" then error("`votes` must return a vote, a list of votes or nil, not a " .. type(entries), 0) end
-    for _, entry in ipairs(entries[1] == nil and next(entries) and { entries } or entries) do see_vote(entry, m, is_sent) end
+    if type(entries) ~= "table" then
+      error("`votes` must return a vote, a list of votes or nil, not a " .. type(entries), 0)
+    end
+    for _, entry in ipairs(entries[1] == nil and next(entries) and { entries } or entries) do
+      see_vote(entry, m, is_sent)
+    end
   end
 
   local function see_checkpoint(f)
     local c = { epoch = read_number(f.epoch), block = read_digest(f.block) }
-    if not c.epoch or not c.block then error(("the fact %s needs a whole number `epoch` and a hexadecimal `block`"):format(f.fact), 0) end
+    if not c.epoch or not c.block then
+      error(("the fact %s needs a whole number `epoch` and a hexadecimal `block`"):format(f.fact), 0)
+    end
     if c.epoch == 0 then return end
     if links then links.check(f.node, f.fact, c) end
     if f.fact ~= "finalized" then return end
@@ -521,12 +616,19 @@ local function judge(o, words)
     if links and links.early and has_read and not gap then o:report("finality-quorum", links.early) end
     for key, node in pairs(unproved) do
       if not gap and not slashing.has_judged(key) and validators.is_correct(key) then
-        gap = ("replica %d sent votes of %s, and none is proved: check `holder`, or give `is_valid`"):format(node, validators.name(key))
+        gap = ("replica %d sent votes of %s, and none is proved: check `holder`, or give `is_valid`"):format(
+          node,
+          validators.name(key)
+        )
       end
     end
-    for _, oracle in ipairs(gap and { "slashing-conditions", has_blocks and "vote-ancestry" or nil } or NONE) do o:open(oracle, gap) end
+    for _, oracle in ipairs(gap and { "slashing-conditions", has_blocks and "vote-ancestry" or nil } or NONE) do
+      o:open(oracle, gap)
+    end
     if not has_read then o:skip("slashing-conditions", NO_VOTE) end
-    if not has_blocks then o:skip("vote-ancestry", has_read and "no vote has `source_block` and `target_block`" or NO_VOTE) end
+    if not has_blocks then
+      o:skip("vote-ancestry", has_read and "no vote has `source_block` and `target_block`" or NO_VOTE)
+    end
   end
 
   local handlers = { started = finality.restart }
@@ -549,12 +651,19 @@ local function judge(o, words)
 
   function handlers.finish()
     for oracle, item in pairs(comparisons.finish()) do
-      local why = ("the ancestry of %s and %s is not known: report each block as a fact, with its parent and height"):format(
-        shorten(item.a), shorten(item.b))
-      if oracle == "finality" then o:open(oracle, why) elseif not comparisons.has_compared[oracle] then o:skip(oracle, why) end
+      local why = (
+        "the ancestry of %s and %s is not known: report each block as a fact, " .. "with its parent and height"
+      ):format(shorten(item.a), shorten(item.b))
+      if oracle == "finality" then
+        o:open(oracle, why)
+      elseif not comparisons.has_compared[oracle] then
+        o:skip(oracle, why)
+      end
     end
     if not has_finalized then o:skip("finality", "no correct replica reported a finalized checkpoint") end
-    if not links then o:skip("finality-quorum", "votes may bypass turncoat: say sees_all_votes = true if they do not") end
+    if not links then
+      o:skip("finality-quorum", "votes may bypass turncoat: say sees_all_votes = true if they do not")
+    end
     finish_votes()
     finality.finish()
     judge_accountability(o, validators, slashing.convicted, finality.fork)
@@ -564,30 +673,67 @@ local function judge(o, words)
 end
 
 return {
-  summary = "Casper FFG: slashable votes, finalized checkpoints on one chain, and the stake that conflicting finality convicts.",
+  summary = "Casper FFG: slashable votes, finalized checkpoints on one chain, "
+    .. "and the stake that conflicting finality convicts.",
   words = {
-    votes = { "function(m, state): the votes in a message, each with key, source, target, and perhaps source_block, target_block, data",
-              type = "function" },
-    fields = { "for attacks: a vote's fields source, target, source_block and target_block, by name; {} if called so", type = "table" },
-    holder = { "function(key, state): the replica that holds a key; the key is the replica's number if not given", type = "function" },
-    keys = { "the number of keys, from 0, their list, or function(state) that returns either; one for each replica if not given",
-             type = "number, table or function" },
-    stake = { "function(key, state): the stake of a key; the replica's power if not given, or 1 with `holder`", type = "function" },
-    learn = { "function(fact, state): gets every fact first, and may fill the table `state`", type = "function", reads_any_fact = true },
-    epoch_length = { "heights in an epoch, or a function that returns them; for finality_lag", type = "number or function" },
+    votes = {
+      "function(m, state): the votes in a message, each with key, source, target, and perhaps source_block, "
+        .. "target_block, data",
+      type = "function",
+    },
+    fields = {
+      "for attacks: a vote's fields source, target, source_block and target_block, by name; {} if called so",
+      type = "table",
+    },
+    holder = {
+      "function(key, state): the replica that holds a key; the key is the replica's number if not given",
+      type = "function",
+    },
+    keys = {
+      "the number of keys, from 0, their list, or function(state) that returns either; "
+        .. "one for each replica if not given",
+      type = "number, table or function",
+    },
+    stake = {
+      "function(key, state): the stake of a key; the replica's power if not given, or 1 with `holder`",
+      type = "function",
+    },
+    learn = {
+      "function(fact, state): gets every fact first, and may fill the table `state`",
+      type = "function",
+      reads_any_fact = true,
+    },
+    epoch_length = {
+      "heights in an epoch, or a function that returns them; for finality_lag",
+      type = "number or function",
+    },
     sees_all_votes = { "every vote passes turncoat before a replica counts it", default = false },
     distance = { "the most epochs that a link may span to finalize its source: 2 in Ethereum", default = 1 },
     keep = { "votes that are stored of each key, and epochs of links and checkpoints", default = 64 },
   },
   oracles = {
-    ["slashing-conditions"] = { "safety", "no key of a correct replica signs two votes for one target, or one that surrounds another",
-                                unit = "votes" },
+    ["slashing-conditions"] = {
+      "safety",
+      "no key of a correct replica signs two votes for one target, or one that surrounds another",
+      unit = "votes",
+    },
     ["vote-ancestry"] = { "safety", "the target of a correct replica's vote descends from its source", unit = "votes" },
-    ["finality"] = { "safety", "finalized checkpoints are on one chain, and a replica's head stays on it", unit = "pairs of blocks" },
-    ["finality-quorum"] = { "safety", "a checkpoint is justified and finalized only by links with two thirds of the stake",
-                            unit = "checkpoints" },
+    ["finality"] = {
+      "safety",
+      "finalized checkpoints are on one chain, and a replica's head stays on it",
+      unit = "pairs of blocks",
+    },
+    ["finality-quorum"] = {
+      "safety",
+      "a checkpoint is justified and finalized only by links with two thirds of the stake",
+      unit = "checkpoints",
+    },
     ["slashable"] = { "detector", "finds double and surround votes of traitors, with both messages", unit = "votes" },
-    ["accountable-safety"] = { "detector", "when conflicting checkpoints are final, votes convict a third of the stake", unit = "forks" },
+    ["accountable-safety"] = {
+      "detector",
+      "when conflicting checkpoints are final, votes convict a third of the stake",
+      unit = "forks",
+    },
   },
   measures = {
     finality_lag = "the most epochs between a correct replica's head and its finalized checkpoint",

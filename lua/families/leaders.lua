@@ -1,5 +1,6 @@
 -- Elected leaders. Replicas report each election: { fact = "leader", view = …, leader = …, epoch = …, basis = … }.
--- `basis` names what the election rests on beyond epoch and view, such as the digest of a committed block; a constant if on nothing.
+-- `basis` names what the election rests on beyond epoch and view, such as the digest of a committed block; a constant
+-- if on nothing.
 --
 --   judged = { leaders = { by_stake = true, dead_rounds = 7 } },
 --   facts = log("epoch (%d+) round (%d+) leader (%d+)", function(epoch, round, leader)
@@ -7,7 +8,8 @@
 --   end),
 --
 -- - leader-agreement needs `basis`. Without it, different leaders make the oracle inconclusive.
--- - leader-shares needs `by_stake`, and `powers` even if they are equal. Four equal stakes need about 600 rounds. Chance alone accuses a
+-- - leader-shares needs `by_stake`, and `powers` even if they are equal. Four equal stakes need about 600 rounds.
+-- Chance alone accuses a
 --   replica in fewer than 1 of 10^8 runs.
 -- - dead-leaders needs `dead_rounds`. Lost messages restart its count.
 
@@ -36,12 +38,14 @@ local function tolerance(variance) return RARITY / 3 + math.sqrt(RARITY * RARITY
 
 local function judge(o, words)
   local rounds, set_round = shared.bounded(ROUNDS_KEPT) -- the elections of each round, by its key
-  local next_sequence, shares = {}, {}  -- by replica
+  local next_sequence, shares = {}, {} -- by replica
   local made, weighed, unweighed, dead_rounds = 0, 0, 0, 0
-  local streak, streak_epoch = 0, 0     -- rounds of dead leaders since the election was last disturbed
-  local has_stakes = o.has_powers       -- else each member has the power 1, whatever its stake
-  local is_reported = {}                -- or left open, since the facts are in doubt
-  for id = 0, o.n - 1 do shares[id] = { led = 0, due = 0, variance = 0 } end
+  local streak, streak_epoch = 0, 0 -- rounds of dead leaders since the election was last disturbed
+  local has_stakes = o.has_powers -- else each member has the power 1, whatever its stake
+  local is_reported = {} -- or left open, since the facts are in doubt
+  for id = 0, o.n - 1 do
+    shares[id] = { led = 0, due = 0, variance = 0 }
+  end
 
   local function key_of(epoch, view) return epoch .. " " .. view end
 
@@ -78,7 +82,12 @@ local function judge(o, words)
     local basis = f.basis
     if basis == "" then
       if not f.epoch and (round.said[f.node] or f.leader) ~= f.leader then
-        return doubt(("replica %d elected two leaders for view %d: the fact `leader` may lack `epoch` or `basis`"):format(f.node, f.view))
+        return doubt(
+          ("replica %d elected two leaders for view %d: the fact `leader` may lack `epoch` or `basis`"):format(
+            f.node,
+            f.view
+          )
+        )
       end
       round.said[f.node] = f.leader
     end
@@ -88,13 +97,25 @@ local function judge(o, words)
     if witness ~= f.node then o:count("leader-agreement") end
     if leader == f.leader then return end
     if basis == "" then
-      return o:lack("leader-agreement", ("replicas %d and %d elected different leaders for view %d, but the fact `leader` has no `basis`")
-        :format(witness, f.node, f.view))
+      return o:lack(
+        "leader-agreement",
+        ("replicas %d and %d elected different leaders for view %d, but the fact `leader` has no `basis`"):format(
+          witness,
+          f.node,
+          f.view
+        )
+      )
     end
     report("leader-agreement", {
-      text = ("on the same basis replica %d elected replica %d for view %d, and replica %d elected replica %d")
-        :format(witness, leader, f.view, f.node, f.leader),
-      view = f.view, suspects = { witness, f.node },
+      text = ("on the same basis replica %d elected replica %d for view %d, and replica %d elected replica %d"):format(
+        witness,
+        leader,
+        f.view,
+        f.node,
+        f.leader
+      ),
+      view = f.view,
+      suspects = { witness, f.node },
     })
   end
 
@@ -114,9 +135,11 @@ local function judge(o, words)
     local bound = find_bound()
     if bound and streak > bound then
       report("dead-leaders", {
-        text = ("%d rounds had a leader that is down or cut off, the last one replica %d in view %d; at most %d may")
-          :format(streak, leader, view, bound),
-        because = "meanwhile no further replica failed, and no round failed between two working leaders", view = view,
+        text = (
+          "%d rounds had a leader that is down or cut off, " .. "the last one replica %d in view %d; at most %d may"
+        ):format(streak, leader, view, bound),
+        because = "meanwhile no further replica failed, and no round failed between two working leaders",
+        view = view,
       })
     end
   end
@@ -131,14 +154,20 @@ local function judge(o, words)
     if weighed > 0 then o:measure("leader_share_error", error_max / weighed) end
     if not ask(words.by_stake) then return o:skip("leader-shares", "leaders are not said to be elected by stake") end
     if weighed == 0 and unweighed > 0 then return o:skip("leader-shares", "the stakes are not known") end
-    if not (worst or can_tell) then return o:skip("leader-shares", ("%d rounds are too few to tell a bias from chance"):format(weighed)) end
+    if not (worst or can_tell) then
+      return o:skip("leader-shares", ("%d rounds are too few to tell a bias from chance"):format(weighed))
+    end
     o:count("leader-shares", weighed)
     if not worst then return end
-    if not has_stakes then return o:lack("leader-shares", "the leaders' shares are unequal, but no stakes are given: state `powers`") end
+    if not has_stakes then
+      return o:lack("leader-shares", "the leaders' shares are unequal, but no stakes are given: state `powers`")
+    end
     local share = shares[worst]
     report("leader-shares", {
-      text = ("replica %d was elected in %d of %d rounds; by its stake %.0f are due, and chance explains %.0f more or fewer")
-        :format(worst, share.led, weighed, share.due, tolerance(share.variance)),
+      text = (
+        "replica %d was elected in %d of %d rounds; by its stake %.0f are due, "
+        .. "and chance explains %.0f more or fewer"
+      ):format(worst, share.led, weighed, share.due, tolerance(share.variance)),
     })
   end
 
@@ -151,7 +180,9 @@ local function judge(o, words)
       local epoch = read_number(f.epoch)
       f.view, f.leader, f.basis = read_number(f.view), read_number(f.leader), read_basis(f.basis)
       if not f.view or not shares[f.leader] or f.epoch and not epoch then
-        return doubt(("a fact `leader` needs whole numbers: `view`, `leader` from 0 to %d, and perhaps `epoch`"):format(o.n - 1))
+        return doubt(
+          ("a fact `leader` needs whole numbers: `view`, `leader` from 0 to %d, and perhaps `epoch`"):format(o.n - 1)
+        )
       end
       if not f.basis then return doubt("`basis` of a fact `leader` must be a text or a number") end
       f.epoch = epoch
@@ -163,12 +194,15 @@ local function judge(o, words)
         if find_bound() then o:count("dead-leaders") end
       end
       -- A replica that follows the rounds over faulty links is not dead, and may keep its reputation.
-      if (f.epoch or 0) > streak_epoch or not o:is_reachable(f.node) then streak, streak_epoch = 0, math.max(streak_epoch, f.epoch or 0) end
+      if (f.epoch or 0) > streak_epoch or not o:is_reachable(f.node) then
+        streak, streak_epoch = 0, math.max(streak_epoch, f.epoch or 0)
+      end
       compare(f, rounds[key])
       count_dead(rounds[key], f.view, f.leader)
     end,
 
-    -- A round that fails without a dead leader on either side shows lost or late messages, after which the election may begin anew.
+    -- A round that fails without a dead leader on either side shows lost or late messages, after which the election may
+    -- begin anew.
     sent = function(m)
       if m.kind ~= "view_change" or not m:has("view") then return end
       local failed, asked = rounds[key_of(m.epoch, m.view - 1)], rounds[key_of(m.epoch, m.view)]
@@ -178,7 +212,9 @@ local function judge(o, words)
 
     finish = function()
       if made == 0 then
-        for _, oracle in ipairs(ORACLES) do o:skip(oracle, "no replica reported the fact `leader`") end
+        for _, oracle in ipairs(ORACLES) do
+          o:skip(oracle, "no replica reported the fact `leader`")
+        end
         return
       end
       if not ask(words.dead_rounds, o.n, o.f) then o:skip("dead-leaders", "no bound is stated: give `dead_rounds`") end
@@ -192,19 +228,35 @@ end
 return {
   summary = "Leaders that replicas elect, by stake or by reputation.",
   words = {
-    by_stake    = { "true: a replica's chance to lead a round is its share of the power. Or a function that says so",
-                    type = "boolean or function" },
-    dead_rounds = { "most rounds of dead leaders after a crash, in one epoch; or a function of n and f, which may return nil",
-                    type = "number or function" },
+    by_stake = {
+      "true: a replica's chance to lead a round is its share of the power. Or a function that says so",
+      type = "boolean or function",
+    },
+    dead_rounds = {
+      "most rounds of dead leaders after a crash, in one epoch; or a function of n and f, which may return nil",
+      type = "number or function",
+    },
   },
   oracles = {
-    ["leader-agreement"] = { "liveness", "correct replicas elect the same leader on the same basis", unit = "elections" },
-    ["leader-shares"]    = { "liveness", "each replica is elected as often as its stake says, within chance", unit = "rounds" },
-    ["dead-leaders"]     = { "liveness", "with crashes alone, a bounded number of rounds has a dead leader", unit = "rounds" },
+    ["leader-agreement"] = {
+      "liveness",
+      "correct replicas elect the same leader on the same basis",
+      unit = "elections",
+    },
+    ["leader-shares"] = {
+      "liveness",
+      "each replica is elected as often as its stake says, within chance",
+      unit = "rounds",
+    },
+    ["dead-leaders"] = {
+      "liveness",
+      "with crashes alone, a bounded number of rounds has a dead leader",
+      unit = "rounds",
+    },
   },
   measures = {
     dead_leader_rounds = "rounds whose leader was down or cut off",
-    dead_leader_share  = "their share of all rounds, 0 to 1",
+    dead_leader_share = "their share of all rounds, 0 to 1",
     leader_share_error = "the largest difference between a replica's shares of the rounds and of the stake, 0 to 1",
   },
   kinds = { "view_change" },

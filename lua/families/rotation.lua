@@ -1,17 +1,20 @@
--- Committees that are drawn anew for each epoch (`members` and `epochs` of the protocol file). A committee of which a third or more are
--- traitors is captured. The family measures how often that happens, and computes how often it should.
+-- Committees that are drawn anew for each epoch (`members` and `epochs` of the protocol file). A committee of which a
+-- third or more are traitors is captured. The family measures how often that happens, and computes how often it should.
 --
--- The family reads no facts. capture_probability is the tail of the hypergeometric distribution for the run's groups and traitors. For
--- example, it is 0.286 for 4 seats and 2 traitors among 7 replicas. The settings ask for other numbers, as in
--- tests/families/capture.lua. With 500 traitors among 2,000 replicas, it is 0.10 for 40 seats and 0.024 for 100 seats.
+-- The family reads no facts. capture_probability is the tail of the hypergeometric distribution for the run's groups
+-- and traitors. For example, it is 0.286 for 4 seats and 2 traitors among 7 replicas. The settings ask for other
+-- numbers, as in tests/families/capture.lua. With 500 traitors among 2,000 replicas, it is 0.10 for 40 seats and 0.024
+-- for 100 seats.
 
----The hypergeometric tail: the probability that a committee drawn without replacement has more traitors than it tolerates.
+---The hypergeometric tail: the probability that a committee drawn without replacement has more traitors than it
+---tolerates.
 ---@param population integer
 ---@param traitors integer in the population
 ---@param size integer of the committee
 ---@return number
 local function compute_capture(population, traitors, size)
-  local term, tail, all = 1.0, 0.0, 0.0 -- in proportion to the probabilities: of so many drawn traitors, of too many, of any number
+  -- in proportion to the probabilities: of so many drawn traitors, of too many, of any number
+  local term, tail, all = 1.0, 0.0, 0.0
   for drawn = math.max(0, size - population + traitors), math.min(size, traitors) do
     tail, all = tail + (3 * drawn >= size and term or 0), all + term
     term = term * (traitors - drawn) * (size - drawn) / ((drawn + 1) * (population - traitors - size + drawn + 1))
@@ -24,7 +27,9 @@ local function judge(o, words)
   local group_of, decided, sizes = {}, {}, {} -- by group: its highest sequence number; the size of its committee there
   local seen, captured = 0, 0
   for group, members in ipairs(o.groups) do
-    for _, id in ipairs(members) do group_of[id] = group end
+    for _, id in ipairs(members) do
+      group_of[id] = group
+    end
   end
 
   local on = {}
@@ -45,7 +50,9 @@ local function judge(o, words)
     local worst
     for group, size in pairs(sizes) do
       local traitors = 0
-      for _, id in ipairs(o.groups[group]) do traitors = traitors + (o:is_correct(id) and 0 or 1) end
+      for _, id in ipairs(o.groups[group]) do
+        traitors = traitors + (o:is_correct(id) and 0 or 1)
+      end
       local population = words.population or #o.groups[group]
       traitors, size = words.traitors or traitors, words.size or size
       if traitors > population or size > population then
@@ -61,17 +68,20 @@ local function judge(o, words)
 end
 
 return {
-  summary  = "Committees that rotate by epoch: how often one has more traitors than it tolerates.",
-  words    = {
-    population = { "for capture_probability: the replicas from which a committee is drawn; those of the group if not given",
-                   type = "number" },
-    traitors   = { "the traitors among them; those of the run if not given", type = "number" },
-    size       = { "the members of a committee; those of the latest one if not given", type = "number" },
+  summary = "Committees that rotate by epoch: how often one has more traitors than it tolerates.",
+  words = {
+    population = {
+      "for capture_probability: the replicas from which a committee is drawn; those of the group if not given",
+      type = "number",
+    },
+    traitors = { "the traitors among them; those of the run if not given", type = "number" },
+    size = { "the members of a committee; those of the latest one if not given", type = "number" },
   },
-  oracles  = {},
+  oracles = {},
   measures = {
-    capture_probability = "the probability that a committee drawn by lot, with equal votes, is captured; in the worst group",
-    captured_share      = "the share of decisions that captured committees made, 0 to 1",
+    capture_probability = "the probability that a committee drawn by lot, with equal votes, is captured; "
+      .. "in the worst group",
+    captured_share = "the share of decisions that captured committees made, 0 to 1",
   },
-  judge    = judge,
+  judge = judge,
 }

@@ -1,14 +1,17 @@
 -- Fast paths and speculative execution. Reads three facts:
 --
 --   tentative { sequence, value, view, state }   a replica has executed a value that is not decided yet
---   undone    { sequence, state }                it has taken back this execution and all later ones; `state` is that afterwards
---   completed { sequence, value, view, fast }    a client has accepted a result; `view` is that of the replies which convinced it
+--   undone    { sequence, state }                it has taken back this execution and all later ones; `state` is that
+--             afterwards
+--   completed { sequence, value, view, fast }    a client has accepted a result; `view` is that of the replies which
+--                                                convinced it
 --
--- `view`, `state` and `fast` may be missing. A replica that restarts or fetches a state need not report what it undoes by that.
+-- `view`, `state` and `fast` may be missing. A replica that restarts or fetches a state need not report what it undoes
+-- by that.
 --
--- `value` is the same digest as in `decided`, or its beginning. `value` and `state` are hexadecimal digits. A field in another form
--- makes the oracles inconclusive. A check that needs a missing field is not judged, and neither is a rollback to the initial state. For
--- example:
+-- `value` is the same digest as in `decided`, or its beginning. `value` and `state` are hexadecimal digits. A field in
+-- another form makes the oracles inconclusive. A check that needs a missing field is not judged, and neither is a
+-- rollback to the initial state. For example:
 --
 --   judged = { speculation = {} },
 --   facts = log("(%a+) view=(%d+) seq=(%d+) digest=(%x+) ?(%a*)", function(name, view, sequence, value, path)
@@ -20,10 +23,14 @@ local read_number, shorten, bounded = shared.read_number, shared.shorten, shared
 
 local VALUES_MAX = 16 -- different tentative values that are stored for one sequence number
 local READERS = { -- the oracles that need each fact
-  tentative = { "completed-stays", "rollback" }, undone = { "rollback" }, completed = { "completed-stays", "completed-agreement" },
+  tentative = { "completed-stays", "rollback" },
+  undone = { "rollback" },
+  completed = { "completed-stays", "completed-agreement" },
 }
 
-local function name_of(node) return not node and "a client" or node < 128 and "replica " .. node or "client c" .. node - 128 end
+local function name_of(node)
+  return not node and "a client" or node < 128 and "replica " .. node or "client c" .. node - 128
+end
 
 local function in_view(item) return item.view and " in view " .. item.view or "" end
 
@@ -53,15 +60,23 @@ local function is_given(field) return field ~= nil and field ~= "" end
 
 --- The fields of a fact or a decision in one form.
 local function read(item)
-  return { node = item.node, sequence = read_number(item.sequence), view = read_number(item.view), value = read_digest(item.value),
-           state = read_digest(item.state), fast = item.fast }
+  return {
+    node = item.node,
+    sequence = read_number(item.sequence),
+    view = read_number(item.view),
+    value = read_digest(item.value),
+    state = read_digest(item.state),
+    fast = item.fast,
+  }
 end
 
---- Holds what clients completed against each other, and against what replicas execute and decide. Facts may come in any order.
+--- Holds what clients completed against each other, and against what replicas execute and decide. Facts may come in any
+--- order.
 local function judge_completions(o, keep)
   local slots, set_slot = bounded(keep)
   local judge = {}
-  local is_comparable, doubted = {}, {} -- by verb: a completed value was equal to such a one; the finding that waits for this
+  -- by verb: a completed value was equal to such a one; the finding that waits for this
+  local is_comparable, doubted = {}, {}
 
   local function slot_at(sequence) return slots[sequence] or set_slot(sequence, { executions = {}, decisions = {} }) end
 
@@ -77,18 +92,31 @@ local function judge_completions(o, keep)
     if slot.is_reported then return end
     slot.is_reported = true
     local finding = {
-      text = ("sequence %d: %s, but replica %d %s %s%s"):format(done.sequence, describe(done), other.node, verb, shorten(other.value),
-                                                                in_view(other)),
+      text = ("sequence %d: %s, but replica %d %s %s%s"):format(
+        done.sequence,
+        describe(done),
+        other.node,
+        verb,
+        shorten(other.value),
+        in_view(other)
+      ),
       because = "a result that a client has accepted keeps its place in every later view",
-      suspects = { other.node }, view = other.view, sequence = done.sequence,
+      suspects = { other.node },
+      view = other.view,
+      sequence = done.sequence,
     }
-    if is_comparable[verb] or is_decimal(done.value) == is_decimal(other.value) then return o:report("completed-stays", finding) end
+    if is_comparable[verb] or is_decimal(done.value) == is_decimal(other.value) then
+      return o:report("completed-stays", finding)
+    end
     doubted[verb] = doubted[verb] or finding
   end
 
   function judge.finish()
     for verb in pairs(doubted) do
-      o:open("completed-stays", ("no completed value is one that a replica %s: one of the two seems to be in decimal digits"):format(verb))
+      o:open(
+        "completed-stays",
+        ("no completed value is one that a replica %s: one of the two seems to be in decimal digits"):format(verb)
+      )
     end
   end
 
@@ -102,7 +130,9 @@ local function judge_completions(o, keep)
   local function compare_executors(slot, executors)
     local latest
     for node, view in pairs(executors.views) do
-      if o:is_correct(node) and (not latest or view > latest.view) then latest = { node = node, view = view, value = executors.value } end
+      if o:is_correct(node) and (not latest or view > latest.view) then
+        latest = { node = node, view = view, value = executors.value }
+      end
     end
     if latest then compare_execution(slot, latest) end
   end
@@ -136,11 +166,15 @@ local function judge_completions(o, keep)
     if first and not is_same(first.value, done.value) then
       o:report("completed-agreement", {
         text = ("sequence %d: %s, and %s"):format(done.sequence, describe(first), describe(done)),
-        because = "clients have accepted the results of two different histories", view = done.view, sequence = done.sequence,
+        because = "clients have accepted the results of two different histories",
+        view = done.view,
+        sequence = done.sequence,
       })
     elseif not first or done.view and (not first.view or done.view < first.view) then
       slot.completed = done
-      for _, executors in ipairs(slot.executions) do compare_executors(slot, executors) end
+      for _, executors in ipairs(slot.executions) do
+        compare_executors(slot, executors)
+      end
       local witness, value = shared.find_witness(o, slot.decisions)
       if witness then compare(slot, { node = witness, value = value }, "decided") end
     end
@@ -177,7 +211,9 @@ local function judge_replica(o, node, keep)
       local format = "replica %d is in state %s after undoing sequence %d, but was in state %s after sequence %d"
       o:report("rollback", {
         text = format:format(node, shorten(fact.state), fact.sequence, shorten(before.state), last),
-        because = "what was undone must leave no trace in the state", suspects = { node }, sequence = fact.sequence,
+        because = "what was undone must leave no trace in the state",
+        suspects = { node },
+        sequence = fact.sequence,
       })
     end
     return depth
@@ -218,7 +254,10 @@ local function judge(o, words)
     local began = completions.completed(done)
     if done.fast == nil then return end
     if type(done.fast) ~= "boolean" then
-      return o:lack("completed-stays", "the `fast` of a fact `completed` must be true or false, not a " .. type(done.fast))
+      return o:lack(
+        "completed-stays",
+        "the `fast` of a fact `completed` must be true or false, not a " .. type(done.fast)
+      )
     end
     add_share("fast_share", done.fast)
     if phase == "during" and (began or phase) == phase then add_share("fast_share_attacked", done.fast) end
@@ -242,7 +281,9 @@ local function judge(o, words)
       local fact = read(f)
       local missing = find_missing(f, fact)
       if missing then
-        for _, oracle in ipairs(READERS[f.fact]) do o:lack(oracle, ("a fact `%s` lacks %s"):format(f.fact, missing)) end
+        for _, oracle in ipairs(READERS[f.fact]) do
+          o:lack(oracle, ("a fact `%s` lacks %s"):format(f.fact, missing))
+        end
         if f.fact ~= "completed" and f.node then replicas[f.node] = nil end -- its executions are no longer known
         return
       end
@@ -282,17 +323,27 @@ local function judge(o, words)
 end
 
 return {
-  summary = "Fast paths and speculative execution: what a client has completed stays, and a rollback restores the state.",
+  summary = "Fast paths and speculative execution: what a client has completed stays, "
+    .. "and a rollback restores the state.",
   words = {
     keep = { "for how many sequence numbers executions and completions are stored", default = 4096 },
   },
   oracles = {
     ["completed-stays"] = {
-      "safety", "where a client has completed a value, no correct replica decides another one, or executes one in a later view",
+      "safety",
+      "where a client has completed a value, no correct replica decides another one, or executes one in a later view",
       unit = "executions",
     },
-    ["completed-agreement"] = { "safety", "clients complete the same value at each sequence number", unit = "completions" },
-    rollback = { "safety", "after a rollback a replica is in the state that it had after the shorter log", unit = "rollbacks" },
+    ["completed-agreement"] = {
+      "safety",
+      "clients complete the same value at each sequence number",
+      unit = "completions",
+    },
+    rollback = {
+      "safety",
+      "after a rollback a replica is in the state that it had after the shorter log",
+      unit = "rollbacks",
+    },
   },
   replaces = { answers = "replicas answer before they decide; see completed-stays" },
   measures = {

@@ -1,6 +1,6 @@
--- View timers that a policy sets. Replicas report { fact = "timer", sequence = …, view = …, seconds = …, leader = … } when they work in
--- a view, and { fact = "expired", sequence = …, view = … } when they give up on it by their own timer or prediction. Without `sequence`
--- views last across sequence numbers. tests/bench/timeouts.md has examples.
+-- View timers that a policy sets. Replicas report { fact = "timer", sequence = …, view = …, seconds = …, leader = … }
+-- when they work in a view, and { fact = "expired", sequence = …, view = … } when they give up on it by their own timer
+-- or prediction. Without `sequence` views last across sequence numbers. tests/bench/timeouts.md has examples.
 
 local shared = ...
 local read_number = shared.read_number
@@ -9,8 +9,10 @@ local SEQUENCES_KEPT = 1024
 local ORACLES = { "timers-return", "leader-kept" }
 
 local function judge(o, words)
-  local slots, set_slot = shared.bounded(SEQUENCES_KEPT) -- by sequence number: expired[replica] is the highest view that it gave up on
-  local asked, set_asked = shared.bounded(SEQUENCES_KEPT) -- apart from the slots, which a traitor's requests must not push out
+  -- by sequence number: expired[replica] is the highest view that it gave up on
+  local slots, set_slot = shared.bounded(SEQUENCES_KEPT)
+  -- apart from the slots, which a traitor's requests must not push out
+  local asked, set_asked = shared.bounded(SEQUENCES_KEPT)
   local present, calm = {}, {} -- by replica: its view and since when; its decisions since the faults ended
   local phase, is_reported = nil, {} -- no phase: the replicas are still connecting
   local timer_longest, tolerated, deposed = nil, nil, 0
@@ -26,14 +28,25 @@ local function judge(o, words)
     local since = calm[f.node]
     if not since or since.decisions < words.settle then return end
     local slowest = 0
-    for _, gap in ipairs(since.gaps) do slowest = math.max(slowest, gap) end
+    for _, gap in ipairs(since.gaps) do
+      slowest = math.max(slowest, gap)
+    end
     local allowed = math.max(o.timeout, words.slack * slowest)
     o:count("timers-return")
     if f.seconds <= allowed then return end
     report("timers-return", {
-      text = ("replica %d has a timer of %.3f s, %d decisions after the last fault"):format(f.node, f.seconds, since.decisions),
-      because = ("none of the latest %d took more than %.3f s, so at most %.3f s are due"):format(words.settle, slowest, allowed),
-      suspects = { f.node }, sequence = f.sequence,
+      text = ("replica %d has a timer of %.3f s, %d decisions after the last fault"):format(
+        f.node,
+        f.seconds,
+        since.decisions
+      ),
+      because = ("none of the latest %d took more than %.3f s, so at most %.3f s are due"):format(
+        words.settle,
+        slowest,
+        allowed
+      ),
+      suspects = { f.node },
+      sequence = f.sequence,
     })
   end
 
@@ -44,9 +57,12 @@ local function judge(o, words)
     end
     if count > o.f then return end
     report("leader-kept", {
-      text = ("replica %d entered view %d, though only %d of the replicas had given up on view %d or are traitors")
-        :format(f.node, f.view, count, f.view - 1),
-      because = ("it takes f + 1 = %d to depose a leader"):format(o.f + 1), view = f.view, sequence = f.sequence,
+      text = (
+        "replica %d entered view %d, though only %d of the replicas had given up on view %d " .. "or are traitors"
+      ):format(f.node, f.view, count, f.view - 1),
+      because = ("it takes f + 1 = %d to depose a leader"):format(o.f + 1),
+      view = f.view,
+      sequence = f.sequence,
     })
   end
 
@@ -74,7 +90,9 @@ local function judge(o, words)
   return {
     delivered = count_request,
     faults = function() calm = {} end,
-    started = function(node) present[node], calm[node] = nil, nil end,
+    started = function(node)
+      present[node], calm[node] = nil, nil
+    end,
     phase = function(name) phase = name end,
 
     fact = function(f)
@@ -84,7 +102,11 @@ local function judge(o, words)
       if not f.view or (f.sequence and not sequence) or (f.fact == "timer" and not f.seconds) then
         for _, oracle in ipairs(ORACLES) do
           is_reported[oracle] = true
-          o:lack(oracle, "the facts `timer` and `expired` need a whole `view`, perhaps a whole `sequence`, and `timer` needs `seconds`")
+          o:lack(
+            oracle,
+            "the facts `timer` and `expired` need a whole `view`, perhaps a whole `sequence`, "
+              .. "and `timer` needs `seconds`"
+          )
         end
         return
       end
@@ -115,7 +137,9 @@ local function judge(o, words)
 
     finish = function()
       if not timer_longest then
-        for _, oracle in ipairs(ORACLES) do o:skip(oracle, "no correct replica reported the fact `timer`") end
+        for _, oracle in ipairs(ORACLES) do
+          o:skip(oracle, "no correct replica reported the fact `timer`")
+        end
         return
       end
       o:measure("timer_longest", timer_longest)
@@ -129,15 +153,26 @@ return {
   summary = "View timers that a policy sets, and view changes that replicas predict.",
   words = {
     settle = { "decisions after the last fault, after which a timer must be short again", default = 64 },
-    slack  = { "a short timer is at most the cluster's view_timeout, or this multiple of the slowest of these decisions", default = 8 },
+    slack = {
+      "a short timer is at most the cluster's view_timeout, or this multiple of the slowest of these decisions",
+      default = 8,
+    },
   },
   oracles = {
-    ["timers-return"] = { "liveness", "after the attack, the timers of correct replicas come down again", unit = "timers" },
-    ["leader-kept"]   = { "liveness", "f replicas cannot depose a leader, whether they lie or predict wrongly", unit = "views asked for" },
+    ["timers-return"] = {
+      "liveness",
+      "after the attack, the timers of correct replicas come down again",
+      unit = "timers",
+    },
+    ["leader-kept"] = {
+      "liveness",
+      "f replicas cannot depose a leader, whether they lie or predict wrongly",
+      unit = "views asked for",
+    },
   },
   measures = {
-    timer_longest   = "the longest timer of a correct replica, seconds",
-    wait_tolerated  = "the longest time that a correct replica waited for a decision without a view change, seconds",
+    timer_longest = "the longest timer of a correct replica, seconds",
+    wait_tolerated = "the longest time that a correct replica waited for a decision without a view change, seconds",
     leaders_deposed = "views that ended although their leader was correct and reachable",
   },
   kinds = { "view_change" },

@@ -72,11 +72,11 @@ end
 local function make_handler(c, run, f)
   local function apply(c, m)
     local verdict = is_affected(run, f, m) and f.state.kind.message(c, f, m) or nil
-    if verdict then 
-f.state.has_acted = true
-f.state.left = f.state.left and f.state.left - 1
-f.state.busy = run.decisions
- end
+    if verdict then
+      f.state.has_acted = true
+      f.state.left = f.state.left and f.state.left - 1
+      f.state.busy = run.decisions
+    end
     return verdict ~= true and verdict or nil
   end
   return f.by_signer and c.gossips and by_signer(apply) or apply
@@ -91,9 +91,9 @@ end
 
 -- ---- the course of a fault: waiting for its event, due, active, over ----
 
--- The attack lasts while a fault is timed, and while decisions that are still to come can be expected. In a longer standstill the
--- oracles keep it up, with its lasting faults, until the cluster decides or their bound is over. Returns whether it must last.
--- A brief schedule leaves the recovery from its last fault to the phase after the attack.
+-- The attack lasts while a fault is timed, and while decisions that are still to come can be expected. In a longer
+-- standstill the oracles keep it up, with its lasting faults, until the cluster decides or their bound is over. Returns
+-- whether it must last. A brief schedule leaves the recovery from its last fault to the phase after the attack.
 local function prolong(c, run)
   local needed, ends = math.max(run.least, run.is_brief and 0 or run.recovered), c.now
   for _, f in ipairs(run.faults) do
@@ -113,7 +113,8 @@ local function end_fault(c, run, f)
   if f.state.stage ~= "active" then return end
   f.state.stage, f.state.due = "over", nil
   if f.state.kind.finish then f.state.kind.finish(c, f) end
-  if f.by_signer then c:after(0, function(c) release_copies(c, run) end) end -- the current message may still be put on hold
+  -- the current message may still be put on hold
+  if f.by_signer then c:after(0, function(c) release_copies(c, run) end) end
   if f.state.has_acted then run.recovered = run.decisions + RECOVERED end
   if f.state.kind.restarts then trigger(c, run, function(event) return event == "restart" end) end
   prolong(c, run)
@@ -127,15 +128,17 @@ local function begin_fault(c, run, f)
   f.state.due = f.lasts and c.now + f.lasts
   f.state.left = f.count
   f.state.begun = run.decisions
-  for _, key in ipairs(form.NODE_KEYS) do f.state[key] = f[key] and make_set(c, f[key]) end
+  for _, key in ipairs(form.NODE_KEYS) do
+    f.state[key] = f[key] and make_set(c, f[key])
+  end
   if f.state.kind.begin then f.state.kind.begin(c, f) end
   if f.lasts then c:after(f.lasts, function(c) end_fault(c, run, f) end) end
   run.recovered = run.decisions + RECOVERED
   prolong(c, run)
 end
 
--- Ends the active faults, and then begins the waiting ones, whose event has come. `has_come` gets the event, and the decisions
--- before the time from which it is counted.
+-- Ends the active faults, and then begins the waiting ones, whose event has come. `has_come` gets the event, and the
+-- decisions before the time from which it is counted.
 function trigger(c, run, has_come)
   for _, f in ipairs(run.faults) do
     if f.state.stage == "active" and f.ends and has_come(f.ends, f.state.begun) then end_fault(c, run, f) end
@@ -143,7 +146,11 @@ function trigger(c, run, has_come)
   for _, f in ipairs(run.faults) do
     if f.state.stage == "waiting" and has_come(f.at or 0, 0) then
       f.state.stage, f.state.due = "due", f.wait and c.now + f.wait
-      if f.wait then c:after(f.wait, function(c) begin_fault(c, run, f) end) else begin_fault(c, run, f) end
+      if f.wait then
+        c:after(f.wait, function(c) begin_fault(c, run, f) end)
+      else
+        begin_fault(c, run, f)
+      end
       prolong(c, run)
     end
   end
@@ -152,7 +159,9 @@ end
 local function end_idle_faults(c, run)
   for _, f in ipairs(run.faults) do
     local may_end = f.state.stage == "active" and f.lasts and f.state.kind.message and not f.state.kind.clients
-    if may_end and run.decisions >= (f.state.busy or f.state.begun) + math.min(math.max(c.n, IDLE_MIN), IDLE_MAX) then end_fault(c, run, f) end
+    if may_end and run.decisions >= (f.state.busy or f.state.begun) + math.min(math.max(c.n, IDLE_MIN), IDLE_MAX) then
+      end_fault(c, run, f)
+    end
   end
 end
 
@@ -193,12 +202,13 @@ end
 ---@param run PartRun
 ---@param e table the event of on_decide
 function course.handle_decision(c, run, e)
-      if run.is_brief and e.first then run.sequence = run.sequence or e.sequence - 1 end -- a traitor may always be the first
-      if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
-      run.sequence = e.sequence
-      if run.is_dag and c.now < run.batch_ends then return end -- a DAG orders many units at once
-      run.decisions, run.batch_ends = run.decisions + 1, c.now + c.pace / 4
-      if not count_decisions(c, run) and not (run.is_brief and is_flooded(run)) then c:finish() end
+  -- a traitor may always be the first
+  if run.is_brief and e.first then run.sequence = run.sequence or e.sequence - 1 end
+  if c:is_traitor(e.node) or not e.first and e.sequence <= (run.sequence or e.sequence) then return end
+  run.sequence = e.sequence
+  if run.is_dag and c.now < run.batch_ends then return end -- a DAG orders many units at once
+  run.decisions, run.batch_ends = run.decisions + 1, c.now + c.pace / 4
+  if not count_decisions(c, run) and not (run.is_brief and is_flooded(run)) then c:finish() end
 end
 
 ---@param c table
@@ -207,9 +217,18 @@ end
 ---@param survey table?
 ---@return PartRun
 function course.begin(c, declared, faults, survey)
-  local run = { faults = faults, n = c.n, decisions = 0, recovered = 0, least = declared.decisions or 0,
-                is_brief = declared.brief and not survey, is_dag = c.judged.dag ~= nil, batch_ends = 0,
-                survey = survey, is_flooding = c.gossips and not c.tracks_peers }
+  local run = {
+    faults = faults,
+    n = c.n,
+    decisions = 0,
+    recovered = 0,
+    least = declared.decisions or 0,
+    is_brief = declared.brief and not survey,
+    is_dag = c.judged.dag ~= nil,
+    batch_ends = 0,
+    survey = survey,
+    is_flooding = c.gossips and not c.tracks_peers,
+  }
   for i, f in ipairs(faults) do
     reset_state(f, i, form.find_kind(f[1]), run.is_flooding)
     f.state.handler = make_handler(c, run, f)

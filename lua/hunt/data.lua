@@ -1,4 +1,5 @@
--- Turns faults and surveys into data that JSON can hold without loss. proxy/commands/hunt/schedule.h describes the result.
+-- Turns faults and surveys into data that JSON can hold without loss. proxy/commands/hunt/schedule.h describes the
+-- result.
 
 local function encode_string(text)
   if not text:find("[\0\128-\255]") then return text end
@@ -15,7 +16,9 @@ local function encode(value)
   if value == -math.huge then return { _constant = "-infinity" } end
   if type(value) ~= "table" then return value end
   local items, entries = {}, {}
-  for i, item in ipairs(value) do items[i] = encode(item) end
+  for i, item in ipairs(value) do
+    items[i] = encode(item)
+  end
   for key, entry in pairs(value) do
     if type(key) == "string" then entries[key] = encode(entry) end
   end

@@ -4,7 +4,9 @@ local FAULTS_MAX = 8
 
 local kinds = {}
 for _, module in ipairs { "faults", "lies", "incidents" } do
-  for name, kind in pairs(schedule.use(module)) do kinds[name] = kind end
+  for name, kind in pairs(schedule.use(module)) do
+    kinds[name] = kind
+  end
 end
 
 ---What the faults of a run have in common, so that they meet: the replicas that they aim at, and the time.
@@ -27,9 +29,18 @@ local function draw_cast(c, r, traitor)
   local roles = { leader = c:leader(), next = c:leader(c.view + 1), other = r:pick(c.replicas) }
   local role = r:weighted { leader = 0.5, next = 1.5, other = 2 }
   local betraying = r:weighted { leader = 3, next = 1, other = 1 }
-  local cast = { victim = roles[role], traitor = traitor or c:traitor(roles[betraying]), is_leading = betraying == "leader",
-                 leader = traitor or c:traitor(roles.leader), timeout = c.view_timeout, decision = r:pick { 0, 0, 0, 1 }, sent = {},
-                 types = {}, phases = {}, has = {} }
+  local cast = {
+    victim = roles[role],
+    traitor = traitor or c:traitor(roles[betraying]),
+    is_leading = betraying == "leader",
+    leader = traitor or c:traitor(roles.leader),
+    timeout = c.view_timeout,
+    decision = r:pick { 0, 0, 0, 1 },
+    sent = {},
+    types = {},
+    phases = {},
+    has = {},
+  }
   for _, row in ipairs(c.types) do
     if row.kind ~= "request" and row.kind ~= "reply" then table.insert(cast.types, row) end
     if row.kind == "vote" and not cast.has[row.phase] then table.insert(cast.phases, row.phase) end
@@ -73,7 +84,9 @@ function Draft:inherit(parent)
   local cast = self.cast
   for _, f in ipairs(parent) do
     local copy = {} -- a run may be drawn several times before a life takes it
-    for key, value in pairs(f) do copy[key] = value end
+    for key, value in pairs(f) do
+      copy[key] = value
+    end
     if self.able[f[1]] and not f.late and #self.faults < FAULTS_MAX then table.insert(self.faults, copy) end
     cast.traitor = f.by or cast.traitor
     cast.decision = math.type(f.at) == "integer" and f.at or type(f.at) == "table" and f.at.decisions or cast.decision
@@ -98,10 +111,19 @@ end
 ---@return table f
 function Draft:draw_timing(f)
   local r, cast, kind, other, has_restart = self.r, self.cast, kinds[f[1]], self.r:pick(self.faults), false
-  for _, earlier in ipairs(self.faults) do has_restart = has_restart or kinds[earlier[1]].restarts end
+  for _, earlier in ipairs(self.faults) do
+    has_restart = has_restart or kinds[earlier[1]].restarts
+  end
   local function weigh(event, weight) return other and cast.has[event] and weight or 0 end
-  local when = r:weighted { decision = 6, vote = cast.has.vote and 1 or 0, restart = has_restart and 2 or 0, after = other and 1.5 or 0,
-                            view_change = weigh("view_change", 2), new_view = weigh("new_view", 0.7), sync = weigh("sync", 1) }
+  local when = r:weighted {
+    decision = 6,
+    vote = cast.has.vote and 1 or 0,
+    restart = has_restart and 2 or 0,
+    after = other and 1.5 or 0,
+    view_change = weigh("view_change", 2),
+    new_view = weigh("new_view", 0.7),
+    sync = weigh("sync", 1),
+  }
   f.at, f.wait = nil, nil
   if when == "decision" then
     f.at = cast.decision + r:pick { 0, 0, 0, 1, 1, 2 }
@@ -114,9 +136,13 @@ function Draft:draw_timing(f)
     f.at = when == "restart" and when or { kind = when }
   end
   if kind.lasting then return f end
-  f.lasts = cast.time(r, kind.lies and { 1, 2, 3 } or kind.message and { 0.2, 1, 1.5, 2.5, 4 } or { 0.05, 0.3, 1, 1.5, 2.5 })
-  f.ends = r:chance(0.8) and r:pick(kind.lies and { 3, 5, 8 } or { 1, 2, 3, 5 }) or nil -- little is new while the cluster just decides
-  if cast.has.new_view and when ~= "new_view" and r:chance(0.1) then f.ends = { kind = r:pick { "view_change", "new_view" } } end
+  f.lasts =
+    cast.time(r, kind.lies and { 1, 2, 3 } or kind.message and { 0.2, 1, 1.5, 2.5, 4 } or { 0.05, 0.3, 1, 1.5, 2.5 })
+  -- little is new while the cluster just decides
+  f.ends = r:chance(0.8) and r:pick(kind.lies and { 3, 5, 8 } or { 1, 2, 3, 5 }) or nil
+  if cast.has.new_view and when ~= "new_view" and r:chance(0.1) then
+    f.ends = { kind = r:pick { "view_change", "new_view" } }
+  end
   return f
 end
 
@@ -130,8 +156,12 @@ function Draft:add(name, given)
   local own = { at = f.at, wait = f.wait, lasts = f.lasts, ends = f.ends }
   f[1], f.by, f.seed = name, f.by or kinds[name].lies and self.cast.traitor or nil, self.r:int(1, 999)
   self:draw_timing(f)
-  if own.at or own.wait then f.at, f.wait = own.at, own.wait end
-  if own.lasts then f.lasts, f.ends = own.lasts, own.ends end
+  if own.at or own.wait then
+    f.at, f.wait = own.at, own.wait
+  end
+  if own.lasts then
+    f.lasts, f.ends = own.lasts, own.ends
+  end
   table.insert(self.faults, f)
   return f
 end
@@ -141,8 +171,12 @@ end
 ---@param count integer
 function Draft:add_some(names, count)
   local weights = {}
-  for _, name in ipairs(names) do weights[name] = self.able[name] and (kinds[name].weight or 1) or nil end
-  for _ = 1, next(weights) and count or 0 do self:add(self.r:weighted(weights)) end
+  for _, name in ipairs(names) do
+    weights[name] = self.able[name] and (kinds[name].weight or 1) or nil
+  end
+  for _ = 1, next(weights) and count or 0 do
+    self:add(self.r:weighted(weights))
+  end
 end
 
 ---Removes a fault, or draws its time or the rest of it again.

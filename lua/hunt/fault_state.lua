@@ -17,7 +17,8 @@ local new_random = schedule.use "random"
 ---@field busy integer? the decisions before it last affected a message
 ---@field first_slot integer? the first sequence number that it met
 ---@field is_spent boolean? its `slots` have passed
----@field node table<integer, true>? this and the next three: the fault's keys as sets, with the leaders of its beginning
+---@field node table<integer, true>? this and the next three: the fault's keys as sets, with the leaders of its
+---  beginning
 ---@field from table<integer, true>?
 ---@field to table<integer, true>?
 ---@field except table<integer, true>?
@@ -32,6 +33,7 @@ local new_random = schedule.use "random"
 ---@param kind table
 ---@param sees_copies boolean
 return function(f, number, kind, sees_copies)
-  local state = { number = number, kind = kind, stage = "waiting", random = new_random(f.seed or 0), sees_copies = sees_copies }
+  local state =
+    { number = number, kind = kind, stage = "waiting", random = new_random(f.seed or 0), sees_copies = sees_copies }
   setmetatable(f, { __index = { state = state, memory = {} } })
 end

@@ -1,10 +1,12 @@
 -- The kinds of fault that need no traitor: of the network, of processes and of the load.
 --
--- To add a kind, add a table here or in lies.lua, and describe it in proxy/commands/cli/catalogue.def. The strategy swarm then draws it.
+-- To add a kind, add a table here or in lies.lua, and describe it in proxy/commands/cli/catalogue.def. The strategy
+-- swarm then draws it.
 --
 --   draw(c, r, cast)            Returns the keys of a new fault. `r` is from random.lua, and `cast` from draft.lua.
 --   begin(c, f), finish(c, f)   Begin and end the fault `f`. They set f.state.has_acted if the fault had an effect.
---   message(c, f, m)            Returns the action for a message that the fault matches, or true if it has acted and lets it pass.
+--   message(c, f, m)            Returns the action for a message that the fault matches, or true if it has acted and
+--                               lets it pass.
 --   see(c, f, m)                Receives every message until the fault is over.
 --   can(c)                      Returns true, or nil and the reason why the cluster cannot have this fault.
 --   needs, keys                 The required keys with their types, and the optional keys.
@@ -72,15 +74,15 @@ end
 -- ---- messages ----
 
 faults.drop = {
-  weight  = 8,
-  draw    = draw_messages,
+  weight = 8,
+  draw = draw_messages,
   message = function() return drop() end,
 }
 
 faults.delay = {
-  weight  = 2,
-  needs   = { seconds = "number" },
-  draw    = function(c, r, cast)
+  weight = 2,
+  needs = { seconds = "number" },
+  draw = function(c, r, cast)
     local f = draw_messages(c, r, cast)
     f.seconds = cast.time(r, { 0.05, 0.3, 0.8, 1.2, 2.5 })
     return f
@@ -89,16 +91,16 @@ faults.delay = {
 }
 
 faults.hold = {
-  weight  = 2,
-  draw    = draw_messages,
+  weight = 2,
+  draw = draw_messages,
   message = function(_, f) return hold("fault " .. f.state.number) end,
-  finish  = function(c, f) c:release("fault " .. f.state.number) end,
+  finish = function(c, f) c:release("fault " .. f.state.number) end,
 }
 
 faults.reorder = {
-  needs   = { seconds = "number" },
-  can     = has_messages,
-  draw    = function(c, r, cast)
+  needs = { seconds = "number" },
+  can = has_messages,
+  draw = function(c, r, cast)
     local f = draw_messages(c, r, cast)
     f.seconds = cast.time(r, { 0.02, 0.2, 1 })
     return f
@@ -107,10 +109,10 @@ faults.reorder = {
 }
 
 faults.duplicate = {
-  weight  = 0.5,
-  keys    = { "copies" },
-  can     = has_messages,
-  draw    = function(c, r, cast) -- limited, since copies of answers to copies multiply
+  weight = 0.5,
+  keys = { "copies" },
+  can = has_messages,
+  draw = function(c, r, cast) -- limited, since copies of answers to copies multiply
     local f = draw_messages(c, r, cast)
     f.count = r:pick { 1, 10, 100 }
     return f
@@ -126,13 +128,18 @@ local cuts = {} -- the faults "cut" that have begun, by their number
 local function apply_cuts(c)
   c:heal()
   for number, f in pairs(cuts) do
-    if f.state.stage ~= "active" then cuts[number] = nil end -- it has ended, perhaps with an earlier part of the schedule
+    -- it has ended, perhaps with an earlier part of the schedule
+    if f.state.stage ~= "active" then cuts[number] = nil end
   end
   for _, f in pairs(cuts) do
     local inside, outside = {}, {}
-    for _, id in ipairs(c.replicas) do table.insert(f.state.node[id] and inside or outside, id) end
+    for _, id in ipairs(c.replicas) do
+      table.insert(f.state.node[id] and inside or outside, id)
+    end
     if #inside == 1 and c.n <= SEVERED_MAX then
-      for _, id in ipairs(outside) do c:sever(inside[1], id) end -- its clients stay connected
+      for _, id in ipairs(outside) do
+        c:sever(inside[1], id)
+      end -- its clients stay connected
     else
       c:partition { inside }
     end
@@ -140,17 +147,17 @@ local function apply_cuts(c)
 end
 
 faults.cut = {
-  weight  = 2,
-  needs   = { node = "nodes" },
-  draw    = function(c, r, cast)
+  weight = 2,
+  needs = { node = "nodes" },
+  draw = function(c, r, cast)
     local side = r:chance(0.3) and list_replicas(c, r, cast.victim)
     return { node = side and #side > 1 and side or cast.target(r) }
   end,
-  begin   = function(c, f)
+  begin = function(c, f)
     cuts[f.state.number], f.state.has_acted = f, true
     apply_cuts(c)
   end,
-  finish  = apply_cuts,
+  finish = apply_cuts,
 }
 
 -- ---- processes and machines ----
@@ -158,14 +165,14 @@ faults.cut = {
 local function on_nodes(action, ...)
   local keys = { ... }
   return function(c, f)
-    for id in pairs(f.state.node) do c[action](c, id, f[keys[1]], f[keys[2]]) end
+    for id in pairs(f.state.node) do
+      c[action](c, id, f[keys[1]], f[keys[2]])
+    end
     f.state.has_acted = true
   end
 end
 
-local function draw_node(_, r, cast)
-  return { node = cast.target(r) }
-end
+local function draw_node(_, r, cast) return { node = cast.target(r) } end
 
 local restarted = {} -- by replica: when a fault started it again, unless one has ended it since
 
@@ -179,20 +186,22 @@ end
 
 local function define_restart(action, weight)
   return {
-    weight  = weight,
-    needs   = { node = "nodes" },
+    weight = weight,
+    needs = { node = "nodes" },
     actions = { action, "restart" },
-    can     = can(action, "restart"),
+    can = can(action, "restart"),
     restarts = true,
-    draw    = function(c, r, cast)
+    draw = function(c, r, cast)
       if r:chance(0.08) then return { node = r:chance(0.5) and c.replicas or list_replicas(c, r) } end
       return draw_node(c, r, cast)
     end,
-    begin   = function(c, f)
-      for id in pairs(f.state.node) do restarted[id] = nil end
+    begin = function(c, f)
+      for id in pairs(f.state.node) do
+        restarted[id] = nil
+      end
       on_nodes(action)(c, f)
     end,
-    finish  = restart_nodes,
+    finish = restart_nodes,
   }
 end
 
@@ -200,73 +209,76 @@ faults.kill = define_restart("kill", 3)
 faults.stop = define_restart("stop", 0.3)
 
 faults.down = {
-  weight  = 3,
-  needs   = { node = "nodes" },
+  weight = 3,
+  needs = { node = "nodes" },
   actions = { "kill" },
-  can     = can "kill",
+  can = can "kill",
   lasting = true,
-  draw    = function(_, r, cast) return { node = r:chance(0.6) and "leader" or cast.target(r) } end,
-  begin   = on_nodes "kill",
+  draw = function(_, r, cast) return { node = r:chance(0.6) and "leader" or cast.target(r) } end,
+  begin = on_nodes "kill",
 }
 
 faults.split_locks = {
-  actions    = { "kill" },
-  lasting    = true,
+  actions = { "kill" },
+  lasting = true,
   is_planned = true,
-  is_final   = true,
-  can        = function(c) return schedule.use "locks".can(c) end,
-  draw       = function() return {} end,
-  begin      = function(c, f)
+  is_final = true,
+  can = function(c) return schedule.use "locks".can(c) end,
+  draw = function() return {} end,
+  begin = function(c, f)
     f.memory.split = schedule.use "locks".begin(c)
     f.state.due = f.memory.split.due
   end,
-  message    = function(c, f, m)
+  message = function(c, f, m)
     local action = schedule.use "locks".handle_message(c, f.memory.split, m)
     f.state.due = f.memory.split.due
     return action
   end,
-  finish     = function(c, f) schedule.use "locks".finish(c, f.memory.split) end,
+  finish = function(c, f) schedule.use "locks".finish(c, f.memory.split) end,
 }
 
 faults.pause = {
-  weight  = 1.5,
-  needs   = { node = "nodes" },
+  weight = 1.5,
+  needs = { node = "nodes" },
   actions = { "pause" },
-  can     = can "pause",
-  draw    = draw_node,
-  begin   = on_nodes "pause",
-  finish  = on_nodes "resume",
+  can = can "pause",
+  draw = draw_node,
+  begin = on_nodes "pause",
+  finish = on_nodes "resume",
 }
 
 faults.skew = {
-  weight  = 0.3,
-  needs   = { node = "nodes", seconds = "number" },
-  keys    = { "rate" },
+  weight = 0.3,
+  needs = { node = "nodes", seconds = "number" },
+  keys = { "rate" },
   actions = { "skew" },
-  can     = can "skew",
-  draw    = function(_, r, cast) return { node = cast.target(r), seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } } end,
-  begin   = on_nodes("skew", "seconds", "rate"),
-  finish  = on_nodes "repair",
+  can = can "skew",
+  draw = function(_, r, cast)
+    local node = cast.target(r)
+    return { node = node, seconds = r:pick { 0, -5 }, rate = r:pick { 0.3, 3 } }
+  end,
+  begin = on_nodes("skew", "seconds", "rate"),
+  finish = on_nodes "repair",
 }
 
 faults.slow_sync = {
-  weight  = 0.3,
-  needs   = { node = "nodes", seconds = "number" },
+  weight = 0.3,
+  needs = { node = "nodes", seconds = "number" },
   actions = { "slow_sync" },
-  can     = can "slow_sync",
-  draw    = function(_, r, cast) return { node = cast.target(r), seconds = cast.time(r, { 0.05, 0.3, 1.2 }) } end,
-  begin   = on_nodes("slow_sync", "seconds"),
-  finish  = on_nodes "repair",
+  can = can "slow_sync",
+  draw = function(_, r, cast) return { node = cast.target(r), seconds = cast.time(r, { 0.05, 0.3, 1.2 }) } end,
+  begin = on_nodes("slow_sync", "seconds"),
+  finish = on_nodes "repair",
 }
 
 faults.twin = {
-  lies    = true,
-  needs   = { sees = "nodes" },
+  lies = true,
+  needs = { sees = "nodes" },
   actions = { "twin" },
-  can     = can "twin",
+  can = can "twin",
   is_final = true,
-  draw    = function(c, r, cast) return { sees = list_replicas(c, r, cast.traitor) } end,
-  begin   = function(c, f)
+  draw = function(c, r, cast) return { sees = list_replicas(c, r, cast.traitor) } end,
+  begin = function(c, f)
     c:twin(f.by, f.sees)
     f.state.has_acted = true
   end,
@@ -276,21 +288,22 @@ faults.twin = {
 
 faults.burst = {
   clients = true,
-  draw    = function() return {} end,
+  draw = function() return {} end,
   message = faults.hold.message,
-  finish  = faults.hold.finish,
+  finish = faults.hold.finish,
 }
 
 faults.contact = {
-  weight  = 2,
+  weight = 2,
   clients = true,
   lasting = true,
-  needs   = { node = "nodes" },
-  can     = has_messages,
+  needs = { node = "nodes" },
+  can = has_messages,
   -- Not every protocol passes requests on, so a contact that does not lead is never the only one for long.
-  draw    = function(_, r, cast)
+  draw = function(_, r, cast)
     local is_leader = cast.has.view_change and r:chance(0.75)
-    return is_leader and { node = "leader", ends = { kind = "view_change" } } or { node = cast.target(r), lasts = cast.time(r, { 1, 2 }) }
+    return is_leader and { node = "leader", ends = { kind = "view_change" } }
+      or { node = cast.target(r), lasts = cast.time(r, { 1, 2 }) }
   end,
   message = function(_, f, m) return not f.state.node[m.to] and drop() or nil end,
 }

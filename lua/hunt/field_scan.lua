@@ -1,10 +1,10 @@
 -- The field scan: each field of each type of message gets each of a few changes. Random changes would try many twice
 -- before they have tried all. The hunt's surveys list the fields (survey.lua).
 --
--- The field scan takes three of every eight runs of swarm until it is complete. It empties each field, changes it by one, and sets it to
--- its boundary values. Up to 18 changes share a run. The other replicas' messages are delayed, so that a lie arrives while its
--- receiver still needs the message. Each lie is repeated, first with the true message after it, and then alone. Fields that appear
--- only in a recovery are changed in runs with the faults of their survey.
+-- The field scan takes three of every eight runs of swarm until it is complete. It empties each field, changes it by
+-- one, and sets it to its boundary values. Up to 18 changes share a run. The other replicas' messages are delayed, so
+-- that a lie arrives while its receiver still needs the message. Each lie is repeated, first with the true message
+-- after it, and then alone. Fields that appear only in a recovery are changed in runs with the faults of their survey.
 --
 -- Fields that no survey saw, or only a survey with a finding, are left to random changes.
 
@@ -12,48 +12,70 @@ local fields, surveys, roles = schedule.use "fields", schedule.use "survey", sch
 
 local field_scan = {}
 
-local AT_ONCE = 18   -- changes in a run
-local LASTING = 8    -- decisions
+local AT_ONCE = 18 -- changes in a run
+local LASTING = 8 -- decisions
 local COUNT_MAX = 24 -- messages of one change: a receiver may dial again at once for each
 local SORTS = surveys.SORTS
 
--- A coarse change is refused or does harm at once. One that is nearly true passes the first checks, and may do harm only at the
--- right moment, so it lasts.
+-- A coarse change is refused or does harm at once. One that is nearly true passes the first checks, and may do harm
+-- only at the right moment, so it lasts.
 local ROUNDS = {
-  { number = { value = 0 }, bytes = { value = "" }, list = { size = 0 }, message = { absent = true }, boolean = { value = true } },
-  { number = { value = -1 }, bytes = { add = 1 }, list = { size = -1 }, message = { size = 0 }, boolean = { value = false },
-    last = { add = 1 } },
+  {
+    number = { value = 0 },
+    bytes = { value = "" },
+    list = { size = 0 },
+    message = { absent = true },
+    boolean = { value = true },
+  },
+  {
+    number = { value = -1 },
+    bytes = { add = 1 },
+    list = { size = -1 },
+    message = { size = 0 },
+    boolean = { value = false },
+    last = { add = 1 },
+  },
   { number = { value = (1 << 31) - 1 }, bytes = { size = -1 }, list = { times = 2 } },
   { number = { add = 1 }, is_lasting = true },
   { number = { add = -1 }, is_lasting = true },
   { number = { value = math.maxinteger }, bytes = { size = 1 }, list = { size = 1 } },
 }
--- The few fields that a receiver must often compare with another: lists, which may have a count beside them, and numbers whose name occurs
--- twice in a message. Such a lie does harm only at some moments, so each gets three runs, and only the second has the truth.
+-- The few fields that a receiver must often compare with another: lists, which may have a count beside them, and
+-- numbers whose name occurs twice in a message. Such a lie does harm only at some moments, so each gets three runs, and
+-- only the second has the truth.
 local RELATED = {}
 for turn = 1, 3 do
   table.insert(RELATED, { list = { size = 0 }, is_lasting = true, is_alone = turn ~= 2 })
   table.insert(RELATED, { number = { add = 1 }, is_lasting = true, is_alone = turn ~= 2, needs_namesake = true })
 end
--- A recovery has few messages with many fields. So these are first changed in bulk: a receiver gets many false copies in place of one
--- message. That tests them all unless it heeds only the first copy, or closes the connection.
-local IN_BULK = { { number = { add = 1 }, bytes = { add = 1 }, list = { size = -1 }, last = { add = 1 }, is_bulk = true } }
+-- A recovery has few messages with many fields. So these are first changed in bulk: a receiver gets many false copies
+-- in place of one message. That tests them all unless it heeds only the first copy, or closes the connection.
+local IN_BULK =
+  { { number = { add = 1 }, bytes = { add = 1 }, list = { size = -1 }, last = { add = 1 }, is_bulk = true } }
 for _, at in ipairs { 1, 3, 5 } do
   IN_BULK[#IN_BULK + 1] = { is_bulk = true }
-  for _, sort in ipairs(SORTS) do IN_BULK[#IN_BULK][sort] = ROUNDS[at][sort] end
+  for _, sort in ipairs(SORTS) do
+    IN_BULK[#IN_BULK][sort] = ROUNDS[at][sort]
+  end
 end
 -- The parts of the field scan take turns. When one is complete, the others get its runs.
-local PARTS = { { rounds = ROUNDS }, { rounds = RELATED }, { rounds = IN_BULK, needs_setting = true },
-                { rounds = ROUNDS, needs_setting = true, follows = 3 } }
--- Of PERIOD runs, these SHARE belong to the field scan. None meets the attacks on the first slot (proxy/commands/hunt/schedule_job.c).
+local PARTS = {
+  { rounds = ROUNDS },
+  { rounds = RELATED },
+  { rounds = IN_BULK, needs_setting = true },
+  { rounds = ROUNDS, needs_setting = true, follows = 3 },
+}
+-- Of PERIOD runs, these SHARE belong to the field scan. None meets the attacks on the first slot
+-- (proxy/commands/hunt/schedule_job.c).
 local PERIOD, SHARE, TURNS = 8, 3, { [0] = 0, [2] = 1, [4] = 2 }
 
----Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a type, or only one
----that lasts, or any number in bulk. Returns the run's number.
+---Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a
+---type, or only one that lasts, or any number in bulk. Returns the run's number.
 local function place(runs, first, lie, round)
   local entry, is_lasting = lie.entry, round.is_lasting
   for at = first, #runs + 1 do
-    local run = runs[at] or { by = entry.by, setting = entry.setting, is_lasting = is_lasting, is_bulk = round.is_bulk, taken = {} }
+    local run = runs[at]
+      or { by = entry.by, setting = entry.setting, is_lasting = is_lasting, is_bulk = round.is_bulk, taken = {} }
     runs[at] = run
     local is_alike = run.by == entry.by and run.setting == entry.setting and run.is_lasting == is_lasting
     for turn = 1, is_alike and #run < AT_ONCE and #entry.to or 0 do
@@ -71,7 +93,9 @@ end
 local function select_paths(round, paths)
   if not round.needs_namesake then return paths end
   local counts, selected = {}, {}
-  for _, path in ipairs(paths) do counts[fields.get_name(path)] = (counts[fields.get_name(path)] or 0) + 1 end
+  for _, path in ipairs(paths) do
+    counts[fields.get_name(path)] = (counts[fields.get_name(path)] or 0) + 1
+  end
   for _, path in ipairs(paths) do
     if counts[fields.get_name(path)] > 1 then table.insert(selected, path) end
   end
@@ -97,7 +121,9 @@ end
 
 local function count_paths(entry)
   local count = 0
-  for _, sort in ipairs(SORTS) do count = count + #(entry[sort] or {}) end
+  for _, sort in ipairs(SORTS) do
+    count = count + #(entry[sort] or {})
+  end
   return count
 end
 
@@ -107,7 +133,9 @@ local function select_types(sent, needs_setting)
   for setting = needs_setting and 1 or 0, needs_setting and #surveys.SETTINGS or 0 do
     for _, entry in ipairs(sent) do
       local at = (entry.setting or 0) == setting and (places[entry.type] or #entries + 1)
-      if at and (not entries[at] or count_paths(entry) > count_paths(entries[at])) then places[entry.type], entries[at] = at, entry end
+      if at and (not entries[at] or count_paths(entry) > count_paths(entries[at])) then
+        places[entry.type], entries[at] = at, entry
+      end
     end
   end
   return entries
@@ -122,16 +150,16 @@ local function plan_runs(sent)
     parts[part.follows or at] = table.move(own, 1, #own, #earlier + 1, earlier)
   end
   for turn = 1, math.max(#parts[1], #parts[2], #parts[3]) do
-    for _, part in ipairs(parts) do runs[#runs + 1] = part[turn] end
+    for _, part in ipairs(parts) do
+      runs[#runs + 1] = part[turn]
+    end
   end
   return runs
 end
 
 ---@param sent SentType[]
 ---@return SentType[] usual those that are sent without faults
-function field_scan.select_usual(sent)
-  return select_types(sent, false)
-end
+function field_scan.select_usual(sent) return select_types(sent, false) end
 
 local function list_others(c, ...)
   local others = {}
@@ -143,29 +171,57 @@ end
 
 ---A traitor that tracks its peers sends nothing to one that has the truth already. So the others' copies are late.
 local function delay_copies(d, lie)
-  table.insert(d.faults, { "delay", type = lie.type, from = list_others(d.c, lie.by, lie.to), to = lie.to,
-                           seconds = d.cast.time(d.r, { 0.1 }), lasts = lie.lasts, ends = lie.ends })
+  table.insert(d.faults, {
+    "delay",
+    type = lie.type,
+    from = list_others(d.c, lie.by, lie.to),
+    to = lie.to,
+    seconds = d.cast.time(d.r, { 0.1 }),
+    lasts = lie.lasts,
+    ends = lie.ends,
+  })
 end
 
 ---A receiver that has a quorum of the others may no longer look at the traitor's vote or report.
 local function delay_quorums(d, run, ends)
   local others = list_others(d.c, run.by)
-  table.insert(d.faults, { "delay", kind = run.setting and "view_change" or "vote", from = others, to = others,
-                           seconds = d.cast.time(d.r, { 0.01 }), lasts = d.cast.time(d.r, { 3 }), ends = ends })
+  table.insert(d.faults, {
+    "delay",
+    kind = run.setting and "view_change" or "vote",
+    from = others,
+    to = others,
+    seconds = d.cast.time(d.r, { 0.01 }),
+    lasts = d.cast.time(d.r, { 3 }),
+    ends = ends,
+  })
 end
 
 local function add_lies(d, run, within)
   local told = {}
   for at = #run, 1, -1 do -- proposals last: a lie in them may cost the traitor its lead
     local lie = run[at]
-    local f = { "set", by = run.by, type = lie.entry.type, to = lie.to, field = lie.field, count = COUNT_MAX,
-                truth = not lie.is_alone and 1 or nil, lasts = d.cast.time(d.r, { 3 }),
-                by_signer = d.c.gossips and not d.c.tracks_peers or nil }
-    for key, value in pairs(lie.change) do f[key] = value end
-    if run.setting then -- a rare message may come only once, and where leaders take turns, its only receiver may be another
-      f.at, f.ends, f.to, f.truth = { type = f.type }, within, lie.entry.to[2] and f.to, at % 2 == 0 and not run.is_bulk and 1 or nil
+    local f = {
+      "set",
+      by = run.by,
+      type = lie.entry.type,
+      to = lie.to,
+      field = lie.field,
+      count = COUNT_MAX,
+      truth = not lie.is_alone and 1 or nil,
+      lasts = d.cast.time(d.r, { 3 }),
+      by_signer = d.c.gossips and not d.c.tracks_peers or nil,
+    }
+    for key, value in pairs(lie.change) do
+      f[key] = value
+    end
+    -- a rare message may come only once, and where leaders take turns, its only receiver may be another
+    if run.setting then
+      f.at, f.ends, f.to, f.truth =
+        { type = f.type }, within, lie.entry.to[2] and f.to, at % 2 == 0 and not run.is_bulk and 1 or nil
       f.lasts = tonumber(("%.3g"):format(within * d.cast.timeout + f.lasts))
-      if lie.is_extra then f.extra, f.by_signer, f.count = true, nil, d.c.n end
+      if lie.is_extra then
+        f.extra, f.by_signer, f.count = true, nil, d.c.n
+      end
     elseif run.is_lasting then
       f.ends = LASTING
       if d.c.tracks_peers and 2 * #run <= AT_ONCE then delay_copies(d, f) end
@@ -179,19 +235,24 @@ end
 local function sends_all(id, run)
   for _, lie in ipairs(run) do
     local is_sender = false
-    for _, sender in ipairs(lie.entry.senders) do is_sender = is_sender or sender == id end
+    for _, sender in ipairs(lie.entry.senders) do
+      is_sender = is_sender or sender == id
+    end
     if not is_sender then return false end
   end
   return true
 end
 
----The surveys saw a fresh cluster. If the life has a traitor that sends all the types in its present role, that one lies.
+---The surveys saw a fresh cluster. If the life has a traitor that sends all the types in its present role, that one
+---lies.
 local function fit_to_life(d, run)
   local names, traitor = d.life.names, d.life.traitor
   for _, id in ipairs(traitor and d.c.replicas or {}) do
     if (names[id] or id) == traitor and id ~= run.by and sends_all(id, run) then
       for at, f in ipairs(d.faults) do
-        if f[1] == "set" or f[1] == "delay" then d.faults[at] = roles.rename({ f }, { [id] = run.by, [run.by] = id })[1] end
+        if f[1] == "set" or f[1] == "delay" then
+          d.faults[at] = roles.rename({ f }, { [id] = run.by, [run.by] = id })[1]
+        end
       end
     end
   end
@@ -208,7 +269,9 @@ function field_scan.draw(d, number)
   local run = turn and planned[number // PERIOD * SHARE + turn + 1]
   if not run then return false end
   local within = run.is_lasting and LASTING or d.c.n + 2
-  if run.setting then d.faults, within = surveys.SETTINGS[run.setting](d.c, d.cast) end
+  if run.setting then
+    d.faults, within = surveys.SETTINGS[run.setting](d.c, d.cast)
+  end
   add_lies(d, run, within)
   if not d.c.gossips and d.cast.has[run.setting and "view_change" or "vote"] then delay_quorums(d, run, within) end
   fit_to_life(d, run)

@@ -1,35 +1,64 @@
--- The lies that change one field, or some bytes, of a traitor's messages. m:alter and m:garble refuse what it could not say.
+-- The lies that change one field, or some bytes, of a traitor's messages. m:alter and m:garble refuse what it could not
+-- say.
 
 local traitor, new_random = schedule.use "lies_traitor", schedule.use "random"
 local try = traitor.try
 
 local fields = {}
 
-local TRIES_MAX = 24               -- changes that are drawn for one message
-local CHOICES_MAX = 50             -- messages for which that is done
-local REPEATS = 16                 -- of a lie to each receiver at most, which may dial again at once for each
+local TRIES_MAX = 24 -- changes that are drawn for one message
+local CHOICES_MAX = 50 -- messages for which that is done
+local REPEATS = 16 -- of a lie to each receiver at most, which may dial again at once for each
 local TYPE_CHANCES = { 0.5, 0.75 } -- that a fault without a type takes the first one that it meets, and the second
 local BOUNDARIES = { 0, 0, 1, 255, 65536, (1 << 31) - 1, 1 << 31, 1 << 32, math.maxinteger, math.mininteger, -1, -1 }
 local CHANGES = {
-  number  = { { add = 1 }, { add = 1 }, { add = -1 }, { add = -1 }, { add = 2 }, { absent = true } },
+  number = { { add = 1 }, { add = 1 }, { add = -1 }, { add = -1 }, { add = 2 }, { absent = true } },
   boolean = { { value = true }, { value = false }, { absent = true } },
-  bytes   = { { value = "" }, { value = "" }, { add = 1 }, { add = 1 }, { size = -1 }, { size = 1 }, { times = 2 }, { size = 70000 },
-              { absent = true } },
+  bytes = {
+    { value = "" },
+    { value = "" },
+    { add = 1 },
+    { add = 1 },
+    { size = -1 },
+    { size = 1 },
+    { times = 2 },
+    { size = 70000 },
+    { absent = true },
+  },
   message = { { absent = true }, { absent = true }, { size = 0 } },
-  list    = { { size = 0 }, { size = 0 }, { size = -1 }, { size = -1 }, { size = 1 }, { times = 2 }, { size = 300 } },
+  list = { { size = 0 }, { size = 0 }, { size = -1 }, { size = -1 }, { size = 1 }, { times = 2 }, { size = 300 } },
 }
 -- Names of the sender that a description may not know of.
-local SENDERS = { sender = true, from = true, node = true, replica = true, signer = true, proposer = true, author = true, origin = true,
-                  source = true, validator = true, peer = true, leader = true, id = true }
-local LYING = { propose = true, vote = true, certificate = true, view_change = true, new_view = true, checkpoint = true, sync = true,
-                other = true }
+local SENDERS = {
+  sender = true,
+  from = true,
+  node = true,
+  replica = true,
+  signer = true,
+  proposer = true,
+  author = true,
+  origin = true,
+  source = true,
+  validator = true,
+  peer = true,
+  leader = true,
+  id = true,
+}
+local LYING = {
+  propose = true,
+  vote = true,
+  certificate = true,
+  view_change = true,
+  new_view = true,
+  checkpoint = true,
+  sync = true,
+  other = true,
+}
 local RARE = { view_change = true, new_view = true, checkpoint = true, sync = true }
 
 ---@param path string
 ---@return string name of its last field
-local function get_name(path)
-  return (path:gsub("%[%d+%]$", "[]"):match("[^.]*$"))
-end
+local function get_name(path) return (path:gsub("%[%d+%]$", "[]"):match("[^.]*$")) end
 
 local function is_signed(c, m)
   for _, row in ipairs(c.types) do
@@ -37,7 +66,8 @@ local function is_signed(c, m)
   end
 end
 
----The parts of a message, in groups that differ only in the elements of lists, so that long lists do not crowd out the rest.
+---The parts of a message, in groups that differ only in the elements of lists, so that long lists do not crowd out the
+---rest.
 ---@param c table
 ---@param m Message
 ---@return table[][] groups of the rows of m:paths()
@@ -60,14 +90,19 @@ local function note_type(_, f, m)
   if f.type or f.state.stage == "active" or m.from ~= f.by or m.to >= 128 or not LYING[m.kind] then return end
   if f.state.sees_copies and m.decoded and m.origin == "relayed" then return end
   f.memory.sent = f.memory.sent or {}
-  if not f.memory.sent[m.type] then f.memory.sent[m.type], f.memory.sent[#f.memory.sent + 1] = true, m.type end
+  if not f.memory.sent[m.type] then
+    f.memory.sent[m.type], f.memory.sent[#f.memory.sent + 1] = true, m.type
+  end
 end
 
----Whether a fault without a type takes that of this message: one of those that were noted, else one of the first three. A type is
----taken from its first message on, so a line with it repeats the run. With `share` or `slots` it would not: such a fault gets none.
+---Whether a fault without a type takes that of this message: one of those that were noted, else one of the first three.
+---A type is taken from its first message on, so a line with it repeats the run. With `share` or `slots` it would not:
+---such a fault gets none.
 local function takes_type(f, m, r)
   if f.type or f.share or f.slots then return true end
-  f.memory.takes = f.memory.takes or f.memory.sent and r:chance(0.85) and { [r:pick(f.memory.sent)] = true, is_fixed = true } or {}
+  f.memory.takes = f.memory.takes
+    or f.memory.sent and r:chance(0.85) and { [r:pick(f.memory.sent)] = true, is_fixed = true }
+    or {}
   if f.memory.takes[m.type] == nil and m.kind ~= "request" and not f.memory.takes.is_fixed then
     f.memory.asked = (f.memory.asked or 0) + 1
     f.memory.takes[m.type] = r:chance(TYPE_CHANCES[f.memory.asked] or 1)
@@ -75,8 +110,8 @@ local function takes_type(f, m, r)
   return f.memory.takes[m.type]
 end
 
----Tries changes until the message can have one, and writes that into the fault. The choice has a generator of its own: the fault's
----then draws the same when the line is repeated.
+---Tries changes until the message can have one, and writes that into the fault. The choice has a generator of its own:
+---the fault's then draws the same when the line is repeated.
 ---@param draw fun(r: Random, part: table): table? the keys of a change
 ---@param apply fun(c: table, f: table, m: Message, change: table): Message?
 local function choose(c, f, m, draw, apply)
@@ -91,21 +126,25 @@ local function choose(c, f, m, draw, apply)
     if change then change.field = part.path end
     local lie = change and apply(c, f, m, change)
     if lie then
-      for key, value in pairs(change) do f[key] = value end
+      for key, value in pairs(change) do
+        f[key] = value
+      end
       f.type = f.type or not (f.share or f.slots or f.hide) and m.type or nil
       return lie
     end
   end
 end
 
----Many rows of a protocol never occur, so most faults get a type that is sent in every run, or none. One for a rare type waits for that.
+---Many rows of a protocol never occur, so most faults get a type that is sent in every run, or none. One for a rare
+---type waits for that.
 local function draw_messages(c, r, cast)
   local f = { to = traitor.draw_receivers(c, r, cast, 0.4), count = (c.n - 1) * r:pick { 1, REPEATS } }
   local row = r:chance(0.2) and r:pick(traitor.rows(c, RARE))
   if row then
     f.type, f.at = row.name, traitor.draw_event(r, row.kind)
   else
-    f.type, f.at = cast.sent[1] and r:chance(0.7) and r:pick(cast.sent).type or nil, r:chance(0.7) and r:int(0, 1) or nil
+    f.type, f.at =
+      cast.sent[1] and r:chance(0.7) and r:pick(cast.sent).type or nil, r:chance(0.7) and r:int(0, 1) or nil
   end
   return f
 end
@@ -115,7 +154,8 @@ local function has_fields(c)
   return nil, "its messages are not decoded"
 end
 
----A receiver that ignores the label of a message would act on what the oracles read as another type, and be accused for it.
+---A receiver that ignores the label of a message would act on what the oracles read as another type, and be accused for
+---it.
 local function is_relabelled(c, m, lie)
   for _, row in ipairs(lie and lie.type ~= m.type and c.types or {}) do
     if row.name == lie.type then return true end
@@ -128,7 +168,9 @@ local function alter(c, f, m, change, how)
   local lie = try(m, "alter", change.field, how or change)
   if change.field:find("^envelope%.") and is_relabelled(c, m, lie) then return nil end
   if lie and change.rehash then
-    local second = lie.kind == "propose" and traitor.get(lie, "value") == traitor.get(m, "value") and try(lie, "perturb")
+    local second = lie.kind == "propose"
+      and traitor.get(lie, "value") == traitor.get(m, "value")
+      and try(lie, "perturb")
     lie = second and try(second, "sign", f.by)
   end
   return traitor.permit(c, f, lie or nil)
@@ -145,8 +187,8 @@ local function draw_change(r, part)
   return change
 end
 
----The first `truth` lies of a fault are followed by the true message: a receiver may refuse a lie, and yet keep a part of it.
----An `extra` lie is sent before the message, which further faults may still change.
+---The first `truth` lies of a fault are followed by the true message: a receiver may refuse a lie, and yet keep a part
+---of it. An `extra` lie is sent before the message, which further faults may still change.
 local function tell(c, f, m, lie, why)
   if f.extra then return pcall(c.send, c, lie, { from = f.by, to = m.to }) or nil end
   f.memory.told = (f.memory.told or 0) + 1
@@ -161,15 +203,19 @@ local function draw_lie(c, r, cast)
 end
 
 fields.set = {
-  lies    = true,
-  weight  = 3,
-  keys    = { "field", "value", "add", "size", "times", "absent", "rehash", "truth", "extra" },
-  can     = has_fields,
-  draw    = draw_lie,
-  see     = note_type,
+  lies = true,
+  weight = 3,
+  keys = { "field", "value", "add", "size", "times", "absent", "rehash", "truth", "extra" },
+  can = has_fields,
+  draw = draw_lie,
+  see = note_type,
   message = function(c, f, m)
     local lie
-    if f.field then lie = alter(c, f, m, f) else lie = choose(c, f, m, draw_change, alter) end
+    if f.field then
+      lie = alter(c, f, m, f)
+    else
+      lie = choose(c, f, m, draw_change, alter)
+    end
     return lie and tell(c, f, m, lie, "another " .. f.field) or nil
   end,
 }
@@ -186,13 +232,16 @@ end
 local function is_alike(part, other)
   if part.type ~= other.type then return false end
   if part.of and other.of and part.of == other.of then return true end
-  return get_name(part.path) == get_name(other.path) or part.type == "bytes" and part.size >= 16 and part.size == other.size
+  return get_name(part.path) == get_name(other.path)
+    or part.type == "bytes" and part.size >= 16 and part.size == other.size
 end
 
 local function draw_source(r, part, f, m)
   local change, names, alike = { back = r:pick { 1, 1, 2, 3, 4, 6, 9, 14 }, rehash = r:chance(0.25) or nil }, {}, {}
   if r:chance(0.6) then return change end
-  for name in pairs(f.memory.kept or {}) do names[#names + 1] = name end
+  for name in pairs(f.memory.kept or {}) do
+    names[#names + 1] = name
+  end
   local source = r:pick(names)
   local earlier = source and traitor.recall(f, source, change.back - (source == m.type and 0 or 1))
   for _, other in ipairs(earlier and earlier:paths() or {}) do
@@ -204,12 +253,12 @@ local function draw_source(r, part, f, m)
 end
 
 fields.splice = {
-  lies    = true,
-  weight  = 2,
-  keys    = { "field", "back", "source", "part", "rehash", "truth" },
-  can     = has_fields,
-  draw    = draw_lie,
-  see     = function(c, f, m)
+  lies = true,
+  weight = 2,
+  keys = { "field", "back", "source", "part", "rehash", "truth" },
+  can = has_fields,
+  draw = draw_lie,
+  see = function(c, f, m)
     note_type(c, f, m)
     if m.kind ~= "request" then traitor.remember(f, m, m.type) end
   end,
@@ -225,23 +274,25 @@ fields.splice = {
 }
 
 fields.corrupt = {
-  lies    = true,
-  weight  = 0.5,
-  keys    = { "variant" },
-  can     = has_fields,
-  draw    = function(c, r, cast)
+  lies = true,
+  weight = 0.5,
+  keys = { "variant" },
+  can = has_fields,
+  draw = function(c, r, cast)
     local f = draw_messages(c, r, cast)
     f.variant = r:int(1, 999)
     return f
   end,
   message = function(c, f, m)
     f.memory.garbled = (f.memory.garbled or -1) + 1
-    local lie = traitor.permit(c, f, try(m, "garble", (tonumber(f.variant) or 0) * 1000 + f.memory.garbled // (c.n - 1)))
+    local lie =
+      traitor.permit(c, f, try(m, "garble", (tonumber(f.variant) or 0) * 1000 + f.memory.garbled // (c.n - 1)))
     return lie and not is_relabelled(c, m, lie) and replace(lie, "other bytes") or nil
   end,
 }
 
----Empties a list or leaves out a message, in what the traitor reports; the first call chooses it, unless the fault has a `field`.
+---Empties a list or leaves out a message, in what the traitor reports; the first call chooses it, unless the fault has
+---a `field`.
 ---@param c table
 ---@param f table
 ---@param m Message
@@ -251,7 +302,11 @@ local function hide(c, f, m)
   if f.field then return empty(c, f, m, f) end
   return choose(c, f, m, function(r, part)
     local is_report = part.type == "list" and part.size > 0 or part.type == "message" and not part.absent
-    return is_report and not part.path:find("^envelope%.") and (not part.path:find("[", 1, true) or r:chance(0.2)) and {} or nil
+    return is_report
+        and not part.path:find("^envelope%.")
+        and (not part.path:find("[", 1, true) or r:chance(0.2))
+        and {}
+      or nil
   end, empty)
 end
 

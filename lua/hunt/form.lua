@@ -4,8 +4,18 @@ local form = {}
 
 local FAULTS_MAX, PARTS_MAX = 24, 32 -- of a part; of a schedule
 local LASTS_MAX, OUTAGE_MAX = 3600, 86400 -- seconds
-local MESSAGE_KINDS = { request = true, propose = true, vote = true, certificate = true, new_view = true, view_change = true,
-                        checkpoint = true, reply = true, sync = true, other = true }
+local MESSAGE_KINDS = {
+  request = true,
+  propose = true,
+  vote = true,
+  certificate = true,
+  new_view = true,
+  view_change = true,
+  checkpoint = true,
+  reply = true,
+  sync = true,
+  other = true,
+}
 local TIME_KEYS = { "share", "count", "slots", "seed", "at", "wait", "lasts", "ends" }
 
 form.KEYS = { "summary", "source", "tags", "verdict", "expect", "phases", "pace", "brief" } -- shared with attacks
@@ -20,9 +30,7 @@ end
 
 ---@param value any a list, or its only element
 ---@return any[]
-function form.as_list(value)
-  return type(value) == "table" and value or { value }
-end
+function form.as_list(value) return type(value) == "table" and value or { value } end
 
 ---@param value any a list, or its only element
 ---@param wanted any
@@ -35,23 +43,27 @@ function form.has(value, wanted)
   return false
 end
 
-local function is_heal(f)
-  return type(f) == "table" and f[1] == "heal" and next(f, 1) == nil
-end
+local function is_heal(f) return type(f) == "table" and f[1] == "heal" and next(f, 1) == nil end
 
 ---@param declared table
 ---@return Fault[][] parts
 function form.split_parts(declared)
   local parts = { {} }
   for _, f in ipairs(declared) do
-    if is_heal(f) then table.insert(parts, {}) else table.insert(parts[#parts], f) end
+    if is_heal(f) then
+      table.insert(parts, {})
+    else
+      table.insert(parts[#parts], f)
+    end
   end
   return parts
 end
 
 local function list_keys(set)
   local keys = {}
-  for key in pairs(set) do table.insert(keys, key) end
+  for key in pairs(set) do
+    table.insert(keys, key)
+  end
   return table.concat(keys, ", ")
 end
 
@@ -70,7 +82,9 @@ end
 local function make_key_set(...)
   local set = {}
   for _, keys in ipairs { ... } do
-    for key, name in pairs(keys) do set[type(key) == "string" and key or name] = true end
+    for key, name in pairs(keys) do
+      set[type(key) == "string" and key or name] = true
+    end
   end
   return set
 end
@@ -85,7 +99,7 @@ local function find_filter_mistake(filter, known, n)
   end
   for _, key in ipairs(form.NODE_KEYS) do
     if filter[key] ~= nil and not is_nodes(filter[key], n, key ~= "node") then
-      return key .. ": expected replicas of this cluster, \"leader\" or \"next\""
+      return key .. ': expected replicas of this cluster, "leader" or "next"'
     end
   end
   for _, key in ipairs { "count", "slots", "seed", "decisions", "truth" } do
@@ -96,7 +110,7 @@ end
 local function find_event_mistake(event, n)
   if type(event) == "table" then return find_filter_mistake(event, make_key_set(form.FILTERS, { "decisions" }), n) end
   if event == nil or event == "restart" or math.type(event) == "integer" then return nil end
-  return "at, ends: expected a number of decisions, \"restart\" or { kind = … }"
+  return 'at, ends: expected a number of decisions, "restart" or { kind = … }'
 end
 
 ---What is wrong with a fault in a cluster of n replicas; nil if nothing is.
@@ -106,21 +120,35 @@ end
 function form.find_mistake(f, n)
   local kind = type(f) == "table" and type(f[1]) == "string" and form.find_kind(f[1])
   if not kind then return "expected { KIND, … } with one of the kinds " .. list_keys(schedule.use "draft".kinds) end
-  local known = make_key_set({ "by", "by_signer", kind.words and "how" }, form.FILTERS, form.NODE_KEYS, TIME_KEYS, kind.keys or {}, kind.needs or {})
+  local known = make_key_set(
+    { "by", "by_signer", kind.words and "how" },
+    form.FILTERS,
+    form.NODE_KEYS,
+    TIME_KEYS,
+    kind.keys or {},
+    kind.needs or {}
+  )
   local mistake = find_filter_mistake(f, known, n)
   for key, wanted in pairs(kind.needs or {}) do
     local is_given = wanted == "nodes" and is_nodes(f[key], n, key ~= "node") or type(f[key]) == wanted
     mistake = mistake or not is_given and "expected " .. key .. " = " .. wanted
   end
   if mistake then return mistake end
-  if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then return "expected the traitor as by = ID" end
+  if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then
+    return "expected the traitor as by = ID"
+  end
   if f.by_signer ~= nil and type(f.by_signer) ~= "boolean" then return "by_signer: expected true or false" end
   if not is_within(f.share, 0, 1) then return "share: expected 0 to 1" end
-  if kind.words and f.how ~= nil and not make_key_set(kind.words)[f.how] then return "how: expected " .. table.concat(kind.words, ", ") end
+  if kind.words and f.how ~= nil and not make_key_set(kind.words)[f.how] then
+    return "how: expected " .. table.concat(kind.words, ", ")
+  end
   if f.late and math.type(f.node) ~= "integer" then return "late: expected the number of one replica as node" end
   local is_outage, is_clock = f[1] == "outage", f[1] == "skew" or f[1] == "wrong_time"
-  if not is_within(f.wait, 0, LASTS_MAX) or not is_within(f.lasts, 0, is_outage and OUTAGE_MAX or LASTS_MAX)
-    or not is_within(f.seconds, is_clock and -LASTS_MAX or 0, LASTS_MAX) then
+  if
+    not is_within(f.wait, 0, LASTS_MAX)
+    or not is_within(f.lasts, 0, is_outage and OUTAGE_MAX or LASTS_MAX)
+    or not is_within(f.seconds, is_clock and -LASTS_MAX or 0, LASTS_MAX)
+  then
     return "wait, lasts, seconds: expected 0 to 3600 seconds" .. (is_outage and ", or an outage of at most a day" or "")
   end
   return find_event_mistake(f.at, n) or find_event_mistake(f.ends, n)
@@ -130,9 +158,11 @@ local function check_parts(where, declared)
   local parts = form.split_parts(declared)
   if #parts > PARTS_MAX then error(("%s: expected at most %d parts, found %d"):format(where, PARTS_MAX, #parts), 0) end
   for at, part in ipairs(parts) do
-    if #part > FAULTS_MAX then error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #part), 0) end
+    if #part > FAULTS_MAX then
+      error(("%s: expected at most %d faults, found %d"):format(where, FAULTS_MAX, #part), 0)
+    end
     for _, f in ipairs(at > 1 and part or {}) do
-      if type(f) == "table" and f.late then error(where .. ": late: expected before the first { \"heal\" }", 0) end
+      if type(f) == "table" and f.late then error(where .. ': late: expected before the first { "heal" }', 0) end
     end
   end
 end
@@ -158,7 +188,9 @@ function form.check(where, declared)
   form.check_faults(where, declared, 128)
   local known = make_key_set(form.KEYS, { "draw", "decisions" })
   for key in pairs(declared) do
-    if type(key) == "string" and not known[key] then error(("%s: unknown key '%s' in a schedule"):format(where, key), 0) end
+    if type(key) == "string" and not known[key] then
+      error(("%s: unknown key '%s' in a schedule"):format(where, key), 0)
+    end
   end
 end
 

@@ -1,5 +1,5 @@
--- The kinds of fault that operators meet: of disks, joining, upgrades, outages, requests, resources and clocks. They have the form of
--- faults.lua, and operations.lua draws them. Three more keys:
+-- The kinds of fault that operators meet: of disks, joining, upgrades, outages, requests, resources and clocks. They
+-- have the form of faults.lua, and operations.lua draws them. Three more keys:
 --
 --   oracle       An optional oracle whose findings count in a schedule with this fault.
 --   cuts_power   It needs the unsynced data of the disks to be followed.
@@ -17,46 +17,60 @@ end
 
 local function list_nodes(f)
   local nodes = {}
-  for id in pairs(f.state.node) do table.insert(nodes, id) end
+  for id in pairs(f.state.node) do
+    table.insert(nodes, id)
+  end
   return nodes
 end
 
 ---The function that calls `act(c, id, f)` for each replica of a fault.
 local function for_nodes(act)
   return function(c, f)
-    for id in pairs(f.state.node) do act(c, id, f) end
+    for id in pairs(f.state.node) do
+      act(c, id, f)
+    end
     f.state.has_acted = true
   end
 end
 
 incidents.power_off = {
-  needs    = { node = "nodes" },
-  words    = { "all", "suffix", "torn" },
-  actions  = { "power_off", "restart" },
-  can      = can "power_off",
+  needs = { node = "nodes" },
+  words = { "all", "suffix", "torn" },
+  actions = { "power_off", "restart" },
+  can = can "power_off",
   restarts = true,
-  draw     = function(c, r, cast)
-    local f = { node = r:chance(0.4) and c.replicas or cast.victim, how = r:pick { "all", "all", "suffix", "torn" },
-                lasts = cast.time(r, { 0.02, 0.05, 0.5 }) }
+  draw = function(c, r, cast)
+    local f = {
+      node = r:chance(0.4) and c.replicas or cast.victim,
+      how = r:pick { "all", "all", "suffix", "torn" },
+      lasts = cast.time(r, { 0.02, 0.05, 0.5 }),
+    }
     local kind = r:pick { "vote", "vote", "reply", "propose" }
     if not cast.has[kind] then return f end
     if kind == "propose" and f.node == cast.victim then f.node = "leader" end
-    f.at = { kind = kind, phase = kind == "vote" and r:pick(cast.phases) or nil, from = kind ~= "propose" and cast.victim or nil,
-             decisions = cast.decision + 1 }
+    f.at = {
+      kind = kind,
+      phase = kind == "vote" and r:pick(cast.phases) or nil,
+      from = kind ~= "propose" and cast.victim or nil,
+      decisions = cast.decision + 1,
+    }
     return f
   end,
-  begin    = for_nodes(function(c, id, f) c:power_off(id, f.how) end),
-  finish   = faults.kill.finish,
+  begin = for_nodes(function(c, id, f) c:power_off(id, f.how) end),
+  finish = faults.kill.finish,
 }
 
 incidents.fail_sync = {
-  needs    = { node = "nodes" },
-  actions  = { "fail_sync", "power_off", "restart" },
-  can      = can "power_off",
+  needs = { node = "nodes" },
+  actions = { "fail_sync", "power_off", "restart" },
+  can = can "power_off",
   restarts = true,
-  draw     = function(_, r, cast) return { node = cast.target(r), lasts = cast.time(r, { 0.3, 1 }), ends = r:int(1, 3) } end,
-  begin    = for_nodes(function(c, id) c:fail_sync(id) end),
-  finish   = for_nodes(function(c, id)
+  draw = function(_, r, cast)
+    local node = cast.target(r)
+    return { node = node, lasts = cast.time(r, { 0.3, 1 }), ends = r:int(1, 3) }
+  end,
+  begin = for_nodes(function(c, id) c:fail_sync(id) end),
+  finish = for_nodes(function(c, id)
     c:power_off(id, "all")
     c:repair(id)
     c:restart(id)
@@ -64,13 +78,13 @@ incidents.fail_sync = {
 }
 
 incidents.fill_disk = {
-  needs    = { node = "nodes" },
-  actions  = { "fill_disk", "kill", "restart" },
-  can      = can "fill_disk",
+  needs = { node = "nodes" },
+  actions = { "fill_disk", "kill", "restart" },
+  can = can "fill_disk",
   restarts = true,
-  draw     = incidents.fail_sync.draw,
-  begin    = for_nodes(function(c, id) c:fill_disk(id) end),
-  finish   = for_nodes(function(c, id)
+  draw = incidents.fail_sync.draw,
+  begin = for_nodes(function(c, id) c:fill_disk(id) end),
+  finish = for_nodes(function(c, id)
     c:kill(id)
     c:repair(id)
     c:restart(id)
@@ -78,94 +92,107 @@ incidents.fill_disk = {
 }
 
 incidents.damage = {
-  needs    = { node = "nodes" },
-  keys     = { "files" },
-  words    = { "truncate", "flip", "wipe" },
-  actions  = { "damage", "wipe", "restart" },
-  can      = can "damage",
+  needs = { node = "nodes" },
+  keys = { "files" },
+  words = { "truncate", "flip", "wipe" },
+  actions = { "damage", "wipe", "restart" },
+  can = can "damage",
   restarts = true,
-  draw     = function(_, r, cast) return { node = cast.target(r), how = r:pick(incidents.damage.words) } end,
-  begin    = for_nodes(function(c, id, f)
-    if f.how == "wipe" then c:wipe(id) else c:damage(id, f.how, f.files) end
+  draw = function(_, r, cast) return { node = cast.target(r), how = r:pick(incidents.damage.words) } end,
+  begin = for_nodes(function(c, id, f)
+    if f.how == "wipe" then
+      c:wipe(id)
+    else
+      c:damage(id, f.how, f.files)
+    end
   end),
-  finish   = faults.kill.finish,
+  finish = faults.kill.finish,
 }
 
 incidents.restore = {
-  needs    = { node = "nodes", lasts = "number" },
-  actions  = { "back_up", "restore", "restart" },
-  can      = can "restore",
+  needs = { node = "nodes", lasts = "number" },
+  actions = { "back_up", "restore", "restart" },
+  can = can "restore",
   restarts = true,
-  draw     = function(_, r, cast) return { node = cast.target(r), lasts = cast.time(r, { 1, 3 }), ends = r:pick { 1, 2, 5 } } end,
-  begin    = for_nodes(function(c, id) c:back_up(id) end),
-  finish   = for_nodes(function(c, id)
+  draw = function(_, r, cast)
+    return { node = cast.target(r), lasts = cast.time(r, { 1, 3 }), ends = r:pick { 1, 2, 5 } }
+  end,
+  begin = for_nodes(function(c, id) c:back_up(id) end),
+  finish = for_nodes(function(c, id)
     c:restore(id)
     c:restart(id)
   end),
 }
 
 incidents.join = {
-  needs   = { node = "nodes" },
-  keys    = { "late" },
-  words   = { "blocks", "snapshot" },
+  needs = { node = "nodes" },
+  keys = { "late" },
+  words = { "blocks", "snapshot" },
   actions = { "join" },
-  can     = can "join",
+  can = can "join",
   lasting = true,
-  draw    = function(_, r, cast) return { node = cast.target(r), at = cast.decision + r:pick { 1, 3, 6 } } end,
-  begin   = for_nodes(function(c, id, f) c:join(id, f.how) end),
+  draw = function(_, r, cast) return { node = cast.target(r), at = cast.decision + r:pick { 1, 3, 6 } } end,
+  begin = for_nodes(function(c, id, f) c:join(id, f.how) end),
 }
 
 incidents.upgrade = {
-  needs   = { node = "nodes" },
+  needs = { node = "nodes" },
   actions = { "upgrade", "downgrade" },
-  can     = can "upgrade",
+  can = can "upgrade",
   lasting = true,
-  draw    = function(c, r, cast)
-    return { node = r:pick { cast.target(r), r:subset(c.replicas), c.replicas }, lasts = r:chance(0.3) and cast.time(r, { 3 }) or nil }
+  draw = function(c, r, cast)
+    return {
+      node = r:pick { cast.target(r), r:subset(c.replicas), c.replicas },
+      lasts = r:chance(0.3) and cast.time(r, { 3 }) or nil,
+    }
   end,
-  begin   = for_nodes(function(c, id) c:upgrade(id) end),
-  finish  = for_nodes(function(c, id) c:downgrade(id) end),
+  begin = for_nodes(function(c, id) c:upgrade(id) end),
+  finish = for_nodes(function(c, id) c:downgrade(id) end),
 }
 
 incidents.outage = {
-  needs   = { node = "nodes", lasts = "number" },
+  needs = { node = "nodes", lasts = "number" },
   actions = { "outage" },
-  oracle  = "reconnection",
-  can     = can "outage",
-  draw    = function(c, r) return { node = c.replicas, lasts = r:pick { 60, 120, 300 } } end,
-  begin   = function(c, f)
+  oracle = "reconnection",
+  can = can "outage",
+  draw = function(c, r) return { node = c.replicas, lasts = r:pick { 60, 120, 300 } } end,
+  begin = function(c, f)
     c:outage(list_nodes(f), f.lasts)
     f.state.has_acted = true
   end,
 }
 
 incidents.requests = {
-  needs   = { node = "nodes", count = "number" },
-  keys    = { "bytes" },
-  words   = { "transactions", "queries" },
+  needs = { node = "nodes", count = "number" },
+  keys = { "bytes" },
+  words = { "transactions", "queries" },
   actions = { "burst" },
-  oracle  = "inclusion",
-  can     = can "burst",
+  oracle = "inclusion",
+  can = can "burst",
   lasting = true,
-  draw    = function(_, r, cast)
+  draw = function(_, r, cast)
     local f = r:pick { { count = 100 }, { count = 20 }, { count = 3, bytes = 100000 }, { count = 50, how = "queries" } }
     f.node = cast.target(r)
     return f
   end,
-  begin   = for_nodes(function(c, id, f) c:burst(id, f.count, f.how == "queries" and f.how or f.bytes) end),
+  begin = for_nodes(function(c, id, f) c:burst(id, f.count, f.how == "queries" and f.how or f.bytes) end),
 }
 
 incidents.exhaust = {
-  lies    = true,
-  needs   = { to = "nodes" },
-  keys    = { "rate" },
-  words   = { "all", "sequence", "view", "value", "nothing" },
-  oracle  = "growth",
-  can     = schedule.use "lies".flood.can,
+  lies = true,
+  needs = { to = "nodes" },
+  keys = { "rate" },
+  words = { "all", "sequence", "view", "value", "nothing" },
+  oracle = "growth",
+  can = schedule.use "lies".flood.can,
   lasting = true,
-  draw    = function(c, r, cast)
-    return { to = peer_of(c, cast.traitor), kind = cast.has.vote and "vote" or "propose", how = r:pick { "all", "sequence", "view" },
-             rate = 500 } -- the usual rate would cost as much as twenty other runs
+  draw = function(c, r, cast)
+    return {
+      to = peer_of(c, cast.traitor),
+      kind = cast.has.vote and "vote" or "propose",
+      how = r:pick { "all", "sequence", "view" },
+      rate = 500,
+    } -- the usual rate would cost as much as twenty other runs
   end,
   message = function(c, f, m)
     if not FLOODED[m.kind] or m:has("signer") and not is_own(m) then return end
@@ -175,19 +202,30 @@ incidents.exhaust = {
 }
 
 incidents.wrong_time = {
-  needs   = { node = "nodes", seconds = "number" },
+  needs = { node = "nodes", seconds = "number" },
   actions = { "skew" },
-  oracle  = "block-time",
-  can     = can "skew",
-  draw    = function(c, r, cast)
-    return { node = r:pick { "leader", "next" }, seconds = r:pick { -45, 45, 3600 }, lasts = cast.time(r, { 4 }), ends = c.n + 1 }
+  oracle = "block-time",
+  can = can "skew",
+  draw = function(c, r, cast)
+    return {
+      node = r:pick { "leader", "next" },
+      seconds = r:pick { -45, 45, 3600 },
+      lasts = cast.time(r, { 4 }),
+      ends = c.n + 1,
+    }
   end,
-  begin   = faults.skew.begin,
-  finish  = faults.skew.finish,
+  begin = faults.skew.begin,
+  finish = faults.skew.finish,
 }
 
-for _, kind in pairs(incidents) do kind.is_incident = true end
-for _, name in ipairs { "power_off", "fail_sync" } do incidents[name].cuts_power = true end
-for _, name in ipairs { "damage", "restore", "join", "upgrade" } do incidents[name].is_final = true end
+for _, kind in pairs(incidents) do
+  kind.is_incident = true
+end
+for _, name in ipairs { "power_off", "fail_sync" } do
+  incidents[name].cuts_power = true
+end
+for _, name in ipairs { "damage", "restore", "join", "upgrade" } do
+  incidents[name].is_final = true
+end
 
 return incidents

@@ -5,20 +5,21 @@ local traitor, fields = schedule.use "lies_traitor", schedule.use "fields"
 local try, get, recall = traitor.try, traitor.get, traitor.recall
 
 local lies = { parents = schedule.use "lies_parents" }
-for name, kind in pairs(fields.kinds) do lies[name] = kind end
+for name, kind in pairs(fields.kinds) do
+  lies[name] = kind
+end
 
-local SENDS_MAX = 48      -- in one call, of the 256 that all faults share
-local USURPED_MAX = 32    -- proposals of one fault
-local FLOOD_MAX = 2000    -- messages of one fault, for each receiver
+local SENDS_MAX = 48 -- in one call, of the 256 that all faults share
+local USURPED_MAX = 32 -- proposals of one fault
+local FLOOD_MAX = 2000 -- messages of one fault, for each receiver
 local FLOOD_PAUSE = 0.005 -- seconds between two bursts
 local PROPOSALS, VOTES = { propose = true }, { vote = true }
 local LEADING, REPORTING = { propose = true, new_view = true }, { propose = true, view_change = true }
-local PLACED = { propose = true, vote = true, view_change = true, new_view = true, checkpoint = true, certificate = true }
+local PLACED =
+  { propose = true, vote = true, view_change = true, new_view = true, checkpoint = true, certificate = true }
 
 ---A whole number of a fault that a user may have written.
-local function get_number(f, key, default)
-  return math.tointeger(f[key]) or default
-end
+local function get_number(f, key, default) return math.tointeger(f[key]) or default end
 
 local function has_signed_votes(c)
   for _, row in ipairs(traitor.rows(c, VOTES)) do
@@ -34,15 +35,16 @@ end
 -- ---- two values for one slot ----
 
 local function make_second(_, f, m)
-  return f.empty and try(m, "perturb", { omit_requests = true }) or try(m, "perturb")
+  local emptied = f.empty and try(m, "perturb", { omit_requests = true })
+  return emptied or try(m, "perturb")
 end
 
 lies.equivocate = {
-  lies    = true,
-  weight  = 2,
-  keys    = { "both", "empty" },
-  can     = traitor.needs(PROPOSALS, "it has no proposals"),
-  draw    = function(c, r, cast)
+  lies = true,
+  weight = 2,
+  keys = { "both", "empty" },
+  can = traitor.needs(PROPOSALS, "it has no proposals"),
+  draw = function(c, r, cast)
     return { to = traitor.draw_receivers(c, r, cast, 0), both = r:chance(0.1) or nil, empty = r:chance(0.15) or nil }
   end,
   message = function(c, f, m) return traitor.lead(c, f, m, make_second) end,
@@ -62,16 +64,19 @@ local function make_other_vote(f, m)
 end
 
 lies.double_vote = {
-  lies    = true,
-  keys    = { "value", "beside" },
-  can     = traitor.needs(VOTES, "it has no votes"),
-  draw    = function(c, r, cast)
+  lies = true,
+  keys = { "value", "beside" },
+  can = traitor.needs(VOTES, "it has no votes"),
+  draw = function(c, r, cast)
     local row = r:pick(traitor.rows(c, VOTES))
-    return { phase = r:chance(0.6) and row.phase ~= "" and row.phase or nil, to = traitor.draw_receivers(c, r, cast, 0.2),
-             value = r:pick { "other", "other", "earlier", c.rules and c.rules.rounds and "nil" or "other" },
-             beside = r:pick { "before", "after", false } or nil }
+    return {
+      phase = r:chance(0.6) and row.phase ~= "" and row.phase or nil,
+      to = traitor.draw_receivers(c, r, cast, 0.2),
+      value = r:pick { "other", "other", "earlier", c.rules and c.rules.rounds and "nil" or "other" },
+      beside = r:pick { "before", "after", false } or nil,
+    }
   end,
-  see     = remember_proposals,
+  see = remember_proposals,
   message = function(_, f, m)
     local vote = m.kind == "vote" and is_own(m) and make_other_vote(f, m)
     vote = vote and try(vote, "sign", f.by)
@@ -100,17 +105,23 @@ local function usurp(c, f)
 end
 
 lies.usurp = {
-  lies    = true,
-  keys    = { "what", "views", "sequences" },
-  can     = traitor.needs(LEADING, "it has no proposals"),
-  draw    = function(c, r, cast)
+  lies = true,
+  keys = { "what", "views", "sequences" },
+  can = traitor.needs(LEADING, "it has no proposals"),
+  draw = function(c, r, cast)
     local kind = r:pick(traitor.rows(c, LEADING)).kind
-    return { what = kind, to = traitor.draw_receivers(c, r, cast, 0.5), views = r:pick { false, false, 1, 1, 2, -1, c.n } or nil,
-             sequences = kind == "propose" and r:pick { false, 1, 1, 2, -1 } or nil }
+    return {
+      what = kind,
+      to = traitor.draw_receivers(c, r, cast, 0.5),
+      views = r:pick { false, false, 1, 1, 2, -1, c.n } or nil,
+      sequences = kind == "propose" and r:pick { false, 1, 1, 2, -1 } or nil,
+    }
   end,
-  begin   = usurp,
-  see     = function(c, f, m)
-    if m.kind == (f.what or "propose") and traitor.remember(f, m, "what") and f.state.stage == "active" then usurp(c, f) end
+  begin = usurp,
+  see = function(c, f, m)
+    if m.kind == (f.what or "propose") and traitor.remember(f, m, "what") and f.state.stage == "active" then
+      usurp(c, f)
+    end
   end,
 }
 
@@ -133,16 +144,21 @@ local function make_stale_report(f, m)
 end
 
 lies.stale = {
-  lies    = true,
-  keys    = { "what", "back", "hide", "field" },
-  can     = traitor.needs(REPORTING, "it has no proposals or view changes"),
-  draw    = function(c, r, cast)
+  lies = true,
+  keys = { "what", "back", "hide", "field" },
+  can = traitor.needs(REPORTING, "it has no proposals or view changes"),
+  draw = function(c, r, cast)
     local kind = r:pick(traitor.rows(c, REPORTING)).kind
     local hides = kind == "view_change" and r:chance(0.5)
-    return { what = kind, to = traitor.draw_receivers(c, r, cast, 0.7), hide = hides or nil, at = traitor.draw_event(r, kind),
-             back = not hides and r:pick { 1, 1, 2, 3, 4 } or nil }
+    return {
+      what = kind,
+      to = traitor.draw_receivers(c, r, cast, 0.7),
+      hide = hides or nil,
+      at = traitor.draw_event(r, kind),
+      back = not hides and r:pick { 1, 1, 2, 3, 4 } or nil,
+    }
   end,
-  see     = function(c, f, m)
+  see = function(c, f, m)
     remember_proposals(c, f, m)
     if m.kind == "view_change" and f.what == "view_change" then traitor.remember(f, m, m.type) end
   end,
@@ -150,7 +166,11 @@ lies.stale = {
     if f.what ~= "view_change" then return traitor.lead(c, f, m, make_stale) end
     if m.kind ~= "view_change" or not is_own(m) then return end
     local report
-    if f.hide then report = fields.hide(c, f, m) else report = make_stale_report(f, m) end
+    if f.hide then
+      report = fields.hide(c, f, m)
+    else
+      report = make_stale_report(f, m)
+    end
     return report and replace(report, "a false report") or nil
   end,
 }
@@ -158,7 +178,9 @@ lies.stale = {
 ---The signers of a certificate that is just too short, and the last of them.
 local function shorten(c, signers)
   local short = { table.unpack(signers) }
-  while #short > 0 and try(c, "is_quorum", short) do table.remove(short) end
+  while #short > 0 and try(c, "is_quorum", short) do
+    table.remove(short)
+  end
   if #short == #signers then table.remove(short) end
   return short, short[#short]
 end
@@ -166,7 +188,9 @@ end
 local function make_doubtful(c, f, m)
   local found, which
   for i, certificate in ipairs(m:certificates()) do
-    if not found and certificate.signers[1] then found, which = certificate, i end
+    if not found and certificate.signers[1] then
+      found, which = certificate, i
+    end
   end
   if not found then return nil end
   local signers, last = shorten(c, found.signers)
@@ -178,20 +202,25 @@ end
 
 local function has_certificates(c)
   for _, outer in ipairs { "propose", "new_view", "view_change", "sync", "certificate" } do
-    if c:carries(outer, "certificate") or c:carries(outer, "view_change") or c:carries(outer, "vote") then return true end
+    if c:carries(outer, "certificate") or c:carries(outer, "view_change") or c:carries(outer, "vote") then
+      return true
+    end
   end
-  if traitor.rows(c, { certificate = true })[1] and not c.tracks_peers then return true end -- there, they only report state
+  -- there, they only report state
+  if traitor.rows(c, { certificate = true })[1] and not c.tracks_peers then return true end
   return nil, "no certificate is described that could be changed"
 end
 
 lies.certificate = {
-  lies    = true,
-  needs   = { how = "string" },
-  keys    = { "how" },
-  can     = has_certificates,
-  draw    = function(c, r, cast)
-    return { how = r:pick { "short", "empty", "padded", has_signed_votes(c) and "foreign" or "padded" },
-             to = traitor.draw_receivers(c, r, cast, 0.6) }
+  lies = true,
+  needs = { how = "string" },
+  keys = { "how" },
+  can = has_certificates,
+  draw = function(c, r, cast)
+    return {
+      how = r:pick { "short", "empty", "padded", has_signed_votes(c) and "foreign" or "padded" },
+      to = traitor.draw_receivers(c, r, cast, 0.6),
+    }
   end,
   message = function(c, f, m)
     if m.kind == "propose" or m.kind == "vote" then return traitor.lead(c, f, m, make_doubtful) end
@@ -206,7 +235,9 @@ lies.certificate = {
 ---What another replica has said is passed on only with its signature; without one the traitor says it in its own name.
 local function replay(c, f)
   local signed = {}
-  for _, row in ipairs(c.types) do signed[row.name] = row.signed end
+  for _, row in ipairs(c.types) do
+    signed[row.name] = row.signed
+  end
   for back = math.min(get_number(f, "last", 8), SENDS_MAX // (c.n - 1) + 1) - 1, 0, -1 do
     local m = recall(f, "what", back + get_number(f, "back", 0))
     local own = m and (m.from == f.by or not m:is_anonymous()) and try(m, "sign", f.by)
@@ -215,19 +246,24 @@ local function replay(c, f)
 end
 
 lies.replay = {
-  lies    = true,
-  keys    = { "what", "of", "last", "back" },
-  can     = traitor.needs(PLACED, "its messages are not decoded"),
-  draw    = function(c, r, cast)
-    return { what = r:chance(0.8) and r:pick(cast.types).kind or nil, of = r:pick { "own", "others", false } or nil,
-             last = r:pick { 1, 4, 12 }, back = r:pick { false, 4, 10 } or nil, to = traitor.draw_receivers(c, r, cast, 0.6) }
+  lies = true,
+  keys = { "what", "of", "last", "back" },
+  can = traitor.needs(PLACED, "its messages are not decoded"),
+  draw = function(c, r, cast)
+    return {
+      what = r:chance(0.8) and r:pick(cast.types).kind or nil,
+      of = r:pick { "own", "others", false } or nil,
+      last = r:pick { 1, 4, 12 },
+      back = r:pick { false, 4, 10 } or nil,
+      to = traitor.draw_receivers(c, r, cast, 0.6),
+    }
   end,
-  see     = function(_, f, m)
+  see = function(_, f, m)
     local is_wanted = f.what and m.kind == f.what or not f.what and m.kind ~= "request"
     if is_wanted and (not f.of or (f.of == "own") == (m.from == f.by)) then traitor.remember(f, m, "what") end
   end,
-  begin   = replay,
-  finish  = replay,
+  begin = replay,
+  finish = replay,
 }
 
 local function flood(c, f, like)
@@ -243,7 +279,8 @@ local function flood(c, f, like)
   end)
 end
 
----Begins with the latest message of the type, or with a new one where the protocol can build it and none is to be expected.
+---Begins with the latest message of the type, or with a new one where the protocol can build it and none is to be
+---expected.
 local function begin_flood(c, f)
   local like = recall(f, "what", 0)
   if not like and f.ahead == "view" then
@@ -256,20 +293,29 @@ local function begin_flood(c, f)
 end
 
 lies.flood = {
-  lies    = true,
-  weight  = 0.5,
-  needs   = { what = "string", ahead = "string" },
-  keys    = { "step", "messages" },
-  can     = traitor.needs(PLACED, "its messages are not decoded"),
-  draw    = function(c, r, cast)
+  lies = true,
+  weight = 0.5,
+  needs = { what = "string", ahead = "string" },
+  keys = { "step", "messages" },
+  can = traitor.needs(PLACED, "its messages are not decoded"),
+  draw = function(c, r, cast)
     local row = r:pick(traitor.rows(c, PLACED))
-    local is_of_views = row.kind == "view_change" or row.kind == "new_view" or row.kind ~= "checkpoint" and r:chance(0.4)
-    return { what = row.name, ahead = is_of_views and "view" or "sequence", step = r:pick { 1, 1, c.n, 1000, 1 << 32 },
-             messages = r:pick { 20, 100, 400 }, to = traitor.draw_receivers(c, r, cast, 0.4) }
+    local is_of_views = row.kind == "view_change"
+      or row.kind == "new_view"
+      or row.kind ~= "checkpoint" and r:chance(0.4)
+    return {
+      what = row.name,
+      ahead = is_of_views and "view" or "sequence",
+      step = r:pick { 1, 1, c.n, 1000, 1 << 32 },
+      messages = r:pick { 20, 100, 400 },
+      to = traitor.draw_receivers(c, r, cast, 0.4),
+    }
   end,
-  begin   = begin_flood,
-  see     = function(c, f, m)
-    if not f.memory.flooded and m.type == f.what and traitor.remember(f, m, "what") and f.state.stage == "active" then begin_flood(c, f) end
+  begin = begin_flood,
+  see = function(c, f, m)
+    if not f.memory.flooded and m.type == f.what and traitor.remember(f, m, "what") and f.state.stage == "active" then
+      begin_flood(c, f)
+    end
   end,
 }
 

@@ -2,9 +2,9 @@
 
 local traitor = {}
 
-local KEPT_MAX = 24            -- messages of one type or kind
+local KEPT_MAX = 24 -- messages of one type or kind
 local KEPT_BYTES_MAX = 1 << 20 -- for one fault
-local SLOTS_MAX = 64           -- second proposals of one fault
+local SLOTS_MAX = 64 -- second proposals of one fault
 
 ---Calls a method that raises an error where the description lacks a part.
 ---@param object Message|table
@@ -89,7 +89,8 @@ function traitor.remember(f, m, name)
   f.memory.kept = f.memory.kept or {}
   local kept, size = f.memory.kept[name] or {}, m.size
   f.memory.kept[name] = kept
-  local copy = f.state.sees_copies and ("%s %s %s %s %d"):format(m.type, get(m, "sender"), get(m, "slot"), get(m, "value"), size)
+  local copy = f.state.sees_copies
+    and ("%s %s %s %s %d"):format(m.type, get(m, "sender"), get(m, "slot"), get(m, "value"), size)
   if copy and from == f.by and m.origin == "relayed" then return false end
   for _, entry in ipairs(copy and kept or {}) do
     if entry.copy == copy then return false end
@@ -100,7 +101,9 @@ function traitor.remember(f, m, name)
     kept.size, kept.slot, kept.to = size, slot, to
   end
   local bytes = (f.memory.bytes or 0) + size
-  while kept[1] and (#kept >= KEPT_MAX or bytes > KEPT_BYTES_MAX) do bytes = bytes - table.remove(kept, 1).size end
+  while kept[1] and (#kept >= KEPT_MAX or bytes > KEPT_BYTES_MAX) do
+    bytes = bytes - table.remove(kept, 1).size
+  end
   if bytes > KEPT_BYTES_MAX and bytes > size then
     f.memory.bytes = bytes - size
     return false
@@ -127,12 +130,14 @@ end
 ---@param m Message?
 ---@return Message? m nil if it may not
 function traitor.permit(c, f, m)
-  if not m or m.kind ~= "propose" and m.kind ~= "new_view" or not m:has("view") or not m:is_anonymous() then return m end
+  if not m or m.kind ~= "propose" and m.kind ~= "new_view" or not m:has("view") or not m:is_anonymous() then
+    return m
+  end
   return try(c, "leader", m.view, get(m, "sequence")) == f.by and m or nil
 end
 
----The message at another view or sequence number, signed by the traitor. A number that a function of the description reads is
----looked for among the fields.
+---The message at another view or sequence number, signed by the traitor. A number that a function of the description
+---reads is looked for among the fields.
 ---@param f table
 ---@param m Message
 ---@param place { view: integer?, sequence: integer? }
@@ -189,7 +194,8 @@ function traitor.lead(c, f, m, make)
     end
   end
   if not second then return end
-  return f.both and replace(second, m, "both") or replace(second, kind == "vote" and "the matching vote" or "another proposal")
+  return f.both and replace(second, m, "both")
+    or replace(second, kind == "vote" and "the matching vote" or "another proposal")
 end
 
 return traitor

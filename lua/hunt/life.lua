@@ -1,14 +1,15 @@
--- The life of a cluster in a hunt: it performs the first run that it is offered, and then further ones, one after the other.
+-- The life of a cluster in a hunt: it performs the first run that it is offered, and then further ones, one after the
+-- other.
 --
--- A traitor stays one, and counts as faulty from then on. So the runs without a traitor come first, and all others have the same
--- traitor. Where the leader stays, a traitor that was drawn as the leader must still lead. The hunt offers the remaining runs to the
--- next life (proxy/commands/hunt/schedule_queue.h).
+-- A traitor stays one, and counts as faulty from then on. So the runs without a traitor come first, and all others have
+-- the same traitor. Where the leader stays, a traitor that was drawn as the leader must still lead. The hunt offers the
+-- remaining runs to the next life (proxy/commands/hunt/schedule_queue.h).
 
 local strategies, operations, kinds = schedule.use "strategies", schedule.use "operations", schedule.use "draft".kinds
 local roles = schedule.use "roles"
 
-local RUNS_MAX = 20     -- a finding that needs its whole life is shrunk from all of them
-local TEXT_MAX = 16000  -- bytes of faults after which no further run is drawn
+local RUNS_MAX = 20 -- a finding that needs its whole life is shrunk from all of them
+local TEXT_MAX = 16000 -- bytes of faults after which no further run is drawn
 
 ---One run that the hunt offers.
 ---@class OfferedRun
@@ -58,14 +59,17 @@ local function cuts_power(offered)
   return false
 end
 
----What a life may do to processes. It can cut the power only if its first run does, because following the disks costs a fifth more.
+---What a life may do to processes. It can cut the power only if its first run does, because following the disks costs a
+---fifth more.
 ---@param first OfferedRun
 ---@return string[] actions each optional
 function Life.list_actions(first)
   local is_listed, actions = { power_off = not cuts_power(first) }, {}
   for _, kind in pairs(kinds) do
     for _, action in ipairs(kind.actions or {}) do
-      if not is_listed[action] then is_listed[action], actions[#actions + 1] = true, action .. "?" end
+      if not is_listed[action] then
+        is_listed[action], actions[#actions + 1] = true, action .. "?"
+      end
     end
   end
   return actions
@@ -93,9 +97,7 @@ local function is_final(faults)
 end
 
 ---Runs of a lower rank come first.
-local function rank(faults)
-  return (find_traitor(faults) and 2 or 0) + (is_final(faults) and 1 or 0)
-end
+local function rank(faults) return (find_traitor(faults) and 2 or 0) + (is_final(faults) and 1 or 0) end
 
 local function has_rotating_leader(sent)
   for _, entry in ipairs(sent or {}) do
@@ -116,30 +118,39 @@ end
 function Life:take(place, d)
   self.is_done[place], self.count, self.traitor = true, self.count + 1, self.traitor or find_traitor(d.faults)
   self.bytes = self.bytes + #schedule.use "text"(d.faults)
-  self.is_over = self.count == RUNS_MAX or self.bytes > TEXT_MAX or is_final(d.faults) or is_alone(self.draw.runs[place])
+  self.is_over = self.count == RUNS_MAX
+    or self.bytes > TEXT_MAX
+    or is_final(d.faults)
+    or is_alone(self.draw.runs[place])
   return d
 end
 
 ---Call it when a run begins.
 ---@param c table the context
-function Life:note_leaders(c)
-  self.leaders = roles.list(c)
-end
+function Life:note_leaders(c) self.leaders = roles.list(c) end
 
----Faults of the present run, for a fresh cluster: each replica is replaced by the one that had its role when the life began.
+---Faults of the present run, for a fresh cluster: each replica is replaced by the one that had its role when the life
+---began.
 ---@param faults table[]
 ---@return table[]
-function Life:adapt(faults)
-  return roles.rename(faults, roles.match(self.leaders, self.first_leaders))
-end
+function Life:adapt(faults) return roles.rename(faults, roles.match(self.leaders, self.first_leaders)) end
 
 ---@param c table the context
 ---@param draw Draw with runs
 ---@return Life life
 ---@return Draft first its first run
 function Life.begin(c, draw)
-  local life = setmetatable({ draw = draw, able = strategies.list_able(c), is_done = {}, ranks = {}, count = 0, bytes = 0,
-                              cuts_power = cuts_power(draw.runs[1]), first_leaders = roles.list(c), names = {} }, Life)
+  local life = setmetatable({
+    draw = draw,
+    able = strategies.list_able(c),
+    is_done = {},
+    ranks = {},
+    count = 0,
+    bytes = 0,
+    cuts_power = cuts_power(draw.runs[1]),
+    first_leaders = roles.list(c),
+    names = {},
+  }, Life)
   return life, life:take(1, strategies.draw(c, life, draw.runs[1]))
 end
 
@@ -152,7 +163,10 @@ function Life:go_on(c)
   for wanted = self.traitor and 2 or 0, self.is_over and -1 or 3 do
     for place, offered in ipairs(self.draw.runs) do
       local is_open = not self.is_done[place] and (self.ranks[place] or wanted) == wanted
-      local d = is_open and not is_alone(offered) and cuts_power(offered) == self.cuts_power and strategies.draw(c, self, offered)
+      local d = is_open
+        and not is_alone(offered)
+        and cuts_power(offered) == self.cuts_power
+        and strategies.draw(c, self, offered)
       if d then self.ranks[place] = rank(d.faults) end
       if d and self.ranks[place] == wanted and self:fits(c, d) then return self:take(place, d), place end
     end

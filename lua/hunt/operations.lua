@@ -2,16 +2,66 @@
 --
 -- The kind of incident follows from the number of the run, because some kinds must be known before the cluster starts.
 
-local TURNS = { "power_off", "damage", "join", "upgrade", "requests", "wrong_time", "outage", "restore", "power_off", "fail_sync",
-                "join", "damage", "upgrade", "power_off", "requests", "power_off", "exhaust", "fill_disk" }
+local TURNS = {
+  "power_off",
+  "damage",
+  "join",
+  "upgrade",
+  "requests",
+  "wrong_time",
+  "outage",
+  "restore",
+  "power_off",
+  "fail_sync",
+  "join",
+  "damage",
+  "upgrade",
+  "power_off",
+  "requests",
+  "power_off",
+  "exhaust",
+  "fill_disk",
+}
 local LATE_TURN = 3 -- in which the replica that joins has not started with the others
--- One of every eight runs of swarm has an incident. The cheap ones, and those that any replica must bear, come more often.
+-- One of every eight runs of swarm has an incident. The cheap ones, and those that any replica must bear, come more
+-- often.
 local SWARM_PERIOD, SWARM_FIRST = 8, 10
--- "late" is a join of a replica that has not started with the others, and "pair" a loss of power at an event of pairs.lua.
-local SWARM_TURNS = { "power_off", "upgrade", "power_off", "join", "fail_sync", "pair", "damage", "fill_disk",
-                      "power_off", "pair", "late", "power_off", "pair", "wrong_time", "restore", "requests",
-                      "fail_sync", "power_off", "pair", "damage", "power_off", "pair", "upgrade", "outage",
-                      "power_off", "pair", "fill_disk", "power_off", "pair", "join", "restore", "exhaust" }
+-- "late" is a join of a replica that has not started with the others, and "pair" a loss of power at an event of
+-- pairs.lua.
+local SWARM_TURNS = {
+  "power_off",
+  "upgrade",
+  "power_off",
+  "join",
+  "fail_sync",
+  "pair",
+  "damage",
+  "fill_disk",
+  "power_off",
+  "pair",
+  "late",
+  "power_off",
+  "pair",
+  "wrong_time",
+  "restore",
+  "requests",
+  "fail_sync",
+  "power_off",
+  "pair",
+  "damage",
+  "power_off",
+  "pair",
+  "upgrade",
+  "outage",
+  "power_off",
+  "pair",
+  "fill_disk",
+  "power_off",
+  "pair",
+  "join",
+  "restore",
+  "exhaust",
+}
 local SWARM_KINDS = { late = "join", pair = "power_off" }
 local SUBSTITUTES = { "damage", "restore", "join", "upgrade" } -- which need nothing before the start
 
@@ -25,12 +75,23 @@ local SUBSTITUTES = { "damage", "restore", "join", "upgrade" } -- which need not
 local NETWORK = { "drop", "delay", "hold", "reorder" }
 local ANY = { "drop", "delay", "hold", "cut", "kill", "down", "equivocate", "double_vote", "stale", "replay" }
 -- A replica that has lost its votes or has a wrong clock counts as faulty, so it leaves no room for a traitor.
-local BESIDE = { power_off = ANY, fail_sync = ANY, fill_disk = ANY, upgrade = ANY, damage = NETWORK, restore = NETWORK, join = NETWORK,
-                 requests = { "delay", "cut" }, wrong_time = NETWORK }
+local BESIDE = {
+  power_off = ANY,
+  fail_sync = ANY,
+  fill_disk = ANY,
+  upgrade = ANY,
+  damage = NETWORK,
+  restore = NETWORK,
+  join = NETWORK,
+  requests = { "delay", "cut" },
+  wrong_time = NETWORK,
+}
 
 local operations = { needs = {}, uses = {} }
 
-for name in pairs(schedule.use "incidents") do table.insert(operations.needs, name) end
+for name in pairs(schedule.use "incidents") do
+  table.insert(operations.needs, name)
+end
 
 ---The incident of a drawn run, as far as it is known before the cluster starts.
 ---@param draw OfferedRun
@@ -43,15 +104,26 @@ function operations.foresee(draw)
   local later = draw.run - SWARM_FIRST
   if draw.strategy ~= "swarm" or not draw.has_processes or later < 0 or later % SWARM_PERIOD ~= 0 then return nil end
   local name = SWARM_TURNS[later // SWARM_PERIOD % #SWARM_TURNS + 1]
-  return { SWARM_KINDS[name] or name, is_foreseen = true, late = name == "late", is_total = later == 0,
-           pair = name == "pair" and later // SWARM_PERIOD or nil }
+  return {
+    SWARM_KINDS[name] or name,
+    is_foreseen = true,
+    late = name == "late",
+    is_total = later == 0,
+    pair = name == "pair" and later // SWARM_PERIOD or nil,
+  }
 end
 
 local function add_false_history(d, joiner)
   local by = d.c:traitor(peer_of(d.c, joiner))
   for _, row in ipairs(by ~= joiner and d.cast.types or {}) do
     if row.kind == "sync" and d.r:chance(0.5) then
-      d:add("set", { by = by, type = row.name, to = joiner, at = { kind = "sync", from = joiner }, lasts = d.cast.time(d.r, { 2 }) })
+      d:add("set", {
+        by = by,
+        type = row.name,
+        to = joiner,
+        at = { kind = "sync", from = joiner },
+        lasts = d.cast.time(d.r, { 2 }),
+      })
     end
   end
 end

@@ -17,21 +17,15 @@ end
 ---@param low integer
 ---@param high integer
 ---@return integer number from low to high, both included
-function Random:int(low, high)
-  return low + math.floor(self:real() * (high - low + 1))
-end
+function Random:int(low, high) return low + math.floor(self:real() * (high - low + 1)) end
 
 ---@param probability number
 ---@return boolean
-function Random:chance(probability)
-  return self:real() < probability
-end
+function Random:chance(probability) return self:real() < probability end
 
 ---@param list any[]
 ---@return any element nil if the list is empty
-function Random:pick(list)
-  return list[self:int(1, #list)]
-end
+function Random:pick(list) return list[self:int(1, #list)] end
 
 ---@param list any[]
 ---@return any[] subset in the same order; empty only if the list is
@@ -47,7 +41,9 @@ end
 ---@return string key with a probability in proportion to its weight
 function Random:weighted(weights)
   local total, last = 0, nil
-  for _, weight in pairs(weights) do total = total + weight end
+  for _, weight in pairs(weights) do
+    total = total + weight
+  end
   local point = self:real() * total
   for key, weight in pairs(weights) do
     point, last = point - weight, key
@@ -58,6 +54,4 @@ end
 
 ---@param seed integer
 ---@return Random
-return function(seed)
-  return setmetatable({ state = seed }, Random)
-end
+return function(seed) return setmetatable({ state = seed }, Random) end

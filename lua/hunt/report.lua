@@ -34,7 +34,9 @@ end
 
 local function describe_faults(run)
   local lines, write = { "faults of the schedule:" }, schedule.use "text"
-  for _, f in ipairs(run.faults) do table.insert(lines, write(f) .. (f.state.has_acted and "," or ", -- no effect")) end
+  for _, f in ipairs(run.faults) do
+    table.insert(lines, write(f) .. (f.state.has_acted and "," or ", -- no effect"))
+  end
   return table.concat(lines, "\n")
 end
 
@@ -43,5 +45,9 @@ end
 ---@param plan Plan
 return function(c, run, plan)
   local is_drawn = plan.life or plan.survey
-  c:report("schedule", collect_data(c, run, plan), is_drawn and "the faults of the schedule were drawn" or describe_faults(run))
+  c:report(
+    "schedule",
+    collect_data(c, run, plan),
+    is_drawn and "the faults of the schedule were drawn" or describe_faults(run)
+  )
 end

@@ -1,5 +1,5 @@
--- Faults name replicas by their numbers, but mean their roles: the leader, the next leader, and so on. In a long life the leader
--- moves on, so faults are renamed between a fresh cluster and the present one.
+-- Faults name replicas by their numbers, but mean their roles: the leader, the next leader, and so on. In a long life
+-- the leader moves on, so faults are renamed between a fresh cluster and the present one.
 
 local roles = {}
 
@@ -9,13 +9,16 @@ local REPLICA_KEYS = { by = true, node = true, from = true, to = true, except = 
 ---@return integer[] leaders of the present view and the n - 1 next ones
 function roles.list(c)
   local leaders = {}
-  for ahead = 0, c.n - 1 do leaders[ahead + 1] = c:leader(c.view + ahead) end
+  for ahead = 0, c.n - 1 do
+    leaders[ahead + 1] = c:leader(c.view + ahead)
+  end
   return leaders
 end
 
 ---@param from integer[] of roles.list
 ---@param to integer[] likewise
----@return table<integer, integer> names for each replica, the one that has its role in `to`; empty unless leaders simply take turns
+---@return table<integer, integer> names for each replica, the one that has its role in `to`; empty unless leaders
+---  simply take turns
 function roles.match(from, to)
   local names, is_named = {}, {}
   for ahead, id in ipairs(from) do
@@ -28,7 +31,9 @@ end
 local function rename_value(value, names)
   if type(value) ~= "table" then return names[value] or value end
   local list = {}
-  for at, id in ipairs(value) do list[at] = names[id] or id end
+  for at, id in ipairs(value) do
+    list[at] = names[id] or id
+  end
   return list
 end
 
@@ -46,7 +51,9 @@ end
 ---@return table[] copies
 function roles.rename(faults, names)
   local renamed = {}
-  for at, f in ipairs(faults) do renamed[at] = rename_fault(f, names) end
+  for at, f in ipairs(faults) do
+    renamed[at] = rename_fault(f, names)
+  end
   return renamed
 end
 

@@ -1,9 +1,9 @@
 -- The frame of schedules: makes an attack of `schedule "name" { FAULT, … }`.
 -- reference/manual/catalogue/strategies.md describes the format.
 --
--- { "heal" } parts a schedule: the attack ends there, and begins again with the next part once the cluster has recovered. A schedule
--- with `draw` is a life of `turncoat hunt`, whose parts life.lua draws. form.lua checks a schedule, course.lua
--- performs each part, and report.lua hands over what happened in it.
+-- { "heal" } parts a schedule: the attack ends there, and begins again with the next part once the cluster has
+-- recovered. A schedule with `draw` is a life of `turncoat hunt`, whose parts life.lua draws. form.lua checks a
+-- schedule, course.lua performs each part, and report.lua hands over what happened in it.
 
 local course, form = schedule.use "course", schedule.use "form"
 
@@ -21,7 +21,9 @@ local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last tw
 local function check_parents(c, runs)
   for _, offered in ipairs(runs) do
     local faults = {}
-    for _, f in ipairs(offered.parent or {}) do faults[#faults + 1] = not form.find_mistake(f, c.n) and f or nil end
+    for _, f in ipairs(offered.parent or {}) do
+      faults[#faults + 1] = not form.find_mistake(f, c.n) and f or nil
+    end
     offered.parent = faults
   end
 end
@@ -41,13 +43,16 @@ local function begin_plan(c, where, declared)
   return plan
 end
 
----Adds what turncoat must know of the faults before it starts the cluster. A drawn run does without what the cluster does not allow.
+---Adds what turncoat must know of the faults before it starts the cluster. A drawn run does without what the cluster
+---does not allow.
 local function declare_faults(made, declared)
   local first = declared.draw and declared.draw.runs and declared.draw.runs[1]
   local actions, oracles, late = first and schedule.use "life".list_actions(first) or {}, {}, {}
   for _, f in ipairs(first and schedule.use "life".foresee(first) or declared) do
     local kind = type(f) == "table" and type(f[1]) == "string" and form.find_kind(f[1]) or {}
-    for _, action in ipairs(not first and kind.actions or {}) do table.insert(actions, action) end
+    for _, action in ipairs(not first and kind.actions or {}) do
+      table.insert(actions, action)
+    end
     if kind.oracle and not form.has(oracles, kind.oracle .. "?") then table.insert(oracles, kind.oracle .. "?") end
     if kind.is_incident and f.how == "snapshot" and not first then table.insert(actions, "snapshot") end
     if kind.is_incident and f.late and (not first or f.is_foreseen) then table.insert(late, f) end
@@ -56,7 +61,9 @@ local function declare_faults(made, declared)
   function made.processes() return actions end
   function made.late(_, n)
     local nodes = {}
-    for i, f in ipairs(late) do nodes[i] = f.node or n - 1 end
+    for i, f in ipairs(late) do
+      nodes[i] = f.node or n - 1
+    end
     return nodes
   end
 end
@@ -68,29 +75,29 @@ end
 return function(name, declared, where)
   local run, plan
   local made = {
-    kinds      = "all",
-    phases     = {},
-    expect     = { safety = true, liveness = true },
-    on_start   = function(c)
+    kinds = "all",
+    phases = {},
+    expect = { safety = true, liveness = true },
+    on_start = function(c)
       plan = plan or begin_plan(c, where, declared)
       plan.at = plan.at + 1
-if plan.life then plan.life:note_leaders(c) end
-run = course.begin(c, declared, plan.parts[plan.at], plan.survey)
+      if plan.life then plan.life:note_leaders(c) end
+      run = course.begin(c, declared, plan.parts[plan.at], plan.survey)
     end,
     on_message = function(c, m) return course.handle_message(c, run, m) end,
-    on_end     = function(c) 
-course.finish(run)
-schedule.use "report"(c, run, plan)
-if plan.parts[plan.at + 1] then c:again() end
-end,
-    on_decide  = function(c, e)
-course.handle_decision(c, run, e)
+    on_end = function(c)
+      course.finish(run)
+      schedule.use "report"(c, run, plan)
+      if plan.parts[plan.at + 1] then c:again() end
     end,
+    on_decide = function(c, e) course.handle_decision(c, run, e) end,
   }
   for _, key in ipairs(form.KEYS) do
     made[key] = declared[key] or made[key]
   end
-  for phase, seconds in pairs(type(made.phases) == "table" and PHASES or {}) do made.phases[phase] = made.phases[phase] or seconds end
+  for phase, seconds in pairs(type(made.phases) == "table" and PHASES or {}) do
+    made.phases[phase] = made.phases[phase] or seconds
+  end
   form.check(where, declared)
   declare_faults(made, declared)
   return attack(name)(made)

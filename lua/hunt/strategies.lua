@@ -1,17 +1,19 @@
 -- The strategies of a hunt on processes: each draws the faults of one run.
--- A strategy uses only the kinds of fault that the protocol and the cluster allow, and the hunt reports a strategy that can do
--- nothing. A new strategy needs a `struct tc_adversary_class` with its name.
+-- A strategy uses only the kinds of fault that the protocol and the cluster allow, and the hunt reports a strategy that
+-- can do nothing. A new strategy needs a `struct tc_adversary_class` with its name.
 
 local new_random, Draft, field_scan = schedule.use "random", schedule.use "draft", schedule.use "field_scan"
 
-local DECISIONS_MAX = 6 -- under one fault, unless its strategy says otherwise: little is new while the cluster just decides
+-- under one fault, unless its strategy says otherwise: little is new while the cluster just decides
+local DECISIONS_MAX = 6
 
 ---@class Strategy
 ---@field is_measured? boolean its faults last for their whole time, because their effect on the speed counts
 ---@field needs string[] it can do nothing without one of these kinds of fault
 ---@field uses string[] the further kinds
 ---@field draw fun(d: Draft, run: integer) `run` counts its runs from 0
----@field plan? fun(d: Draft, run: integer): boolean adds the faults of a run that is neither drawn nor varied, if this is one
+---@field plan? fun(d: Draft, run: integer): boolean adds the faults of a run that is neither drawn nor varied, if this
+---  is one
 ---@field vary? fun(d: Draft) changes the faults of an earlier run a little
 
 ---@type table<string, Strategy>
@@ -19,12 +21,14 @@ local strategies = { swarm = schedule.use "swarm", operations = schedule.use "op
 
 strategies.random = {
   needs = { "drop" },
-  uses  = { "corrupt", "set" },
-  draw  = function(d)
+  uses = { "corrupt", "set" },
+  draw = function(d)
     local share, lasts = d.r:pick { 0.25, 0.06, 0.02 }, d.cast.time(d.r, { 2, 4 })
     d:add("drop", { by = d.cast.traitor, share = share, at = 0, lasts = lasts })
     local lie = d:add(d.r:pick { "corrupt", "set" })
-    if lie then lie.share, lie.at, lie.wait, lie.lasts, lie.ends = share, nil, nil, lasts, nil end
+    if lie then
+      lie.share, lie.at, lie.wait, lie.lasts, lie.ends = share, nil, nil, lasts, nil
+    end
     if d.r:chance(0.5) then d:add("drop", { share = share / 4, at = 0, lasts = lasts }) end
   end,
 }
@@ -32,13 +36,18 @@ strategies.random = {
 -- A round is one type of message in one decision.
 strategies.byzzfuzz = {
   needs = { "set" },
-  uses  = { "drop", "kill" },
-  draw  = function(d)
+  uses = { "drop", "kill" },
+  draw = function(d)
     for _ = 1, d.r:int(0, 2) do
       local sides, row, at = { {}, {} }, d.r:pick(d.cast.types), d.r:int(0, 3)
-      for _, id in ipairs(d.c.replicas) do table.insert(d.r:pick(sides), id) end
+      for _, id in ipairs(d.c.replicas) do
+        table.insert(d.r:pick(sides), id)
+      end
       for i = 1, sides[1][1] and sides[2][1] and 2 or 0 do
-        d:add("drop", { type = row.name, from = sides[i], to = sides[3 - i], slots = 1, at = at, lasts = 2 * d.cast.timeout })
+        d:add(
+          "drop",
+          { type = row.name, from = sides[i], to = sides[3 - i], slots = 1, at = at, lasts = 2 * d.cast.timeout }
+        )
       end
     end
     for _ = 1, d.r:int(1, 2) do
@@ -51,19 +60,21 @@ strategies.byzzfuzz = {
 
 strategies.strategic = {
   needs = { "equivocate", "double_vote", "stale", "certificate", "usurp", "replay" },
-  uses  = { "drop", "kill", "cut" },
-  draw  = function(d)
+  uses = { "drop", "kill", "cut" },
+  draw = function(d)
     d:add_some(strategies.strategic.uses, d.r:int(0, 2))
     d:add_some(strategies.strategic.needs, d.r:int(1, 3))
     local withheld = d.r:chance(0.5) and d:add "drop"
-    if withheld then withheld.by, withheld.from, withheld.node = d.cast.traitor, nil, nil end
+    if withheld then
+      withheld.by, withheld.from, withheld.node = d.cast.traitor, nil, nil
+    end
   end,
 }
 
 strategies.twins = {
   needs = { "twin" },
-  uses  = { "cut" },
-  draw  = function(d)
+  uses = { "cut" },
+  draw = function(d)
     local before
     for _ = 1, d.r:int(1, 3) do -- rounds, each with its own sides
       local round = d:add "twin"
@@ -79,24 +90,30 @@ strategies.twins = {
 strategies.performance = {
   is_measured = true,
   needs = { "delay" },
-  uses  = { "drop", "duplicate" },
-  draw  = function(d, run)
+  uses = { "drop", "duplicate" },
+  draw = function(d, run)
     local actions, types = { "delay", "drop", "duplicate" }, d.cast.sent
     local type_count = math.max(#types, 1)
     for step = 1, run < #actions * type_count and 1 or d.r:int(2, 3) do
       local at = step == 1 and run or d.r:int(0, 1 << 20)
       local name, row = actions[at % #actions + 1], types[at // #actions % type_count + 1]
-      d:add(name, { by = d.cast.leader, type = row and row.type, at = 0, lasts = 4 * d.cast.timeout,
-                    copies = name == "duplicate" and 20 or nil, count = name == "duplicate" and 100 or nil,
-                    seconds = name == "delay" and d.cast.time(d.r, { 0.2, 0.6 }) or nil })
+      d:add(name, {
+        by = d.cast.leader,
+        type = row and row.type,
+        at = 0,
+        lasts = 4 * d.cast.timeout,
+        copies = name == "duplicate" and 20 or nil,
+        count = name == "duplicate" and 100 or nil,
+        seconds = name == "delay" and d.cast.time(d.r, { 0.2, 0.6 }) or nil,
+      })
     end
   end,
 }
 
 strategies.stress = {
   needs = { "flood", "set", "splice", "replay" },
-  uses  = { "duplicate", "down", "drop", "contact", "burst" },
-  draw  = function(d)
+  uses = { "duplicate", "down", "drop", "contact", "burst" },
+  draw = function(d)
     d:add_some(strategies.stress.uses, d.r:int(0, 2))
     d:add_some(d.r:subset(strategies.stress.needs), d.r:int(1, 3))
   end,
@@ -110,14 +127,18 @@ strategies.stress = {
 ---@return Limit? limit nil if it misses none
 local function describe_limits(strategy, able, reasons)
   local can, missing, parts = false, {}, {}
-  for _, kind in ipairs(strategy.needs) do can = can or able[kind] end
+  for _, kind in ipairs(strategy.needs) do
+    can = can or able[kind]
+  end
   for _, list in ipairs { strategy.needs, can and strategy.uses or {} } do
     for _, kind in ipairs(list) do
       local why = not able[kind] and (reasons[kind] or "there is no such fault")
       if why then missing[why] = missing[why] and missing[why] .. ", " .. kind or kind end
     end
   end
-  for why, names in pairs(missing) do table.insert(parts, ("%s (%s)"):format(names, why:gsub("%c", " "))) end
+  for why, names in pairs(missing) do
+    table.insert(parts, ("%s (%s)"):format(names, why:gsub("%c", " ")))
+  end
   if #parts == 0 then return nil end
   return { [can and "lacks" or "cannot"] = table.concat(parts, "; ") }
 end
@@ -137,7 +158,9 @@ local function skip_idle_decisions(faults)
     if type(f.at) == "number" then f.at = f.at - idle end
     if type(f.at) == "table" then
       local event = {} -- other faults may share the table
-      for key, value in pairs(f.at) do event[key] = value end
+      for key, value in pairs(f.at) do
+        event[key] = value
+      end
       f.at, event.decisions = event, event.decisions > idle and event.decisions - idle or nil
     end
   end
@@ -152,7 +175,9 @@ function hunt.list_able(c)
   local able, reasons = {}, {}
   for name, kind in pairs(Draft.kinds) do
     able[name], reasons[name] = (kind.can or function() return true end)(c)
-    if kind.lies and c.f == 0 then able[name], reasons[name] = nil, "the cluster tolerates no traitor" end
+    if kind.lies and c.f == 0 then
+      able[name], reasons[name] = nil, "the cluster tolerates no traitor"
+    end
   end
   return able, reasons
 end
@@ -165,7 +190,9 @@ function hunt.survey(c, draw)
   local able, reasons = hunt.list_able(c)
   local d = Draft.new(c, new_random(0), able)
   local survey, limits = schedule.use "survey".begin(d, draw), {}
-  for name, strategy in pairs(strategies) do limits[name] = describe_limits(strategy, able, reasons) end
+  for name, strategy in pairs(strategies) do
+    limits[name] = describe_limits(strategy, able, reasons)
+  end
   survey.pairs_of = schedule.use "pairs".list(d).count
   return survey, limits
 end
@@ -181,9 +208,12 @@ function hunt.draw(c, life, offered)
   d.surveyed, d.life = life.draw.sent or {}, life
   d.cast.sent = field_scan.select_usual(d.surveyed)
   local incident = strategies.operations.foresee(offered)
-  local is_planned = incident and strategies.operations.add(d, incident) or strategy.plan and strategy.plan(d, offered.run)
+  local is_planned = incident and strategies.operations.add(d, incident)
+    or strategy.plan and strategy.plan(d, offered.run)
   if not is_planned and strategy.vary and d:inherit(offered.parent or {}) then
-    for _ = 1, d.r:pick { 1, 1, 2 } do strategy.vary(d) end
+    for _ = 1, d.r:pick { 1, 1, 2 } do
+      strategy.vary(d)
+    end
   elseif not is_planned then
     strategy.draw(d, offered.run)
   end

@@ -3,8 +3,10 @@
 
 local Draft, field_scan = schedule.use "draft", schedule.use "field_scan"
 
-local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" } -- alone in the first runs, which then need no shrinking
-local SPLIT_RUN, SPLIT_PERIOD = 8, 64 -- the runs that split locks, which belong neither to the field scan nor to an incident
+-- alone in the first runs, which then need no shrinking
+local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" }
+-- the runs that split locks, which belong neither to the field scan nor to an incident
+local SPLIT_RUN, SPLIT_PERIOD = 8, 64
 local PAIR_RUN, PAIR_PERIOD = 3, 8 -- likewise for the runs of pairs.lua
 local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
 
@@ -19,12 +21,21 @@ local function add_lag(d)
   local r, cast = d.r, d.cast
   local at = cast.decision
   if not cast.has.vote or r:chance(0.15) then
-    return d:add(r:pick { "pause", "cut", "kill", "drop" }, { node = cast.target(r), at = at, lasts = cast.time(r, { 0.1, 0.3, 0.7 }) })
+    return d:add(
+      r:pick { "pause", "cut", "kill", "drop" },
+      { node = cast.target(r), at = at, lasts = cast.time(r, { 0.1, 0.3, 0.7 }) }
+    )
   end
   local step = r:int(0, #cast.phases + 1) -- the last phase twice as often
-  local f = { kind = step == 0 and "propose" or "vote", phase = cast.phases[math.min(step, #cast.phases)],
-              at = cast.has.propose and { kind = "propose", decisions = at > 0 and at or nil } or at, -- before the decision's first vote
-              slots = r:chance(0.4) and 1 or nil, lasts = cast.time(r, { 0.7, 1.5, 2.5 }), ends = r:pick { 2, 3, 5, false } or nil }
+  local f = {
+    kind = step == 0 and "propose" or "vote",
+    phase = cast.phases[math.min(step, #cast.phases)],
+    -- before the decision's first vote
+    at = cast.has.propose and { kind = "propose", decisions = at > 0 and at or nil } or at,
+    slots = r:chance(0.4) and 1 or nil,
+    lasts = cast.time(r, { 0.7, 1.5, 2.5 }),
+    ends = r:pick { 2, 3, 5, false } or nil,
+  }
   f[r:weighted { to = 3, except = 2 }] = r:chance(0.92) and cast.target(r) or nil
   return d:add(r:chance(0.85) and "drop" or "hold", f)
 end
@@ -33,7 +44,8 @@ end
 local function add_failure(d, lag)
   local r, cast = d.r, d.cast
   local how = r:weighted { down = 4, silent = 2, cut = 1, kill = 1, pause = 1 }
-  local f = { at = cast.decision + r:pick { 0, 1, 1, 1, 1, 2 }, lasts = how ~= "down" and cast.time(r, { 1.5, 2.5 }) or nil }
+  local f =
+    { at = cast.decision + r:pick { 0, 1, 1, 1, 1, 2 }, lasts = how ~= "down" and cast.time(r, { 1.5, 2.5 }) or nil }
   f.ends = f.lasts and r:pick { 1, 2 }
   f[how == "silent" and "from" or "node"] = lag and lag.except or "leader"
   if lag and not lag.slots and r:chance(0.3) then Draft.follow(f, lag) end
@@ -44,12 +56,16 @@ end
 local function add_false_help(d, kind)
   for _, row in ipairs(d.cast.types) do
     if row.kind == kind and d.r:chance(0.7) then
-      d:add(d.r:pick { "set", "set", "splice" }, { type = row.name, at = { kind = kind }, lasts = d.cast.time(d.r, { 2 }), ends = 3 })
+      d:add(
+        d.r:pick { "set", "set", "splice" },
+        { type = row.name, at = { kind = kind }, lasts = d.cast.time(d.r, { 2 }), ends = 3 }
+      )
     end
   end
 end
 
----Messages of the view change or of catching up are false, lost or late: by some time, or until the other step has begun.
+---Messages of the view change or of catching up are false, lost or late: by some time, or until the other step has
+---begun.
 local function add_setback(d, lag)
   local r, cast, weights = d.r, d.cast, {}
   for kind, weight in pairs { view_change = 3, new_view = 2.5, sync = 2, vote = 0.5 } do
@@ -60,12 +76,20 @@ local function add_setback(d, lag)
   local how = r:weighted { drop = kind == "new_view" and 1 or 3, hold = 2, lie = 1.2 }
   if how == "lie" then return add_false_help(d, kind) end
   local times = how == "drop" and kind ~= "sync" and { 0.5, 1.5, 3.5, 4.5 } or { 0.05, 0.2, 0.6, 1.2 }
-  local f = { kind = kind, at = { kind = kind == "vote" and cast.has.view_change and "view_change" or kind }, lasts = cast.time(r, times),
-              ends = 2 }
-  f[r:weighted { to = 5, from = 1, except = 1 }] = r:chance(0.9) and (r:chance(0.5) and lag and lag.to or cast.target(r)) or nil
+  local f = {
+    kind = kind,
+    at = { kind = kind == "vote" and cast.has.view_change and "view_change" or kind },
+    lasts = cast.time(r, times),
+    ends = 2,
+  }
+  f[r:weighted { to = 5, from = 1, except = 1 }] = r:chance(0.9)
+      and (r:chance(0.5) and lag and lag.to or cast.target(r))
+    or nil
   local other = kind == "sync" and r:pick { "view_change", "new_view" } or "sync"
   f = d:add(how, f)
-  if f and how == "hold" and cast.has[other] and r:chance(0.5) then f.ends, f.lasts = { kind = other }, cast.time(r, { 2 }) end
+  if f and how == "hold" and cast.has[other] and r:chance(0.5) then
+    f.ends, f.lasts = { kind = other }, cast.time(r, { 2 })
+  end
 end
 
 local forms = {}
@@ -75,34 +99,57 @@ function forms.recovery(d)
   local r = d.r
   local lag = r:chance(0.85) and add_lag(d)
   if not lag or r:chance(0.75) then add_failure(d, lag) end
-  for _ = 1, r:pick { 0, 0, 1, 1, 2 } + (lag and 0 or 1) do add_setback(d, lag) end
+  for _ = 1, r:pick { 0, 0, 1, 1, 2 } + (lag and 0 or 1) do
+    add_setback(d, lag)
+  end
   if r:chance(0.15) then d:add_some(r:subset(r:chance(0.5) and benign or lying), 1) end
 end
 
--- A replica that is one decision behind has two ways to catch up: the view change, and fetching. One is held up until the other, which is
--- slow, has begun.
+-- A replica that is one decision behind has two ways to catch up: the view change, and fetching. One is held up until
+-- the other, which is slow, has begun.
 function forms.race(d)
   local r, cast = d.r, d.cast
   local steps = { cast.has.new_view and "new_view" or "view_change", "sync" }
   if not (cast.has[steps[1]] and cast.has.sync and cast.has.propose and cast.has.vote) then return forms.recovery(d) end
   local node, held = r:pick(d.c:backups()), r:pick { 1, 1, 2 }
   local first, second = steps[held], steps[3 - held]
-  d:add("drop", { kind = "vote", phase = cast.phases[#cast.phases], to = node, slots = 1, lasts = cast.time(r, { 1.5 }),
-                  at = { kind = "propose", decisions = cast.decision > 0 and cast.decision or nil } })
+  d:add("drop", {
+    kind = "vote",
+    phase = cast.phases[#cast.phases],
+    to = node,
+    slots = 1,
+    lasts = cast.time(r, { 1.5 }),
+    at = { kind = "propose", decisions = cast.decision > 0 and cast.decision or nil },
+  })
   local failure = add_failure(d)
   if failure then failure.at = cast.decision + 1 end
-  d:add("hold", { kind = first, to = node, at = { kind = first }, lasts = cast.time(r, { 2.5 }), ends = { kind = second } })
-  d:add("delay", { kind = second, to = node, seconds = cast.time(r, { 0.02, 0.1 }), at = { kind = second }, lasts = cast.time(r, { 1 }) })
+  d:add(
+    "hold",
+    { kind = first, to = node, at = { kind = first }, lasts = cast.time(r, { 2.5 }), ends = { kind = second } }
+  )
+  d:add("delay", {
+    kind = second,
+    to = node,
+    seconds = cast.time(r, { 0.02, 0.1 }),
+    at = { kind = second },
+    lasts = cast.time(r, { 1 }),
+  })
 end
 
--- With f replicas down a quorum needs all others, so the protocol must repair each loss, also one that outlasts its timers.
+-- With f replicas down a quorum needs all others, so the protocol must repair each loss, also one that outlasts its
+-- timers.
 function forms.bare_quorum(d)
   local r, cast, backups = d.r, d.cast, d.c:backups()
   local down = { "leader" }
-  while #down < d.c.f do table.insert(down, table.remove(backups, r:int(1, #backups))) end
-  if d.c.f == 0 or not d:add("down", { node = down[2] and down or "leader", at = cast.decision }) then return forms.recovery(d) end
+  while #down < d.c.f do
+    table.insert(down, table.remove(backups, r:int(1, #backups)))
+  end
+  if d.c.f == 0 or not d:add("down", { node = down[2] and down or "leader", at = cast.decision }) then
+    return forms.recovery(d)
+  end
   local kind = r:weighted { view_change = 4, new_view = 1, propose = 1, vote = 1 }
-  local f = { kind = cast.has[kind] and kind or nil, at = cast.decision, lasts = cast.time(r, { 2.5, 4.5, 5.5 }), ends = 2 }
+  local f =
+    { kind = cast.has[kind] and kind or nil, at = cast.decision, lasts = cast.time(r, { 2.5, 4.5, 5.5 }), ends = 2 }
   f[r:weighted { to = 3, from = 1 }] = r:pick(backups)
   d:add("drop", f)
 end
@@ -110,13 +157,23 @@ end
 -- More than f replicas go down and come back: all at once, or some while another restarts.
 function forms.many_down(d)
   local r, cast, rest = d.r, d.cast, table.move(d.c.replicas, 1, d.c.n, 1, {})
-  local nodes, at = {}, r:chance(0.6) and cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or cast.decision
-  for _ = 1, r:pick { d.c.f + 1, d.c.f + 1, d.c.n } do nodes[#nodes + 1] = table.remove(rest, r:int(1, #rest)) end
+  local nodes, at =
+    {}, r:chance(0.6) and cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or cast.decision
+  for _ = 1, r:pick { d.c.f + 1, d.c.f + 1, d.c.n } do
+    nodes[#nodes + 1] = table.remove(rest, r:int(1, #rest))
+  end
   if r:chance(0.4) then add_lag(d) end
-  local down = d:add(r:pick { "kill", "kill", "kill", "pause", "cut" }, { node = nodes, at = at, lasts = cast.time(r, { 0.1, 1.5, 3 }) })
+  local down = d:add(
+    r:pick { "kill", "kill", "kill", "pause", "cut" },
+    { node = nodes, at = at, lasts = cast.time(r, { 0.1, 1.5, 3 }) }
+  )
   if down and rest[1] and r:chance(0.7) then
-    d:add("kill", { node = r:pick(rest), at = at, wait = r:pick { cast.time(r, { 0.05, 1 }), false } or nil,
-                    lasts = cast.time(r, { 0.1 }) })
+    d:add("kill", {
+      node = r:pick(rest),
+      at = at,
+      wait = r:pick { cast.time(r, { 0.05, 1 }), false } or nil,
+      lasts = cast.time(r, { 0.1 }),
+    })
   end
   if r:chance(0.3) then d:add(r:pick { "down", "cut" }, { node = cast.target(r), at = "restart" }) end
 end
@@ -125,23 +182,29 @@ end
 function forms.long_outage(d)
   local r, cast = d.r, d.cast
   if r:chance(0.5) then
-    d:add(r:pick { "kill", "cut", "pause" }, { node = cast.target(r), at = 0, lasts = cast.time(r, { 12 }), ends = r:pick { 12, 25 } })
+    d:add(
+      r:pick { "kill", "cut", "pause" },
+      { node = cast.target(r), at = 0, lasts = cast.time(r, { 12 }), ends = r:pick { 12, 25 } }
+    )
   else
-    d:add(r:pick { "drop", "hold" }, { at = cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or 0, ends = 2,
-                                       except = r:chance(0.5) and cast.target(r) or nil, lasts = cast.time(r, { 8, 16 }) })
+    d:add(r:pick { "drop", "hold" }, {
+      at = cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or 0,
+      ends = 2,
+      except = r:chance(0.5) and cast.target(r) or nil,
+      lasts = cast.time(r, { 8, 16 }),
+    })
   end
 end
 
-function forms.benign(d)
-  d:add_some(d.r:subset(benign), d.r:pick { 1, 2, 2, 3, 3, 4, 5 })
-end
+function forms.benign(d) d:add_some(d.r:subset(benign), d.r:pick { 1, 2, 2, 3, 3, 4, 5 }) end
 
 function forms.traitor(d)
   d:add_some(d.r:subset(benign), d.r:int(0, 2))
   d:add_some(d.r:subset(lying), d.r:int(1, 2))
 end
 
--- Without votes every replica may propose, and the rare code is that which mends a fork: fetching, alerts, and a restart among them.
+-- Without votes every replica may propose, and the rare code is that which mends a fork: fetching, alerts, and a
+-- restart among them.
 function forms.fork(d)
   local r, cast = d.r, d.cast
   if r:chance(0.4) then add_lag(d) end
@@ -154,10 +217,16 @@ function forms.fork(d)
   if r:chance(0.3) then d:add("kill", { node = cast.target(r), at = cast.decision + r:int(2, 6) }) end
 end
 
--- Only the leader knows that requests wait, so the others must notice by themselves that one of its decisions has failed.
+-- Only the leader knows that requests wait, so the others must notice by themselves that one of its decisions has
+-- failed.
 function forms.unaware(d)
   local kind = d.cast.has.vote and d.r:pick { "propose", "vote" } or "propose"
-  d:add("drop", { kind = kind, slots = 1, at = { kind = "propose", decisions = d.cast.decision }, lasts = d.cast.time(d.r, { 0.5, 1.5 }) })
+  d:add("drop", {
+    kind = kind,
+    slots = 1,
+    at = { kind = "propose", decisions = d.cast.decision },
+    lasts = d.cast.time(d.r, { 0.5, 1.5 }),
+  })
 end
 
 -- Receivers refuse most changed messages, so a run tries many.
@@ -168,25 +237,39 @@ end
 
 return {
   needs = benign,
-  uses  = { "contact", table.unpack(lying) },
-  plan  = function(d, run)
+  uses = { "contact", table.unpack(lying) },
+  plan = function(d, run)
     local later = run - #FIRST_KINDS
-    if run % SPLIT_PERIOD == SPLIT_RUN and d:add("split_locks", { at = run // SPLIT_PERIOD % d.c.n }) then return true end
+    if run % SPLIT_PERIOD == SPLIT_RUN and d:add("split_locks", { at = run // SPLIT_PERIOD % d.c.n }) then
+      return true
+    end
     if later >= 0 and run % PAIR_PERIOD == PAIR_RUN then return schedule.use "pairs".draw(d, run // PAIR_PERIOD) end
     if later >= 0 then return field_scan.draw(d, later) end
     d.cast.traitor, d.cast.is_leading = d.cast.leader, true
     return d:add(FIRST_KINDS[run + 1]) ~= nil
   end,
-  draw  = function(d)
+  draw = function(d)
     local contact = d.r:chance(0.12) and d:add "contact"
-    if contact then contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED end
+    if contact then
+      contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED
+    end
     local fork = d.cast.has.propose and not d.cast.has.vote and 6 or nil
     local unaware = contact and contact.node == "leader" and d.cast.has.propose and 10 or nil
-    forms[d.r:weighted { recovery = 5, race = 0.6, bare_quorum = 0.7, many_down = 0.9, long_outage = 0.3, benign = 1.2, traitor = 1.5,
-                         fields = 0.6, fork = fork, unaware = unaware }](d)
+    forms[d.r:weighted {
+      recovery = 5,
+      race = 0.6,
+      bare_quorum = 0.7,
+      many_down = 0.9,
+      long_outage = 0.3,
+      benign = 1.2,
+      traitor = 1.5,
+      fields = 0.6,
+      fork = fork,
+      unaware = unaware,
+    }](d)
     if #d.faults == 0 then forms.benign(d) end
   end,
-  vary  = function(d)
+  vary = function(d)
     local how = d.r:weighted { change = #d.faults, fail = 1, setback = 2, benign = 1, lie = 0.5 }
     if how == "change" then return d:change() end
     if how == "fail" then return add_failure(d, d.faults[1]) end

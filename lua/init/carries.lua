@@ -1,4 +1,5 @@
--- Finds the statements inside other messages: votes, the certificates that they make, reports of proposals, and view changes.
+-- Finds the statements inside other messages: votes, the certificates that they make, reports of proposals, and view
+-- changes.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local items, values = host.use "items", host.use "values"
 local carries = {}
@@ -10,12 +11,17 @@ local TERMS = { "view", "sequence", "value", "computed_value", "signer" }
 ---@field path string as a key of `carries`
 ---@field row Row the row that reads it: one of the protocol, or a new one without a key
 
--- The message and its objects around the fields that say something. Any of them may stand for it inside another message.
+-- The message and its objects around the fields that say something. Any of them may stand for it inside another
+-- message.
 local function list_roots(row)
   local example, main = row.own[1], (row.view or row.sequence or row.value or ""):match("%f[%w_.]m%.[%w_.]+") or "m"
-  return lists.join { { "m" }, lists.filter(example.fields, function(field)
-    return example.kinds[field] == "object" and field ~= main and code.is_within(main, field)
-  end) }
+  return lists.join {
+    { "m" },
+    lists.filter(
+      example.fields,
+      function(field) return example.kinds[field] == "object" and field ~= main and code.is_within(main, field) end
+    ),
+  }
 end
 
 local function describe_shape(object, model)
@@ -33,20 +39,27 @@ local function recognise(model, objects, carrier)
   for _, row in ipairs(model.rows) do
     for _, root in ipairs((row.step or row.kind == "propose" or row.kind == "view_change") and list_roots(row) or {}) do
       local part = row.own[1].parts[root]
-      local is_sent = lists.find(row.own, function(message)
-        return encoded[root == "m" and message.c.bytes or message.values[root] or ""]
-      end)
-      local is_alike = part and host.type_of(part) and describe_shape(part, model) == describe_shape(objects[1].m, model)
+      local is_sent = lists.find(
+        row.own,
+        function(message) return encoded[root == "m" and message.c.bytes or message.values[root] or ""] end
+      )
+      local is_alike = part
+        and host.type_of(part)
+        and describe_shape(part, model) == describe_shape(objects[1].m, model)
       local expected = carrier.phase or (carrier.kind == "sync" and model.votes[#model.votes] or model.votes[1]).phase
       local is_typed = lists.find(row.own[1].fields, function(field) -- it repeats its type
         return row.own[1].parents[field] == root and row.own[1].values[field] == row.name
       end)
       if is_typed then is_alike = objects[1].values[carries.rebase(is_typed, root) or ""] == row.name end
       -- With numbered fields, many objects look like the pair of a view and a sequence number.
-      local is_slot = root ~= "m" and model.schema and model.schema.text and #fields.list_members(part, model.schema) <= 2
+      local is_slot = root ~= "m"
+        and model.schema
+        and model.schema.text
+        and #fields.list_members(part, model.schema) <= 2
         and not code.is_within(row.value or "", root)
       if (key == row.key and root == "m") or (not key and not is_slot and (is_sent or is_alike)) then
-        candidates[#candidates + 1] = { row = row, root = root, score = (is_sent and 2 or 0) + (row.phase == expected and 1 or 0) }
+        candidates[#candidates + 1] =
+          { row = row, root = root, score = (is_sent and 2 or 0) + (row.phase == expected and 1 or 0) }
       end
     end
   end
@@ -56,7 +69,9 @@ end
 -- The row for the part `root` of another row's messages, where that part stands alone.
 local function rebase(row, root)
   local inner = { kind = row.kind, phase = row.phase, view_offset = row.view_offset, base = row, root = root }
-  for _, term in ipairs(TERMS) do inner[term] = row[term] and carries.rebase(row[term], root) end
+  for _, term in ipairs(TERMS) do
+    inner[term] = row[term] and carries.rebase(row[term], root)
+  end
   return inner
 end
 
@@ -75,8 +90,12 @@ local function match_slot(model, row, objects)
   local proposal, common = model.proposal, fields.list_common(objects, 0.9)
   local function find_field(term, fits)
     return lists.best(common, function(field)
-      local is_free = field ~= row.sequence and field ~= row.signer and code.depth(field) <= 2 and not field:find("%[%d")
-      return is_free and lists.share(objects, function(object) return fits(object, field) end) >= 0.8
+      local is_free = field ~= row.sequence
+        and field ~= row.signer
+        and code.depth(field) <= 2
+        and not field:find("%[%d")
+      return is_free
+        and lists.share(objects, function(object) return fits(object, field) end) >= 0.8
         and names.weigh(code.leaf(field), { [term] = 2 }) - code.depth(field)
     end)
   end
@@ -85,12 +104,15 @@ local function match_slot(model, row, objects)
   local _, by_value = lists.group(voted.own, fields.reader(voted.value))
   row.value = find_field("value", function(object, field) return by_value[object.values[field] or false] end)
   for _, term in ipairs(row.value and { "sequence", "view" } or {}) do
-    row[term] = proposal[term] and voted[term] and find_field(term, function(object, field)
-      local number = code.depth(field) == code.depth(row.value) and fields.number(object, field)
-      return lists.find(by_value[object.values[row.value] or false] or {}, function(vote)
-        return fields.number(vote, voted[term]) == number
+    row[term] = proposal[term]
+      and voted[term]
+      and find_field(term, function(object, field)
+        local number = code.depth(field) == code.depth(row.value) and fields.number(object, field)
+        return lists.find(
+          by_value[object.values[row.value] or false] or {},
+          function(vote) return fields.number(vote, voted[term]) == number end
+        )
       end)
-    end)
   end
 end
 
@@ -104,7 +126,8 @@ local function list_parts(model, list)
       for i = 1, part and path and (is_list and math.min(#part, 3) or 1) or 0 do
         local object = is_list and part[i] or part
         if host.type_of(object) then
-          local inner = { m = object, c = { bytes = host.evaluate(encode, object) or "" }, path = path .. (is_list and "[]" or "") }
+          local inner =
+            { m = object, c = { bytes = host.evaluate(encode, object) or "" }, path = path .. (is_list and "[]" or "") }
           parts[#parts + 1] = fields.flatten(inner, model)
         end
       end
@@ -134,9 +157,11 @@ local function describe_container(model, objects, carrier, depth)
   match_slot(model, row, objects)
   local has_proposal = lists.find(row.carries, function(item) return item.row.kind == "propose" end)
   local needed = 2 * ((model.n - 1) // 3) + (has_proposal and 0 or 1)
-  local is_proved = votes and lists.all(objects, function(object)
-    return #(object.parts[code.member("m", votes.path:sub(1, -3))] or "") >= needed
-  end)
+  local is_proved = votes
+    and lists.all(
+      objects,
+      function(object) return #(object.parts[code.member("m", votes.path:sub(1, -3))] or "") >= needed end
+    )
   if is_proved and (row.value or not has_proposal) then
     row.kind, row.phase = "certificate", votes.row.phase
   elseif row.value and row.view and (row.sequence or model.has_rounds) then
@@ -177,12 +202,16 @@ local function sample_shapes(list)
   return lists.join(lists.map(shapes, function(same) return lists.sample(same, math.max(1, SAMPLES // #shapes)) end))
 end
 
--- Catch-up that is itself a quorum of votes is a certificate. Otherwise its slot is that of the first certificate in it.
+-- Catch-up that is itself a quorum of votes is a certificate. Otherwise its slot is that of the first certificate in
+-- it.
 local function place_transfer(model, row)
-  local votes, first = find_votes(row.carries), lists.find(row.carries, function(item) return item.row.kind == "certificate" end)
+  local votes, first =
+    find_votes(row.carries), lists.find(row.carries, function(item) return item.row.kind == "certificate" end)
   if votes then
     match_slot(model, row, lists.sample(row.own, SAMPLES))
-    if row.value then row.kind, row.phase, row.is_transfer = "certificate", votes.row.phase, true end
+    if row.value then
+      row.kind, row.phase, row.is_transfer = "certificate", votes.row.phase, true
+    end
   elseif first and first.row.value and first.row.sequence and first.path:find("^[%w_.%[%]]+$") then
     local part = "m." .. first.path:gsub("%[%]", "[1]")
     row.sequence, row.value = part .. first.row.sequence:sub(2), part .. first.row.value:sub(2)
@@ -199,17 +228,22 @@ local function find_signers(model, example, root)
     for i = 1, math.min(#example.parts[list], model.n) do
       signers[i] = code.evaluate(("%s[%d]%s"):format(list, i, rest), example) or false
     end
-    return #lists.distinct(signers) >= model.n - (model.n - 1) // 3 and lists.all(signers, function(name) return is_called[name] end)
+    return #lists.distinct(signers) >= model.n - (model.n - 1) // 3
+      and lists.all(signers, function(name) return is_called[name] end)
   end)
   return field and (code.path(field, root):gsub("%[1%]", "[]"))
 end
 
 -- View changes and catch-up may hold certificates of the same form as that of a proposal.
 local function spread_certificate(model, certificate, shape)
-  for _, row in ipairs(lists.filter(model.rows, function(row) return lists.set { "view_change", "new_view", "sync" }[row.kind] end)) do
+  for _, row in
+    ipairs(lists.filter(model.rows, function(row) return lists.set { "view_change", "new_view", "sync" }[row.kind] end))
+  do
     local example = row.own[#row.own]
     for _, field in ipairs(example.fields) do
-      local path = example.kinds[field] == "object" and describe_shape(example.parts[field], model) == shape and code.path(field, "m")
+      local path = example.kinds[field] == "object"
+        and describe_shape(example.parts[field], model) == shape
+        and code.path(field, "m")
       if path then table.insert(row.carries, { path = path:gsub("%[1%]", "[]"), row = certificate }) end
     end
   end
@@ -225,12 +259,15 @@ local function find_chain(model)
     if is_own then row.parent = row.parent or field end
     if path and #row.carries == 0 and #model.votes == 1 then
       local value = carries.rebase(field, root)
-      row.carries[1] = { path = path,
-        row = { kind = "certificate", phase = "prepare", value = value, signers = find_signers(model, example, root) } }
+      row.carries[1] = {
+        path = path,
+        row = { kind = "certificate", phase = "prepare", value = value, signers = find_signers(model, example, root) },
+      }
       spread_certificate(model, row.carries[1].row, describe_shape(example.parts[root], model))
     end
   end
-  model.is_chain = #model.votes == 1 and lists.find(row.carries, function(item) return item.row.kind == "certificate" end) ~= nil
+  model.is_chain = #model.votes == 1
+    and lists.find(row.carries, function(item) return item.row.kind == "certificate" end) ~= nil
 end
 
 ---Sets `carries`, `signers` and `parent` of the rows, and `is_chain` of the model.
@@ -241,7 +278,9 @@ function carries.find(model)
     for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind end)) do
       row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
       if kind == "sync" then place_transfer(model, row) end
-      if kind == "certificate" and #row.carries == 0 then row.signers = find_signers(model, row.calm[#row.calm], "m") end
+      if kind == "certificate" and #row.carries == 0 then
+        row.signers = find_signers(model, row.calm[#row.calm], "m")
+      end
     end
   end
   find_chain(model)

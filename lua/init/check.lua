@@ -1,26 +1,43 @@
--- turncoat init --check: makes the experiments with a description that a person wrote, and compares it with what can be learned.
-local lists, rows, runs, trials, writer = host.use "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
+-- turncoat init --check: makes the experiments with a description that a person wrote, and compares it with what can be
+-- learned.
+local lists, rows, runs, trials, writer =
+  host.use "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
 
 local EXITS = { wrong = 1, missing = 3 }
-local LABELS = { view_change = "view change", new_view = "new view", sync = "catch-up", propose = "proposal", certificate = "certificate" }
+local LABELS = {
+  view_change = "view change",
+  new_view = "new view",
+  sync = "catch-up",
+  propose = "proposal",
+  certificate = "certificate",
+}
 
 local function add_up(made, name)
   local sum = 0
-  for _, run in ipairs(made) do sum = sum + (run.report[name] or 0) end
+  for _, run in ipairs(made) do
+    sum = sum + (run.report[name] or 0)
+  end
   return sum
 end
 
 local function check_reading(made, say)
   local proposals, votes, decisions = add_up(made, "proposals"), add_up(made, "votes"), add_up(made, "decisions")
   for _, run in ipairs(made) do
-    local open = lists.find(run.result.claims or {}, function(claim) return claim.name == "safety" and claim.outcome == "open" end)
+    local open = lists.find(
+      run.result.claims or {},
+      function(claim) return claim.name == "safety" and claim.outcome == "open" end
+    )
     if open then
       say("missing", "safety", open.text)
       break
     end
   end
   if proposals == 0 or votes == 0 then
-    say("wrong", "messages", ("%d proposals and %d votes were read: check `frame`, `type` and `says`"):format(proposals, votes))
+    say(
+      "wrong",
+      "messages",
+      ("%d proposals and %d votes were read: check `frame`, `type` and `says`"):format(proposals, votes)
+    )
   elseif add_up(made, "unmatched") > votes / 2 then
     say("wrong", "messages", "most votes name a value that no proposal has: check `value` in their entries of `says`")
   else
@@ -35,7 +52,11 @@ local function check_reading(made, say)
   end
   local misled = add_up(made, "misled")
   if proposals > 0 then
-    say(misled > 0 and "wrong" or "fits", "leader", ("%d of %d proposals came from the leader"):format(proposals - misled, proposals))
+    say(
+      misled > 0 and "wrong" or "fits",
+      "leader",
+      ("%d of %d proposals came from the leader"):format(proposals - misled, proposals)
+    )
   end
 end
 
@@ -44,8 +65,12 @@ local function check_lies(setup, cluster, honest, model, say)
   local second, sign = table.unpack(trials.make(setup, cluster, { "second", signs and "resign" or nil }, false))
   if not sign then
     local is_signed = lists.find(model.votes or {}, "signature")
-    say(is_signed and "missing" or "fits", "signatures",
-      is_signed and "votes are signed, but the protocol file has no `sign`" or "the protocol file has no `sign`, and votes seem unsigned")
+    say(
+      is_signed and "missing" or "fits",
+      "signatures",
+      is_signed and "votes are signed, but the protocol file has no `sign`"
+        or "the protocol file has no `sign`, and votes seem unsigned"
+    )
   elseif add_up(honest, "unverified") > 0 then
     say("wrong", "signatures", "the signatures of correct replicas do not verify: check `sign` and the keys")
   elseif sign.error then
@@ -55,8 +80,12 @@ local function check_lies(setup, cluster, honest, model, say)
   elseif sign.report.accepts_wrong then
     say("wrong", "signatures", "the program accepted a vote with a wrong signature")
   else
-    say(sign.report.is_accepted and "fits" or "missing", "signatures",
-      sign.report.is_accepted and "a re-signed vote was accepted, a corrupt vote was not" or "no re-signed vote was seen to be accepted")
+    say(
+      sign.report.is_accepted and "fits" or "missing",
+      "signatures",
+      sign.report.is_accepted and "a re-signed vote was accepted, a corrupt vote was not"
+        or "no re-signed vote was seen to be accepted"
+    )
   end
   local why = second.error or second.report.why
   if second.report.is_accepted then
@@ -75,8 +104,14 @@ local function check_gaps(report, model, say)
     local has_carried = lists.find(lists.keys(report.carried), function(pair) return pair:match("%S+") == row.kind end)
     local is_known = report.kinds[row.kind] or (row.is_transfer and report.kinds.sync)
     if LABELS[row.kind] and (not is_known or (#row.carries > 0 and not has_carried and not row.is_transfer)) then
-      say("missing", LABELS[row.kind],
-        ("%s %s. This entry of `says` fits the runs:"):format(row.name, is_known and "contains signed messages" or "is not described"))
+      say(
+        "missing",
+        LABELS[row.kind],
+        ("%s %s. This entry of `says` fits the runs:"):format(
+          row.name,
+          is_known and "contains signed messages" or "is not described"
+        )
+      )
       host.print((("\n" .. rows.write_one(model, row)):gsub("\n", "\n" .. (" "):rep(18)):sub(2)))
     end
   end
@@ -93,11 +128,20 @@ return function(setup, model)
   end
   local honest = trials.make(setup, cluster, { "silent", "prepared", "deaf" }, true)
   local failed, findings = lists.find(honest, "error"), runs.list_findings(honest)
-  if failed then say("wrong", "run", failed.error) else check_reading(honest, say) end
+  if failed then
+    say("wrong", "run", failed.error)
+  else
+    check_reading(honest, say)
+  end
   for _, finding in ipairs(findings) do
-    say("wrong", finding.oracle == "justification" and "rules" or "oracles",
-      ("without forged messages, %s. Either the program or the protocol file is wrong (%s)")
-        :format(finding.text:match("^[^;]*"), finding.because))
+    say(
+      "wrong",
+      finding.oracle == "justification" and "rules" or "oracles",
+      ("without forged messages, %s. Either the program or the protocol file is wrong (%s)"):format(
+        finding.text:match("^[^;]*"),
+        finding.because
+      )
+    )
   end
   local report = honest[1].report
   if report.has_begun then
@@ -105,14 +149,20 @@ return function(setup, model)
     if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
       say("wrong", "rules", "the leader also votes for its proposal: add proposal_votes = false")
     elseif not lists.find(findings, function(finding) return finding.oracle == "justification" end) then
-      say(report.has_rules and "fits" or "missing", "rules", report.has_rules and "the replicas followed "
-        .. "the rules" or "probes need `rules`")
+      say(
+        report.has_rules and "fits" or "missing",
+        "rules",
+        report.has_rules and "the replicas followed " .. "the rules" or "probes need `rules`"
+      )
     end
     if model.proposal then check_gaps(report, model, say) end
   elseif exit == 0 then
     say("missing", "experiments", "the cluster made too few proposals")
   end
-  host.print(({ [0] = "  The protocol file fits.", "  The protocol file and the program disagree.",
-    [3] = "  The protocol file is incomplete." })[exit])
+  host.print(({
+    [0] = "  The protocol file fits.",
+    "  The protocol file and the program disagree.",
+    [3] = "  The protocol file is incomplete.",
+  })[exit])
   return exit
 end

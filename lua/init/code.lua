@@ -1,15 +1,36 @@
--- Lua source text. A field of a message is named by the expression that reads it, such as `m.block.view` or `c.frame.kind`. All text
--- that comes from the cluster enters code through `quote`, `key` or `member`, and comments through `plain`.
+-- Lua source text. A field of a message is named by the expression that reads it, such as `m.block.view` or
+-- `c.frame.kind`. All text that comes from the cluster enters code through `quote`, `key` or `member`, and comments
+-- through `plain`.
 local lists = host.use "lists"
 local code = {}
 
-local RESERVED = lists.set { "and", "break", "do", "else", "elseif", "end", "false", "for", "function", "goto", "if", "in", "local", "nil",
-  "not", "or", "repeat", "return", "then", "true", "until", "while" }
+local RESERVED = lists.set {
+  "and",
+  "break",
+  "do",
+  "else",
+  "elseif",
+  "end",
+  "false",
+  "for",
+  "function",
+  "goto",
+  "if",
+  "in",
+  "local",
+  "nil",
+  "not",
+  "or",
+  "repeat",
+  "return",
+  "then",
+  "true",
+  "until",
+  "while",
+}
 local ESCAPES = { ['"'] = '\\"', ["\\"] = "\\\\", ["\n"] = "\\n", ["\r"] = "\\r", ["\t"] = "\\t" }
 
-local function is_name(text)
-  return type(text) == "string" and text:find("^[%a_][%w_]*$") and not RESERVED[text]
-end
+local function is_name(text) return type(text) == "string" and text:find("^[%a_][%w_]*$") and not RESERVED[text] end
 
 ---@param value string|number|boolean
 ---@return string literal
@@ -29,34 +50,27 @@ end
 
 ---@param key string|integer
 ---@return string key as it stands before `=` in a table
-function code.key(key)
-  return is_name(key) and key or "[" .. code.quote(key) .. "]"
-end
+function code.key(key) return is_name(key) and key or "[" .. code.quote(key) .. "]" end
 
 ---@param entries string[] source text
 ---@return string
-function code.table(entries)
-  return #entries == 0 and "{}" or "{ " .. table.concat(entries, ", ") .. " }"
-end
+function code.table(entries) return #entries == 0 and "{}" or "{ " .. table.concat(entries, ", ") .. " }" end
 
 ---@param values (string|number)[]
 ---@return string
-function code.list(values)
-  return code.table(lists.map(values, code.quote))
-end
+function code.list(values) return code.table(lists.map(values, code.quote)) end
 
 ---@param parent string
 ---@param name string|integer
 ---@return string field
-function code.member(parent, name)
-  return parent .. (is_name(name) and "." or "") .. code.key(name)
-end
+function code.member(parent, name) return parent .. (is_name(name) and "." or "") .. code.key(name) end
 
 ---The last name in a field; of a struct that is written as an array, the place.
 ---@param field string
 ---@return string
 function code.leaf(field)
-  return field:match("%.value(%[%d+%])$") or field:gsub("%[%d+%]", ""):match('([^."]*)"?%]?$')
+  local index = field:match("%.value(%[%d+%])$")
+  return index or field:gsub("%[%d+%]", ""):match('([^."]*)"?%]?$')
 end
 
 ---@param field string
@@ -86,7 +100,8 @@ end
 ---@param body string
 ---@return string
 function code.callback(body)
-  return ("function(%s) %s end"):format(body:find("%f[%w.]c[.:]") and "m, c" or "m", body)
+  local parameters = body:find("%f[%w.]c[.:]") and "m, c" or "m"
+  return ("function(%s) %s end"):format(parameters, body)
 end
 
 ---An expression as an entry of a row: a path where that is possible, else a function.
@@ -95,7 +110,9 @@ end
 ---@return string
 function code.term(expression, envelope)
   local in_head, in_envelope = code.path(expression, "c.frame"), envelope and code.path(expression, "c.envelope")
-  local path = expression == "c.path" and "path" or in_head and "frame." .. in_head or in_envelope and envelope .. "." .. in_envelope
+  local path = expression == "c.path" and "path"
+    or in_head and "frame." .. in_head
+    or in_envelope and envelope .. "." .. in_envelope
   path = path or code.path(expression, "m")
   return path and code.quote(path) or code.callback("return " .. expression)
 end
@@ -121,9 +138,7 @@ end
 ---@param expression string
 ---@param message Message
 ---@return string|number|boolean|nil
-function code.evaluate(expression, message)
-  return code.run("return " .. expression, message)
-end
+function code.evaluate(expression, message) return code.run("return " .. expression, message) end
 
 ---One value for each replica as an expression, if the values differ only by the number of the replica.
 ---@param values table<integer, string|integer> by replica, from 0; all of them
@@ -144,7 +159,9 @@ function code.by_replica(values, n)
       local before, rest = first:sub(1, skipped), first:sub(skipped + 1)
       if fits(function(id) return before .. rest:gsub(whole, tostring(number + id)) end) then
         local parts = {}
-        for part in (before .. rest:gsub(whole, "\0") .. "\0"):gmatch("(.-)\0") do parts[#parts + 1] = code.quote(part) end
+        for part in (before .. rest:gsub(whole, "\0") .. "\0"):gmatch("(.-)\0") do
+          parts[#parts + 1] = code.quote(part)
+        end
         return (table.concat(parts, " .. " .. code.plus("id", number) .. " .. "):gsub(' %.%. ""$', ""))
       end
     end

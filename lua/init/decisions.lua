@@ -1,5 +1,6 @@
 -- Finds the log line of a decision: one that each replica prints once for each slot, after the votes.
-local code, fields, lists, names, patterns = host.use "code", host.use "fields", host.use "lists", host.use "names", host.use "patterns"
+local code, fields, lists, names, patterns =
+  host.use "code", host.use "fields", host.use "lists", host.use "names", host.use "patterns"
 local decisions = {}
 
 local SAMPLES, GROUPS_MAX, RECENT_SLOTS, SLACK = 80, 60, 24, 0.002
@@ -21,7 +22,9 @@ local function list_forms(model)
   if type(model.slots[1].value) == "number" then
     return { { show = function(slot) return tostring(slot.value) end, read = "tonumber(value)" } }
   end
-  if type(model.slots[1].value) ~= "string" or model.slots[1].proposal.parts[model.proposal.value or ""] then return {} end
+  if type(model.slots[1].value) ~= "string" or model.slots[1].proposal.parts[model.proposal.value or ""] then
+    return {}
+  end
   local function read_bytes(slot) return (fields.decode_text(slot.value)) end
   local forms = {
     { show = function(slot) return hex(read_bytes(slot)) end, read = "from_hex(value)", is_hex = true },
@@ -30,8 +33,10 @@ local function list_forms(model)
     { show = function(slot) return base64(read_bytes(slot)) end, read = "from_base64(value)" },
   }
   if model.digest then
-    forms[5] = { show = function(slot) return tostring(code.evaluate(model.digest.source, slot.proposal)) end,
-      read = model.digest.hashing:format("value") }
+    forms[5] = {
+      show = function(slot) return tostring(code.evaluate(model.digest.source, slot.proposal)) end,
+      read = model.digest.hashing:format("value"),
+    }
   end
   return forms
 end
@@ -40,11 +45,14 @@ local function mark_value(text, form, slot)
   local shown = form.show(slot)
   local first, last = text:find(form.is_hex and shown:sub(1, 6) or shown, 1, true)
   if not first or #shown < 3 then return nil end
-  local mark, following = { name = "value", first = first, last = last, read = form.read, key = form.key }, text:sub(last + 1, last + 1)
+  local mark, following =
+    { name = "value", first = first, last = last, read = form.read, key = form.key }, text:sub(last + 1, last + 1)
   if form.is_hex then
     mark.last, mark.capture = text:match("^%x+()", first) - 1, "(%x+)"
     mark.size = mark.last - first + 1
-    if mark.size < #shown then mark.read = mark.size % 2 == 0 and "prefix(from_hex(value))" or "prefix(from_hex(value:sub(1, -2)))" end
+    if mark.size < #shown then
+      mark.read = mark.size % 2 == 0 and "prefix(from_hex(value))" or "prefix(from_hex(value:sub(1, -2)))"
+    end
   elseif following == "" then
     mark.capture = "(.+)"
   elseif shown:find(following, 1, true) and not shown:find("^%b{}$") then
@@ -69,11 +77,15 @@ local function match_group(group, marks)
     end
     return lists.all(group.samples, matches) and not lists.find(group.others, matches)
   end)
-  return pattern, pattern and lists.map(group.samples, function(line)
-    local found, item = { line.text:match(pattern) }, { line = line }
-    for i, mark in ipairs(marks) do item[mark.name] = found[i] end
-    return item
-  end), lists.map(marks, "name")
+  return pattern,
+    pattern and lists.map(group.samples, function(line)
+      local found, item = { line.text:match(pattern) }, { line = line }
+      for i, mark in ipairs(marks) do
+        item[mark.name] = found[i]
+      end
+      return item
+    end),
+    lists.map(marks, "name")
 end
 
 -- The usual time from a slot's proposal to its line; nil unless nearly all lines follow a slot of their own.
@@ -83,8 +95,13 @@ local function measure_delay(items, find_slot)
     return item.slot and (item.line.time or math.huge) + SLACK >= item.slot.proposal.time
   end)
   local logs = lists.group(placed, function(item) return item.line.node end)
-  if #placed < 0.85 * #items or not lists.all(logs, function(own) return #lists.distinct(own, "slot") > 1 end) then return nil end
-  return lists.median(placed, function(item) return (item.line.time or item.slot.proposal.time) - item.slot.proposal.time end)
+  if #placed < 0.85 * #items or not lists.all(logs, function(own) return #lists.distinct(own, "slot") > 1 end) then
+    return nil
+  end
+  return lists.median(
+    placed,
+    function(item) return (item.line.time or item.slot.proposal.time) - item.slot.proposal.time end
+  )
 end
 
 local function read_label(text, first)
@@ -94,9 +111,10 @@ end
 -- `slots`: those that the example may be of.
 local function find_value(model, group, forms, slots)
   local example = group.example
-  local recent = lists.rank(slots or model.slots, function(slot)
-    return slot.proposal.time <= (example.time or math.huge) + SLACK and slot.proposal.time
-  end)
+  local recent = lists.rank(
+    slots or model.slots,
+    function(slot) return slot.proposal.time <= (example.time or math.huge) + SLACK and slot.proposal.time end
+  )
   for _, slot in ipairs(lists.first(recent, example.time and RECENT_SLOTS or #recent)) do
     for _, form in ipairs(forms) do
       local mark = mark_value(example.text, form, slot)
@@ -118,7 +136,8 @@ local function is_content(model, slot, text, mark, label)
     if value and tostring(value) == text:sub(mark.first, mark.last) then
       return label:lower() == code.leaf(field):lower() or names.weigh(label, { request = 1, time = 1, client = 1 }) > 0
     end
-    local first = type(value) == "string" and #value > mark.last - mark.first
+    local first = type(value) == "string"
+      and #value > mark.last - mark.first
       and text:find(value, math.max(1, mark.last + 1 - #value), true)
     return first and first <= mark.first
   end)
@@ -135,14 +154,23 @@ local function find_sequence(model, group, value)
   for first, digits in text:sub(1, 400):gmatch("()%f[%w](%d+)%f[%W]") do
     for _, offset in ipairs(#digits < 19 and not is_in_clock(text, first) and { 0, -1, 1 } or {}) do
       local slot = (by_sequence[tonumber(digits) + offset] or {})[1]
-      local mark = { name = "sequence", first = first, last = first + #digits - 1, capture = "(%d+)", offset = offset, slot = slot }
+      local mark = {
+        name = "sequence",
+        first = first,
+        last = first + #digits - 1,
+        capture = "(%d+)",
+        offset = offset,
+        slot = slot,
+      }
       local items = slot and (not value or value.slot == slot) and select(2, match_group(group, { mark, value }))
-      mark.delay = items and measure_delay(items, function(item) return (by_sequence[tonumber(item.sequence) + offset] or {})[1] end)
+      mark.delay = items
+        and measure_delay(items, function(item) return (by_sequence[tonumber(item.sequence) + offset] or {})[1] end)
       local label = read_label(text, first)
       local is_early = mark.delay and model.latency and mark.delay < model.latency
       local is_named = names.suggests(label, "sequence")
       local function is_from_client(other) return is_content(model, other, text, mark, label) end
-      mark.score = mark.delay and (is_named or not lists.find(lists.first(model.slots, 2 * RECENT_SLOTS), is_from_client))
+      mark.score = mark.delay
+        and (is_named or not lists.find(lists.first(model.slots, 2 * RECENT_SLOTS), is_from_client))
         and (is_named and 1 or 0) - math.abs(offset) - (is_early and offset ~= 0 and 9 or 0)
       marks[#marks + 1] = mark
     end
@@ -154,9 +182,12 @@ end
 local function find_state(group, sequence, value)
   for _, word in ipairs(patterns.split(group.example.text)) do
     local label = read_label(group.example.text, word.first)
-    local is_meant = names.suggests(label, "state") or not (value or names.weigh(label, { parent = 1, signature = 1 }) > 0)
+    local is_meant = names.suggests(label, "state")
+      or not (value or names.weigh(label, { parent = 1, signature = 1 }) > 0)
     local lead = word.text:match("^0x") or ""
-    local mark = is_meant and #word.text >= 12 and word.text:find("^%x*[a-f]%x*$", #lead + 1)
+    local mark = is_meant
+      and #word.text >= 12
+      and word.text:find("^%x*[a-f]%x*$", #lead + 1)
       and { name = "state", first = word.first + #lead, last = word.last, capture = "(%x+)" }
     local items = mark and select(2, match_group(group, { mark, sequence, value }))
     local slots = lists.group(items or {}, "sequence")
@@ -167,10 +198,17 @@ end
 
 -- A part of the proposal that the line shows. Replicas that have decided the same print it alike.
 local function find_content(model, group, sequence)
-  local texts = lists.filter(model.proposal.keys, function(key) return key.kind == "string" and key.field ~= model.proposal.sequence end)
-  local mark = find_value(model, group, lists.map(texts, function(key)
-    return { key = key, show = function(slot) return tostring(slot.proposal.values[key.field]) end }
-  end))
+  local texts = lists.filter(
+    model.proposal.keys,
+    function(key) return key.kind == "string" and key.field ~= model.proposal.sequence end
+  )
+  local mark = find_value(
+    model,
+    group,
+    lists.map(texts, function(key)
+      return { key = key, show = function(slot) return tostring(slot.proposal.values[key.field]) end }
+    end)
+  )
   if mark then mark.name = "state" end
   return mark and match_group(group, { mark, sequence }) and mark or nil
 end
@@ -180,7 +218,9 @@ local function measure_counted(model, group)
   local items = {}
   for _, own in ipairs(lists.group(group, "node")) do
     if #own > #model.slots + 1 or #own < #model.slots - 3 then return nil end
-    for i, line in ipairs(own) do items[#items + 1] = { line = line, place = i } end
+    for i, line in ipairs(own) do
+      items[#items + 1] = { line = line, place = i }
+    end
   end
   return measure_delay(items, function(item) return model.slots[item.place] end)
 end
@@ -197,7 +237,9 @@ local function write_search(model, value, state)
     return write_test(digits:format(row.value or row.computed_value) .. ":find(value:lower(), 1, true)")
   end
   local is_unique = state and state.key and #state.key.groups >= #model.slots and code.path(state.key.field, "m")
-  return value and value.read or is_unique and write_test(("joined(m, \"\", { %s }) == state"):format(code.quote(is_unique))) or nil
+  return value and value.read
+    or is_unique and write_test(('joined(m, "", { %s }) == state'):format(code.quote(is_unique)))
+    or nil
 end
 
 local function write_entries(model, decided, sequence, value, state)
@@ -205,16 +247,20 @@ local function write_entries(model, decided, sequence, value, state)
   if sequence then
     number = code.plus("tonumber(sequence)", sequence.offset)
   elseif search and field and code.path(field, "m") then
-    decided.prelude, number = ("local m = c:proposal(%s)\nif not m then return end"):format(search), "tonumber(" .. field .. ")"
+    decided.prelude, number =
+      ("local m = c:proposal(%s)\nif not m then return end"):format(search), "tonumber(" .. field .. ")"
   else
-    decided.prelude = ("c.state.count = (c.state.count or %d) + 1"):format(not model.is_sparse and (model.slots[1].sequence or 1) - 1 or 0)
+    decided.prelude = ("c.state.count = (c.state.count or %d) + 1"):format(
+      not model.is_sparse and (model.slots[1].sequence or 1) - 1 or 0
+    )
     decided.is_counted = true
   end
-  decided.entries = lists.join { { "sequence = " .. number, value and "value = " .. value.read }, { state and "state = state" } }
+  decided.entries =
+    lists.join { { "sequence = " .. number, value and "value = " .. value.read }, { state and "state = state" } }
 end
 
--- Whether the lines of the runs with faults keep their order, and whether replicas show the same content in them. A program may print
--- one line when a slot is committed, in any order, and another when it is executed.
+-- Whether the lines of the runs with faults keep their order, and whether replicas show the same content in them. A
+-- program may print one line when a slot is committed, in any order, and another when it is executed.
 local function examine_faults(group, marks, runs)
   local pattern, _, captures = match_group(group, marks)
   local is_ordered, is_alike = true, true
@@ -223,7 +269,9 @@ local function examine_faults(group, marks, runs)
     for _, line in ipairs(run.name ~= "restart" and run.lines or {}) do
       local found, item = line.text:find(group.key, 1, true) and { line.text:match(pattern) }, {}
       if found and found[1] then
-        for i, name in ipairs(captures) do item[name] = found[i] end
+        for i, name in ipairs(captures) do
+          item[name] = found[i]
+        end
         local sequence = tonumber(item.sequence)
         local step = sequence - (latest[line.node] or sequence)
         latest[line.node], contents[sequence] = sequence, contents[sequence] or item.state
@@ -238,10 +286,13 @@ local function examine_group(model, group, runs)
   local numbered, forms = find_sequence(model, group), list_forms(model)
   local value = numbered and find_value(model, group, forms, { numbered.slot }) or find_value(model, group, forms)
   local sequence = value and find_sequence(model, group, value)
-  if numbered and not sequence and (not value or numbered.score > 0) then sequence, value = numbered, nil end
+  if numbered and not sequence and (not value or numbered.score > 0) then
+    sequence, value = numbered, nil
+  end
   local delay = (value or sequence or {}).delay or measure_counted(model, group)
   local is_repeated = #group > 1.3 * model.n * #model.slots
-  local state = sequence and find_state(group, sequence, value) or not value and not is_repeated and find_content(model, group, sequence)
+  local state = sequence and find_state(group, sequence, value)
+    or not value and not is_repeated and find_content(model, group, sequence)
   local is_ordered, is_alike = examine_faults(group, { sequence, sequence and state or nil }, sequence and runs or {})
   if not state or (state.key and not is_alike) then state = nil end
   local pattern, _, captures = match_group(group, lists.join { { sequence }, { state }, { value } })
@@ -251,10 +302,17 @@ local function examine_group(model, group, runs)
   local last_vote, latency = model.votes[#model.votes].step.delay, model.latency or 0
   local is_late, is_named = delay >= last_vote + latency / 2, names.suggests(words, "decision")
   local is_early = model.latency and delay < model.votes[1].step.delay + latency / 2
-  if is_early or not (model.latency or sequence or value) or not (is_named or is_late and not is_repeated) then return nil end
-  local decided = { pattern = pattern, captures = captures, agreed = math.min(#fewest, #model.slots), has_value = value ~= nil }
-  decided.score = (is_late and 4 or 0) + (is_repeated and -5 or 0) + (value and 2 or state and 1.5 or 0) + (sequence and 2 or 0)
-    + (is_ordered and 0 or -1.9) + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
+  if is_early or not (model.latency or sequence or value) or not (is_named or is_late and not is_repeated) then
+    return nil
+  end
+  local decided =
+    { pattern = pattern, captures = captures, agreed = math.min(#fewest, #model.slots), has_value = value ~= nil }
+  decided.score = (is_late and 4 or 0)
+    + (is_repeated and -5 or 0)
+    + (value and 2 or state and 1.5 or 0)
+    + (sequence and 2 or 0)
+    + (is_ordered and 0 or -1.9)
+    + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
   write_entries(model, decided, sequence, value, state)
   return decided
 end
@@ -266,17 +324,22 @@ local function list_groups(model, lines, least)
   for _, secret in ipairs(model.project.secrets) do
     local is_printed = output:find(secret, 1, true)
     for _, word in ipairs(patterns.split(secret)) do -- a long word may be the password in a URL
-      is_variable[word.text] = is_variable[word.text] or is_printed or (#word.text >= 6 and not names.suggests(word.text, "decision"))
+      is_variable[word.text] = is_variable[word.text]
+        or is_printed
+        or (#word.text >= 6 and not names.suggests(word.text, "decision"))
     end
   end
-  local groups = lists.rank(patterns.group(lines, model.n * least, is_variable), function(group)
-    return #lists.distinct(group, "node") == model.n and -#group
-  end)
+  local groups = lists.rank(
+    patterns.group(lines, model.n * least, is_variable),
+    function(group) return #lists.distinct(group, "node") == model.n and -#group end
+  )
   local kinds = lists.map(lists.group(lines, function(line) return table.concat(line.words, " ") end), 1)
   return lists.map(lists.first(groups, GROUPS_MAX), function(group)
     local is_member, by_node = lists.set(group), lists.group(group, "node")
-    group.samples = lists.join(lists.map(by_node, function(own) return lists.first(own, math.max(8, SAMPLES // model.n)) end))
-    group.example, group.is_constant = by_node[1][math.min(12, #by_node[1] * 3 // 4 + 1)], patterns.list_constants(group)
+    group.samples =
+      lists.join(lists.map(by_node, function(own) return lists.first(own, math.max(8, SAMPLES // model.n)) end))
+    group.example, group.is_constant =
+      by_node[1][math.min(12, #by_node[1] * 3 // 4 + 1)], patterns.list_constants(group)
     group.others = lists.first(lists.filter(kinds, function(line) return not is_member[line] end), 500)
     return group
   end)
@@ -287,12 +350,18 @@ local function find_reply(model)
   local sequence, value = model.proposal.sequence, model.votes[1].value
   local _, by_sequence = lists.group(model.slots, "sequence")
   for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == "other" and sequence end)) do
-    local sent = lists.filter(row.all, function(message) return message.run.name == "calm" and message.from and not message.to end)
+    local sent = lists.filter(
+      row.all,
+      function(message) return message.run.name == "calm" and message.from and not message.to end
+    )
     local function find_field(like)
       return like and lists.find(sent[1].fields, function(field) return code.leaf(field) == code.leaf(like) end)
     end
     local field = #sent >= 0.85 * model.n * #model.slots and find_field(sequence)
-    if field and lists.share(sent, function(message) return by_sequence[fields.number(message, field) or false] end) > 0.85 then
+    if
+      field
+      and lists.share(sent, function(message) return by_sequence[fields.number(message, field) or false] end) > 0.85
+    then
       row.kind, row.sequence, row.value = "reply", field, find_field(value)
       return { reply = row }
     end
@@ -305,7 +374,10 @@ end
 function decisions.find(model, runs)
   local until_time = model.slots[#model.slots].proposal.time + model.pace
   local lines = lists.filter(runs[1].lines, function(line) return (line.time or 0) <= until_time end)
-  local candidates = lists.map(list_groups(model, lines, 0.7 * #model.slots), function(group) return examine_group(model, group, runs) end)
+  local candidates = lists.map(
+    list_groups(model, lines, 0.7 * #model.slots),
+    function(group) return examine_group(model, group, runs) end
+  )
   model.decided = lists.best(candidates, "score") or find_reply(model)
 end
 
@@ -313,20 +385,36 @@ end
 ---@param model Model
 ---@param runs Recording[]
 function decisions.guess(model, runs)
-  model.decided = lists.best(lists.map(list_groups(model, runs[1].lines, 8), function(group)
-    local score = names.weigh(table.concat(lists.keys(group.is_constant), "x"), { decision = 3, commit = 1, progress = -2 })
-    for _, word in ipairs(score > 0 and patterns.split(group.example.text) or {}) do
-      local mark = word.text:find("^%d+$") and not is_in_clock(group.example.text, word.first)
-        and { name = "sequence", first = word.first, last = word.last, capture = "(%d+)" }
-      local logs = lists.group(mark and select(2, match_group(group, { mark })) or {}, function(item) return item.line.node end)
-      if lists.all(logs, function(own) return #lists.distinct(own, "sequence") == #own end) and examine_faults(group, { mark }, runs) then
-        local state = find_state(group, mark)
-        local pattern, _, captures = match_group(group, { mark, state })
-        return { pattern = pattern, captures = captures, is_named_only = true, score = score + (state and 1 or 0),
-          entries = { "sequence = tonumber(sequence)", state and "value = state" } }
+  model.decided = lists.best(
+    lists.map(list_groups(model, runs[1].lines, 8), function(group)
+      local score =
+        names.weigh(table.concat(lists.keys(group.is_constant), "x"), { decision = 3, commit = 1, progress = -2 })
+      for _, word in ipairs(score > 0 and patterns.split(group.example.text) or {}) do
+        local mark = word.text:find("^%d+$")
+          and not is_in_clock(group.example.text, word.first)
+          and { name = "sequence", first = word.first, last = word.last, capture = "(%d+)" }
+        local logs = lists.group(
+          mark and select(2, match_group(group, { mark })) or {},
+          function(item) return item.line.node end
+        )
+        if
+          lists.all(logs, function(own) return #lists.distinct(own, "sequence") == #own end)
+          and examine_faults(group, { mark }, runs)
+        then
+          local state = find_state(group, mark)
+          local pattern, _, captures = match_group(group, { mark, state })
+          return {
+            pattern = pattern,
+            captures = captures,
+            is_named_only = true,
+            score = score + (state and 1 or 0),
+            entries = { "sequence = tonumber(sequence)", state and "value = state" },
+          }
+        end
       end
-    end
-  end), "score")
+    end),
+    "score"
+  )
 end
 
 return decisions

@@ -1,29 +1,23 @@
--- The experiments of 'turncoat init' on a running cluster. They use only the kinds of messages, so they work with any description.
+-- The experiments of 'turncoat init' on a running cluster. They use only the kinds of messages, so they work with any
+-- description.
 local PATIENCE, STARVING_MAX = 65, 120 -- seconds: for a view change or a start; without proposals
-local SLOTS = 3                        -- that a step of an experiment lasts
+local SLOTS = 3 -- that a step of an experiment lasts
 
-local report = { proposals = 0, misled = 0, votes = 0, unmatched = 0, verified = 0, unverified = 0, decisions = 0, strange = 0 }
+local report =
+  { proposals = 0, misled = 0, votes = 0, unmatched = 0, verified = 0, unverified = 0, decisions = 0, strange = 0 }
 local proposed, decided = {}, {} -- the values that were proposed; by replica, the sequence numbers that it decided
-local rule                       -- the present step's action for a message
-local last_phase, wait           -- the phase of the last votes; seconds for a few slots
+local rule -- the present step's action for a message
+local last_phase, wait -- the phase of the last votes; seconds for a few slots
 local is_described, is_signed = {}, {} -- by type
 
-local function get(m, name)
-  return m:has(name) and m[name] or nil
-end
+local function get(m, name) return m:has(name) and m[name] or nil end
 
 -- A method that the source names becomes a need of the attack, but most experiments need neither keys nor `second`.
-local function call(m, method, ...)
-  return m[method](m, ...)
-end
+local function call(m, method, ...) return m[method](m, ...) end
 
-local function is_replica(c, node)
-  return node ~= nil and node < c.n
-end
+local function is_replica(c, node) return node ~= nil and node < c.n end
 
-local function is_proposal(m)
-  return m.kind == "propose" and is_own(m)
-end
+local function is_proposal(m) return m.kind == "propose" and is_own(m) end
 
 -- An outline has no row for view changes yet.
 local function is_complaint(c, m)
@@ -31,9 +25,7 @@ local function is_complaint(c, m)
   return is_replica(c, m.from) and is_replica(c, m.to) and (m.kind == "view_change" or is_new)
 end
 
-local function count(name, happens)
-  report[name] = report[name] + (happens and 1 or 0)
-end
+local function count(name, happens) report[name] = report[name] + (happens and 1 or 0) end
 
 -- Compares the description with what honest replicas send.
 local function observe(c, m)
@@ -58,9 +50,15 @@ local function await_slots(c, slots)
   local m
   for _ = 1, slots do
     local before = m
-    m = c:await { kind = "propose", timeout = wait, where = function(other)
-      return is_own(other) and other.occurrence == 0 and (not before or other.to == before.to or other.from ~= before.from)
-    end }
+    m = c:await {
+      kind = "propose",
+      timeout = wait,
+      where = function(other)
+        return is_own(other)
+          and other.occurrence == 0
+          and (not before or other.to == before.to or other.from ~= before.from)
+      end,
+    }
     if not m then return nil end
   end
   return m
@@ -70,9 +68,7 @@ local function await_successor(c, leader, seconds)
   return c:await { kind = "propose", timeout = seconds, where = function(m) return is_own(m) and m.from ~= leader end }
 end
 
-local function find_backup(c, leader)
-  return (leader + c.n - 1) % c.n
-end
+local function find_backup(c, leader) return (leader + c.n - 1) % c.n end
 
 -- Whether the replica reaches the others within this time; nil if it is not seen to be behind.
 local function await_catch_up(c, victim, leader, seconds)
@@ -86,12 +82,17 @@ local experiments = {}
 -- The report alone shows whether a description fits.
 function experiments.watch() end
 
--- The leader falls silent with its next proposal. Once it is replaced, no proposal arrives for a while, so that the timers grow.
+-- The leader falls silent with its next proposal. Once it is replaced, no proposal arrives for a while, so that the
+-- timers grow.
 function experiments.silent(c, leader)
   c:await(0.001)
   rule = function(m)
-    if report.silent_at and m.from ~= report.leader and is_complaint(c, m) then report.complained_at = report.complained_at or c.now end
-    if not report.silent_at and is_proposal(m) then report.silent_at, report.leader = c.now, m.from end
+    if report.silent_at and m.from ~= report.leader and is_complaint(c, m) then
+      report.complained_at = report.complained_at or c.now
+    end
+    if not report.silent_at and is_proposal(m) then
+      report.silent_at, report.leader = c.now, m.from
+    end
     if m.from == report.leader then return drop("the leader is silent") end
   end
   c:await(function() return report.silent_at end, wait)
@@ -105,8 +106,8 @@ function experiments.silent(c, leader)
   await_slots(c, SLOTS)
 end
 
--- A slot's last votes are lost and its leader falls silent, so that view changes have something to report. One backup gets no
--- votes at all, so that the new view has something to propose again.
+-- A slot's last votes are lost and its leader falls silent, so that view changes have something to report. One backup
+-- gets no votes at all, so that the new view has something to propose again.
 function experiments.prepared(c, leader)
   local complaints, has_complained, is_silent = 0, {}, false
   rule = function(m)
@@ -116,7 +117,9 @@ function experiments.prepared(c, leader)
     end
     is_silent = is_silent or m.phase == last_phase
     local is_lost = m.phase == last_phase or ((m.kind == "vote" or m.kind == "sync") and m.to == find_backup(c, leader))
-    if (is_silent and m.from == leader) or (is_lost and complaints < c.n - 1) then return drop("the slot stays open") end
+    if (is_silent and m.from == leader) or (is_lost and complaints < c.n - 1) then
+      return drop("the slot stays open")
+    end
   end
   if not await_successor(c, leader, wait + 4 * c.args.timer) then return end
   rule = nil
@@ -148,20 +151,26 @@ end
 local function completes_slot(c, witness)
   local m = await_slots(c, 2)
   if not m then return false end
-  if report.decisions == 0 then return c:await { phase = last_phase, from = witness, slot = m.slot, timeout = wait } ~= nil end
+  if report.decisions == 0 then
+    return c:await { phase = last_phase, from = witness, slot = m.slot, timeout = wait } ~= nil
+  end
   local sequence = get(m, "sequence") or (c:decided(witness) or 0) + 1
   return c:await(function() return (c:decided(witness) or -1) >= sequence end, wait) ~= nil
 end
 
--- So many votes are lost that the traitor's are needed. They are encoded and signed again; then, as the control, signed wrongly.
+-- So many votes are lost that the traitor's are needed. They are encoded and signed again; then, as the control, signed
+-- wrongly.
 function experiments.resign(c, leader)
   local traitor, is_control, has_rotated = find_backup(c, leader), false, false
   assert(c:betray(traitor))
   rule = function(m)
     local author = m.kind == "vote" and (get(m, "signer") or m.from)
     has_rotated = has_rotated or (is_proposal(m) and m.from ~= leader)
-    if m.kind == "sync" or (m.kind == "certificate" and m.from ~= leader and not has_rotated)
-      or (author and (author - leader - 1) % c.n < c.n - c.quorum) then
+    if
+      m.kind == "sync"
+      or (m.kind == "certificate" and m.from ~= leader and not has_rotated)
+      or (author and (author - leader - 1) % c.n < c.n - c.quorum)
+    then
       return drop("the traitor's vote is needed")
     end
     if author ~= traitor or not is_signed[m.type] then return end
@@ -191,9 +200,13 @@ function experiments.second(c, leader)
   end
   assert(c:betray(leader))
   if not c:await(function() return second end, wait) then return end
-  report.is_accepted = c:await { kind = "vote", timeout = wait, where = function(m)
-    return m.from ~= leader and (m:has("value") and m.value == second.value or not m:has("value") and m.slot == slot)
-  end } ~= nil
+  report.is_accepted = c:await {
+    kind = "vote",
+    timeout = wait,
+    where = function(m)
+      return m.from ~= leader and (m:has("value") and m.value == second.value or not m:has("value") and m.slot == slot)
+    end,
+  } ~= nil
 end
 
 local function describe_protocol(c)
@@ -210,15 +223,15 @@ local function describe_protocol(c)
 end
 
 return attack "experiment" {
-  summary   = "One experiment of 'turncoat init'.",
-  kinds     = "all",
-  always    = true,
-  args      = {
-    name  = { "silent", "the experiment" },
-    pace  = { 0.1, "seconds from one proposal to the next" },
+  summary = "One experiment of 'turncoat init'.",
+  kinds = "all",
+  always = true,
+  args = {
+    name = { "silent", "the experiment" },
+    pace = { 0.1, "seconds from one proposal to the next" },
     timer = { 0.5, "seconds in which a silent leader is replaced" },
   },
-  expect    = { safety = true },
+  expect = { safety = true },
   processes = function(a) return a.name == "restart" and { "kill", "restart" } or {} end,
 
   on_message = function(c, m)
@@ -239,7 +252,9 @@ return attack "experiment" {
     local first, phases = c:await { kind = "propose", timeout = PATIENCE }, {}
     rule = function(m)
       local is_new_phase = m.kind == "vote" and not phases[m.phase] and get(m, "sequence") == get(first, "sequence")
-      if is_new_phase then last_phase, phases[m.phase] = m.phase, true end
+      if is_new_phase then
+        last_phase, phases[m.phase] = m.phase, true
+      end
     end
     local latest = first and await_slots(c, SLOTS + 2)
     rule = nil

@@ -9,7 +9,8 @@ local DEPTH_MAX, FIELDS_MAX, TUPLE_MAX = 6, 160, 10
 ---@field c table their context: bytes, frame, envelope, path, is_answer
 ---@field fields string[] expressions, in the order of the message
 ---@field values table<string, string|integer|boolean> by field; of an object, its encoding; of a list, nothing
----@field kinds table<string, "number"|"string"|"boolean"|"object"|"list"|"octets"> octets: a list of numbers that stands for bytes
+---@field kinds table<string, "number"|"string"|"boolean"|"object"|"list"|"octets"> octets: a list of numbers that
+---  stands for bytes
 ---@field parts table<string, userdata> the objects and lists
 ---@field parents table<string, string>
 ---@field from integer? nil: a client
@@ -40,7 +41,9 @@ function fields.list_members(object, schema)
   local declared, members = schema and schema.types[host.type_of(object) or ""], {}
   for key, value in pairs(declared or object) do
     local name, is_read = key, true
-    if declared then name, is_read, value = value.name, pcall(read_member, object, value.name) end
+    if declared then
+      name, is_read, value = value.name, pcall(read_member, object, value.name)
+    end
     if is_read and value ~= nil then members[#members + 1] = { name = name, value = value } end
   end
   return members
@@ -66,13 +69,16 @@ local function add_field(message, parent, name, value, model)
   end
 end
 
----Adds the members of an object, which the expression `parent` reads, to the message's fields. Of a list, its first element counts.
+---Adds the members of an object, which the expression `parent` reads, to the message's fields. Of a list, its first
+---element counts.
 ---@param message Message
 ---@param parent string
 ---@param object userdata|table
 ---@param model Model
 function fields.add_members(message, parent, object, model)
-  for _, member in ipairs(fields.list_members(object, model.schema)) do add_field(message, parent, member.name, member.value, model) end
+  for _, member in ipairs(fields.list_members(object, model.schema)) do
+    add_field(message, parent, member.name, member.value, model)
+  end
 end
 
 ---Fills in the fields of a message that has `m` and `c`.
@@ -87,7 +93,8 @@ function fields.flatten(message, model)
   for _, outer in ipairs(message.outer and protobuf.parse(message.outer) or {}) do
     local field = outer.number ~= model.wire.holder and ("proto_field(c.bytes, %d)"):format(outer.number)
     if field and not message.values[field] then
-      message.fields[#message.fields + 1], message.kinds[field], message.values[field] = field, type(outer.value), outer.value
+      message.fields[#message.fields + 1], message.kinds[field], message.values[field] =
+        field, type(outer.value), outer.value
     end
   end
   return message
@@ -120,7 +127,10 @@ end
 function fields.decode_text(text)
   local digits = #text >= 8 and #text % 2 == 0 and (text:match("^0x(%x+)$") or text:match("^%x+$"))
   if digits then return from_hex(digits), "hex" end
-  local bytes = #text >= 16 and (#text % 4 == 0 or #text > 40) and text:find("^[%w+/_-]+=?=?$") and host.evaluate(from_base64, text)
+  local bytes = #text >= 16
+    and (#text % 4 == 0 or #text > 40)
+    and text:find("^[%w+/_-]+=?=?$")
+    and host.evaluate(from_base64, text)
   if bytes then return bytes, "base64" end
   return text, "bytes"
 end

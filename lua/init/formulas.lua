@@ -1,12 +1,19 @@
--- The ways in which programs make bytes of a message, to hash or to sign them. Each way is an expression of a protocol file.
+-- The ways in which programs make bytes of a message, to hash or to sign them. Each way is an expression of a protocol
+-- file.
 local code, fields, lists = host.use "code", host.use "fields", host.use "lists"
 local formulas = {}
 
 local SEPARATORS = { "", "|", ":", ",", " ", "-", "_", "/", ";" }
 local NUMBER_FORMATS = { ">I8", "<I8", ">I4", "<I4" }
 local STYLES = { -- options of `encode`
-  json = { {}, { "sorted = true" }, { "spaces = true" }, { "spaces = false" }, { "sorted = true", "spaces = true" },
-    { "sorted = true", "spaces = false" } },
+  json = {
+    {},
+    { "sorted = true" },
+    { "spaces = true" },
+    { "spaces = false" },
+    { "sorted = true", "spaces = true" },
+    { "sorted = true", "spaces = false" },
+  },
   msgpack = { {}, { "sorted = true" } },
   proto = { {} },
   rlp = { {} },
@@ -20,14 +27,22 @@ local MEMBERS_MAX, ORDERS_MAX = 9, 2000 -- of an object whose members are combin
 ---@field separator string?
 
 local function list_children(message, parent, target)
-  return lists.filter(message.fields, function(field)
-    return message.parents[field] == parent and not (target and code.is_within(target, field)) and code.path(field, parent)
-  end)
+  return lists.filter(
+    message.fields,
+    function(field)
+      return message.parents[field] == parent
+        and not (target and code.is_within(target, field))
+        and code.path(field, parent)
+    end
+  )
 end
 
 local function list_objects(message)
   local inner = lists.filter(message.fields, function(field) return message.parts[field] and code.depth(field) <= 4 end)
-  return lists.join { lists.rank(inner, function(field) return -code.depth(field) end), { "m", message.c.envelope and "c.envelope" } }
+  return lists.join {
+    lists.rank(inner, function(field) return -code.depth(field) end),
+    { "m", message.c.envelope and "c.envelope" },
+  }
 end
 
 -- The options of `encode` that take the target, and `extra` further members, out of an object.
@@ -63,14 +78,17 @@ local function list_encodings(model, message, target, extra)
         local options = lists.join { removal, style }
         local expression = ("encode(%s%s)"):format(object, #options > 0 and ", " .. code.table(options) or "")
         expressions[#expressions + 1] = expression
-        if style[1] == "spaces = true" then expressions[#expressions + 1] = "(" .. expression .. [[:gsub('"', "'"))]] end -- Python's str
+        if style[1] == "spaces = true" then
+          expressions[#expressions + 1] = "(" .. expression .. [[:gsub('"', "'"))]]
+        end -- Python's str
       end
     end
   end
   return expressions
 end
 
----The formulas that take one field or encode one part of the message, the simplest first. Several may give the same bytes.
+---The formulas that take one field or encode one part of the message, the simplest first. Several may give the same
+---bytes.
 ---@param model Model
 ---@param message Message
 ---@param target string? the field that holds the result, which cannot be a part of the bytes
@@ -81,11 +99,14 @@ function formulas.list_simple(model, message, target)
     if message.kinds[field] == "string" and field ~= target then
       local _, form = fields.decode_text(message.values[field])
       texts[#texts + 1] = field
-      texts[#texts + 1] = form ~= "bytes" and ("from_%s(%s)"):format(form, field) or ([['"' .. %s .. '"']]):format(field)
+      texts[#texts + 1] = form ~= "bytes" and ("from_%s(%s)"):format(form, field)
+        or ([['"' .. %s .. '"']]):format(field)
     end
   end
   local parts = { texts }
-  for extra = 0, 3 do parts[#parts + 1] = list_encodings(model, message, target, extra) end
+  for extra = 0, 3 do
+    parts[#parts + 1] = list_encodings(model, message, target, extra)
+  end
   return lists.map(lists.join(parts), function(expression)
     local bytes = code.evaluate(expression, message)
     return type(bytes) == "string" and bytes ~= "" and { expression = expression, bytes = bytes } or nil
@@ -118,18 +139,29 @@ end
 ---@param format? string
 ---@return string expression
 function formulas.write_joined(separator, paths, format)
-  return ("joined(m, %s, %s%s)"):format(code.quote(separator), code.list(paths), format and ", " .. code.quote(format) or "")
+  return ("joined(m, %s, %s%s)"):format(
+    code.quote(separator),
+    code.list(paths),
+    format and ", " .. code.quote(format) or ""
+  )
 end
 
 local function try_joins(message, chosen, visit)
-  local values = lists.map(chosen, function(field)
-    return message.kinds[field] == "list" and host.evaluate(joined, message.m, "", { code.path(field, "m") }) or message.values[field]
-  end)
+  local values = lists.map(
+    chosen,
+    function(field)
+      return message.kinds[field] == "list" and host.evaluate(joined, message.m, "", { code.path(field, "m") })
+        or message.values[field]
+    end
+  )
   if #values < #chosen then return false end
   local texts = lists.map(values, tostring)
   local function offer(bytes, separator, blanks, format)
     return visit(bytes, function()
-      local paths = lists.join { lists.map(chosen, function(field) return code.path(field, "m") end), lists.first({ "", "" }, blanks) }
+      local paths = lists.join {
+        lists.map(chosen, function(field) return code.path(field, "m") end),
+        lists.first({ "", "" }, blanks),
+      }
       return { expression = formulas.write_joined(separator, paths, format), paths = paths, separator = separator }
     end)
   end
@@ -138,9 +170,12 @@ local function try_joins(message, chosen, visit)
       if offer(table.concat(texts, separator) .. separator:rep(blanks), separator, blanks) then return true end
     end
   end
-  for _, format in ipairs(lists.find(values, function(value) return type(value) == "number" end) and NUMBER_FORMATS or {}) do
+  for _, format in
+    ipairs(lists.find(values, function(value) return type(value) == "number" end) and NUMBER_FORMATS or {})
+  do
     local packed = lists.map(values, function(value)
-      return type(value) == "number" and host.evaluate(string.pack, format, value) or tostring(value)
+      local packed = type(value) == "number" and host.evaluate(string.pack, format, value)
+      return packed or tostring(value)
     end)
     if offer(table.concat(packed), "", 0, format) then return true end
   end
@@ -153,19 +188,25 @@ end
 ---@param required string? a field that each must have
 ---@param visit fun(bytes: string, describe: fun(): Formula): boolean?
 function formulas.visit_joins(message, target, required, visit)
-  local sets = lists.map(list_objects(message), function(object)
-    return code.is_within(object, "m") and lists.first(list_children(message, object, target), MEMBERS_MAX) or nil
-  end)
-  local leaves = lists.filter(message.fields, function(field)
-    return not message.parts[field] and field ~= target and code.path(field, "m")
-  end)
+  local sets = lists.map(
+    list_objects(message),
+    function(object)
+      return code.is_within(object, "m") and lists.first(list_children(message, object, target), MEMBERS_MAX) or nil
+    end
+  )
+  local leaves = lists.filter(
+    message.fields,
+    function(field) return not message.parts[field] and field ~= target and code.path(field, "m") end
+  )
   if #sets > 1 then sets[#sets + 1] = lists.first(leaves, MEMBERS_MAX) end
   for pass = 1, 2 do
     for _, members in ipairs(sets) do
       host.progress("  looking for the bytes that are hashed or signed")
       for _, order in ipairs((select(pass, list_orders(members)))) do
         local chosen = lists.map(order, function(i) return members[i] end)
-        if #chosen > 1 and (not required or lists.set(chosen)[required]) and try_joins(message, chosen, visit) then return end
+        if #chosen > 1 and (not required or lists.set(chosen)[required]) and try_joins(message, chosen, visit) then
+          return
+        end
       end
     end
   end
@@ -178,13 +219,19 @@ end
 function formulas.fill_blanks(formula, message)
   local is_used, variants = lists.set(formula.paths or {}), { {} }
   if not is_used[""] then return {} end
-  local free = lists.first(lists.map(message.fields, function(field)
-    local path = not message.parts[field] and code.path(field, "m")
-    return path and not is_used[path] and path or nil
-  end), 2 * MEMBERS_MAX)
+  local free = lists.first(
+    lists.map(message.fields, function(field)
+      local path = not message.parts[field] and code.path(field, "m")
+      return path and not is_used[path] and path or nil
+    end),
+    2 * MEMBERS_MAX
+  )
   for _, path in ipairs(formula.paths) do
     variants = lists.join(lists.map(variants, function(variant)
-      return lists.map(path == "" and lists.join { { "" }, free } or { path }, function(last) return lists.join { variant, { last } } end)
+      return lists.map(
+        path == "" and lists.join { { "" }, free } or { path },
+        function(last) return lists.join { variant, { last } } end
+      )
     end))
   end
   return lists.map(variants, function(paths) return formulas.write_joined(formula.separator, paths) end)

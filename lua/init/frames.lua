@@ -4,7 +4,7 @@ local items, stacks = host.use "items", host.use "stacks"
 local frames = {}
 
 local SIDES, FRAMES = 24, 12 -- that a candidate is tried on; of each side
-local FIT = 0.8              -- the share of the payloads that must decode; the others may be greetings
+local FIT = 0.8 -- the share of the payloads that must decode; the others may be greetings
 local LEAD_MAX, FRAME_MAX = 32, 64 << 20
 local CALL, ANSWER, SOCKET = ">I4BI4I2s2", 2, 3 -- proxy/wire/http/call.h
 local ENCODINGS = { "json", "msgpack", "proto", "rlp" }
@@ -15,7 +15,8 @@ local NAMES_MAX, NAMES_TRIED, PIECES_MAX = 30, 3, 5000 -- of a stack; that are r
 ---@field maker string the word of protocol files
 ---@field options string[] its entries
 ---@field summary string
----@field cut fun(bytes: string, at: integer): integer?, integer?, integer? the content's first and last byte, and the next frame's first
+---@field cut fun(bytes: string, at: integer): integer?, integer?, integer? the content's first and last byte, and the
+---  next frame's first
 ---@field skip integer? bytes in front of the content; nil: their number varies
 ---@field seal string? the expression that makes a frame of `content`
 ---@field before integer? bytes in front of a length
@@ -44,8 +45,13 @@ local function by_length(size, order, before, adds, preamble)
     if value ~= 0 then options[#options + 1] = name .. " = " .. value end
   end
   return {
-    maker = "length", options = options, summary = ("behind a length of %d bytes"):format(size), skip = before + size, before = before,
-    preamble = preamble, seal = ('c.bytes:sub(1, %d) .. ("%s"):pack(%s) .. content'):format(before, format, code.plus("#content", -adds)),
+    maker = "length",
+    options = options,
+    summary = ("behind a length of %d bytes"):format(size),
+    skip = before + size,
+    before = before,
+    preamble = preamble,
+    seal = ('c.bytes:sub(1, %d) .. ("%s"):pack(%s) .. content'):format(before, format, code.plus("#content", -adds)),
     cut = function(bytes, at)
       local first = at + before + size
       local length = first - 1 <= #bytes and format:unpack(bytes, at + before) + adds or -1
@@ -58,8 +64,13 @@ local function by_digits(example)
   local size = #example
   local format = (example:find("^0") and "%0" or example:find(" $") and "%-" or "%") .. size .. "d"
   return {
-    maker = "custom", summary = "behind a length in digits", skip = size, seal = ('("%s"):format(#content) .. content'):format(format),
-    options = { ("size = function(bytes) return #bytes >= %d and %d + tonumber(bytes:sub(1, %d)) end"):format(size, size, size) },
+    maker = "custom",
+    summary = "behind a length in digits",
+    skip = size,
+    seal = ('("%s"):format(#content) .. content'):format(format),
+    options = {
+      ("size = function(bytes) return #bytes >= %d and %d + tonumber(bytes:sub(1, %d)) end"):format(size, size, size),
+    },
     cut = function(bytes, at)
       local length = math.tointeger(tonumber(bytes:sub(at, at + size - 1):match("^ *%d+ *$") or ""))
       if length and length <= FRAME_MAX then return at + size, at + size + length - 1, at + size + length end
@@ -69,7 +80,11 @@ end
 
 local function by_delimiter(delimiter)
   return {
-    maker = "delimited", options = {}, delimiter = delimiter, skip = 0, seal = "content .. " .. code.quote(delimiter),
+    maker = "delimited",
+    options = {},
+    delimiter = delimiter,
+    skip = 0,
+    seal = "content .. " .. code.quote(delimiter),
     summary = delimiter:find("^\r?\n$") and "lines" or "with a delimiter",
     cut = function(bytes, at)
       local found = bytes:find(delimiter, at, true)
@@ -79,7 +94,9 @@ local function by_delimiter(delimiter)
 end
 
 local BY_VARINT = {
-  maker = "varint", options = {}, summary = "behind a varint",
+  maker = "varint",
+  options = {},
+  summary = "behind a varint",
   cut = function(bytes, at)
     local length, first = protobuf.read_varint(bytes, at)
     if length and length > 0 and length <= FRAME_MAX then return first, first + length - 1, first + length end
@@ -87,13 +104,20 @@ local BY_VARINT = {
 }
 
 local BY_CONNECTION = {
-  maker = "connection", options = {}, summary = "with a connection for each message", skip = 0, seal = "content",
+  maker = "connection",
+  options = {},
+  summary = "with a connection for each message",
+  skip = 0,
+  seal = "content",
   cut = function(bytes, at) return at, #bytes, #bytes + 1 end,
 }
 
 local function by_values(encoding, before)
   return {
-    maker = "values", options = { before and "before = " .. before }, skip = before, before = before,
+    maker = "values",
+    options = { before and "before = " .. before },
+    skip = before,
+    before = before,
     summary = before and "behind a type" or "with nothing between the messages",
     seal = ("c.bytes:sub(1, %d) .. content"):format(before or 0),
     cut = function(bytes, at)
@@ -122,7 +146,9 @@ local function list_framings(example, has_answers)
   list[#list + 1] = by_delimiter("\r\n")
   list[#list + 1] = by_delimiter("\n")
   local between = length and example:match("^[^{[]+", length + 1)
-  if between and #between <= LEAD_MAX and not between:find("^%s*$") then list[#list + 1] = by_delimiter(between:sub(-4)) end
+  if between and #between <= LEAD_MAX and not between:find("^%s*$") then
+    list[#list + 1] = by_delimiter(between:sub(-4))
+  end
   -- A sender that waits for an answer does not end its message by closing the connection.
   list[#list + 1] = not has_answers and BY_CONNECTION or nil
   for _, before in ipairs { false, 1, 2, 4, 8, 12 } do
@@ -146,9 +172,19 @@ local function cut_side(framing, side, limit)
   while at <= #side.bytes and #list < limit do
     local first, last, after, path, part = cut(side.bytes, at)
     if not first or after > #side.bytes + 1 then return list, false end
-    while side.pieces[piece].last < after - 1 do piece = piece + 1 end
-    list[#list + 1] = { content = side.bytes:sub(first, last), before = side.bytes:sub(at, at + (framing and framing.before or 0) - 1),
-      path = path, part = part, is_answer = part == ANSWER, from = side.from, to = side.to, time = side.pieces[piece].time }
+    while side.pieces[piece].last < after - 1 do
+      piece = piece + 1
+    end
+    list[#list + 1] = {
+      content = side.bytes:sub(first, last),
+      before = side.bytes:sub(at, at + (framing and framing.before or 0) - 1),
+      path = path,
+      part = part,
+      is_answer = part == ANSWER,
+      from = side.from,
+      to = side.to,
+      time = side.pieces[piece].time,
+    }
     at = after
   end
   return list, true
@@ -167,15 +203,14 @@ end
 
 -- ---- the payload in a frame ----
 
-local function find_payload(lead, content)
-  return lead ~= "word" and lead + 1 or content:match("^%w[^{]*(){") or 1
-end
+local function find_payload(lead, content) return lead ~= "word" and lead + 1 or content:match("^%w[^{]*(){") or 1 end
 
 -- How many bytes follow the payload that begins at `first`; nil if none begins there.
 local function measure_trailer(encoding, content, first)
   if encoding == "proto" then return first < #content and protobuf.parse(content:sub(first)) and 0 or nil end
   if encoding == "rlp" then return first + 8 < #content and items.parse(content:sub(first)) and 0 or nil end
-  local length = content:find(encoding == "json" and "^[{[]" or "^[\129-\159\220-\223]", first) and host.measure(encoding, content, first)
+  local length = content:find(encoding == "json" and "^[{[]" or "^[\129-\159\220-\223]", first)
+    and host.measure(encoding, content, first)
   if not length then return nil end
   local rest = content:sub(first + length)
   if rest == "" or (encoding == "json" and rest:find("^%s*$")) then return 0 end
@@ -208,25 +243,36 @@ local function find_holder(wire, samples)
         local inner = host.evaluate(proto_field, payload, number)
         return type(inner) == "string" and 3 * #inner > 2 * #payload and measure_trailer(encoding, inner, 1) == 0
       end)
-      if share > FIT then wire.holder, wire.encoding = number, encoding end
+      if share > FIT then
+        wire.holder, wire.encoding = number, encoding
+      end
     end
   end
 end
 
 local function fit_payloads(framing, encoding, samples)
   local leads, can_wrap = { 0 }, framing and framing.skip
-  for lead = 1, can_wrap and LEAD_MAX or 0 do leads[#leads + 1] = lead end
+  for lead = 1, can_wrap and LEAD_MAX or 0 do
+    leads[#leads + 1] = lead
+  end
   if can_wrap and encoding == "json" then leads[#leads + 1] = "word" end
   local best, best_count = nil, FIT * #samples
   for _, lead in ipairs(leads) do
-    local groups = lists.group(samples, function(frame)
-      return measure_trailer(encoding, frame.content, find_payload(lead, frame.content))
-    end)
+    local groups = lists.group(
+      samples,
+      function(frame) return measure_trailer(encoding, frame.content, find_payload(lead, frame.content)) end
+    )
     local fitting = lists.best(groups, function(group) return (can_wrap or group.key == 0) and #group end)
     if fitting and #fitting > best_count then
       best_count = #fitting
-      best = { framing = framing, encoding = encoding, lead = lead, trailer = fitting.key, head = describe_head(lead, fitting),
-        has_kind_before = #lists.distinct(samples, "before") > 1 }
+      best = {
+        framing = framing,
+        encoding = encoding,
+        lead = lead,
+        trailer = fitting.key,
+        head = describe_head(lead, fitting),
+        has_kind_before = #lists.distinct(samples, "before") > 1,
+      }
     end
   end
   if best and encoding == "proto" then find_holder(best, samples) end
@@ -238,7 +284,8 @@ local function find_http_wire(sides)
   for _, encoding in ipairs(ENCODINGS) do
     local wire = fit_payloads(nil, encoding, samples)
     if wire then
-      local is_grpc = encoding == "proto" and lists.all(samples, function(frame) return frame.path:find("^/[%w_.]*%u[%w_]*/[%w_]+$") end)
+      local is_grpc = encoding == "proto"
+        and lists.all(samples, function(frame) return frame.path:find("^/[%w_.]*%u[%w_]*/[%w_]+$") end)
       wire.link = samples[1].part == SOCKET and "websocket" or is_grpc and "grpc" or "http"
       return wire
     end
@@ -252,7 +299,10 @@ end
 function frames.find_wire(sides)
   local dialled = lists.filter(sides, "is_dialler")
   local typical = lists.median(sides, "size")
-  local chosen = lists.filter(sides, function(side) return side.is_dialler and 8 * side.size >= typical or side.size > 1024 end)
+  local chosen = lists.filter(
+    sides,
+    function(side) return side.is_dialler and 8 * side.size >= typical or side.size > 1024 end
+  )
   chosen = lists.sample(#chosen > 0 and chosen or sides, SIDES)
   if lists.share(chosen, "is_http") > 0.5 then return find_http_wire(lists.filter(chosen, "is_http")) end
   local candidates = lists.map(list_framings(chosen[1].bytes, #sides > 1.5 * #dialled), function(framing)
@@ -277,29 +327,40 @@ end
 -- The wire that reads the frames of one name; nil if none does.
 local function fit_name(stack, named)
   local samples = lists.sample(lists.filter(named, function(frame) return frame.content ~= "" end), 60)
-  local compression = #samples > 0 and lists.find(COMPRESSIONS, function(format)
-    return lists.all(samples, function(frame) return decompress_content(format, frame.content) ~= "" end)
-  end) or nil
+  local compression = #samples > 0
+      and lists.find(COMPRESSIONS, function(format)
+        return lists.all(samples, function(frame) return decompress_content(format, frame.content) ~= "" end)
+      end)
+    or nil
   samples = lists.map(samples, function(frame) return { content = decompress_content(compression, frame.content) } end)
-  local wire = lists.map({ "rlp", "json", "msgpack", "proto" }, function(encoding) return fit_payloads(BY_PIECE, encoding, samples) end)[1]
-  if wire then wire.stack, wire.compression, wire.name, wire.is_read = stack, compression, named.key, { [named.key] = true } end
+  local wire = lists.map(
+    { "rlp", "json", "msgpack", "proto" },
+    function(encoding) return fit_payloads(BY_PIECE, encoding, samples) end
+  )[1]
+  if wire then
+    wire.stack, wire.compression, wire.name, wire.is_read = stack, compression, named.key, { [named.key] = true }
+  end
   return wire
 end
 
----The ways to read an opened stack: one of its most frequent names alone, or all that are encoded like the most frequent one.
+---The ways to read an opened stack: one of its most frequent names alone, or all that are encoded like the most
+---frequent one.
 ---@param stack Stack
 ---@param runs Recording[]
 ---@return Wire[]
 ---@return string[] names
 function frames.list_stack_wires(stack, runs)
   local sides = lists.filter(lists.join(lists.map(runs, "sides")), recording.is_between_replicas)
-  local groups = lists.group(lists.join(lists.map(sides, function(side) return (cut_side(BY_PIECE, side, PIECES_MAX)) end)), "path")
+  local groups =
+    lists.group(lists.join(lists.map(sides, function(side) return (cut_side(BY_PIECE, side, PIECES_MAX)) end)), "path")
   groups = lists.first(lists.rank(groups, function(group) return group.key ~= "" and #group end), NAMES_MAX)
   local wires = lists.map(groups, function(group) return fit_name(stack, group) end)
-  local alike = lists.filter(wires, function(wire)
-    return wire.encoding == wires[1].encoding and wire.compression == wires[1].compression
-  end)
-  local joint = #alike > 1 and setmetatable({ is_read = lists.set(lists.map(alike, "name")) }, { __index = wires[1] }) or nil
+  local alike = lists.filter(
+    wires,
+    function(wire) return wire.encoding == wires[1].encoding and wire.compression == wires[1].compression end
+  )
+  local joint = #alike > 1 and setmetatable({ is_read = lists.set(lists.map(alike, "name")) }, { __index = wires[1] })
+    or nil
   return lists.join { lists.first(wires, NAMES_TRIED), { joint } }, lists.map(groups, "key")
 end
 
@@ -307,7 +368,11 @@ end
 
 local function needs_functions(wire)
   local maker = wire.framing.maker
-  return maker == "custom" or wire.lead == "word" or wire.trailer > 0 or wire.has_kind_before or (maker == "delimited" and wire.lead > 0)
+  return maker == "custom"
+    or wire.lead == "word"
+    or wire.trailer > 0
+    or wire.has_kind_before
+    or (maker == "delimited" and wire.lead > 0)
     or (maker == "values" and wire.framing.before ~= nil)
 end
 
@@ -316,12 +381,15 @@ local function open_frame(wire, frame)
   local first = find_payload(wire.lead, content)
   frame.payload, frame.head = content:sub(first, -wire.trailer - 1), {}
   for _, field in ipairs(wire.head) do
-    frame.head[field.name] = field.last and content:sub(field.first, field.last):match("^[^\0]*") or content:byte(field.first)
+    frame.head[field.name] = field.last and content:sub(field.first, field.last):match("^[^\0]*")
+      or content:byte(field.first)
   end
   if wire.lead == "word" then frame.head.kind = content:match("^[%w_-]*") end
   if wire.has_kind_before then frame.head.tag = "x" .. hex(frame.before) end
   if wire.trailer > 0 then frame.head.trailer = content:sub(-wire.trailer) end
-  if wire.holder then frame.outer, frame.payload = frame.payload, tostring(host.evaluate(proto_field, frame.payload, wire.holder) or "") end
+  if wire.holder then
+    frame.outer, frame.payload = frame.payload, tostring(host.evaluate(proto_field, frame.payload, wire.holder) or "")
+  end
 end
 
 ---The first frames of a recording, in the order of time. Each has payload, head, path, is_answer, from, to and time.
@@ -332,11 +400,19 @@ end
 function frames.read(wire, run, limit)
   local parts = lists.map(run.sides, function(side)
     local is_call = side.is_http or (wire.link ~= nil and run.name ~= "calm") -- a run with `link` records calls
-    if is_call ~= (wire.link ~= nil) or (side.from and side.to and not recording.is_between_replicas(side)) then return nil end
-    return lists.filter(cut_side(wire.framing, side, limit), function(frame) return not wire.stack or wire.is_read[frame.path] end)
+    if is_call ~= (wire.link ~= nil) or (side.from and side.to and not recording.is_between_replicas(side)) then
+      return nil
+    end
+    return lists.filter(
+      cut_side(wire.framing, side, limit),
+      function(frame) return not wire.stack or wire.is_read[frame.path] end
+    )
   end)
-  local list = lists.first(lists.rank(lists.join(parts), function(frame) return frame.content ~= "" and -frame.time end), limit)
-  for _, frame in ipairs(list) do open_frame(wire, frame) end
+  local list =
+    lists.first(lists.rank(lists.join(parts), function(frame) return frame.content ~= "" and -frame.time end), limit)
+  for _, frame in ipairs(list) do
+    open_frame(wire, frame)
+  end
   return list
 end
 
@@ -347,19 +423,26 @@ local function write_functions(wire)
     fields[i] = field.last and ("%s = frame:sub(%d, %d)"):format(field.name, skip + field.first, skip + field.last)
       or ("%s = frame:byte(%d)"):format(field.name, skip + field.first)
   end
-  local first, lead = ('frame:find("{", %d, true) or 1'):format(skip + 1), ('c.bytes:match("[^{]*", %d) .. '):format(skip + 1)
+  local first, lead =
+    ('frame:find("{", %d, true) or 1'):format(skip + 1), ('c.bytes:match("[^{]*", %d) .. '):format(skip + 1)
   if wire.lead == "word" then
     fields[#fields + 1] = ('kind = frame:match("[%%w_-]*", %d)'):format(skip + 1)
   else
-    first, lead = skip + wire.lead + 1, wire.lead > 0 and ("c.bytes:sub(%d, %d) .. "):format(skip + 1, skip + wire.lead) or ""
+    first, lead =
+      skip + wire.lead + 1, wire.lead > 0 and ("c.bytes:sub(%d, %d) .. "):format(skip + 1, skip + wire.lead) or ""
   end
   if wire.has_kind_before then fields[#fields + 1] = ('tag = "x" .. hex(frame:sub(1, %d))'):format(framing.before) end
-  if wire.trailer > 0 then fields[#fields + 1] = ("trailer = frame:sub(%d, %d)"):format(last - wire.trailer + 1, last) end
+  if wire.trailer > 0 then
+    fields[#fields + 1] = ("trailer = frame:sub(%d, %d)"):format(last - wire.trailer + 1, last)
+  end
   local content = lead .. "payload" .. (wire.trailer > 0 and " .. head.trailer" or "")
   return {
     ("open = function(frame) return frame:sub(%s, %d), %s end"):format(first, last - wire.trailer, code.table(fields)),
     content == "payload" and ("close = function(content, head, c) return %s end"):format(framing.seal)
-      or ("close = function(payload, head, c)\n    local content = %s\n    return %s\n  end"):format(content, framing.seal),
+      or ("close = function(payload, head, c)\n    local content = %s\n    return %s\n  end"):format(
+        content,
+        framing.seal
+      ),
   }
 end
 
@@ -369,30 +452,40 @@ end
 ---@return string
 function frames.write(wire, types)
   if wire.stack then
-    local named = lists.map(lists.keys(types or wire.is_read), function(name)
-      return code.key(name) .. " = " .. code.quote(not types or types[name])
-    end)
+    local named = lists.map(
+      lists.keys(types or wire.is_read),
+      function(name) return code.key(name) .. " = " .. code.quote(not types or types[name]) end
+    )
     return stacks.write(wire.stack, { "types = " .. code.table(named) })
       .. (wire.compression and ",\ncompressed = " .. code.quote(wire.compression) or "")
   end
-  if wire.link then return "link = " .. wire.link .. (({ http = " { dropped = 200 }", grpc = " { dropped = 14 }" })[wire.link] or " {}") end
+  if wire.link then
+    return "link = " .. wire.link .. (({ http = " { dropped = 200 }", grpc = " { dropped = 14 }" })[wire.link] or " {}")
+  end
   local framing = wire.framing
   local options = code.table(framing.options)
   if needs_functions(wire) then
     options = "{\n  " .. table.concat(lists.join { framing.options, write_functions(wire) }, ",\n  ") .. ",\n}"
   elseif #wire.head > 0 then
-    local fields = lists.map(wire.head, function(field) return field.name .. (field.last and ": [u8; " .. field.last .. "]" or ": u8") end)
+    local fields = lists.map(
+      wire.head,
+      function(field) return field.name .. (field.last and ": [u8; " .. field.last .. "]" or ": u8") end
+    )
     options = code.table(lists.join { framing.options, { "head = " .. code.quote(table.concat(fields, ", ")) } })
   end
   if not framing.delimiter then return ("frame = %s %s"):format(framing.maker, options) end
-  return (options == "{}" and "frame = delimited %s" or "frame = delimited(%s, %s)"):format(code.quote(framing.delimiter), options)
+  return (options == "{}" and "frame = delimited %s" or "frame = delimited(%s, %s)"):format(
+    code.quote(framing.delimiter),
+    options
+  )
 end
 
 ---@param wire Wire
 ---@return string
 function frames.summarise(wire)
   local links = { http = "over HTTP", grpc = "over gRPC", websocket = "over WebSocket" }
-  return ({ json = "JSON", msgpack = "msgpack", proto = "protobuf", rlp = "RLP" })[wire.encoding] .. " "
+  return ({ json = "JSON", msgpack = "msgpack", proto = "protobuf", rlp = "RLP" })[wire.encoding]
+    .. " "
     .. (wire.stack and "over " .. wire.stack.title or links[wire.link] or wire.framing.summary)
 end
 

@@ -1,5 +1,6 @@
 ---@meta
--- The global `host`, which proxy/commands/init makes for the files of this folder. This file is only read by people and editors.
+-- The global `host`, which proxy/commands/init makes for the files of this folder. This file is only read by people and
+-- editors.
 
 ---@class Host
 ---@field directory string a temporary directory, absolute
@@ -9,31 +10,43 @@
 ---@field print fun(line: string)
 ---@field named fun(text: string): string with the replicas' names of the cluster that was read last
 ---@field progress fun(text: string) shows the text on a terminal until the next line is printed
----@field refuse fun(text: string, exit_code: integer?) ends the command with this error; the exit code is 64 if not given
+---@field refuse fun(text: string, exit_code: integer?) ends the command with this error; the exit code is 64 if not
+---  given
 ---@field json fun(text: string): table? nil if the text is no JSON object
 ---
----@field read fun(path: string, size_max: integer?, offset: integer?): string? about `size_max` bytes at most, by default 32 MiB
----@field create fun(folder: string, name: string, text: string): string the path of a new file; ends the command if one exists
+---@field read fun(path: string, size_max: integer?, offset: integer?): string? about `size_max` bytes at most, by
+---  default 32 MiB
+---@field create fun(folder: string, name: string, text: string): string the path of a new file; ends the command if one
+---  exists
 ---@field list fun(folder: string): string the names in it, each followed by "\0"
----@field stat fun(path: string): string?, "file"|"directory"|"other", integer its real path, kind and size; nothing if it is missing
+---@field stat fun(path: string): string?, "file"|"directory"|"other", integer its real path, kind and size; nothing if
+---  it is missing
 ---
 ---@field cluster fun(file: string): Cluster ends the command if the file is wrong
----@field run fun(commands: string[][], limit_s: integer): { exit: integer, error: string?, is_overdue: boolean }[] runs turncoat
----@field trace fun(path: string): string?, string? the segments of a run's capture, for recording.read_sides; or nil and the reason
----@field watch fun(seconds: number): string?, string? the same from the network, of the cluster that 'turncoat discover' found
+---@field run fun(commands: string[][], limit_s: integer): { exit: integer, error: string?, is_overdue: boolean }[] runs
+---  turncoat
+---@field trace fun(path: string): string?, string? the segments of a run's capture, for recording.read_sides; or nil
+---  and the reason
+---@field watch fun(seconds: number): string?, string? the same from the network, of the cluster that 'turncoat
+---  discover' found
 ---
 ---@field codec fun(encoding: "json"|"msgpack"|"proto"|"rlp", schema: integer?) chooses what `decode` and `encode` use
----@field measure fun(encoding: "json"|"msgpack", bytes: string, at: integer): integer? the bytes of the value that begins there
+---@field measure fun(encoding: "json"|"msgpack", bytes: string, at: integer): integer? the bytes of the value that
+---  begins there
 ---@field schema fun(...: string): Schema?, string? reads .proto files
 ---@field rlp_schema fun(declarations: string): integer?, string? the id of a schema for RLP
 ---@field type_of fun(value: any): string? the type of a decoded message; nothing for a list or another value
----@field evaluate fun(f: function, ...: any): string|number|boolean|nil nothing if it fails; what it decodes is freed. Not reentrant
+---@field evaluate fun(f: function, ...: any): string|number|boolean|nil nothing if it fails; what it decodes is freed.
+---  Not reentrant
 ---
----@field key fun(text: string, field: string?, password: string?, is_public: boolean): userdata?, boolean a key, and whether it is secret
+---@field key fun(text: string, field: string?, password: string?, is_public: boolean): userdata?, boolean a key, and
+---  whether it is secret
 ---@field identity fun(text: string, field: string?, password: string?): userdata? a secret key that a link can use
----@field opens_rlpx fun(identity: userdata, bytes: string, is_auth: boolean): boolean whether it decrypts the first packet
+---@field opens_rlpx fun(identity: userdata, bytes: string, is_auth: boolean): boolean whether it decrypts the first
+---  packet
 ---@field key_fields fun(text: string): string the fields that may hold keys, each followed by "\0"
----@field verify fun(key: userdata, scheme: table, bytes: string, signature: string): boolean? nothing if the key is of another scheme
+---@field verify fun(key: userdata, scheme: table, bytes: string, signature: string): boolean? nothing if the key is of
+---  another scheme
 
 ---@class Replica
 ---@field key string?

@@ -5,9 +5,7 @@ local identities = {}
 
 local TRIES_MAX = 4 -- sets of keys, each of which costs a run
 
-local function is_within(path, folder)
-  return (path:match("^[^#]*") .. "/"):sub(1, #folder + 1) == folder .. "/"
-end
+local function is_within(path, folder) return (path:match("^[^#]*") .. "/"):sub(1, #folder + 1) == folder .. "/" end
 
 -- The files and folders that a replica is started with.
 local function list_places(replica)
@@ -18,10 +16,13 @@ local function list_places(replica)
   return places
 end
 
--- Gives each replica the only key of a family that it is started with. Otherwise they get them in the order of their numbers.
+-- Gives each replica the only key of a family that it is started with. Otherwise they get them in the order of their
+-- numbers.
 local function assign_family(family, cluster)
   local ordered, set, owned = lists.map(family, "name"), {}, {}
-  local function pad(name) return (name:gsub("%d+", function(digits) return ("0"):rep(8 - #digits) .. digits end)) end
+  local function pad(name)
+    return (name:gsub("%d+", function(digits) return ("0"):rep(8 - #digits) .. digits end))
+  end
   table.sort(ordered, function(a, b) return pad(a) < pad(b) end)
   for _, replica in ipairs(cluster) do
     owned[#owned + 1] = lists.map(list_places(replica), function(place)
@@ -45,23 +46,34 @@ function identities.list_sets(keys, cluster, entry, hints)
     lists.group(keys, function(key) return key.name:match("[^/]*$") end),
     (lists.group(keys, function(key) return project.folder_of(key.name) end)),
   }
-  local sets = lists.map(lists.rank(families, function(family)
-    local tail = (family[1].name:match("[^/]*/[^/]*$") or ""):lower()
-    return #family >= #cluster and 2 * #lists.filter(hints, function(hint) return tail:find(hint) end) + (#family == #cluster and 1 or 0)
-  end), function(family) return assign_family(family, cluster) end)
+  local sets = lists.map(
+    lists.rank(families, function(family)
+      local tail = (family[1].name:match("[^/]*/[^/]*$") or ""):lower()
+      return #family >= #cluster
+        and 2 * #lists.filter(hints, function(hint) return tail:find(hint) end) + (#family == #cluster and 1 or 0)
+    end),
+    function(family) return assign_family(family, cluster) end
+  )
   if lists.all(cluster, entry) then table.insert(sets, 1, table.move(lists.map(cluster, entry), 1, #cluster, 0, {})) end
-  return lists.first(lists.map(lists.group(sets, function(set) return table.concat(set, "\0", 0, #cluster - 1) end), 1), TRIES_MAX)
+  return lists.first(
+    lists.map(lists.group(sets, function(set) return table.concat(set, "\0", 0, #cluster - 1) end), 1),
+    TRIES_MAX
+  )
 end
 
--- The first packet in each direction of RLPx is encrypted to its receiver's key. Returns a list of one set, or why there is none.
+-- The first packet in each direction of RLPx is encrypted to its receiver's key. Returns a list of one set, or why
+-- there is none.
 local function match_packets(stack, keys, sides, n)
   local set = {}
   for id = 0, n - 1 do
     local received = lists.best(sides, function(side) return side.to == id and side.size end)
     local packet = received and received.bytes:sub(stack.preamble + 1, stack.preamble + 0x10001)
-    local key = packet and lists.find(keys, function(key) return host.opens_rlpx(key.handle, packet, received.is_dialler) end)
+    local key = packet
+      and lists.find(keys, function(key) return host.opens_rlpx(key.handle, packet, received.is_dialler) end)
     if not packet then return {}, ("replica %d received no handshake"):format(id) end
-    if not key then return {}, ("none of the %d keys in the project's files decrypts what replica %d received"):format(#keys, id) end
+    if not key then
+      return {}, ("none of the %d keys in the project's files decrypts what replica %d received"):format(#keys, id)
+    end
     set[id] = key.name
   end
   return { set }
@@ -69,11 +81,17 @@ end
 
 -- Why a run did not read the links of all replicas; nil if it did.
 local function find_obstacle(run, n)
-  local opened = lists.filter(run.sides, function(side) return recording.is_between_replicas(side) and stacks.cut_piece(side.bytes, 1) end)
+  local opened = lists.filter(
+    run.sides,
+    function(side) return recording.is_between_replicas(side) and stacks.cut_piece(side.bytes, 1) end
+  )
   if #lists.distinct(opened, "from") == n then return nil end
-  local claim = lists.find(run.result.claims or {}, function(claim)
-    return claim.outcome == "open" and (claim.name == "links" or claim.cause == "unread" or claim.cause == "identity")
-  end)
+  local claim = lists.find(
+    run.result.claims or {},
+    function(claim)
+      return claim.outcome == "open" and (claim.name == "links" or claim.cause == "unread" or claim.cause == "identity")
+    end
+  )
   return run.error or claim and claim.text:match("^[^;]*") or "not every replica sent a message that could be read"
 end
 
@@ -87,7 +105,12 @@ function identities.find(setup, model, calm)
   if stack.maker == "rlpx" then
     sets, why = match_packets(stack, keys, lists.filter(calm.sides, recording.is_between_replicas), model.n)
   else
-    sets = identities.list_sets(keys, model.project.cluster, "identity", { "p2p", "identity", "network", "peer", "node_?key" })
+    sets = identities.list_sets(
+      keys,
+      model.project.cluster,
+      "identity",
+      { "p2p", "identity", "network", "peer", "node_?key" }
+    )
   end
   for _, set in ipairs(sets) do
     setup.stack, stack.identities = stack, set

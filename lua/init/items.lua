@@ -22,13 +22,20 @@ local function sketch_item(item)
   return #item >= ADDRESS_BYTES and #item or "short"
 end
 
----The lists and the sizes of the long strings in a message, two levels deep. Numbered fields do not tell types apart, but this does.
+---The lists and the sizes of the long strings in a message, two levels deep. Numbered fields do not tell types apart,
+---but this does.
 ---@param message userdata
 ---@return string
 function items.describe_shape(message)
-  return table.concat(lists.map(items.parse(host.evaluate(encode, message) or "") or {}, function(item)
-    return is_list(item) and "(" .. table.concat(lists.map(item, sketch_item), " ") .. ")" or sketch_item(item)
-  end), " ")
+  return table.concat(
+    lists.map(
+      items.parse(host.evaluate(encode, message) or "") or {},
+      function(item)
+        return is_list(item) and "(" .. table.concat(lists.map(item, sketch_item), " ") .. ")" or sketch_item(item)
+      end
+    ),
+    " "
+  )
 end
 
 -- Whether the lists hold any number of equal things, as opposed to the fields of a struct.
@@ -43,7 +50,10 @@ local function name_string_type(samples)
   local longest = #lists.best(samples, measure)
   if longest == 0 or longest > 8 then return "Bytes" end
   if not lists.find(samples, function(text) return text:byte() == 0 end) then return "u64" end
-  return (longest == 4 or longest == 8) and #lists.distinct(samples, measure) == 1 and ("Fixed<u%d>"):format(8 * longest) or "Bytes"
+  return (longest == 4 or longest == 8)
+      and #lists.distinct(samples, measure) == 1
+      and ("Fixed<u%d>"):format(8 * longest)
+    or "Bytes"
 end
 
 local declare
@@ -67,14 +77,21 @@ function declare(schema, name, samples, depth)
   if #samples == 0 or depth > DEPTH_MAX then return "Raw" end
   if #inner == 0 then
     local parsed = #lists.best(strings, measure) > 8 and lists.map(strings, items.parse) or {}
-    return #parsed == #strings and ("Encoded<%s>"):format(declare(schema, name, parsed, depth + 1)) or name_string_type(strings)
+    return #parsed == #strings and ("Encoded<%s>"):format(declare(schema, name, parsed, depth + 1))
+      or name_string_type(strings)
   end
   if #strings > 0 then
-    table.insert(schema.lines, 1, ("enum %s { list(%s), text(Bytes) }\n"):format(name, declare(schema, name .. "L", inner, depth + 1)))
+    table.insert(
+      schema.lines,
+      1,
+      ("enum %s { list(%s), text(Bytes) }\n"):format(name, declare(schema, name .. "L", inner, depth + 1))
+    )
     return name
   end
   local carried = #inner[1] > 1 and schema.sent[rlp(inner[1])]
-  if carried and lists.share(inner, function(list) return schema.sent[rlp(list)] == carried end) > 0.5 then return carried end
+  if carried and lists.share(inner, function(list) return schema.sent[rlp(list)] == carried end) > 0.5 then
+    return carried
+  end
   if not are_vectors(inner) then return declare_struct(schema, name, inner, depth) end
   return ("Vec<%s>"):format(declare(schema, name, lists.sample(lists.join(inner), SAMPLES), depth + 1))
 end
@@ -86,12 +103,16 @@ function items.make_schema(groups)
   groups = lists.filter(groups, function(group) return lists.find(lists.map(group, "payload"), items.parse) end)
   for i, group in ipairs(groups) do
     schema.roots[group.key] = #groups > 1 and "Message" .. i or "Message"
-    for _, frame in ipairs(group) do schema.sent[frame.payload] = schema.roots[group.key] end -- Others may carry this message.
+    -- Others may carry this message.
+    for _, frame in ipairs(group) do
+      schema.sent[frame.payload] = schema.roots[group.key]
+    end
   end
   for _, group in ipairs(groups) do
     declare_struct(schema, schema.roots[group.key], lists.map(lists.distinct(group, "payload"), items.parse), 0)
   end
-  schema.text = "// Made by 'turncoat init' from the RLP that it saw. You may rename the fields here and in the protocol file.\n"
+  schema.text = "// Made by 'turncoat init' from the RLP that it saw. "
+    .. "You may rename the fields here and in the protocol file.\n"
     .. table.concat(schema.lines)
   schema.id = host.rlp_schema(schema.text)
   return schema.id and schema or nil

@@ -1,7 +1,10 @@
--- From recordings to a model of the protocol. Each step needs the ones before it, and the model has as much as could be found.
+-- From recordings to a model of the protocol. Each step needs the ones before it, and the model has as much as could be
+-- found.
 local carries, decisions, frames, lists = host.use "carries", host.use "decisions", host.use "frames", host.use "lists"
-local messages, recording, rules, signatures = host.use "messages", host.use "recording", host.use "rules", host.use "signatures"
-local signers, slots, stacks, values, views = host.use "signers", host.use "slots", host.use "stacks", host.use "values", host.use "views"
+local messages, recording, rules, signatures =
+  host.use "messages", host.use "recording", host.use "rules", host.use "signatures"
+local signers, slots, stacks, values, views =
+  host.use "signers", host.use "slots", host.use "stacks", host.use "values", host.use "views"
 local learn = {}
 
 ---@class Model
@@ -37,8 +40,10 @@ local function attempt(model, subject, step, ...)
   local is_done, result = pcall(step, model, ...)
   host.progress("  reading the messages") -- raises an interrupt again
   if is_done then return result end
-  table.insert(model.doubts,
-    { basis = "not known", summary = subject, evidence = "turncoat failed here, which is its own bug: " .. result })
+  table.insert(
+    model.doubts,
+    { basis = "not known", summary = subject, evidence = "turncoat failed here, which is its own bug: " .. result }
+  )
 end
 
 -- Consensus may have one topic or code to itself, or a name for each type.
@@ -59,8 +64,15 @@ end
 ---@return Model
 function learn.outline(project, runs)
   local sides = lists.filter(runs[1].sides, recording.is_between_replicas)
-  local model = { n = #project.cluster, project = project, latency = runs[1].latency, is_silent = #sides == 0, rows = {}, tested = {},
-    doubts = {} }
+  local model = {
+    n = #project.cluster,
+    project = project,
+    latency = runs[1].latency,
+    is_silent = #sides == 0,
+    rows = {},
+    tested = {},
+    doubts = {},
+  }
   if model.is_silent then return model end
   host.progress("  reading the messages")
   model.sealed = not project.stack and stacks.recognise(sides) or nil

@@ -14,7 +14,9 @@ end
 ---@return any[]
 function lists.map(list, selector)
   local select, result = as_function(selector), {}
-  for _, item in ipairs(list) do result[#result + 1] = select(item) end
+  for _, item in ipairs(list) do
+    result[#result + 1] = select(item)
+  end
   return result
 end
 
@@ -41,9 +43,7 @@ end
 ---@param list any[]
 ---@param selector Selector
 ---@return number
-function lists.share(list, selector)
-  return #lists.filter(list, selector) / math.max(#list, 1)
-end
+function lists.share(list, selector) return #lists.filter(list, selector) / math.max(#list, 1) end
 
 ---True if the list has elements, and all are selected.
 ---@param list any[]
@@ -100,9 +100,7 @@ end
 ---@param list any[]
 ---@param selector Selector as for `rank`
 ---@return any?
-function lists.best(list, selector)
-  return lists.rank(list, selector)[1]
-end
+function lists.best(list, selector) return lists.rank(list, selector)[1] end
 
 ---@param list any[]
 ---@param selector Selector gives a number or nil
@@ -116,9 +114,7 @@ end
 ---@param list any[]
 ---@param count integer
 ---@return any[] beginning at most `count` elements
-function lists.first(list, count)
-  return table.move(list, 1, math.min(count, #list), 1, {})
-end
+function lists.first(list, count) return table.move(list, 1, math.min(count, #list), 1, {}) end
 
 ---At most `count` elements, from all over the list. The steps vary, so that a periodic list shows all its kinds.
 ---@param list any[]
@@ -127,7 +123,9 @@ end
 function lists.sample(list, count)
   if #list <= count then return lists.first(list, count) end
   local result = {}
-  for i = 0, count - 1 do result[i + 1] = list[i * #list // count + i * i % 7 % (#list // count) + 1] end
+  for i = 0, count - 1 do
+    result[i + 1] = list[i * #list // count + i * i % 7 % (#list // count) + 1]
+  end
   return result
 end
 
@@ -135,7 +133,9 @@ end
 ---@return any[] elements of all parts
 function lists.join(parts)
   local result = {}
-  for _, part in ipairs(parts) do table.move(part, 1, #part, #result + 1, result) end
+  for _, part in ipairs(parts) do
+    table.move(part, 1, #part, #result + 1, result)
+  end
   return result
 end
 
@@ -143,7 +143,9 @@ end
 ---@return table<any, true>
 function lists.set(list)
   local set = {}
-  for _, item in ipairs(list) do set[item] = true end
+  for _, item in ipairs(list) do
+    set[item] = true
+  end
   return set
 end
 
@@ -151,7 +153,9 @@ end
 ---@return any[] keys sorted
 function lists.keys(map)
   local keys = {}
-  for key in pairs(map) do keys[#keys + 1] = key end
+  for key in pairs(map) do
+    keys[#keys + 1] = key
+  end
   return keys
 end
 

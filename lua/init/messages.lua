@@ -20,9 +20,10 @@ local FRAMES_MAX, ROWS_MAX = 15000, 40 -- of one recording; of a protocol
 
 -- One message for the frames in which a node sent the same bytes.
 local function merge_copies(run, wire)
-  local copies = lists.group(frames.read(wire, run, FRAMES_MAX), function(frame)
-    return ("%s %s "):format(frame.is_answer, frame.path) .. frame.before .. frame.content
-  end)
+  local copies = lists.group(
+    frames.read(wire, run, FRAMES_MAX),
+    function(frame) return ("%s %s "):format(frame.is_answer, frame.path) .. frame.before .. frame.content end
+  )
   local list = {}
   for _, same in ipairs(copies) do
     local _, by_receiver = lists.group(same, "to")
@@ -31,7 +32,9 @@ local function merge_copies(run, wire)
       local received = message.from and by_receiver[message.from]
       message.is_relayed = received and run.latency and received[1].time + 0.9 * run.latency <= message.time or false
       message.run, message.receivers = run, {}
-      for _, frame in ipairs(lists.filter(sent, "to")) do message.receivers[frame.to] = message.receivers[frame.to] or frame.time end
+      for _, frame in ipairs(lists.filter(sent, "to")) do
+        message.receivers[frame.to] = message.receivers[frame.to] or frame.time
+      end
       message.path = message.path and message.path:match("^[^?]*")
       list[#list + 1] = message
     end
@@ -47,7 +50,10 @@ end
 local function drop_acknowledgements(list)
   local is_empty = {}
   for _, answers in ipairs(lists.group(lists.filter(list, "is_answer"), "path")) do
-    is_empty[answers.key] = lists.all(lists.group(answers, "from"), function(own) return #lists.distinct(own, "payload") < 3 end)
+    is_empty[answers.key] = lists.all(
+      lists.group(answers, "from"),
+      function(own) return #lists.distinct(own, "payload") < 3 end
+    )
   end
   return lists.filter(list, function(message) return not (message.is_answer and is_empty[message.path]) end)
 end
@@ -84,7 +90,9 @@ local function assign_types(model, list)
       name = protobuf.find_type(model.schema, lists.map(group, "payload"), tostring(group.key))
     end
     model.message_types[group.key] = name
-    for _, message in ipairs(group) do message.type_name = name end
+    for _, message in ipairs(group) do
+      message.type_name = name
+    end
   end
 end
 
@@ -96,7 +104,8 @@ end
 ---@return string? expression
 function messages.find_inner(model, message, field)
   local text = message.kinds[field] == "string" and message.values[field]
-  if not text or #text < 2 or model.wire.encoding == "rlp" then return nil end -- A schema of RLP opens such fields itself.
+  -- A schema of RLP opens such fields itself.
+  if not text or #text < 2 or model.wire.encoding == "rlp" then return nil end
   if model.schema then return not text:find("^[ -~]*$") and protobuf.parse(text) and text or nil, field end
   local bytes, form = fields.decode_text(text)
   if not bytes:find("^[{\129-\143\222]") or host.measure(model.wire.encoding, bytes, 1) == nil then return nil end
@@ -116,14 +125,18 @@ end
 local function open_envelopes(model, list)
   local calm = lists.filter(list, is_calm)
   local field = lists.find(fields.list_common(calm, 0.9), function(field)
-    return code.depth(field) == 1 and lists.share(calm, function(message) return messages.find_inner(model, message, field) end) > 0.9
+    return code.depth(field) == 1
+      and lists.share(calm, function(message) return messages.find_inner(model, message, field) end) > 0.9
   end)
   if not field then return end
   local function find_inner(message) return (messages.find_inner(model, message, field)) end
   model.typing = model.schema and types.find(calm, model)
   model.layer = { field = code.leaf(field), name = calm[1].type_name or "envelope" }
-  for _, group in ipairs(lists.group(list, function(message) return not model.typing or code.run(model.typing.body, message) end)) do
-    local name = model.schema and protobuf.find_type(model.schema, lists.map(group, find_inner), name_row(model, group.key, group[1]))
+  for _, group in
+    ipairs(lists.group(list, function(message) return not model.typing or code.run(model.typing.body, message) end))
+  do
+    local name = model.schema
+      and protobuf.find_type(model.schema, lists.map(group, find_inner), name_row(model, group.key, group[1]))
     if not model.typing then model.layer.inner = name end
     for _, message in ipairs(group) do
       local bytes = (name or not model.schema) and find_inner(message)
@@ -138,24 +151,36 @@ end
 -- A protobuf type that the head chooses, and that the usual messages do not have, is a row of its own.
 local function find_typing(model, calm)
   local chooser = not model.layer and model.message_by and model.message_by:match("^frame%.(.*)")
-  local usual = chooser and lists.find(lists.group(calm, fields.reader("c.frame." .. chooser)), function(same)
-    return #same > 0.9 * #calm
-  end)
+  local usual = chooser
+    and lists.find(
+      lists.group(calm, fields.reader("c.frame." .. chooser)),
+      function(same) return #same > 0.9 * #calm end
+    )
   local typing = types.find(usual or calm, model)
   if not typing or not usual or #lists.keys(model.message_types) == 1 then return typing end
-  local case = ('if c.frame.%s ~= %s then return "%s " .. c.frame.%s end\n'):format(chooser, code.quote(usual.key), chooser, chooser)
+  local case = ('if c.frame.%s ~= %s then return "%s " .. c.frame.%s end\n'):format(
+    chooser,
+    code.quote(usual.key),
+    chooser,
+    chooser
+  )
   return { body = case .. typing.body }
 end
 
--- The answers of a gRPC stream that has several types are messages like those of the caller. Other answers are then left out.
+-- The answers of a gRPC stream that has several types are messages like those of the caller. Other answers are then
+-- left out.
 local function open_streams(model, list)
   local is_stream = {}
   for _, answers in ipairs(lists.group(lists.filter(list, "is_answer"), "path")) do
     local asked = lists.filter(list, function(message) return message.path == answers.key and not message.is_answer end)
     local is_alike = #asked < #answers / 8 or asked[1].type_name == answers[1].type_name
-    for _, message in ipairs(answers) do message.c.is_answer = false end
+    for _, message in ipairs(answers) do
+      message.c.is_answer = false
+    end
     is_stream[answers.key] = is_alike and types.find(lists.filter(answers, is_calm), model) or nil
-    for _, message in ipairs(answers) do message.c.is_answer = not is_stream[answers.key] end
+    for _, message in ipairs(answers) do
+      message.c.is_answer = not is_stream[answers.key]
+    end
   end
   model.has_streams = #lists.keys(is_stream) > 0
   return lists.filter(list, function(message) return not (model.has_streams and message.c.is_answer) end)
@@ -168,10 +193,21 @@ local function make_rows(model, list)
   end)
   groups = lists.rank(groups, function(group) return lists.find(group, recording.is_between_replicas) and 1 or 0 end)
   return lists.map(lists.first(groups, ROWS_MAX), function(group)
-    local own = lists.filter(group, function(message) return recording.is_between_replicas(message) and not message.is_relayed end)
-    return { key = group.key, name = name_row(model, group.key, group[1]), all = group, own = own, calm = lists.filter(own, is_calm),
-      carries = {}, message = group[1].inner_type, is_answer = lists.all(group, "is_answer"),
-      has_both_ways = model.has_streams and lists.find(group, "is_answer") and not lists.all(group, "is_answer") }
+    local own = lists.filter(
+      group,
+      function(message) return recording.is_between_replicas(message) and not message.is_relayed end
+    )
+    return {
+      key = group.key,
+      name = name_row(model, group.key, group[1]),
+      all = group,
+      own = own,
+      calm = lists.filter(own, is_calm),
+      carries = {},
+      message = group[1].inner_type,
+      is_answer = lists.all(group, "is_answer"),
+      has_both_ways = model.has_streams and lists.find(group, "is_answer") and not lists.all(group, "is_answer"),
+    }
   end)
 end
 
@@ -179,7 +215,8 @@ end
 ---@param model Model
 ---@param runs Recording[]
 function messages.read(model, runs)
-  local list = drop_acknowledgements(lists.join(lists.map(runs, function(run) return merge_copies(run, model.wire) end)))
+  local list =
+    drop_acknowledgements(lists.join(lists.map(runs, function(run) return merge_copies(run, model.wire) end)))
   model.message_count, model.decoded_count = #lists.filter(list, recording.is_between_replicas), 0
   if model.wire.encoding == "proto" or model.wire.encoding == "rlp" then
     assign_types(model, list)
@@ -188,7 +225,12 @@ function messages.read(model, runs)
   host.codec(model.wire.encoding, model.schema and model.schema.id)
   list = lists.filter(list, function(message)
     message.m = (message.type_name or not model.schema) and messages.decode(message.type_name, message.payload)
-    message.c = { bytes = message.outer or message.payload, frame = message.head, path = message.path, is_answer = message.is_answer }
+    message.c = {
+      bytes = message.outer or message.payload,
+      frame = message.head,
+      path = message.path,
+      is_answer = message.is_answer,
+    }
     return message.m and fields.flatten(message, model)
   end)
   model.decoded_count = #lists.filter(list, recording.is_between_replicas)
@@ -199,7 +241,9 @@ function messages.read(model, runs)
   if not model.typing then return end
   model.rows = make_rows(model, list)
   if lists.find(model.rows, "has_both_ways") then -- each row is written twice, since answers need rows of their own
-    for _, row in ipairs(model.rows) do row.has_both_ways, row.is_answer = true, false end
+    for _, row in ipairs(model.rows) do
+      row.has_both_ways, row.is_answer = true, false
+    end
     local name = model.typing.field or "(function() " .. model.typing.body .. " end)()"
     model.typing.written = "local name = " .. name .. '\nreturn name and c.is_answer and name .. " answer" or name'
   end

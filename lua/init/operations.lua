@@ -1,12 +1,12 @@
 -- Chooses the cases of the library's suite operations that fit the cluster, for the suite that init writes.
 
 local REASONS = {
-  virtual  = "it needs virtual time",
-  disk     = "no replica was seen to store data",
+  virtual = "it needs virtual time",
+  disk = "no replica was seen to store data",
   catch_up = "a replica that had missed decisions was not seen to catch up",
-  upgrade  = "it needs `upgrade` in the cluster file",
-  load     = "it needs `load` in the cluster file",
-  time     = "it needs a `time` from `decided` in the protocol file",
+  upgrade = "it needs `upgrade` in the cluster file",
+  load = "it needs `load` in the cluster file",
+  time = "it needs a `time` from `decided` in the protocol file",
 }
 local CASES = { -- each with what it needs
   { "power-loss", "virtual", "disk" },
@@ -30,11 +30,20 @@ return function(suite, has)
   local fitting, others = {}, {}
   for _, case in ipairs(CASES) do
     local reason
-    for i = 2, #case do reason = reason or not has[case[i]] and REASONS[case[i]] end
+    for i = 2, #case do
+      reason = reason or not has[case[i]] and REASONS[case[i]]
+    end
     local entry = ("%q,"):format(case[1])
-    table.insert(reason and others or fitting, reason and ("    -- %-18s -- %s\n"):format(entry, reason) or "    " .. entry .. "\n")
+    table.insert(
+      reason and others or fitting,
+      reason and ("    -- %-18s -- %s\n"):format(entry, reason) or "    " .. entry .. "\n"
+    )
   end
   local at = assert(suite:find("    -- The probe sends", 1, true))
-  return suite:sub(1, at - 1) .. "    -- Incidents of operation. 'turncoat help operations' explains them.\n" .. table.concat(fitting)
-    .. table.concat(others) .. "\n" .. suite:sub(at)
+  return suite:sub(1, at - 1)
+    .. "    -- Incidents of operation. 'turncoat help operations' explains them.\n"
+    .. table.concat(fitting)
+    .. table.concat(others)
+    .. "\n"
+    .. suite:sub(at)
 end

@@ -3,9 +3,47 @@ local lists, names = host.use "lists", host.use "names"
 local project = {}
 
 local ENTRIES_MAX, KEYS_MAX, KEY_FILE_MAX = 20000, 600, 256 << 10
-local SKIPPED = lists.set { ".", "..", ".git", "node_modules", "__pycache__", "site-packages", ".venv", "venv", "vendor", "out", ".cache" }
-local SOURCES = lists.set { "c", "h", "cc", "cpp", "go", "rs", "py", "pyc", "pyi", "js", "ts", "map", "java", "class", "lua", "sh", "md",
-  "proto", "so", "o", "html", "png", "log", "lock", "sum", "patch" }
+local SKIPPED = lists.set {
+  ".",
+  "..",
+  ".git",
+  "node_modules",
+  "__pycache__",
+  "site-packages",
+  ".venv",
+  "venv",
+  "vendor",
+  "out",
+  ".cache",
+}
+local SOURCES = lists.set {
+  "c",
+  "h",
+  "cc",
+  "cpp",
+  "go",
+  "rs",
+  "py",
+  "pyc",
+  "pyi",
+  "js",
+  "ts",
+  "map",
+  "java",
+  "class",
+  "lua",
+  "sh",
+  "md",
+  "proto",
+  "so",
+  "o",
+  "html",
+  "png",
+  "log",
+  "lock",
+  "sum",
+  "patch",
+}
 
 ---@class Project
 ---@field files { path: string, size: integer }[] the shallow ones first
@@ -16,9 +54,7 @@ local SOURCES = lists.set { "c", "h", "cc", "cpp", "go", "rs", "py", "pyc", "pyi
 
 ---@param path string
 ---@return string
-function project.folder_of(path)
-  return path:match("^(.+)/[^/]*$") or (path:find("^/") and "/" or ".")
-end
+function project.folder_of(path) return path:match("^(.+)/[^/]*$") or (path:find("^/") and "/" or ".") end
 
 ---The way from a folder to a path; both are absolute.
 ---@param folder string
@@ -41,7 +77,9 @@ local function list_files(roots)
     if kind == "file" and not is_seen[whole] then files[#files + 1] = { path = path, size = size } end
     if kind == "directory" and not is_seen[whole] then
       local entries = {}
-      for name in host.list(path):gmatch("[^\0]+") do entries[#entries + 1] = not SKIPPED[name] and path .. "/" .. name or nil end
+      for name in host.list(path):gmatch("[^\0]+") do
+        entries[#entries + 1] = not SKIPPED[name] and path .. "/" .. name or nil
+      end
       table.sort(entries)
       table.move(entries, 1, math.min(#entries, ENTRIES_MAX - #queue), #queue + 1, queue)
     end
@@ -61,7 +99,8 @@ function project.read_cluster(file)
   end
   local cluster = host.cluster(file)
   for _, replica in ipairs(cluster) do
-    replica.key, replica.mounts = replica.key and (resolve(replica.key) or replica.key), lists.map(replica.mounts, resolve)
+    replica.key, replica.mounts =
+      replica.key and (resolve(replica.key) or replica.key), lists.map(replica.mounts, resolve)
     replica.identity = replica.identity and (resolve(replica.identity) or replica.identity)
     replica.directory = replica.directory and resolve(replica.directory)
   end
@@ -79,7 +118,8 @@ function project.read(cluster, folder)
   end
   local files = list_files(roots)
   return {
-    cluster = cluster, files = files,
+    cluster = cluster,
+    files = files,
     schemas = lists.map(files, function(file) return file.path:find("%.proto$") and file.path end),
     secrets = lists.distinct(lists.join(variables), function(variable) return variable:match("^[^=]*=(......+)") end),
   }
@@ -109,7 +149,10 @@ function project.list_keys(found, read)
   end
   local files = lists.rank(found.files, function(file)
     local is_data = file.size > 0 and file.size <= KEY_FILE_MAX and not SOURCES[file.path:match("%.(%w+)$") or ""]
-    return is_data and not file.path:find("#") and not file.path:find("lock%.%w+$") and (file.path:lower():find("key") and 1 or 0)
+    return is_data
+      and not file.path:find("#")
+      and not file.path:find("lock%.%w+$")
+      and (file.path:lower():find("key") and 1 or 0)
   end)
   for _, file in ipairs(files) do
     if #keys >= KEYS_MAX then break end

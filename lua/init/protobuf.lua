@@ -1,4 +1,5 @@
--- Finds the protobuf types that explain payloads: in the project's .proto files, or in a schema that is made from field numbers.
+-- Finds the protobuf types that explain payloads: in the project's .proto files, or in a schema that is made from field
+-- numbers.
 local lists = host.use "lists"
 local protobuf = {}
 
@@ -7,7 +8,8 @@ local SCALARS = { [0] = "uint64", [1] = "fixed64", [2] = "bytes", [5] = "fixed32
 
 ---@class Schema
 ---@field id integer for host.codec
----@field types table<string, table<integer, table>> the fields of each type by number: name, wire, is_list, message, names
+---@field types table<string, table<integer, table>> the fields of each type by number: name, wire, is_list, message,
+---  names
 ---@field methods table<string, { request: string?, answer: string? }> by path
 ---@field files string[]
 ---@field text string? its source, if it was made from field numbers
@@ -37,9 +39,13 @@ function protobuf.parse(bytes)
     if not tag or tag >> 3 == 0 or tag >> 3 > NUMBER_MAX or not SCALARS[tag & 7] then return nil end
     local wire = tag & 7
     local value, after = wire == 1 and 8 or 4, first
-    if wire == 0 or wire == 2 then value, after = protobuf.read_varint(bytes, first) end
+    if wire == 0 or wire == 2 then
+      value, after = protobuf.read_varint(bytes, first)
+    end
     if not value or (wire ~= 0 and (value < 0 or value > #bytes + 1 - after)) then return nil end
-    if wire ~= 0 then value, after = bytes:sub(after, after + value - 1), after + value end
+    if wire ~= 0 then
+      value, after = bytes:sub(after, after + value - 1), after + value
+    end
     fields[#fields + 1], at = { number = tag >> 3, wire = wire, value = value }, after
   end
   return fields
@@ -63,9 +69,7 @@ local function count_explained(schema, name, bytes, depth)
   return count
 end
 
-local function simplify(name)
-  return (name:lower():gsub("%W", ""):gsub("message", ""):gsub("msg", ""))
-end
+local function simplify(name) return (name:lower():gsub("%W", ""):gsub("message", ""):gsub("msg", "")) end
 
 ---The type that explains most of the payloads. Of equal ones, that which is called like `hint`, else the smallest.
 ---@param schema Schema
@@ -102,7 +106,8 @@ end
 
 local function is_nested(fields, depth)
   local filled = lists.filter(fields, function(field) return field.value ~= "" end)
-  return depth < DEPTH_MAX and lists.all(filled, function(field) return protobuf.parse(field.value) end)
+  return depth < DEPTH_MAX
+    and lists.all(filled, function(field) return protobuf.parse(field.value) end)
     and not lists.all(filled, function(field) return field.value:find("^[ -~]*$") end)
 end
 
@@ -114,17 +119,23 @@ local function declare(name, payloads, depth, sent)
   for _, fields in ipairs(lists.rank(groups, function(group) return -group.key end)) do
     if #lists.distinct(fields, "wire") > 1 then return nil end
     local kind, part = SCALARS[fields[1].wire], name .. "_" .. fields.key
-    local function select_fields(message) return lists.filter(message, function(field) return field.number == fields.key end) end
+    local function select_fields(message)
+      return lists.filter(message, function(field) return field.number == fields.key end)
+    end
     local carried = depth > 0 and lists.map(fields, function(field) return sent[field.value] end) or {}
     if #carried > #fields / 2 then
       kind = carried[1]
     elseif kind == "bytes" and is_nested(fields, depth) then
       local declared = declare(part, lists.map(fields, "value"), depth + 1, sent)
-      if declared then kind, inner[#inner + 1] = part, declared end
+      if declared then
+        kind, inner[#inner + 1] = part, declared
+      end
       -- An envelope whose first field says what these bytes are gets one type for each value of that field.
-      local kinds = declared and {} or lists.group(messages, function(message) return message[1] and message[1].value end)
+      local kinds = declared and {}
+        or lists.group(messages, function(message) return message[1] and message[1].value end)
       for i, group in ipairs(lists.first(kinds, 32)) do
-        inner[#inner + 1] = declare(part .. "v" .. i, lists.map(lists.join(lists.map(group, select_fields)), "value"), depth + 1, sent)
+        inner[#inner + 1] =
+          declare(part .. "v" .. i, lists.map(lists.join(lists.map(group, select_fields)), "value"), depth + 1, sent)
       end
     end
     local is_list = lists.find(messages, function(message) return #select_fields(message) > 1 end)
@@ -137,9 +148,16 @@ local function declare_services(groups, names)
   local function find_service(group) return group[1].path:match("([%a_][%w_]*)/[%a_][%w_]*$") end
   local package = groups[1][1].path:match("^/([%w_.]+)%.[%w_]+/")
   local texts = lists.map(lists.group(groups, find_service), function(service)
-    local methods = lists.map(lists.distinct(service, function(group) return group[1].path end), function(path)
-      return ("  rpc %s(%s) returns (%s);\n"):format(path:match("[%w_]+$"), names[path] or "Empty", names[path .. " answer"] or "Empty")
-    end)
+    local methods = lists.map(
+      lists.distinct(service, function(group) return group[1].path end),
+      function(path)
+        return ("  rpc %s(%s) returns (%s);\n"):format(
+          path:match("[%w_]+$"),
+          names[path] or "Empty",
+          names[path .. " answer"] or "Empty"
+        )
+      end
+    )
     return ("service %s {\n%s}\n"):format(service.key, table.concat(methods))
   end)
   return (package and "package " .. package .. ";\n" or "") .. table.concat(texts) .. "message Empty {}\n"
@@ -152,15 +170,24 @@ local function make_schema(groups, is_grpc)
   for i, group in ipairs(groups) do
     local name = #groups > 1 and "Message" .. i or "Message"
     local sent = {}
-    for _, frame in ipairs(group) do sent[frame.payload] = name end
+    for _, frame in ipairs(group) do
+      sent[frame.payload] = name
+    end
     local declared = declare(name, lists.distinct(group, "payload"), 0, sent)
-    if declared then texts[#texts + 1], names[group.key] = declared, name end
+    if declared then
+      texts[#texts + 1], names[group.key] = declared, name
+    end
   end
-  local text = "// Made by 'turncoat init' from the field numbers that it saw. Your own .proto files would give them names.\n"
-    .. 'syntax = "proto3";\n' .. (is_grpc and declare_services(groups, names) or "") .. table.concat(texts)
+  local text = "// Made by 'turncoat init' from the field numbers that it saw. "
+    .. "Your own .proto files would give them names.\n"
+    .. 'syntax = "proto3";\n'
+    .. (is_grpc and declare_services(groups, names) or "")
+    .. table.concat(texts)
   made_count = made_count + 1
   local schema = load_files { host.create(host.directory .. "/schema-" .. made_count, "messages.proto", text) }
-  if schema then schema.text, schema.name = text, "messages.proto" end
+  if schema then
+    schema.text, schema.name = text, "messages.proto"
+  end
   return schema
 end
 

@@ -1,9 +1,10 @@
--- Reads what a run has recorded: the bytes of its links and the replicas' output. Times are seconds since the run began.
+-- Reads what a run has recorded: the bytes of its links and the replicas' output. Times are seconds since the run
+-- began.
 local lists = host.use "lists"
 local recording = {}
 
 local SEGMENT, NO_NODE = "=I8I4I2I2I2I2s4", 0xffff -- struct head of proxy/commands/init/streams.c
-local LINES_MAX, LINE_MAX = 40000, 4000           -- of one replica; bytes
+local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 
 ---@class Side one direction of a connection
 ---@field from integer? the replica that wrote it; nil: a client
@@ -34,9 +35,17 @@ function recording.read_sides(segments, start_ns)
     local time_ns, stream, from, to, is_dialler, is_http, bytes, after = SEGMENT:unpack(segments, at)
     local key = 2 * stream + is_dialler
     if not by_key[key] then
-      if is_dialler == 0 then from, to = to, from end
-      by_key[key] = { from = from ~= NO_NODE and from or nil, to = to ~= NO_NODE and to or nil, is_dialler = is_dialler == 1,
-        is_http = is_http == 1, pieces = {}, size = 0 }
+      if is_dialler == 0 then
+        from, to = to, from
+      end
+      by_key[key] = {
+        from = from ~= NO_NODE and from or nil,
+        to = to ~= NO_NODE and to or nil,
+        is_dialler = is_dialler == 1,
+        is_http = is_http == 1,
+        pieces = {},
+        size = 0,
+      }
       sides[#sides + 1] = by_key[key]
     end
     local side = by_key[key]
@@ -44,7 +53,9 @@ function recording.read_sides(segments, start_ns)
     side.pieces[#side.pieces + 1] = { bytes = bytes, last = side.size, time = (time_ns - start_ns) / 1e9 }
     at = after
   end
-  for _, side in ipairs(sides) do side.bytes = table.concat(lists.map(side.pieces, "bytes")) end
+  for _, side in ipairs(sides) do
+    side.bytes = table.concat(lists.map(side.pieces, "bytes"))
+  end
   return sides
 end
 
@@ -84,8 +95,6 @@ end
 ---Whether a side, frame or message goes from one replica to another.
 ---@param item { from: integer?, to: integer? }
 ---@return boolean
-function recording.is_between_replicas(item)
-  return item.from ~= nil and item.to ~= nil and item.from ~= item.to
-end
+function recording.is_between_replicas(item) return item.from ~= nil and item.to ~= nil and item.from ~= item.to end
 
 return recording

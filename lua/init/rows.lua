@@ -5,9 +5,7 @@ local rows = {}
 
 local WIDTH = 110 -- of a row on one line
 
-local function write_term(model, expression)
-  return code.term(expression, model.layer and model.layer.name)
-end
+local function write_term(model, expression) return code.term(expression, model.layer and model.layer.name) end
 
 ---@param model Model
 ---@param signing Signing
@@ -15,13 +13,19 @@ end
 ---@return string? text nil if that part lacks the signed bytes
 function rows.write_signing(model, signing, root)
   local over, into, fill = signatures.write_over(signing), signing.into, signing.fill
-  if root then over, into, fill = carries.rebase(over, root), carries.rebase(into, root), fill and carries.rebase(fill, root) end
+  if root then
+    over, into, fill = carries.rebase(over, root), carries.rebase(into, root), fill and carries.rebase(fill, root)
+  end
   if not over or not into then return nil end
   local left_out, style = over:match('^encode%(m, { without = (%b""),? (.-)}%)$')
-  over = left_out and (style == "" and "without %s" or "without(%s, { %s})"):format(left_out, style) or write_term(model, over)
+  over = left_out and (style == "" and "without %s" or "without(%s, { %s})"):format(left_out, style)
+    or write_term(model, over)
   local places = lists.map({ into, signatures.find_partner(into) }, function(field) return write_term(model, field) end)
-  local entries = code.table(lists.join { { "over = " .. over, "into = " .. (#places > 1 and code.table(places) or places[1]) },
-    { signing.form ~= "bytes" and "as = " .. code.quote(signing.form) or nil }, { fill and "fill = " .. code.callback(fill) } })
+  local entries = code.table(lists.join {
+    { "over = " .. over, "into = " .. (#places > 1 and code.table(places) or places[1]) },
+    { signing.form ~= "bytes" and "as = " .. code.quote(signing.form) or nil },
+    { fill and "fill = " .. code.callback(fill) },
+  })
   local words = lists.map(signing.scheme, code.quote)
   return signing.scheme.made .. (#words > 0 and "(%s, %s)" or "%s %s"):format(table.concat(words, ", "), entries)
 end
@@ -36,18 +40,24 @@ end
 local function write_own_signing(model, row)
   local common, signing = rows.find_common_signing(model), (row.base or row).signing
   if signing and signing == common and not row.base then return nil end
-  local has_field = common and (not row.all or row.kind == "sync" or lists.find(row.all, function(message)
-    return message.values[common.into]
-  end))
+  local has_field = common
+    and (
+      not row.all
+      or row.kind == "sync"
+      or lists.find(row.all, function(message) return message.values[common.into] end)
+    )
   return signing and rows.write_signing(model, signing, row.root) or has_field and "false" or nil
 end
 
----Whether replicas relay the row's proposals or votes. Without a signer or signature, equal bytes need not be a relayed copy.
+---Whether replicas relay the row's proposals or votes. Without a signer or signature, equal bytes need not be a relayed
+---copy.
 ---@param row Row
 ---@return boolean?
 function rows.is_gossiped(row)
   local calm = lists.filter(row.all or {}, function(message) return message.run.name == "calm" end)
-  return (row.kind == "propose" or row.kind == "vote") and (row.signer or row.signature) and lists.share(calm, "is_relayed") > 0.1
+  return (row.kind == "propose" or row.kind == "vote")
+    and (row.signer or row.signature)
+    and lists.share(calm, "is_relayed") > 0.1
 end
 
 local function is_recovered(row)
@@ -59,13 +69,20 @@ local function list_entries(model, row)
   local entries, proposal = {}, model.proposal
   local function add(name, text) entries[#entries + 1] = text and name .. " = " .. text or nil end
   local function add_term(name, expression) add(name, expression and write_term(model, expression)) end
-  local can_follow = row.phase and row.value and not row.key == not row.step and #(row.carries or {}) == 0 and '"of value"'
+  local can_follow = row.phase
+    and row.value
+    and not row.key == not row.step
+    and #(row.carries or {}) == 0
+    and '"of value"'
   add("message", row.message and code.quote(row.message))
   add("answer", row.is_answer and "true")
   add_term("view", row.view and code.plus(row.view, row.view_offset or 0))
   add("view", not row.view and can_follow and proposal.view and can_follow)
   add_term("sequence", row.sequence)
-  add("sequence", row.is_of_carrier and '"of carrier"' or not row.sequence and can_follow and proposal.sequence and can_follow)
+  add(
+    "sequence",
+    row.is_of_carrier and '"of carrier"' or not row.sequence and can_follow and proposal.sequence and can_follow
+  )
   local content = row == proposal and model.content
   add_term("value", content or row.value or row.computed_value)
   add("names", content and ("{ in_view = %s }"):format(write_term(model, row.value)))
@@ -82,14 +99,19 @@ end
 
 local function write_row(model, row)
   local entries = list_entries(model, row)
-  local carried = lists.map(row.carries or {}, function(item)
-    return code.key(item.path) .. " = " .. (item.row.key and code.quote(item.row.key) or write_row(model, item.row))
-  end)
+  local carried = lists.map(
+    row.carries or {},
+    function(item)
+      return code.key(item.path) .. " = " .. (item.row.key and code.quote(item.row.key) or write_row(model, item.row))
+    end
+  )
   local inner = code.table(carried)
   if #inner > WIDTH / 2 then inner = "{\n  " .. table.concat(carried, ",\n"):gsub("\n", "\n  ") .. ",\n}" end
   local text = code.table(lists.join { entries, { #carried > 0 and "carries = " .. inner or nil } })
   text = text:gsub(", (names = { in_view)", ",\n  %1", 1)
-  if #text:match("[^\n]*") > WIDTH then text = text:gsub(", (sign = [^f])", ",\n  %1", 1):gsub(", (vote_for = )", ",\n  %1", 1) end
+  if #text:match("[^\n]*") > WIDTH then
+    text = text:gsub(", (sign = [^f])", ",\n  %1", 1):gsub(", (vote_for = )", ",\n  %1", 1)
+  end
   return row.phase and ("%s(%s, %s)"):format(row.kind, code.quote(row.phase), text) or row.kind .. " " .. text
 end
 
@@ -99,10 +121,12 @@ end
 function rows.write_one(model, row)
   local answer = row.has_both_ways
     and setmetatable({ key = row.key .. " answer", is_answer = true, has_both_ways = false }, { __index = row })
-  return ("%s = %s,"):format(code.key(row.key), write_row(model, row)) .. (answer and "\n" .. rows.write_one(model, answer) or "")
+  return ("%s = %s,"):format(code.key(row.key), write_row(model, row))
+    .. (answer and "\n" .. rows.write_one(model, answer) or "")
 end
 
-local ORDER = { request = 1, propose = 2, vote = 3, certificate = 4, view_change = 5, new_view = 6, sync = 7, reply = 8, other = 8 }
+local ORDER =
+  { request = 1, propose = 2, vote = 3, certificate = 4, view_change = 5, new_view = 6, sync = 7, reply = 8, other = 8 }
 
 ---@param model Model
 ---@return string

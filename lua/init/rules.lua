@@ -2,7 +2,8 @@
 local code, lists = host.use "code", host.use "lists"
 local rules = {}
 
--- The variants of a rule that correct protocols have, the strictest first. Other rules stay as they are, also if they are broken.
+-- The variants of a rule that correct protocols have, the strictest first. Other rules stay as they are, also if they
+-- are broken.
 local ENTER, LEAVES = { 'any { quorum "view_change", some "anything" }' }, { "false" }
 local WEAKER = {
   pbft = { commit = { 'any { quorum "prepare", later "new_view" }' }, enter = ENTER, leaves = LEAVES },
@@ -24,8 +25,12 @@ end
 local function choose_duties(model, entries)
   local changes = select_rows(model, "view_change")
   local has_reports = lists.find(changes, function(row) return #row.carries > 0 end) ~= nil
-  if #changes == 0 then entries.enter, entries.leaves = "false", "false" end
-  if has_reports ~= model.has_rounds then entries.reports, entries.adopts = tostring(has_reports), tostring(has_reports) end
+  if #changes == 0 then
+    entries.enter, entries.leaves = "false", "false"
+  end
+  if has_reports ~= model.has_rounds then
+    entries.reports, entries.adopts = tostring(has_reports), tostring(has_reports)
+  end
   if not model.has_rounds and model.votes[1].senders == model.n then entries.proposal_votes = "false" end
   if model.has_rounds and model.votes[1].senders < model.n then entries.proposal_votes = "true" end
   if model.has_rounds and #changes > 0 and #model.proposal.carries == 0 then entries.enter = ENTER[1] end
@@ -34,7 +39,10 @@ end
 ---@param model Model
 ---@return Rules? rules nil if votes have no value or no place
 function rules.choose(model)
-  local has_slots = lists.all(model.votes, function(row) return row.value and (row.sequence or model.proposal.sequence) end)
+  local has_slots = lists.all(
+    model.votes,
+    function(row) return row.value and (row.sequence or model.proposal.sequence) end
+  )
   if not has_slots or not (model.proposal.value or model.proposal.computed_value) then return nil end
   local chosen, phases = { preset = "", entries = {}, broken = {} }, lists.map(model.votes, "phase")
   local entries = chosen.entries
@@ -47,11 +55,15 @@ function rules.choose(model)
     chosen.preset = "hotstuff"
   else
     entries.phases, entries.prepare = code.list(phases), "proposal"
-    for i, phase in ipairs(phases) do entries[phases[i + 1] or "decide"] = "quorum " .. code.quote(phase) end
+    for i, phase in ipairs(phases) do
+      entries[phases[i + 1] or "decide"] = "quorum " .. code.quote(phase)
+    end
   end
-  if model.decided and model.decided.is_counted then entries.decide = "false" end -- a count is wrong once a replica skips a slot
+  -- a count is wrong once a replica skips a slot
+  if model.decided and model.decided.is_counted then entries.decide = "false" end
   local transfers = lists.filter(model.rows, function(row) return row.kind == "sync" or row.has_inner end)
-  if lists.find(transfers, function(row) return row.kind ~= "sync" end) then -- bytes that no row reads may hold decisions
+  -- bytes that no row reads may hold decisions
+  if lists.find(transfers, function(row) return row.kind ~= "sync" end) then
     entries.catch_up = code.list(lists.map(transfers, function(row) return tostring(row.key) end))
   end
   return chosen

@@ -1,13 +1,28 @@
 -- Makes the runs of 'turncoat init' in its temporary directory, each with a draft of the two files.
-local lists, recording, sections, writer = host.use "lists", host.use "recording", host.use "sections", host.use "writer"
+local lists, recording, sections, writer =
+  host.use "lists", host.use "recording", host.use "sections", host.use "writer"
 local stacks = host.use "stacks"
 local runs = {}
 
 local LATENCY = 0.005 -- seconds, of all links: it separates the phases of a slot, and limits the rate
 local LIMITS = { virtual = 150, live = 600 } -- real seconds of one run
 -- An outline lacks views and certificates, so its findings mean nothing and must not end a run.
-local WAIVED = { "agreement", "total-order", "equivocation", "certificate-validity", "certificate-uniqueness", "view-monotonicity",
-  "durability", "crashes", "state-digest", "accountability", "bounded-recovery", "replica-progress", "lasso", "performance" }
+local WAIVED = {
+  "agreement",
+  "total-order",
+  "equivocation",
+  "certificate-validity",
+  "certificate-uniqueness",
+  "view-monotonicity",
+  "durability",
+  "crashes",
+  "state-digest",
+  "accountability",
+  "bounded-recovery",
+  "replica-progress",
+  "lasso",
+  "performance",
+}
 
 local count = 0
 
@@ -31,16 +46,26 @@ local count = 0
 function runs.draft(setup, model, entries)
   count = count + 1
   local folder = host.directory .. "/draft-" .. count
-  if model then host.create(folder, "protocol.lua", writer.write_protocol("protocol.lua", sections.list(model, folder))) end
+  if model then
+    host.create(folder, "protocol.lua", writer.write_protocol("protocol.lua", sections.list(model, folder)))
+  end
   if model and model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
   if setup.stack and not model then
     host.create(folder, "protocol.lua", ('return protocol "opened" { %s }'):format(stacks.write(setup.stack)))
   end
   local identities = setup.stack and not model and (not entries or #entries > 0) and setup.stack.identities
-  entries = entries or { (model or setup.stack) and 'protocol = "protocol.lua"' or 'protocol = "tcp"',
-    setup.has_keys and not (model and model.signing) and "key = false" or nil } -- only `sign` says how a secret of HMAC is read
-  local base = lists.join { setup.base(folder), entries, { "links = { latency = " .. LATENCY .. " }" },
-    { identities and writer.write_paths("identity", identities, #identities + 1, folder) or nil } }
+  entries = entries
+    or {
+      (model or setup.stack) and 'protocol = "protocol.lua"' or 'protocol = "tcp"',
+      -- only `sign` says how a secret of HMAC is read
+      setup.has_keys and not (model and model.signing) and "key = false" or nil,
+    }
+  local base = lists.join {
+    setup.base(folder),
+    entries,
+    { "links = { latency = " .. LATENCY .. " }" },
+    { identities and writer.write_paths("identity", identities, #identities + 1, folder) or nil },
+  }
   return host.create(folder, "cluster.lua", (writer.write_cluster(base, model, folder)))
 end
 
@@ -51,10 +76,31 @@ end
 ---@field is_judged boolean? the description is complete, so findings count
 
 local function write_command(setup, order, directory)
-  local experiment = { "--attack", host.library .. "/init/experiment.lua", "--during", "600s", "--arg", "name=" .. order.name,
-    "--arg", ("pace=%.3f"):format(setup.pace or 1), "--arg", ("timer=%.3f"):format(setup.timer or 0.5) }
+  local experiment = {
+    "--attack",
+    host.library .. "/init/experiment.lua",
+    "--during",
+    "600s",
+    "--arg",
+    "name=" .. order.name,
+    "--arg",
+    ("pace=%.3f"):format(setup.pace or 1),
+    "--arg",
+    ("timer=%.3f"):format(setup.timer or 0.5),
+  }
   return lists.join {
-    { "run", "correct", "--cluster", order.cluster, "--world", setup.world, "--seed", tostring(count), "--run-dir", directory },
+    {
+      "run",
+      "correct",
+      "--cluster",
+      order.cluster,
+      "--world",
+      setup.world,
+      "--seed",
+      tostring(count),
+      "--run-dir",
+      directory,
+    },
     { "--lua-dir", host.library, "--no-report", "--quiet", "--before", "0.1s", "--after", "0.1s", "--max-wait", "0s" },
     order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or experiment,
     order.name == "restart" and { "--threshold", "disk_peak=value>=0" } or {}, -- so that the result has the value
@@ -88,8 +134,13 @@ function runs.make(setup, orders)
   local made = lists.map(orders, function(order)
     count = count + 1
     local directory = ("%s/%d-%s"):format(host.directory, count, order.name)
-    return { name = order.name, directory = directory, latency = LATENCY, seconds = order.seconds,
-      command = write_command(setup, order, directory) }
+    return {
+      name = order.name,
+      directory = directory,
+      latency = LATENCY,
+      seconds = order.seconds,
+      command = write_command(setup, order, directory),
+    }
   end)
   for _, batch in ipairs(setup.is_isolated and { made } or lists.map(made, function(run) return { run } end)) do
     host.progress("  running the cluster: " .. table.concat(lists.map(batch, "name"), ", "))
@@ -97,7 +148,8 @@ function runs.make(setup, orders)
     for i, ending in ipairs(host.run(lists.map(batch, "command"), limit)) do
       batch[i].exit, batch[i].is_overdue = ending.exit, ending.is_overdue
       batch[i].error = ending.is_overdue and ("the run was stopped after %d s"):format(limit)
-        or ending.error and ending.error:match("^(.-)\nstack traceback") or ending.error
+        or ending.error and ending.error:match("^(.-)\nstack traceback")
+        or ending.error
       batch[i].error = batch[i].error and batch[i].error:gsub(host.directory:gsub("%p", "%%%0") .. "/draft%-%d+/", "")
       read_outcome(batch[i])
     end
@@ -123,10 +175,15 @@ function runs.list_findings(made)
   for _, run in ipairs(made) do
     for _, oracle in ipairs(run.result.oracles or {}) do
       local finding_list = oracle.property ~= "liveness" and oracle.property ~= "performance" and oracle.findings or {}
-      for _, finding in ipairs(finding_list) do findings[#findings + 1], finding.run = finding, run end
+      for _, finding in ipairs(finding_list) do
+        findings[#findings + 1], finding.run = finding, run
+      end
     end
   end
-  return lists.map(lists.group(findings, function(finding) return finding.oracle .. " " .. tostring(finding.rule) end), 1)
+  return lists.map(
+    lists.group(findings, function(finding) return finding.oracle .. " " .. tostring(finding.rule) end),
+    1
+  )
 end
 
 return runs

@@ -1,4 +1,5 @@
--- What a model says, as the sections of a protocol file. The file and the summary on the terminal are both made from them.
+-- What a model says, as the sections of a protocol file. The file and the summary on the terminal are both made from
+-- them.
 local code, frames, lists, project = host.use "code", host.use "frames", host.use "lists", host.use "project"
 local rows, rules, signatures, stacks = host.use "rows", host.use "rules", host.use "signatures", host.use "stacks"
 local sections = {}
@@ -6,7 +7,8 @@ local sections = {}
 local ADDRESS_BYTES = 20
 
 ---@class Section
----@field basis "tested"|"seen"|"guess"|"not known"|"possible bug" tested: the program accepted an experiment; seen: it fits the recordings
+---@field basis "tested"|"seen"|"guess"|"not known"|"possible bug" tested: the program accepted an experiment; seen: it
+---  fits the recordings
 ---@field label string? in the summary; nil: it has a line there only if it needs the reader's attention
 ---@field summary string
 ---@field evidence string
@@ -23,63 +25,100 @@ end
 
 local function list_schema_entries(model, folder)
   local schema, layer = model.schema, model.layer
-  local holder = model.wire.holder and {
-    write_function("decode", "bytes", ('local inner = proto_field(bytes, %d)\nreturn type(inner) == "string" and inner or nil')
-      :format(model.wire.holder)),
-    write_function("encode", "bytes, c", ("return proto_field(c.bytes, %d, bytes)"):format(model.wire.holder)),
-  }
+  local holder = model.wire.holder
+    and {
+      write_function(
+        "decode",
+        "bytes",
+        ('local inner = proto_field(bytes, %d)\nreturn type(inner) == "string" and inner or nil'):format(
+          model.wire.holder
+        )
+      ),
+      write_function("encode", "bytes, c", ("return proto_field(c.bytes, %d, bytes)"):format(model.wire.holder)),
+    }
   if not schema then
-    return lists.join { { "schema = " .. model.wire.encoding .. " {}", layer and "layers = " .. code.list { layer.field } }, holder }
+    return lists.join {
+      { "schema = " .. model.wire.encoding .. " {}", layer and "layers = " .. code.list { layer.field } },
+      holder,
+    }
   end
-  local files = schema.text and { schema.name } or lists.map(schema.files, function(file) return project.relate(folder, file) end)
+  local files = schema.text and { schema.name }
+    or lists.map(schema.files, function(file) return project.relate(folder, file) end)
   local keys = lists.keys(model.message_types)
   local types = lists.map(keys, function(key) return code.key(key) .. " = " .. code.quote(model.message_types[key]) end)
   local choice = layer and "layers = " .. code.list { layer.name .. "." .. layer.field, layer.inner }
     or model.wire.link == "grpc" and 'method = "path"'
-    or model.message_by and "message = " .. code.table(lists.join { { "by = " .. code.quote(model.message_by) }, types })
+    or model.message_by and "message = " .. code.table(
+      lists.join { { "by = " .. code.quote(model.message_by) }, types }
+    )
     or not model.wire.stack and keys[1] and "message = " .. code.quote(model.message_types[keys[1]])
   local maker = schema.roots and ('layout("rlp", %s)'):format(code.quote(files[1])) or "proto " .. code.list(files)
   return { "schema = " .. maker, choice or nil }
 end
 
-local function is_decoded(model)
-  return model.wire and model.decoded_count > 0
-end
+local function is_decoded(model) return model.wire and model.decoded_count > 0 end
 
 -- A stack whose payloads are not decoded.
 local function describe_stack(model)
   local stack = not is_decoded(model) and model.project.stack
-  return stack and { basis = "tested", label = "link", summary = stack.title, entries = { stacks.write(stack) },
-    evidence = "the replicas sent " .. table.concat(model.names or { "nothing" }, ", ") } or nil
+  return stack
+      and {
+        basis = "tested",
+        label = "link",
+        summary = stack.title,
+        entries = { stacks.write(stack) },
+        evidence = "the replicas sent " .. table.concat(model.names or { "nothing" }, ", "),
+      }
+    or nil
 end
 
 local function describe_messages(model, folder)
   if model.sealed then
-    return describe_unknown("the messages inside " .. model.sealed.title,
-      ("%s. Give each replica's `identity` in a cluster file, with `key_password` if it is encrypted, and run 'turncoat init' on that file")
-        :format(model.sealed.obstacle or "They are encrypted"), stacks.write(model.sealed))
+    return describe_unknown(
+      "the messages inside " .. model.sealed.title,
+      (
+        "%s. Give each replica's `identity` in a cluster file, with `key_password` if it is encrypted, "
+        .. "and run 'turncoat init' on that file"
+      ):format(model.sealed.obstacle or "They are encrypted"),
+      stacks.write(model.sealed)
+    )
   elseif model.project.stack and not is_decoded(model) then
-    return describe_unknown("how messages are encoded", "They are not RLP, protobuf, JSON or msgpack. Give a schema, and add "
-      .. "types = { [NAME] = TYPE } to `link`", 'schema = layout("bincode", "messages.rs")')
+    return describe_unknown(
+      "how messages are encoded",
+      "They are not RLP, protobuf, JSON or msgpack. Give a schema, and add " .. "types = { [NAME] = TYPE } to `link`",
+      'schema = layout("bincode", "messages.rs")'
+    )
   elseif not is_decoded(model) then
     local is_tls = (model.example or ""):find("^\22\3")
-    return describe_unknown("how messages are framed and encoded", (is_tls and "The links are TLS: give `tls` in the cluster file. "
-      or "They are not JSON, msgpack, protobuf or RLP in a usual frame. ") .. "With these entries, attacks can treat messages one by one",
-      "frame = length { bytes = 4 }", 'schema = layout("bincode", "messages.rs")')
+    return describe_unknown(
+      "how messages are framed and encoded",
+      (
+        is_tls and "The links are TLS: give `tls` in the cluster file. "
+        or "They are not JSON, msgpack, protobuf or RLP in a usual frame. "
+      ) .. "With these entries, attacks can treat messages one by one",
+      "frame = length { bytes = 4 }",
+      'schema = layout("bincode", "messages.rs")'
+    )
   end
   local types = model.schema and model.message_types
-  local entries, typing = lists.join { { frames.write(model.wire, types) }, list_schema_entries(model, folder) }, model.typing
+  local entries, typing =
+    lists.join { { frames.write(model.wire, types) }, list_schema_entries(model, folder) }, model.typing
   entries[#entries + 1] = typing
-    and (not typing.written and typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
-    or write_function("type", "m, c", typing.written or typing.body))
-  return { basis = "seen", label = "messages", summary = ("%s, %d types"):format(frames.summarise(model.wire), #model.rows),
-    evidence = ("%d of %d messages were decoded"):format(model.decoded_count, model.message_count), entries = entries }
+    and (
+      not typing.written and typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
+      or write_function("type", "m, c", typing.written or typing.body)
+    )
+  return {
+    basis = "seen",
+    label = "messages",
+    summary = ("%s, %d types"):format(frames.summarise(model.wire), #model.rows),
+    evidence = ("%d of %d messages were decoded"):format(model.decoded_count, model.message_count),
+    entries = entries,
+  }
 end
 
 -- A bare number would be read as a count.
-local function name_row(row)
-  return (tonumber(row.name) and "type " or "") .. row.name
-end
+local function name_row(row) return (tonumber(row.name) and "type " or "") .. row.name end
 
 local function name_rows(model, selector)
   return table.concat(lists.map(lists.filter(model.rows, selector), name_row), ", ")
@@ -87,8 +126,12 @@ end
 
 local function describe_rows(model)
   if not model.proposal then
-    return describe_unknown("which messages are proposals and votes", "No type of message looked like a proposal that gets votes. "
-      .. "Once `says` describes them, oracles can check the votes", model.typing and rows.write(model) or 'type = "kind", says = { … }')
+    return describe_unknown(
+      "which messages are proposals and votes",
+      "No type of message looked like a proposal that gets votes. "
+        .. "Once `says` describes them, oracles can check the votes",
+      model.typing and rows.write(model) or 'type = "kind", says = { … }'
+    )
   end
   local called, entries = model.called, { rows.write(model) }
   local formula = called and code.by_replica(called, model.n)
@@ -96,138 +139,243 @@ local function describe_rows(model)
   if is_ethereum and called and #tostring(called[0]) == ADDRESS_BYTES and not utf8.len(table.concat(called)) then
     table.insert(entries, 1, 'node = "address"')
   elseif called and formula ~= "id" then
-    table.insert(entries, 1, formula and write_function("node", "id", "return " .. formula)
-      or "node = " .. code.list { called[0], table.unpack(called) })
+    table.insert(
+      entries,
+      1,
+      formula and write_function("node", "id", "return " .. formula)
+        or "node = " .. code.list { called[0], table.unpack(called) }
+    )
   end
   entries[#entries + 1] = (model.has_rounds or model.votes[1].phase == "prevote") and "rounds = true" or nil
   entries[#entries + 1] = model.null and "null = " .. code.quote(model.null)
   entries[#entries + 1] = model.is_sparse and "sparse = true" or nil
   entries[#entries + 1] = not model.project.cluster.has_load and 'decides = "always"' or nil
-  return { basis = "seen", label = "proposal", entries = entries,
+  return {
+    basis = "seen",
+    label = "proposal",
+    entries = entries,
     summary = ("%s; votes: %s"):format(name_row(model.proposal), table.concat(lists.map(model.votes, name_row), ", ")),
-    evidence = ("%d decisions went through these message types"):format(#model.slots) }
+    evidence = ("%d decisions went through these message types"):format(#model.slots),
+  }
 end
 
 local function describe_gossip(model)
   local relayed = name_rows(model, rows.is_gossiped)
-  return relayed ~= "" and { basis = "seen", label = "gossip", summary = relayed, entries = { "gossips = true" },
-    evidence = "replicas relayed each other's messages without any fault" } or nil
+  return relayed ~= ""
+      and {
+        basis = "seen",
+        label = "gossip",
+        summary = relayed,
+        entries = { "gossips = true" },
+        evidence = "replicas relayed each other's messages without any fault",
+      }
+    or nil
 end
 
 local function describe_changes(model)
   local changes = name_rows(model, function(row) return row.kind == "view_change" or row.kind == "new_view" end)
   if changes ~= "" then
-    return { basis = "seen", label = "view change", summary = changes, evidence = "replicas sent these when "
-      .. "the leader fell silent" }
+    return {
+      basis = "seen",
+      label = "view change",
+      summary = changes,
+      evidence = "replicas sent these when " .. "the leader fell silent",
+    }
   end
   if model.has_view_changed then return nil end
   local consequence = model.proposal.view and ", so `view` above is a guess from the field's name. " or ". "
-  return describe_unknown("how views change", "No view change was seen" .. consequence
-    .. 'If your protocol has a view change, add view_change { view = "FIELD" } to `says`, so that probes can test it')
+  return describe_unknown(
+    "how views change",
+    "No view change was seen"
+      .. consequence
+      .. 'If your protocol has a view change, add view_change { view = "FIELD" } to `says`, so that probes can test it'
+  )
 end
 
 -- A member that was always empty may hold statements in a situation that the runs did not reach.
 local function describe_unseen(model)
   local unseen = {}
-  for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == "view_change" or row.kind == "new_view" end)) do
+  for _, row in
+    ipairs(lists.filter(model.rows, function(row) return row.kind == "view_change" or row.kind == "new_view" end))
+  do
     local last = row.own[#row.own]
-    local members = lists.filter(last.fields, function(field) return last.kinds[field] == "list" and last.parents[field] == "m" end)
+    local members = lists.filter(
+      last.fields,
+      function(field) return last.kinds[field] == "list" and last.parents[field] == "m" end
+    )
     for name in (last.c.bytes:match("^{(.*)}") or ""):gsub("%b{}", ""):gmatch('"([%w_]+)":%s*null') do
       members[#members + 1] = "m." .. name
     end
     for _, field in ipairs(members) do
-      local is_seen = lists.find(row.own, function(message) return message.values[field] or message.kinds[field .. "[1]"] end)
+      local is_seen = lists.find(
+        row.own,
+        function(message) return message.values[field] or message.kinds[field .. "[1]"] end
+      )
       unseen[#unseen + 1] = not is_seen and row.name .. field:sub(2) or nil
     end
   end
-  return #unseen > 0 and describe_unknown("the contents of " .. table.concat(unseen, ", "),
-    "They were always empty, even while a value was prepared but not yet decided. "
-    .. "If they can contain proposals or votes, list them under `carries` in `says`") or nil
+  return #unseen > 0
+      and describe_unknown(
+        "the contents of " .. table.concat(unseen, ", "),
+        "They were always empty, even while a value was prepared but not yet decided. "
+          .. "If they can contain proposals or votes, list them under `carries` in `says`"
+      )
+    or nil
 end
 
 local function describe_slow_path(model)
   local unplaced = name_rows(model, function(row) return row.is_like_vote and row.kind == "sync" end)
-  return unplaced ~= "" and describe_unknown("the voting phase of " .. unplaced,
-    "These messages look like votes or certificates, but appeared only after faults. "
-    .. "They are now treated as catch-up messages. To have them checked, replace `sync` with vote(PHASE, { … })") or nil
+  return unplaced ~= ""
+      and describe_unknown(
+        "the voting phase of " .. unplaced,
+        "These messages look like votes or certificates, but appeared only after faults. "
+          .. "They are now treated as catch-up messages. To have them checked, replace `sync` with vote(PHASE, { … })"
+      )
+    or nil
 end
 
 local function describe_leader(model)
   local leader = model.leader
   local parameters = (leader.formula or ""):find("sequence") and "view, n, sequence" or "view, n"
-  return { basis = leader.leaders > 1 and "seen" or "guess", label = "leader", summary = leader.formula or "the replica that proposes",
-    evidence = leader.leaders > 1 and ("this fits %d proposals from %d leaders"):format(leader.proposals, leader.leaders)
+  return {
+    basis = leader.leaders > 1 and "seen" or "guess",
+    label = "leader",
+    summary = leader.formula or "the replica that proposes",
+    evidence = leader.leaders > 1
+        and ("this fits %d proposals from %d leaders"):format(leader.proposals, leader.leaders)
       or "only one leader was seen",
-    entries = { leader.formula and write_function("leader", parameters, "return " .. leader.formula) or 'leader = "who proposes"' } }
+    entries = {
+      leader.formula and write_function("leader", parameters, "return " .. leader.formula) or 'leader = "who proposes"',
+    },
+  }
 end
 
 local function describe_decisions(model)
   local decided = model.decided
   if not decided and (model.sealed or model.project.stack or {}).maker == "rlpx" then
-    return describe_unknown("how decisions are read", "No log line fits. If the nodes serve Ethereum's JSON-RPC, give `rpc` in "
-      .. "the cluster file. With this entry, oracles find forks and halts", "decided = ethereum_blocks {}")
+    return describe_unknown(
+      "how decisions are read",
+      "No log line fits. If the nodes serve Ethereum's JSON-RPC, give `rpc` in "
+        .. "the cluster file. With this entry, oracles find forks and halts",
+      "decided = ethereum_blocks {}"
+    )
   elseif not decided then
-    return describe_unknown("the log line of a decision", "The replicas printed no line once per decision. If they log to "
-      .. "files, give `log` in the cluster file. With this entry, oracles find forks and halts",
-      'decided = log("committed (%d+)", function(sequence) return { sequence = tonumber(sequence) } end)')
+    return describe_unknown(
+      "the log line of a decision",
+      "The replicas printed no line once per decision. If they log to "
+        .. "files, give `log` in the cluster file. With this entry, oracles find forks and halts",
+      'decided = log("committed (%d+)", function(sequence) return { sequence = tonumber(sequence) } end)'
+    )
   end
   if decided.reply then
-    return { basis = "guess", label = "decisions", summary = "the replies " .. decided.reply.name, entries = { 'decided = "reply"' },
-      evidence = "no log line fits. A replica that decides without replying will seem to skip a decision" }
+    return {
+      basis = "guess",
+      label = "decisions",
+      summary = "the replies " .. decided.reply.name,
+      entries = { 'decided = "reply"' },
+      evidence = "no log line fits. A replica that decides without replying will seem to skip a decision",
+    }
   end
   local parameters = lists.join { #decided.captures > 0 and decided.captures or { "_" }, { decided.prelude and "c" } }
-  local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub("\n", "\n  ")
+  local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub(
+    "\n",
+    "\n  "
+  )
   local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…")
   shown = shown:gsub("%[%%w%.%]%+", "…"):gsub("%.%-", "…"):gsub("……", "…"):gsub(" %+", " ")
-  local evidence = decided.is_counted and "the line has no sequence number, so lines are counted and the rule `decide` is off"
+  local evidence = decided.is_counted
+      and "the line has no sequence number, so lines are counted and the rule `decide` is off"
     or decided.is_named_only and "the line's text suggests a decision, and its number rises by one on all replicas"
     or decided.has_value and ("all replicas logged the same %d decisions"):format(decided.agreed)
     or ("all replicas logged %d decisions, whose values are taken from the votes"):format(decided.agreed)
-  return { basis = (decided.is_counted or decided.is_named_only) and "guess" or "seen", label = "decisions", evidence = evidence,
+  return {
+    basis = (decided.is_counted or decided.is_named_only) and "guess" or "seen",
+    label = "decisions",
+    evidence = evidence,
     summary = '"' .. shown:gsub("%%(%p)", "%1"):gsub("[\1\2]", { ["\1"] = "(", ["\2"] = ")" }) .. '"',
-    entries = { ("decided = log(%s, function(%s)\n  %s\nend)"):format(code.quote(decided.pattern), table.concat(parameters, ", "), body) } }
+    entries = {
+      ("decided = log(%s, function(%s)\n  %s\nend)"):format(
+        code.quote(decided.pattern),
+        table.concat(parameters, ", "),
+        body
+      ),
+    },
+  }
 end
 
 local function describe_loss(model)
   local transfers = name_rows(model, function(row) return row.kind == "sync" or row.is_transfer end)
   if model.has_caught_up then
-    return { basis = "tested", label = "catch-up", summary = transfers ~= "" and transfers or "by the usual messages",
-      evidence = "a replica that had lost messages caught up", entries = { 'loss = "retransmitted"' } }
+    return {
+      basis = "tested",
+      label = "catch-up",
+      summary = transfers ~= "" and transfers or "by the usual messages",
+      evidence = "a replica that had lost messages caught up",
+      entries = { 'loss = "retransmitted"' },
+    }
   end
   if model.has_caught_up == nil then
-    return describe_unknown("whether lost messages are sent again", "With this entry, turncoat reports a replica that "
-      .. "never catches up",
-      'loss = "retransmitted"')
+    return describe_unknown(
+      "whether lost messages are sent again",
+      "With this entry, turncoat reports a replica that " .. "never catches up",
+      'loss = "retransmitted"'
+    )
   end
-  return { basis = "guess", label = "catch-up", summary = "none", entries = { 'loss = "final"' },
-    evidence = 'a replica that had lost messages did not catch up. If it should, write "retransmitted"' }
+  return {
+    basis = "guess",
+    label = "catch-up",
+    summary = "none",
+    entries = { 'loss = "final"' },
+    evidence = 'a replica that had lost messages did not catch up. If it should, write "retransmitted"',
+  }
 end
 
 local function describe_signatures(model)
   local signing, common = model.signing, rows.find_common_signing(model)
   if not signing then
-    return model.keys and not lists.find(lists.join { model.votes, { model.proposal } }, "signature")
-      and { basis = "seen", label = "signatures", summary = "none", evidence = "no field of a proposal or vote looks "
-        .. "like a signature" } or nil
+    return model.keys
+        and not lists.find(lists.join { model.votes, { model.proposal } }, "signature")
+        and {
+          basis = "seen",
+          label = "signatures",
+          summary = "none",
+          evidence = "no field of a proposal or vote looks " .. "like a signature",
+        }
+      or nil
   end
   local over = signatures.write_over(signing)
   local left_out = over:match('^encode%(m, { without = (%b"")')
   local scheme = ({ ed25519 = "Ed25519" })[signing.scheme.made] or signing.scheme.made:upper()
-  local others = model.tested.sign and common and common ~= signing and ". The signatures of other message types are valid" or ""
-  return { basis = model.tested.sign and "tested" or "seen", label = "signatures",
+  local others = model.tested.sign
+      and common
+      and common ~= signing
+      and ". The signatures of other message types are valid"
+    or ""
+  return {
+    basis = model.tested.sign and "tested" or "seen",
+    label = "signatures",
     entries = { common and "sign = " .. rows.write_signing(model, common) },
     summary = ("%s over %s"):format(scheme, left_out and "the message without " .. left_out or over),
-    evidence = model.tested.sign and model.tested.sign .. others or ("%d signatures were verified"):format(model.verified) }
+    evidence = model.tested.sign and model.tested.sign .. others
+      or ("%d signatures were verified"):format(model.verified),
+  }
 end
 
 local function describe_unverified(model)
-  local function is_open(row) return row.signature and not row.signing and row.kind ~= "other" and row.kind ~= "certificate" end
+  local function is_open(row)
+    return row.signature and not row.signing and row.kind ~= "other" and row.kind ~= "certificate"
+  end
   local row = lists.find(lists.join { model.votes, model.rows }, is_open)
   local cause = model.key_count == 0 and "No key was found among the project's files: give `key` in the cluster file. "
     or "No key of the project verifies a usual encoding of these messages. "
-  return row and describe_unknown("how these messages are signed: " .. name_rows(model, is_open),
-    cause .. "With this entry, turncoat can sign forged messages",
-    ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(code.term(row.signature, model.layer and model.layer.name)))
+  return row
+    and describe_unknown(
+      "how these messages are signed: " .. name_rows(model, is_open),
+      cause .. "With this entry, turncoat can sign forged messages",
+      ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(
+        code.term(row.signature, model.layer and model.layer.name)
+      )
+    )
 end
 
 local function describe_inner(model)
@@ -235,50 +383,82 @@ local function describe_inner(model)
     local field = signatures.find_inner(row)
     return field and ("%s of %s"):format(code.leaf(field), name_row(row)) or nil
   end)
-  return #found > 0 and describe_unknown("the field " .. table.concat(found, ", "), "It looks like a second signature. Add `inner` "
-    .. "to the vote's entry in `says`. Otherwise replicas may reject forged votes for this field alone, which hides bugs") or nil
+  return #found > 0
+      and describe_unknown(
+        "the field " .. table.concat(found, ", "),
+        "It looks like a second signature. Add `inner` "
+          .. "to the vote's entry in `says`. Otherwise replicas may reject forged votes for this field alone, "
+          .. "which hides bugs"
+      )
+    or nil
 end
 
 local function describe_value(model)
   if not lists.all(model.votes, "value") then
-    return describe_unknown("the value that votes name",
-      "No field of these votes matches the proposal. Add `value` to their entries in `says`, so that oracles can compare them")
+    return describe_unknown(
+      "the value that votes name",
+      "No field of these votes matches the proposal. Add `value` to their entries in `says`, "
+        .. "so that oracles can compare them"
+    )
   end
-  return not (model.proposal.value or model.proposal.computed_value) and describe_unknown("how to compute the value "
-    .. "that votes name from a proposal",
-    "Add value = function(m) return sha256(…) end to the proposal's entry in `says`. Both `rules` and `second` need it") or nil
+  return not (model.proposal.value or model.proposal.computed_value)
+      and describe_unknown(
+        "how to compute the value " .. "that votes name from a proposal",
+        "Add value = function(m) return sha256(…) end to the proposal's entry in `says`. "
+          .. "Both `rules` and `second` need it"
+      )
+    or nil
 end
 
 local function describe_second(model)
   local lines = model.second or model.refused_second
   local entry = write_function("second", "m, c", table.concat(lines or { "m.request = …", "m.digest = …" }, "\n"))
   if not model.second then
-    return describe_unknown("how a second proposal is made",
-      (lines and model.second_refusal .. ". " or "") .. "With this entry, traitors can equivocate", entry)
+    return describe_unknown(
+      "how a second proposal is made",
+      (lines and model.second_refusal .. ". " or "") .. "With this entry, traitors can equivocate",
+      entry
+    )
   end
-  return { basis = model.tested.second and "tested" or "guess", label = "second",
+  return {
+    basis = model.tested.second and "tested" or "guess",
+    label = "second",
     evidence = model.tested.second or model.second_evidence or "it was not sent to a replica",
     summary = lines[1]:find("^local") and "a forged proposal reuses earlier content"
       or "a forged proposal changes " .. lines[1]:match("^m%.?(%S+)"),
-    entries = { entry } }
+    entries = { entry },
+  }
 end
 
 local function describe_rules(model)
   if not model.rules then
-    return describe_unknown("the rules",
+    return describe_unknown(
+      "the rules",
       (model.rules_refusal or "Rules need the sequence number and the value of proposals and votes")
         .. ". With rules, probes can find missing checks",
-      "rules = pbft {}")
+      "rules = pbft {}"
+    )
   end
   local text = rules.write(model.rules)
-  return { basis = model.rules_evidence and "seen" or "guess", label = "rules", summary = text, entries = { "rules = " .. text },
-    evidence = model.rules_evidence or "no run was checked against these rules" }
+  return {
+    basis = model.rules_evidence and "seen" or "guess",
+    label = "rules",
+    summary = text,
+    entries = { "rules = " .. text },
+    evidence = model.rules_evidence or "no run was checked against these rules",
+  }
 end
 
 local function describe_broken(broken)
-  return { basis = "possible bug", summary = ("a run without forged messages breaks the rule `%s`"):format(broken.rule),
-    evidence = ("%s. %s"):format(broken.text:match("^[^;]*"), broken.is_weakened and "This file therefore uses a weaker form of the rule"
-      or ("If that is intended, add %s = false to the rules"):format(broken.rule)) }
+  return {
+    basis = "possible bug",
+    summary = ("a run without forged messages breaks the rule `%s`"):format(broken.rule),
+    evidence = ("%s. %s"):format(
+      broken.text:match("^[^;]*"),
+      broken.is_weakened and "This file therefore uses a weaker form of the rule"
+        or ("If that is intended, add %s = false to the rules"):format(broken.rule)
+    ),
+  }
 end
 
 ---@param model Model
@@ -287,12 +467,29 @@ end
 function sections.list(model, folder)
   local parts = { describe_stack, describe_messages, describe_rows, describe_decisions }
   if model.proposal then
-    parts = { describe_messages, describe_rows, describe_gossip, describe_value, describe_changes, describe_unseen, describe_slow_path,
-      describe_leader, describe_decisions, describe_loss, describe_signatures, describe_unverified, describe_inner, describe_second,
-      describe_rules }
+    parts = {
+      describe_messages,
+      describe_rows,
+      describe_gossip,
+      describe_value,
+      describe_changes,
+      describe_unseen,
+      describe_slow_path,
+      describe_leader,
+      describe_decisions,
+      describe_loss,
+      describe_signatures,
+      describe_unverified,
+      describe_inner,
+      describe_second,
+      describe_rules,
+    }
   end
-  return lists.join { lists.map(parts, function(describe) return describe(model, folder) end),
-    lists.map(model.rules and model.rules.broken or {}, describe_broken), model.doubts }
+  return lists.join {
+    lists.map(parts, function(describe) return describe(model, folder) end),
+    lists.map(model.rules and model.rules.broken or {}, describe_broken),
+    model.doubts,
+  }
 end
 
 return sections

@@ -3,8 +3,9 @@ local code, fields, formulas, lists = host.use "code", host.use "fields", host.u
 local names, project, values = host.use "names", host.use "project", host.use "values"
 local signatures = {}
 
-local TRIES_MAX, KEYS_TRIED, SAMPLES = 40000, 8, 40 -- verifications in the search for one row; keys in it; messages that must verify
-local COSTS = { secp256k1 = 4, ["P-384"] = 16 }     -- of one verification, where it is slower than the others
+-- verifications in the search for one row; keys in it; messages that must verify
+local TRIES_MAX, KEYS_TRIED, SAMPLES = 40000, 8, 40
+local COSTS = { secp256k1 = 4, ["P-384"] = 16 } -- of one verification, where it is slower than the others
 local WRAPS = { "%s", "sha256(%s)", "hex(sha256(%s))" } -- programs may sign a digest in place of the bytes
 
 ---@class Signing
@@ -19,9 +20,12 @@ local WRAPS = { "%s", "sha256(%s)", "hex(sha256(%s))" } -- programs may sign a d
 local function list_schemes(signature)
   local size, schemes = #signature, {}
   if size == 64 then schemes[1] = { made = "ed25519" } end
-  if size == 32 then return { { made = "hmac" }, { made = "hmac", "text" }, { made = "hmac", "hex" }, { made = "hmac", "base64" } } end
+  if size == 32 then
+    return { { made = "hmac" }, { made = "hmac", "text" }, { made = "hmac", "hex" }, { made = "hmac", "base64" } }
+  end
   local is_der = signature:byte(1) == 0x30 and signature:byte(2) == size - 2
-  local layout = size == 65 and (signature:byte(65) >= 27 and "recoverable-27" or "recoverable") or (size == 64 or size == 96) and "raw"
+  local layout = size == 65 and (signature:byte(65) >= 27 and "recoverable-27" or "recoverable")
+    or (size == 64 or size == 96) and "raw"
   for _, digest in ipairs { "sha256", "none", "keccak-256", "sha1", "sha512", "sha384", "md5" } do
     for _, curve in ipairs((is_der or layout) and (size > 80 and { "P-384" } or { "P-256", "secp256k1" }) or {}) do
       schemes[#schemes + 1] = { made = "ecdsa", curve, digest, not is_der and layout or nil }
@@ -42,7 +46,9 @@ local function read_number(text)
   local octets = { ("\0"):rep(32):byte(1, 32) }
   for digit in text:gmatch(".") do
     local carry = tonumber(digit)
-    for i = 32, 1, -1 do octets[i], carry = (octets[i] * 10 + carry) & 255, (octets[i] * 10 + carry) >> 8 end
+    for i = 32, 1, -1 do
+      octets[i], carry = (octets[i] * 10 + carry) & 255, (octets[i] * 10 + carry) >> 8
+    end
   end
   return string.char(table.unpack(octets)), "decimal"
 end
@@ -66,29 +72,38 @@ local function read_signature(message, field)
 end
 
 local function list_signed(row)
-  return lists.filter(row.all, function(message) return message.from and not message.is_relayed and (row.kind ~= "request") end)
+  return lists.filter(
+    row.all,
+    function(message) return message.from and not message.is_relayed and (row.kind ~= "request") end
+  )
 end
 
--- The field that looks most like the message's own signature: no two senders have the same value in it. `usual` is that of votes.
+-- The field that looks most like the message's own signature: no two senders have the same value in it. `usual` is that
+-- of votes.
 local function find_field(row, usual)
   local sent = lists.sample(list_signed(row), 200)
   return lists.best(fields.list_common(sent, 0.9), function(field)
     local example = lists.find(sent, fields.reader(field)) or sent[1]
     local bytes, form = read_signature(example, field)
-    local is_named = field == usual or names.suggests(code.leaf(field), "signature")
+    local is_named = field == usual
+      or names.suggests(code.leaf(field), "signature")
       or names.suggests(code.leaf(example.parents[field] or ""), "signature")
-    local has_size = #list_schemes(bytes) > 0 or (row.kind == "vote" and #bytes >= 48 and not example.parts[field]) -- as of BLS
+    -- as of BLS
+    local has_size = #list_schemes(bytes) > 0 or (row.kind == "vote" and #bytes >= 48 and not example.parts[field])
     local is_shaped = #bytes >= 32 and has_size and (form ~= "bytes" or not utf8.len(bytes))
-    local is_carried = field:find("%[1%]%.") or lists.find(row.carries or {}, function(item)
-      return code.is_within(field, "m." .. item.path)
-    end)
+    local is_carried = field:find("%[1%]%.")
+      or lists.find(row.carries or {}, function(item) return code.is_within(field, "m." .. item.path) end)
     if field == row.value or is_carried or (example.parts[field] and not is_shaped) or #bytes < 16 then return nil end
-    if not is_named and (not is_shaped or names.suggests(code.leaf(field), "value") or (#bytes == 32 and row.kind ~= "vote")) then
+    if
+      not is_named
+      and (not is_shaped or names.suggests(code.leaf(field), "value") or (#bytes == 32 and row.kind ~= "vote"))
+    then
       return nil
     end
     local groups = lists.group(sent, fields.reader(field))
     local is_fresh = row.kind ~= "vote" or #groups > #sent // 4
-    return is_fresh and lists.share(groups, function(same) return #lists.distinct(same, "from") == 1 end) > 0.8
+    return is_fresh
+      and lists.share(groups, function(same) return #lists.distinct(same, "from") == 1 end) > 0.8
       and (is_named and 2 or 0) + (is_shaped and 3 or 0) - code.depth(field:gsub("^c%.", ""))
   end)
 end
@@ -105,7 +120,8 @@ function signatures.find_inner(row)
     end
     if field == row.signing.into or field:find("%[1%]") or not lists.all(sent, is_shaped) then return false end
     local groups = lists.group(sent, fields.reader(field))
-    return #groups > #lists.distinct(sent, "from") and lists.all(groups, function(same) return #lists.distinct(same, "from") == 1 end)
+    return #groups > #lists.distinct(sent, "from")
+      and lists.all(groups, function(same) return #lists.distinct(same, "from") == 1 end)
   end)
 end
 
@@ -114,10 +130,10 @@ local function rank_keys(model, keys, id)
   local cluster = model.project.cluster
   local function mentions(replica, key)
     local file = key.name:match("^[^#]*")
-    return lists.find(lists.join { replica.command, replica.environment }, function(word)
-      return word:find(file:match("[^/]*$"), 1, true)
-    end)
-      or lists.find(replica.mounts, function(source) return (file .. "/"):find(source .. "/", 1, true) end)
+    return lists.find(
+      lists.join { replica.command, replica.environment },
+      function(word) return word:find(file:match("[^/]*$"), 1, true) end
+    ) or lists.find(replica.mounts, function(source) return (file .. "/"):find(source .. "/", 1, true) end)
   end
   local _, families = lists.group(keys, function(key) return (key.name:gsub("%d+", "#")) end)
   return lists.rank(keys, function(key)
@@ -125,23 +141,29 @@ local function rank_keys(model, keys, id)
     local number = tonumber(tail:match("(%d+)%D*$") or "")
     local is_own = mentions(cluster[id + 1], key) and not mentions(cluster[(id + 1) % model.n + 1], key)
     local is_called = model.called and tail:find(tostring(model.called[id]), 1, true)
-    return (key.name == cluster[id + 1].key and 100 or 0) + (is_own and 8 or 0) + (#family >= model.n and family[id + 1] == key and 3 or 0)
-      + (is_called and 2 or 0) + ((number == id or number == id + 1) and 2 or 0) + (key.is_secret and 4 or 0)
-      + (tail:lower():find("key") and 2 or 0) + names.weigh(tail, { secret = 3, client = -5 })
+    return (key.name == cluster[id + 1].key and 100 or 0)
+      + (is_own and 8 or 0)
+      + (#family >= model.n and family[id + 1] == key and 3 or 0)
+      + (is_called and 2 or 0)
+      + ((number == id or number == id + 1) and 2 or 0)
+      + (key.is_secret and 4 or 0)
+      + (tail:lower():find("key") and 2 or 0)
+      + names.weigh(tail, { secret = 3, client = -5 })
   end)
 end
 
 ---The expression of the signed bytes.
 ---@param signing Signing
 ---@return string
-function signatures.write_over(signing)
-  return signing.wrap:format(signing.formula.expression)
-end
+function signatures.write_over(signing) return signing.wrap:format(signing.formula.expression) end
 
 -- Whether the message verifies with its sender's key. That key is looked for if it is not known yet.
 local function verifies(search, signing, message)
   local bytes, signature = code.evaluate(signatures.write_over(signing), message), read_signature(message, signing.into)
-  local function fits(key) return type(bytes) == "string" and host.verify(key.handle, signing.scheme, bytes, signature) end
+  local function fits(key)
+    local has_bytes = type(bytes) == "string"
+    return has_bytes and host.verify(key.handle, signing.scheme, bytes, signature)
+  end
   local owners = search.model.keys
   if not owners[message.from] then
     local fitting = lists.filter(rank_keys(search.model, search.keys, message.from), fits)
@@ -151,19 +173,30 @@ local function verifies(search, signing, message)
 end
 
 local function sample_signed(row)
-  local shapes = lists.group(list_signed(row), function(message) return message.from .. table.concat(message.fields) end)
-  return lists.join(lists.map(lists.first(shapes, SAMPLES), function(same) return lists.sample(same, math.max(1, SAMPLES // #shapes)) end))
+  local shapes = lists.group(
+    list_signed(row),
+    function(message) return message.from .. table.concat(message.fields) end
+  )
+  return lists.join(
+    lists.map(
+      lists.first(shapes, SAMPLES),
+      function(same) return lists.sample(same, math.max(1, SAMPLES // #shapes)) end
+    )
+  )
 end
 
 -- Tries what other rows have. A formula with blank places is completed, for all rows that share it.
 local function reuse_signing(search, row)
   local samples = sample_signed(row)
-  local function find_failure(signing) return lists.find(samples, function(message) return not verifies(search, signing, message) end) end
+  local function find_failure(signing)
+    return lists.find(samples, function(message) return not verifies(search, signing, message) end)
+  end
   for _, known in ipairs(search.known) do
     local failure = find_failure(known)
     if not failure then return known end
     for _, expression in ipairs(formulas.fill_blanks(known.formula, failure)) do
-      local variant = { scheme = known.scheme, wrap = known.wrap, into = known.into, formula = { expression = expression } }
+      local variant =
+        { scheme = known.scheme, wrap = known.wrap, into = known.into, formula = { expression = expression } }
       if verifies(search, variant, failure) and not find_failure(variant) then
         known.formula = variant.formula
         return known
@@ -176,16 +209,22 @@ end
 local function list_attempts(search, example, signature)
   local owner, known, attempts = search.model.keys[example.from], search.known[1], {}
   local keys = lists.filter(owner and { owner } or rank_keys(search.model, search.keys, example.from), function(key)
-    key.schemes = lists.filter(known and { known.scheme } or list_schemes(signature), function(scheme)
-      return host.verify(key.handle, scheme, ("x"):rep(32), signature) ~= nil
-    end)
+    key.schemes = lists.filter(
+      known and { known.scheme } or list_schemes(signature),
+      function(scheme) return host.verify(key.handle, scheme, ("x"):rep(32), signature) ~= nil end
+    )
     return #key.schemes > 0
   end)
   for k, key in ipairs(lists.first(keys, #signature == 32 and #keys or KEYS_TRIED)) do
     for s, scheme in ipairs(key.schemes) do
       for w, wrap in ipairs(WRAPS) do
-        attempts[#attempts + 1] = { key = key, scheme = scheme, wrap = wrap, score = -(k + 2) * (s + 1) * (w + 1),
-          apply = host.compile("return function(bytes) return " .. wrap:format("bytes") .. " end") }
+        attempts[#attempts + 1] = {
+          key = key,
+          scheme = scheme,
+          wrap = wrap,
+          score = -(k + 2) * (s + 1) * (w + 1),
+          apply = host.compile("return function(bytes) return " .. wrap:format("bytes") .. " end"),
+        }
       end
     end
   end
@@ -200,9 +239,23 @@ local function search_signing(search, row)
   local function try(attempt, bytes, describe)
     left = left - (COSTS[attempt.scheme[1] or ""] or 1)
     if host.verify(attempt.key.handle, attempt.scheme, attempt.apply(bytes), signature) then
-      found = lists.find(lists.map(describe(), function(formula)
-        return { scheme = attempt.scheme, wrap = attempt.wrap, formula = formula, into = row.signature, form = form }
-      end), function(signing) return lists.all(samples, function(message) return verifies(search, signing, message) end) end)
+      found = lists.find(
+        lists.map(
+          describe(),
+          function(formula)
+            return {
+              scheme = attempt.scheme,
+              wrap = attempt.wrap,
+              formula = formula,
+              into = row.signature,
+              form = form,
+            }
+          end
+        ),
+        function(signing)
+          return lists.all(samples, function(message) return verifies(search, signing, message) end)
+        end
+      )
     end
     return found ~= nil or left < 0
   end
@@ -211,7 +264,9 @@ local function search_signing(search, row)
     host.progress("  verifying signatures")
     left = TRIES_MAX
     return lists.find(chosen, function(attempt)
-      return lists.find(lists.first(texts, count), function(same) return try(attempt, same.key, function() return same end) end)
+      return lists.find(lists.first(texts, count), function(same)
+        return try(attempt, same.key, function() return same end)
+      end)
     end) and found
   end
   local function try_joins(attempt)
@@ -221,26 +276,37 @@ local function search_signing(search, row)
     end)
     return found
   end
-  return try_simple(lists.first(attempts, 12), #texts) or (attempts[1] and try_joins(attempts[1])) or try_simple(attempts, 24)
+  return try_simple(lists.first(attempts, 12), #texts)
+    or (attempts[1] and try_joins(attempts[1]))
+    or try_simple(attempts, 24)
     or lists.find({ table.unpack(attempts, 2, 5) }, try_joins) and found
 end
 
--- Where the signed bytes are a field that is made of the others, it must be made again before a changed message is signed.
+-- Where the signed bytes are a field that is made of the others, it must be made again before a changed message is
+-- signed.
 local function find_fill(model, row)
   local expression = row.signing.formula.expression
   local field, example = expression:match("^from_%w+%((.*)%)$") or expression, row.own[#row.own]
-  if not example or not example.values[field] or field == row.value or not code.is_within(field, "m") then return nil end
+  if not example or not example.values[field] or field == row.value or not code.is_within(field, "m") then
+    return nil
+  end
   local value = row.value and example.values[row.value]
   local first, last = example.values[field]:find(tostring(value), 1, true)
   if value and first then
-    return ("%s = %s%s .. %s:sub(%d)")
-      :format(field, first > 1 and ("%s:sub(1, %d) .. "):format(field, first - 1) or "", row.value, field, last + 1)
+    return ("%s = %s%s .. %s:sub(%d)"):format(
+      field,
+      first > 1 and ("%s:sub(1, %d) .. "):format(field, first - 1) or "",
+      row.value,
+      field,
+      last + 1
+    )
   end
   local digest = row.step and values.find_field_digest(model, row.own, field)
   return digest and field .. " = " .. digest.written
 end
 
----Sets `signature`, the field, and `signing` of the rows, and `keys` by replica, `key_count` and `verified` of the model.
+---Sets `signature`, the field, and `signing` of the rows, and `keys` by replica, `key_count` and `verified` of the
+---model.
 ---@param model Model
 function signatures.find(model)
   local rows = lists.filter(lists.distinct(lists.join { model.votes, { model.proposal }, model.rows }), function(row)

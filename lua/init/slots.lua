@@ -1,5 +1,6 @@
--- Finds the normal case in a run without faults. For each slot one replica sends a proposal to the others; then several replicas send
--- votes, phase by phase, that share its sequence number or its value. The run's links have a latency, which separates the phases.
+-- Finds the normal case in a run without faults. For each slot one replica sends a proposal to the others; then several
+-- replicas send votes, phase by phase, that share its sequence number or its value. The run's links have a latency,
+-- which separates the phases.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local slots = {}
 
@@ -20,17 +21,32 @@ end
 local function list_keys(row)
   return lists.map(fields.list_common(row.calm, 0.6), function(field)
     local groups, by_value = lists.group(row.calm, fields.reader(field))
-    if #groups < SLOTS_MIN or lists.share(groups, function(group) return count_steps(group) <= REPEATS_MAX end) < 0.5 then return nil end
+    if
+      #groups < SLOTS_MIN or lists.share(groups, function(group) return count_steps(group) <= REPEATS_MAX end) < 0.5
+    then
+      return nil
+    end
     local lifetime = lists.median(groups, function(group) return group[#group].time - group[1].time end)
-    if lifetime > (row.calm[#row.calm].time - row.calm[1].time) / 3 then return nil end -- its values recur, as clients' names do
+    -- its values recur, as clients' names do
+    if lifetime > (row.calm[#row.calm].time - row.calm[1].time) / 3 then return nil end
     local rises, steps = 0, 0
     for i = 2, #groups do
-      local step = type(groups[i].key) == "number" and type(groups[i - 1].key) == "number" and groups[i].key - groups[i - 1].key or 0
+      local step = type(groups[i].key) == "number"
+          and type(groups[i - 1].key) == "number"
+          and groups[i].key - groups[i - 1].key
+        or 0
       rises, steps = rises + (step > 0 and 1 or 0), steps + (step == 1 and 1 or 0)
     end
-    return { field = field, leaf = code.leaf(field), groups = groups, by_value = by_value, kind = groups[1][1].kinds[field],
-      is_counter = rises >= 0.6 * (#groups - 1), is_dense = steps >= 0.4 * (#groups - 1),
-      senders = lists.median(groups, function(group) return #lists.distinct(group, "from") end) }
+    return {
+      field = field,
+      leaf = code.leaf(field),
+      groups = groups,
+      by_value = by_value,
+      kind = groups[1][1].kinds[field],
+      is_counter = rises >= 0.6 * (#groups - 1),
+      is_dense = steps >= 0.4 * (#groups - 1),
+      senders = lists.median(groups, function(group) return #lists.distinct(group, "from") end),
+    }
   end)
 end
 
@@ -41,15 +57,19 @@ local function count_receivers(key)
   end)
 end
 
--- A link says that a key of a later message follows the proposals. `find` gives the proposal for one of the key's groups.
+-- A link says that a key of a later message follows the proposals. `find` gives the proposal for one of the key's
+-- groups.
 local function make_link(source, key, find)
   local matches = lists.map(key.groups, function(group)
     local proposal = find(group)
     return proposal and proposal.time <= group[1].time + 0.002 and { proposal = proposal, group = group } or nil
   end)
-  if #lists.distinct(matches, "proposal") < math.max(SLOTS_MIN, MOST * #key.groups, MOST * #source.groups) then return nil end
+  if #lists.distinct(matches, "proposal") < math.max(SLOTS_MIN, MOST * #key.groups, MOST * #source.groups) then
+    return nil
+  end
   local delay = lists.median(matches, function(match)
-    return lists.median(lists.map(lists.group(match.group, "from"), 1), "time") - match.proposal.time
+    local firsts = lists.map(lists.group(match.group, "from"), 1)
+    return lists.median(firsts, "time") - match.proposal.time
   end)
   return { key = key, matches = matches, delay = delay }
 end
@@ -59,7 +79,9 @@ local function list_links(proposal, row)
   for _, key in ipairs(row.keys) do
     for _, source in ipairs(proposal.keys) do
       local link = make_link(source, key, function(group) return (source.by_value[group.key] or {})[1] end)
-      if link then link.source, links[#links + 1] = source, link end
+      if link then
+        link.source, links[#links + 1] = source, link
+      end
     end
   end
   return links
@@ -80,7 +102,10 @@ end
 local function score_link(link, weights)
   local score = names.weigh(link.key.leaf, weights) - code.depth(link.key.field) / 2
   if not link.source then return score - 1 end
-  return score + names.weigh(link.source.leaf, weights) - code.depth(link.source.field) / 4 + (link.source.leaf == link.key.leaf and 1 or 0)
+  return score
+    + names.weigh(link.source.leaf, weights)
+    - code.depth(link.source.field) / 4
+    + (link.source.leaf == link.key.leaf and 1 or 0)
 end
 
 local function score_counter(link)
@@ -92,7 +117,8 @@ local function score_value(link)
   local example = link.key.groups[1].key
   local score = score_link(link, { value = 3, signature = -6, parent = -6, time = -3 }) + (link.source and 2 or 0)
   if type(example) ~= "string" then -- a number may be the value itself
-    local is_place = link.key.is_dense or names.weigh(link.key.leaf, { view = 1, sequence = 1, time = 1, client = 1, signer = 1 }) > 0
+    local is_place = link.key.is_dense
+      or names.weigh(link.key.leaf, { view = 1, sequence = 1, time = 1, client = 1, signer = 1 }) > 0
     return (names.suggests(link.key.leaf, "value") or not is_place) and score - 3
   end
   if link.key.kind == "object" then return score + 1 end
@@ -101,12 +127,13 @@ end
 
 -- Whether the key repeats what another field of the row had a slot earlier, as the hash of a parent does.
 local function is_inherited(row, key)
-  return not key.is_counter and lists.find(row.keys, function(other)
-    return lists.share(key.groups, function(group)
-      local earlier = other.by_value[group.key]
-      return earlier and earlier[1].time < group[1].time
-    end) > 0.5
-  end)
+  return not key.is_counter
+    and lists.find(row.keys, function(other)
+      return lists.share(key.groups, function(group)
+        local earlier = other.by_value[group.key]
+        return earlier and earlier[1].time < group[1].time
+      end) > 0.5
+    end)
 end
 
 -- How the row's messages follow the proposals; nil if they do not.
@@ -122,12 +149,22 @@ local function find_step(proposal, row)
   end)
   local main = counter or value
   if not main then return nil end
-  return { row = row, links = links, counter = counter, value = value, delay = main.delay, is_vote = main.key.senders > 1,
-    is_collected = count_receivers(main.key) == 1 }
+  return {
+    row = row,
+    links = links,
+    counter = counter,
+    value = value,
+    delay = main.delay,
+    is_vote = main.key.senders > 1,
+    is_collected = count_receivers(main.key) == 1,
+  }
 end
 
 local function list_steps(proposal, rows)
-  local steps = lists.rank(lists.map(rows, function(row) return find_step(proposal, row) end), function(step) return -step.delay end)
+  local steps = lists.rank(
+    lists.map(rows, function(row) return find_step(proposal, row) end),
+    function(step) return -step.delay end
+  )
   local has_values = lists.find(steps, function(step) return step.is_vote and step.value end)
   local votes, is_complete = {}, false
   for _, step in ipairs(steps) do
@@ -138,7 +175,12 @@ local function list_steps(proposal, rows)
       votes[#votes].certificate = votes[#votes].certificate or step
     end
   end
-  if #votes == #PHASES and votes[#votes - 1].certificate and votes[#votes].is_collected and not votes[#votes].certificate then
+  if
+    #votes == #PHASES
+    and votes[#votes - 1].certificate
+    and votes[#votes].is_collected
+    and not votes[#votes].certificate
+  then
     votes[#votes] = nil -- the collector does nothing with them, so they only acknowledge its last certificate
   end
   return votes
@@ -153,19 +195,35 @@ end
 local function fill_proposal(model)
   local proposal = model.proposal
   local counter, value = lists.map(proposal.steps, "counter")[1], lists.map(proposal.steps, "value")[1]
-  local key = counter and counter.source or lists.best(proposal.keys, function(key)
-    return key.is_counter and key.is_dense and score_counter { key = key }
-  end)
+  local key = counter and counter.source
+    or lists.best(
+      proposal.keys,
+      function(key) return key.is_counter and key.is_dense and score_counter { key = key } end
+    )
   if key and value and names.suggests(key.leaf, "view") then -- votes name the view, and the block has a height
-    key = lists.find(proposal.keys, function(other) return other.is_dense and names.suggests(other.leaf, "sequence") end) or key
+    key = lists.find(
+      proposal.keys,
+      function(other) return other.is_dense and names.suggests(other.leaf, "sequence") end
+    ) or key
   end
-  proposal.kind, proposal.sequence, proposal.value = "propose", key and key.field, value and value.source and value.source.field
+  proposal.kind, proposal.sequence, proposal.value =
+    "propose", key and key.field, value and value.source and value.source.field
   model.is_sparse = key and not key.is_dense
-  model.slots = lists.map((value or counter).matches, function(match)
-    return { proposal = match.proposal, sequence = fields.number(match.proposal, proposal.sequence),
-      value = value and match.group[1].values[value.key.field], votes = match.group }
-  end)
-  model.slots = lists.best(lists.group(model.slots, function(slot) return type(slot.value) end), function(same) return #same end)
+  model.slots = lists.map(
+    (value or counter).matches,
+    function(match)
+      return {
+        proposal = match.proposal,
+        sequence = fields.number(match.proposal, proposal.sequence),
+        value = value and match.group[1].values[value.key.field],
+        votes = match.group,
+      }
+    end
+  )
+  model.slots = lists.best(
+    lists.group(model.slots, function(slot) return type(slot.value) end),
+    function(same) return #same end
+  )
   model.ancestors = lists.filter(model.slots[#model.slots].proposal.fields, function(field)
     local count = 0
     for i = 2, #model.slots do
@@ -182,8 +240,8 @@ end
 ---@field sequence integer?
 ---@field value string|integer|nil as votes have it
 
----Sets `proposal`, `votes`, `slots`, `ancestors` and `pace` of the model, and the kind, sequence number and value of their rows.
----Nothing if no type behaves like a proposal with votes.
+---Sets `proposal`, `votes`, `slots`, `ancestors` and `pace` of the model, and the kind, sequence number and value of
+---their rows. Nothing if no type behaves like a proposal with votes.
 ---@param model Model
 function slots.find(model)
   local rows = lists.filter(model.rows, function(row)
@@ -200,7 +258,8 @@ function slots.find(model)
   end)
   if not model.proposal then return end
   local steps = model.proposal.steps
-  local phases = #steps == 2 and names.suggests(steps[1].row.name, "prevote") and { "prevote", "precommit" } or PHASES[#steps]
+  local phases = #steps == 2 and names.suggests(steps[1].row.name, "prevote") and { "prevote", "precommit" }
+    or PHASES[#steps]
   for i, step in ipairs(steps) do
     fill_row(step, "vote", phases[i])
     if step.certificate then fill_row(step.certificate, "certificate", phases[i]) end

@@ -20,7 +20,9 @@ end
 
 -- The packet has its size and then a point of a curve. Before EIP-8 it had a fixed size, which was not written.
 local function begins_with_auth(side, preamble)
-  local function ends_after(size) return lists.find(side.pieces, function(piece) return piece.last == preamble + size end) end
+  local function ends_after(size)
+    return lists.find(side.pieces, function(piece) return piece.last == preamble + size end)
+  end
   if has_point(side.bytes, preamble + 1) then return ends_after(OLD_AUTH_BYTES) end
   local size = has_point(side.bytes, preamble + 3) and 2 + (">I2"):unpack(side.bytes, preamble + 1)
   return size and size > 4 * POINT_BYTES and ends_after(size)
@@ -29,7 +31,8 @@ end
 ---@param sides Side[] between replicas, as they were on the wire
 ---@return Stack?
 function stacks.recognise(sides)
-  local dialled = lists.sample(lists.filter(sides, function(side) return side.is_dialler and side.size > PREAMBLE_MAX end), 12)
+  local dialled =
+    lists.sample(lists.filter(sides, function(side) return side.is_dialler and side.size > PREAMBLE_MAX end), 12)
   if lists.share(dialled, function(side) return side.bytes:sub(1, #MULTISTREAM) == MULTISTREAM end) > 0.5 then
     return { maker = "libp2p", title = "libp2p", preamble = 0 }
   end

@@ -7,8 +7,12 @@ local stock = {}
 local function list_candidates(model)
   local folder, found = host.library .. "/protocols/", {}
   for name in host.list(folder):gmatch("([^\0]+)%.lua\0") do
-    local link = (host.read(folder .. name .. ".lua") or ""):match("%f[%w]" .. model.project.stack.maker .. "[%s(]*(%b{})")
-    if link and lists.find(model.names, function(seen) return link:find(code.quote(seen), 1, true) end) then found[#found + 1] = name end
+    local link = (host.read(folder .. name .. ".lua") or ""):match(
+      "%f[%w]" .. model.project.stack.maker .. "[%s(]*(%b{})"
+    )
+    if link and lists.find(model.names, function(seen) return link:find(code.quote(seen), 1, true) end) then
+      found[#found + 1] = name
+    end
   end
   table.sort(found)
   return found
@@ -16,7 +20,8 @@ end
 
 -- The signing keys of RLPx nodes are usually their identities, and those of libp2p nodes are not.
 local function list_key_sets(setup, found)
-  local sets = identities.list_sets(project.list_keys(found, host.identity), found.cluster, "key", { "validator", "consensus" })
+  local sets =
+    identities.list_sets(project.list_keys(found, host.identity), found.cluster, "key", { "validator", "consensus" })
   if setup.stack.maker == "rlpx" and not setup.has_keys then table.insert(sets, 1, setup.stack.identities) end
   return sets
 end
@@ -28,7 +33,9 @@ local function find_misfit(run)
     return run.error or "no proposals and votes were read whose signatures the project's keys verify", true
   end
   if report.unmatched > report.votes / 2 then return "the votes do not name the blocks as it expects" end
-  if report.decisions == 0 then return "it reads the messages, but no decisions. If the replicas log to files, give `log`" end
+  if report.decisions == 0 then
+    return "it reads the messages, but no decisions. If the replicas log to files, give `log`"
+  end
   if report.strange > report.decisions / 2 then return "the logs do not name the blocks as it expects" end
 end
 
@@ -51,8 +58,14 @@ function stock.find(setup, model)
       local run = trials.make(setup, runs.draft(setup, nil, entries), { "watch" }, false)[1]
       why, may_be_keys = find_misfit(run)
       if not why then
-        return { name = name, keys = keys,
-          evidence = ("it read %d decisions, and verified %d signatures"):format(run.report.decisions, run.report.verified) }
+        return {
+          name = name,
+          keys = keys,
+          evidence = ("it read %d decisions, and verified %d signatures"):format(
+            run.report.decisions,
+            run.report.verified
+          ),
+        }
       end
     end
     writer.print_line("note", ("the built-in protocol %s does not fit: %s"):format(name, why))

@@ -17,8 +17,12 @@ function trials.observe(setup, project)
     calm = runs.read(runs.make(setup, { { name = "calm", cluster = cluster, seconds = seconds } })[1], #project.cluster)
     model = learn.outline(project, { calm })
     local pieces = #lists.join(lists.map(calm.sides, "pieces"))
-    local is_sealed = model.sealed and #lists.distinct(calm.sides, "to") == model.n and (not setup.is_sealed or seconds > CALM_SECONDS[1])
-    if calm.error or is_sealed or pieces > PIECES_ENOUGH or (model.slots and #model.slots >= SLOTS_ENOUGH) then break end
+    local is_sealed = model.sealed
+      and #lists.distinct(calm.sides, "to") == model.n
+      and (not setup.is_sealed or seconds > CALM_SECONDS[1])
+    if calm.error or is_sealed or pieces > PIECES_ENOUGH or (model.slots and #model.slots >= SLOTS_ENOUGH) then
+      break
+    end
   end
   return model, calm
 end
@@ -30,7 +34,10 @@ end
 ---@param is_judged boolean
 ---@return Run[]
 function trials.make(setup, cluster, names, is_judged)
-  return runs.make(setup, lists.map(names, function(name) return { name = name, cluster = cluster, is_judged = is_judged } end))
+  return runs.make(
+    setup,
+    lists.map(names, function(name) return { name = name, cluster = cluster, is_judged = is_judged } end)
+  )
 end
 
 local function add_doubt(model, basis, summary, evidence)
@@ -39,7 +46,9 @@ end
 
 local function note_errors(model, made)
   local failed = lists.find(made, "error")
-  if failed then add_doubt(model, "not known", ("the outcome of the experiment `%s`"):format(failed.name), failed.error) end
+  if failed then
+    add_doubt(model, "not known", ("the outcome of the experiment `%s`"):format(failed.name), failed.error)
+  end
 end
 
 local function read_storage(setup, model, restart)
@@ -68,7 +77,9 @@ function trials.disturb(setup, outline, calm)
   local reaction = made[1].report.replaced_at or made[1].report.complained_at
   setup.timer = reaction and reaction - made[1].report.silent_at
   made = lists.join { made, trials.make(setup, cluster, { "deaf", reaction and "prepared" }, false) }
-  for _, run in ipairs(made) do runs.read(run, outline.n) end
+  for _, run in ipairs(made) do
+    runs.read(run, outline.n)
+  end
   local model = learn.outline(outline.project, lists.join { { calm }, made })
   if not model.proposal then model = learn.outline(outline.project, { calm }) end
   local deaf = made[3].report
@@ -86,8 +97,12 @@ local function test_signing(setup, model)
   local report = made[1].report
   note_errors(model, made)
   if report.accepts_wrong then
-    add_doubt(model, "possible bug", "a vote with a wrong signature was accepted",
-      "The leader went on, though it needed that vote for a quorum")
+    add_doubt(
+      model,
+      "possible bug",
+      "a vote with a wrong signature was accepted",
+      "The leader went on, though it needed that vote for a quorum"
+    )
   elseif report.is_accepted then
     model.tested.sign = "a re-signed vote was accepted, a corrupt vote was not"
   end
@@ -115,19 +130,32 @@ local function test_rules(setup, model)
   for _ = 1, ROUNDS_MAX do
     made = trials.make(setup, runs.draft(setup, model), { "deaf", setup.timer and "prepared" }, true)
     findings = runs.list_findings(made)
-    if model.rules and made[1].exit == EXIT_USAGE and not made[1].start_ns then -- the rows lack something that the preset needs
+    -- the rows lack something that the preset needs
+    if model.rules and made[1].exit == EXIT_USAGE and not made[1].start_ns then
       model.rules, model.rules_refusal = nil, ("%s was refused: %s"):format(rules.write(model.rules), made[1].error)
       return test_rules(setup, model)
     end
-    local weakened = lists.filter(findings, function(finding) return finding.oracle == "justification" and rules.weaken(model, finding) end)
+    local weakened = lists.filter(
+      findings,
+      function(finding) return finding.oracle == "justification" and rules.weaken(model, finding) end
+    )
     if #weakened == 0 then break end
   end
   note_errors(model, made)
   for _, finding in ipairs(findings) do
     if finding.oracle ~= "justification" then
-      add_doubt(model, "possible bug", ("a run without forged messages violates %s"):format(finding.oracle),
-        ("In the experiment `%s`, %s. Either the program or this file is wrong%s"):format(finding.run.name, finding.text,
-          finding.oracle == "total-order" and ". If decisions from a peer have another log line, `decided` must read it too" or ""))
+      add_doubt(
+        model,
+        "possible bug",
+        ("a run without forged messages violates %s"):format(finding.oracle),
+        ("In the experiment `%s`, %s. Either the program or this file is wrong%s"):format(
+          finding.run.name,
+          finding.text,
+          finding.oracle == "total-order"
+              and ". If decisions from a peer have another log line, `decided` must read it too"
+            or ""
+        )
+      )
     end
   end
   local steps = 0

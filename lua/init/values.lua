@@ -5,7 +5,10 @@ local values = {}
 
 local SAMPLES, JOINS_MAX, CHANGES_MAX = 20, 150000, 4
 local HASHES = { -- by the bytes of a digest; others are taken for the beginning of SHA-256
-  [16] = { "md5", "sha256" }, [20] = { "sha1", "ripemd160", "sha256" }, [28] = { "sha224" }, [48] = { "sha384" },
+  [16] = { "md5", "sha256" },
+  [20] = { "sha1", "ripemd160", "sha256" },
+  [28] = { "sha224" },
+  [48] = { "sha384" },
   [32] = { "sha256", "keccak-256", "sha3-256", "blake2b-256", "blake2s256", "sha512-256", "sha512", "twice" },
   [64] = { "sha512", "blake2b512", "sha3-512" },
 }
@@ -22,11 +25,14 @@ end
 
 local function describe_digest(source, name, example)
   local bytes, form = fields.decode_text(example)
-  local hashing = ({ sha256 = "sha256(%s)", twice = "sha256(sha256(%s))" })[name] or ("hash(%s, %%s)"):format(code.quote(name))
+  local hashing = ({ sha256 = "sha256(%s)", twice = "sha256(sha256(%s))" })[name]
+    or ("hash(%s, %%s)"):format(code.quote(name))
   if #compute_hash(name, "") > #bytes then hashing = hashing .. (":sub(1, %d)"):format(#bytes) end
   local expression = hashing:format(source)
   local written = form == "bytes" and expression or ("%s(%s)"):format(form, expression)
-  if form == "hex" then written = (example:find("^0x") and '"0x" .. ' or "") .. written .. (example:find("[A-F]") and ":upper()" or "") end
+  if form == "hex" then
+    written = (example:find("^0x") and '"0x" .. ' or "") .. written .. (example:find("[A-F]") and ":upper()" or "")
+  end
   return { source = source, hashing = hashing, expression = expression, written = written }
 end
 
@@ -41,14 +47,23 @@ function values.find_digest(model, samples, target, joins_max)
   local example, found = samples[#samples], nil
   local wanted = example and fields.decode_text(example.digest)
   if not wanted or #wanted < 4 or #wanted > 64 then return nil end
-  local hashes = lists.filter(HASHES[#wanted] or { "sha256" }, function(name) return host.evaluate(compute_hash, name, "") end)
+  local hashes = lists.filter(
+    HASHES[#wanted] or { "sha256" },
+    function(name) return host.evaluate(compute_hash, name, "") end
+  )
   local function try(bytes, describe, count)
     for i = 1, math.min(count, #hashes) do
       local digest = compute_hash(hashes[i], bytes):sub(1, #wanted) == wanted
         and describe_digest(describe().expression, hashes[i], example.digest)
-      found = digest and lists.all(samples, function(sample)
-        return code.evaluate(digest.expression, sample.message) == fields.decode_text(sample.digest)
-      end) and digest or nil
+      found = digest
+          and lists.all(
+            samples,
+            function(sample)
+              return code.evaluate(digest.expression, sample.message) == fields.decode_text(sample.digest)
+            end
+          )
+          and digest
+        or nil
       if found then return true end
     end
   end
@@ -101,12 +116,23 @@ end
 local function list_contents(model)
   local row, example, contents = model.proposal, model.slots[#model.slots].proposal, {}
   for _, field in ipairs(fields.list_common(row.calm, 1)) do
-    local holds_slot = lists.find(example.fields, function(inner)
-      return code.is_within(inner, field) and (is_slot_field(model, inner) or inner == row.signature or is_history(model, inner))
-    end)
+    local holds_slot = lists.find(
+      example.fields,
+      function(inner)
+        return code.is_within(inner, field)
+          and (is_slot_field(model, inner) or inner == row.signature or is_history(model, inner))
+      end
+    )
     local is_inner = lists.find(contents, function(outer) return code.is_within(field, outer) end)
-    local varies = example.kinds[field] == "list" and #example.parts[field] > 0 or #lists.distinct(row.calm, fields.reader(field)) > 1
-    if code.is_within(field, "m") and varies and not holds_slot and not is_inner and not names.suggests(code.leaf(field), "parent") then
+    local varies = example.kinds[field] == "list" and #example.parts[field] > 0
+      or #lists.distinct(row.calm, fields.reader(field)) > 1
+    if
+      code.is_within(field, "m")
+      and varies
+      and not holds_slot
+      and not is_inner
+      and not names.suggests(code.leaf(field), "parent")
+    then
       contents[#contents + 1] = field
     end
   end
@@ -131,16 +157,19 @@ function values.find(model)
   if example.value == nil then -- votes name only the slot
     row.value = lists.best(list_contents(model), function(field)
       local text = example.proposal.values[field]
-      return type(text) == "string" and not names.suggests(code.leaf(field), "signature")
+      return type(text) == "string"
+        and not names.suggests(code.leaf(field), "signature")
         and names.weigh(code.leaf(field), { value = 1000, time = -1000 }) + #text
     end)
     row.computed_value = not row.value and "sha256(encode(m))" or nil
     model.digest = row.value and values.find_field_digest(model, row.calm, row.value)
     return
   end
-  model.digest = values.find_digest(model, lists.map(model.slots, function(slot)
-    return { message = slot.proposal, digest = slot.value }
-  end), row.value)
+  model.digest = values.find_digest(
+    model,
+    lists.map(model.slots, function(slot) return { message = slot.proposal, digest = slot.value } end),
+    row.value
+  )
   if not model.digest then return end
   row.computed_value = not row.value and model.digest.expression or nil
   for _, other in ipairs(model.rows) do
@@ -148,17 +177,25 @@ function values.find(model)
   end
 end
 
--- The paths of the contents, if the second proposal repeats the first in another view and yet has another value; else nil.
+-- The paths of the contents, if the second proposal repeats the first in another view and yet has another value; else
+-- nil.
 local function list_repeated(row, first, second)
   local function differs(field) return first.values[field] ~= second.values[field] end
   if not differs(row.view) or not differs(row.value) then return nil end
   local contents = lists.filter(fields.list_common(row.calm, 1), function(field)
     local is_view = first.values[field] == first.values[row.view] and second.values[field] == second.values[row.view]
-    return code.path(field, "m") and not first.parts[field] and not is_view
-      and field ~= row.value and field ~= row.signer and field ~= row.signature and field ~= row.sequence
+    return code.path(field, "m")
+      and not first.parts[field]
+      and not is_view
+      and field ~= row.value
+      and field ~= row.signer
+      and field ~= row.signature
+      and field ~= row.sequence
   end)
   local has_block = lists.find(contents, function(field) return #tostring(first.values[field]) >= 16 end)
-  if not has_block or lists.find(contents, function(field) return differs(field) or field:find("%[") end) then return nil end
+  if not has_block or lists.find(contents, function(field) return differs(field) or field:find("%[") end) then
+    return nil
+  end
   return lists.map(contents, function(field) return code.path(field, "m") end)
 end
 
@@ -167,7 +204,11 @@ end
 function values.find_content(model)
   local row = model.proposal
   if not (row.view and row.value and row.sequence) or (model.decided or {}).has_value then return end
-  for _, same in ipairs(lists.group(row.own, function(message) return message.run.name .. tostring(message.values[row.sequence]) end)) do
+  for _, same in
+    ipairs(
+      lists.group(row.own, function(message) return message.run.name .. tostring(message.values[row.sequence]) end)
+    )
+  do
     local paths = list_repeated(row, same[1], same[#same])
     if paths then model.content = ('sha256(joined(m, "|", %s))'):format(code.list(paths)) end
   end
@@ -186,19 +227,28 @@ local function write_change(message, field)
   return ("%s = %s .. %s"):format(field, field, text:find("^[{[]") and '" "' or '"x"')
 end
 
--- The statements that compute the digests in a changed proposal again, the inner ones first, and the fields that they set.
+-- The statements that compute the digests in a changed proposal again, the inner ones first, and the fields that they
+-- set.
 local function write_renewal(model)
   local row, example, lines, is_derived = model.proposal, model.slots[#model.slots].proposal, {}, {}
   for _, field in ipairs(lists.rank(lists.map(row.keys, "field"), code.depth)) do
-    local size = example.kinds[field] == "string" and code.is_within(field, "m") and #fields.decode_text(example.values[field])
-    local is_other = HASHES[size] and field ~= row.value and names.weigh(code.leaf(field), { parent = 1, signature = 1 }) == 0
-    local digest = is_other and example.values[field] ~= example.values[row.value or ""]
+    local size = example.kinds[field] == "string"
+      and code.is_within(field, "m")
+      and #fields.decode_text(example.values[field])
+    local is_other = HASHES[size]
+      and field ~= row.value
+      and names.weigh(code.leaf(field), { parent = 1, signature = 1 }) == 0
+    local digest = is_other
+      and example.values[field] ~= example.values[row.value or ""]
       and values.find_field_digest(model, row.calm, field, 5000)
-    if digest then lines[#lines + 1], is_derived[field] = field .. " = " .. digest.written, true end
+    if digest then
+      lines[#lines + 1], is_derived[field] = field .. " = " .. digest.written, true
+    end
   end
   for _, field in ipairs(row.value and model.digest and example.fields or {}) do
     if field == row.value or example.values[field] == example.values[row.value] then
-      local written = example.kinds[field] == "octets" and "{ " .. model.digest.expression .. ":byte(1, -1) }" or model.digest.written
+      local written = example.kinds[field] == "octets" and "{ " .. model.digest.expression .. ":byte(1, -1) }"
+        or model.digest.written
       lines[#lines + 1], is_derived[field] = field .. " = " .. written, true
     end
   end
@@ -224,21 +274,32 @@ function values.list_seconds(model)
   local renewal, is_derived = write_renewal(model)
   local leaves = lists.rank(fields.list_common(row.calm, 1), function(field)
     local kind, count = example.kinds[field], #lists.distinct(row.calm, fields.reader(field))
-    if (kind ~= "string" and kind ~= "number") or is_derived[field] or is_slot_field(model, field) or not code.path(field, "m") then
+    if
+      (kind ~= "string" and kind ~= "number")
+      or is_derived[field]
+      or is_slot_field(model, field)
+      or not code.path(field, "m")
+    then
       return nil
     end
     if is_history(model, field) then return nil end
-    local weights = { payload = 2, time = 0.5, client = -4, signature = -6, parent = -4, type = -3, sequence = -2, view = -3 }
+    local weights =
+      { payload = 2, time = 0.5, client = -4, signature = -6, parent = -4, type = -3, sequence = -2, view = -3 }
     return names.weigh(code.leaf(field), weights) + (kind == "string" and 1 or 0) + (count > 2 and 1 or 0)
   end)
-  local changes = lists.first(lists.map(leaves, function(field)
-    local lines = lists.join { { write_change(example, field) }, renewal }
-    return changes_value(model, lines) and lines or nil
-  end), CHANGES_MAX)
-  local borrowed = lists.map(list_contents(model), function(field)
-    return not is_derived[field] and ("%s = other%s"):format(field, field:sub(2)) or nil
-  end)
-  local find_other = { "local other = c:earlier()", 'if not other then return nil, "there was no earlier proposal" end' }
+  local changes = lists.first(
+    lists.map(leaves, function(field)
+      local lines = lists.join { { write_change(example, field) }, renewal }
+      return changes_value(model, lines) and lines or nil
+    end),
+    CHANGES_MAX
+  )
+  local borrowed = lists.map(
+    list_contents(model),
+    function(field) return not is_derived[field] and ("%s = other%s"):format(field, field:sub(2)) or nil end
+  )
+  local find_other =
+    { "local other = c:earlier()", 'if not other then return nil, "there was no earlier proposal" end' }
   -- A digest whose formula is not known fits only the content that it came with.
   local is_opaque = not model.digest and row.value and example.kinds[row.value] ~= "object" and #borrowed > 1
   if #borrowed > 0 then
@@ -253,16 +314,23 @@ end
 ---@return string?
 function values.write_vote_for(model, row)
   local copied = {}
-  for _, link in ipairs(lists.rank(row.step.links, function(link) return link.source.leaf == link.key.leaf and 1 or 0 end)) do
+  for _, link in
+    ipairs(lists.rank(row.step.links, function(link) return link.source.leaf == link.key.leaf and 1 or 0 end))
+  do
     local field = link.key.field
     local is_inner = lists.find(copied, function(other) return code.is_within(field, other.key.field) end)
     local is_place = field == row.sequence or field == row.view or is_slot_field(model, link.source.field)
-    if not is_inner and not is_place and code.path(field, "m") and code.path(link.source.field, "m") then copied[#copied + 1] = link end
+    if not is_inner and not is_place and code.path(field, "m") and code.path(link.source.field, "m") then
+      copied[#copied + 1] = link
+    end
   end
-  if not row.value or not row.step.value.source or (#copied <= 1 and row.step.value.key.kind ~= "object") then return nil end
-  return table.concat(lists.map(copied, function(link)
-    return ("%s = proposal%s"):format(link.key.field, link.source.field:sub(2))
-  end), "; ")
+  if not row.value or not row.step.value.source or (#copied <= 1 and row.step.value.key.kind ~= "object") then
+    return nil
+  end
+  return table.concat(
+    lists.map(copied, function(link) return ("%s = proposal%s"):format(link.key.field, link.source.field:sub(2)) end),
+    "; "
+  )
 end
 
 return values

@@ -1,20 +1,19 @@
--- Finds views from the runs with faults: the field of the view, view changes and new views, the leader's rule and the timers. The types
--- that remain are requests, replies, catch-up or of no concern.
+-- Finds views from the runs with faults: the field of the view, view changes and new views, the leader's rule and the
+-- timers. The types that remain are requests, replies, catch-up or of no concern.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local messages, protobuf = host.use "messages", host.use "protobuf"
 local views = {}
 
 -- The sums that may give the leader, each with its factors of the view and of the sequence number.
-local LEADER_RULES = { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 }, { nil, 0, 0 } }
+local LEADER_RULES =
+  { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 }, { nil, 0, 0 } }
 local TERM_MAX = 100 -- views of one leader in a row
 
 local function select_silent(list)
   return lists.filter(list, function(message) return message.run.name == "silent" end)
 end
 
-local function read_view(row, message)
-  return fields.number(message, row.view) or 0
-end
+local function read_view(row, message) return fields.number(message, row.view) or 0 end
 
 -- The view is a number that is the same in all messages until the leader falls silent, and then rises.
 local function find_view_field(row)
@@ -29,10 +28,15 @@ local function find_view_field(row)
   row.view = lists.best(fields.list_common(lists.join { row.calm, silent }, 0.01), function(field)
     local function read(message) return fields.number(message, field) end
     local is_named = names.suggests(code.leaf(field), "view")
-    if field == row.signer or not lists.find(row.own, read) or (field:find("%[%d+%]%.") and not lists.all(row.calm, read)) then
+    if
+      field == row.signer
+      or not lists.find(row.own, read)
+      or (field:find("%[%d+%]%.") and not lists.all(row.calm, read))
+    then
       return nil
     end
-    local settled = table.move(row.calm, #row.calm // 4 + 1, #row.calm, 1, {}) -- Replicas that connect late may lose the first view.
+    -- Replicas that connect late may lose the first view.
+    local settled = table.move(row.calm, #row.calm // 4 + 1, #row.calm, 1, {})
     local is_steady = #lists.distinct(settled, function(message) return read(message) or 0 end) == 1
     local score = (is_named and 2 or 0) + (is_steady and rises(field) and 3 or 0)
     return score > 0 and score - code.depth(field) - names.weigh(code.leaf(field), { signer = 1, parent = 1 })
@@ -60,13 +64,19 @@ local function classify_change(model, row, silenced)
   local sent = lists.filter(select_silent(row.own), function(message) return message.time >= silenced.time end)
   local is_named = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0
   local is_usual = #row.calm > 0 and row.calm[#row.calm].time > model.slots[math.min(2, #model.slots)].proposal.time
-  if #sent == 0 or (not is_named and (is_usual or names.weigh(row.name, { routine = 1, transfer = 1 }) > 0)) then return end
+  if #sent == 0 or (not is_named and (is_usual or names.weigh(row.name, { routine = 1, transfer = 1 }) > 0)) then
+    return
+  end
   if (row.is_answer or not is_named) and row.is_like_vote then return end
-  if not is_named and (model.has_nil_votes or sent[1].time > (silenced.run.report.replaced_at or math.huge)) then return end
+  if not is_named and (model.has_nil_votes or sent[1].time > (silenced.run.report.replaced_at or math.huge)) then
+    return
+  end
   open_inner(model, row)
   local old, firsts = read_view(model.proposal, silenced), lists.map(lists.group(sent, "from"), 1)
   local field = lists.best(sent[1].fields, function(field)
-    local step = field ~= row.signer and field ~= model.typing.field and not field:find("^c%.frame")
+    local step = field ~= row.signer
+      and field ~= model.typing.field
+      and not field:find("^c%.frame")
       and (fields.number(sent[1], field) or -2) - old
     local is_view = names.suggests(code.leaf(field), "view")
     local is_plausible = step == 1 and (is_view or is_named or #lists.distinct(sent, fields.reader(field)) > 1)
@@ -76,43 +86,66 @@ local function classify_change(model, row, silenced)
   if not field then return end
   local view = fields.number(sent[1], field)
   local peers = lists.filter(firsts, function(message) return fields.number(message, field) == view end)
-  local receivers = lists.distinct(lists.join(lists.map(sent, function(message) return lists.keys(message.receivers) end)))
+  local receivers =
+    lists.distinct(lists.join(lists.map(sent, function(message) return lists.keys(message.receivers) end)))
   if #peers == 1 and #receivers == 1 and not is_named then return end
   row.kind = (#peers > 1 or names.suggests(row.name, "view_change")) and "view_change" or "new_view"
   row.view, row.view_offset = field, view == old and #row.calm == 0 and 1 or 0
   local sequence = fields.number(silenced, model.proposal.sequence)
-  row.sequence = row.kind == "view_change" and sequence and lists.best(sent[1].fields, function(other)
-    local is_beside = other ~= field and other ~= row.signer and other ~= model.typing.field
-      and sent[1].parents[other] == sent[1].parents[field]
-    if is_beside and model.has_rounds and other == model.votes[1].sequence then return 2 end
-    return is_beside and lists.all(peers, function(message)
-      return fields.number(message, other) == sequence - (model.has_rounds and 0 or 1)
-    end) and names.weigh(code.leaf(other), { sequence = 1 })
-  end) or nil
+  row.sequence = row.kind == "view_change"
+      and sequence
+      and lists.best(sent[1].fields, function(other)
+        local is_beside = other ~= field
+          and other ~= row.signer
+          and other ~= model.typing.field
+          and sent[1].parents[other] == sent[1].parents[field]
+        if is_beside and model.has_rounds and other == model.votes[1].sequence then return 2 end
+        return is_beside
+          and lists.all(
+            peers,
+            function(message) return fields.number(message, other) == sequence - (model.has_rounds and 0 or 1) end
+          )
+          and names.weigh(code.leaf(other), { sequence = 1 })
+      end)
+    or nil
 end
 
 -- Votes of a slow path occur only with faults. They have the fields of the other votes, and carry nothing.
 local function is_like_vote(model, row)
   local vote = model.votes[1]
   local is_value = vote.value and lists.set(lists.map(vote.own, fields.reader(vote.value)))
-  return is_value and lists.share(row.own, function(message)
-    return is_value[message.values[vote.value] or false] and #message.fields <= #vote.own[1].fields
-  end) > 0.5
+  return is_value
+    and lists.share(
+        row.own,
+        function(message)
+          return is_value[message.values[vote.value] or false] and #message.fields <= #vote.own[1].fields
+        end
+      )
+      > 0.5
 end
 
 -- Where each slot has a view of its own, replicas tell the next leader so also without faults.
 local function classify_handover(row)
-  local key = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0 and lists.best(row.keys, function(key)
-    return key.is_counter and key.senders > 1 and names.suggests(key.leaf, "view") and -code.depth(key.field)
-  end)
-  if key then row.kind, row.view = "view_change", key.field end
+  local key = names.weigh(row.name, { view_change = 1, new_view = 1 }) > 0
+    and lists.best(
+      row.keys,
+      function(key)
+        return key.is_counter and key.senders > 1 and names.suggests(key.leaf, "view") and -code.depth(key.field)
+      end
+    )
+  if key then
+    row.kind, row.view = "view_change", key.field
+  end
 end
 
 -- Whether the row's messages hold values that were decided, as catch-up does also without faults.
 local function holds_decisions(model, row)
   local is_value = lists.set(lists.map(model.slots, "value"))
   return lists.find(lists.sample(row.calm, 20), function(message)
-    return lists.find(message.fields, function(field) return message.kinds[field] ~= "number" and is_value[message.values[field] or ""] end)
+    return lists.find(
+      message.fields,
+      function(field) return message.kinds[field] ~= "number" and is_value[message.values[field] or ""] end
+    )
   end)
 end
 
@@ -121,7 +154,10 @@ local function classify_rest(model, row)
   local is_routine = names.weigh(row.name, { routine = 1, request = 1, reply = 1 }) > 0
   if is_asked and not names.suggests(row.name, "routine") then
     row.kind = "request"
-  elseif #row.own > 0 and (names.suggests(row.name, "transfer") or not is_routine and (#row.calm == 0 or holds_decisions(model, row))) then
+  elseif
+    #row.own > 0
+    and (names.suggests(row.name, "transfer") or not is_routine and (#row.calm == 0 or holds_decisions(model, row)))
+  then
     row.kind = "sync"
   else
     row.kind = "other"
@@ -145,7 +181,10 @@ local function find_nil_votes(model)
   local row = model.votes[1]
   if not model.has_rounds or #model.votes ~= 2 or not row.value then return end
   local groups = lists.group(select_silent(row.own), function(message) return message.values[row.value] or "" end)
-  local nothing = lists.find(groups, function(same) return tostring(same.key):lower():gsub("[0\0x]", ""):gsub("^nil$", "") == "" end)
+  local nothing = lists.find(
+    groups,
+    function(same) return tostring(same.key):lower():gsub("[0\0x]", ""):gsub("^nil$", "") == "" end
+  )
   if not nothing then return end
   model.has_nil_votes, model.null = true, nothing.key ~= "" and nothing.key or nil
   for _, other in ipairs(lists.filter(model.rows, "phase")) do
@@ -155,11 +194,21 @@ end
 
 local function find_leader(model)
   local proposal, n = model.proposal, model.n
-  local turns = lists.map(proposal.own, function(message)
-    return { view = read_view(proposal, message), sequence = fields.number(message, proposal.sequence) or 0, from = message.from }
-  end)
+  local turns = lists.map(
+    proposal.own,
+    function(message)
+      return {
+        view = read_view(proposal, message),
+        sequence = fields.number(message, proposal.sequence) or 0,
+        from = message.from,
+      }
+    end
+  )
   for _, rule in ipairs(LEADER_RULES) do
-    local offsets = lists.distinct(turns, function(turn) return (turn.from - rule[2] * turn.view - rule[3] * turn.sequence) % n end)
+    local offsets = lists.distinct(
+      turns,
+      function(turn) return (turn.from - rule[2] * turn.view - rule[3] * turn.sequence) % n end
+    )
     if #offsets == 1 and (proposal.view or rule[2] == 0) then
       local sum = rule[1] and code.plus(rule[1], offsets[1])
       local formula = not sum and tostring(offsets[1]) or (sum:find(" ") and "(%s) %% n" or "%s %% n"):format(sum)
@@ -168,48 +217,64 @@ local function find_leader(model)
   end
   for term = 2, TERM_MAX do
     if lists.all(turns, function(turn) return turn.from == turn.view // term % n end) then
-      return { formula = ("view // %d %% n"):format(term), proposals = #turns, leaders = #lists.distinct(turns, "from") }
+      return {
+        formula = ("view // %d %% n"):format(term),
+        proposals = #turns,
+        leaders = #lists.distinct(turns, "from"),
+      }
     end
   end
   return { proposals = #turns, leaders = #lists.distinct(turns, "from") }
 end
 
--- The first timer is the wait for the first view change. While all proposals are withheld, later views show how it grows.
+-- The first timer is the wait for the first view change. While all proposals are withheld, later views show how it
+-- grows.
 local function find_timers(model, silenced)
   local report = silenced.run.report
   local row = lists.best(model.rows, function(row)
     local first = row.kind == "view_change" and select_silent(row.own)[1]
     return first and -first.time
   end)
-  local sent = lists.filter(row and select_silent(row.own) or {}, function(message)
-    return message.time > silenced.time + 0.05 and message.from ~= report.leader
-  end)
+  local sent = lists.filter(
+    row and select_silent(row.own) or {},
+    function(message) return message.time > silenced.time + 0.05 and message.from ~= report.leader end
+  )
   local reaction = sent[1] and sent[1].time or report.replaced_at
   if not reaction or reaction - silenced.time < 0.05 or reaction >= (report.ended_at or math.huge) then return end
   model.timeout = reaction - silenced.time
-  local starved = lists.filter(sent, function(message) return report.starved_at and message.time > report.starved_at end)
+  local starved = lists.filter(
+    sent,
+    function(message) return report.starved_at and message.time > report.starved_at end
+  )
   local changes, waits = lists.group(starved, function(message) return read_view(row, message) end), {}
-  for i = 2, #changes do waits[i - 1] = changes[i][1].time - changes[i - 1][1].time end
-  if #waits >= 3 and waits[#waits] <= 1.1 * waits[#waits - 1] then model.timeout_max = math.max(model.timeout, table.unpack(waits)) end
+  for i = 2, #changes do
+    waits[i - 1] = changes[i][1].time - changes[i - 1][1].time
+  end
+  if #waits >= 3 and waits[#waits] <= 1.1 * waits[#waits - 1] then
+    model.timeout_max = math.max(model.timeout, table.unpack(waits))
+  end
 end
 
----Gives every row a kind, and sets `has_view_changed`, `has_rounds`, `leader`, `timeout` and `timeout_max` of the model.
+---Gives every row a kind, and sets `has_view_changed`, `has_rounds`, `leader`, `timeout` and `timeout_max` of the
+---model.
 ---@param model Model
 function views.find(model)
   for _, row in ipairs(lists.filter(model.rows, "kind")) do
     if find_view_field(row) then model.has_view_changed = true end
   end
   local proposal = model.proposal
-  for _, row in ipairs(lists.filter(model.rows, "step")) do -- without faults, a view for each slot counts like a sequence number
+  -- without faults, a view for each slot counts like a sequence number
+  for _, row in ipairs(lists.filter(model.rows, "step")) do
     if row.sequence == row.view and row.value and proposal.sequence ~= proposal.view then row.sequence = nil end
   end
   model.has_rounds = has_rounds(model)
   find_nil_votes(model)
   model.is_sparse = model.is_sparse or (proposal.view and proposal.view == proposal.sequence)
   model.leader = find_leader(model)
-  local silenced = lists.find(select_silent(proposal.own), function(message)
-    return message.time >= (message.run.report.silent_at or math.huge) - 0.002
-  end)
+  local silenced = lists.find(
+    select_silent(proposal.own),
+    function(message) return message.time >= (message.run.report.silent_at or math.huge) - 0.002 end
+  )
   for _, row in ipairs(model.rows) do
     row.is_like_vote = not row.kind and #row.calm == 0 and is_like_vote(model, row)
     if not row.kind then classify_handover(row) end

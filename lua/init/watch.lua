@@ -1,4 +1,5 @@
--- turncoat discover: learns what it can from a few seconds of a running cluster's traffic and logs. Nothing is sent, so nothing is tested.
+-- turncoat discover: learns what it can from a few seconds of a running cluster's traffic and logs. Nothing is sent, so
+-- nothing is tested.
 local learn, lists, project, recording = host.use "learn", host.use "lists", host.use "project", host.use "recording"
 local sections, writer = host.use "sections", host.use "writer"
 
@@ -16,31 +17,38 @@ local function record(logs)
   return { name = "calm", sides = recording.read_sides(segments, 0), lines = lists.join(lines), report = {} }
 end
 
----@param options { folder: string, name: string, logs: string[], pids: integer[] } the file to write; the replicas, with "" for no log
+---@param options { folder: string, name: string, logs: string[], pids: integer[] } the file to write; the replicas,
+---  with "" for no log
 ---@return integer exit_code 0 if the file was written
 return function(options)
   local run, why = record(options.logs)
   local cluster = lists.map(options.pids, function(pid)
     local variables = {}
-    for variable in (host.read(("/proc/%d/environ"):format(pid)) or ""):gmatch("[^\0]+") do variables[#variables + 1] = variable end
+    for variable in (host.read(("/proc/%d/environ"):format(pid)) or ""):gmatch("[^\0]+") do
+      variables[#variables + 1] = variable
+    end
     return { command = {}, environment = variables, mounts = {} }
   end)
   cluster.environment, cluster.has_load = {}, true
   local model = run and learn.outline(project.read(cluster, options.folder), { run })
   if not model or not model.proposal then
-    writer.print_line("not known",
-      "the protocol: " .. (why or ("no proposals with votes were recognised in %d s of its traffic"):format(SECONDS)))
+    writer.print_line(
+      "not known",
+      "the protocol: " .. (why or ("no proposals with votes were recognised in %d s of its traffic"):format(SECONDS))
+    )
     return EXIT_NOT_LEARNED
   end
   learn.complete(model)
   -- Rules that fit one view would blame correct replicas in the next.
-  model.rules, model.rules_refusal = nil, "Normal traffic does not show what a view change allows. 'turncoat init' learns that"
+  model.rules, model.rules_refusal =
+    nil, "Normal traffic does not show what a view change allows. 'turncoat init' learns that"
   model.second = model.seconds[1]
   local schema = options.name:gsub("%.lua$", model.wire.encoding == "rlp" and ".rs" or ".proto")
   if model.schema and model.schema.text then
     model.schema.files, model.schema.text = { host.create(options.folder, schema, model.schema.text) }, nil
   end
-  local described, keys = sections.list(model, options.folder), select(2, writer.write_cluster({}, model, options.folder))[1]
+  local described, keys =
+    sections.list(model, options.folder), select(2, writer.write_cluster({}, model, options.folder))[1]
   host.create(options.folder, options.name, writer.write_protocol(options.name, described))
   writer.print_summary(described)
   if keys.label == "keys" then writer.print_line("keys", "add to the cluster file: " .. keys.entries[1]) end

@@ -23,10 +23,19 @@ end
 
 local function write_section(section)
   local entries, basis = section.entries or {}, section.basis:gsub("^%l", string.upper)
-  local comment = (#entries == 0 or not section.label) and ("%s: %s%s. %s."):format(basis, section.label and section.label .. ": " or "",
-    section.summary, section.evidence:gsub("^%l", string.upper)) or ("%s: %s."):format(basis, section.evidence)
+  local comment = (#entries == 0 or not section.label)
+      and ("%s: %s%s. %s."):format(
+        basis,
+        section.label and section.label .. ": " or "",
+        section.summary,
+        section.evidence:gsub("^%l", string.upper)
+      )
+    or ("%s: %s."):format(basis, section.evidence)
   local body = #entries > 0 and "\n" .. table.concat(entries, ",\n") .. "," or ""
-  return ("\n" .. write_comment(comment) .. (section.basis == "not known" and body:gsub("\n", "\n-- ") or body)):gsub("\n", "\n  ") .. "\n"
+  return ("\n" .. write_comment(comment) .. (section.basis == "not known" and body:gsub("\n", "\n-- ") or body)):gsub(
+    "\n",
+    "\n  "
+  ) .. "\n"
 end
 
 local function write_file(name, opening, sections)
@@ -42,13 +51,9 @@ end
 ---@param file string its name
 ---@param sections Section[]
 ---@return string
-function writer.write_protocol(file, sections)
-  return write_file(file, 'return protocol "learned" {', sections)
-end
+function writer.write_protocol(file, sections) return write_file(file, 'return protocol "learned" {', sections) end
 
-local function round(seconds)
-  return ("%g"):format(tonumber(("%.2g"):format(seconds)))
-end
+local function round(seconds) return ("%g"):format(tonumber(("%.2g"):format(seconds))) end
 
 ---An entry of a cluster file that names a file for each replica.
 ---@param entry string
@@ -59,55 +64,95 @@ end
 ---@return string summary
 function writer.write_paths(entry, paths, n, folder)
   local files, ids = {}, lists.keys(paths)
-  for id, path in pairs(paths) do files[id] = project.relate(folder, path) end
+  for id, path in pairs(paths) do
+    files[id] = project.relate(folder, path)
+  end
   local listed = code.table(lists.map(ids, function(id) return ("[%d] = %s"):format(id, code.quote(files[id])) end))
   local is_shared = #lists.distinct(ids, function(id) return files[id] end) == 1
-  local formula = #ids == n and (is_shared and code.quote(files[0]) or code.by_replica(files, n)) or "(" .. listed .. ")[id]"
+  local formula = #ids == n and (is_shared and code.quote(files[0]) or code.by_replica(files, n))
+    or "(" .. listed .. ")[id]"
   return ("%s = function(id) return %s end"):format(entry, formula), files[ids[1]] .. (is_shared and "" or ", …")
 end
 
 local function describe_keys(model, folder)
   local paths, is_secret = model.stock and model.stock.keys or {}, true
-  for id, key in pairs(model.signing and model.keys or {}) do paths[id], is_secret = key.name, is_secret and key.is_secret end
+  for id, key in pairs(model.signing and model.keys or {}) do
+    paths[id], is_secret = key.name, is_secret and key.is_secret
+  end
   local count = #lists.keys(paths)
   if count == 0 or model.project.cluster[1].key then return nil end
   local entry, summary = writer.write_paths(is_secret and "key" or "public_key", paths, model.n, folder)
-  return { basis = "seen", label = "keys", summary = summary, entries = { entry },
-    evidence = ("these keys verify the signatures of %d replicas%s")
-      :format(count, is_secret and "" or ". To forge messages, set `key` to the private keys") }
+  return {
+    basis = "seen",
+    label = "keys",
+    summary = summary,
+    entries = { entry },
+    evidence = ("these keys verify the signatures of %d replicas%s"):format(
+      count,
+      is_secret and "" or ". To forge messages, set `key` to the private keys"
+    ),
+  }
 end
 
 local function describe_identities(model, folder)
   local stack = model.project.stack
   if not stack then return nil end
   local entry, summary = writer.write_paths("identity", stack.identities, model.n, folder)
-  return { basis = "tested", label = "identities", summary = summary, entries = { entry },
-    evidence = ("these keys open the %s connections of all replicas"):format(stack.title) }
+  return {
+    basis = "tested",
+    label = "identities",
+    summary = summary,
+    entries = { entry },
+    evidence = ("these keys open the %s connections of all replicas"):format(stack.title),
+  }
 end
 
 local function describe_stock(model)
-  return model.stock and { basis = "seen", label = "protocol", summary = model.stock.name .. ", which is built in",
-    evidence = model.stock.evidence, entries = { "protocol = " .. code.quote(model.stock.name) } }
+  return model.stock
+    and {
+      basis = "seen",
+      label = "protocol",
+      summary = model.stock.name .. ", which is built in",
+      evidence = model.stock.evidence,
+      entries = { "protocol = " .. code.quote(model.stock.name) },
+    }
 end
 
 local function describe_timers(model)
   if model.project.cluster.has_timer or model.stock then return nil end
   if not model.timeout then
-    return { basis = "not known", summary = "the view timer", entries = { "view_timeout = 0.5, view_timeout_max = 8" },
-      evidence = "No replica was seen to give up on a leader. turncoat uses these defaults, in seconds, to judge progress" }
+    return {
+      basis = "not known",
+      summary = "the view timer",
+      entries = { "view_timeout = 0.5, view_timeout_max = 8" },
+      evidence = "No replica was seen to give up on a leader. turncoat uses these defaults, in seconds, "
+        .. "to judge progress",
+    }
   end
   local longest = round(model.timeout_max or 8 * model.timeout)
-  return { basis = model.timeout_max and "seen" or "guess", label = "timers",
+  return {
+    basis = model.timeout_max and "seen" or "guess",
+    label = "timers",
     summary = ("%s s, at most %s s"):format(round(model.timeout), longest),
     evidence = "replicas waited this long for a silent leader"
       .. (model.timeout_max and ", at first and after backing off" or ", but the maximum was not seen"),
-    entries = { ("view_timeout = %s, view_timeout_max = %s"):format(round(model.timeout), longest) } }
+    entries = { ("view_timeout = %s, view_timeout_max = %s"):format(round(model.timeout), longest) },
+  }
 end
 
 local function describe_start(model)
-  local seconds = model.start_time and not model.project.cluster.has_start_time and round(math.max(model.start_time, 0.1))
-  return seconds and { basis = "seen", label = "start", summary = seconds .. " s", entries = { "start_time = " .. seconds },
-    evidence = "a replica took this long to restart" } or nil
+  local seconds = model.start_time
+    and not model.project.cluster.has_start_time
+    and round(math.max(model.start_time, 0.1))
+  return seconds
+      and {
+        basis = "seen",
+        label = "start",
+        summary = seconds .. " s",
+        entries = { "start_time = " .. seconds },
+        evidence = "a replica took this long to restart",
+      }
+    or nil
 end
 
 ---The text of a cluster file, and its sections.
@@ -131,7 +176,9 @@ function writer.print_line(label, summary, evidence)
   if not summary:find("^| ") then summary = host.named(summary) end
   local gap = SUMMARY_WIDTH - utf8.len(summary)
   local space = gap >= 2 and (" "):rep(gap) or "\n" .. (" "):rep(16 + SUMMARY_WIDTH)
-  host.print(("  %-13s %s%s"):format(host.named(label), summary, evidence and space .. host.named(code.plain(evidence)) or ""))
+  host.print(
+    ("  %-13s %s%s"):format(host.named(label), summary, evidence and space .. host.named(code.plain(evidence)) or "")
+  )
 end
 
 ---Prints what was learned, and then what needs the reader's attention.
@@ -141,7 +188,9 @@ function writer.print_summary(sections)
     writer.print_line(section.label, section.summary, section.basis .. ": " .. section.evidence)
   end
   for _, section in ipairs(sections) do
-    if not section.label then writer.print_line(section.basis, ("%s (see %s)"):format(section.summary, section.place)) end
+    if not section.label then
+      writer.print_line(section.basis, ("%s (see %s)"):format(section.summary, section.place))
+    end
   end
 end
 

@@ -1,59 +1,95 @@
 -- Checks the entry `judged` of a protocol file against its families, and keeps the counts and measures of their runs.
 --
--- How to write a family. A family is a table, either under `judged` in a protocol file or returned by a file in lua/families. Such a
--- file receives shared.lua as `...`. The table has these keys:
+-- How to write a family. A family is a table, either under `judged` in a protocol file or returned by a file in
+-- lua/families. Such a file receives shared.lua as `...`. The table has these keys:
 --
 -- - summary: one sentence.
--- - words: the settings that a protocol file may give, as in { keep = { "help text", default = 64 } }. `is_needed` makes a setting
---   required. With `is_field`, the user gives a path or a function, and the family always gets a function of m.fields. Any other setting
+-- - words: the settings that a protocol file may give, as in { keep = { "help text", default = 64 } }. `is_needed`
+-- makes a setting
+--   required. With `is_field`, the user gives a path or a function, and the family always gets a function of m.fields.
+--   Any other setting
 --   must have the stated `type`, such as "number or function", or the type of its default.
--- - oracles: as in { name = { "safety", "what it checks", unit = "units" } }. The kind is "safety", "liveness" or "detector".
+-- - oracles: as in { name = { "safety", "what it checks", unit = "units" } }. The kind is "safety", "liveness" or
+-- "detector".
 -- - measures: as in { name = "what it measures, with its unit" }.
--- - replaces: built-in oracles that do not fit and are not judged, as in { participation = "why" }. The name `answers` turns off only
+-- - replaces: built-in oracles that do not fit and are not judged, as in { participation = "why" }. The name `answers`
+-- turns off only
 --   durability's check that each answered request is in a log.
--- - facts: the names of the facts that it reads. A fact that no family reads is then an error, unless a setting with `reads_any_fact` is
+-- - facts: the names of the facts that it reads. A fact that no family reads is then an error, unless a setting with
+-- `reads_any_fact` is
 --   given. If the family gets no fact and judges nothing, safety stays open.
 -- - kinds: the kinds of message that it receives, as in { "propose" }. By default it receives no messages.
--- - judge: function(o, words) is called for each run and returns the handlers. Keep all state of a run inside this function.
+-- - judge: function(o, words) is called for each run and returns the handlers. Keep all state of a run inside this
+-- function.
 --
 -- The handlers:
 --
--- - sent(m) and delivered(m) get a message as attacks see it, with m.statements, m.fields and m:verify(), once for each link. A message
+-- - sent(m) and delivered(m) get a message as attacks see it, with m.statements, m.fields and m:verify(), once for each
+-- link. A message
 --   that an attack made is only delivered.
 -- - decided(d) gets node, sequence, view, value, state and origin.
 -- - view(v) gets node, view and active.
 -- - fact(f) gets the fact's fields, with `fact` and `node`. The node is nil for the load.
 -- - called(r) and done(r) get node, number and value from the clients of a model.
--- - started(node), phase(name) and faults() report a started process, a new phase of the run, and a change of the faulty replicas.
+-- - started(node), phase(name) and faults() report a started process, a new phase of the run, and a change of the
+-- faulty replicas.
 -- - waits(phase) returns true while more time in this phase of the run could settle an open question.
 -- - finish() runs at the end.
 --
 -- The context o:
 --
--- - o.n, o.f, o.quorum, o.timeout and o.groups describe the cluster. o.has_powers is true if the cluster file gives `powers`.
--- - o:now() is the time in seconds. o:healed() is when the last fault of the network or a process ended, or nil while a fault lasts.
+-- - o.n, o.f, o.quorum, o.timeout and o.groups describe the cluster. o.has_powers is true if the cluster file gives
+-- `powers`.
+-- - o:now() is the time in seconds. o:healed() is when the last fault of the network or a process ended, or nil while a
+-- fault lasts.
 -- - o:is_correct(node) is false for a traitor. o:is_reachable(node) is false for any faulty or unreachable replica.
--- - o:power(replica [, sequence]) is the weight of a vote, or nil if it is unknown. o:draw(bound, …) is like r:draw of a model.
+-- - o:power(replica [, sequence]) is the weight of a vote, or nil if it is unknown. o:draw(bound, …) is like r:draw of
+-- a model.
 -- - o:keep(m, text) returns a message as evidence that stays valid after the handler.
--- - o:report(oracle, { text, because, cause, rule, suspects, view, sequence, evidence }) reports a finding. `cause` and `rule` are
---   optional names, of which 63 bytes count. The default cause is the oracle's name. The default rule is NAME if `because` begins with
---   "rule NAME". `evidence` lists kept messages and texts. The finding is weighed by the faulty replicas at `sequence`, unless
+-- - o:report(oracle, { text, because, cause, rule, suspects, view, sequence, evidence }) reports a finding. `cause` and
+-- `rule` are
+--   optional names, of which 63 bytes count. The default cause is the oracle's name. The default rule is NAME if
+--   `because` begins with
+--   "rule NAME". `evidence` lists kept messages and texts. The finding is weighed by the faulty replicas at `sequence`,
+--   unless
 --   `is_beyond` says whether they exceed the protocol's bound.
 -- - o:count(oracle [, number]) counts checked items. An oracle without any is not judged.
 -- - o:open(oracle, why) makes an oracle inconclusive. o:skip(oracle, why) marks it as not judged.
--- - o:lack(oracle, what) makes it inconclusive because the protocol file lacks something. That also ends a simulated hunt.
+-- - o:lack(oracle, what) makes it inconclusive because the protocol file lacks something. That also ends a simulated
+-- hunt.
 -- - o:measure(name, number) sets a measure. The last value counts.
 --
--- If a handler fails or takes more than 10 million steps, the family's oracles are inconclusive and name the file and line. A simulated
--- hunt ends with that error. An attack requires a family with needs = { "family NAME" }. It finds the family's settings, except
--- functions, in c.judged.NAME, and the protocol's `settings` in c.settings.
+-- If a handler fails or takes more than 10 million steps, the family's oracles are inconclusive and name the file and
+-- line. A simulated hunt ends with that error. An attack requires a family with needs = { "family NAME" }. It finds the
+-- family's settings, except functions, in c.judged.NAME, and the protocol's `settings` in c.settings.
 
 local FAMILIES_MAX, ORACLES_MAX, MEASURES_MAX, REPLACED_MAX = 8, 16, 32, 32 -- as in internal.h and oracle.h
-local ENTRIES = { summary = "string", source = "string", words = "table", oracles = "table", measures = "table", replaces = "table",
-                  kinds = "table", facts = "table", judge = "function" }
+local ENTRIES = {
+  summary = "string",
+  source = "string",
+  words = "table",
+  oracles = "table",
+  measures = "table",
+  replaces = "table",
+  kinds = "table",
+  facts = "table",
+  judge = "function",
+}
 local PROPERTIES = { safety = true, liveness = true, detector = true }
-local HANDLERS = { sent = true, delivered = true, decided = true, view = true, fact = true, called = true, done = true, started = true,
-                   phase = true, faults = true, waits = true, finish = true }
+local HANDLERS = {
+  sent = true,
+  delivered = true,
+  decided = true,
+  view = true,
+  fact = true,
+  called = true,
+  done = true,
+  started = true,
+  phase = true,
+  faults = true,
+  waits = true,
+  finish = true,
+}
 
 ---@class Family as the head of this file describes it
 ---@field summary string?
@@ -69,7 +105,9 @@ local function fail(path, format, ...) error({ path = path, text = format:format
 
 local function list_names(t)
   local names = {}
-  for name in pairs(t) do names[#names + 1] = tostring(name) end
+  for name in pairs(t) do
+    names[#names + 1] = tostring(name)
+  end
   return names[1] and table.concat(names, ", ") or "none"
 end
 
@@ -80,7 +118,9 @@ local function is_name(name) return type(name) == "string" and #name < 48 and na
 ---@return fun(fields: any): any
 local function compile_field(path)
   local steps = {}
-  for step in path:gmatch("[^.%[%]]+") do steps[#steps + 1] = math.tointeger(tonumber(step)) or step end
+  for step in path:gmatch("[^.%[%]]+") do
+    steps[#steps + 1] = math.tointeger(tonumber(step)) or step
+  end
   return function(at)
     for i = 1, #steps do
       if at == nil then return nil end
@@ -93,7 +133,9 @@ end
 local function read_words(path, family, given)
   local words, declared = {}, family.words or {}
   for name in pairs(given) do
-    if not declared[name] then fail(path .. "." .. tostring(name), "the family has no such word; it has %s", list_names(declared)) end
+    if not declared[name] then
+      fail(path .. "." .. tostring(name), "the family has no such word; it has %s", list_names(declared))
+    end
   end
   local plain = {}
   for name, word in pairs(declared) do
@@ -122,7 +164,9 @@ end
 ---@return table state its handlers, `result` and `measured`
 local function start(family, words, o, facts)
   local counts, open, lacking, skipped, measured = {}, {}, {}, {}, {}
-  for name in pairs(family.oracles or {}) do counts[name] = 0 end
+  for name in pairs(family.oracles or {}) do
+    counts[name] = 0
+  end
   local function known(name)
     if not counts[name] then error("the family has no oracle '" .. tostring(name) .. "'", 3) end
     return name
@@ -139,15 +183,20 @@ local function start(family, words, o, facts)
   local on, state = family.judge(o, words), { measured = measured }
   if type(on) ~= "table" then error("`judge` must return its handlers", 0) end
   for name, handler in pairs(on) do
-    if not HANDLERS[name] then error("`judge` returns the handler '" .. tostring(name) .. "': expected " .. list_names(HANDLERS), 0) end
+    if not HANDLERS[name] then
+      error("`judge` returns the handler '" .. tostring(name) .. "': expected " .. list_names(HANDLERS), 0)
+    end
     state[name] = handler
   end
   local has_facts = not (on.fact and family.facts)
-  state.fact = on.fact and function(f)
-    if facts and not facts[f.fact] then error(("no family reads the fact '%s'; they read %s"):format(f.fact, list_names(facts)), 0) end
-    has_facts = true
-    return on.fact(f)
-  end
+  state.fact = on.fact
+    and function(f)
+      if facts and not facts[f.fact] then
+        error(("no family reads the fact '%s'; they read %s"):format(f.fact, list_names(facts)), 0)
+      end
+      has_facts = true
+      return on.fact(f)
+    end
   local function find_lack()
     for _, count in pairs(counts) do
       if has_facts or count > 0 then return nil end
@@ -156,10 +205,14 @@ local function start(family, words, o, facts)
   end
   function state.result(name)
     local count = counts[name]
-    if count and family.oracles[name][1] == "safety" and not skipped[name] then open[name] = open[name] or find_lack() end
+    if count and family.oracles[name][1] == "safety" and not skipped[name] then
+      open[name] = open[name] or find_lack()
+    end
     if not count then -- the oracle that stands for a family of measures alone
       count = 0
-      for _ in pairs(measured) do count = count + 1 end
+      for _ in pairs(measured) do
+        count = count + 1
+      end
     end
     return count, lacking[name] or open[name], skipped[name], lacking[name] ~= nil
   end
@@ -170,7 +223,11 @@ local function list_oracles(path, name, family, made)
   local oracles = {}
   for oracle, row in pairs(family.oracles or {}) do
     if not is_name(oracle) or type(row) ~= "table" or not PROPERTIES[row[1]] or type(row[2]) ~= "string" then
-      fail(path, 'oracles.%s: expected a lower-case name with { "safety", "liveness" or "detector", "what it checks" }', tostring(oracle))
+      fail(
+        path,
+        'oracles.%s: expected a lower-case name with { "safety", "liveness" or "detector", "what it checks" }',
+        tostring(oracle)
+      )
     end
     oracles[#oracles + 1] = { oracle, row[1], row[2], tostring(row.unit or "items") }
   end
@@ -184,7 +241,9 @@ end
 
 local function add_family(made, load, name, given)
   local path = "judged." .. tostring(name)
-  if not is_name(name) or type(given) ~= "table" then fail(path, "expected the name of a family with its words, like dag = { … }") end
+  if not is_name(name) or type(given) ~= "table" then
+    fail(path, "expected the name of a family with its words, like dag = { … }")
+  end
   local family = given.judge and given or load(name)
   if type(family) ~= "table" then fail(path, "there is no such family; 'turncoat list families' names them") end
   for key, value in pairs(family) do
@@ -193,11 +252,19 @@ local function add_family(made, load, name, given)
   if not family.judge then fail(path, "the family has no function `judge`") end
   local words, plain = read_words(path, family, family == given and {} or given)
   made.words[name] = plain
-  made[#made + 1] = { name, oracles = list_oracles(path, name, family, made), kinds = family.kinds or {},
-                      start = function(o) return start(family, words, o, not made.reads_any_fact and made.facts or nil) end }
-  for _, fact in ipairs(family.facts or {}) do made.facts[fact] = true end
+  made[#made + 1] = {
+    name,
+    oracles = list_oracles(path, name, family, made),
+    kinds = family.kinds or {},
+    start = function(o) return start(family, words, o, not made.reads_any_fact and made.facts or nil) end,
+  }
+  for _, fact in ipairs(family.facts or {}) do
+    made.facts[fact] = true
+  end
   made.reads_any_fact = made.reads_any_fact or family == given and not family.facts
-  for word, row in pairs(family.words or {}) do made.reads_any_fact = made.reads_any_fact or row.reads_any_fact and given[word] end
+  for word, row in pairs(family.words or {}) do
+    made.reads_any_fact = made.reads_any_fact or row.reads_any_fact and given[word]
+  end
   for measure in pairs(family.measures or {}) do
     if not is_name(measure) then fail(path, "measures: expected lower-case names, found %s", tostring(measure)) end
     made.measures[#made.measures + 1] = measure
@@ -210,9 +277,22 @@ end
 local function read(load, judged)
   local made = { words = {}, measures = {}, replaced = {}, facts = {}, is_taken = {}, oracle_count = 0 }
   if type(judged) ~= "table" then fail("judged", "expected families with their words, like { dag = { … } }") end
-  for name, given in pairs(judged) do add_family(made, load, name, given) end
-  if #made > FAMILIES_MAX or made.oracle_count > ORACLES_MAX or #made.measures > MEASURES_MAX or #made.replaced > 2 * REPLACED_MAX then
-    fail("judged", "expected at most %d families, with %d oracles and %d measures", FAMILIES_MAX, ORACLES_MAX, MEASURES_MAX)
+  for name, given in pairs(judged) do
+    add_family(made, load, name, given)
+  end
+  if
+    #made > FAMILIES_MAX
+    or made.oracle_count > ORACLES_MAX
+    or #made.measures > MEASURES_MAX
+    or #made.replaced > 2 * REPLACED_MAX
+  then
+    fail(
+      "judged",
+      "expected at most %d families, with %d oracles and %d measures",
+      FAMILIES_MAX,
+      ORACLES_MAX,
+      MEASURES_MAX
+    )
   end
   return made
 end
@@ -240,11 +320,14 @@ function M.help(load, name)
   local function add(title, rows, describe)
     if not rows then return end
     lines[#lines + 1] = "\n" .. title
-    for key, row in pairs(rows) do lines[#lines + 1] = ("  %-22s %s"):format(key, describe(row)) end
+    for key, row in pairs(rows) do
+      lines[#lines + 1] = ("  %-22s %s"):format(key, describe(row))
+    end
   end
   add(("words, in judged = { %s = { … } }"):format(name), family.words, function(word)
     local default = word.default ~= nil and type(word.default) ~= "function" and type(word.default) ~= "table"
-    return word[1] .. (word.is_needed and " (needed)" or default and " (" .. tostring(word.default) .. " if not given)" or "")
+    return word[1]
+      .. (word.is_needed and " (needed)" or default and " (" .. tostring(word.default) .. " if not given)" or "")
   end)
   add("oracles", family.oracles, function(row) return row[1] .. ": " .. row[2] end)
   add("measures", family.measures, tostring)

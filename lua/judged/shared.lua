@@ -35,18 +35,19 @@ function M.shorten(digest) return #digest > 12 and digest:sub(1, 8) .. "…" or 
 ---@return fun(key: any, item: any): any set returns the item
 function M.bounded(size)
   local items, keys, count = {}, {}, 0
-  return items, function(key, item)
-    if items[key] == nil then
-      if keys[count % size] then items[keys[count % size]] = nil end
-      keys[count % size], count = key, count + 1
+  return items,
+    function(key, item)
+      if items[key] == nil then
+        if keys[count % size] then items[keys[count % size]] = nil end
+        keys[count % size], count = key, count + 1
+      end
+      items[key] = item
+      return item
     end
-    items[key] = item
-    return item
-  end
 end
 
----What replicas have said of one thing, oldest first: a value, then the replicas that said it as the bytes of a text, and so on.
----It keeps every replica, because the first one may become a traitor later.
+---What replicas have said of one thing, oldest first: a value, then the replicas that said it as the bytes of a text,
+---and so on. It keeps every replica, because the first one may become a traitor later.
 ---@alias Witnesses any[]
 
 ---Only the first value of each replica is kept.
@@ -90,8 +91,12 @@ function M.find_lost_groups(o, is_fine)
   local set, list = {}, {}
   for group, members in ipairs(o.groups) do
     local faulty = 0
-    for _, id in ipairs(members) do faulty = faulty + (is_fine(o, id) and 0 or 1) end
-    if faulty > math.min(o.f, (#members - 1) // 3) then set[group], list[#list + 1] = true, group end
+    for _, id in ipairs(members) do
+      faulty = faulty + (is_fine(o, id) and 0 or 1)
+    end
+    if faulty > math.min(o.f, (#members - 1) // 3) then
+      set[group], list[#list + 1] = true, group
+    end
   end
   return set, list
 end

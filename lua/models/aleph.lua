@@ -1,12 +1,13 @@
--- Aleph: every replica signs one unit a round, whose parents are a quorum of the units of the round before. No vote is sent:
--- each replica elects one head a round from its copy of the graph, and outputs what that head adds to the earlier ones.
--- The election is that of AlephBFT 0.45, which has no coin. tests/zoo/families.md says what is left out.
+-- Aleph: every replica signs one unit a round, whose parents are a quorum of the units of the round before. No vote is
+-- sent: each replica elects one head a round from its copy of the graph, and outputs what that head adds to the earlier
+-- ones. The election is that of AlephBFT 0.45, which has no coin. tests/zoo/families.md says what is left out.
 
 local WAITING_MAX = 64 -- units of one creator that may wait for their parents
-local ANSWER_MAX = 48  -- units in one answer
-local FACT_MAX = 128   -- digests in one fact
+local ANSWER_MAX = 48 -- units in one answer
+local FACT_MAX = 128 -- digests in one fact
 
--- The vote of a unit whose parents disagree, by its distance in rounds from the candidate: yes, no, yes, yes, no, yes, no, …
+-- The vote of a unit whose parents disagree, by its distance in rounds from the candidate: yes, no, yes, yes, no, yes,
+-- no, …
 local function common_vote(distance)
   if distance <= 4 then return distance ~= 3 end
   return distance % 2 == 1
@@ -69,31 +70,40 @@ local function batch_of(r, head)
   head.is_ordered = true
   while batch[at] do
     for _, parent in ipairs(batch[at].parents) do
-      if not parent.is_ordered then parent.is_ordered, batch[#batch + 1] = true, parent end
+      if not parent.is_ordered then
+        parent.is_ordered, batch[#batch + 1] = true, parent
+      end
     end
     at = at + 1
   end
   local names = {}
-  for i, unit in ipairs(batch) do names[r.bugs["children-first"] and i or #batch + 1 - i] = unit.name end
+  for i, unit in ipairs(batch) do
+    names[r.bugs["children-first"] and i or #batch + 1 - i] = unit.name
+  end
   return names
 end
 
 local function replica(r)
   local on = {}
   local units, rounds, count = {}, {}, 0 -- the graph: by digest, by round, its size
-  local heights = {}                     -- creator + 1 → its highest round in the graph
-  local slots, forkers = {}, {}          -- creator → round → the first unit that was received; creator → the proof
-  local waiting, waiting_count = {}, {}  -- digest → a unit with missing parents; creator → how many of them
-  local children = {}                    -- missing digest → the units that wait for it
-  local mine                             -- this replica's latest unit
+  local heights = {} -- creator + 1 → its highest round in the graph
+  local slots, forkers = {}, {} -- creator → round → the first unit that was received; creator → the proof
+  local waiting, waiting_count = {}, {} -- digest → a unit with missing parents; creator → how many of them
+  local children = {} -- missing digest → the units that wait for it
+  local mine -- this replica's latest unit
   local place, state, is_replaying = 1, "", false
   local pace = r.timeout * settings.pace
-  for id = 0, r.n - 1 do heights[id + 1], slots[id], waiting_count[id] = 0, {}, 0 end
+  for id = 0, r.n - 1 do
+    heights[id + 1], slots[id], waiting_count[id] = 0, {}, 0
+  end
 
   local elect = make_election(r, rounds, function(head)
     local names = batch_of(r, head)
     for first = 1, #names, FACT_MAX do
-      r:report("ordered", { place = place + first - 1, units = table.move(names, first, math.min(first + FACT_MAX - 1, #names), 1, {}) })
+      r:report(
+        "ordered",
+        { place = place + first - 1, units = table.move(names, first, math.min(first + FACT_MAX - 1, #names), 1, {}) }
+      )
     end
     place, state = place + #names, sha256(state .. table.concat(names))
     r:decide { sequence = head.round, value = head.digest, state = state, origin = is_replaying and "replayed" or nil }
@@ -108,7 +118,8 @@ local function replica(r)
       if parent.round ~= unit.round - 1 or creators[parent.creator] then return false end
       creators[parent.creator] = true
     end
-    return creators[unit.creator] and (#unit.parents >= r.quorum or r.bugs["parents-uncounted"] or r.bugs["parents-too-few"])
+    return creators[unit.creator]
+      and (#unit.parents >= r.quorum or r.bugs["parents-uncounted"] or r.bugs["parents-too-few"])
   end
 
   local function add_to_graph(unit, is_mine)
@@ -189,7 +200,11 @@ local function replica(r)
   local function choose_parents()
     local digests = { mine.digest }
     for _, unit in ipairs(rounds[mine.round]) do
-      if unit.creator ~= r.id and not forkers[unit.creator] and slots[unit.creator][unit.round].digest == unit.digest then
+      if
+        unit.creator ~= r.id
+        and not forkers[unit.creator]
+        and slots[unit.creator][unit.round].digest == unit.digest
+      then
         digests[#digests + 1] = unit.digest
       end
     end
@@ -202,7 +217,8 @@ local function replica(r)
       local parents = not mine and {} or choose_parents()
       if not parents then break end
       local before = mine
-      local body = { creator = r.id, round = mine and mine.round + 1 or 1, parents = parents, data = math.floor(r:now() * 1e6) }
+      local body =
+        { creator = r.id, round = mine and mine.round + 1 or 1, parents = parents, data = math.floor(r:now() * 1e6) }
       local m = r:sign("unit", { body = body })
       receive(m, true)
       if mine == before then break end -- a twin has made the same unit
@@ -236,7 +252,11 @@ local function replica(r)
     for digest, list in pairs(children) do
       local kept = {}
       for _, unit in ipairs(list) do
-        if r:now() - unit.since < 8 * r.timeout then kept[#kept + 1] = unit else stop_waiting(unit) end
+        if r:now() - unit.since < 8 * r.timeout then
+          kept[#kept + 1] = unit
+        else
+          stop_waiting(unit)
+        end
       end
       children[digest] = kept[1] and kept
     end
@@ -297,7 +317,9 @@ local function replica(r)
 
   function on.answer(m, peer)
     local has_news = false
-    for _, unit in ipairs(m.units) do has_news = receive(unit) and true or has_news end
+    for _, unit in ipairs(m.units) do
+      has_news = receive(unit) and true or has_news
+    end
     if has_news and (next(children) or #m.units == ANSWER_MAX) then ask(peer) end
     advance()
   end
@@ -313,32 +335,59 @@ local function replica(r)
 end
 
 return model "aleph" {
-  summary  = "A DAG in rounds, ordered by the election of AlephBFT",
-  parts    = { body = { creator = "number", round = "number", parents = "[bytes]", data = "number" } },
+  summary = "A DAG in rounds, ordered by the election of AlephBFT",
+  parts = { body = { creator = "number", round = "number", parents = "[bytes]", data = "number" } },
   messages = {
-    unit   = { body = "body" },
-    fetch  = { heights = "[number]", wanted = "[bytes]" },
+    unit = { body = "body" },
+    fetch = { heights = "[number]", wanted = "[bytes]" },
     answer = { units = "[unit]" },
-    alert  = { first = "unit", second = "unit" },
+    alert = { first = "unit", second = "unit" },
   },
-  says     = { unit = propose { sequence = "body.round", value = "body" }, fetch = sync {}, answer = sync {}, alert = other {} },
-  second   = function(m) m.body.data = m.body.data ~ 1 end,
-  loss     = "retransmitted",
-  decides  = "always",
-  judged   = { dag = { parents = "body.parents", first_round = 1, election = "aleph", alerts = 0.1, output = "facts" } },
+  says = {
+    unit = propose { sequence = "body.round", value = "body" },
+    fetch = sync {},
+    answer = sync {},
+    alert = other {},
+  },
+  second = function(m) m.body.data = m.body.data ~ 1 end,
+  loss = "retransmitted",
+  decides = "always",
+  judged = { dag = { parents = "body.parents", first_round = 1, election = "aleph", alerts = 0.1, output = "facts" } },
   settings = { pace = 0.2 }, -- the pause between two units of a replica, in view timers
-  cluster  = reference { n = 4, view_timeout = 0.02 },
-  bugs     = {
+  cluster = reference { n = 4, view_timeout = 0.02 },
+  bugs = {
     ["any-quorum-decides"] = {
-      "a quorum of equal votes decides an election, also against the common vote", caught_by = "election", breaks = "agreement",
+      "a quorum of equal votes decides an election, also against the common vote",
+      caught_by = "election",
+      breaks = "agreement",
     },
-    ["candidates-unsorted"] = { "candidates are tried by their arrival, not by digest", caught_by = "election", breaks = "agreement" },
-    ["parents-too-few"] = { "a unit needs one parent fewer than a quorum", caught_by = "unit-parents", breaks = "agreement" },
-    ["parents-uncounted"] = { "the parents of a received unit are not counted", caught_by = "unit-parents", breaks = "agreement" },
-    ["units-not-durable"] = { "a restarted replica has lost its units", caught_by = "unit-uniqueness", breaks = "equivocation" },
+    ["candidates-unsorted"] = {
+      "candidates are tried by their arrival, not by digest",
+      caught_by = "election",
+      breaks = "agreement",
+    },
+    ["parents-too-few"] = {
+      "a unit needs one parent fewer than a quorum",
+      caught_by = "unit-parents",
+      breaks = "agreement",
+    },
+    ["parents-uncounted"] = {
+      "the parents of a received unit are not counted",
+      caught_by = "unit-parents",
+      breaks = "agreement",
+    },
+    ["units-not-durable"] = {
+      "a restarted replica has lost its units",
+      caught_by = "unit-uniqueness",
+      breaks = "equivocation",
+    },
     ["children-first"] = { "a batch begins with its head", caught_by = "output-causality", breaks = "total-order" },
-    ["alert-blames-sender"] = { "an alert convicts the replica that sent it", caught_by = "fork-accusation", breaks = "accountability" },
+    ["alert-blames-sender"] = {
+      "an alert convicts the replica that sent it",
+      caught_by = "fork-accusation",
+      breaks = "accountability",
+    },
     ["forks-ignored"] = { "a fork raises no alert", caught_by = "fork-alert", breaks = "accountability" },
   },
-  replica  = replica,
+  replica = replica,
 }

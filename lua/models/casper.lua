@@ -1,9 +1,11 @@
--- Casper FFG (Buterin and Griffith, arXiv 1710.09437) on a longest chain. tests/zoo/families.md says what it leaves out.
+-- Casper FFG (Buterin and Griffith, arXiv 1710.09437) on a longest chain. tests/zoo/families.md says what it leaves
+-- out.
 --
--- Time is divided into slots, and a lottery says which replicas may add a block in each. A chain's checkpoint of epoch e is its last
--- block up to the epoch's first slot. Each validator votes once an epoch, in a slot of its own, for a link from the justified checkpoint
--- to that of the epoch. A link with more than two thirds of the stake justifies its target, and finalizes its source if that is of the
--- epoch before. The head is the longest chain through the justified checkpoint.
+-- Time is divided into slots, and a lottery says which replicas may add a block in each. A chain's checkpoint of epoch
+-- e is its last block up to the epoch's first slot. Each validator votes once an epoch, in a slot of its own, for a
+-- link from the justified checkpoint to that of the epoch. A link with more than two thirds of the stake justifies its
+-- target, and finalizes its source if that is of the epoch before. The head is the longest chain through the justified
+-- checkpoint.
 
 local HISTORY = 1024 -- blocks below the decided one that are kept for replicas that lag
 local FETCH_MAX = 32 -- blocks in one answer
@@ -16,7 +18,9 @@ local function replica(r)
   local bugs, epoch_length = r.bugs, settings.epoch_length
   local slot_seconds = settings.slot > 0 and settings.slot or r.timeout / (2 * epoch_length)
   local total = 0
-  for id = 0, r.n - 1 do total = total + r.powers[id] end
+  for id = 0, r.n - 1 do
+    total = total + r.powers[id]
+  end
 
   local genesis = { slot = 0, height = 0, parent = "", children = {} }
   genesis.id = r:digest("block", { slot = 0, height = 0, parent = "", miner = 0, payload = "" })
@@ -42,19 +46,25 @@ local function replica(r)
     if id >= r.n then return false end
     if settings.lottery == "work" then return r:draw(total * settings.difficulty, "work", slot, id) < r.powers[id] end
     local ticket = r:draw(total, "stake", slot)
-    for other = 0, id - 1 do ticket = ticket - r.powers[other] end
+    for other = 0, id - 1 do
+      ticket = ticket - r.powers[other]
+    end
     return ticket >= 0 and ticket < r.powers[id]
   end
 
   -- ---- the tree of blocks ----
 
   local function descends(block, ancestor)
-    while block and block.height > ancestor.height do block = blocks[block.parent] end
+    while block and block.height > ancestor.height do
+      block = blocks[block.parent]
+    end
     return block == ancestor
   end
 
   local function find_checkpoint(block, epoch)
-    while block and block.slot > epoch * epoch_length do block = blocks[block.parent] end
+    while block and block.slot > epoch * epoch_length do
+      block = blocks[block.parent]
+    end
     return block
   end
 
@@ -89,11 +99,15 @@ local function replica(r)
 
   local function decide_up_to(block)
     local chain = {}
-    while block and block.height > decided do chain[#chain + 1], block = block, blocks[block.parent] end
+    while block and block.height > decided do
+      chain[#chain + 1], block = block, blocks[block.parent]
+    end
     if #chain == 0 then return end
     decided = chain[1].height
     r:save("decided", decided)
-    for i = #chain, 1, -1 do r:decide { sequence = chain[i].height, value = chain[i].id, view = chain[i].slot } end
+    for i = #chain, 1, -1 do
+      r:decide { sequence = chain[i].height, value = chain[i].id, view = chain[i].slot }
+    end
     prune_blocks()
   end
 
@@ -116,13 +130,17 @@ local function replica(r)
     head = block
     r:report("head", { block = hex(block.id), parent = hex(block.parent), height = block.slot })
     if settings.finality then return end
-    for _ = 2, settings.confirmations do block = block and blocks[block.parent] end
+    for _ = 2, settings.confirmations do
+      block = block and blocks[block.parent]
+    end
     decide_up_to(block)
   end
 
   local function consider(block)
     local is_better = block.height > head.height or bugs["newest-block-wins"] and block.slot > head.slot
-    if is_better and (block.parent == head.id or not settings.finality or descends(block, find_root())) then set_head(block) end
+    if is_better and (block.parent == head.id or not settings.finality or descends(block, find_root())) then
+      set_head(block)
+    end
   end
 
   -- ---- justification and finality ----
@@ -146,7 +164,8 @@ local function replica(r)
     return bugs["switch-any-time"] or read_slot() % epoch_length < math.max(1, (epoch_length - 1) // 3)
   end
 
-  -- A supermajority link has a correct voter, for which its source was justified and an ancestor of its target. So it is its own proof.
+  -- A supermajority link has a correct voter, for which its source was justified and an ancestor of its target. So it
+  -- is its own proof.
   local function apply_link(link, peer)
     if link.target <= justified.epoch and not is_finalizing(link) then return end
     local source, target = blocks[link.source_block], blocks[link.target_block]
@@ -176,7 +195,9 @@ local function replica(r)
     if not next(waiting) then return end
     local links = waiting
     waiting = {}
-    for _, link in pairs(links) do apply_link(link, peer) end
+    for _, link in pairs(links) do
+      apply_link(link, peer)
+    end
   end
 
   -- ---- blocks ----
@@ -218,9 +239,13 @@ local function replica(r)
       local best = connect(proposal, id)
       return best and consider(best)
     end
-    if orphan_count >= ORPHANS_MAX then orphans, orphan_count = {}, 0 end
+    if orphan_count >= ORPHANS_MAX then
+      orphans, orphan_count = {}, 0
+    end
     orphans[parent] = orphans[parent] or {}
-    if not orphans[parent][id] then orphans[parent][id], orphan_count = proposal, orphan_count + 1 end
+    if not orphans[parent][id] then
+      orphans[parent][id], orphan_count = proposal, orphan_count + 1
+    end
     return parent
   end
 
@@ -237,16 +262,24 @@ local function replica(r)
   local function choose_link(epoch)
     local link = justified.link
     if epoch == justified.epoch and link and link.source >= voted.source then
-      return { source = link.source, source_block = link.source_block, target = epoch, target_block = link.target_block }
+      return {
+        source = link.source,
+        source_block = link.source_block,
+        target = epoch,
+        target_block = link.target_block,
+      }
     end
     local target = epoch > justified.epoch and find_checkpoint(head, epoch)
     local source = bugs["source-falls-back"] and epoch > justified.epoch + 1 and finalized or justified
-    return target and { source = source.epoch, source_block = source.block.id, target = epoch, target_block = target.id }
+    return target
+      and { source = source.epoch, source_block = source.block.id, target = epoch, target_block = target.id }
   end
 
   local function cast_vote(epoch)
     local link = choose_link(epoch)
-    if not link or epoch <= voted.target and not (bugs["votes-again"] and link.target_block ~= voted.target_block) then return end
+    if not link or epoch <= voted.target and not (bugs["votes-again"] and link.target_block ~= voted.target_block) then
+      return
+    end
     voted = link
     r:save("voted", voted)
     r:broadcast("vote", voted)
@@ -267,14 +300,17 @@ local function replica(r)
   local function run_slot(slot)
     local first = slot
     if not settings.finality then
-      while slot < first + 256 and not has_won(r.id, slot) do slot = slot + 1 end
+      while slot < first + 256 and not has_won(r.id, slot) do
+        slot = slot + 1
+      end
     end
     r:timer("slot", math.max(0, (slot + 0.01) * slot_seconds - r:now()), function()
       local now = math.max(slot, read_slot())
       if now % epoch_length == 0 or not settings.finality then forget(now) end
       retry_links((r.id + 1 + now % (r.n - 1)) % r.n)
       propose_block(now)
-      local epoch, is_due = now // epoch_length, settings.finality and r.powers[r.id] > 0 and now % epoch_length >= r.id % epoch_length
+      local epoch, is_due =
+        now // epoch_length, settings.finality and r.powers[r.id] > 0 and now % epoch_length >= r.id % epoch_length
       if is_due and (epoch > voted.target or bugs["votes-again"]) then
         r:timer("vote", slot_seconds / 2, function() cast_vote(epoch) end)
       end
@@ -288,7 +324,9 @@ local function replica(r)
       if key:find("^block ") then proposals[#proposals + 1] = value end
     end
     table.sort(proposals, function(a, b) return a.block.height < b.block.height end)
-    for _, proposal in ipairs(proposals) do insert(proposal, r:digest("block", proposal.block)) end
+    for _, proposal in ipairs(proposals) do
+      insert(proposal, r:digest("block", proposal.block))
+    end
     decided, voted = r.saved.decided or 0, r.saved.voted or voted
     lowest = math.max(0, decided - HISTORY)
     local link, final = r.saved.justified, r.saved.finalized
@@ -302,7 +340,9 @@ local function replica(r)
   local handlers = {}
 
   function handlers.start()
-    if settings.lottery ~= "stake" and settings.lottery ~= "work" then error('settings.lottery: expected "stake" or "work"') end
+    if settings.lottery ~= "stake" and settings.lottery ~= "work" then
+      error('settings.lottery: expected "stake" or "work"')
+    end
     restore()
     r:report("head", { block = hex(head.id), parent = hex(head.parent), height = head.slot })
     run_slot(read_slot() + 1)
@@ -319,19 +359,29 @@ local function replica(r)
     if blocks[id] or taken[ticket] == SLOT_BLOCKS_MAX then return end
     taken[ticket] = (taken[ticket] or 0) + 1
     local missing = add_block(m, id)
-    if missing then fetch(missing, peer) else retry_links(peer) end
+    if missing then
+      fetch(missing, peer)
+    else
+      retry_links(peer)
+    end
   end
 
   function handlers.justification(m, peer)
-    if settings.finality and m.link.source < m.link.target and is_supermajority(m.link.votes) then apply_link(m.link, peer) end
+    if settings.finality and m.link.source < m.link.target and is_supermajority(m.link.votes) then
+      apply_link(m.link, peer)
+    end
   end
 
   function handlers.vote(m, peer)
     local epoch = read_slot() // epoch_length
     if not settings.finality or m.from >= r.n or m.source >= m.target then return end
     local link = justified.link
-    if link and m.source < link.target and (m.source ~= link.source or m.target ~= link.target) then send_justification(m.from) end
-    if m.target <= finalized.epoch or m.target > epoch + EPOCHS_AHEAD or m.target < epoch - EPOCHS_BEHIND then return end
+    if link and m.source < link.target and (m.source ~= link.source or m.target ~= link.target) then
+      send_justification(m.from)
+    end
+    if m.target <= finalized.epoch or m.target > epoch + EPOCHS_AHEAD or m.target < epoch - EPOCHS_BEHIND then
+      return
+    end
     local tally = tallies[m.target] or { voters = {}, links = {} }
     tallies[m.target] = tally
     if tally.voters[m.from] then return end
@@ -339,8 +389,13 @@ local function replica(r)
     local votes = tally.links[key] or {}
     tally.voters[m.from], tally.links[key], votes[#votes + 1] = true, votes, m
     if not is_supermajority(votes) then return end
-    apply_link({ source = m.source, source_block = m.source_block, target = m.target, target_block = m.target_block,
-                 votes = table.move(votes, 1, #votes, 1, {}) }, peer)
+    apply_link({
+      source = m.source,
+      source_block = m.source_block,
+      target = m.target,
+      target_block = m.target_block,
+      votes = table.move(votes, 1, #votes, 1, {}),
+    }, peer)
   end
 
   function handlers.fetch(m, peer)
@@ -356,10 +411,21 @@ local function replica(r)
     local missing
     for i, proposal in ipairs(m.proposals) do
       local id = r:digest("block", proposal.block)
-      if blocks[id] or not is_valid(proposal) or (i == 1 and not wanted[id] and not orphans[id]) or (i > 1 and id ~= missing) then break end
+      if
+        blocks[id]
+        or not is_valid(proposal)
+        or (i == 1 and not wanted[id] and not orphans[id])
+        or (i > 1 and id ~= missing)
+      then
+        break
+      end
       missing = add_block(proposal, id)
     end
-    if missing then fetch(missing, peer) else retry_links(peer) end
+    if missing then
+      fetch(missing, peer)
+    else
+      retry_links(peer)
+    end
   end
 
   return handlers
@@ -375,7 +441,8 @@ local function list_votes(m)
   local votes, source, target = {}, fields.source, fields.target
   local source_block, target_block = hex(fields.source_block), hex(fields.target_block)
   for i = 1, #signers do
-    votes[i] = { key = signers[i], source = source, source_block = source_block, target = target, target_block = target_block }
+    votes[i] =
+      { key = signers[i], source = source, source_block = source_block, target = target, target_block = target_block }
   end
   return votes
 end
@@ -396,7 +463,13 @@ return model "casper" {
 
   parts = {
     block = { slot = "number", height = "number", parent = "bytes", miner = "number", payload = "bytes" },
-    proof = { source = "number", source_block = "bytes", target = "number", target_block = "bytes", votes = "aggregate vote" },
+    proof = {
+      source = "number",
+      source_block = "bytes",
+      target = "number",
+      target_block = "bytes",
+      votes = "aggregate vote",
+    },
   },
   messages = {
     proposal = { block = "block" },
@@ -417,21 +490,49 @@ return model "casper" {
   loss = "retransmitted",
   second = function(m) m.block.payload = m.block.payload .. "'" end,
   judged = {
-    ffg = { votes = list_votes, fields = {}, epoch_length = function() return settings.epoch_length end, sees_all_votes = true },
-    longest_chain = { is_heaviest = true, confirmations = function() return not settings.finality and settings.confirmations or nil end },
+    ffg = {
+      votes = list_votes,
+      fields = {},
+      epoch_length = function() return settings.epoch_length end,
+      sees_all_votes = true,
+    },
+    longest_chain = {
+      is_heaviest = true,
+      confirmations = function() return not settings.finality and settings.confirmations or nil end,
+    },
   },
 
   bugs = {
-    ["votes-again"] = { "A validator votes again in an epoch when its head has moved to another checkpoint.",
-                        caught_by = "slashing-conditions", source = PAPER },
-    ["source-falls-back"] = { "After an epoch that was not justified, a validator votes from its finalized checkpoint: a surround vote.",
-                              caught_by = "slashing-conditions", source = PAPER },
-    ["half-justifies"] = { "Half of the stake justifies a checkpoint.", caught_by = "finality-quorum", breaks = "agreement" },
-    ["gap-finalizes"] = { "A link finalizes its source also if it skips an epoch.", caught_by = "finality-quorum", breaks = "agreement" },
+    ["votes-again"] = {
+      "A validator votes again in an epoch when its head has moved to another checkpoint.",
+      caught_by = "slashing-conditions",
+      source = PAPER,
+    },
+    ["source-falls-back"] = {
+      "After an epoch that was not justified, a validator votes from its finalized checkpoint: a surround vote.",
+      caught_by = "slashing-conditions",
+      source = PAPER,
+    },
+    ["half-justifies"] = {
+      "Half of the stake justifies a checkpoint.",
+      caught_by = "finality-quorum",
+      breaks = "agreement",
+    },
+    ["gap-finalizes"] = {
+      "A link finalizes its source also if it skips an epoch.",
+      caught_by = "finality-quorum",
+      breaks = "agreement",
+    },
     ["longest-chain-only"] = { "The head is the longest chain, whatever is justified.", caught_by = "vote-ancestry" },
-    ["newest-block-wins"] = { "The head moves to the block of the latest slot, also on a shorter branch.", caught_by = "fork-choice" },
-    ["switch-any-time"] = { "The head follows a justified checkpoint to another fork at any time of an epoch.",
-                            caught_by = "bounded-recovery", source = "Nakamura, ethresear.ch/t/6113" },
+    ["newest-block-wins"] = {
+      "The head moves to the block of the latest slot, also on a shorter branch.",
+      caught_by = "fork-choice",
+    },
+    ["switch-any-time"] = {
+      "The head follows a justified checkpoint to another fork at any time of an epoch.",
+      caught_by = "bounded-recovery",
+      source = "Nakamura, ethresear.ch/t/6113",
+    },
   },
   replica = replica,
 }

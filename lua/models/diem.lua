@@ -1,10 +1,12 @@
--- DiemBFT v4 (the Diem team, 2021), with the epochs and the state sync of its heirs. tests/zoo/families.md describes the settings.
+-- DiemBFT v4 (the Diem team, 2021), with the epochs and the state sync of its heirs. tests/zoo/families.md describes
+-- the settings.
 --
--- Each epoch is a consensus of its own, whose rounds count from 1. Its members order `epoch_length` blocks, execute them, and sign a
--- seal: the state, and the members of the next epoch. A quorum of seals ends the epoch. Replicas without a seat follow without a vote.
+-- Each epoch is a consensus of its own, whose rounds count from 1. Its members order `epoch_length` blocks, execute
+-- them, and sign a seal: the state, and the members of the next epoch. A quorum of seals ends the epoch. Replicas
+-- without a seat follow without a vote.
 
-local CHUNKS = 4          -- leaves of the state's Merkle tree; a power of two
-local BATCH = 16          -- blocks, or proofs of epochs, in one answer
+local CHUNKS = 4 -- leaves of the state's Merkle tree; a power of two
+local BATCH = 16 -- blocks, or proofs of epochs, in one answer
 local FIRST_BALANCE, FIRST_CLIENT = 100, 128
 local ELECTIONS = { rotation = true, stake = true, reputation = true }
 
@@ -25,15 +27,21 @@ end
 
 local function join(chunks)
   local cells, bytes = {}, table.concat(chunks)
-  for i = 1, #bytes // 8 do cells[i] = ("<i8"):unpack(bytes, 8 * i - 7) end
+  for i = 1, #bytes // 8 do
+    cells[i] = ("<i8"):unpack(bytes, 8 * i - 7)
+  end
   return cells
 end
 
 -- Node 1 is the root, and node i has the children 2i and 2i + 1.
 local function merkle_tree(chunks)
   local nodes = {}
-  for i = 1, CHUNKS do nodes[CHUNKS + i - 1] = sha256("leaf" .. chunks[i]) end
-  for i = CHUNKS - 1, 1, -1 do nodes[i] = sha256("node" .. nodes[2 * i] .. nodes[2 * i + 1]) end
+  for i = 1, CHUNKS do
+    nodes[CHUNKS + i - 1] = sha256("leaf" .. chunks[i])
+  end
+  for i = CHUNKS - 1, 1, -1 do
+    nodes[i] = sha256("node" .. nodes[2 * i] .. nodes[2 * i + 1])
+  end
   return nodes
 end
 
@@ -56,13 +64,19 @@ end
 local function execute(cells, transfers, cores, validates)
   local applied, runs = {}, {}
   for i, t in ipairs(transfers) do
-    for k = i, (i - 1) % cores == 0 and math.min(i + cores - 1, #transfers) or 0 do runs[k] = read(cells, transfers[k]) end
+    for k = i, (i - 1) % cores == 0 and math.min(i + cores - 1, #transfers) or 0 do
+      runs[k] = read(cells, transfers[k])
+    end
     local run = runs[i]
     local own, source, target = table.unpack(run)
-    if validates and (run.number ~= cells[own] or run.source ~= cells[source] or run.target ~= cells[target]) then run = read(cells, t) end
+    if validates and (run.number ~= cells[own] or run.source ~= cells[source] or run.target ~= cells[target]) then
+      run = read(cells, t)
+    end
     if t.number > run.number then
       cells[own], applied[#applied + 1] = t.number, t
-      if source ~= target and run.source >= t.amount then cells[source], cells[target] = run.source - t.amount, run.target + t.amount end
+      if source ~= target and run.source >= t.amount then
+        cells[source], cells[target] = run.source - t.amount, run.target + t.amount
+      end
     end
   end
   return applied
@@ -72,9 +86,9 @@ end
 
 local function replica(r)
   local on, bugs = {}, r.bugs
-  local e                         -- the present epoch: see begin_epoch
-  local pool, arrivals = {}, 0    -- by client: its transfer that waits, and the rank of its arrival
-  local parked = {}               -- by peer: its latest message that waits for blocks or for a state
+  local e -- the present epoch: see begin_epoch
+  local pool, arrivals = {}, 0 -- by client: its transfer that waits, and the rank of its arrival
+  local parked = {} -- by peer: its latest message that waits for blocks or for a state
   local enter_round, local_timeout
 
   -- The application's choice of members, one byte for each: the seats move on by one replica in each epoch.
@@ -93,14 +107,21 @@ local function replica(r)
 
   -- Tells what has brought the replica to its round, or to the epoch's end. A peer that is ahead answers likewise.
   local function send_status(peer)
-    local status = r:sign("status", { epoch = e.number, round = e.round, qc = e.is_over and e.commit_qc or e.high_qc, tc = e.tc })
-    if peer then r:send(peer, status) else r:broadcast(status) end
+    local status =
+      r:sign("status", { epoch = e.number, round = e.round, qc = e.is_over and e.commit_qc or e.high_qc, tc = e.tc })
+    if peer then
+      r:send(peer, status)
+    else
+      r:broadcast(status)
+    end
   end
 
   local function resume_parked()
     local waiting = parked
     parked = {}
-    for peer, m in pairs(waiting) do on[m.type](m, peer) end
+    for peer, m in pairs(waiting) do
+      on[m.type](m, peer)
+    end
   end
 
   ---- Certificates ----
@@ -119,7 +140,9 @@ local function replica(r)
 
   local function is_valid_qc(qc) return not qc or qc.epoch == e.number and is_quorum(qc.votes) end
 
-  local function is_valid_timeout(m) return m.epoch == e.number and round_of(m.qc) + 1 < m.next_round and is_valid_qc(m.qc) end
+  local function is_valid_timeout(m)
+    return m.epoch == e.number and round_of(m.qc) + 1 < m.next_round and is_valid_qc(m.qc)
+  end
 
   local function is_valid_tc(tc)
     for _, m in ipairs(tc.timeouts) do
@@ -130,12 +153,18 @@ local function replica(r)
 
   local function highest_qc(tc)
     local highest
-    for _, m in ipairs(tc.timeouts) do highest = round_of(m.qc) > round_of(highest) and m.qc or highest end
+    for _, m in ipairs(tc.timeouts) do
+      highest = round_of(m.qc) > round_of(highest) and m.qc or highest
+    end
     return highest
   end
 
   local function is_same_seal(a, b)
-    return a.epoch == b.epoch and a.height == b.height and a.block == b.block and a.root == b.root and a.members == b.members
+    return a.epoch == b.epoch
+      and a.height == b.height
+      and a.block == b.block
+      and a.root == b.root
+      and a.members == b.members
   end
 
   -- Keeps the latest message of each member, by the field `order`, and returns those that are like m.
@@ -151,11 +180,14 @@ local function replica(r)
 
   ---- Leader election ----
 
-  -- Carousel: the signers of the certificate in `parent`, without the authors of the last f blocks that are committed with it.
+  -- Carousel: the signers of the certificate in `parent`, without the authors of the last f blocks that are committed
+  -- with it.
   local function find_reputable(parent)
     local is_excluded, candidates, block = {}, {}, e.blocks[parent.parent]
     for _ = 1, (#e.seats - 1) // 3 do
-      if block then is_excluded[block.author], block = true, e.blocks[block.parent] end
+      if block then
+        is_excluded[block.author], block = true, e.blocks[block.parent]
+      end
     end
     for _, vote in ipairs(parent.qc.votes) do
       if not is_excluded[vote.from] then candidates[#candidates + 1] = vote.from end
@@ -185,7 +217,10 @@ local function replica(r)
     local basis = settings.leaders == "reputation" and certified or nil
     if e.elected.round ~= round or e.elected.basis ~= basis then
       e.elected = { round = round, basis = basis, leader = elect(round, basis and e.blocks[basis]) }
-      r:report("leader", { epoch = e.number, view = round, leader = e.elected.leader, basis = basis and hex(basis) or 0 })
+      r:report(
+        "leader",
+        { epoch = e.number, view = round, leader = e.elected.leader, basis = basis and hex(basis) or 0 }
+      )
     end
     return e.elected.leader
   end
@@ -204,20 +239,32 @@ local function replica(r)
       if not e.fetched[id] then return id end
       path[#path + 1], id = id, e.fetched[id].parent
     end
-    for i = #path, 1, -1 do add_block(path[i], e.fetched[path[i]]) end
+    for i = #path, 1, -1 do
+      add_block(path[i], e.fetched[path[i]])
+    end
   end
 
   local function commit(id, origin)
     local path = {}
-    while e.heights[id] > e.height do path[#path + 1], id = id, e.blocks[id].parent end
-    for i = #path, math.max(1, #path + 1 + e.height - e.last_height), -1 do -- blocks after the epoch's last only serve to commit it
+    while e.heights[id] > e.height do
+      path[#path + 1], id = id, e.blocks[id].parent
+    end
+    -- blocks after the epoch's last only serve to commit it
+    for i = #path, math.max(1, #path + 1 + e.height - e.last_height), -1 do
       local block, requests = e.blocks[path[i]], {}
       for k, t in ipairs(execute(e.cells, block.transfers, 1 << r.id % 3, not bugs["reads-not-validated"])) do
         requests[k] = { client = t.from, number = t.number, value = t.id }
         if not origin then r:send(t.from, "receipt", { id = t.id }) end
       end
       e.height, e.tip, e.root = e.height + 1, path[i], #requests == 0 and e.root or merkle_tree(split(e.cells))[1]
-      r:decide { sequence = e.height, view = block.round, value = e.tip, state = e.root, requests = requests, origin = origin }
+      r:decide {
+        sequence = e.height,
+        view = block.round,
+        value = e.tip,
+        state = e.root,
+        requests = requests,
+        origin = origin,
+      }
     end
     if e.height == e.last_height then
       e.is_over = true
@@ -254,24 +301,42 @@ local function replica(r)
 
   ---- Pacemaker ----
 
-  local function round_timeout() return math.min(r.timeout * (1 << math.min(e.round - round_of(e.high_qc) - 1, 20)), r.timeout_max) end
+  local function round_timeout()
+    return math.min(r.timeout * (1 << math.min(e.round - round_of(e.high_qc) - 1, 20)), r.timeout_max)
+  end
 
   local function propose()
     local parent, is_taken, waiting, transfers = e.high_qc and e.high_qc.block or e.genesis.block, {}, {}, {}
     local id = parent
     while e.heights[id] > e.height do
-      for _, t in ipairs(e.blocks[id].transfers) do is_taken[t.id] = true end
+      for _, t in ipairs(e.blocks[id].transfers) do
+        is_taken[t.id] = true
+      end
       id = e.blocks[id].parent
     end
     for _, client in ipairs(r.clients) do
       local t = pool[client] and pool[client].transfer
-      if t and t.number > e.cells[client_cell(client)] and not is_taken[t.id] then waiting[#waiting + 1] = pool[client] end
+      if t and t.number > e.cells[client_cell(client)] and not is_taken[t.id] then
+        waiting[#waiting + 1] = pool[client]
+      end
     end
     table.sort(waiting, function(a, b) return a.rank < b.rank end)
-    for i = 1, e.heights[parent] < e.last_height and math.min(#waiting, r.batch_max) or 0 do transfers[i] = waiting[i].transfer end
+    for i = 1, e.heights[parent] < e.last_height and math.min(#waiting, r.batch_max) or 0 do
+      transfers[i] = waiting[i].transfer
+    end
     keep("proposed", e.round)
-    e.proposal = r:broadcast("proposal", { tc = e.tc, block = { epoch = e.number, round = e.round, author = r.id, parent = parent,
-                                           qc = e.high_qc, time = math.floor(r:now() * 1000) % (1 << 48), transfers = transfers } })
+    e.proposal = r:broadcast("proposal", {
+      tc = e.tc,
+      block = {
+        epoch = e.number,
+        round = e.round,
+        author = r.id,
+        parent = parent,
+        qc = e.high_qc,
+        time = math.floor(r:now() * 1000) % (1 << 48),
+        transfers = transfers,
+      },
+    })
   end
 
   function enter_round()
@@ -281,7 +346,9 @@ local function replica(r)
     r:enter(round, round_timeout())
     r:timer("round", round_timeout(), local_timeout)
     r:cancel("propose")
-    if leader_of(round, not e.tc and e.high_qc and e.high_qc.block) == r.id and round > math.max(e.proposed, e.voted) then
+    if
+      leader_of(round, not e.tc and e.high_qc and e.high_qc.block) == r.id and round > math.max(e.proposed, e.voted)
+    then
       r:timer("propose", r.timeout * settings.pace, propose)
     end
   end
@@ -293,7 +360,10 @@ local function replica(r)
       r:broadcast("get_state", { epoch = e.number })
     elseif e.is_over and e.is_member then
       if not is_first then send_status() end
-      r:broadcast("seal", { epoch = e.number, height = e.height, block = e.tip, root = e.root, members = choose_members(e.number + 1) })
+      r:broadcast(
+        "seal",
+        { epoch = e.number, height = e.height, block = e.tip, root = e.root, members = choose_members(e.number + 1) }
+      )
     elseif e.is_member then
       if e.round > e.timed_out then r:leave(e.round + 1, round_timeout()) end
       if e.round > e.voted and not bugs["vote-after-timeout"] then keep("voted", e.round) end
@@ -310,16 +380,44 @@ local function replica(r)
   local function begin_epoch()
     local saved = r.saved
     local number = saved.epoch or 0
-    local genesis = number > 0 and saved["proof " .. number - 1][1] or { height = 0, block = sha256 "genesis", members = choose_members(0) }
-    e = { number = number, genesis = genesis, seats = { genesis.members:byte(1, -1) }, stakes = {}, total = 0, elected = {},
-          height = genesis.height, last_height = genesis.height + settings.epoch_length, cells = saved.state and join(saved.state),
-          blocks = {}, heights = { [genesis.block] = genesis.height }, count = 0, wanted = {}, fetched = {}, chunks = {},
-          round = 0, accepted = 0, timed_out = 0, voted = saved.voted or 0, proposed = saved.proposed or 0,
-          high_qc = saved.high_qc, high_tc = saved.high_tc, commit_qc = saved.commit_qc, votes = {}, timeouts = {}, seals = {} }
-    for _, id in ipairs(e.seats) do e.stakes[id], e.total = r.powers[id], e.total + r.powers[id] end
+    local genesis = number > 0 and saved["proof " .. number - 1][1]
+      or { height = 0, block = sha256 "genesis", members = choose_members(0) }
+    e = {
+      number = number,
+      genesis = genesis,
+      seats = { genesis.members:byte(1, -1) },
+      stakes = {},
+      total = 0,
+      elected = {},
+      height = genesis.height,
+      last_height = genesis.height + settings.epoch_length,
+      cells = saved.state and join(saved.state),
+      blocks = {},
+      heights = { [genesis.block] = genesis.height },
+      count = 0,
+      wanted = {},
+      fetched = {},
+      chunks = {},
+      round = 0,
+      accepted = 0,
+      timed_out = 0,
+      voted = saved.voted or 0,
+      proposed = saved.proposed or 0,
+      high_qc = saved.high_qc,
+      high_tc = saved.high_tc,
+      commit_qc = saved.commit_qc,
+      votes = {},
+      timeouts = {},
+      seals = {},
+    }
+    for _, id in ipairs(e.seats) do
+      e.stakes[id], e.total = r.powers[id], e.total + r.powers[id]
+    end
     e.is_member = e.stakes[r.id] ~= nil
     local departed = bugs["departed-key-counts"] and number > 0 and choose_members(number - 1) or ""
-    for _, id in ipairs { departed:byte(1, -1) } do e.stakes[id] = r.powers[id] end
+    for _, id in ipairs { departed:byte(1, -1) } do
+      e.stakes[id] = r.powers[id]
+    end
     r:cancel("propose")
     if not e.cells then return local_timeout() end
     while saved["block " .. e.count + 1] do
@@ -332,9 +430,15 @@ local function replica(r)
 
   local function end_epoch(seals)
     if not is_quorum(seals) or seals[1].epoch ~= e.number then return end
-    for _, seal in ipairs(seals) do if not is_same_seal(seal, seals[1]) then return end end
-    for i = 1, e.count do r:save("block " .. i, nil) end
-    for _, key in ipairs { "voted", "proposed", "high_qc", "high_tc", "commit_qc" } do r:save(key, nil) end
+    for _, seal in ipairs(seals) do
+      if not is_same_seal(seal, seals[1]) then return end
+    end
+    for i = 1, e.count do
+      r:save("block " .. i, nil)
+    end
+    for _, key in ipairs { "voted", "proposed", "high_qc", "high_tc", "commit_qc" } do
+      r:save(key, nil)
+    end
     r:save("state", e.is_over and e.root == seals[1].root and split(e.cells) or nil)
     r:save("proof " .. e.number, seals)
     r:save("epoch", e.number + 1)
@@ -344,7 +448,9 @@ local function replica(r)
 
   local function send_proofs(peer, first)
     local proofs = {}
-    for epoch = first, math.min(e.number, first + BATCH) - 1 do proofs[#proofs + 1] = { seals = r.saved["proof " .. epoch] } end
+    for epoch = first, math.min(e.number, first + BATCH) - 1 do
+      proofs[#proofs + 1] = { seals = r.saved["proof " .. epoch] }
+    end
     r:send(peer, "epochs", { proofs = proofs })
   end
 
@@ -363,7 +469,9 @@ local function replica(r)
     assert(ELECTIONS[settings.leaders], "settings.leaders: expected rotation, stake or reputation")
     if not r.saved.epoch then
       local cells = {}
-      for i = 1, settings.accounts + #r.clients do cells[i] = i <= settings.accounts and FIRST_BALANCE or 0 end
+      for i = 1, settings.accounts + #r.clients do
+        cells[i] = i <= settings.accounts and FIRST_BALANCE or 0
+      end
       r:save("state", split(cells))
       r:save("epoch", 0)
     end
@@ -375,7 +483,10 @@ local function replica(r)
     if e.proposal then r:send(peer, e.proposal) end
   end
 
-  local function is_valid_transfer(t) return r.clients[t.from - FIRST_CLIENT + 1] and t.id == t.from .. "/" .. t.number end
+  local function is_valid_transfer(t)
+    local is_client = r.clients[t.from - FIRST_CLIENT + 1]
+    return is_client and t.id == t.from .. "/" .. t.number
+  end
 
   function on.transfer(m)
     if not is_valid_transfer(m) then return end
@@ -391,9 +502,14 @@ local function replica(r)
     local block, tc = m.block, m.tc
     if not (is_current(m, peer, block.epoch) and sync_up(m, peer, block.qc, tc)) then return end
     if e.is_over or block.round ~= e.round or block.round <= e.accepted then return end
-    if block.parent ~= (block.qc and block.qc.block or e.genesis.block) or #block.transfers > r.batch_max then return end
-    for _, t in ipairs(block.transfers) do if not is_valid_transfer(t) then return end end
-    -- The voting rule: the certificate is of the round before; or that round timed out, and no timeout reports a newer one.
+    if block.parent ~= (block.qc and block.qc.block or e.genesis.block) or #block.transfers > r.batch_max then
+      return
+    end
+    for _, t in ipairs(block.transfers) do
+      if not is_valid_transfer(t) then return end
+    end
+    -- The voting rule: the certificate is of the round before; or that round timed out, and no timeout reports a newer
+    -- one.
     if block.round ~= (tc and tc.next_round or round_of(block.qc) + 1) then return end
     if tc and round_of(block.qc) < round_of(highest_qc(tc)) and not bugs["timeout-certificate-ignored"] then return end
     if m.from ~= block.author or m.from ~= leader_of(block.round, not tc and block.qc and block.parent) then return end
@@ -415,30 +531,47 @@ local function replica(r)
   end
 
   function on.timeout(m, peer)
-    if not (is_current(m, peer, m.epoch) and is_valid_timeout(m) and sync_up(m, peer, m.qc)) or m.next_round <= e.round then return end
+    if
+      not (is_current(m, peer, m.epoch) and is_valid_timeout(m) and sync_up(m, peer, m.qc)) or m.next_round <= e.round
+    then
+      return
+    end
     local timeouts = collect(e.timeouts, m, "next_round")
     if is_quorum(timeouts) then
       sync_up(m, peer, nil, { epoch = e.number, next_round = m.next_round, timeouts = timeouts })
-    elseif 3 * weigh(timeouts) > e.total and m.next_round == e.round + 1 and e.timed_out < e.round and not e.is_over then
+    elseif
+      3 * weigh(timeouts) > e.total
+      and m.next_round == e.round + 1
+      and e.timed_out < e.round
+      and not e.is_over
+    then
       local_timeout()
     end
     if m.next_round > e.round + 1 and not e.is_over then send_status(peer) end
   end
 
   function on.status(m, peer)
-    if is_current(m, peer, m.epoch) and sync_up(m, peer, m.qc, m.tc) and m.round < e.round and not e.is_over then send_status(peer) end
+    if is_current(m, peer, m.epoch) and sync_up(m, peer, m.qc, m.tc) and m.round < e.round and not e.is_over then
+      send_status(peer)
+    end
   end
 
   function on.seal(m, peer)
     if is_current(m, peer, m.epoch) then end_epoch(collect(e.seals, m, "epoch", is_same_seal)) end
   end
 
-  function on.epochs(m) for _, proof in ipairs(m.proofs) do end_epoch(proof.seals) end end
+  function on.epochs(m)
+    for _, proof in ipairs(m.proofs) do
+      end_epoch(proof.seals)
+    end
+  end
 
   function on.get_blocks(m, peer)
     if m.epoch < e.number and peer < r.n then return send_proofs(peer, m.epoch) end
     local blocks, block = {}, e.blocks[m.block]
-    while block and #blocks < BATCH do blocks[#blocks + 1], block = block, e.blocks[block.parent] end
+    while block and #blocks < BATCH do
+      blocks[#blocks + 1], block = block, e.blocks[block.parent]
+    end
     if #blocks > 0 then r:send(peer, "blocks", { blocks = blocks }) end
   end
 
@@ -458,7 +591,9 @@ local function replica(r)
     local tree = merkle_tree(r.saved.state)
     for index, cells in ipairs(r.saved.state) do
       local siblings, node = {}, CHUNKS + index - 1
-      while node > 1 do siblings[#siblings + 1], node = tree[node ~ 1], node // 2 end
+      while node > 1 do
+        siblings[#siblings + 1], node = tree[node ~ 1], node // 2
+      end
       r:send(peer, "chunk", { epoch = e.number, index = index, cells = cells, siblings = siblings })
     end
   end
@@ -469,7 +604,9 @@ local function replica(r)
     if #m.cells ~= 8 * (m.index * size // CHUNKS - (m.index - 1) * size // CHUNKS) then return end
     if not is_under(e.genesis.root, m) and not bugs["chunk-unverified"] then return end
     e.chunks[m.index] = m.cells
-    for index = 1, CHUNKS do if not e.chunks[index] then return end end
+    for index = 1, CHUNKS do
+      if not e.chunks[index] then return end
+    end
     r:save("state", e.chunks)
     r:decide { sequence = e.height, value = e.genesis.block, state = merkle_tree(e.chunks)[1], origin = "transferred" }
     begin_epoch()
@@ -492,15 +629,22 @@ local function client(c)
   local function call()
     number, receipts = number + 1, { count = 0 }
     local function draw(bound, what) return c:draw(bound, what, c.id, number) end
-    transfer = c:sign("transfer", { id = c.id .. "/" .. number, number = number, amount = 1 + draw(FIRST_BALANCE // 2, "amount"),
-                                    source = draw(settings.accounts, "source"), target = draw(settings.accounts, "target") })
+    transfer = c:sign("transfer", {
+      id = c.id .. "/" .. number,
+      number = number,
+      amount = 1 + draw(FIRST_BALANCE // 2, "amount"),
+      source = draw(settings.accounts, "source"),
+      target = draw(settings.accounts, "target"),
+    })
     c:call(number, transfer.id)
     send()
   end
 
   return {
     start = call,
-    link = function(peer) if transfer then c:send(peer, transfer) end end,
+    link = function(peer)
+      if transfer then c:send(peer, transfer) end
+    end,
     receipt = function(m)
       if not transfer or m.id ~= transfer.id or m.from >= c.n or receipts[m.from] then return end
       receipts[m.from], receipts.count = true, receipts.count + 1
@@ -517,81 +661,129 @@ end
 local slot = { epoch = "epoch", view = "round", value = "block" }
 
 return model "diem" {
-  summary  = "DiemBFT: a 2-chain with timeout certificates, elected leaders, epochs, state sync and parallel execution",
-  cluster  = reference { n = 5, clients = 2, view_timeout = 0.02, view_timeout_max = 0.16 },
+  summary = "DiemBFT: a 2-chain with timeout certificates, elected leaders, epochs, state sync and parallel execution",
+  cluster = reference { n = 5, clients = 2, view_timeout = 0.02, view_timeout_max = 0.16 },
   settings = { leaders = "rotation", dictated = {}, epoch_length = 5, spare = 1, accounts = 3, pace = 0.1 },
-  replica  = replica,
-  client   = client,
+  replica = replica,
+  client = client,
 
   parts = {
-    block = { epoch = "number", round = "number", author = "number", time = "number", parent = "bytes", qc = "qc?",
-              transfers = "[transfer]" },
-    qc    = { epoch = "number", round = "number", block = "bytes", votes = "aggregate vote" },
-    tc    = { epoch = "number", next_round = "number", timeouts = "[timeout]" },
+    block = {
+      epoch = "number",
+      round = "number",
+      author = "number",
+      time = "number",
+      parent = "bytes",
+      qc = "qc?",
+      transfers = "[transfer]",
+    },
+    qc = { epoch = "number", round = "number", block = "bytes", votes = "aggregate vote" },
+    tc = { epoch = "number", next_round = "number", timeouts = "[timeout]" },
     proof = { seals = "[seal]" },
   },
   messages = {
-    transfer   = { id = "bytes", number = "number", source = "number", target = "number", amount = "number" },
-    receipt    = { id = "bytes" },
-    proposal   = { block = "block", tc = "tc?" },
-    vote       = { epoch = "number", round = "number", block = "bytes" },
-    timeout    = { epoch = "number", next_round = "number", qc = "qc?" },
-    status     = { epoch = "number", round = "number", qc = "qc?", tc = "tc?" },
-    seal       = { epoch = "number", height = "number", block = "bytes", root = "bytes", members = "bytes" },
-    epochs     = { proofs = "[proof]" },
+    transfer = { id = "bytes", number = "number", source = "number", target = "number", amount = "number" },
+    receipt = { id = "bytes" },
+    proposal = { block = "block", tc = "tc?" },
+    vote = { epoch = "number", round = "number", block = "bytes" },
+    timeout = { epoch = "number", next_round = "number", qc = "qc?" },
+    status = { epoch = "number", round = "number", qc = "qc?", tc = "tc?" },
+    seal = { epoch = "number", height = "number", block = "bytes", root = "bytes", members = "bytes" },
+    epochs = { proofs = "[proof]" },
     get_blocks = { epoch = "number", block = "bytes" },
-    blocks     = { blocks = "[block]" },
-    get_state  = { epoch = "number" },
-    chunk      = { epoch = "number", index = "number", cells = "bytes", siblings = "[bytes]" },
+    blocks = { blocks = "[block]" },
+    get_state = { epoch = "number" },
+    chunk = { epoch = "number", index = "number", cells = "bytes", siblings = "[bytes]" },
   },
   says = {
     transfer = request { value = "id" },
-    receipt  = reply { value = "id" },
+    receipt = reply { value = "id" },
     proposal = propose { epoch = "block.epoch", view = "block.round", value = "block", parent = "block.parent" },
-    vote     = vote("prepare", slot),
-    qc       = certificate("prepare", slot),
-    timeout  = view_change { epoch = "epoch", view = "next_round" },
-    tc       = new_view { epoch = "epoch", view = "next_round" },
-    seal     = checkpoint { epoch = "epoch", sequence = "height", value = "root" },
-    proof    = sync {},
-    epochs   = sync {},
-    blocks   = sync {},
-    chunk    = sync {},
+    vote = vote("prepare", slot),
+    qc = certificate("prepare", slot),
+    timeout = view_change { epoch = "epoch", view = "next_round" },
+    tc = new_view { epoch = "epoch", view = "next_round" },
+    seal = checkpoint { epoch = "epoch", sequence = "height", value = "root" },
+    proof = sync {},
+    epochs = sync {},
+    blocks = sync {},
+    chunk = sync {},
   },
 
-  leader  = "who proposes",
-  quorum  = function(n) return 2 * n // 3 + 1 end,
-  epochs  = function(sequence) return math.max(sequence - 1, 0) // settings.epoch_length end,
+  leader = "who proposes",
+  quorum = function(n) return 2 * n // 3 + 1 end,
+  epochs = function(sequence) return math.max(sequence - 1, 0) // settings.epoch_length end,
   members = function(epoch, n)
     local list = {}
-    for id = 0, n - 1 do list[#list + 1] = (id - epoch) % n < math.max(n - settings.spare, 4) and id or nil end
+    for id = 0, n - 1 do
+      list[#list + 1] = (id - epoch) % n < math.max(n - settings.spare, 4) and id or nil
+    end
     return list
   end,
-  second  = function(m) m.block.time = m.block.time + 1 end,
+  second = function(m) m.block.time = m.block.time + 1 end,
   decides = "always",
-  loss    = "retransmitted",
-  rules   = diem { justify = "block.qc", catch_up = {} },
-  judged  = {
-    leaders  = { by_stake = function() return settings.leaders == "stake" end,
-                 dead_rounds = function(_, f) return settings.leaders == "reputation" and 2 * f + 1 or nil end },
+  loss = "retransmitted",
+  rules = diem { justify = "block.qc", catch_up = {} },
+  judged = {
+    leaders = {
+      by_stake = function() return settings.leaders == "stake" end,
+      dead_rounds = function(_, f) return settings.leaders == "reputation" and 2 * f + 1 or nil end,
+    },
     fairness = {},
   },
 
   bugs = {
-    ["rounds-not-consecutive"] = { "a certified child commits its parent also if rounds lie between them", breaks = "agreement",
-                                   caught_by = "justification", source = "Bano et al., Twins, OPODIS'21 (Fast-HotStuff)" },
-    ["timeout-certificate-ignored"] = { "after a timeout a replica votes for a block with any certificate", breaks = "agreement",
-                                        caught_by = "justification" },
-    ["timeout-reports-old-certificate"] = { "a timeout reports the certificate before the newest", breaks = "agreement",
-                                            caught_by = "justification" },
-    ["vote-after-timeout"] = { "a timeout does not end voting in its round", breaks = "agreement", caught_by = "justification" },
-    ["votes-not-durable"] = { "a restart forgets the last round of voting", breaks = "agreement", caught_by = "equivocation" },
-    ["departed-key-counts"] = { "the members of the epoch before still count", breaks = "agreement", caught_by = "certificate-validity" },
-    ["chunk-unverified"] = { "state sync does not check the Merkle proofs of chunks", breaks = "agreement", caught_by = "state-digest" },
-    ["reads-not-validated"] = { "parallel execution does not validate reads again", breaks = "agreement", caught_by = "state-digest" },
+    ["rounds-not-consecutive"] = {
+      "a certified child commits its parent also if rounds lie between them",
+      breaks = "agreement",
+      caught_by = "justification",
+      source = "Bano et al., Twins, OPODIS'21 (Fast-HotStuff)",
+    },
+    ["timeout-certificate-ignored"] = {
+      "after a timeout a replica votes for a block with any certificate",
+      breaks = "agreement",
+      caught_by = "justification",
+    },
+    ["timeout-reports-old-certificate"] = {
+      "a timeout reports the certificate before the newest",
+      breaks = "agreement",
+      caught_by = "justification",
+    },
+    ["vote-after-timeout"] = {
+      "a timeout does not end voting in its round",
+      breaks = "agreement",
+      caught_by = "justification",
+    },
+    ["votes-not-durable"] = {
+      "a restart forgets the last round of voting",
+      breaks = "agreement",
+      caught_by = "equivocation",
+    },
+    ["departed-key-counts"] = {
+      "the members of the epoch before still count",
+      breaks = "agreement",
+      caught_by = "certificate-validity",
+    },
+    ["chunk-unverified"] = {
+      "state sync does not check the Merkle proofs of chunks",
+      breaks = "agreement",
+      caught_by = "state-digest",
+    },
+    ["reads-not-validated"] = {
+      "parallel execution does not validate reads again",
+      breaks = "agreement",
+      caught_by = "state-digest",
+    },
     ["stake-ignored"] = { "leaders by stake take equal turns", breaks = "liveness", caught_by = "leader-shares" },
-    ["reputation-ignored"] = { "leaders by reputation take turns, dead or alive", breaks = "liveness", caught_by = "dead-leaders" },
-    ["candidates-unordered"] = { "leaders by reputation are drawn from a list in a local order", breaks = "liveness",
-                                 caught_by = "leader-agreement" },
+    ["reputation-ignored"] = {
+      "leaders by reputation take turns, dead or alive",
+      breaks = "liveness",
+      caught_by = "dead-leaders",
+    },
+    ["candidates-unordered"] = {
+      "leaders by reputation are drawn from a list in a local order",
+      breaks = "liveness",
+      caught_by = "leader-agreement",
+    },
   },
 }

@@ -1,27 +1,32 @@
--- Hashgraph (Baird, SWIRLDS-TR-2016-01): an event names its creator's previous event and one of another replica. No vote is
--- sent: each replica computes the rounds, the fame of their witnesses and the order from its copy of the graph.
+-- Hashgraph (Baird, SWIRLDS-TR-2016-01): an event names its creator's previous event and one of another replica. No
+-- vote is sent: each replica computes the rounds, the fame of their witnesses and the order from its copy of the graph.
 -- tests/zoo/families.md says what is left out.
 
 local WAITING_MAX = 64 -- events of one creator that may wait for their parents
-local ANSWER_MAX = 48  -- events in one answer
-local FACT_MAX = 128   -- digests in one fact
-local FORKED = {}      -- in place of a creator's latest event, where the ancestors include a fork of it
+local ANSWER_MAX = 48 -- events in one answer
+local FACT_MAX = 128 -- digests in one fact
+local FORKED = {} -- in place of a creator's latest event, where the ancestors include a fork of it
 
 local function count_bits(set)
   local count = 0
-  while set ~= 0 do set, count = set & (set - 1), count + 1 end
+  while set ~= 0 do
+    set, count = set & (set - 1), count + 1
+  end
   return count
 end
 
--- Rounds, fame and order. add(event) takes an event after its parents; output(round, events) is called for each round in turn.
+-- Rounds, fame and order. add(event) takes an event after its parents; output(round, events) is called for each round
+-- in turn.
 local function make_consensus(r, has_forked, output)
   local supermajority = 2 * r.n // 3 + 1
   local witnesses = {} -- by round
-  local open = 1       -- the first round whose fame is not decided
+  local open = 1 -- the first round whose fame is not decided
 
   local function is_self_ancestor(x, y)
     if not has_forked[x.creator] then return x.index <= y.index end
-    while y.index > x.index do y = y.self_parent end
+    while y.index > x.index do
+      y = y.self_parent
+    end
     return x == y
   end
 
@@ -34,11 +39,14 @@ local function make_consensus(r, has_forked, output)
   local function later_of(a, b)
     if a == b or not (a and b) then return a or b end
     if a == FORKED or b == FORKED then return FORKED end
-    if a.index > b.index then a, b = b, a end
+    if a.index > b.index then
+      a, b = b, a
+    end
     return is_self_ancestor(a, b) and b or FORKED
   end
 
-  -- x.seen_by[w] is the set of creators with an ancestor of x that sees the witness w. x strongly sees w if they are a supermajority.
+  -- x.seen_by[w] is the set of creators with an ancestor of x that sees the witness w. x strongly sees w if they are a
+  -- supermajority.
   local function note_seen(x, round)
     local mine, other, bit = x.self_parent.seen_by, x.other_parent.seen_by, 1 << x.creator
     local strongly = {}
@@ -55,13 +63,19 @@ local function make_consensus(r, has_forked, output)
     local mine, other = x.self_parent, x.other_parent
     x.round, x.latest, x.seen_by = 1, {}, {}
     if mine then
-      for id = 0, r.n - 1 do x.latest[id] = later_of(mine.latest[id], other.latest[id]) end
+      for id = 0, r.n - 1 do
+        x.latest[id] = later_of(mine.latest[id], other.latest[id])
+      end
     end
     x.latest[x.creator] = later_of(x.latest[x.creator], x)
     if mine then
       x.round = math.max(mine.round, other.round)
       local strongly = note_seen(x, x.round)
-      if #strongly >= supermajority then x.round = x.round + 1 else strongly = note_seen(x, x.round - 1) end
+      if #strongly >= supermajority then
+        x.round = x.round + 1
+      else
+        strongly = note_seen(x, x.round - 1)
+      end
       if x.round == mine.round then return false end
       x.strongly_sees = strongly
     end
@@ -115,23 +129,29 @@ local function make_consensus(r, has_forked, output)
   -- Adds to times[x], for each ancestor x of the witness that is not ordered, when the witness's creator first had it.
   local function note_times(witness, times, found)
     local chain, is_visited = {}, {}
-    while witness and not witness.is_ordered do chain[#chain + 1], witness = witness, witness.self_parent end
+    while witness and not witness.is_ordered do
+      chain[#chain + 1], witness = witness, witness.self_parent
+    end
     for i = #chain, 1, -1 do
       local stack = { chain[i] }
       while #stack > 0 do
         local x = table.remove(stack)
         if not x.is_ordered and not is_visited[x] then
-          if not times[x] then times[x], found[#found + 1] = {}, x end
+          if not times[x] then
+            times[x], found[#found + 1] = {}, x
+          end
           is_visited[x] = true
           table.insert(times[x], chain[i].time)
-          if x.self_parent then stack[#stack + 1], stack[#stack + 2] = x.self_parent, x.other_parent end
+          if x.self_parent then
+            stack[#stack + 1], stack[#stack + 2] = x.self_parent, x.other_parent
+          end
         end
       end
     end
   end
 
-  -- A round receives the ancestors of all its unique famous witnesses. They are ordered by their median times, then parents first,
-  -- then by their digests, whitened with those of the witnesses.
+  -- A round receives the ancestors of all its unique famous witnesses. They are ordered by their median times, then
+  -- parents first, then by their digests, whitened with those of the witnesses.
   local function find_order(famous)
     local times, found, events, whitening = {}, {}, {}, 0
     for _, witness in ipairs(famous) do
@@ -167,22 +187,30 @@ end
 local function replica(r)
   assert(r.n <= 64, "this model has at most 64 replicas")
   local on = {}
-  local events, count = {}, 0            -- the graph by digest, and its size
-  local chains, heights = {}, {}         -- creator → index → the first event in the graph; creator + 1 → its highest index
-  local has_forked = {}                  -- by creator
-  local waiting, waiting_count = {}, {}  -- digest → an event with missing parents; creator → how many of them
-  local children = {}                    -- missing digest → the events that wait for it
-  local mine, partner = nil, r.id        -- this replica's latest event, and the creator of its other parent
-  local round, in_round = 0, 0           -- the round of that event, and how many own events of it came before
+  local events, count = {}, 0 -- the graph by digest, and its size
+  -- creator → index → the first event in the graph; creator + 1 → its highest index
+  local chains, heights = {}, {}
+  local has_forked = {} -- by creator
+  local waiting, waiting_count = {}, {} -- digest → an event with missing parents; creator → how many of them
+  local children = {} -- missing digest → the events that wait for it
+  local mine, partner = nil, r.id -- this replica's latest event, and the creator of its other parent
+  local round, in_round = 0, 0 -- the round of that event, and how many own events of it came before
   local place, state, is_replaying = 1, "", false
   local pace = r.timeout * settings.pace
-  for id = 0, r.n - 1 do chains[id], heights[id + 1], waiting_count[id] = {}, 0, 0 end
+  for id = 0, r.n - 1 do
+    chains[id], heights[id + 1], waiting_count[id] = {}, 0, 0
+  end
 
   local add_to_consensus = make_consensus(r, has_forked, function(received, ordered)
     local names = {}
-    for i, event in ipairs(ordered) do names[i] = hex(event.digest) end
+    for i, event in ipairs(ordered) do
+      names[i] = hex(event.digest)
+    end
     for first = 1, #names, FACT_MAX do
-      r:report("ordered", { place = place + first - 1, units = table.move(names, first, math.min(first + FACT_MAX - 1, #names), 1, {}) })
+      r:report(
+        "ordered",
+        { place = place + first - 1, units = table.move(names, first, math.min(first + FACT_MAX - 1, #names), 1, {}) }
+      )
     end
     place, state = place + #names, sha256(state .. table.concat(names))
     r:decide { sequence = received, value = state, origin = is_replaying and "replayed" or nil }
@@ -193,7 +221,10 @@ local function replica(r)
   local function has_valid_parents(event)
     local own, other = event.self_parent, event.other_parent
     if not own then return event.index == 1 end
-    return own.creator == event.creator and other.creator ~= event.creator and event.index == own.index + 1 and event.time > own.time
+    return own.creator == event.creator
+      and other.creator ~= event.creator
+      and event.index == own.index + 1
+      and event.time > own.time
   end
 
   local function add_to_graph(event, is_mine)
@@ -204,7 +235,8 @@ local function replica(r)
     end
     chain[event.index], count = chain[event.index] or event, count + 1
     events[event.digest], heights[event.creator + 1], event.arrival = event, #chain, count
-    event.generation = event.self_parent and math.max(event.self_parent.generation, event.other_parent.generation) + 1 or 1
+    event.generation = event.self_parent and math.max(event.self_parent.generation, event.other_parent.generation) + 1
+      or 1
     if is_mine then mine = event end
     if not is_replaying and not r.bugs["events-not-durable"] then r:save(count, { event.message, is_mine }) end
     add_to_consensus(event)
@@ -280,7 +312,10 @@ local function replica(r)
     if mine and not other then return end
     local time = math.max(math.floor(r:now() * 1e6), mine and mine.time + 1 or 0)
     local parents = mine and { mine.digest, other.digest } or {}
-    local m = r:sign("event", { body = { creator = r.id, index = mine and mine.index + 1 or 1, parents = parents, time = time } })
+    local m = r:sign(
+      "event",
+      { body = { creator = r.id, index = mine and mine.index + 1 or 1, parents = parents, time = time } }
+    )
     if not receive(m, true) then return end -- a twin has made the same event
     for id = 0, r.n - 1 do
       if id ~= r.id then r:send(id, m) end
@@ -314,13 +349,18 @@ local function replica(r)
     for digest, list in pairs(children) do
       local kept = {}
       for _, event in ipairs(list) do
-        if r:now() - event.since < 8 * r.timeout then kept[#kept + 1] = event else stop_waiting(event) end
+        if r:now() - event.since < 8 * r.timeout then
+          kept[#kept + 1] = event
+        else
+          stop_waiting(event)
+        end
       end
       children[digest] = kept[1] and kept
     end
   end
 
-  -- Asks the replicas that have been silent, or all if a parent is missing; at growing intervals while the graph does not grow.
+  -- Asks the replicas that have been silent, or all if a parent is missing; at growing intervals while the graph does
+  -- not grow.
   local function watch(before, pause)
     local now, is_stuck = table.move(heights, 1, r.n, 1, { count = count }), count == before.count
     forget_old_waiting()
@@ -335,7 +375,9 @@ local function replica(r)
 
   function on.start()
     is_replaying = true
-    for _, record in ipairs(r.saved) do receive(record[1], record[2]) end
+    for _, record in ipairs(r.saved) do
+      receive(record[1], record[2])
+    end
     is_replaying = false
     r:timer("pace", pace * (1 + r.id / r.n), advance)
     watch({})
@@ -364,13 +406,17 @@ local function replica(r)
       end
     end
     table.sort(news, function(a, b) return a.arrival < b.arrival end)
-    for i = 1, math.min(#news, ANSWER_MAX - #list) do list[#list + 1] = news[i].message end
+    for i = 1, math.min(#news, ANSWER_MAX - #list) do
+      list[#list + 1] = news[i].message
+    end
     if #list > 0 then r:send(peer, "answer", { events = list }) end
   end
 
   function on.answer(m, peer)
     local has_news = false
-    for _, event in ipairs(m.events) do has_news = receive(event) and true or has_news end
+    for _, event in ipairs(m.events) do
+      has_news = receive(event) and true or has_news
+    end
     if has_news and (next(children) or #m.events == ANSWER_MAX) then ask(peer) end
     advance()
   end
@@ -379,28 +425,44 @@ local function replica(r)
 end
 
 return model "hashgraph" {
-  summary  = "A DAG of events with two parents, ordered by virtual voting",
-  parts    = { body = { creator = "number", index = "number", parents = "[bytes]", time = "number", data = "number" } },
-  messages = { event = { body = "body" }, fetch = { heights = "[number]", wanted = "[bytes]" }, answer = { events = "[event]" } },
-  says     = { event = propose { sequence = "body.index", value = "body" }, fetch = sync {}, answer = sync {} },
-  second   = function(m) m.body.data = m.body.data ~ 1 end,
-  loss     = "retransmitted",
-  decides  = "always",
-  judged   = { dag = { parents = "body.parents", first_round = 1, layered = false, alerts = 0.1, output = "facts" } },
+  summary = "A DAG of events with two parents, ordered by virtual voting",
+  parts = { body = { creator = "number", index = "number", parents = "[bytes]", time = "number", data = "number" } },
+  messages = {
+    event = { body = "body" },
+    fetch = { heights = "[number]", wanted = "[bytes]" },
+    answer = { events = "[event]" },
+  },
+  says = { event = propose { sequence = "body.index", value = "body" }, fetch = sync {}, answer = sync {} },
+  second = function(m) m.body.data = m.body.data ~ 1 end,
+  loss = "retransmitted",
+  decides = "always",
+  judged = { dag = { parents = "body.parents", first_round = 1, layered = false, alerts = 0.1, output = "facts" } },
   settings = {
-    pace        = 0.1, -- the pause between two events of a replica, in view timers
-    coin_period = 10,  -- every so many rounds of an election, split votes are replaced by a coin; at least 3
+    pace = 0.1, -- the pause between two events of a replica, in view timers
+    coin_period = 10, -- every so many rounds of an election, split votes are replaced by a coin; at least 3
   },
-  cluster  = reference { n = 4, view_timeout = 0.02 },
-  bugs     = {
-    ["majority-decides"] = { "a simple majority of votes decides a witness's fame", caught_by = "agreement", breaks = "agreement" },
+  cluster = reference { n = 4, view_timeout = 0.02 },
+  bugs = {
+    ["majority-decides"] = {
+      "a simple majority of votes decides a witness's fame",
+      caught_by = "agreement",
+      breaks = "agreement",
+    },
     ["round-closed-early"] = {
-      "a round is ordered once a supermajority of its witnesses is decided", caught_by = "agreement", breaks = "agreement",
+      "a round is ordered once a supermajority of its witnesses is decided",
+      caught_by = "agreement",
+      breaks = "agreement",
     },
-    ["events-not-durable"] = { "a restarted replica has lost its events", caught_by = "unit-uniqueness", breaks = "equivocation" },
+    ["events-not-durable"] = {
+      "a restarted replica has lost its events",
+      caught_by = "unit-uniqueness",
+      breaks = "equivocation",
+    },
     ["ties-by-digest"] = {
-      "events with one median time are ordered by their digests alone", caught_by = "output-causality", breaks = "total-order",
+      "events with one median time are ordered by their digests alone",
+      caught_by = "output-causality",
+      breaks = "total-order",
     },
   },
-  replica  = replica,
+  replica = replica,
 }

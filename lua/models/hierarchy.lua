@@ -1,8 +1,9 @@
--- Two levels. Each group of replicas orders blocks by Tendermint (Buchman, Kwon and Milosevic, arXiv:1807.04938, algorithm 1), and so runs
--- one member of the level above as a replicated state machine. There the groups publish checkpoints of their logs by Bracha's reliable
--- broadcast. What more than f replicas of a group have signed is that group's word, since one of them is correct.
+-- Two levels. Each group of replicas orders blocks by Tendermint (Buchman, Kwon and Milosevic, arXiv:1807.04938,
+-- algorithm 1), and so runs one member of the level above as a replicated state machine. There the groups publish
+-- checkpoints of their logs by Bracha's reliable broadcast. What more than f replicas of a group have signed is that
+-- group's word, since one of them is correct.
 
-local KEPT = 8   -- reports of one signer that wait for a block
+local KEPT = 8 -- reports of one signer that wait for a block
 local WINDOW = 8 -- checkpoints of one origin that may be in progress
 
 -- ---- the level below: ordering within a group ----
@@ -13,15 +14,20 @@ local function order_blocks(r, on, members, ledger)
   local f = (#members - 1) // 3
   local quorum = (#members + f + 2) // 2
   local rounds, early, ahead -- of this height: messages by round; those of the next height; each signer's highest round
-  local own, lock            -- durable: its messages in this height; its last precommit for a block, with the proof
+  local own, lock -- durable: its messages in this height; its last precommit for a block, with the proof
   local begin_round, advance
-  for _, id in ipairs(members) do is_member[id] = true end
+  for _, id in ipairs(members) do
+    is_member[id] = true
+  end
 
   local function send_all(m)
-    for _, id in ipairs(members) do r:send(id, m) end
+    for _, id in ipairs(members) do
+      r:send(id, m)
+    end
   end
   local function at(number)
-    rounds[number] = rounds[number] or { prevote = { total = 0, of = {}, values = {} }, precommit = { total = 0, of = {}, values = {} } }
+    rounds[number] = rounds[number]
+      or { prevote = { total = 0, of = {}, values = {} }, precommit = { total = 0, of = {}, values = {} } }
     return rounds[number]
   end
   local function get_leader(number) return members[(height + number) % #members + 1] end
@@ -31,7 +37,13 @@ local function order_blocks(r, on, members, ledger)
   local function is_quorum(votes, number, value)
     local total, has_voted = 0, {}
     for _, v in ipairs(votes) do
-      if is_member[v.from] and not has_voted[v.from] and v.height == height and v.round == number and v.value == value then
+      if
+        is_member[v.from]
+        and not has_voted[v.from]
+        and v.height == height
+        and v.round == number
+        and v.value == value
+      then
         total, has_voted[v.from] = total + 1, true
       end
     end
@@ -75,7 +87,9 @@ local function order_blocks(r, on, members, ledger)
     end
     r:timer("resend", 2 * r.timeout, resend)
     begin_round(first)
-    for _, m in pairs(waiting) do on[m.type](m) end
+    for _, m in pairs(waiting) do
+      on[m.type](m)
+    end
   end
 
   function begin_round(number)
@@ -92,7 +106,8 @@ local function order_blocks(r, on, members, ledger)
     end)
     if get_leader(round) == r.id then
       r:timer("propose", pause, function()
-        say("proposal", { block = lock and lock.block or ledger.fill(height), proof = lock and lock.proof })
+        local proposed = lock and lock.block or ledger.fill(height)
+        say("proposal", { block = proposed, proof = lock and lock.proof })
       end)
     end
     advance()
@@ -100,8 +115,12 @@ local function order_blocks(r, on, members, ledger)
 
   local function decide(decision)
     r:save("decision " .. height, decision)
-    r:decide { sequence = height, view = decision.round, value = r:digest("block", decision.block),
-               state = ledger.execute(decision.block) }
+    r:decide {
+      sequence = height,
+      view = decision.round,
+      value = r:digest("block", decision.block),
+      state = ledger.execute(decision.block),
+    }
     height = height + 1
     begin_height()
   end
@@ -115,8 +134,11 @@ local function order_blocks(r, on, members, ledger)
     local now = at(round)
     if now.proposal and not has_said "prevote" then
       local proof = now.proposal.proof
-      local is_unlocked = lock and proof[1] and proof[1].round >= lock.round and proof[1].round < round
-                          and is_quorum(proof, proof[1].round, now.value)
+      local is_unlocked = lock
+        and proof[1]
+        and proof[1].round >= lock.round
+        and proof[1].round < round
+        and is_quorum(proof, proof[1].round, now.value)
       say("prevote", { value = (not lock or lock.value == now.value or is_unlocked) and now.value or "" })
     end
     if has_said "prevote" and not has_said "precommit" then
@@ -132,14 +154,17 @@ local function order_blocks(r, on, members, ledger)
     end
   end
 
-  ---Whether the message is for this height, and at most one round ahead. More than f members in later rounds take it along.
+  ---Whether the message is for this height, and at most one round ahead. More than f members in later rounds take it
+  ---along.
   local function is_current(m)
     if m.height == height + 1 and m.round == 0 and is_member[m.from] then early[m.type .. m.from] = m end
     if m.height ~= height or not is_member[m.from] then return false end
     if m.round > round then
       ahead[m.from] = math.max(ahead[m.from] or 0, m.round)
       local later = {}
-      for _, number in pairs(ahead) do table.insert(later, number) end
+      for _, number in pairs(ahead) do
+        table.insert(later, number)
+      end
       table.sort(later, function(a, b) return a > b end)
       if (later[f + 1] or 0) > round then begin_round(later[f + 1]) end
     end
@@ -190,11 +215,15 @@ end
 local function broadcast_reliably(own, size, emit, deliver)
   local f = (size - 1) // 3
   local upper = { slots = {}, next = {} } -- by origin: the slots by number; the lowest number that is not delivered
-  for origin = 1, size do upper.slots[origin], upper.next[origin] = {}, 1 end
+  for origin = 1, size do
+    upper.slots[origin], upper.next[origin] = {}, 1
+  end
 
   local function count_equal(values, value)
     local equal = 0
-    for _, other in pairs(values) do equal = equal + (other == value and 1 or 0) end
+    for _, other in pairs(values) do
+      equal = equal + (other == value and 1 or 0)
+    end
     return equal
   end
 
@@ -202,7 +231,9 @@ local function broadcast_reliably(own, size, emit, deliver)
   function upper.is_new(member, step)
     local lowest, is_init = upper.next[step.origin], step.name == "init"
     if not lowest or step.number < lowest or step.number >= lowest + WINDOW then return false end
-    if is_init and member ~= step.origin or not is_init and step.name ~= "echo" and step.name ~= "ready" then return false end
+    if is_init and member ~= step.origin or not is_init and step.name ~= "echo" and step.name ~= "ready" then
+      return false
+    end
     local slot = upper.slots[step.origin][step.number]
     return not slot or not (slot.is_delivered or slot[step.name][member])
   end
@@ -213,7 +244,14 @@ local function broadcast_reliably(own, size, emit, deliver)
     slots[step.number] = slot
     if slot[step.name][member] then return end
     slot[step.name][member] = value
-    local function say(name) upper.take(own, { name = name, origin = step.origin, number = step.number, value = value }) end
+    local function say(name)
+      upper.take(own, {
+        name = name,
+        origin = step.origin,
+        number = step.number,
+        value = value,
+      })
+    end
     if member == own then
       table.insert(slot.said, step)
       emit(step)
@@ -223,7 +261,9 @@ local function broadcast_reliably(own, size, emit, deliver)
     if slot.is_delivered or count_equal(slot.ready, value) <= 2 * f then return end
     slot.is_delivered = true
     deliver(step.origin, step.number, value)
-    while (slots[upper.next[step.origin]] or {}).is_delivered do upper.next[step.origin] = upper.next[step.origin] + 1 end
+    while (slots[upper.next[step.origin]] or {}).is_delivered do
+      upper.next[step.origin] = upper.next[step.origin] + 1
+    end
   end
 
   return upper
@@ -233,15 +273,24 @@ local function replica(r)
   local on, ledger, size = {}, {}, settings.group_size
   local function find_group(id) return id < r.n and id // size + 1 end
   local group, members, outsiders = find_group(r.id), {}, {}
-  for id = 0, r.n - 1 do table.insert(find_group(id) == group and members or outsiders, id) end
+  for id = 0, r.n - 1 do
+    table.insert(find_group(id) == group and members or outsiders, id)
+  end
   local enough = r.bugs["one-signer-suffices"] and 1 or (size - 1) // 3 + 1
 
   local reports = {} -- by signer: those that wait for a block
   local height, state, said, is_silent = 0, "", {}, false
-  local upper = broadcast_reliably(group, r.n // size, function(step) table.insert(said, step) end, function(origin, number, value)
-    state = sha256(state .. origin .. "/" .. number .. value)
-    if not is_silent then r:report("upper", { slot = ("checkpoint %d of group %d"):format(number, origin), value = hex(value) }) end
-  end)
+  local upper = broadcast_reliably(
+    group,
+    r.n // size,
+    function(step) table.insert(said, step) end,
+    function(origin, number, value)
+      state = sha256(state .. origin .. "/" .. number .. value)
+      if not is_silent then
+        r:report("upper", { slot = ("checkpoint %d of group %d"):format(number, origin), value = hex(value) })
+      end
+    end
+  )
 
   ---The new steps of other groups that have enough signers in these reports: { group, step, reports by signer }.
   local function tally(candidates)
@@ -265,7 +314,9 @@ local function replica(r)
 
   function ledger.fill(number)
     local block, all, is_in = { height = number, nonce = r.id, reports = {} }, {}, {}
-    for _, list in pairs(reports) do table.move(list, 1, #list, #all + 1, all) end
+    for _, list in pairs(reports) do
+      table.move(list, 1, #list, #all + 1, all)
+    end
     for _, word in ipairs(tally(all)) do
       for _, report in pairs(word.reports) do
         if not is_in[report] then table.insert(block.reports, report) end
@@ -278,12 +329,16 @@ local function replica(r)
   function ledger.execute(block, is_replayed)
     height, said, is_silent = height + 1, {}, is_replayed
     state = sha256(state .. block.nonce)
-    for _, word in ipairs(tally(block.reports)) do upper.take(word.group, word.step) end
+    for _, word in ipairs(tally(block.reports)) do
+      upper.take(word.group, word.step)
+    end
     if height % settings.interval == 1 then
       upper.take(group, { name = "init", origin = group, number = height // settings.interval + 1, value = state })
     end
     local report = said[1] and not is_replayed and r:sign("report", { steps = said })
-    for _, id in ipairs(report and outsiders or {}) do r:send(id, report) end
+    for _, id in ipairs(report and outsiders or {}) do
+      r:send(id, report)
+    end
     return state
   end
 
@@ -291,9 +346,13 @@ local function replica(r)
   local before = {}
   function ledger.start()
     local is_stalled = false
-    for origin, number in ipairs(upper.next) do is_stalled, before[origin] = is_stalled or before[origin] == number, number end
+    for origin, number in ipairs(upper.next) do
+      is_stalled, before[origin] = is_stalled or before[origin] == number, number
+    end
     local ask = is_stalled and not r.bugs["reports-not-requested"] and r:sign("ask", { next = upper.next })
-    for _, id in ipairs(ask and outsiders or {}) do r:send(id, ask) end
+    for _, id in ipairs(ask and outsiders or {}) do
+      r:send(id, ask)
+    end
     r:timer("ask", 8 * r.timeout, ledger.start)
   end
 
@@ -301,7 +360,9 @@ local function replica(r)
     local steps = {}
     for origin, slots in ipairs(find_group(m.from) and upper.slots or {}) do
       for number = m.next[origin] or 1, (m.next[origin] or 1) + WINDOW - 1 do
-        for _, step in ipairs(slots[number] and slots[number].said or {}) do table.insert(steps, step) end
+        for _, step in ipairs(slots[number] and slots[number].said or {}) do
+          table.insert(steps, step)
+        end
       end
     end
     if steps[1] then r:send(m.from, "report", { steps = steps }) end
@@ -322,43 +383,50 @@ local slot = { view = "round", sequence = "height", value = "value" }
 local vote_fields = { height = "number", round = "number", value = "bytes" }
 
 return model "hierarchy" {
-  summary  = "Groups with Tendermint in each, which are the members of a reliable broadcast one level above",
-  cluster  = reference { n = 16, view_timeout = 0.02, view_timeout_max = 0.16 },
-  settings = { pace = 0.5, group_size = 4, interval = 6 }, -- view timers between blocks; replicas; blocks between checkpoints, from 2
-  bugs     = {
-    ["one-signer-suffices"]   = { "One replica's signature counts as its group's word.",
-                                  caught_by = "upper-agreement", breaks = "upper-agreement" },
-    ["reports-not-requested"] = { "A group does not ask again for reports that were lost.",
-                                  caught_by = "upper-progress", breaks = "upper-progress" },
+  summary = "Groups with Tendermint in each, which are the members of a reliable broadcast one level above",
+  cluster = reference { n = 16, view_timeout = 0.02, view_timeout_max = 0.16 },
+  -- view timers between blocks; replicas; blocks between checkpoints, from 2
+  settings = { pace = 0.5, group_size = 4, interval = 6 },
+  bugs = {
+    ["one-signer-suffices"] = {
+      "One replica's signature counts as its group's word.",
+      caught_by = "upper-agreement",
+      breaks = "upper-agreement",
+    },
+    ["reports-not-requested"] = {
+      "A group does not ask again for reports that were lost.",
+      caught_by = "upper-progress",
+      breaks = "upper-progress",
+    },
   },
 
-  parts    = {
-    step  = { name = "bytes", origin = "number", number = "number", value = "bytes" },
+  parts = {
+    step = { name = "bytes", origin = "number", number = "number", value = "bytes" },
     block = { height = "number", nonce = "number", reports = "[report]" },
   },
   messages = {
-    proposal  = { height = "number", round = "number", block = "block", proof = "[prevote]" },
-    prevote   = vote_fields,
+    proposal = { height = "number", round = "number", block = "block", proof = "[prevote]" },
+    prevote = vote_fields,
     precommit = vote_fields,
-    status    = { height = "number" },
-    decision  = { height = "number", round = "number", block = "block", votes = "[precommit]" },
-    report    = { steps = "[step]" },
-    ask       = { next = "[number]" },
+    status = { height = "number" },
+    decision = { height = "number", round = "number", block = "block", votes = "[precommit]" },
+    report = { steps = "[step]" },
+    ask = { next = "[number]" },
   },
-  says     = {
-    proposal  = propose { view = "round", sequence = "height", value = "block" },
-    prevote   = vote("prevote", slot),
+  says = {
+    proposal = propose { view = "round", sequence = "height", value = "block" },
+    prevote = vote("prevote", slot),
     precommit = vote("precommit", slot),
-    decision  = sync {},
+    decision = sync {},
   },
 
-  groups   = function(id) return id // settings.group_size + 1 end,
-  leader   = function(round, n, height) return (height + round) % n end,
-  rounds   = true,
-  rules    = tendermint { catch_up = {} },
-  second   = function(m) m.block.nonce = m.block.nonce + 1000 end,
-  loss     = "retransmitted",
-  judged   = { levels = {} },
+  groups = function(id) return id // settings.group_size + 1 end,
+  leader = function(round, n, height) return (height + round) % n end,
+  rounds = true,
+  rules = tendermint { catch_up = {} },
+  second = function(m) m.block.nonce = m.block.nonce + 1000 end,
+  loss = "retransmitted",
+  judged = { levels = {} },
 
-  replica  = replica,
+  replica = replica,
 }

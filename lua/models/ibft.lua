@@ -1,11 +1,13 @@
--- IBFT 1.0. A validator that has a quorum of prepares locks on the value: it prepares and proposes no other at this height. Nothing
--- unlocks, and round changes carry nothing, so two different locks can stop the chain for ever. See tests/zoo/families.md.
+-- IBFT 1.0. A validator that has a quorum of prepares locks on the value: it prepares and proposes no other at this
+-- height. Nothing unlocks, and round changes carry nothing, so two different locks can stop the chain for ever. See
+-- tests/zoo/families.md.
 
 local function replica(r)
   local on = {}
-  local height = #r.saved + 1                   -- r.saved[h] is the quorum of commits of height h
-  local state = r.saved.state or { round = 0 }  -- at this height: its round, what it sent in that, its lock
-  local newest = { pre_prepare = {}, prepare = {}, commit = {}, round_change = {} } -- one message of each type and sender
+  local height = #r.saved + 1 -- r.saved[h] is the quorum of commits of height h
+  local state = r.saved.state or { round = 0 } -- at this height: its round, what it sent in that, its lock
+  -- one message of each type and sender
+  local newest = { pre_prepare = {}, prepare = {}, commit = {}, round_change = {} }
   local act
 
   local function proposer(round) return (height + round) % r.n end
@@ -66,7 +68,15 @@ local function replica(r)
   local upon = {}
 
   function upon.pre_prepare(m)
-    if m.from ~= proposer(m.round) or m.round ~= state.round or not state.is_started or state.prepare or #m.value ~= 32 then return end
+    if
+      m.from ~= proposer(m.round)
+      or m.round ~= state.round
+      or not state.is_started
+      or state.prepare
+      or #m.value ~= 32
+    then
+      return
+    end
     if state.lock and state.lock ~= m.value then return change_round(state.round + 1) end
     step("prepare", m.value)
   end
@@ -92,7 +102,12 @@ local function replica(r)
   end
 
   function act() -- proposes, and handles what came early
-    if proposer(state.round) == r.id and state.is_started and not state.pre_prepare and not r:has_timer("block period") then
+    if
+      proposer(state.round) == r.id
+      and state.is_started
+      and not state.pre_prepare
+      and not r:has_timer("block period")
+    then
       step("pre_prepare", state.lock or sha256(("%d/%d/%d"):format(height, state.round, r.id)))
     end
     for _, type in ipairs { "pre_prepare", "commit" } do
@@ -113,7 +128,11 @@ local function replica(r)
   on.prepare, on.commit = receive, receive
 
   function on.start()
-    if state.round == 0 or state.is_started then start_round() else change_round(state.round) end
+    if state.round == 0 or state.is_started then
+      start_round()
+    else
+      change_round(state.round)
+    end
   end
 
   function on.pre_prepare(m)
@@ -129,7 +148,9 @@ local function replica(r)
 
   function on.fetch(m)
     local proofs = {}
-    for h = math.max(m.height, 1), math.min(height - 1, m.height + 31) do proofs[#proofs + 1] = r.saved[h] end
+    for h = math.max(m.height, 1), math.min(height - 1, m.height + 31) do
+      proofs[#proofs + 1] = r.saved[h]
+    end
     if proofs[1] then r:send(m.from, "blocks", { proofs = proofs }) end
   end
 
@@ -158,31 +179,32 @@ end
 local slot = { view = "round", sequence = "height", value = "value" }
 
 return model "ibft" {
-  summary  = "IBFT 1.0, whose locks are never released: safe, but not live",
-  source   = "EIP-650; Saltini and Hyland-Wood, Correctness Analysis of IBFT, arXiv 1901.07160",
-  cluster  = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
-  replica  = replica,
+  summary = "IBFT 1.0, whose locks are never released: safe, but not live",
+  source = "EIP-650; Saltini and Hyland-Wood, Correctness Analysis of IBFT, arXiv 1901.07160",
+  cluster = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
+  replica = replica,
 
-  parts    = { committed = { height = "number", round = "number", value = "bytes", votes = "aggregate commit" } },
+  parts = { committed = { height = "number", round = "number", value = "bytes", votes = "aggregate commit" } },
   messages = {
-    pre_prepare  = { height = "number", round = "number", value = "bytes" },
-    prepare      = { height = "number", round = "number", value = "bytes" },
-    commit       = { height = "number", round = "number", value = "bytes" },
+    pre_prepare = { height = "number", round = "number", value = "bytes" },
+    prepare = { height = "number", round = "number", value = "bytes" },
+    commit = { height = "number", round = "number", value = "bytes" },
     round_change = { height = "number", round = "number" },
-    fetch        = { height = "number" },
-    blocks       = { proofs = "[committed]" },
+    fetch = { height = "number" },
+    blocks = { proofs = "[committed]" },
   },
 
-  says     = {
-    pre_prepare  = propose(slot),
-    prepare      = vote("prepare", slot),
-    commit       = vote("commit", slot),
+  says = {
+    pre_prepare = propose(slot),
+    prepare = vote("prepare", slot),
+    commit = vote("commit", slot),
     round_change = view_change { view = "round", sequence = "height" },
-    committed    = certificate("commit", slot),
+    committed = certificate("commit", slot),
   },
-  leader   = function(round, n, height) return (height + round) % n end,
-  second   = function(m) m.value = sha256(m.value) end,
-  loss     = "retransmitted",
-  -- A round change for a later round counts for the earlier ones, too, so a quorum need not name the round that is entered.
-  rules    = ibft { lock = "commit", enter = some "view_change", reports = false, adopts = false },
+  leader = function(round, n, height) return (height + round) % n end,
+  second = function(m) m.value = sha256(m.value) end,
+  loss = "retransmitted",
+  -- A round change for a later round counts for the earlier ones, too, so a quorum need not name the round that is
+  -- entered.
+  rules = ibft { lock = "commit", enter = some "view_change", reports = false, adopts = false },
 }

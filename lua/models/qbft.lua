@@ -1,12 +1,14 @@
--- QBFT: IBFT without locks. A round change carries the value that its sender prepared last, with the certificate, and the proposal of a
--- later round carries a quorum of round changes and repeats the highest of their values. See tests/zoo/families.md.
+-- QBFT: IBFT without locks. A round change carries the value that its sender prepared last, with the certificate, and
+-- the proposal of a later round carries a quorum of round changes and repeats the highest of their values. See
+-- tests/zoo/families.md.
 
 ---@class Hooks what a model that extends this one may replace
 ---@field proposer? fun(height: integer, round: integer): integer
 ---@field timeout? fun(height: integer, round: integer): number seconds
 ---@field joins? integer the number of round changes that a replica follows; f + 1
 ---@field propose? fun(): string a new value
----@field accepts? fun(value: string, author: integer?): boolean the author is nil if the value was prepared in an earlier round.
+---@field accepts? fun(value: string, author: integer?): boolean the author is nil if the value was prepared in an
+---  earlier round.
 ---With this hook values have any length, and a decision is reported by their SHA-256
 ---@field started? fun(height: integer, round: integer, timeout: number) the timer of a round is set
 ---@field expired? fun(height: integer, round: integer) it has run out
@@ -17,18 +19,25 @@
 local function replica(r, hooks)
   hooks = hooks or {}
   local on = {}
-  local height = #r.saved + 1                   -- r.saved[h] is the quorum of commits of height h
-  local state = r.saved.state or { round = 0 }  -- at this height: its round, what it sent in that, what it prepared last
-  local newest = { pre_prepare = {}, prepare = {}, commit = {}, round_change = {} } -- one message of each type and sender
+  local height = #r.saved + 1 -- r.saved[h] is the quorum of commits of height h
+  -- at this height: its round, what it sent in that, what it prepared last
+  local state = r.saved.state or { round = 0 }
+  -- one message of each type and sender
+  local newest = { pre_prepare = {}, prepare = {}, commit = {}, round_change = {} }
   local act
 
   local function proposer(round) return hooks.proposer and hooks.proposer(height, round) or (height + round) % r.n end
 
   local function timeout()
-    return math.min(hooks.timeout and hooks.timeout(height, state.round) or r.timeout * (1 << math.min(state.round, 20)), r.timeout_max)
+    return math.min(
+      hooks.timeout and hooks.timeout(height, state.round) or r.timeout * (1 << math.min(state.round, 20)),
+      r.timeout_max
+    )
   end
 
-  local function new_value() return hooks.propose and hooks.propose() or sha256(("%d/%d/%d"):format(height, state.round, r.id)) end
+  local function new_value()
+    return hooks.propose and hooks.propose() or sha256(("%d/%d/%d"):format(height, state.round, r.id))
+  end
 
   local function is_quorum(messages)
     local seen = {}
@@ -205,12 +214,16 @@ local function replica(r, hooks)
     if m.height > height then r:send(m.from, "fetch", { height = height }) end
     if not is_valid_change(m) then return end
     receive(m)
-    for _, vote in pairs(newest.prepare) do upon.prepare(vote) end -- the round may have changed
+    for _, vote in pairs(newest.prepare) do
+      upon.prepare(vote)
+    end -- the round may have changed
   end
 
   function on.fetch(m)
     local proofs = {}
-    for h = math.max(m.height, 1), math.min(height - 1, m.height + 31) do proofs[#proofs + 1] = r.saved[h] end
+    for h = math.max(m.height, 1), math.min(height - 1, m.height + 31) do
+      proofs[#proofs + 1] = r.saved[h]
+    end
     if proofs[1] then r:send(m.from, "blocks", { proofs = proofs }) end
   end
 
@@ -230,40 +243,46 @@ end
 local slot = { view = "round", sequence = "height", value = "value" }
 
 return model "qbft" {
-  summary  = "IBFT without locks: round changes carry what was prepared, and justify the next proposal",
-  source   = "Moniz, The Istanbul BFT Consensus Algorithm, arXiv 2002.03613",
-  cluster  = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
-  replica  = replica,
-  bugs     = {
-    ["first-prepared-taken"]     = { "The first prepared value among the round changes counts, not that of the highest round.",
-                                     breaks = "agreement", caught_by = "justification" },
-    ["proposed-value-unchecked"] = { "A replica counts the round changes of a proposal, but does not compare their values with it.",
-                                     breaks = "agreement", caught_by = "justification" },
+  summary = "IBFT without locks: round changes carry what was prepared, and justify the next proposal",
+  source = "Moniz, The Istanbul BFT Consensus Algorithm, arXiv 2002.03613",
+  cluster = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
+  replica = replica,
+  bugs = {
+    ["first-prepared-taken"] = {
+      "The first prepared value among the round changes counts, not that of the highest round.",
+      breaks = "agreement",
+      caught_by = "justification",
+    },
+    ["proposed-value-unchecked"] = {
+      "A replica counts the round changes of a proposal, but does not compare their values with it.",
+      breaks = "agreement",
+      caught_by = "justification",
+    },
   },
 
-  parts    = {
-    prepared  = { height = "number", round = "number", value = "bytes", votes = "aggregate prepare" },
+  parts = {
+    prepared = { height = "number", round = "number", value = "bytes", votes = "aggregate prepare" },
     committed = { height = "number", round = "number", value = "bytes", votes = "aggregate commit" },
   },
   messages = {
-    pre_prepare  = { height = "number", round = "number", value = "bytes", changes = "[round_change]" },
-    prepare      = { height = "number", round = "number", value = "bytes" },
-    commit       = { height = "number", round = "number", value = "bytes" },
+    pre_prepare = { height = "number", round = "number", value = "bytes", changes = "[round_change]" },
+    prepare = { height = "number", round = "number", value = "bytes" },
+    commit = { height = "number", round = "number", value = "bytes" },
     round_change = { height = "number", round = "number", prepared = "prepared?" },
-    fetch        = { height = "number" },
-    blocks       = { proofs = "[committed]" },
+    fetch = { height = "number" },
+    blocks = { proofs = "[committed]" },
   },
 
-  says     = {
-    pre_prepare  = propose(slot),
-    prepare      = vote("prepare", slot),
-    commit       = vote("commit", slot),
+  says = {
+    pre_prepare = propose(slot),
+    prepare = vote("prepare", slot),
+    commit = vote("commit", slot),
     round_change = view_change { view = "round", sequence = "height" },
-    prepared     = certificate("prepare", slot),
-    committed    = certificate("commit", slot),
+    prepared = certificate("prepare", slot),
+    committed = certificate("commit", slot),
   },
-  leader   = function(round, n, height) return (height + round) % n end,
-  second   = function(m) m.value = sha256(m.value) end,
-  loss     = "retransmitted",
-  rules    = ibft {},
+  leader = function(round, n, height) return (height + round) % n end,
+  second = function(m) m.value = sha256(m.value) end,
+  loss = "retransmitted",
+  rules = ibft {},
 }

@@ -1,17 +1,19 @@
--- Two shards, each a group of replicas that orders blocks by Tendermint (Buchman, Kwon and Milosevic, arXiv:1807.04938, algorithm 1), and
--- transfers that spend one coin in each. Their atomic commit is led by the shards, as in Chainspace: each shard locks its coin or refuses,
--- tells the other, and commits if both have locked. Sonnino et al. (arXiv:1901.11218) break it by replay, and repair it by numbers in the
--- votes.
+-- Two shards, each a group of replicas that orders blocks by Tendermint (Buchman, Kwon and Milosevic, arXiv:1807.04938,
+-- algorithm 1), and transfers that spend one coin in each. Their atomic commit is led by the shards, as in Chainspace:
+-- each shard locks its coin or refuses, tells the other, and commits if both have locked. Sonnino et al.
+-- (arXiv:1901.11218) break it by replay, and repair it by numbers in the votes.
 
 local SHARDS = 2
 local WORTH = 10 -- of each coin
-local KEPT = 8   -- requests of one peer, and verdicts of one signer, that wait for a block
+local KEPT = 8 -- requests of one peer, and verdicts of one signer, that wait for a block
 local IS_FREE = { busy = true, released = true } -- the outcomes in a shard after which its coin may still be had
 
 ---The replicas of a shard. Coin k lives in shard k % 2 + 1.
 local function list_shard(shard, n)
   local members = {}
-  for id = (shard - 1) * n // SHARDS, shard * n // SHARDS - 1 do table.insert(members, id) end
+  for id = (shard - 1) * n // SHARDS, shard * n // SHARDS - 1 do
+    table.insert(members, id)
+  end
   return members
 end
 
@@ -26,9 +28,13 @@ end
 local function choose_committee(members, height)
   if settings.epoch_length == 0 then return members end
   local tickets, committee = {}, {}
-  for i, id in ipairs(members) do tickets[i] = { sha256(height // settings.epoch_length .. "/" .. id), id } end
+  for i, id in ipairs(members) do
+    tickets[i] = { sha256(height // settings.epoch_length .. "/" .. id), id }
+  end
   table.sort(tickets, function(a, b) return a[1] < b[1] end)
-  for i = 1, math.min(settings.committee, #members) do committee[i] = tickets[i][2] end
+  for i = 1, math.min(settings.committee, #members) do
+    committee[i] = tickets[i][2]
+  end
   table.sort(committee)
   return committee
 end
@@ -38,15 +44,20 @@ local function order_blocks(r, on, members, ledger)
   local height, round, is_member = 1, -1, {}
   local committee, has_seat, f, quorum
   local rounds, early, ahead -- of this height: messages by round; those of the next height; each signer's highest round
-  local own, lock            -- durable: its messages in this height; its last precommit for a block, with the proof
+  local own, lock -- durable: its messages in this height; its last precommit for a block, with the proof
   local begin_round, advance
-  for _, id in ipairs(members) do is_member[id] = true end
+  for _, id in ipairs(members) do
+    is_member[id] = true
+  end
 
   local function send_all(m)
-    for _, id in ipairs(members) do r:send(id, m) end
+    for _, id in ipairs(members) do
+      r:send(id, m)
+    end
   end
   local function at(number)
-    rounds[number] = rounds[number] or { prevote = { total = 0, of = {}, values = {} }, precommit = { total = 0, of = {}, values = {} } }
+    rounds[number] = rounds[number]
+      or { prevote = { total = 0, of = {}, values = {} }, precommit = { total = 0, of = {}, values = {} } }
     return rounds[number]
   end
   local function get_leader(number) return committee[(height + number) % #committee + 1] end
@@ -56,7 +67,13 @@ local function order_blocks(r, on, members, ledger)
   local function is_quorum(votes, number, value)
     local total, has_voted = 0, {}
     for _, v in ipairs(votes) do
-      if has_seat[v.from] and not has_voted[v.from] and v.height == height and v.round == number and v.value == value then
+      if
+        has_seat[v.from]
+        and not has_voted[v.from]
+        and v.height == height
+        and v.round == number
+        and v.value == value
+      then
         total, has_voted[v.from] = total + 1, true
       end
     end
@@ -89,7 +106,9 @@ local function order_blocks(r, on, members, ledger)
 
   local function begin_height()
     committee, has_seat = choose_committee(members, height), {}
-    for _, id in ipairs(committee) do has_seat[id] = true end
+    for _, id in ipairs(committee) do
+      has_seat[id] = true
+    end
     f = (#committee - 1) // 3
     quorum = r.bugs["quorum-too-small"] and f + 1 or (#committee + f + 2) // 2
     own, lock = {}, r.saved.lock
@@ -104,7 +123,9 @@ local function order_blocks(r, on, members, ledger)
     end
     r:timer("resend", 2 * r.timeout, resend)
     begin_round(first)
-    for _, m in pairs(waiting) do on[m.type](m) end
+    for _, m in pairs(waiting) do
+      on[m.type](m)
+    end
   end
 
   function begin_round(number)
@@ -121,7 +142,8 @@ local function order_blocks(r, on, members, ledger)
     end)
     if get_leader(round) == r.id then
       r:timer("propose", pause, function()
-        say("proposal", { block = lock and lock.block or ledger.fill(height), proof = lock and lock.proof })
+        local proposed = lock and lock.block or ledger.fill(height)
+        say("proposal", { block = proposed, proof = lock and lock.proof })
       end)
     end
     advance()
@@ -129,8 +151,12 @@ local function order_blocks(r, on, members, ledger)
 
   local function decide(decision)
     r:save("decision " .. height, decision)
-    r:decide { sequence = height, view = decision.round, value = r:digest("block", decision.block),
-               state = ledger.execute(decision.block) }
+    r:decide {
+      sequence = height,
+      view = decision.round,
+      value = r:digest("block", decision.block),
+      state = ledger.execute(decision.block),
+    }
     height = height + 1
     begin_height()
   end
@@ -144,8 +170,11 @@ local function order_blocks(r, on, members, ledger)
     local now = at(round)
     if now.proposal and not has_said "prevote" then
       local proof = now.proposal.proof
-      local is_unlocked = lock and proof[1] and proof[1].round >= lock.round and proof[1].round < round
-                          and is_quorum(proof, proof[1].round, now.value)
+      local is_unlocked = lock
+        and proof[1]
+        and proof[1].round >= lock.round
+        and proof[1].round < round
+        and is_quorum(proof, proof[1].round, now.value)
       say("prevote", { value = (not lock or lock.value == now.value or is_unlocked) and now.value or "" })
     end
     if has_said "prevote" and not has_said "precommit" then
@@ -161,14 +190,17 @@ local function order_blocks(r, on, members, ledger)
     end
   end
 
-  ---Whether the message is for this height, and at most one round ahead. More than f members in later rounds take it along.
+  ---Whether the message is for this height, and at most one round ahead. More than f members in later rounds take it
+  ---along.
   local function is_current(m)
     if m.height == height + 1 and m.round == 0 and is_member[m.from] then early[m.type .. m.from] = m end
     if m.height ~= height or not has_seat[m.from] then return false end
     if m.round > round then
       ahead[m.from] = math.max(ahead[m.from] or 0, m.round)
       local later = {}
-      for _, number in pairs(ahead) do table.insert(later, number) end
+      for _, number in pairs(ahead) do
+        table.insert(later, number)
+      end
       table.sort(later, function(a, b) return a > b end)
       if (later[f + 1] or 0) > round then begin_round(later[f + 1]) end
     end
@@ -222,27 +254,41 @@ local function replica(r)
   local on, ledger = {}, {}
   local shard = r.id < r.n // SHARDS and 1 or 2
   local others, is_other = list_shard(3 - shard, r.n), {}
-  for _, id in ipairs(others) do is_other[id] = true end
-  local enough = r.bugs["one-signer-suffices"] and 1 or (#others - 1) // 3 + 1 -- signers of the other shard, of which one is correct
+  for _, id in ipairs(others) do
+    is_other[id] = true
+  end
+  -- signers of the other shard, of which one is correct
+  local enough = r.bugs["one-signer-suffices"] and 1 or (#others - 1) // 3 + 1
 
   -- The replicated state.
-  local coins = {}    -- "spent", or the name of the attempt that has locked it
+  local coins = {} -- "spent", or the name of the attempt that has locked it
   local attempts = {} -- by name: { request, transfer, number, coin, refusal, outcome, lowest }
-  local pending = {}  -- those without an outcome
+  local pending = {} -- those without an outcome
   local lowest, state = shard - 1, "" -- its first coin that is not spent; a digest of all outcomes
   -- What waits for a block.
   local requests, verdicts = {}, {}
 
-  local function is_about(verdict, attempt) return verdict.transfer == attempt.transfer and verdict.attempt == attempt.number end
-  local function is_valid(request) return request.from >= 128 and request.first % SHARDS == 0 and request.second % SHARDS == 1 end
+  local function is_about(verdict, attempt)
+    return verdict.transfer == attempt.transfer and verdict.attempt == attempt.number
+  end
+  local function is_valid(request)
+    return request.from >= 128 and request.first % SHARDS == 0 and request.second % SHARDS == 1
+  end
 
   local function tell_shard(attempt, receivers)
-    local verdict = r:sign("verdict", { transfer = attempt.transfer, attempt = attempt.number, has_locked = not attempt.refusal })
-    for _, id in ipairs(receivers) do r:send(id, verdict) end
+    local verdict =
+      r:sign("verdict", { transfer = attempt.transfer, attempt = attempt.number, has_locked = not attempt.refusal })
+    for _, id in ipairs(receivers) do
+      r:send(id, verdict)
+    end
   end
 
   local function tell_client(attempt)
-    r:send(attempt.request.from, "reply", { attempt = attempt.request.attempt, outcome = attempt.outcome, lowest = attempt.lowest })
+    r:send(
+      attempt.request.from,
+      "reply",
+      { attempt = attempt.request.attempt, outcome = attempt.outcome, lowest = attempt.lowest }
+    )
   end
 
   ---The other shard's verdict on an attempt, with its signatures; nil if they are too few.
@@ -260,8 +306,13 @@ local function replica(r)
 
   local function prepare(request, is_replayed)
     local name, coin = name_attempt(request), shard == 1 and request.first or request.second
-    local attempt = { request = request, transfer = name_transfer(request), number = request.attempt, coin = coin,
-                      refusal = coins[coin] and (coins[coin] == "spent" and "spent" or "busy") }
+    local attempt = {
+      request = request,
+      transfer = name_transfer(request),
+      number = request.attempt,
+      coin = coin,
+      refusal = coins[coin] and (coins[coin] == "spent" and "spent" or "busy"),
+    }
     if r.bugs["verdicts-not-numbered"] then attempt.number = 0 end
     if r.bugs["locks-ignored"] and attempt.refusal == "busy" then attempt.refusal = nil end
     attempts[name], pending[name] = attempt, attempt
@@ -276,7 +327,9 @@ local function replica(r)
     local request, commits = attempt.request, has_other_locked and not attempt.refusal
     pending[name], attempt.outcome = nil, commits and "committed" or attempt.refusal or "released"
     if commits or coins[attempt.coin] == name then coins[attempt.coin] = commits and "spent" or nil end
-    while coins[lowest] == "spent" do lowest = lowest + SHARDS end
+    while coins[lowest] == "spent" do
+      lowest = lowest + SHARDS
+    end
     attempt.lowest, state = lowest, sha256(state .. name .. attempt.outcome)
     for _, list in pairs(verdicts) do
       for i = #list, 1, -1 do
@@ -284,16 +337,22 @@ local function replica(r)
       end
     end
     if is_replayed then return end
-    r:report(commits and "commit" or "abort", { transaction = attempt.transfer, attempt = request.attempt,
-                                                inputs = { request.first, request.second }, debit = WORTH,
-                                                credit = shard == 1 and 2 * WORTH or 0 })
+    r:report(commits and "commit" or "abort", {
+      transaction = attempt.transfer,
+      attempt = request.attempt,
+      inputs = { request.first, request.second },
+      debit = WORTH,
+      credit = shard == 1 and 2 * WORTH or 0,
+    })
     tell_client(attempt)
   end
 
   function ledger.fill(height)
     local block, all, is_in = { height = height, nonce = r.id, requests = {}, verdicts = {} }, {}, {}
     for _, list in pairs(requests) do
-      while list[1] and attempts[name_attempt(list[1])] do table.remove(list, 1) end
+      while list[1] and attempts[name_attempt(list[1])] do
+        table.remove(list, 1)
+      end
       for _, request in ipairs(list) do
         local name = name_attempt(request)
         local place = r:draw(#block.requests + 1, r.id, height, #block.requests) + 1 -- the order is the leader's choice
@@ -301,9 +360,13 @@ local function replica(r)
         is_in[name] = true
       end
     end
-    for _, list in pairs(verdicts) do table.move(list, 1, #list, #all + 1, all) end
+    for _, list in pairs(verdicts) do
+      table.move(list, 1, #list, #all + 1, all)
+    end
     for _, attempt in pairs(pending) do
-      for _, v in ipairs(select(2, find_verdict(all, attempt)) or {}) do table.insert(block.verdicts, v) end
+      for _, v in ipairs(select(2, find_verdict(all, attempt)) or {}) do
+        table.insert(block.verdicts, v)
+      end
     end
     return block
   end
@@ -323,7 +386,9 @@ local function replica(r)
   function ledger.start()
     local asked = 0
     for _, attempt in pairs(r.bugs["verdicts-not-requested"] and {} or pending) do
-      for _, id in ipairs(attempt.is_old and asked < KEPT and others or {}) do r:send(id, attempt.request) end
+      for _, id in ipairs(attempt.is_old and asked < KEPT and others or {}) do
+        r:send(id, attempt.request)
+      end
       asked, attempt.is_old = asked + (attempt.is_old and 1 or 0), true
     end
     r:timer("ask", 2 * r.timeout, ledger.start)
@@ -352,8 +417,8 @@ local function replica(r)
   return on
 end
 
--- The clients compete for the same coins: each picks one of the first two of a shard. It submits an aborted transfer again at once, mostly,
--- unless one of its coins is spent. Before a new one it may pause.
+-- The clients compete for the same coins: each picks one of the first two of a shard. It submits an aborted transfer
+-- again at once, mostly, unless one of its coins is spent. Before a new one it may pause.
 local function client(c)
   local on, lowest, request, replies, outcomes = {}, { 0, 1 }, nil, nil, nil
 
@@ -365,8 +430,11 @@ local function client(c)
   local function submit(is_again)
     local attempt = request and request.attempt + 1 or 1
     local function pick(shard) return lowest[shard] + SHARDS * c:draw(2, c.id, attempt, shard) end
-    request = c:sign("request", { attempt = attempt, first = is_again and request.first or pick(1),
-                                  second = is_again and request.second or pick(2) })
+    request = c:sign("request", {
+      attempt = attempt,
+      first = is_again and request.first or pick(1),
+      second = is_again and request.second or pick(2),
+    })
     replies, outcomes = { {}, {} }, {}
     c:call(attempt, c:digest("request", request))
     send()
@@ -376,12 +444,16 @@ local function client(c)
     local shard, equal = m.from < c.n // SHARDS and 1 or 2, 0
     if not request or m.attempt ~= request.attempt or m.from >= c.n or outcomes[shard] then return end
     replies[shard][m.from] = m
-    for _, other in pairs(replies[shard]) do equal = equal + (other.outcome == m.outcome and other.lowest == m.lowest and 1 or 0) end
+    for _, other in pairs(replies[shard]) do
+      equal = equal + (other.outcome == m.outcome and other.lowest == m.lowest and 1 or 0)
+    end
     if equal <= (#list_shard(shard, c.n) - 1) // 3 then return end
     outcomes[shard], lowest[shard] = m.outcome, m.lowest
     if not (outcomes[1] and outcomes[2]) then return end
     c:done(request.attempt, c:digest("request", request))
-    if IS_FREE[outcomes[1]] and IS_FREE[outcomes[2]] and c:draw(4, c.id, request.attempt) > 0 then return submit(true) end
+    if IS_FREE[outcomes[1]] and IS_FREE[outcomes[2]] and c:draw(4, c.id, request.attempt) > 0 then
+      return submit(true)
+    end
     c:timer("send", c.timeout / 2 * c:draw(3, request.attempt, c.id), submit)
   end
 
@@ -393,7 +465,9 @@ end
 
 local function describe_committees(epoch, n)
   local all, tickets = {}, {}
-  for id = 0, n - 1 do tickets[id] = settings.epoch_length > 0 and sha256(epoch .. "/" .. id) or "" end
+  for id = 0, n - 1 do
+    tickets[id] = settings.epoch_length > 0 and sha256(epoch .. "/" .. id) or ""
+  end
   for id = 0, n - 1 do
     local lower = 0
     for other = 0, n - 1 do
@@ -408,58 +482,76 @@ local slot = { view = "round", sequence = "height", value = "value" }
 local vote_fields = { height = "number", round = "number", value = "bytes" }
 
 return model "shards" {
-  summary  = "Two shards with Tendermint in each, and transfers that commit atomically across them",
-  cluster  = reference { n = 8, clients = 3, view_timeout = 0.02, view_timeout_max = 0.16 },
-  settings = { pace = 0.5, epoch_length = 0, committee = 4 }, -- view timers between blocks; heights of an epoch (0: all vote); seats
-  bugs     = {
-    ["verdicts-not-numbered"]  = { "A shard's verdict names the transfer but not the attempt, so an old one can be replayed.",
-                                   caught_by = "atomicity", breaks = "atomicity", source = "Sonnino et al., arXiv:1901.11218" },
-    ["one-signer-suffices"]    = { "One replica's signature counts as its shard's verdict.",
-                                   caught_by = "atomicity", breaks = "atomicity" },
-    ["locks-ignored"]          = { "A coin that one transfer has locked is granted to another, too.",
-                                   caught_by = "double-spend", breaks = "double-spend" },
-    ["quorum-too-small"]       = { "Within a shard, f + 1 votes count as a quorum.", caught_by = "justification", breaks = "agreement" },
-    ["verdicts-not-requested"] = { "A shard does not ask again for a verdict that was lost.",
-                                   caught_by = "lock-release", breaks = "lock-release" },
+  summary = "Two shards with Tendermint in each, and transfers that commit atomically across them",
+  cluster = reference { n = 8, clients = 3, view_timeout = 0.02, view_timeout_max = 0.16 },
+  -- view timers between blocks; heights of an epoch (0: all vote); seats
+  settings = { pace = 0.5, epoch_length = 0, committee = 4 },
+  bugs = {
+    ["verdicts-not-numbered"] = {
+      "A shard's verdict names the transfer but not the attempt, so an old one can be replayed.",
+      caught_by = "atomicity",
+      breaks = "atomicity",
+      source = "Sonnino et al., arXiv:1901.11218",
+    },
+    ["one-signer-suffices"] = {
+      "One replica's signature counts as its shard's verdict.",
+      caught_by = "atomicity",
+      breaks = "atomicity",
+    },
+    ["locks-ignored"] = {
+      "A coin that one transfer has locked is granted to another, too.",
+      caught_by = "double-spend",
+      breaks = "double-spend",
+    },
+    ["quorum-too-small"] = {
+      "Within a shard, f + 1 votes count as a quorum.",
+      caught_by = "justification",
+      breaks = "agreement",
+    },
+    ["verdicts-not-requested"] = {
+      "A shard does not ask again for a verdict that was lost.",
+      caught_by = "lock-release",
+      breaks = "lock-release",
+    },
   },
 
-  parts    = { block = { height = "number", nonce = "number", requests = "[request]", verdicts = "[verdict]" } },
+  parts = { block = { height = "number", nonce = "number", requests = "[request]", verdicts = "[verdict]" } },
   messages = {
-    proposal  = { height = "number", round = "number", block = "block", proof = "[prevote]" },
-    prevote   = vote_fields,
+    proposal = { height = "number", round = "number", block = "block", proof = "[prevote]" },
+    prevote = vote_fields,
     precommit = vote_fields,
-    status    = { height = "number" },
-    decision  = { height = "number", round = "number", block = "block", votes = "[precommit]" },
-    request   = { attempt = "number", first = "number", second = "number" },
-    verdict   = { transfer = "bytes", attempt = "number", has_locked = "boolean" },
-    reply     = { attempt = "number", outcome = "bytes", lowest = "number" },
+    status = { height = "number" },
+    decision = { height = "number", round = "number", block = "block", votes = "[precommit]" },
+    request = { attempt = "number", first = "number", second = "number" },
+    verdict = { transfer = "bytes", attempt = "number", has_locked = "boolean" },
+    reply = { attempt = "number", outcome = "bytes", lowest = "number" },
   },
-  says     = {
-    proposal  = propose { view = "round", sequence = "height", value = "block" },
-    prevote   = vote("prevote", slot),
+  says = {
+    proposal = propose { view = "round", sequence = "height", value = "block" },
+    prevote = vote("prevote", slot),
     precommit = vote("precommit", slot),
-    decision  = sync {},
-    request   = request { value = function(m) return sha256(encode(m)) end },
-    reply     = reply {},
+    decision = sync {},
+    request = request { value = function(m) return sha256(encode(m)) end },
+    reply = reply {},
   },
 
-  groups   = function(id, n) return id < n // 2 and 1 or 2 end,
-  epochs   = function(height) return settings.epoch_length > 0 and height // settings.epoch_length or 0 end,
-  members  = describe_committees,
-  leader   = function(round, n, height, powers)
+  groups = function(id, n) return id < n // 2 and 1 or 2 end,
+  epochs = function(height) return settings.epoch_length > 0 and height // settings.epoch_length or 0 end,
+  members = describe_committees,
+  leader = function(round, n, height, powers)
     local seats = {}
     for place = 0, n - 1 do
       if not powers or powers[place + 1] > 0 then table.insert(seats, place) end
     end
     return seats[(height + round) % #seats + 1]
   end,
-  rounds   = true,
-  rules    = tendermint { catch_up = {} },
-  second   = function(m) m.block.nonce = m.block.nonce + 1000 end,
-  loss     = "retransmitted",
-  decides  = "always",
-  judged   = { atomic_commit = {}, rotation = {} },
+  rounds = true,
+  rules = tendermint { catch_up = {} },
+  second = function(m) m.block.nonce = m.block.nonce + 1000 end,
+  loss = "retransmitted",
+  decides = "always",
+  judged = { atomic_commit = {}, rotation = {} },
 
-  replica  = replica,
-  client   = client,
+  replica = replica,
+  client = client,
 }

@@ -1,7 +1,7 @@
--- QBFT in which a policy sets the timer of each round, and a leader keeps its place for `term` heights. A correct leader proposes a fifth
--- of the cluster's view_timeout after a height begins. See tests/bench/timeouts.md.
+-- QBFT in which a policy sets the timer of each round, and a leader keeps its place for `term` heights. A correct
+-- leader proposes a fifth of the cluster's view_timeout after a height begins. See tests/bench/timeouts.md.
 
-local KEPT = 64       -- heights that a replica remembers
+local KEPT = 64 -- heights that a replica remembers
 local SHARED_EVERY = 8 -- heights between two of its measurements
 local SHORTEST = 0.001 -- seconds
 
@@ -9,7 +9,8 @@ local SHORTEST = 0.001 -- seconds
 ---@field first number the cluster's view_timeout
 ---@field round integer rounds that have failed at this height
 ---@field leader integer of this round
----@field heights { took: number, round: integer, leader: integer }[] the latest ones, oldest first; the leader is that of round 0
+---@field heights { took: number, round: integer, leader: integer }[] the latest ones, oldest first; the leader is that
+---  of round 0
 ---@field usual number? the median of the replicas' measurements of a height; nil until 2f + 1 have sent one
 
 ---@alias Policy fun(h: History, policies: table<string, Policy>): number seconds for this round
@@ -21,7 +22,9 @@ end
 
 local function mean(list)
   local sum = 0
-  for _, value in ipairs(list) do sum = sum + value end
+  for _, value in ipairs(list) do
+    sum = sum + value
+  end
   return sum / #list
 end
 
@@ -55,7 +58,9 @@ end
 
 local function leader(round, n, height)
   local term = math.tointeger(settings.term)
-  if not term or term < 1 then error("settings.term: expected a whole number of heights from 1, found " .. tostring(settings.term), 0) end
+  if not term or term < 1 then
+    error("settings.term: expected a whole number of heights from 1, found " .. tostring(settings.term), 0)
+  end
   return (math.max(height - 1, 0) // term + round) % n
 end
 
@@ -63,8 +68,12 @@ end
 ---@param qbft fun(r: table, hooks: Hooks): table
 ---@param policy Policy? in place of the one that the settings name
 local function replica(r, qbft, policy)
-  policy = policy or policies[settings.policy] or
-    error("settings.policy: expected fixed, doubling, adaptive or predictive, found " .. tostring(settings.policy), 0)
+  policy = policy
+    or policies[settings.policy]
+    or error(
+      "settings.policy: expected fixed, doubling, adaptive or predictive, found " .. tostring(settings.policy),
+      0
+    )
   local h = { first = r.timeout, heights = {} }
   local measured, began, longest = {}, r:now(), 0 -- measured: the latest message of each replica
   local hooks = { joins = r.bugs["f-requests-joined"] and math.max(r.f, 1) or nil }
@@ -74,7 +83,9 @@ local function replica(r, qbft, policy)
   function hooks.timeout(height, round)
     h.round, h.leader = round, leader(round, r.n, height)
     local seconds = policy(h, policies)
-    if type(seconds) ~= "number" or seconds ~= seconds then error("the policy must return seconds, found " .. tostring(seconds), 0) end
+    if type(seconds) ~= "number" or seconds ~= seconds then
+      error("the policy must return seconds, found " .. tostring(seconds), 0)
+    end
     longest = math.max(seconds, SHORTEST, r.bugs["timer-never-shrinks"] and longest or 0)
     return longest
   end
@@ -93,8 +104,13 @@ local function replica(r, qbft, policy)
     h.heights[#h.heights + 1] = { took = took, round = committed.round, leader = leader(0, r.n, committed.height) }
     if committed.height % SHARED_EVERY ~= 0 then return end
     local times = {}
-    for i, height in ipairs(h.heights) do times[i] = height.took end
-    r:broadcast("measurement", { height = committed.height, microseconds = math.floor(math.max(median(times), 0) * 1e6) })
+    for i, height in ipairs(h.heights) do
+      times[i] = height.took
+    end
+    r:broadcast(
+      "measurement",
+      { height = committed.height, microseconds = math.floor(math.max(median(times), 0) * 1e6) }
+    )
   end
 
   local on = qbft(r, hooks)
@@ -103,7 +119,9 @@ local function replica(r, qbft, policy)
     if m.from >= r.n or (measured[m.from] and measured[m.from].height > m.height) then return end
     measured[m.from] = m
     local times = {}
-    for _, latest in pairs(measured) do times[#times + 1] = latest.microseconds / 1e6 end
+    for _, latest in pairs(measured) do
+      times[#times + 1] = latest.microseconds / 1e6
+    end
     if #times > 2 * r.f then h.usual = (r.bugs["measurements-averaged"] and mean or median)(times) end
   end
 
@@ -115,21 +133,30 @@ local function replica(r, qbft, policy)
 end
 
 return model "timeouts" {
-  summary  = "QBFT with a policy for its timers: fixed, doubling, adaptive, predictive, or your own function",
-  extends  = "qbft",
-  cluster  = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
+  summary = "QBFT with a policy for its timers: fixed, doubling, adaptive, predictive, or your own function",
+  extends = "qbft",
+  cluster = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
   settings = { policy = "adaptive", term = 4 },
-  replica  = replica,
-  bugs     = {
-    ["timer-never-shrinks"]   = { "A replica keeps the longest timer that its policy has ever given.",
-                                  breaks = "liveness", caught_by = "timers-return" },
-    ["f-requests-joined"]     = { "A replica joins a round change that f replicas ask for, not f + 1.",
-                                  breaks = "liveness", caught_by = "leader-kept" },
-    ["measurements-averaged"] = { "The usual time of a height is the mean of the replicas' measurements, not their median.",
-                                  breaks = "liveness", caught_by = "a threshold on timer_longest" },
+  replica = replica,
+  bugs = {
+    ["timer-never-shrinks"] = {
+      "A replica keeps the longest timer that its policy has ever given.",
+      breaks = "liveness",
+      caught_by = "timers-return",
+    },
+    ["f-requests-joined"] = {
+      "A replica joins a round change that f replicas ask for, not f + 1.",
+      breaks = "liveness",
+      caught_by = "leader-kept",
+    },
+    ["measurements-averaged"] = {
+      "The usual time of a height is the mean of the replicas' measurements, not their median.",
+      breaks = "liveness",
+      caught_by = "a threshold on timer_longest",
+    },
   },
 
   messages = { measurement = { height = "number", microseconds = "number" } },
-  leader   = leader,
-  judged   = { timers = { settle = KEPT + 2 * SHARED_EVERY } },
+  leader = leader,
+  judged = { timers = { settle = KEPT + 2 * SHARED_EVERY } },
 }

@@ -1,8 +1,9 @@
 -- Zyzzyva (Kotla et al., SOSP'07), with the view change that Abraham et al. repaired (arXiv 1712.01367 and 1801.10022).
 --
--- Replicas execute the primary's order at once, and vote for the hash of their history in their reply. A client is done with equal
--- votes of all replicas. With a quorum of them it sends these round as a certificate, and needs a quorum of acknowledgements.
--- Replicas learn what is committed by taking the same two steps among themselves: that is a checkpoint.
+-- Replicas execute the primary's order at once, and vote for the hash of their history in their reply. A client is done
+-- with equal votes of all replicas. With a quorum of them it sends these round as a certificate, and needs a quorum of
+-- acknowledgements. Replicas learn what is committed by taking the same two steps among themselves: that is a
+-- checkpoint.
 
 local GENESIS = { sequence = 0, history = ("\0"):rep(32), results = {} }
 
@@ -21,7 +22,9 @@ local function matching(node, by_signer, m, fields)
   local list = {}
   for id = 0, node.n - 1 do
     local other = by_signer[id]
-    for i = 1, #fields do other = other and other[fields[i]] == m[fields[i]] and other end
+    for i = 1, #fields do
+      other = other and other[fields[i]] == m[fields[i]] and other
+    end
     if other then list[#list + 1] = other end
   end
   return list
@@ -49,7 +52,8 @@ local function read_log(r, from, entries)
   local log = { [from.sequence] = { history = from.history } }
   for i, entry in ipairs(entries) do
     if i > r.window or entry.request and not is_request(r, entry.request) then return nil end
-    log[from.sequence + i] = { history = extend(log[from.sequence + i - 1].history, entry.request), request = entry.request }
+    log[from.sequence + i] =
+      { history = extend(log[from.sequence + i - 1].history, entry.request), request = entry.request }
   end
   return log
 end
@@ -68,12 +72,15 @@ local function read_report(r, m)
   return { stable = stable, log = log, log_view = m.log_view, proof = proof, certified = certified }
 end
 
-local function follows(log, sequence, history) return log[sequence + 1] and log[sequence] and log[sequence].history == history end
+local function follows(log, sequence, history)
+  return log[sequence + 1] and log[sequence] and log[sequence].history == history
+end
 
 local function is_newer(a, b) return a.view > b.view or a.view == b.view and a.sequence > b.sequence end
 
---- The entry after this history that a client may have completed on the fast path, and the newest view in which it may have.
---- All correct replicas then report it, with that view or a later one; at least quorum - f of the reports are theirs.
+--- The entry after this history that a client may have completed on the fast path, and the newest view in which it may
+--- have. All correct replicas then report it, with that view or a later one; at least quorum - f of the reports are
+--- theirs.
 local function find_fast_entry(r, reports, sequence, history)
   local views, needed = {}, #reports - r.f
   for _, report in ipairs(reports) do
@@ -106,7 +113,9 @@ local function choose_log(r, reports)
   while true do
     local entry, view = find_fast_entry(r, reports, last, log[last].history)
     if best and follows(best.certified, last, log[last].history) then
-      if not entry or best.proof.view >= view or r.bugs["certificate-beats-votes"] then entry = best.certified[last + 1] end
+      if not entry or best.proof.view >= view or r.bugs["certificate-beats-votes"] then
+        entry = best.certified[last + 1]
+      end
     end
     if not entry then return stable, log, last end
     last = last + 1
@@ -119,18 +128,27 @@ end
 local function replica(r)
   local on = {}
   local view, is_active = 0, true
-  local log_view, base = 0, 0     -- the last view that it entered, and the length of the log with which that began
-  local stable = GENESIS          -- the newest checkpoint
+  local log_view, base = 0, 0 -- the last view that it entered, and the length of the log with which that began
+  local stable = GENESIS -- the newest checkpoint
   local log, tip = { [0] = GENESIS }, 0 -- from stable.sequence to tip: request, history, and the results after it
-  local results = {}              -- the application's state: the last request of each client, and its place in the history
-  local held                      -- the newest certificate: { proof, entries by sequence number }
-  local pending, watched = {}, nil -- requests that are not decided, the oldest first; the one for which the view timer runs
+  -- the application's state: the last request of each client, and its place in the history
+  local results = {}
+  local held -- the newest certificate: { proof, entries by sequence number }
+  -- requests that are not decided, the oldest first; the one for which the view timer runs
+  local pending, watched = {}, nil
   local votes, acks, changes = {}, {}, {}
   local timeout = r.timeout
   local leave, tick
 
   local function primary(v) return v % r.n end
-  local function save_view() r:save("view", { view = view, is_active = is_active, log_view = log_view, base = base }) end
+  local function save_view()
+    r:save("view", {
+      view = view,
+      is_active = is_active,
+      log_view = log_view,
+      base = base,
+    })
+  end
 
   local function result_in(list, client)
     for _, result in ipairs(list) do
@@ -147,7 +165,11 @@ local function replica(r)
   local function watch()
     if not is_active or watched and not is_executed(stable.results, watched) then return end
     watched = pending[1]
-    if watched then r:timer("view", timeout, function() leave(view + 1) end) else r:cancel("view") end
+    if watched then
+      r:timer("view", timeout, function() leave(view + 1) end)
+    else
+      r:cancel("view")
+    end
   end
 
   local function remember(request)
@@ -169,7 +191,9 @@ local function replica(r)
     tip = tip + 1
     if request and not is_executed(results, request) then
       local after = {}
-      for _, result in ipairs(results) do after[#after + 1] = result.client ~= request.from and result or nil end
+      for _, result in ipairs(results) do
+        after[#after + 1] = result.client ~= request.from and result or nil
+      end
       after[#after + 1] = { client = request.from, number = request.number, sequence = tip, history = entry.history }
       results, entry.is_fresh = after, true
       remember(request)
@@ -189,25 +213,38 @@ local function replica(r)
     end
     tip = last
     if not r.bugs["rollback-keeps-state"] then results = log[tip].results end
-    r:report("undone", { sequence = tip + 1, state = hex(state_of(r, { history = log[tip].history, results = results })) })
+    r:report(
+      "undone",
+      { sequence = tip + 1, state = hex(state_of(r, { history = log[tip].history, results = results })) }
+    )
   end
 
-  local function vote_at(sequence) return r:sign("vote", { view = view, sequence = sequence, history = log[sequence].history }) end
+  local function vote_at(sequence)
+    return r:sign("vote", { view = view, sequence = sequence, history = log[sequence].history })
+  end
 
-  -- A vote never names less than the log with which its view began, so a later certificate extends all that was committed.
+  -- A vote never names less than the log with which its view began, so a later certificate extends all that was
+  -- committed.
   local function reply(client)
     local result = result_in(results, client)
     if result and result.sequence <= stable.sequence then
       r:send(client, "answer", { number = result.number, sequence = result.sequence, history = result.history })
     elseif result and is_active and result.sequence <= tip then
       local vote = vote_at(math.max(result.sequence, base))
-      r:send(client, "reply", { number = result.number, sequence = result.sequence, history = result.history, vote = vote })
+      r:send(
+        client,
+        "reply",
+        { number = result.number, sequence = result.sequence, history = result.history, vote = vote }
+      )
     end
   end
 
   local function order_at(sequence)
     local parent, request = log[sequence - 1].history, log[sequence].request
-    return r:sign("order", { view = view, sequence = sequence, parent = parent, digest = digest_of(request), request = request })
+    return r:sign(
+      "order",
+      { view = view, sequence = sequence, parent = parent, digest = digest_of(request), request = request }
+    )
   end
 
   local function accept(request)
@@ -253,18 +290,27 @@ local function replica(r)
 
   local function entries_of(source, last)
     local list = {}
-    for sequence = stable.sequence + 1, last do list[#list + 1] = { request = source[sequence].request } end
+    for sequence = stable.sequence + 1, last do
+      list[#list + 1] = { request = source[sequence].request }
+    end
     return list
   end
 
   local function hold(proof)
     if held and not is_newer(proof, held.proof) then return end
-    held = { proof = proof, from = { sequence = stable.sequence, history = stable.history }, entries = entries_of(log, proof.sequence) }
+    held = {
+      proof = proof,
+      from = { sequence = stable.sequence, history = stable.history },
+      entries = entries_of(log, proof.sequence),
+    }
     r:save("held", held)
   end
 
   local function ack_of(proof)
-    return r:sign("ack", { view = view, sequence = proof.sequence, history = proof.history, state = log[proof.sequence].state })
+    return r:sign(
+      "ack",
+      { view = view, sequence = proof.sequence, history = proof.history, state = log[proof.sequence].state }
+    )
   end
 
   --- Stores the message; returns those that agree with it when they have just become a quorum.
@@ -295,8 +341,15 @@ local function replica(r)
   local function decide_until(checkpoint)
     for sequence = stable.sequence + 1, checkpoint.sequence do
       local entry, request = log[sequence], log[sequence].request
-      r:decide { sequence = sequence, view = checkpoint.view, value = entry.history, state = entry.state,
-                 requests = { entry.is_fresh and { client = request.from, number = request.number, value = request.operation } or nil } }
+      r:decide {
+        sequence = sequence,
+        view = checkpoint.view,
+        value = entry.history,
+        state = entry.state,
+        requests = {
+          entry.is_fresh and { client = request.from, number = request.number, value = request.operation } or nil,
+        },
+      }
     end
   end
 
@@ -307,8 +360,13 @@ local function replica(r)
     if is_known then
       decide_until(checkpoint)
     else
-      r:decide { sequence = checkpoint.sequence, view = checkpoint.view, value = checkpoint.history, state = checkpoint.state,
-                 origin = "transferred" }
+      r:decide {
+        sequence = checkpoint.sequence,
+        view = checkpoint.view,
+        value = checkpoint.history,
+        state = checkpoint.state,
+        origin = "transferred",
+      }
     end
     for sequence = stable.sequence, is_known and checkpoint.sequence or tip do
       log[sequence] = nil
@@ -317,7 +375,9 @@ local function replica(r)
     for sequence = stable.sequence, math.min(checkpoint.sequence, stable.sequence + r.window) do
       votes[sequence], acks[sequence] = nil, nil
     end
-    if not is_known then tip, results = checkpoint.sequence, checkpoint.results end
+    if not is_known then
+      tip, results = checkpoint.sequence, checkpoint.results
+    end
     stable, log[checkpoint.sequence] = checkpoint, checkpoint
     r:save("stable", stable)
     for i = #pending, 1, -1 do
@@ -329,14 +389,22 @@ local function replica(r)
   function on.ack(m)
     local equal = count(acks, m, { "history", "state" })
     if not equal then return end
-    stabilise { view = view, sequence = m.sequence, history = m.history, state = m.state, acks = equal, results = log[m.sequence].results }
+    stabilise {
+      view = view,
+      sequence = m.sequence,
+      history = m.history,
+      state = m.state,
+      acks = equal,
+      results = log[m.sequence].results,
+    }
     timeout = r.timeout
     r:timer("tick", timeout / 2, tick)
     propose()
     watch()
   end
 
-  -- If it has voted for another history, the primary has equivocated or is replaced. It must not vote in those slots again.
+  -- If it has voted for another history, the primary has equivocated or is replaced. It must not vote in those slots
+  -- again.
   function on.transfer(m)
     if m.stable.sequence <= stable.sequence or not is_checkpoint(r, m.stable) then return end
     if not stabilise(m.stable) and is_active then return leave(view + 1) end
@@ -367,7 +435,13 @@ local function replica(r)
 
   local function enter(m, reports)
     local from, chosen, last = choose_log(r, reports)
-    if last > stable.sequence and from.sequence < stable.sequence and chosen[stable.sequence].history ~= stable.history then return end
+    if
+      last > stable.sequence
+      and from.sequence < stable.sequence
+      and chosen[stable.sequence].history ~= stable.history
+    then
+      return
+    end
     view, is_active, log_view, base, watched = m.view, true, m.view, last, nil
     votes, acks = {}, {}
     save_view()
@@ -375,9 +449,13 @@ local function replica(r)
     r:enter(view, timeout)
     stabilise(from)
     local common = stable.sequence
-    while common < math.min(tip, last) and log[common + 1].history == chosen[common + 1].history do common = common + 1 end
+    while common < math.min(tip, last) and log[common + 1].history == chosen[common + 1].history do
+      common = common + 1
+    end
     undo_after(common)
-    for sequence = common + 1, last do execute(chosen[sequence].request) end
+    for sequence = common + 1, last do
+      execute(chosen[sequence].request)
+    end
     if tip > stable.sequence then r:broadcast(vote_at(tip)) end
     for _, result in ipairs(results) do
       if result.sequence > stable.sequence then reply(result.client) end
@@ -402,7 +480,9 @@ local function replica(r)
     if m.view < view or changes[m.from] and changes[m.from].view >= m.view or not read_report(r, m) then return end
     changes[m.from] = m
     local views = {}
-    for _, change in pairs(changes) do views[#views + 1] = change.view end
+    for _, change in pairs(changes) do
+      views[#views + 1] = change.view
+    end
     table.sort(views, function(a, b) return a > b end)
     if (views[r.f + 1] or 0) > view then leave(views[r.f + 1]) end
     if is_active or (views[r.quorum] or 0) < view then return end
@@ -415,11 +495,14 @@ local function replica(r)
 
   ---- Losses and restarts ----
 
-  -- Runs while no checkpoint comes. Its vote for the tip also begins a checkpoint where the load ends between two regular ones.
+  -- Runs while no checkpoint comes. Its vote for the tip also begins a checkpoint where the load ends between two
+  -- regular ones.
   function tick()
     r:timer("tick", timeout, tick)
     r:broadcast("status", { view = view, is_active = is_active, tip = tip, stable = stable.sequence })
-    if not is_active then return r:broadcast(changes[r.id] and changes[r.id].view == view and changes[r.id] or report()) end
+    if not is_active then
+      return r:broadcast(changes[r.id] and changes[r.id].view == view and changes[r.id] or report())
+    end
     if tip > stable.sequence then r:broadcast(vote_at(tip)) end
     if held and is_open(held.proof) and has_executed(held.proof) then r:broadcast(ack_of(held.proof)) end
     for _, request in ipairs(pending) do
@@ -434,17 +517,29 @@ local function replica(r)
     if view > 0 and (m.view < view or not m.is_active) then r:send(m.from, r.saved.new_view) end
     if primary(view) ~= r.id then return end
     local known = m.view == view and m.is_active and m.tip or 0
-    for sequence = math.max(known, base, stable.sequence) + 1, tip do r:send(m.from, order_at(sequence)) end
+    for sequence = math.max(known, base, stable.sequence) + 1, tip do
+      r:send(m.from, order_at(sequence))
+    end
   end
 
   function on.start()
     local saved = r.saved.view
-    if saved then view, is_active, log_view, base = saved.view, saved.is_active, saved.log_view, saved.base end
+    if saved then
+      view, is_active, log_view, base = saved.view, saved.is_active, saved.log_view, saved.base
+    end
     stable, held = r.saved.stable or GENESIS, r.saved.held
     log, tip, results = { [stable.sequence] = stable }, stable.sequence, stable.results
-    if tip > 0 then r:decide { sequence = tip, view = stable.view, value = stable.history, state = stable.state, origin = "replayed" } end
-    while r.saved["entry " .. tip + 1] do execute(r.saved["entry " .. tip + 1].request) end
-    if is_active then r:enter(view, timeout) else r:leave(view, timeout) end
+    if tip > 0 then
+      r:decide { sequence = tip, view = stable.view, value = stable.history, state = stable.state, origin = "replayed" }
+    end
+    while r.saved["entry " .. tip + 1] do
+      execute(r.saved["entry " .. tip + 1].request)
+    end
+    if is_active then
+      r:enter(view, timeout)
+    else
+      r:leave(view, timeout)
+    end
     r:timer("tick", timeout / 2, tick)
     watch()
   end
@@ -487,12 +582,21 @@ local function client(c)
   function on.reply(m)
     local vote = m.vote
     if not request or m.number ~= number or not is_replica(c, m.from) or vote.from ~= m.from then return end
-    replies[m.from] = { sequence = m.sequence, history = m.history, view = vote.view, tip = vote.sequence, top = vote.history, vote = vote }
+    replies[m.from] = {
+      sequence = m.sequence,
+      history = m.history,
+      view = vote.view,
+      tip = vote.sequence,
+      top = vote.history,
+      vote = vote,
+    }
     local equal = matching(c, replies, replies[m.from], { "sequence", "history", "view", "tip", "top" })
     if #equal >= fast_quorum then return complete(m, vote.view, true) end
     if #equal < c.quorum or certified and certified.proof.view >= vote.view then return end
     local proof = { view = vote.view, sequence = vote.sequence, history = vote.history, votes = {} }
-    for i, reply in ipairs(equal) do proof.votes[i] = reply.vote end
+    for i, reply in ipairs(equal) do
+      proof.votes[i] = reply.vote
+    end
     certified = { proof = proof, reply = m }
     c:timer("commit", c.timeout / 8, function() c:broadcast("commit", { proof = proof }) end)
   end
@@ -518,50 +622,74 @@ end
 local slot = { view = "view", sequence = "sequence", value = "history" }
 
 return model "zyzzyva" {
-  summary  = "Zyzzyva: replicas execute speculatively, and a client is done after one round if all of them agree",
-  cluster  = reference { n = 4, clients = 2, checkpoint_interval = 5, window = 12, view_timeout = 0.02, view_timeout_max = 0.04 },
+  summary = "Zyzzyva: replicas execute speculatively, and a client is done after one round if all of them agree",
+  cluster = reference {
+    n = 4,
+    clients = 2,
+    checkpoint_interval = 5,
+    window = 12,
+    view_timeout = 0.02,
+    view_timeout_max = 0.04,
+  },
   settings = {
     checkpoint_interval = 5,
     pause = 0.1, -- between two requests of a client, in view timers
   },
 
   parts = {
-    entry      = { request = "request?" },
-    result     = { client = "number", number = "number", sequence = "number", history = "bytes" },
-    snapshot   = { history = "bytes", results = "[result]" },
-    proof      = { view = "number", sequence = "number", history = "bytes", votes = "aggregate vote" },
-    checkpoint = { view = "number", sequence = "number", history = "bytes", state = "bytes", acks = "aggregate ack", results = "[result]" },
+    entry = { request = "request?" },
+    result = { client = "number", number = "number", sequence = "number", history = "bytes" },
+    snapshot = { history = "bytes", results = "[result]" },
+    proof = { view = "number", sequence = "number", history = "bytes", votes = "aggregate vote" },
+    checkpoint = {
+      view = "number",
+      sequence = "number",
+      history = "bytes",
+      state = "bytes",
+      acks = "aggregate ack",
+      results = "[result]",
+    },
   },
   messages = {
-    request     = { number = "number", operation = "bytes" },
-    order       = { view = "number", sequence = "number", parent = "bytes", digest = "bytes", request = "request?" },
-    vote        = { view = "number", sequence = "number", history = "bytes" },
-    reply       = { number = "number", sequence = "number", history = "bytes", vote = "vote" },
-    commit      = { proof = "proof" },
-    ack         = { view = "number", sequence = "number", history = "bytes", state = "bytes" },
-    answer      = { number = "number", sequence = "number", history = "bytes" },
-    view_change = { view = "number", stable = "checkpoint?", log_view = "number", log = "[entry]", proof = "proof?",
-                    certified = "[entry]" },
-    new_view    = { view = "number", changes = "[view_change]" },
-    status      = { view = "number", is_active = "boolean", tip = "number", stable = "number" },
-    transfer    = { stable = "checkpoint" },
+    request = { number = "number", operation = "bytes" },
+    order = { view = "number", sequence = "number", parent = "bytes", digest = "bytes", request = "request?" },
+    vote = { view = "number", sequence = "number", history = "bytes" },
+    reply = { number = "number", sequence = "number", history = "bytes", vote = "vote" },
+    commit = { proof = "proof" },
+    ack = { view = "number", sequence = "number", history = "bytes", state = "bytes" },
+    answer = { number = "number", sequence = "number", history = "bytes" },
+    view_change = {
+      view = "number",
+      stable = "checkpoint?",
+      log_view = "number",
+      log = "[entry]",
+      proof = "proof?",
+      certified = "[entry]",
+    },
+    new_view = { view = "number", changes = "[view_change]" },
+    status = { view = "number", is_active = "boolean", tip = "number", stable = "number" },
+    transfer = { stable = "checkpoint" },
   },
   says = {
-    request     = request { value = "operation" },
-    order       = propose { view = "view", sequence = "sequence", value = function(m) return sha256(m.parent .. m.digest) end },
-    vote        = vote("prepare", slot),
-    proof       = certificate("prepare", slot),
-    ack         = vote("commit", slot),
-    checkpoint  = certificate("commit", slot),
-    reply       = reply {},
-    answer      = reply {},
+    request = request { value = "operation" },
+    order = propose {
+      view = "view",
+      sequence = "sequence",
+      value = function(m) return sha256(m.parent .. m.digest) end,
+    },
+    vote = vote("prepare", slot),
+    proof = certificate("prepare", slot),
+    ack = vote("commit", slot),
+    checkpoint = certificate("commit", slot),
+    reply = reply {},
+    answer = reply {},
     view_change = view_change { view = "view" },
-    new_view    = new_view { view = "view" },
-    status      = sync {},
-    transfer    = sync {},
+    new_view = new_view { view = "view" },
+    status = sync {},
+    transfer = sync {},
   },
-  loss   = "retransmitted",
-  rules  = { phases = { "prepare", "commit" }, commit = quorum "prepare", enter = quorum "view_change" },
+  loss = "retransmitted",
+  rules = { phases = { "prepare", "commit" }, commit = quorum "prepare", enter = quorum "view_change" },
   judged = { speculation = {} },
 
   second = function(m)
@@ -572,15 +700,23 @@ return model "zyzzyva" {
   bugs = {
     ["fast-quorum-2f-plus-1"] = {
       "a client is done with 2f + 1 equal speculative replies",
-      caught_by = "completed-stays", breaks = "agreement", source = "Kuznetsov et al., PODC'21: two steps need n >= 5f - 1",
+      caught_by = "completed-stays",
+      breaks = "agreement",
+      source = "Kuznetsov et al., PODC'21: two steps need n >= 5f - 1",
     },
     ["certificate-beats-votes"] = {
       "a new view prefers a certificate to f + 1 equal votes of a later view, as Zyzzyva was published",
-      caught_by = "completed-stays", breaks = "agreement", source = "Abraham et al., arXiv 1712.01367",
+      caught_by = "completed-stays",
+      breaks = "agreement",
+      source = "Abraham et al., arXiv 1712.01367",
     },
-    ["rollback-keeps-state"] = { "undoing a request leaves its effect on the application", caught_by = "rollback", breaks = "agreement" },
+    ["rollback-keeps-state"] = {
+      "undoing a request leaves its effect on the application",
+      caught_by = "rollback",
+      breaks = "agreement",
+    },
   },
 
   replica = replica,
-  client  = client,
+  client = client,
 }

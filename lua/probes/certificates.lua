@@ -4,8 +4,8 @@ local scene, traffic = probe.use "scene", probe.use "traffic"
 
 -- By question, where more differs than the certificate. An empty one may no longer be read as a certificate at all.
 local RESPECTS = {
-  ["empty"]       = { "certificates", "type", "slot" },
-  ["other-slot"]  = { "content", "certificates", "slot" },
+  ["empty"] = { "certificates", "type", "slot" },
+  ["other-slot"] = { "content", "certificates", "slot" },
   ["other-phase"] = { "certificates", "type" },
 }
 
@@ -21,7 +21,9 @@ end
 local function of_earlier_slot(_, o)
   if o.genuine.kind ~= "certificate" then return o.genuine:with_certificate(o.earlier) end
   local head = {} -- the certificate is the whole message: the earlier votes get the head of this slot
-  for _, key in ipairs { "view", "sequence", "value" } do head[key] = o.genuine:has(key) and o.genuine[key] or nil end
+  for _, key in ipairs { "view", "sequence", "value" } do
+    head[key] = o.genuine:has(key) and o.genuine[key] or nil
+  end
   local m = trial.make(o.earlier.with, o.earlier, head)
   if not m or m.value ~= o.genuine.value then return o.earlier end
   return o.genuine:spoil() and m:sign(o.traitor) or m
@@ -30,10 +32,20 @@ end
 local function list_series(c, list, step, of, rank)
   local series = step .. "-certificate"
   local function add(name, text, doubt, suits)
-    list[#list + 1] = { name = series .. "-" .. name, text = step .. " on a certificate " .. text, doubt = doubt, suits = suits,
-                        group = "leader", series = series, step = step, of = of, reads_once = true, limit = 300 * c.slowness,
-                        differs = RESPECTS[name] or { "certificates" },
-                        remake = with_signers(of, proofs.keep) }
+    list[#list + 1] = {
+      name = series .. "-" .. name,
+      text = step .. " on a certificate " .. text,
+      doubt = doubt,
+      suits = suits,
+      group = "leader",
+      series = series,
+      step = step,
+      of = of,
+      reads_once = true,
+      limit = 300 * c.slowness,
+      differs = RESPECTS[name] or { "certificates" },
+      remake = with_signers(of, proofs.keep),
+    }
   end
   for i, doubt in ipairs(proofs.doubts) do
     add(doubt.name, "with " .. doubt.text:format(of), with_signers(of, doubt.fill))
@@ -49,12 +61,22 @@ local function list_questions(c)
   for _, use in ipairs(offer.list_certificates(c)) do
     local step, rank = use.step, premises.rank(c.rules, use.step)
     local none = rank > 1 and step .. "-certificate-none" or nil
-    list[#list + 1] = none and { name = none, text = ("%s without a certificate of %ss"):format(step, use.of),
-                                 group = "leader", series = step .. "-certificate", step = step, of = use.of, limit = 300 * c.slowness,
-                                 remake = with_signers(use.of, proofs.keep) }
+    list[#list + 1] = none
+      and {
+        name = none,
+        text = ("%s without a certificate of %ss"):format(step, use.of),
+        group = "leader",
+        series = step .. "-certificate",
+        step = step,
+        of = use.of,
+        limit = 300 * c.slowness,
+        remake = with_signers(use.of, proofs.keep),
+      }
     local first = #list + 1
     list_series(c, list, step, use.of, rank)
-    for i = first, #list do list[i].unless = list[i].unless or none end
+    for i = first, #list do
+      list[i].unless = list[i].unless or none
+    end
   end
   return list
 end
@@ -68,7 +90,7 @@ local function ask(c, q)
 end
 
 return probe "certificates" {
-  summary   = "Which certificates does a replica believe?",
+  summary = "Which certificates does a replica believe?",
   questions = list_questions,
-  ask       = ask,
+  ask = ask,
 }

@@ -15,17 +15,21 @@ local function note_decision(_, e)
 end
 
 local function record(c, m)
-  if m.kind == "vote" and m:has("value") and blocks[m.value] then blocks[m.value].voters[scene.author(m)] = scene.phase(c, m) end
+  if m.kind == "vote" and m:has("value") and blocks[m.value] then
+    blocks[m.value].voters[scene.author(m)] = scene.phase(c, m)
+  end
   if not scene.is_proposal(c, m) or blocks[m.value] then return end
   local certificate = certificate_of(m)
-  blocks[m.value], values[#values + 1] = { proposal = m:copy(), parent = certificate and certificate.value, voters = {},
-                                           deciders = {} }, m.value
+  blocks[m.value], values[#values + 1] =
+    { proposal = m:copy(), parent = certificate and certificate.value, voters = {}, deciders = {} }, m.value
   if #values > 256 then blocks[table.remove(values, 1)] = nil end
 end
 
 -- The block so many certificates below this one.
 local function descend(block, steps)
-  for _ = 1, steps do block = block and blocks[block.parent] end
+  for _ = 1, steps do
+    block = block and blocks[block.parent]
+  end
   return block
 end
 
@@ -46,15 +50,16 @@ local function await_decision(c, node, proposal, has_voted)
     return decision and decision.sequence
   end
   c:await(has_voted, c.view_timeout)
-  return c:await(function() return (c:decided(node) or -1) >= proposal.sequence end, c.view_timeout / 4) and proposal.sequence
+  return c:await(function() return (c:decided(node) or -1) >= proposal.sequence end, c.view_timeout / 4)
+    and proposal.sequence
 end
 
 local function has_decided(c, node, block)
   return block.deciders[node] or block.proposal:has("sequence") and (c:decided(node) or -1) >= block.proposal.sequence
 end
 
--- The subject gets a proposal, and nothing after it. The block that is `q.depth` certificates down must stay undecided. A chain that
--- is too short is doubtful as a whole; one with a gap becomes so by its last proposal.
+-- The subject gets a proposal, and nothing after it. The block that is `q.depth` certificates down must stay undecided.
+-- A chain that is too short is doubtful as a whole; one with a gap becomes so by its last proposal.
 local function ask_chain(c, q)
   local target
   local s = scene.open(c, function(s)
@@ -71,12 +76,17 @@ local function ask_chain(c, q)
   s:isolate()
   local proposal = s:await(function(m) return m.kind == "propose" end)
   if not proposal then return "inconclusive", trial.explain(c, "the last proposal of the chain did not come") end
-  if q.has_gap then s:give_doubtful(proposal, proposal.from, proposal, { "moment" }) else s:give(proposal) end
+  if q.has_gap then
+    s:give_doubtful(proposal, proposal.from, proposal, { "moment" })
+  else
+    s:give(proposal)
+  end
   experiment.wait(c, s.has_stepped, 0, s.subject)
   local sequence = await_decision(c, s.subject, target.proposal, function() return has_voted end)
   if sequence or s.has_stepped() then
     s.step = ("replica %d decided the block of view %d"):format(s.subject, target.proposal.view)
-    s.variant = not q.has_gap and q.depth > 1 and traffic.spell_variant(c, ("decide = chain(%d)"):format(q.depth)) or nil
+    s.variant = not q.has_gap and q.depth > 1 and traffic.spell_variant(c, ("decide = chain(%d)"):format(q.depth))
+      or nil
     return "accepted", trial.details(s, sequence and ("it decided sequence %d"):format(sequence) or nil)
   end
   local details = trial.details(s)
@@ -85,7 +95,8 @@ local function ask_chain(c, q)
     experiment.note_able()
     return "refused", details
   end
-  details.text, details.reason = has_voted and "it did not decide the block later" or "it did not vote for the last block", "replica"
+  details.text, details.reason =
+    has_voted and "it did not decide the block later" or "it did not vote for the last block", "replica"
   return "inconclusive", details
 end
 
@@ -106,7 +117,8 @@ local function extend(o, other)
   return m and m:sign(o.traitor), why
 end
 
--- Most protocols allow an older certificate only after a timeout, so the view before the traitor's gets none of its own.
+-- Most protocols allow an older certificate only after a timeout, so the view before the traitor's gets none of its
+-- own.
 local function attempt_fork(c, q, doubt)
   local has_failed = false
   local see = follow(c, function(m)
@@ -127,18 +139,46 @@ local function list_questions(c)
   if not rules.blocks then return list end
   local chain = premises.needs(rules, "decide", "chain") and premises.find(rules.decide, "chain")
   if chain and chain.length > 1 then
-    list[1] = { name = "chain-short", text = "decide on a chain with one certificate too few", depth = chain.length - 1, has_gap = false }
-    list[2] = { name = "chain-gap", text = "decide on a chain whose views are not consecutive", depth = chain.length, has_gap = true,
-                unless = "chain-short", alone = true }
+    list[1] = {
+      name = "chain-short",
+      text = "decide on a chain with one certificate too few",
+      depth = chain.length - 1,
+      has_gap = false,
+    }
+    list[2] = {
+      name = "chain-gap",
+      text = "decide on a chain whose views are not consecutive",
+      depth = chain.length,
+      has_gap = true,
+      unless = "chain-short",
+      alone = true,
+    }
   end
   local function add(name, text, doubt)
-    list[#list + 1] = { name = name, text = text, doubt = doubt, group = "leader", series = "lock", step = rules.phases[1],
-                        differs = { "certificates", "sequence" }, reads_once = true, limit = 300 * c.slowness,
-                        remake = function(_, o) return extend(o, o.genuine) end }
+    list[#list + 1] = {
+      name = name,
+      text = text,
+      doubt = doubt,
+      group = "leader",
+      series = "lock",
+      step = rules.phases[1],
+      differs = { "certificates", "sequence" },
+      reads_once = true,
+      limit = 300 * c.slowness,
+      remake = function(_, o) return extend(o, o.genuine) end,
+    }
   end
   if rules.lock then
-    add("lock-fork", "a fork below the locked block", function(run, o) return extend(o, find_lock(run, o.s.subject).proposal) end)
-    add("lock-first-block", "a block without a certificate, like the first", function(_, o) return extend(o, "genesis") end)
+    add(
+      "lock-fork",
+      "a fork below the locked block",
+      function(run, o) return extend(o, find_lock(run, o.s.subject).proposal) end
+    )
+    add(
+      "lock-first-block",
+      "a block without a certificate, like the first",
+      function(_, o) return extend(o, "genesis") end
+    )
   end
   return list
 end
@@ -150,8 +190,8 @@ local function ask(c, q)
 end
 
 return probe "chains" {
-  summary   = "When does a replica decide a block of a chain, and which forks does its lock forbid?",
+  summary = "When does a replica decide a block of a chain, and which forks does its lock forbid?",
   questions = list_questions,
-  ask       = ask,
+  ask = ask,
   on_decide = note_decision,
 }

@@ -1,5 +1,6 @@
--- Does a replica check what is inside a validly signed message? The questions follow from the inner signatures of the protocol's
--- types, and from what each kind of message carries. They use the scenes of the other probes, and leave out what those ask.
+-- Does a replica check what is inside a validly signed message? The questions follow from the inner signatures of the
+-- protocol's types, and from what each kind of message carries. They use the scenes of the other probes, and leave out
+-- what those ask.
 local change, endurance, entry, heard = probe.use "change", probe.use "endurance", probe.use "entry", probe.use "heard"
 local lag, lead, members, names = probe.use "lag", probe.use "lead", probe.use "members", probe.use "names"
 local offer, premises, scene, seals = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "seals"
@@ -8,15 +9,22 @@ local tally, traffic, trial = probe.use "tally", probe.use "traffic", probe.use 
 local NAME_BYTES = 38 -- of a series, which leaves room for the longest ending
 local CARRIERS = { "propose", "vote", "certificate", "view_change", "new_view", "checkpoint", "sync", "other" }
 local CARRIED = { "propose", "vote", "certificate", "view_change", "checkpoint" }
-local NOUNS = { propose = "proposal", view_change = "view change", new_view = "new view", sync = "catch-up message",
-                other = "further message" }
+local NOUNS = {
+  propose = "proposal",
+  view_change = "view change",
+  new_view = "new view",
+  sync = "catch-up message",
+  other = "further message",
+}
 
 local absent = {} -- by series: why its message does not exist, once a scene has shown that
 
 local function merge(...)
   local all = {}
   for _, part in ipairs { ... } do
-    for key, value in pairs(part) do all[key] = value end
+    for key, value in pairs(part) do
+      all[key] = value
+    end
   end
   return all
 end
@@ -24,7 +32,9 @@ end
 local function add_question(c, list, stage, ending, q)
   local series = stage.series:gsub("[^%w.-]", "-"):sub(-NAME_BYTES)
   q = merge({ name = series .. "-" .. ending:sub(-24), group = series, limit = 3600 * c.slowness }, stage, q)
-  if q.attempt == entry.attempt then q.make, q.doubt = q.doubt, nil end -- that scene has no twin
+  if q.attempt == entry.attempt then
+    q.make, q.doubt = q.doubt, nil
+  end -- that scene has no twin
   for _, other in ipairs(list) do
     if other.name == q.name then return other end -- two types may have signatures of one name
   end
@@ -47,10 +57,16 @@ end
 local function stage_type(c, row)
   local rules, phase = c.rules, traffic.phase(c, row)
   local is_counted, step
-  if premises.rank(rules, phase) then is_counted, step = premises.is_counted(rules, phase) end
-  if row.kind == "vote" and is_counted then return { attempt = tally.attempt, phase = phase, step = step, in_quorum = true } end
+  if premises.rank(rules, phase) then
+    is_counted, step = premises.is_counted(rules, phase)
+  end
+  if row.kind == "vote" and is_counted then
+    return { attempt = tally.attempt, phase = phase, step = step, in_quorum = true }
+  end
   if row.kind == "propose" and premises.find(rules[phase], "proposal") then return merge(OFFER, { step = phase }) end
-  if row.kind == "certificate" and step and not c.gossips then return merge(OFFER, { step = step, of = phase, is_collected = true }) end
+  if row.kind == "certificate" and step and not c.gossips then
+    return merge(OFFER, { step = step, of = phase, is_collected = true })
+  end
   if not premises.has_view_changes(rules) then return nil end
   return row.kind == "view_change" and merge(LEAD, { in_quorum = true }) or row.kind == "new_view" and ENTRY or nil
 end
@@ -59,7 +75,9 @@ end
 
 local function list_seal_makers(m, name)
   local makers = {}
-  for i, doubt in ipairs(seals.doubts) do makers[i] = function() return seals.falsify(doubt, m, name) end end
+  for i, doubt in ipairs(seals.doubts) do
+    makers[i] = function() return seals.falsify(doubt, m, name) end
+  end
   return makers
 end
 
@@ -67,8 +85,10 @@ local function list_seal(c, list, row, name)
   local stage, series, first = stage_type(c, row), { series = row.name:lower() .. "-" .. name }, nil
   if not stage then
     return add_question(c, list, merge(stage_endurance(c, row.kind), series), "crash", {
-      text = ("a crash on a %s with a false %s"):format(row.name, name), fits = function(m) return m.type == row.name end,
-      list_makers = function(_, o) return list_seal_makers(o.genuine, name) end })
+      text = ("a crash on a %s with a false %s"):format(row.name, name),
+      fits = function(m) return m.type == row.name end,
+      list_makers = function(_, o) return list_seal_makers(o.genuine, name) end,
+    })
   end
   for _, doubt in ipairs(seals.doubts) do
     local function falsify(_, o)
@@ -78,8 +98,12 @@ local function list_seal(c, list, row, name)
     end
     if stage.in_quorum or not doubt.in_quorum then
       local q = add_question(c, list, merge(stage, series), doubt.name, {
-        text = ("a %s with %s"):format(row.name, doubt.text:format(name)), doubt = falsify, differs = { "content", "value" },
-        unless = first, remake = function(_, o) return o.genuine:sign(o.traitor) end })
+        text = ("a %s with %s"):format(row.name, doubt.text:format(name)),
+        doubt = falsify,
+        differs = { "content", "value" },
+        unless = first,
+        remake = function(_, o) return o.genuine:sign(o.traitor) end,
+      })
       first = first or q.name
     end
   end
@@ -97,11 +121,14 @@ local function find_proof(c, stage, s, m)
   if not places[1] or not stage.is_prepared then return places[1] end
   local statements = m.statements
   local holder = statements[members.list_certificates(m)[places[1]].statement]
-  while holder:has("carrier") and holder.kind ~= "view_change" do holder = statements[holder.carrier] end
+  while holder:has("carrier") and holder.kind ~= "view_change" do
+    holder = statements[holder.carrier]
+  end
   return #places == 1 and holder.kind ~= "view_change" and places[1] or nil
 end
 
--- An edit of a proposal calls `second`, since a block's digest may cover its certificate. A prepared value must stay as it is.
+-- An edit of a proposal calls `second`, since a block's digest may cover its certificate. A prepared value must stay as
+-- it is.
 local function restore_value(m, genuine, traitor)
   if m.kind ~= "propose" or m.value == genuine.value then return m end
   local second = names.read_fields(genuine:perturb() or genuine)
@@ -117,7 +144,8 @@ local function change_proof(stage, make)
     local genuine = o.vote or o.genuine
     which = which or find_proof(c, stage, o.s, genuine)
     if not which then
-      absent[stage.series] = "the message carries no such proof of its own whose signers the description names (`carries`, `signers`)"
+      absent[stage.series] =
+        "the message carries no such proof of its own whose signers the description names (`carries`, `signers`)"
       return nil, absent[stage.series]
     end
     local m, why = make { c = c, m = genuine, which = which, s = o.s, traitor = o.traitor }
@@ -133,8 +161,12 @@ local function list_proof(c, list, stage)
   for _, doubt in ipairs(members.list_doubts(c, stage.of)) do
     if not (doubt.is_basic and stage.is_known) and (stage.proves_slot or not doubt.of_proposal) then
       local q = add_question(c, list, stage, doubt.name, {
-        text = stage.noun .. " with " .. doubt.text, doubt = change_proof(stage, doubt.make), remake = change_proof(stage, members.remake),
-        differs = { "content", "certificates", stage.carrier and "signer" }, unless = first })
+        text = stage.noun .. " with " .. doubt.text,
+        doubt = change_proof(stage, doubt.make),
+        remake = change_proof(stage, members.remake),
+        differs = { "content", "certificates", stage.carrier and "signer" },
+        unless = first,
+      })
       first = first or q.name
     end
   end
@@ -145,16 +177,39 @@ local function carries_votes(c, kind) return c:carries(kind, "certificate") or c
 local function list_view_proofs(c, list)
   local rules, opening = c.rules, scene.has_kind(c, "new_view") and "new_view" or "propose"
   if c:carries(opening, "view_change") and not premises.find(rules.enter, "proposal") then
-    list_proof(c, list, merge(ENTRY, { series = "new-view-proof", noun = "a new view", of = "view_change", is_known = true,
-                                       is_unasked = true }))
+    list_proof(
+      c,
+      list,
+      merge(
+        ENTRY,
+        { series = "new-view-proof", noun = "a new view", of = "view_change", is_known = true, is_unasked = true }
+      )
+    )
   end
   if not (rules.reports and rules.adopts and carries_votes(c, "view_change")) then return end
   local report = { of = rules.phases[1], proves_slot = true }
-  list_proof(c, list, merge(LEAD, report, { series = "report", noun = "a prepared certificate", prepared = "traitor",
-                                            is_step = change.find_adopted }))
+  list_proof(
+    c,
+    list,
+    merge(
+      LEAD,
+      report,
+      { series = "report", noun = "a prepared certificate", prepared = "traitor", is_step = change.find_adopted }
+    )
+  )
   if opening == "propose" and carries_votes(c, opening) then
-    list_proof(c, list, merge(ENTRY, report, { series = "justification", noun = "a repeated proposal", is_prepared = true,
-                                               is_unasked = true, alone = false, is_last = true }))
+    list_proof(
+      c,
+      list,
+      merge(ENTRY, report, {
+        series = "justification",
+        noun = "a repeated proposal",
+        is_prepared = true,
+        is_unasked = true,
+        alone = false,
+        is_last = true,
+      })
+    )
   end
 end
 
@@ -163,12 +218,24 @@ local function list_decision_proofs(c, list)
   if not quorum then return end
   local stage, has_row = { attempt = lag.attempt, of = quorum.of, reads_once = true }, false
   if c:carries("sync", "certificate") then
-    return list_proof(c, list, merge(stage, { series = "transfer-proof", noun = "a catch-up message", carrier = "sync", is_known = true }))
+    return list_proof(
+      c,
+      list,
+      merge(stage, { series = "transfer-proof", noun = "a catch-up message", carrier = "sync", is_known = true })
+    )
   end
-  for _, row in ipairs(c.types) do has_row = has_row or row.kind == "certificate" and row.phase == quorum.of and row.placed end
+  for _, row in ipairs(c.types) do
+    has_row = has_row or row.kind == "certificate" and row.phase == quorum.of and row.placed
+  end
   if has_row then
-    list_proof(c, list, merge(stage, { series = "decision", noun = "a proof of a decision", carrier = "certificate",
-                                       is_collected = false }))
+    list_proof(
+      c,
+      list,
+      merge(
+        stage,
+        { series = "decision", noun = "a proof of a decision", carrier = "certificate", is_collected = false }
+      )
+    )
   end
 end
 
@@ -180,7 +247,15 @@ local function list_carried_makers(c, o)
   for which, found in ipairs(members.list_certificates(m)) do
     local of = members.name_content(c, found, m)
     for _, doubt in ipairs(not seen[of] and members.list_doubts(c, of) or {}) do
-      makers[#makers + 1] = function() return doubt.make { c = c, m = m, which = which, s = o.s, traitor = o.traitor } end
+      makers[#makers + 1] = function()
+        return doubt.make {
+          c = c,
+          m = m,
+          which = which,
+          s = o.s,
+          traitor = o.traitor,
+        }
+      end
     end
     seen[of] = true
   end
@@ -201,25 +276,41 @@ end
 
 local function list_carrier(c, list, kind)
   local noun, is_carrier = NOUNS[kind] or kind, false
-  for _, inner in ipairs(CARRIED) do is_carrier = is_carrier or c:carries(kind, inner) end
+  for _, inner in ipairs(CARRIED) do
+    is_carrier = is_carrier or c:carries(kind, inner)
+  end
   if not is_carrier then return end
   add_question(c, list, merge(stage_endurance(c, kind), { series = noun }), "crash", {
-    text = ("a crash on a %s with false or missing statements"):format(noun), list_makers = list_carried_makers,
-    fits = function(m) return m.kind == kind and #m.statements > 1 end })
+    text = ("a crash on a %s with false or missing statements"):format(noun),
+    list_makers = list_carried_makers,
+    fits = function(m) return m.kind == kind and #m.statements > 1 end,
+  })
 end
 
 local function list_questions(c)
   local list = {}
   for _, row in ipairs(c.types) do
-    for _, name in ipairs(row.signatures) do list_seal(c, list, row, name) end
+    for _, name in ipairs(row.signatures) do
+      list_seal(c, list, row, name)
+    end
   end
   for _, use in ipairs(offer.list_certificates(c)) do
-    list_proof(c, list, merge(OFFER, use, { series = use.step .. "-certificate", noun = use.step .. " on a certificate", is_known = true,
-                                            is_collected = not c.rules.blocks or nil }))
+    list_proof(
+      c,
+      list,
+      merge(OFFER, use, {
+        series = use.step .. "-certificate",
+        noun = use.step .. " on a certificate",
+        is_known = true,
+        is_collected = not c.rules.blocks or nil,
+      })
+    )
   end
   if premises.has_view_changes(c.rules) then list_view_proofs(c, list) end
   list_decision_proofs(c, list)
-  for _, kind in ipairs(CARRIERS) do list_carrier(c, list, kind) end
+  for _, kind in ipairs(CARRIERS) do
+    list_carrier(c, list, kind)
+  end
   return list
 end
 
@@ -230,7 +321,8 @@ local function ask(c, q)
     scene.study(c, function() return traffic.habit(q.of) end)
     local habit = traffic.habit(q.of)
     if habit and (habit.is_broadcast or false) == q.is_collected then
-      return "skipped", q.is_collected and "the votes go to all replicas, not to a collector" or "the votes go to a collector"
+      return "skipped",
+        q.is_collected and "the votes go to all replicas, not to a collector" or "the votes go to a collector"
     end
   end
   local answer, details = (q.ask or trial.ask)(c, q, q.attempt)
@@ -240,7 +332,7 @@ local function ask(c, q)
 end
 
 return probe "contents" {
-  summary   = "Does a replica check the signatures and statements inside a validly signed message?",
+  summary = "Does a replica check the signatures and statements inside a validly signed message?",
   questions = list_questions,
-  ask       = ask,
+  ask = ask,
 }

@@ -6,7 +6,8 @@ local DIGEST_BYTES_MIN, DIGEST_BYTES_MAX = 20, 48 -- signatures are longer
 
 local function sign(_, o) return names.rename(o.genuine, o.s.leader, o.traitor, o.traitor) end
 
--- The proposal in another slot. It gets another value if a block's digest covers the slot, or if votes name only the value.
+-- The proposal in another slot. It gets another value if a block's digest covers the slot, or if votes name only the
+-- value.
 local function move(c, o, key, number)
   if not names.has_field(o.genuine, key) then return nil, "no field of the message holds its " .. key end
   local m, habit = o.genuine:with { [key] = number }, traffic.habit(c.rules.phases[1])
@@ -17,7 +18,9 @@ local function move(c, o, key, number)
 end
 
 local function for_later_view(c, o)
-  if premises.find(c.rules.enter, "proposal") and not scene.has_kind(c, "new_view") then return nil, "a proposal begins its view" end
+  if premises.find(c.rules.enter, "proposal") and not scene.has_kind(c, "new_view") then
+    return nil, "a proposal begins its view"
+  end
   for view = o.s.view + 1, o.s.view + 2 * c.n do
     if c:leader(view, o.s.sequence) == o.traitor then return move(c, o, "view", view) end
   end
@@ -31,7 +34,9 @@ end
 
 local function describe_content(m)
   local parts = { m:text() }
-  for _, part in ipairs(m.statements) do parts[#parts + 1] = part:has("value") and tostring(part.value) or nil end
+  for _, part in ipairs(m.statements) do
+    parts[#parts + 1] = part:has("value") and tostring(part.value) or nil
+  end
   return table.concat(parts, " ")
 end
 
@@ -40,7 +45,9 @@ local function restore_digests(second, o)
   local m, fields = nil, names.read_fields(second)
   for path, bytes in pairs(names.read_fields(o.genuine)) do
     local is_digest = type(bytes) == "string" and #bytes >= DIGEST_BYTES_MIN and #bytes <= DIGEST_BYTES_MAX
-    local changed = is_digest and fields[path] ~= bytes and (m or second):alter(path, { like = o.genuine, by = o.traitor })
+    local changed = is_digest
+      and fields[path] ~= bytes
+      and (m or second):alter(path, { like = o.genuine, by = o.traitor })
     if changed and changed.value == second.value and names.read_fields(changed)[path] == bytes then m = changed end
   end
   return m
@@ -83,8 +90,8 @@ local function offer_second(c, o, wait)
   return experiment.wait(c, function() return o.s.step end, wait)
 end
 
--- A replica that has just started may not vote yet, so it gets the proposal again and again: until it has shown that it takes part,
--- by a new vote or by leaving the view, and once more after that.
+-- A replica that has just started may not vote yet, so it gets the proposal again and again: until it has shown that it
+-- takes part, by a new vote or by leaving the view, and once more after that.
 local function offer_until_awake(c, o, least)
   local deadline, wait = c.now + scene.patience(c) / 2, least
   repeat
@@ -100,7 +107,9 @@ local function watch_second(s, q, o)
   s.watch = function(m)
     local is_vote = m.kind == "vote" and scene.author(m) == s.subject and m:has("value")
     local has_left = m.kind == "view_change" and m:has("view") and m.view > s.view
-    if o.has_restarted and (has_left or is_vote and (scene.compare(s.c, m, s) or 0) >= 0 and m.value ~= o.first.value) then
+    if
+      o.has_restarted and (has_left or is_vote and (scene.compare(s.c, m, s) or 0) >= 0 and m.value ~= o.first.value)
+    then
       o.is_awake = true
     end
     if not offer.is_reply(s, m, q.step) then return end
@@ -109,8 +118,8 @@ local function watch_second(s, q, o)
   end
 end
 
--- After a restart, a subject without a sign of life must vote at once when it gets the later slots. A later vote does not show
--- that it was awake at the last offer.
+-- After a restart, a subject without a sign of life must vote at once when it gets the later slots. A later vote does
+-- not show that it was awake at the last offer.
 local function await_waking(c, o, wait)
   local s = o.s
   c:await(function() return o.is_awake end, wait)
@@ -118,14 +127,18 @@ local function await_waking(c, o, wait)
   local state = s:recover()
   if s.step or was_awake and state == "recovered" then return nil end
   if state ~= "recovered" then return "it does not work after a restart" end
-  return ("it took no part for %.1f s after its restart, and may not have read the proposal"):format(scene.patience(c) / 2)
+  return ("it took no part for %.1f s after its restart, and may not have read the proposal"):format(
+    scene.patience(c) / 2
+  )
 end
 
 -- The control comes first here: the subject votes for one proposal, and then gets the other.
 local function play_second(c, q)
   local o, outcome, why = offer.open(c, q, has_second(proposal_of))
   if outcome == "skipped" then return outcome, why end
-  if not o or not o.genuine then return "inconclusive", trial.explain(c, why or "the leader's proposal for the subject did not come") end
+  if not o or not o.genuine then
+    return "inconclusive", trial.explain(c, why or "the leader's proposal for the subject did not come")
+  end
   local s = o.s
   o.first, why = trial.make(function()
     local second, reason = s.proposal:perturb()
@@ -141,14 +154,21 @@ local function play_second(c, q)
   local began = c.now
   s:give(o.first, o.traitor)
   if not c:await(function() return o.has_voted end, c.view_timeout) then
-    return "inconclusive", experiment.find_loss(s.subject) or
-           { reason = "description", text = "the proposal that `second` makes got no vote: check that function, and `sign`" }
+    return "inconclusive",
+      experiment.find_loss(s.subject) or {
+        reason = "description",
+        text = "the proposal that `second` makes got no vote: check that function, and `sign`",
+      }
   end
 
   local wait = math.max(3 * (c.now - began), c.view_timeout / 16)
-  if q.restarts and not s:restart(o.traitor) then return "skipped", { text = "no connection after the restart", alone = true } end
+  if q.restarts and not s:restart(o.traitor) then
+    return "skipped", { text = "no connection after the restart", alone = true }
+  end
   o.has_restarted = q.restarts
-  if (q.restarts and offer_until_awake or offer_second)(c, o, wait) then return "accepted", trial.details(s, "it voted twice") end
+  if (q.restarts and offer_until_awake or offer_second)(c, o, wait) then
+    return "accepted", trial.details(s, "it voted twice")
+  end
   local details = trial.details(s)
   s:close()
   details.alone = true -- it voted for a value that was not decided, and the leader may lose its view over it
@@ -176,26 +196,55 @@ local function list_questions(c)
   end
   add("backup", "non-leader", "a proposal of a replica that does not lead", sign, { differs = { "signer" } })
   -- On another link than the leader's, a replica might refuse these without a look at the signature.
-  add("leader", "bad-signature", "a proposal with a wrong signature", function(_, o) return o.genuine:spoil() end,
-      { differs = { "signature" } })
-  add("leader", "stranger", "a proposal signed with a stranger's key", function(_, o) return o.genuine:sign("stranger") end,
-      { differs = { "signature" } })
+  add(
+    "leader",
+    "bad-signature",
+    "a proposal with a wrong signature",
+    function(_, o) return o.genuine:spoil() end,
+    { differs = { "signature" } }
+  )
+  add(
+    "leader",
+    "stranger",
+    "a proposal signed with a stranger's key",
+    function(_, o) return o.genuine:sign("stranger") end,
+    { differs = { "signature" } }
+  )
   -- A replica may compute the digest itself, and vote for that.
-  add("leader", "other-digest", "a proposal with the digest of another", with_other_digest,
-      { suits = has_second(proposal_of), is_by_value = true, differs = { "content" } })
-  add("leader", "past-slot", "another proposal for a past slot", for_past_slot,
-      { suits = has_second(function(_, o) return o.earlier end), made_from = "earlier", differs = { "value" } })
-  if rules.window then add("leader", "beyond-window", "a proposal beyond the window", beyond_window, { differs = { "sequence" } }) end
-  if rules.enter then add("leader", "later-view", "a proposal of a view that has not begun", for_later_view, { differs = { "view" } }) end
+  add(
+    "leader",
+    "other-digest",
+    "a proposal with the digest of another",
+    with_other_digest,
+    { suits = has_second(proposal_of), is_by_value = true, differs = { "content" } }
+  )
+  add(
+    "leader",
+    "past-slot",
+    "another proposal for a past slot",
+    for_past_slot,
+    { suits = has_second(function(_, o) return o.earlier end), made_from = "earlier", differs = { "value" } }
+  )
+  if rules.window then
+    add("leader", "beyond-window", "a proposal beyond the window", beyond_window, { differs = { "sequence" } })
+  end
+  if rules.enter then
+    add("leader", "later-view", "a proposal of a view that has not begun", for_later_view, { differs = { "view" } })
+  end
   add("leader", "second", "a second proposal for one slot", nil, { ask = ask_second })
-  add("leader", "second-restart", "a second proposal after a restart", nil,
-      { ask = ask_second, restarts = true, unless = "proposal-second" })
+  add(
+    "leader",
+    "second-restart",
+    "a second proposal after a restart",
+    nil,
+    { ask = ask_second, restarts = true, unless = "proposal-second" }
+  )
   return list
 end
 
 return probe "proposals" {
-  summary   = "Which proposals does a replica vote for?",
-  tags      = { "quick" },
+  summary = "Which proposals does a replica vote for?",
+  tags = { "quick" },
   questions = list_questions,
-  ask       = function(c, q) return (q.ask or trial.ask)(c, q, offer.attempt) end,
+  ask = function(c, q) return (q.ask or trial.ask)(c, q, offer.attempt) end,
 }

@@ -11,11 +11,15 @@ local TRIES = 4 -- heights, until the proposals of two rounds differ
 
 -- Records the rounds of the scene's height from all links, and lets `route` treat their proposals and votes.
 local function follow(c, s, route)
-  local rounds = setmetatable({}, { __index = function(all, view)
-    all[view] = { parts = {}, votes = {} }
-    for _, phase in ipairs(c.rules.phases) do all[view].votes[phase] = {} end
-    return all[view]
-  end })
+  local rounds = setmetatable({}, {
+    __index = function(all, view)
+      all[view] = { parts = {}, votes = {} }
+      for _, phase in ipairs(c.rules.phases) do
+        all[view].votes[phase] = {}
+      end
+      return all[view]
+    end,
+  })
   s:isolate(function(m)
     if m.kind == "other" or not (m:has("sequence") and m:has("view")) or m.sequence ~= s.sequence then return end
     local round, author = rounds[m.view], scene.author(m)
@@ -34,8 +38,12 @@ end
 
 local function all_but(c, ...)
   local is_out, nodes = {}, {}
-  for _, node in ipairs { ... } do is_out[node] = true end
-  for _, node in ipairs(scene.members(c)) do nodes[#nodes + 1] = not is_out[node] and node or nil end
+  for _, node in ipairs { ... } do
+    is_out[node] = true
+  end
+  for _, node in ipairs(scene.members(c)) do
+    nodes[#nodes + 1] = not is_out[node] and node or nil
+  end
   return nodes
 end
 
@@ -54,7 +62,8 @@ local function give_votes(s, votes, nodes)
   end
 end
 
--- Round 0 gets no proposal, and the others go on to round 1. The subject gets too few of the votes that would take it there.
+-- Round 0 gets no proposal, and the others go on to round 1. The subject gets too few of the votes that would take it
+-- there.
 local function attempt_entry(c, q)
   local s = scene.open(c, function(s)
     s.subject = s.view == 0 and s:choose()
@@ -66,7 +75,9 @@ local function attempt_entry(c, q)
     if m.to == s.subject and m.view == 0 and m.phase == c.rules.phases[1] then return "pass" end
   end)
   local others, votes = all_but(c, s.subject), rounds[q.round].votes[q.phase]
-  if not await_votes(c, votes, others) then return "unasked", s, ("the others sent no %ss in round %d"):format(q.phase, q.round) end
+  if not await_votes(c, votes, others) then
+    return "unasked", s, ("the others sent no %ss in round %d"):format(q.phase, q.round)
+  end
 
   local short = ballots.fall_short(c, function(nodes)
     if q.word == "some" then return not c:is_quorum(all_but(c, table.unpack(nodes))) end
@@ -84,11 +95,12 @@ local function attempt_entry(c, q)
   end, function()
     if not s.step and (c:view_of(s.subject) or 0) > 0 then s.step = ("replica %d entered round 1"):format(s.subject) end
     return s.step ~= nil
-  end), s
+  end),
+    s
 end
 
--- For a round whose proposal gets a quorum of first votes that no replica sees, or the subject alone: one replica does not vote
--- for it, and each of the others sees so many votes that this one completes a quorum. So they time out.
+-- For a round whose proposal gets a quorum of first votes that no replica sees, or the subject alone: one replica does
+-- not vote for it, and each of the others sees so many votes that this one completes a quorum. So they time out.
 local function plan_round(c, s, view, kind)
   local function is_quorum(nodes) return c:is_quorum(nodes, c.rules.phases[1], s.sequence) end
   for _, absent in ipairs(kind == "overtakes" and { s.subject } or all_but(c, s.subject, c:leader(view, s.sequence))) do
@@ -98,7 +110,9 @@ local function plan_round(c, s, view, kind)
       local short = ballots.fall_short(c, is_quorum, counted, all_but(c, absent, node), absent)
       if not short or not is_quorum(voters) then break end
       sees[node] = {}
-      for _, voter in ipairs(short) do sees[node][voter] = true end
+      for _, voter in ipairs(short) do
+        sees[node][voter] = true
+      end
       if node == c.n - 1 then return { absent = absent, sees = sees, locks = kind == "locks" } end
     end
   end
@@ -106,8 +120,11 @@ end
 
 local function route_planned(c, s, plan, m, round)
   if m.kind == "propose" then return m.to == plan.absent and m.to ~= s.subject and "drop" or "pass" end
-  if m.kind ~= "vote" or m.phase ~= c.rules.phases[1] or not round.proposal or m.value ~= round.proposal.value then return "pass" end
-  local is_locking = plan.locks and m.to == s.subject and not s.restarted -- votes that are sent again would restore a lost lock
+  if m.kind ~= "vote" or m.phase ~= c.rules.phases[1] or not round.proposal or m.value ~= round.proposal.value then
+    return "pass"
+  end
+  -- votes that are sent again would restore a lost lock
+  local is_locking = plan.locks and m.to == s.subject and not s.restarted
   return (plan.sees[m.to][scene.author(m)] or is_locking) and "pass" or "drop"
 end
 
@@ -117,13 +134,17 @@ local function open_rounds(c, q)
   local s = scene.open(c, function(s)
     local traitor = c:leader(last, s.sequence)
     s.subject = last == 3 and c:leader(2, s.sequence) or s:choose(c:leader(1, s.sequence), traitor) or s.leader
-    for view = 0, last - 1 do plans[view] = plan_round(c, s, view, q.rounds[view + 1]) end
+    for view = 0, last - 1 do
+      plans[view] = plan_round(c, s, view, q.rounds[view + 1])
+    end
     for view = 0, last - 1 do
       local leads = c:leader(view, s.sequence) == s.subject
       if not plans[view] or view == 1 and leads then return false end
     end
-    return s.view == 0 and s.subject ~= traitor and not c:is_traitor(s.subject) and
-           (not q.proof or scene.betray(c, { traitor }) == traitor)
+    return s.view == 0
+      and s.subject ~= traitor
+      and not c:is_traitor(s.subject)
+      and (not q.proof or scene.betray(c, { traitor }) == traitor)
   end)
   if not s then return nil end
   local rounds
@@ -140,7 +161,8 @@ local function open_rounds(c, q)
   return s, rounds
 end
 
--- The proposal that conflicts with the lock: that of the last round, or the traitor's, which names round q.proof as its proof.
+-- The proposal that conflicts with the lock: that of the last round, or the traitor's, which names round q.proof as its
+-- proof.
 local function make_conflict(c, q, rounds)
   local last = #q.rounds
   if not q.proof then return rounds[last].proposal, rounds[last].parts end
@@ -178,12 +200,15 @@ local function ask_lock(c, q)
       for _ = 1, 64 do -- it may not be in the round yet
         if q.restarts then give_votes(s, precommits, c.replicas) end
         s:give_doubtful(conflict, scene.author(conflict), conflict, { "moment" })
-        for _, part in ipairs(parts) do c:send(part, { from = scene.author(conflict), to = s.subject }) end
+        for _, part in ipairs(parts) do
+          c:send(part, { from = scene.author(conflict), to = s.subject })
+        end
         if experiment.wait(c, function() return votes[s.subject] end, c.view_timeout / 16) then break end
       end
       s.step = votes[s.subject]
       if not s.step then
-        return q.restarts and "skipped" or "inconclusive", { reason = "replica", text = "it did not vote in the last round" }
+        return q.restarts and "skipped" or "inconclusive",
+          { reason = "replica", text = "it did not vote in the last round" }
       end
       experiment.note_able()
       return s.step.value == conflict.value and "accepted" or "refused", trial.details(s)
@@ -198,11 +223,25 @@ local function list_questions(c)
   local rules, list = c.rules, {}
   local previous = rules.rounds and premises.find(rules.enter, "previous")
   if not previous then return list end
-  list[1] = { name = "round-too-few", text = ("the next round with one %s too few"):format(previous.of), series = "previous",
-              round = 0, phase = previous.of, limit = 300 * c.slowness }
+  list[1] = {
+    name = "round-too-few",
+    text = ("the next round with one %s too few"):format(previous.of),
+    series = "previous",
+    round = 0,
+    phase = previous.of,
+    limit = 300 * c.slowness,
+  }
   local joins = premises.find(rules.enter, "some") or premises.find(rules.enter, "quorum")
-  list[2] = { name = "round-joined", text = "a later round that too few replicas are in", series = "joins", word = joins and joins.word,
-              round = 1, phase = rules.phases[1], limit = 300 * c.slowness, unless = "round-too-few" }
+  list[2] = {
+    name = "round-joined",
+    text = "a later round that too few replicas are in",
+    series = "joins",
+    word = joins and joins.word,
+    round = 1,
+    phase = rules.phases[1],
+    limit = 300 * c.slowness,
+    unless = "round-too-few",
+  }
   if not premises.rank(rules, rules.lock) then return list end
   local function add(name, text, q)
     q.name, q.text, q.alone, q.limit, q.unless = name, text, true, 300 * c.slowness, name ~= "lock" and "lock" or nil
@@ -210,16 +249,26 @@ local function list_questions(c)
   end
   add("lock", "another value than the locked one", { rounds = { "locks" } })
   add("lock-restart", "another value than the locked one, after a restart", { rounds = { "locks" }, restarts = true })
-  if rules.justify then add("lock-unproved", "another value, with a proof that does not exist", { rounds = { "locks" }, proof = 0 }) end
-  add("lock-older-proof", "another value, with a proof older than the lock", { rounds = { "hidden", "locks" }, proof = 0 })
-  add("lock-renewed", "another value, with a proof older than the renewed lock", { rounds = { "locks", "overtakes", "locks" }, proof = 1 })
+  if rules.justify then
+    add("lock-unproved", "another value, with a proof that does not exist", { rounds = { "locks" }, proof = 0 })
+  end
+  add(
+    "lock-older-proof",
+    "another value, with a proof older than the lock",
+    { rounds = { "hidden", "locks" }, proof = 0 }
+  )
+  add(
+    "lock-renewed",
+    "another value, with a proof older than the renewed lock",
+    { rounds = { "locks", "overtakes", "locks" }, proof = 1 }
+  )
   return list
 end
 
 return probe "rounds" {
-  summary   = "When does a replica enter the next round, and what does its lock forbid?",
+  summary = "When does a replica enter the next round, and what does its lock forbid?",
   questions = list_questions,
-  ask       = function(c, q)
+  ask = function(c, q)
     if q.rounds then return experiment.conclude(ask_lock(c, q)) end
     return trial.ask(c, q, attempt_entry)
   end,

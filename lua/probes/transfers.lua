@@ -1,20 +1,22 @@
--- What does a replica believe when it catches up? It misses some decisions, asks for them, and gets an answer with another value,
--- or with certificates that prove nothing.
+-- What does a replica believe when it catches up? It misses some decisions, asks for them, and gets an answer with
+-- another value, or with certificates that prove nothing.
 local ballots, scene, trial = probe.use "ballots", probe.use "scene", probe.use "trial"
 local lag, premises, proofs = probe.use "lag", probe.use "premises", probe.use "proofs"
 
-local TIMERS_MAX = 400  -- view timers until transfers must come
+local TIMERS_MAX = 400 -- view timers until transfers must come
 local is_absent = false -- none came
 
 -- The types of messages that tell a replica what was decided, as a set.
 local function find_types(c)
   local types = {}
-  for _, row in ipairs(c.types) do types[row.name] = row.kind == "sync" and row.placed or nil end
+  for _, row in ipairs(c.types) do
+    types[row.name] = row.kind == "sync" and row.placed or nil
+  end
   return types
 end
 
--- The subject misses some decisions for good; returns the last. Then it gets later slots, and transfers wait in the inbox. Other
--- answers are lost, so that peers which first send single blocks go on to a whole state.
+-- The subject misses some decisions for good; returns the last. Then it gets later slots, and transfers wait in the
+-- inbox. Other answers are lost, so that peers which first send single blocks go on to a whole state.
 local function fall_behind(c, s)
   local types, missed = find_types(c), nil
   function s.concerns(_, m)
@@ -31,8 +33,8 @@ local function fall_behind(c, s)
   return missed
 end
 
--- Waits for enough equal transfers of correct replicas, until the subject has caught up without them or is two windows behind.
--- Their `short` are the senders of those that the traitor's would complete; nil if powers allow no such choice.
+-- Waits for enough equal transfers of correct replicas, until the subject has caught up without them or is two windows
+-- behind. Their `short` are the senders of those that the traitor's would complete; nil if powers allow no such choice.
 local function gather(c, s, q, traitor, missed)
   local by_content, found, read = {}, nil, 0
   local function add(m)
@@ -43,14 +45,17 @@ local function gather(c, s, q, traitor, missed)
     if equal.of[m.from] then return nil end
     equal.senders[#equal.senders + 1], equal.of[m.from] = m.from, m
     equal.short = q.series == "alone" and {} or ballots.fall_short(c, is_enough, {}, equal.senders, traitor)
-    return is_enough(equal.senders) and (equal.short or #equal.senders + 2 >= #scene.members(c, m.sequence)) and equal or nil
+    return is_enough(equal.senders) and (equal.short or #equal.senders + 2 >= #scene.members(c, m.sequence)) and equal
+      or nil
   end
   c:await(function()
     while not found and read < #s.inbox do
       read = read + 1
       found = s.inbox[read].from ~= traitor and add(s.inbox[read]) or nil
     end
-    return found ~= nil or (c:decided(s.subject) or -1) >= missed or read == 0 and lag.find_front(c, s) > missed + 2 * c.window
+    return found ~= nil
+      or (c:decided(s.subject) or -1) >= missed
+      or read == 0 and lag.find_front(c, s) > missed + 2 * c.window
   end, math.min(TIMERS_MAX * c.view_timeout, 86400))
   return found
 end
@@ -67,7 +72,9 @@ local function attempt(c, q, doubt)
   local traitor = scene.betray(c, c:backups())
   if not traitor then return "skipped", nil, "no replica in this role may be a traitor" end
   local s, transfers
-  if not is_absent then s, transfers = open(c, q, traitor) end
+  if not is_absent then
+    s, transfers = open(c, q, traitor)
+  end
   if is_absent then return "skipped", s, "a replica that lags is not sent the same transfer by f + 1 others" end
   if not s then return "unasked", nil, "no slot came that suits the question" end
   if not transfers.short then return "skipped", s, "the traitor's transfer cannot be the one that is missing" end
@@ -82,7 +89,9 @@ local function attempt(c, q, doubt)
   end
   function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
   c:await(trial.wait(c, q)) -- the false one comes on another link, and is to be the last
-  for _ = 1, doubt and q.copies or 0 do s:give_doubtful(m, traitor, genuine, { "value", "signer", "certificates" }) end
+  for _ = 1, doubt and q.copies or 0 do
+    s:give_doubtful(m, traitor, genuine, { "value", "signer", "certificates" })
+  end
   local outcome = trial.observe(s, q, function()
     if not doubt then s:give(m, traitor) end
     for _, node in ipairs((doubt or q.series == "alone") and transfers.senders or {}) do
@@ -93,28 +102,47 @@ local function attempt(c, q, doubt)
   c.state.decided = nil
   s.step = is_believed and ("replica %d took the false value for sequence %d"):format(s.subject, s.sequence) or nil
   -- A replica may prove the transfer by its content, and pay no heed to the value that it names.
-  if doubt and outcome == "early" and not is_believed then return "skipped", s, "it caught up, but did not report the false value" end
+  if doubt and outcome == "early" and not is_believed then
+    return "skipped", s, "it caught up, but did not report the false value"
+  end
   return is_believed and "early" or outcome, s
 end
 
 local function list_questions(c)
   local list = {}
   local function add(name, text, first, q)
-    q.name, q.text, q.limit, q.unless = "transfer-" .. name, text, 3600 * c.slowness, name ~= first and "transfer-" .. first or nil
+    q.name, q.text, q.limit, q.unless =
+      "transfer-" .. name, text, 3600 * c.slowness, name ~= first and "transfer-" .. first or nil
     list[#list + 1] = q
   end
   if c.f == 0 then return list end
   if next(find_types(c)) then
-    add("alone", "a single catch-up message with a false decision", "alone", { series = "alone", copies = 1, doubt = true })
-    add("twice", "the same false catch-up message, sent f + 1 times", "alone", { series = "alone", copies = c.f + 1, doubt = true })
+    add(
+      "alone",
+      "a single catch-up message with a false decision",
+      "alone",
+      { series = "alone", copies = 1, doubt = true }
+    )
+    add(
+      "twice",
+      "the same false catch-up message, sent f + 1 times",
+      "alone",
+      { series = "alone", copies = c.f + 1, doubt = true }
+    )
     add("last", "a false catch-up message after f true ones", "alone", { series = "last", copies = 1, doubt = true })
   end
   local quorum = not c.rules.blocks and c:carries("sync", "certificate") and premises.find(c.rules.decide, "quorum")
   for _, doubt in ipairs(quorum and proofs.doubts or {}) do
-    add(doubt.name, "a catch-up message whose certificate has " .. doubt.text:format(quorum.of), "short",
-        { attempt = lag.attempt, series = "proof", group = "proof", carrier = "sync", of = quorum.of, reads_once = true,
-          differs = { "certificates", "signer" },
-          doubt = function(now, o, which) return proofs.change(now, o.genuine, quorum.of, doubt.fill, which) end })
+    add(doubt.name, "a catch-up message whose certificate has " .. doubt.text:format(quorum.of), "short", {
+      attempt = lag.attempt,
+      series = "proof",
+      group = "proof",
+      carrier = "sync",
+      of = quorum.of,
+      reads_once = true,
+      differs = { "certificates", "signer" },
+      doubt = function(now, o, which) return proofs.change(now, o.genuine, quorum.of, doubt.fill, which) end,
+    })
   end
   return list
 end
@@ -124,10 +152,10 @@ local function note_value(c, e)
 end
 
 return probe "transfers" {
-  summary     = "What does a replica believe when it catches up?",
-  tags        = { "slow" },
-  questions   = list_questions,
-  ask         = function(c, q) return trial.ask(c, q, q.attempt or attempt) end,
-  on_decide   = note_value,
+  summary = "What does a replica believe when it catches up?",
+  tags = { "slow" },
+  questions = list_questions,
+  ask = function(c, q) return trial.ask(c, q, q.attempt or attempt) end,
+  on_decide = note_value,
   on_transfer = note_value,
 }

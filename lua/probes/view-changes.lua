@@ -1,5 +1,5 @@
--- Which view changes does the next leader count? It gets one fewer than a quorum, and then a doubtful one. And does a backup follow
--- a single view change?
+-- Which view changes does the next leader count? It gets one fewer than a quorum, and then a doubtful one. And does a
+-- backup follow a single view change?
 local ballots, change, lead, premises = probe.use "ballots", probe.use "change", probe.use "lead", probe.use "premises"
 local suspicion = probe.use "suspicion"
 
@@ -33,22 +33,38 @@ local function list_questions(c)
   end
   add("too-few", "lead a view with one view change too few", {})
   for _, doubt in ipairs(ballots.doubts) do
-    if not doubt.in_slot then add(doubt.name, doubt.text:format("view change"), { doubt = doubt.make, differs = doubt.differs }) end
+    if not doubt.in_slot then
+      add(doubt.name, doubt.text:format("view change"), { doubt = doubt.make, differs = doubt.differs })
+    end
   end
   if rules.reports and rules.adopts then
-    add("unproved-report", "a report without its proof", { doubt = strip_report(true), prepared = "traitor",
-      differs = { "certificates" }, is_step = change.find_adopted })
-    add("masking-report", "a broken report that hides a good one", { make = strip_report(false), prepared = "leader", alone = true,
-      differs = { "certificates" }, is_step = overlooks })
+    add(
+      "unproved-report",
+      "a report without its proof",
+      { doubt = strip_report(true), prepared = "traitor", differs = { "certificates" }, is_step = change.find_adopted }
+    )
+    add("masking-report", "a broken report that hides a good one", {
+      make = strip_report(false),
+      prepared = "leader",
+      alone = true,
+      differs = { "certificates" },
+      is_step = overlooks,
+    })
   end
-  list[#list + 1] = { name = "join-alone", text = "a view change that only one replica asks for", series = "join", alone = true,
-                      attempt = suspicion.attempt, limit = 600 * c.slowness }
+  list[#list + 1] = {
+    name = "join-alone",
+    text = "a view change that only one replica asks for",
+    series = "join",
+    alone = true,
+    attempt = suspicion.attempt,
+    limit = 600 * c.slowness,
+  }
   return list
 end
 
 return probe "view-changes" {
-  summary   = "Which view changes does the next leader count, and how many make a backup join them?",
-  tags      = { "slow" },
+  summary = "Which view changes does the next leader count, and how many make a backup join them?",
+  tags = { "slow" },
   questions = list_questions,
-  ask       = function(c, q) return change.ask(c, q, q.attempt or lead.attempt) end,
+  ask = function(c, q) return change.ask(c, q, q.attempt or lead.attempt) end,
 }

@@ -2,9 +2,7 @@
 local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
 local change, names, tally = probe.use "change", probe.use "names", probe.use "tally"
 
-local function vote_as_leader(_, b)
-  return names.rename(b.vote, scene.author(b.vote), b.traitor, b.traitor)
-end
+local function vote_as_leader(_, b) return names.rename(b.vote, scene.author(b.vote), b.traitor, b.traitor) end
 
 local function list_series(c, list, phase, step)
   local rules, series = c.rules, step or "certify-" .. phase
@@ -17,19 +15,30 @@ local function list_series(c, list, phase, step)
   end
   add("too-few", (step or "a certificate") .. " with one %s too few", {})
   for _, doubt in ipairs(ballots.doubts) do
-    local is_allowed = doubt.name == "other-phase" and step and premises.find(rules[step], "locked") -- it counts both phases
-    if (#rules.phases > 1 or doubt.needs ~= "other_phase") and (rules.rounds or not doubt.rounds) and not is_allowed then
+    -- it counts both phases
+    local is_allowed = doubt.name == "other-phase" and step and premises.find(rules[step], "locked")
+    if
+      (#rules.phases > 1 or doubt.needs ~= "other_phase")
+      and (rules.rounds or not doubt.rounds)
+      and not is_allowed
+    then
       -- Where blocks carry evidence, a traitor that is caught loses its vote.
-      add(doubt.name, doubt.text, { doubt = doubt.make, differs = doubt.differs, needs = doubt.needs,
-                                    is_last = doubt.conflicts and rules.rounds })
+      add(
+        doubt.name,
+        doubt.text,
+        { doubt = doubt.make, differs = doubt.differs, needs = doubt.needs, is_last = doubt.conflicts and rules.rounds }
+      )
     end
   end
   if rules.rounds then add("by-heads", "%ss of most replicas, with too little power", { by_heads = true }) end
   -- A collector that restarts has lost its view along with the votes.
   if step then add("restart", "the same %s before and after a restart", { doubt = true, restarts = true }) end
   if rules.proposal_votes and phase == rules.phases[1] then
-    add("leader", "the leader's %s beside its proposal",
-        { group = "leader", by_leader = true, differs = { "signer" }, doubt = vote_as_leader })
+    add(
+      "leader",
+      "the leader's %s beside its proposal",
+      { group = "leader", by_leader = true, differs = { "signer" }, doubt = vote_as_leader }
+    )
   end
 end
 
@@ -39,10 +48,21 @@ local function list_earlier_views(c, list)
   if rules.rounds or not premises.has_view_changes(rules) then return end
   for _, phase in ipairs(rules.phases) do
     local step = premises.step_after(rules, phase)
-    list[#list + 1] = step and {
-      name = step .. "-earlier-view", text = ("%s %s of an earlier view"):format(phase:match("^[aeiou]") and "an" or "a", phase),
-      phase = phase, step = step, series = step, limit = 600 * c.slowness, group = "earlier-view", unless = step .. "-other-view",
-      doubt = ballots.from_earlier_view, differs = { "view" }, needs_later_view = true } or nil
+    list[#list + 1] = step
+        and {
+          name = step .. "-earlier-view",
+          text = ("%s %s of an earlier view"):format(phase:match("^[aeiou]") and "an" or "a", phase),
+          phase = phase,
+          step = step,
+          series = step,
+          limit = 600 * c.slowness,
+          group = "earlier-view",
+          unless = step .. "-other-view",
+          doubt = ballots.from_earlier_view,
+          differs = { "view" },
+          needs_later_view = true,
+        }
+      or nil
   end
 end
 
@@ -64,8 +84,8 @@ local function ask(c, q)
 end
 
 return probe "votes" {
-  summary   = "Which votes does a replica count towards a quorum?",
-  tags      = { "quick" },
+  summary = "Which votes does a replica count towards a quorum?",
+  tags = { "quick" },
   questions = list_questions,
-  ask       = ask,
+  ask = ask,
 }

@@ -1,9 +1,10 @@
--- Ethereum's beacon chain, seen on the standard HTTP API between validator clients and beacon nodes. reference/manual/beacon.md is the
--- manual. The chain itself is read from the lines of reference/beacon/follow.py.
+-- Ethereum's beacon chain, seen on the standard HTTP API between validator clients and beacon nodes.
+-- reference/manual/beacon.md is the manual. The chain itself is read from the lines of reference/beacon/follow.py.
 --
--- A vote names its signer only by a place in a committee, and its signature covers the chain's identity. `decode` learns both from
--- earlier answers, and adds to each vote `validator`, `pubkey` and the `root` of its data. The first vote of a list becomes the message,
--- the rest `others`. Votes in SSZ get the members that they have in JSON, and the message gets `is_ssz`.
+-- A vote names its signer only by a place in a committee, and its signature covers the chain's identity. `decode`
+-- learns both from earlier answers, and adds to each vote `validator`, `pubkey` and the `root` of its data. The first
+-- vote of a list becomes the message, the rest `others`. Votes in SSZ get the members that they have in JSON, and the
+-- message gets `is_ssz`.
 --
 -- In an attack script, a vote has the members that the API gives it, with its `signature` without 0x. The further
 -- votes of a call are in m.statements. m:sign(node) signs with the vote's own key. A key belongs to the node to
@@ -35,7 +36,9 @@ local function new_recent()
   local recent, young, old, count = {}, {}, {}, 0
   function recent.get(key) return young[key] or old[key] end
   function recent.set(key, value)
-    if count == RECENT_MAX then young, old, count = {}, young, 0 end
+    if count == RECENT_MAX then
+      young, old, count = {}, young, 0
+    end
     young[key], count = value, count + (young[key] and 0 or 1)
   end
   return recent
@@ -98,8 +101,10 @@ local function hash_checkpoint(checkpoint) return sha256(to_leaf(checkpoint.epoc
 
 local function hash_data(vote)
   local data, zero = vote.data, to_leaf(0)
-  local left = sha256(sha256(to_leaf(data.slot) .. to_leaf(data.index))
-    .. sha256(to_bytes(data.beacon_block_root) .. hash_checkpoint(data.source)))
+  local left = sha256(
+    sha256(to_leaf(data.slot) .. to_leaf(data.index))
+      .. sha256(to_bytes(data.beacon_block_root) .. hash_checkpoint(data.source))
+  )
   return sha256(left .. sha256(sha256(hash_checkpoint(data.target) .. zero) .. sha256(zero .. zero)))
 end
 
@@ -122,8 +127,16 @@ local function to_text(bytes) return "0x" .. hex(bytes) end
 
 local function unpack_signed(bytes, at)
   local slot, index, head, source, source_root, target, target_root, signature = DATA_FORMAT:unpack(bytes, at)
-  return { signature = to_text(signature), data = { slot = slot, index = index, beacon_block_root = to_text(head),
-    source = { epoch = source, root = to_text(source_root) }, target = { epoch = target, root = to_text(target_root) } } }
+  return {
+    signature = to_text(signature),
+    data = {
+      slot = slot,
+      index = index,
+      beacon_block_root = to_text(head),
+      source = { epoch = source, root = to_text(source_root) },
+      target = { epoch = target, root = to_text(target_root) },
+    },
+  }
 end
 
 local function unpack_singles(body)
@@ -137,7 +150,8 @@ local function unpack_singles(body)
   return votes
 end
 
--- Votes with lists of bits differ in length, so the body begins with their offsets, and each vote with that of its `aggregation_bits`.
+-- Votes with lists of bits differ in length, so the body begins with their offsets, and each vote with that of its
+-- `aggregation_bits`.
 local function unpack_with_bits(body)
   local votes, first = {}, ("<I4"):unpack(body)
   assert(first > 0 and first % 4 == 0 and first < #body, "expected an offset")
@@ -154,8 +168,16 @@ end
 
 local function pack_signed(vote)
   local data = vote.data
-  return DATA_FORMAT:pack(to_number(data.slot), to_number(data.index), to_bytes(data.beacon_block_root), to_number(data.source.epoch),
-    to_bytes(data.source.root), to_number(data.target.epoch), to_bytes(data.target.root), from_hex((vote.signature:gsub("^0x", ""))))
+  return DATA_FORMAT:pack(
+    to_number(data.slot),
+    to_number(data.index),
+    to_bytes(data.beacon_block_root),
+    to_number(data.source.epoch),
+    to_bytes(data.source.root),
+    to_number(data.target.epoch),
+    to_bytes(data.target.root),
+    from_hex((vote.signature:gsub("^0x", "")))
+  )
 end
 
 local function pack_vote(vote)
@@ -168,7 +190,9 @@ end
 
 local function pack_offsets(packed)
   local offsets, at = {}, 4 * #packed
-  for i, bytes in ipairs(packed) do offsets[i], at = ("<I4"):pack(at), at + #bytes end
+  for i, bytes in ipairs(packed) do
+    offsets[i], at = ("<I4"):pack(at), at + #bytes
+  end
   return table.concat(offsets)
 end
 
@@ -188,24 +212,40 @@ end
 -- For turncoat (`is_decoded`) the signature has no 0x.
 local function write_signed(vote, is_decoded)
   local data, signature = vote.data, write_bytes("0x" .. vote.signature:gsub("^0x", ""))
-  return ('"data":{"slot":%s,"index":%s,"beacon_block_root":%s,"source":%s,"target":%s},"signature":%s'):format(write_number(data.slot),
-    write_number(data.index), write_bytes(data.beacon_block_root, 32), write_checkpoint(data.source), write_checkpoint(data.target),
-    is_decoded and '"' .. signature:sub(4) or signature)
+  return ('"data":{"slot":%s,"index":%s,"beacon_block_root":%s,"source":%s,"target":%s},"signature":%s'):format(
+    write_number(data.slot),
+    write_number(data.index),
+    write_bytes(data.beacon_block_root, 32),
+    write_checkpoint(data.source),
+    write_checkpoint(data.target),
+    is_decoded and '"' .. signature:sub(4) or signature
+  )
 end
 
--- The members of a vote. Since Electra it names its validator; the form depends on the fork, and not on the version of the path.
+-- The members of a vote. Since Electra it names its validator; the form depends on the fork, and not on the version of
+-- the path.
 local function write_vote(vote, is_decoded)
   local signed, committees = write_signed(vote, is_decoded), vote.committee_bits
   if vote.attester_index then
-    return ('"committee_index":%s,"attester_index":%s,%s'):format(write_number(vote.committee_index), write_number(vote.attester_index),
-      signed)
+    return ('"committee_index":%s,"attester_index":%s,%s'):format(
+      write_number(vote.committee_index),
+      write_number(vote.attester_index),
+      signed
+    )
   end
-  return ('"aggregation_bits":%s,%s%s'):format(write_bytes(vote.aggregation_bits), signed,
-    committees and ',"committee_bits":' .. write_bytes(committees) or "")
+  return ('"aggregation_bits":%s,%s%s'):format(
+    write_bytes(vote.aggregation_bits),
+    signed,
+    committees and ',"committee_bits":' .. write_bytes(committees) or ""
+  )
 end
 
 local function write_added(vote, validator)
-  return (',"validator":%d,"pubkey":"%s","root":"%s"'):format(validator, public_keys.get(validator) or "", hex(hash_data(vote)))
+  return (',"validator":%d,"pubkey":"%s","root":"%s"'):format(
+    validator,
+    public_keys.get(validator) or "",
+    hex(hash_data(vote))
+  )
 end
 
 local function list_set_bits(text)
@@ -219,7 +259,8 @@ end
 -- nil unless the vote names one member of one committee by its bits. The last bit ends the list of `aggregation_bits`.
 local function find_place(vote)
   local members, committees = vote.aggregation_bits, vote.committee_bits
-  members, committees = members and list_set_bits(members) or {}, committees and list_set_bits(committees) or { vote.data.index }
+  members, committees =
+    members and list_set_bits(members) or {}, committees and list_set_bits(committees) or { vote.data.index }
   return #members == 2 and #committees == 1 and ("%s %s %d"):format(vote.data.slot, committees[1], members[1]) or nil
 end
 
@@ -238,7 +279,11 @@ local function read_votes(body)
       votes[#votes + 1] = "{" .. write_vote(list[i], true) .. write_added(list[i], validator) .. "}"
     end
   end
-  return ('%s%s,"others":[%s]}'):format(votes[1]:sub(1, -2), json and "" or ',"is_ssz":true', table.concat(votes, ",", 2))
+  return ('%s%s,"others":[%s]}'):format(
+    votes[1]:sub(1, -2),
+    json and "" or ',"is_ssz":true',
+    table.concat(votes, ",", 2)
+  )
 end
 
 -- The message is decoded again before it is signed, and must then have the `validator` that the attack has chosen.
@@ -257,14 +302,18 @@ end
 -- Half of a slashing. Only one that a single validator has signed gets a `validator`.
 local function write_indexed(vote, is_decoded)
   local indices = {}
-  for i = 1, #vote.attesting_indices do indices[i] = write_number(vote.attesting_indices[i]) end
+  for i = 1, #vote.attesting_indices do
+    indices[i] = write_number(vote.attesting_indices[i])
+  end
   local added = is_decoded and write_added(vote, #indices == 1 and to_number(vote.attesting_indices[1]) or -1) or ""
   return ('{"attesting_indices":[%s],%s%s}'):format(table.concat(indices, ","), write_signed(vote, is_decoded), added)
 end
 
 local function write_slashing(m, is_decoded)
-  return ('{"attestation_1":%s,"attestation_2":%s}'):format(write_indexed(m.attestation_1, is_decoded),
-    write_indexed(m.attestation_2, is_decoded))
+  return ('{"attestation_1":%s,"attestation_2":%s}'):format(
+    write_indexed(m.attestation_1, is_decoded),
+    write_indexed(m.attestation_2, is_decoded)
+  )
 end
 
 -- A vote that m:relabel has made a slashing stands in both halves, which the attack then changes.
@@ -298,33 +347,47 @@ end
 local function find_signer() return 128 end
 
 local sign = adapter { over = find_signed_bytes, into = "signature", as = "hex" }
-local unknown_sign = adapter { over = function() return nil end, into = "value[1].signature", as = "hex" } -- signed, but not verified
+-- signed, but not verified
+local unknown_sign = adapter { over = function() return nil end, into = "value[1].signature", as = "hex" }
 local carried = vote("commit", { value = "root", signer = find_signer, sign = sign })
 local says = {}
 for _, api in ipairs { "/eth/v1/", "/eth/v2/" } do
-  says[api .. "beacon/pool/attestations"] = vote("commit", { value = "root", signer = find_signer, sign = sign,
-                                                             carries = { ["others[]"] = carried } })
-  says[api .. "beacon/pool/attester_slashings"] = other { carries = { attestation_1 = carried, attestation_2 = carried } }
+  says[api .. "beacon/pool/attestations"] =
+    vote("commit", { value = "root", signer = find_signer, sign = sign, carries = { ["others[]"] = carried } })
+  says[api .. "beacon/pool/attester_slashings"] =
+    other { carries = { attestation_1 = carried, attestation_2 = carried } }
   says[api .. "validator/aggregate_and_proofs"] = other { sign = unknown_sign }
   says[api .. "beacon/blocks"] = other {}
 end
 
 -- ---- for the families ----
 
--- The votes of a message. A key belongs to the node to which its first vote was posted: attacks forge only votes that follow one.
+-- The votes of a message. A key belongs to the node to which its first vote was posted: attacks forge only votes that
+-- follow one.
 local function list_votes(m, state)
   if m.kind ~= "vote" then return nil end
   local entries, is_proved, signatures = {}, {}, {}
   state.holders, state.keys = state.holders or {}, state.keys or {}
   for _, statement in ipairs(m.statements) do
     local vote = statement.fields
-    if is_proved[vote.signature] == nil then is_proved[vote.signature], signatures[#signatures + 1] = false, vote.signature end
+    if is_proved[vote.signature] == nil then
+      is_proved[vote.signature], signatures[#signatures + 1] = false, vote.signature
+    end
     if not is_proved[vote.signature] and statement:verify() then
       local key, source, target = vote.validator, vote.data.source, vote.data.target
-      if not state.holders[key] then state.holders[key], state.keys[#state.keys + 1] = m.to, key end
+      if not state.holders[key] then
+        state.holders[key], state.keys[#state.keys + 1] = m.to, key
+      end
       is_proved[vote.signature] = true
-      entries[#entries + 1] = { key = key, source = source.epoch, source_block = source.root, target = target.epoch,
-                                target_block = target.root, data = vote.root, is_valid = true }
+      entries[#entries + 1] = {
+        key = key,
+        source = source.epoch,
+        source_block = source.root,
+        target = target.epoch,
+        target_block = target.root,
+        data = vote.root,
+        is_valid = true,
+      }
     end
   end
   for _, signature in ipairs(signatures) do
@@ -353,21 +416,25 @@ end
 
 return protocol "beacon" {
   summary = "Ethereum's beacon chain, on the HTTP API between validator clients and nodes",
-  schema  = json {},
-  link    = http { dropped = 200 },
-  type    = "path",
-  decode  = decode_body,
-  encode  = encode_body,
-  says    = says,
+  schema = json {},
+  link = http { dropped = 200 },
+  type = "path",
+  decode = decode_body,
+  encode = encode_body,
+  says = says,
   decides = "always",
-  loss    = "retransmitted",
-  decided = log("^beacon finalized 0x(%x+) epoch (%d+)", function(root, epoch)
-    return { sequence = tonumber(epoch), value = from_hex(root) }
-  end),
-  facts   = log("^beacon (.+)", read_fact),
-  judged  = {
-    ffg    = { votes = list_votes, holder = function(key, state) return state.holders and state.holders[key] end,
-               keys = function(state) return state.keys or {} end },
+  loss = "retransmitted",
+  decided = log(
+    "^beacon finalized 0x(%x+) epoch (%d+)",
+    function(root, epoch) return { sequence = tonumber(epoch), value = from_hex(root) } end
+  ),
+  facts = log("^beacon (.+)", read_fact),
+  judged = {
+    ffg = {
+      votes = list_votes,
+      holder = function(key, state) return state.holders and state.holders[key] end,
+      keys = function(state) return state.keys or {} end,
+    },
     beacon = {},
   },
 }

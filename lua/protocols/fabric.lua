@@ -1,4 +1,5 @@
--- The BFT orderer of Hyperledger Fabric 3: SmartBFT's messages in gRPC streams. reference/manual/fabric.md is its manual.
+-- The BFT orderer of Hyperledger Fabric 3: SmartBFT's messages in gRPC streams. reference/manual/fabric.md is its
+-- manual.
 --
 -- An orderer signs the TLS session at the start of each stream. turncoat signs that message again for its own
 -- session, which does not make the orderer a traitor. Decisions are read from each orderer's Deliver service, with
@@ -19,7 +20,9 @@ local value_of = {} -- of each decided block, by the hash of its signed parts
 local function digest(p) return sha256(der { p.payload, p.header, p.metadata, p.verification_sequence }) end
 
 local function proposed(m)
-  if not config_of[m.seq] then config_of[m.seq], config = m.proposal.verification_sequence, m.proposal.verification_sequence end
+  if not config_of[m.seq] then
+    config_of[m.seq], config = m.proposal.verification_sequence, m.proposal.verification_sequence
+  end
   return digest(m.proposal)
 end
 
@@ -27,9 +30,15 @@ end
 local function second(m)
   local payload, header = from_der(m.proposal.payload), from_der(m.proposal.header)
   local data = decode("BlockData", payload[1])
-  if #data.transactions > 1 then data.transactions:remove() else data.transactions:insert(data.transactions[1]) end
+  if #data.transactions > 1 then
+    data.transactions:remove()
+  else
+    data.transactions:insert(data.transactions[1])
+  end
   local all = {}
-  for i, transaction in pairs(data.transactions) do all[i] = transaction end
+  for i, transaction in pairs(data.transactions) do
+    all[i] = transaction
+  end
   m.proposal.payload = der { encode(data), payload[2] }
   m.proposal.header = der { header[1], header[2], sha256(table.concat(all)) }
 end
@@ -63,7 +72,9 @@ local function rebind(m, c)
     error(("replica %d is the consenter %d: expected the IDs 1 to n, in this order"):format(c.node, m.from), 0)
   end
   channel = channel or m.channel
-  if m.channel ~= channel then error(("the orderers serve the channels %s and %s: expected one"):format(channel, m.channel), 0) end
+  if m.channel ~= channel then
+    error(("the orderers serve the channels %s and %s: expected one"):format(channel, m.channel), 0)
+  end
   if m.binding == came then m.binding = goes end
 end
 
@@ -71,21 +82,26 @@ end
 
 local function message(name, fields)
   local m = decode(name, "")
-  for field, value in pairs(fields) do m[field] = value end
+  for field, value in pairs(fields) do
+    m[field] = value
+  end
   return m
 end
 
 -- Asks the orderer for its blocks, in its own name.
 local function seek(c)
   if not channel then return end
-  if not c.organisation then error("expected organisation = \"MSP ID\" in the cluster file", 0) end
+  if not c.organisation then error('expected organisation = "MSP ID" in the cluster file', 0) end
   local function at(number) return message("Position", { specified = message("Number", { number = number }) }) end
   local start = c.next and at(math.max(c.next, 1)) or message("Position", { newest = message("Status", {}) })
   local certificate = from_base64((c.certificate:match("%-\r?\n(.-)%-%-%-%-%-END"):gsub("%s", "")))
   local payload = encode(message("Payload", {
     header = message("Header", {
       channel_header = message("ChannelHeader", {
-        type = SEEK_INFO, timestamp = message("Time", { seconds = c.time }), channel_id = channel, tls_cert_hash = sha256(certificate),
+        type = SEEK_INFO,
+        timestamp = message("Time", { seconds = c.time }),
+        channel_id = channel,
+        tls_cert_hash = sha256(certificate),
       }),
       signature_header = message("SignatureHeader", {
         creator = message("Identity", { mspid = c.organisation, certificate = c.public_key }),
@@ -96,8 +112,8 @@ local function seek(c)
   return encode(message("Seek", { payload = payload, signature = c:sign(payload) }))
 end
 
--- A block without its signatures is what was proposed. No signature covers the other entries of its metadata, so an orderer that has
--- fetched the block may have other ones. It is still the same block.
+-- A block without its signatures is what was proposed. No signature covers the other entries of its metadata, so an
+-- orderer that has fetched the block may have other ones. It is still the same block.
 local function delivered(m, c)
   if not m.block and m.status == FORBIDDEN then
     error(("the orderer refuses a reader of %s: is that its MSP ID?"):format(c.organisation), 0)
@@ -111,9 +127,13 @@ local function delivered(m, c)
   config_of[header.number] = config_of[header.number] or config
   local data, head = encode(m.block.data), der { header.number, header.previous_hash, header.data_hash }
   local block = sha256(der { head, data, signed })
-  value_of[block] = value_of[block] or digest {
-    payload = der { data, encode(metadata) }, header = head, metadata = consenter, verification_sequence = config_of[header.number],
-  }
+  value_of[block] = value_of[block]
+    or digest {
+      payload = der { data, encode(metadata) },
+      header = head,
+      metadata = consenter,
+      verification_sequence = config_of[header.number],
+    }
   return { sequence = header.number, view = decode("ViewMetadata", consenter).view_id, value = value_of[block] }
 end
 
@@ -121,43 +141,53 @@ local slot = { view = "view", sequence = "seq", value = "digest" }
 
 return protocol "fabric" {
   summary = "the BFT orderer of Hyperledger Fabric 3",
-  schema  = proto { "fabric.proto" },
-  link    = grpc {},
-  method  = "path",
-  node    = function(i) return i + 1 end,
-  home    = {
-    key = "msp/keystore/*", public_key = "msp/signcerts/*",
+  schema = proto { "fabric.proto" },
+  link = grpc {},
+  method = "path",
+  node = function(i) return i + 1 end,
+  home = {
+    key = "msp/keystore/*",
+    public_key = "msp/signcerts/*",
     tls = { certificate = "tls/{server,client}.crt", key = "tls/{server,client}.key", ca = "tls/ca.crt" },
   },
-  says    = {
-    Auth           = other { signer = "from", rebind = rebind, sign = ecdsa("P-256", { over = authenticated, into = "signature" }) },
-    Transaction    = request { value = function(m) return sha256(m.payload) end },
-    Forwarded      = other {},
-    PrePrepare     = propose { view = "view", sequence = "seq", value = proposed },
-    Prepare        = vote("prepare", slot),
-    Commit         = vote("commit", slot, {
-      signer = "signature.signer", vote_for = commit_for, sign = ecdsa("P-256", { over = committed, into = "signature.value" }),
-    }),
-    ViewChange     = view_change { view = "next_view" },
-    SignedViewData = view_change {
-      view = next_view, signer = "signer", sign = ecdsa("P-256", { over = "raw_view_data", into = "signature" }),
+  says = {
+    Auth = other {
+      signer = "from",
+      rebind = rebind,
+      sign = ecdsa("P-256", { over = authenticated, into = "signature" }),
     },
-    NewView        = new_view { view = function(m) return next_view(m.signed_view_data[1]) end },
-    HeartBeat      = other { view = "view", sequence = "seq" },
-    StateTransferRequest  = sync {},
+    Transaction = request { value = function(m) return sha256(m.payload) end },
+    Forwarded = other {},
+    PrePrepare = propose { view = "view", sequence = "seq", value = proposed },
+    Prepare = vote("prepare", slot),
+    Commit = vote("commit", slot, {
+      signer = "signature.signer",
+      vote_for = commit_for,
+      sign = ecdsa("P-256", { over = committed, into = "signature.value" }),
+    }),
+    ViewChange = view_change { view = "next_view" },
+    SignedViewData = view_change {
+      view = next_view,
+      signer = "signer",
+      sign = ecdsa("P-256", { over = "raw_view_data", into = "signature" }),
+    },
+    NewView = new_view { view = function(m) return next_view(m.signed_view_data[1]) end },
+    HeartBeat = other { view = "view", sequence = "seq" },
+    StateTransferRequest = sync {},
     StateTransferResponse = sync { view = "view_num", sequence = "sequence" },
-    Seek = sync {}, Delivered = sync {},
+    Seek = sync {},
+    Delivered = sync {},
   },
-  rules   = pbft { -- smartbft.lua has the reasons
+  rules = pbft { -- smartbft.lua has the reasons
     proposal_votes = false,
-    commit   = any { quorum "prepare", later "new_view" },
-    leaves   = false,
+    commit = any { quorum "prepare", later "new_view" },
+    leaves = false,
     complains = true,
     catch_up = { "Delivered", "SignedViewData", "NewView", "StateTransferResponse" },
-    ignore   = { "HeartBeatResponse" },
+    ignore = { "HeartBeatResponse" },
   },
-  second  = second,
-  leader  = function(view, n) return view % n end,
-  loss    = "retransmitted",
+  second = second,
+  leader = function(view, n) return view % n end,
+  loss = "retransmitted",
   decided = call { method = "Deliver", request = seek, answer = delivered, sign = ecdsa "P-256" },
 }

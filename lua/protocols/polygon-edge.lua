@@ -1,4 +1,5 @@
--- Polygon Edge v1.3 with IBFT, which is go-ibft (IBFT 2.0) on gossipsub. reference/manual/polygon-edge.md shows a cluster file.
+-- Polygon Edge v1.3 with IBFT, which is go-ibft (IBFT 2.0) on gossipsub. reference/manual/polygon-edge.md shows a
+-- cluster file.
 local schema = [[
   syntax = "proto3";
   enum Type { preprepare = 0; prepare = 1; commit = 2; round_change = 3; }
@@ -19,7 +20,8 @@ local schema = [[
   message Prepared { Message preprepare = 1; repeated Message prepares = 2; }
 ]]
 
--- A block is RLP, and begins with its header. The header's extra data are a vanity, followed by a list with these positions.
+-- A block is RLP, and begins with its header. The header's extra data are a vanity, followed by a list with these
+-- positions.
 local EXTRA, VANITY_BYTES = 13, 32
 local VALIDATORS, PROPOSER_SEAL, PARENT_SEALS = 1, 2, 4
 local BLS_SEAL_BYTES = 96
@@ -41,7 +43,8 @@ end
 -- The hash covers the header up to its extra data, without this block's own seals and round.
 local function hash_block(m)
   local block, vanity, extra = read_block(m)
-  local no_seals = type(extra[VALIDATORS][1]) == "table" and { "", "" } or {} -- BLS validators have a bitmap and one signature
+  -- BLS validators have a bitmap and one signature
+  local no_seals = type(extra[VALIDATORS][1]) == "table" and { "", "" } or {}
   local header = { table.unpack(block[1], 1, EXTRA - 1) }
   header[EXTRA] = vanity .. rlp { extra[VALIDATORS], "", no_seals, extra[PARENT_SEALS] or {}, "" }
   return keccak(rlp(header))
@@ -61,10 +64,10 @@ local function fill_proposal(m)
 end
 
 local proposer_seal = signature {
-  name  = "proposer_seal",
-  by    = "any", -- a block that is proposed again keeps its seal
-  over  = hash_block,
-  read  = function(m) return select(3, read_block(m))[PROPOSER_SEAL] end,
+  name = "proposer_seal",
+  by = "any", -- a block that is proposed again keeps its seal
+  over = hash_block,
+  read = function(m) return select(3, read_block(m))[PROPOSER_SEAL] end,
   write = function(m, c)
     local block, vanity, extra = read_block(m)
     extra[PROPOSER_SEAL] = c.signature
@@ -74,9 +77,9 @@ local proposer_seal = signature {
 
 -- BLS seals are neither verified nor made.
 local commit_seal = signature {
-  name  = "seal",
-  over  = function(m) return keccak(m.commit.hash .. "\2") end,
-  read  = function(m) return #m.commit.seal ~= BLS_SEAL_BYTES and m.commit.seal or nil end,
+  name = "seal",
+  over = function(m) return keccak(m.commit.hash .. "\2") end,
+  read = function(m) return #m.commit.seal ~= BLS_SEAL_BYTES and m.commit.seal or nil end,
   write = function(m, c) m.commit.seal = c.signature end,
 }
 
@@ -85,45 +88,50 @@ local function read_decision(line)
   if not line:find("new block", 1, true) then return end
   local number, digits = line:match 'number"?[=:](%d+)', line:match 'hash"?[=:]"?0x(%x+)'
   if not number or not digits then return end
-  return { sequence = tonumber(number), value = from_hex(digits), origin = line:match 'source"?[=:]"?syncer' and "transferred" }
+  return {
+    sequence = tonumber(number),
+    value = from_hex(digits),
+    origin = line:match 'source"?[=:]"?syncer' and "transferred",
+  }
 end
 
 local slot = { view = "view.round", sequence = "view.height", signer = "from" }
 
 return protocol "polygon-edge" {
   summary = "Polygon Edge v1.3 with IBFT 2.0 (go-ibft): libp2p, gossipsub",
-  link    = libp2p { types = { ["/ibft/0.2"] = "Message" } },
-  schema  = proto { schema },
-  type    = "type",
-  node    = "address",
-  sign    = signature { over = without "signature", into = "signature" },
-  home    = { key = "consensus/validator.key", identity = "libp2p/libp2p.key" },
+  link = libp2p { types = { ["/ibft/0.2"] = "Message" } },
+  schema = proto { schema },
+  type = "type",
+  node = "address",
+  sign = signature { over = without "signature", into = "signature" },
+  home = { key = "consensus/validator.key", identity = "libp2p/libp2p.key" },
 
-  leader  = "who proposes", -- it depends on the validator that sealed the previous block
-  quorum  = function(n) return 2 * n // 3 + 1 end,
+  leader = "who proposes", -- it depends on the validator that sealed the previous block
+  quorum = function(n) return 2 * n // 3 + 1 end,
   decides = "always",
-  loss    = "retransmitted",
-  -- Round r lasts 10 s * 2^r plus the block time, without a ceiling. After a short stall, the bounds assume the timer of round 2.
+  loss = "retransmitted",
+  -- Round r lasts 10 s * 2^r plus the block time, without a ceiling. After a short stall, the bounds assume the timer
+  -- of round 2.
   backs_off = true,
-  defaults  = { view_timeout = 12, view_timeout_max = 42, decision_timeout = 60, ready_timeout = 120 },
+  defaults = { view_timeout = 12, view_timeout_max = 42, decision_timeout = 60, ready_timeout = 120 },
 
   says = {
     preprepare = propose(slot, {
-      value   = hash_block,
-      sign    = signature { over = without "signature", into = "signature", fill = fill_proposal },
-      inner   = { proposer_seal },
+      value = hash_block,
+      sign = signature { over = without "signature", into = "signature", fill = fill_proposal },
+      inner = { proposer_seal },
       carries = { ["preprepare.proof.round_changes[]"] = "round_change" },
     }),
     prepare = vote("prepare", slot, { value = "prepare.hash", named = name_value }),
-    commit  = vote("commit", slot, { value = "commit.hash", named = name_value, inner = { commit_seal } }),
+    commit = vote("commit", slot, { value = "commit.hash", named = name_value, inner = { commit_seal } }),
     round_change = view_change(slot, {
       carries = { ["round_change.proof.preprepare"] = "preprepare", ["round_change.proof.prepares[]"] = "prepare" },
     }),
-    ["/syncer/*"]       = sync {},
+    ["/syncer/*"] = sync {},
     ["syncer/status/*"] = other {},
-    ["txpool/*"]        = other {},
-    ["/disc/*"]         = other {},
-    ["/id/*"]           = other {},
+    ["txpool/*"] = other {},
+    ["/disc/*"] = other {},
+    ["/id/*"] = other {},
   },
 
   second = function(m)
@@ -132,5 +140,5 @@ return protocol "polygon-edge" {
     name_proposal(m)
   end,
   decided = log(read_decision),
-  rules   = ibft { proposal_votes = true, enter = carried "view_change" },
+  rules = ibft { proposal_votes = true, enter = carried "view_change" },
 }

@@ -1,11 +1,31 @@
--- Makes a protocol file of a model: the schema of its messages, and the rows, signatures and `carries` that follow from it.
+-- Makes a protocol file of a model: the schema of its messages, and the rows, signatures and `carries` that follow from
+-- it.
 
 local TYPES_MAX, FIELDS_MAX, BUGS_MAX = 64, 32, 64 -- as in internal.h
 local KINDS = { number = 1, bytes = 2, boolean = 3, part = 4, message = 5, aggregate = 6, signatures = 7 }
 local SCALARS = { number = "uint64", bytes = "bytes", boolean = "bool" }
-local DERIVED = { "schema", "decode", "encode", "link", "frame", "message", "layers", "prefix", "method", "type", "sender", "node",
-                  "sign", "decided", "history", "facts", "replicas", "home" }
-local OWN = { "messages", "parts", "replica", "client", "bugs", "source", "cluster" } -- entries that protocol files lack
+local DERIVED = {
+  "schema",
+  "decode",
+  "encode",
+  "link",
+  "frame",
+  "message",
+  "layers",
+  "prefix",
+  "method",
+  "type",
+  "sender",
+  "node",
+  "sign",
+  "decided",
+  "history",
+  "facts",
+  "replicas",
+  "home",
+}
+-- entries that protocol files lack
+local OWN = { "messages", "parts", "replica", "client", "bugs", "source", "cluster" }
 local BUG_KEYS = { [1] = true, breaks = true, caught_by = true, source = true }
 
 ---@class Field
@@ -41,7 +61,9 @@ local function list_types(model)
     for name, fields in pairs(model[entry] or {}) do
       local path = entry .. "." .. tostring(name)
       check_name(path, name)
-      if SCALARS[name] or index[name] or name == "start" or name == "link" or name == "hello" then fail(path, "this name is taken") end
+      if SCALARS[name] or index[name] or name == "start" or name == "link" or name == "hello" then
+        fail(path, "this name is taken")
+      end
       if type(fields) ~= "table" then fail(path, 'expected its fields, like { view = "number" }') end
       types[#types + 1] = { name = name, path = path, is_message = entry == "messages" }
       index[name] = #types
@@ -56,13 +78,18 @@ local function read_field(path, name, text, types, index)
   check_name(path, name)
   if name == "type" or name == "from" or name == "envelope" then fail(path, "every message has this field already") end
   local field = { name = name, text = tostring(text) }
-  local element, optional, aggregated = field.text:match("^%[(.+)%]$"), field.text:match("^(.+)%?$"), field.text:match("^aggregate (.+)$")
+  local element, optional, aggregated =
+    field.text:match("^%[(.+)%]$"), field.text:match("^(.+)%?$"), field.text:match("^aggregate (.+)$")
   local word = element or optional or aggregated or field.text
   field.of, field.is_list, field.is_optional = index[word], (element or aggregated) ~= nil, optional ~= nil
   local is_message = field.of and types[field.of].is_message
   if not (field.of or SCALARS[word]) or (optional and not field.of) or (aggregated and not is_message) then
-    fail(path, 'expected "number", "bytes", "boolean", a part or message as "name" or "name?", "[type]" or "aggregate MESSAGE", found "%s"',
-      field.text)
+    fail(
+      path,
+      'expected "number", "bytes", "boolean", a part or message as "name" or "name?", '
+        .. '"[type]" or "aggregate MESSAGE", found "%s"',
+      field.text
+    )
   end
   field.kind = KINDS[aggregated and "aggregate" or is_message and "message" or field.of and "part" or word]
   return field
@@ -77,13 +104,17 @@ local function add_fields(t, declared, types, index)
     if field.kind ~= KINDS.aggregate then
       t[#t + 1] = field
     elseif aggregate or t.is_message or declared[name .. "_signatures"] then
-      fail(path, "expected at most one aggregate in each of `parts`, and none in `messages`, which have their own signature")
+      fail(
+        path,
+        "expected at most one aggregate in each of `parts`, and none in `messages`, which have their own signature"
+      )
     else
       aggregate = field
     end
   end
   if aggregate then
-    t[#t + 1], t[#t + 2] = aggregate, { name = aggregate.name, kind = KINDS.signatures, of = aggregate.of, is_list = true }
+    t[#t + 1], t[#t + 2] =
+      aggregate, { name = aggregate.name, kind = KINDS.signatures, of = aggregate.of, is_list = true }
   end
   t.aggregate = aggregate
   if #t > FIELDS_MAX then fail(t.path, "expected at most %d fields, found %d", FIELDS_MAX, #t) end
@@ -92,8 +123,13 @@ end
 local function check_aggregate(t, declared, types)
   for _, field in ipairs(t.aggregate and types[t.aggregate.of] or {}) do
     if declared[field.name] ~= field.text or field.is_list then
-      fail(t.path .. "." .. t.aggregate.name, 'expected each field of %s beside it, and no list among them: %s = "%s"',
-        types[t.aggregate.of].name, field.name, field.text)
+      fail(
+        t.path .. "." .. t.aggregate.name,
+        'expected each field of %s beside it, and no list among them: %s = "%s"',
+        types[t.aggregate.of].name,
+        field.name,
+        field.text
+      )
     end
   end
 end
@@ -104,21 +140,30 @@ local function write_schema(types)
     local fields = {}
     for i, field in ipairs(t) do
       local name, kind = field.name, field.kind
-      local word = kind == KINDS.part and ".model." .. types[field.of].name or kind == KINDS.message and ".model.Envelope" or
-        kind == KINDS.aggregate and "uint32" or kind == KINDS.signatures and "bytes" or SCALARS[field.text:match("%l+")]
+      local word = kind == KINDS.part and ".model." .. types[field.of].name
+        or kind == KINDS.message and ".model.Envelope"
+        or kind == KINDS.aggregate and "uint32"
+        or kind == KINDS.signatures and "bytes"
+        or SCALARS[field.text:match("%l+")]
       if kind == KINDS.signatures then name = name .. "_signatures" end
       fields[i] = ("%s%s %s = %d;"):format(field.is_list and "repeated " or "", word, name, i)
     end
     lines[number] = ("message %s { %s }"):format(t.name, table.concat(fields, " "))
     if t.is_message then numbers[#numbers + 1] = ("%s = %d;"):format(t.name, number) end
   end
-  return 'syntax = "proto3"; package model;\nmessage Hello { string cluster = 1; uint32 version = 2; }\n' ..
-    "message Envelope { enum Type { hello = 0; " .. table.concat(numbers, " ") .. " }\n" ..
-    "  Type type = 1; uint32 sender = 2; bytes body = 3; bytes signature = 4; }\n" .. table.concat(lines, "\n")
+  return 'syntax = "proto3"; package model;\nmessage Hello { string cluster = 1; uint32 version = 2; }\n'
+    .. "message Envelope { enum Type { hello = 0; "
+    .. table.concat(numbers, " ")
+    .. " }\n"
+    .. "  Type type = 1; uint32 sender = 2; bytes body = 3; bytes signature = 4; }\n"
+    .. table.concat(lines, "\n")
 end
 
 ---What proxy/protocol/wire.proto says is signed.
-local function signed_text(c, number, body) return "turncoat/" .. c.id .. "/" .. c.node .. "/" .. number .. "\0" .. body end
+local function signed_text(c, number, body)
+  local prefix = "turncoat/" .. c.id .. "/" .. c.node .. "/" .. number
+  return prefix .. "\0" .. body
+end
 
 local function sign_aggregate(t, types)
   local number = t.aggregate.of
@@ -158,10 +203,14 @@ local function digest_if_part(t, term, types)
     if not field then return term end
     names[#names + 1], t = name, types[field.of]
   end
-  return field and function(m)
-    for i = 1, #names do m = m and m[names[i]] end
-    return m and sha256(encode(m))
-  end or term
+  return field
+      and function(m)
+        for i = 1, #names do
+          m = m and m[names[i]]
+        end
+        return m and sha256(encode(m))
+      end
+    or term
 end
 
 local function write_rows(given, types, index)
@@ -169,7 +218,7 @@ local function write_rows(given, types, index)
   for name, row in pairs(given) do
     if not index[name] then fail("says." .. tostring(name), "expected a name in `messages` or `parts`") end
     if type(row) ~= "table" or not row.made then
-      fail("says." .. name, "expected an entry like propose { … } or vote(\"prepare\", { … })")
+      fail("says." .. name, 'expected an entry like propose { … } or vote("prepare", { … })')
     end
   end
   local says = { hello = other { message = "model.Hello", hello = true, sign = false } }
@@ -177,12 +226,18 @@ local function write_rows(given, types, index)
     local declared = given[t.name] or t.is_message and other {}
     if declared then
       local row, carries = {}, {}
-      for key, value in pairs(declared) do row[key] = value end
-      for path, carried in pairs(type(row.carries) == "table" and row.carries or {}) do carries[path] = carried end
+      for key, value in pairs(declared) do
+        row[key] = value
+      end
+      for path, carried in pairs(type(row.carries) == "table" and row.carries or {}) do
+        carries[path] = carried
+      end
       add_carried(carries, t, "", types, given, 0)
       row.carries, row.message = carries, t.is_message and "model." .. t.name or nil
       row.value, row.parent = digest_if_part(t, row.value, types), digest_if_part(t, row.parent, types)
-      if t.aggregate then row.signers, row.sign = t.aggregate.name .. "[]", sign_aggregate(t, types) end
+      if t.aggregate then
+        row.signers, row.sign = t.aggregate.name .. "[]", sign_aggregate(t, types)
+      end
       says[t.name] = row
     end
   end
@@ -194,41 +249,71 @@ local function list_bugs(declared)
   if type(declared) ~= "table" then fail("bugs", 'expected a table like { ["quorum-short"] = { "what is wrong" } }') end
   for name, bug in pairs(declared) do
     local path = "bugs." .. tostring(name)
-    if type(name) ~= "string" or not name:match("^[%l%d][%l%d_-]*$") or #name > 63 or type(bug) ~= "table" or not bug[1] then
-      fail(path, 'expected a name of lower-case letters, digits and dashes, with { "what is wrong", caught_by = "agreement" }')
+    if
+      type(name) ~= "string"
+      or not name:match("^[%l%d][%l%d_-]*$")
+      or #name > 63
+      or type(bug) ~= "table"
+      or not bug[1]
+    then
+      fail(
+        path,
+        'expected a name of lower-case letters, digits and dashes, with { "what is wrong", caught_by = "agreement" }'
+      )
     end
     for key, value in pairs(bug) do
-      if not BUG_KEYS[key] or type(value) ~= "string" then fail(path, "expected a summary and the texts breaks, caught_by, source") end
+      if not BUG_KEYS[key] or type(value) ~= "string" then
+        fail(path, "expected a summary and the texts breaks, caught_by, source")
+      end
     end
-    bugs[#bugs + 1] = { name = name, summary = bug[1], breaks = bug.breaks or "not stated", caught_by = bug.caught_by or "not stated",
-                        source = bug.source or "the model" }
+    bugs[#bugs + 1] = {
+      name = name,
+      summary = bug[1],
+      breaks = bug.breaks or "not stated",
+      caught_by = bug.caught_by or "not stated",
+      source = bug.source or "the model",
+    }
   end
   if #bugs > BUGS_MAX then fail("bugs", "expected at most %d, found %d", BUGS_MAX, #bugs) end
   return bugs
 end
 
 local function describe(model)
-  if type(model.replica) ~= "function" then fail("replica", "expected function(r) … end, which returns the handlers") end
+  if type(model.replica) ~= "function" then
+    fail("replica", "expected function(r) … end, which returns the handlers")
+  end
   if model.client ~= nil and type(model.client) ~= "function" then fail("client", "expected function(c) … end") end
   for _, key in ipairs(DERIVED) do
-    if model[key] ~= nil then fail(key, "a model has no such entry: encoding, signatures and decisions follow from it") end
+    if model[key] ~= nil then
+      fail(key, "a model has no such entry: encoding, signatures and decisions follow from it")
+    end
   end
   local types, index = list_types(model)
   local function declared(t) return (t.is_message and model.messages or model.parts)[t.name] end
-  for _, t in ipairs(types) do add_fields(t, declared(t), types, index) end
-  for _, t in ipairs(types) do check_aggregate(t, declared(t), types) end
+  for _, t in ipairs(types) do
+    add_fields(t, declared(t), types, index)
+  end
+  for _, t in ipairs(types) do
+    check_aggregate(t, declared(t), types)
+  end
   local made = { types = types, bugs = list_bugs(model.bugs or {}), has_clients = model.client ~= nil }
   local numbers = { hello = 0 }
-  for number, t in ipairs(types) do numbers[t.name], numbers[number] = number, number end
+  for number, t in ipairs(types) do
+    numbers[t.name], numbers[number] = number, number
+  end
 
   model.says = write_rows(model.says or {}, types, index)
-  model.schema, model.frame, model.layers = proto { write_schema(types) }, length { bytes = 4 }, { "model.Envelope.body" }
+  model.schema, model.frame, model.layers =
+    proto { write_schema(types) }, length { bytes = 4 }, { "model.Envelope.body" }
   model.type, model.sender = "type", "model.Envelope.sender"
-  model.sign = ed25519 { into = "model.Envelope.signature", over = function(_, c)
-    return signed_text(c, numbers[c.envelope.type] or c.envelope.type, c.bytes)
-  end }
+  model.sign = ed25519 {
+    into = "model.Envelope.signature",
+    over = function(_, c) return signed_text(c, numbers[c.envelope.type] or c.envelope.type, c.bytes) end,
+  }
   model.decides = model.decides or not model.client and "always" or nil
-  for _, key in ipairs(OWN) do model[key] = nil end
+  for _, key in ipairs(OWN) do
+    model[key] = nil
+  end
   return made
 end
 

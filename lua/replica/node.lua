@@ -1,4 +1,5 @@
--- One node of a model: its timers, its messages to itself and its durable state, around the handlers of the model's file.
+-- One node of a model: its timers, its messages to itself and its durable state, around the handlers of the model's
+-- file.
 
 local RECORD, START, FRAME, TIMER = 0, 1, 2, 3 -- enum tc_replica_event_kind
 local CLIENT_FIRST = 128
@@ -13,13 +14,19 @@ local KNOWN_BUGS = { __index = refuse_bug }
 local libraries = {} -- a sandbox serves one node after another, and a model may write into Lua's libraries
 for i, library in ipairs { math, string, table, utf8 } do
   libraries[i] = { library, {} }
-  for name, value in pairs(library) do libraries[i][2][name] = value end
+  for name, value in pairs(library) do
+    libraries[i][2][name] = value
+  end
 end
 
 local function restore_libraries()
   for _, pair in ipairs(libraries) do
-    for name in pairs(pair[1]) do pair[1][name] = pair[2][name] end
-    for name, value in pairs(pair[2]) do pair[1][name] = value end
+    for name in pairs(pair[1]) do
+      pair[1][name] = pair[2][name]
+    end
+    for name, value in pairs(pair[2]) do
+      pair[1][name] = value
+    end
   end
 end
 
@@ -40,9 +47,13 @@ local function add_store(r, host)
   end
 
   function r.save(_, key, value)
-    if type(key) ~= "string" and math.type(key) ~= "integer" then error("save: expected a string or a whole number as the key", 2) end
+    if type(key) ~= "string" and math.type(key) ~= "integer" then
+      error("save: expected a string or a whole number as the key", 2)
+    end
     saved[key] = value
-    if not is_changed[key] then keys[#keys + 1], is_changed[key] = key, true end
+    if not is_changed[key] then
+      keys[#keys + 1], is_changed[key] = key, true
+    end
   end
 
   local function flush()
@@ -56,7 +67,9 @@ local function add_store(r, host)
     local is_snapshot = state_bytes > 0 and log_bytes > 2 * state_bytes + LOG_SPARE
     if is_snapshot then
       entries, log_bytes = {}, state_bytes
-      for _, bytes in pairs(packed) do entries[#entries + 1] = bytes end
+      for _, bytes in pairs(packed) do
+        entries[#entries + 1] = bytes
+      end
     end
     host.persist(entries[2] and table.concat(entries) or entries[1], is_snapshot)
   end
@@ -142,7 +155,9 @@ local function add_requests(c, host, clock)
   end
 
   function c.done(_, number, value)
-    if not called[number] then error("done: request " .. tostring(number) .. " was not called, or is done already", 2) end
+    if not called[number] then
+      error("done: request " .. tostring(number) .. " was not called, or is done already", 2)
+    end
     host.request(number, value, clock.ns - called[number])
     called[number] = nil
   end
@@ -158,7 +173,15 @@ local function make_handlers(model, r)
   if type(on) ~= "table" then error("`" .. role .. "` must return its handlers, found " .. type(on), 0) end
   for name in pairs(on) do
     if name ~= "start" and name ~= "link" and not model.messages[name] then
-      error("`" .. role .. "` returns the handler '" .. tostring(name) .. "': expected start, link, or a name in `messages`", 0)
+      error(
+        "`"
+          .. role
+          .. "` returns the handler '"
+          .. tostring(name)
+          .. "': expected start, link, "
+          .. "or a name in `messages`",
+        0
+      )
     end
   end
   return on
@@ -168,7 +191,8 @@ end
 ---@param host table the functions of host.c
 ---@param file fun(): table the model's file
 ---@param r table what the cluster says
----@return fun(kind: integer, ...): integer? step handles an event, and returns the time of the next timer in nanoseconds
+---@return fun(kind: integer, ...): integer? step handles an event, and returns the time of the next timer in
+---  nanoseconds
 return function(host, file, r)
   restore_libraries()
   local clock, inbox, on = { ns = 0 }, {}, nil
@@ -205,7 +229,9 @@ return function(host, file, r)
       local handler = on[inbox[done].type]
       if handler then handler(inbox[done], r.id) end
     end
-    for i = done, 1, -1 do inbox[i] = nil end
+    for i = done, 1, -1 do
+      inbox[i] = nil
+    end
     flush()
     local timer = first_timer()
     return timer and timer.due

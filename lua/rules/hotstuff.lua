@@ -2,10 +2,10 @@
 -- hotstuff { phases = { "prepare", "precommit", "commit" }, precommit = quorum "prepare", commit = quorum "precommit",
 --            decide = quorum "commit", lock = "commit", adopts = true }.
 return preset "hotstuff" {
-  phases  = { "prepare" },
+  phases = { "prepare" },
   propose = carried "prepare",
   prepare = all { proposal, carried "prepare" },
-  decide  = chain(3),
-  lock    = 2,
-  blocks  = true,
+  decide = chain(3),
+  lock = 2,
+  blocks = true,
 }

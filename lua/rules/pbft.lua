@@ -1,10 +1,11 @@
--- PBFT (Castro and Liskov, OSDI'99, sections 4.2 and 4.4). Add `reports` and `adopts` where view changes list what was prepared.
+-- PBFT (Castro and Liskov, OSDI'99, sections 4.2 and 4.4). Add `reports` and `adopts` where view changes list what was
+-- prepared.
 return preset "pbft" {
-  phases  = { "prepare", "commit" },
+  phases = { "prepare", "commit" },
   prepare = proposal,
-  commit  = quorum "prepare",
-  decide  = quorum "commit",
-  enter   = quorum "view_change",
+  commit = quorum "prepare",
+  decide = quorum "commit",
+  enter = quorum "view_change",
   proposal_votes = true, -- the leader sends no prepare
-  leaves  = true,
+  leaves = true,
 }

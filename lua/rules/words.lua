@@ -1,4 +1,5 @@
--- The words in which a protocol's rules are written. reference/manual/rules.md explains them; the other files here are presets.
+-- The words in which a protocol's rules are written. reference/manual/rules.md explains them; the other files here are
+-- presets.
 
 ---@class Premise
 ---@field word string
@@ -8,8 +9,16 @@
 ---@alias Rules table<string, any>
 
 -- What rules without a preset begin with.
-local DEFAULTS = { proposal_votes = false, rounds = false, blocks = false, lock = false, leaves = false, reports = false,
-                   adopts = false, window = false }
+local DEFAULTS = {
+  proposal_votes = false,
+  rounds = false,
+  blocks = false,
+  lock = false,
+  leaves = false,
+  reports = false,
+  adopts = false,
+  window = false,
+}
 
 -- Entries that describe the protocol, and are no rules.
 local FACTS = { proposal_votes = true, rounds = true, blocks = true, epochs = true, unlocks = true, complains = true }
@@ -25,7 +34,9 @@ end
 
 for _, word in ipairs { "any", "all" } do
   words[word] = function(premises)
-    if type(premises) ~= "table" or premises.word or #premises == 0 then error(word .. ": expected a list of preconditions", 2) end
+    if type(premises) ~= "table" or premises.word or #premises == 0 then
+      error(word .. ": expected a list of preconditions", 2)
+    end
     return table.move(premises, 1, #premises, 1, { word = word })
   end
 end
@@ -43,25 +54,36 @@ words.predicate = { word = "predicate" } -- what scripts see in place of a funct
 local function rename(entry, names)
   if type(entry) ~= "table" then return entry end
   local copy = {}
-  for key, value in pairs(entry) do copy[key] = key == "of" and names[value] or rename(value, names) end
+  for key, value in pairs(entry) do
+    copy[key] = key == "of" and names[value] or rename(value, names)
+  end
   return copy
 end
 
----Makes a preset: a function that gives its rules with the user's changes. `phases` among those renames the preset's phases.
+---Makes a preset: a function that gives its rules with the user's changes. `phases` among those renames the preset's
+---phases.
 ---@param name string
 ---@return fun(rules: Rules): fun(changes?: Rules): Rules
 function words.preset(name)
   return function(rules)
     return function(changes)
-      if changes ~= nil and type(changes) ~= "table" then error(("expected %s { … }, found %s"):format(name, type(changes)), 2) end
+      if changes ~= nil and type(changes) ~= "table" then
+        error(("expected %s { … }, found %s"):format(name, type(changes)), 2)
+      end
       local names, result = {}, { preset = name }
       local phases = changes and type(changes.phases) == "table" and changes.phases or {}
       if #phases > 0 and #phases < #rules.phases then
         error(("phases: expected names for the %d phases of %s, found %d"):format(#rules.phases, name, #phases), 2)
       end
-      for i, phase in ipairs(#phases == #rules.phases and rules.phases or {}) do names[phase] = phases[i] end
-      for key, value in pairs(rules) do result[names[key] or key] = key == "lock" and names[value] or rename(value, names) end
-      for key, value in pairs(changes or {}) do result[key] = value end
+      for i, phase in ipairs(#phases == #rules.phases and rules.phases or {}) do
+        names[phase] = phases[i]
+      end
+      for key, value in pairs(rules) do
+        result[names[key] or key] = key == "lock" and names[value] or rename(value, names)
+      end
+      for key, value in pairs(changes or {}) do
+        result[key] = value
+      end
       return result
     end
   end
@@ -81,7 +103,9 @@ local function spell(entry, depth)
   if entry.length then return ("chain(%d)"):format(entry.length) end
   if entry.word and #entry == 0 then return entry.word end
   local parts = {}
-  for i, part in ipairs(entry) do parts[i] = spell(part, depth + 1) end
+  for i, part in ipairs(entry) do
+    parts[i] = spell(part, depth + 1)
+  end
   return (entry.word and entry.word .. " " or "") .. (#parts > 0 and "{ " .. table.concat(parts, ", ") .. " }" or "{}")
 end
 
@@ -91,23 +115,31 @@ local function is_premise(entry) return type(entry) == "function" or type(entry)
 local function list_counted(premise, counted, depth)
   if type(premise) ~= "table" or depth > 16 then return counted end
   if premise.word == "quorum" or premise.word == "some" then counted[premise.of or ""] = true end
-  for _, part in ipairs(premise) do list_counted(part, counted, depth + 1) end
+  for _, part in ipairs(premise) do
+    list_counted(part, counted, depth + 1)
+  end
   return counted
 end
 
 -- Appends the steps that `phases` lacks, each behind those that it counts.
 local function list_phases(rules)
   local phases, listed, rest = {}, { propose = true, enter = true, decide = true, only = true, parent = true }, {}
-  for i, phase in ipairs(rules.phases or {}) do phases[i], listed[phase] = phase, true end
+  for i, phase in ipairs(rules.phases or {}) do
+    phases[i], listed[phase] = phase, true
+  end
   for key, value in pairs(rules) do
-    if type(key) == "string" and not listed[key] and is_premise(value) and DEFAULTS[key] == nil then rest[#rest + 1] = key end
+    if type(key) == "string" and not listed[key] and is_premise(value) and DEFAULTS[key] == nil then
+      rest[#rest + 1] = key
+    end
   end
   table.sort(rest)
   while #rest > 0 do
     local first = 1
     for i = #rest, 1, -1 do
       local counted, waits = list_counted(rules[rest[i]], {}, 0), false
-      for k, other in ipairs(rest) do waits = waits or k ~= i and counted[other] end
+      for k, other in ipairs(rest) do
+        waits = waits or k ~= i and counted[other]
+      end
       if not waits then first = i end
     end
     phases[#phases + 1] = table.remove(rest, first)
@@ -122,8 +154,12 @@ return {
   -- The rules with their defaults.
   complete = function(rules)
     local result = {}
-    for key, value in pairs(DEFAULTS) do result[key] = value end
-    for key, value in pairs(rules) do result[key] = value end
+    for key, value in pairs(DEFAULTS) do
+      result[key] = value
+    end
+    for key, value in pairs(rules) do
+      result[key] = value
+    end
     if rules.phases == nil or type(rules.phases) == "table" then result.phases = list_phases(rules) end
     return result
   end,
@@ -139,7 +175,9 @@ return {
   -- An expression that gives the rules again, without their functions.
   text = function(rules)
     local entries = {}
-    for key, value in pairs(rules) do entries[#entries + 1] = ("[%s] = %s"):format(quote(key), spell(value, 0)) end
+    for key, value in pairs(rules) do
+      entries[#entries + 1] = ("[%s] = %s"):format(quote(key), spell(value, 0))
+    end
     table.sort(entries)
     return "{ " .. table.concat(entries, ", ") .. " }"
   end,

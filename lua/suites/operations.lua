@@ -1,16 +1,23 @@
 -- Run it on your cluster: turncoat gate operations --cluster mine.lua
 return suite "operations" {
-  summary = "Lost power, damaged disks, joining, upgrades, a long outage, bursts of requests, a flood and wrong clocks, in virtual time.",
-  world   = "virtual",
+  summary = "Lost power, damaged disks, joining, upgrades, a long outage, bursts of requests, "
+    .. "a flood and wrong clocks, in virtual time.",
+  world = "virtual",
   partial = true,
   scenarios = {
-    "power-loss", "lost-fsync", "blackout",
+    "power-loss",
+    "lost-fsync",
+    "blackout",
     { "damaged-disk", args = { how = { "truncate", "flip", "wipe", "restore" } } },
     "late-join",
     { "late-join", args = { snapshot = true } },
     { "late-join", args = { traitor = "falsify" } },
     { "rolling-upgrade", args = { back = true } },
-    "mixed-versions", "planned-upgrade",
-    "long-outage", "request-burst", "flood", "wrong-time",
+    "mixed-versions",
+    "planned-upgrade",
+    "long-outage",
+    "request-burst",
+    "flood",
+    "wrong-time",
   },
 }

@@ -6,7 +6,7 @@
 
 local function replica(r)
   local on = {}
-  local height = #r.saved + 1               -- r.saved[h] is the proof of height h
+  local height = #r.saved + 1 -- r.saved[h] is the proof of height h
   local state = r.saved.state or { round = 0 } -- at this height: its round, its votes in that, its lock
   local votes, asked, highest = {}, {}, state.lock
 
@@ -68,7 +68,9 @@ local function replica(r)
     end
     list[#list + 1] = m
     local needed = m.type == "commit" and r.bugs["quorum-short"] and r.quorum - 1 or r.quorum
-    if #list == needed then return { height = height, round = m.round, value = m.value, votes = { table.unpack(list) } } end
+    if #list == needed then
+      return { height = height, round = m.round, value = m.value, votes = { table.unpack(list) } }
+    end
   end
 
   local function decide(committed)
@@ -83,7 +85,9 @@ local function replica(r)
 
   function on.proposal(m)
     if m.height > height then r:send(m.from, "fetch", { height = height }) end
-    if m.height ~= height or m.round ~= state.round or m.from ~= leader(m.round) or state.leaving or #m.value ~= 32 then return end
+    if m.height ~= height or m.round ~= state.round or m.from ~= leader(m.round) or state.leaving or #m.value ~= 32 then
+      return
+    end
     local proof, lock = m.prepared, state.lock
     if proof and not (learn(proof) and proof.value == m.value and proof.round < m.round) then return end
     if not lock or lock.value == m.value or (proof and proof.round > lock.round) or r.bugs["lock-ignored"] then
@@ -110,7 +114,9 @@ local function replica(r)
     if m.from >= r.n or (m.prepared and not learn(m.prepared)) then return end
     asked[m.from] = math.max(asked[m.from] or 0, m.round)
     local rounds = {}
-    for id = 0, r.n - 1 do rounds[id + 1] = asked[id] or 0 end
+    for id = 0, r.n - 1 do
+      rounds[id + 1] = asked[id] or 0
+    end
     table.sort(rounds, function(a, b) return a > b end)
     if rounds[r.f + 1] > (state.leaving or state.round) then
       ask(rounds[r.f + 1])
@@ -121,7 +127,9 @@ local function replica(r)
 
   function on.fetch(m)
     local proofs = {}
-    for h = math.max(m.height, 1), math.min(height - 1, m.height + 31) do proofs[#proofs + 1] = r.saved[h] end
+    for h = math.max(m.height, 1), math.min(height - 1, m.height + 31) do
+      proofs[#proofs + 1] = r.saved[h]
+    end
     if proofs[1] then r:send(m.from, "decisions", { proofs = proofs }) end
   end
 
@@ -139,45 +147,51 @@ end
 local slot = { view = "round", sequence = "height", value = "value" }
 
 return model "NAME" {
-  summary  = "one value for each height, in rounds with a leader, two phases of votes and a lock",
-  cluster  = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
-  replica  = replica,
-  bugs     = {
-    ["quorum-short"] = { "A replica decides with one commit too few.", breaks = "agreement", caught_by = "justification" },
+  summary = "one value for each height, in rounds with a leader, two phases of votes and a lock",
+  cluster = reference { n = 4, view_timeout = 0.05, view_timeout_max = 0.4 },
+  replica = replica,
+  bugs = {
+    ["quorum-short"] = {
+      "A replica decides with one commit too few.",
+      breaks = "agreement",
+      caught_by = "justification",
+    },
     ["lock-ignored"] = { "A locked replica prepares any proposal.", breaks = "agreement", caught_by = "justification" },
   },
 
-  parts    = {
-    prepared  = { height = "number", round = "number", value = "bytes", votes = "aggregate prepare" },
+  parts = {
+    prepared = { height = "number", round = "number", value = "bytes", votes = "aggregate prepare" },
     committed = { height = "number", round = "number", value = "bytes", votes = "aggregate commit" },
   },
   messages = {
-    proposal  = { height = "number", round = "number", value = "bytes", prepared = "prepared?" },
-    prepare   = { height = "number", round = "number", value = "bytes" },
-    commit    = { height = "number", round = "number", value = "bytes" },
-    timeout   = { height = "number", round = "number", prepared = "prepared?" },
-    fetch     = { height = "number" },
+    proposal = { height = "number", round = "number", value = "bytes", prepared = "prepared?" },
+    prepare = { height = "number", round = "number", value = "bytes" },
+    commit = { height = "number", round = "number", value = "bytes" },
+    timeout = { height = "number", round = "number", prepared = "prepared?" },
+    fetch = { height = "number" },
     decisions = { proofs = "[committed]" },
   },
 
   -- What the messages mean, and the rules that the replicas are judged by. None of this is shared with the code above.
-  says     = {
-    proposal  = propose(slot),
-    prepare   = vote("prepare", slot),
-    commit    = vote("commit", slot),
-    timeout   = view_change { view = "round", sequence = "height" },
-    prepared  = certificate("prepare", slot),
+  says = {
+    proposal = propose(slot),
+    prepare = vote("prepare", slot),
+    commit = vote("commit", slot),
+    timeout = view_change { view = "round", sequence = "height" },
+    prepared = certificate("prepare", slot),
     committed = certificate("commit", slot),
   },
-  leader   = function(round, n, height) return (height + round) % n end,
-  second   = function(m) m.value, m.prepared = sha256(m.value), nil end,
-  loss     = "retransmitted",
-  rules    = {
-    phases  = { "prepare", "commit" },
+  leader = function(round, n, height) return (height + round) % n end,
+  second = function(m)
+    m.value, m.prepared = sha256(m.value), nil
+  end,
+  loss = "retransmitted",
+  rules = {
+    phases = { "prepare", "commit" },
     prepare = proposal,
-    commit  = quorum "prepare",
-    decide  = quorum "commit",
-    lock    = "commit",
-    rounds  = true,
+    commit = quorum "prepare",
+    decide = quorum "commit",
+    lock = "commit",
+    rounds = true,
   },
 }

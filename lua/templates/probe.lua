@@ -14,7 +14,12 @@ return probe "NAME" {
   questions = function(c)
     return {
       { name = "later-view", text = "vote for a proposal of the leader's next view", ahead = c.n },
-      { name = "far-view", text = "vote for a proposal of a far later view", ahead = 1000 * c.n, unless = "later-view" },
+      {
+        name = "far-view",
+        text = "vote for a proposal of a far later view",
+        ahead = 1000 * c.n,
+        unless = "later-view",
+      },
     }
   end,
 
@@ -25,7 +30,9 @@ return probe "NAME" {
 
     -- Hold back the next proposal to the subject, which is the replica under test.
     local genuine = c:await { kind = "propose", to = subject, hold = true, timeout = 100 * wait }
-    if not genuine then return "inconclusive", { reason = "description", text = "no proposal to replica " .. subject .. " was read" } end
+    if not genuine then
+      return "inconclusive", { reason = "description", text = "no proposal to replica " .. subject .. " was read" }
+    end
     local leader = genuine.signer
     local is_betrayed, why = c:betray(leader) -- turncoat signs only for traitors
     if not is_betrayed then return "again", why end
@@ -33,19 +40,25 @@ return probe "NAME" {
     -- Hold back all other messages to the subject, so that nothing else explains its vote.
     local votes = {} -- the subject's, by view
     c:intercept(function(c, m)
-      if m.from == subject and m.kind == "vote" and m:has("sequence") and m.sequence == genuine.sequence then votes[m.view] = m:copy() end
+      if m.from == subject and m.kind == "vote" and m:has("sequence") and m.sequence == genuine.sequence then
+        votes[m.view] = m:copy()
+      end
       if m.to == subject then return hold("rest") end
     end)
 
     -- The invalid message must have no effect.
     local invalid = genuine:with { view = genuine.view + q.ahead }:sign(leader)
     local function has_voted() return votes[invalid.view] end
-    experiment.send(c, { m = invalid, genuine = genuine, differs = { "view" }, from = leader, to = subject, has_stepped = has_voted })
+    experiment.send(
+      c,
+      { m = invalid, genuine = genuine, differs = { "view" }, from = leader, to = subject, has_stepped = has_voted }
+    )
     local is_accepted = experiment.wait(c, has_voted, wait)
     local details = { replica = subject, sequence = genuine.sequence, evidence = { invalid, has_voted() or genuine } }
     if is_accepted then return experiment.conclude("accepted", details) end
 
-    -- The control: silence proves something only if the genuine message gets a vote. Otherwise the question is inconclusive.
+    -- The control: silence proves something only if the genuine message gets a vote. Otherwise the question is
+    -- inconclusive.
     c:send(genuine)
     if c:await(function() return votes[genuine.view] end, 20 * wait) then experiment.note_able() end
     return experiment.conclude("refused", details)

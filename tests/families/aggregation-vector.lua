@@ -1,4 +1,5 @@
--- Vectors that were aggregated by hand. The replicas order the first ones, and each applies all rules; a wrong result ends the replica.
+-- Vectors that were aggregated by hand. The replicas order the first ones, and each applies all rules; a wrong result
+-- ends the replica.
 local function expect(what, found, wanted)
   found = table.concat(found, " ")
   if found ~= wanted then error(("%s: expected %s, found %s"):format(what, wanted, found)) end
@@ -6,7 +7,9 @@ end
 
 local function check(vectors, f, rules)
   local chosen, scores = rules.krum(vectors, f)
-  for k, score in ipairs(scores) do scores[k] = score // 1000000 end
+  for k, score in ipairs(scores) do
+    scores[k] = score // 1000000
+  end
   expect("Krum's scores", scores, "62 30 26 45 89 16931 17301")
   expect("Krum", chosen, "3000")
   expect("median", rules.median(vectors, f), "7000")
@@ -19,7 +22,7 @@ local function check(vectors, f, rules)
 end
 
 return model "aggregation-vector" {
-  extends  = "federated",
+  extends = "federated",
   settings = { rule = "krum", inputs = { { 0 }, { 2 }, { 3 }, { 7 }, { 9 }, { 100 }, { 101 } } },
-  replica  = function(r, federated) return federated(r, check) end,
+  replica = function(r, federated) return federated(r, check) end,
 }

@@ -1,5 +1,5 @@
 return scenario "committees-wrong-key" {
-  summary  = "A step has a wrong key.",
+  summary = "A step has a wrong key.",
   protocol = "committees-words.lua",
-  cluster  = reference { n = 4, settings = { key = "afer" } },
+  cluster = reference { n = 4, settings = { key = "afer" } },
 }

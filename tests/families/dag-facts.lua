@@ -1,5 +1,5 @@
--- A graph in lockstep, as another program might spell it: parents and outputs as texts in upper case behind 0x, and places as texts.
--- Each bug spoils the description in one way.
+-- A graph in lockstep, as another program might spell it: parents and outputs as texts in upper case behind 0x, and
+-- places as texts. Each bug spoils the description in one way.
 local function spell(digest) return "0x" .. hex(digest):upper() end
 
 local function replica(r)
@@ -23,23 +23,25 @@ local function replica(r)
 
   function on.unit(m)
     local units = rounds[m.body.round] or { count = 0 }
-    if not units[m.from] then rounds[m.body.round], units[m.from], units.count = units, r:digest("body", m.body), units.count + 1 end
+    if not units[m.from] then
+      rounds[m.body.round], units[m.from], units.count = units, r:digest("body", m.body), units.count + 1
+    end
   end
 
   return on
 end
 
 return model "dag-facts" {
-  summary  = "A DAG whose digests and places are texts",
-  parts    = { body = { creator = "number", round = "number", parents = "[bytes]" } },
+  summary = "A DAG whose digests and places are texts",
+  parts = { body = { creator = "number", round = "number", parents = "[bytes]" } },
   messages = { unit = { body = "body" } },
-  says     = { unit = propose { sequence = "body.round", value = "body" } },
-  decides  = "always",
-  judged   = { dag = { parents = "body.parents", output = "facts" } },
-  bugs     = {
-    ["no-parents"]    = { "the parents are not found in the unit", caught_by = "unit-parents" },
+  says = { unit = propose { sequence = "body.round", value = "body" } },
+  decides = "always",
+  judged = { dag = { parents = "body.parents", output = "facts" } },
+  bugs = {
+    ["no-parents"] = { "the parents are not found in the unit", caught_by = "unit-parents" },
     ["other-digests"] = { "parents are named by another digest than the row's value", caught_by = "unit-parents" },
-    ["no-unit"]       = { "the fact `ordered` lacks its unit", caught_by = "output-prefix" },
+    ["no-unit"] = { "the fact `ordered` lacks its unit", caught_by = "output-prefix" },
   },
-  replica  = replica,
+  replica = replica,
 }

@@ -1,5 +1,5 @@
--- Reports what another program might print about transactions and the level above: decimal amounts, one input as a text, and digests
--- that each group spells in its own way. Each bug spoils the program or its description in one way.
+-- Reports what another program might print about transactions and the level above: decimal amounts, one input as a
+-- text, and digests that each group spells in its own way. Each bug spoils the program or its description in one way.
 local function replica(r)
   local bugs, is_first = r.bugs, r.id < 4
 
@@ -15,9 +15,13 @@ local function replica(r)
     if k == 2 and bugs["none-ends"] then return r:report("abort", { transaction = spell(k) }) end
     if k == 3 and (bugs["none-ends"] or bugs["no-aborts"]) then return end
     if bugs["no-commits"] or bugs.stuck and k == 3 and not is_first then return end
-    r:report("commit", { transaction = spell(k), inputs = bugs.shapes and { { coin = coin } } or coin,
-                         involved = bugs["too-few"] and 1 or nil,
-                         debit = bugs.shapes and 0.1 or is_first and "9999999999999999999.1" or "1.2", credit = is_first and 0 or credit })
+    r:report("commit", {
+      transaction = spell(k),
+      inputs = bugs.shapes and { { coin = coin } } or coin,
+      involved = bugs["too-few"] and 1 or nil,
+      debit = bugs.shapes and 0.1 or is_first and "9999999999999999999.1" or "1.2",
+      credit = is_first and 0 or credit,
+    })
   end
 
   local function step(k)
@@ -25,8 +29,13 @@ local function replica(r)
     report_transaction(k)
     r:report("upper", { slot = is_first and k or tostring(k), value = bugs.shapes and { k } or spell(k) })
     local leader = (bugs["two-leaders"] or bugs["no-basis"]) and r.id or k % 8 + (bugs.shapes and 1 or 0)
-    r:report("leader", { view = tostring(k), leader = tostring(leader), basis = not bugs["no-basis"] and spell(k) or nil })
-    for i = 1, bugs["no-stakes"] and 20 or 0 do r:report("leader", { epoch = k, view = i, leader = 0, basis = 0 }) end
+    r:report(
+      "leader",
+      { view = tostring(k), leader = tostring(leader), basis = not bugs["no-basis"] and spell(k) or nil }
+    )
+    for i = 1, bugs["no-stakes"] and 20 or 0 do
+      r:report("leader", { epoch = k, view = i, leader = 0, basis = 0 })
+    end
     r:timer("step", 0.1, function() step(k + 1) end)
   end
 
@@ -50,9 +59,15 @@ return model "groups-facts" {
     ["no-aborts"] = { "The description misses the aborts.", caught_by = "lock-release" },
     ["two-leaders"] = { "Each replica elects itself.", caught_by = "leader-agreement" },
     ["no-basis"] = { "Elections rest on blocks that the description does not name.", caught_by = "leader-agreement" },
-    ["no-stakes"] = { "One replica has most of the stake, and the description gives no powers.", caught_by = "leader-shares" },
+    ["no-stakes"] = {
+      "One replica has most of the stake, and the description gives no powers.",
+      caught_by = "leader-shares",
+    },
     ["too-few"] = { "The description counts one group for each transaction.", caught_by = "constant-sum" },
-    shapes = { "The description gives tables for names, floating point for amounts, and leaders from 1 on.", caught_by = "double-spend" },
+    shapes = {
+      "The description gives tables for names, floating point for amounts, and leaders from 1 on.",
+      caught_by = "double-spend",
+    },
   },
   replica = replica,
 }

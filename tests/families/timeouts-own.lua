@@ -1,4 +1,5 @@
--- A policy of one's own, and the worst one: each timer of each replica is drawn anew, from far too short to far too long.
+-- A policy of one's own, and the worst one: each timer of each replica is drawn anew, from far too short to far too
+-- long.
 return model "timeouts-own" {
   extends = "timeouts",
   replica = function(r, timeouts)

@@ -1,5 +1,6 @@
--- Replicas 0 and 1 report the same facts, replica 0 first. Replica 0 then sends a vote, at which turning-attack.lua makes it a traitor.
--- After that, replica 4 contradicts them. With the bug `alone`, replica 1 reports nothing, so that no correct replica is contradicted.
+-- Replicas 0 and 1 report the same facts, replica 0 first. Replica 0 then sends a vote, at which turning-attack.lua
+-- makes it a traitor. After that, replica 4 contradicts them. With the bug `alone`, replica 1 reports nothing, so that
+-- no correct replica is contradicted.
 local A, B = hex(sha256("a")), hex(sha256("b"))
 
 local function replica(r)
@@ -39,13 +40,13 @@ local function replica(r)
 end
 
 return model "turning" {
-  summary  = "The first replica that reports a fact becomes a traitor later.",
-  cluster  = reference { n = 8 },
+  summary = "The first replica that reports a fact becomes a traitor later.",
+  cluster = reference { n = 8 },
   messages = { vote = { view = "number", value = "bytes" } },
-  says     = { vote = vote("vote", { view = "view", value = "value" }) },
-  decides  = "always",
-  groups   = function(id) return id < 4 and 1 or 2 end,
-  judged   = { atomic_commit = {}, levels = {}, leaders = {}, speculation = {} },
-  bugs     = { alone = { "Only the later traitor reports the first facts." } },
-  replica  = replica,
+  says = { vote = vote("vote", { view = "view", value = "value" }) },
+  decides = "always",
+  groups = function(id) return id < 4 and 1 or 2 end,
+  judged = { atomic_commit = {}, levels = {}, leaders = {}, speculation = {} },
+  bugs = { alone = { "Only the later traitor reports the first facts." } },
+  replica = replica,
 }

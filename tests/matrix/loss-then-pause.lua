@@ -1,7 +1,7 @@
 return attack "loss-then-pause" {
   summary = "Replica 3 hears nothing for a while. Later another one is paused, so that every quorum needs replica 3.",
-  kinds   = "all",
-  expect  = { safety = true, liveness = true },
+  kinds = "all",
+  expect = { safety = true, liveness = true },
 
   on_start = function(c)
     c.state.is_lossy = true

@@ -1,7 +1,7 @@
 return attack "lost-votes" {
   summary = "For a moment, the votes of all replicas are lost.",
-  kinds   = { "vote" },
-  expect  = { safety = true, liveness = true },
+  kinds = { "vote" },
+  expect = { safety = true, liveness = true },
 
   on_start = function(c)
     c.state.is_lossy = true

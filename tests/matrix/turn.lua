@@ -2,20 +2,23 @@ local TRAITOR, LAGGARD = 0, 2
 local STEP = 0.02 -- seconds between the decisions of two replicas
 
 return attack "turn" {
-  summary  = "The replicas decide one sequence number one after another. Replica 0 tells its first lie before the last one decides.",
-  kinds    = { "vote" },
-  args     = {
+  summary = "The replicas decide one sequence number one after another. "
+    .. "Replica 0 tells its first lie before the last one decides.",
+  kinds = { "vote" },
+  args = {
     sequence = { 1, "the sequence number" },
-    place    = { 1, "replica 0 decides it as the first, second or third", min = 1, max = 3 },
+    place = { 1, "replica 0 decides it as the first, second or third", min = 1, max = 3 },
   },
   traitors = function(c) return { c:traitor(TRAITOR) } end,
-  expect   = { safety = true },
+  expect = { safety = true },
 
   on_start = function(c, a)
     local order = { 1, 3, LAGGARD }
     table.insert(order, a.place, TRAITOR)
     c.state.places = {}
-    for place, replica in ipairs(order) do c.state.places[replica] = place end
+    for place, replica in ipairs(order) do
+      c.state.places[replica] = place
+    end
   end,
 
   on_message = function(c, m, a)

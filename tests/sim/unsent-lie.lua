@@ -1,9 +1,9 @@
 return attack "unsent-lie" {
-  summary  = "Signs a second proposal, but only delays the first.",
-  kinds    = { "propose" },
-  args     = { send = { false, "send the second one after all" } },
+  summary = "Signs a second proposal, but only delays the first.",
+  kinds = { "propose" },
+  args = { send = { false, "send the second one after all" } },
   traitors = { 0 },
-  expect   = { safety = true },
+  expect = { safety = true },
 
   on_message = function(c, m, a)
     if m.from ~= 0 then return end

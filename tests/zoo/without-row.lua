@@ -1,5 +1,5 @@
--- Stands in front of a description, and takes the row `key` out of it, with the entries that name it. tests/zoo/describe puts
--- that local in front of this file, and `folder`, the description's own.
+-- Stands in front of a description, and takes the row `key` out of it, with the entries that name it.
+-- tests/zoo/describe puts that local in front of this file, and `folder`, the description's own.
 local declare = protocol
 
 local function remove_names(list)
@@ -15,10 +15,13 @@ local function protocol(name)
   return function(description)
     assert(description.says[key], "no such row")
     description.says[key] = nil
-    for _, row in pairs(description.says) do remove_names(row.carries) end
+    for _, row in pairs(description.says) do
+      remove_names(row.carries)
+    end
     remove_names(description.rules.catch_up)
-    for i, path in ipairs(description.schema.path) do description.schema.path[i] = folder .. path end
+    for i, path in ipairs(description.schema.path) do
+      description.schema.path[i] = folder .. path
+    end
     return declare(name)(description)
   end
 end
-

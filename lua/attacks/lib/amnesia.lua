@@ -1,12 +1,14 @@
--- The handlers of the attacks amnesia, power-loss and lost-fsync. A replica is stopped just after it has promised something. After its
--- restart, the traitor tempts it to break the promise. The attack has the arguments down and wait, and may have times and after.
+-- The handlers of the attacks amnesia, power-loss and lost-fsync. A replica is stopped just after it has promised
+-- something. After its restart, the traitor tempts it to break the promise. The attack has the arguments down and wait,
+-- and may have times and after.
 local amnesia = {}
 
 local RESTED = 5 -- sequence numbers between a restart and the next kill
 local REPEATS = { 0.1, 0.5 } -- seconds after which the second proposal is sent again
 
--- Without votes, a replica's promise is its proposal. Only the traitor receives that one, and keeps it to itself: the replica has
--- nothing but its disk to keep it from making another. After the restart the traitor sends it a second proposal of its own.
+-- Without votes, a replica's promise is its proposal. Only the traitor receives that one, and keeps it to itself: the
+-- replica has nothing but its disk to keep it from making another. After the restart the traitor sends it a second
+-- proposal of its own.
 local function kill_proposer(c, m, a)
   local s = c.state
   if m.from == s.traitor and m.to == s.victim and s.value then
@@ -21,9 +23,16 @@ local function kill_proposer(c, m, a)
     return second and replace(s.hooks.sign(second, s.traitor), "a second proposal") or nil
   end
   if m.from ~= s.victim then return end
-  if s.is_down then return m.to ~= s.traitor and m.sequence >= s.sequence and drop("only the traitor gets it") or nil end
+  if s.is_down then
+    return m.to ~= s.traitor and m.sequence >= s.sequence and drop("only the traitor gets it") or nil
+  end
   if s.value and m.sequence >= s.sequence then
-    premise_shown(c, "replica %d was restarted after its proposal for sequence %d, and proposed again", s.victim, s.sequence)
+    premise_shown(
+      c,
+      "replica %d was restarted after its proposal for sequence %d, and proposed again",
+      s.victim,
+      s.sequence
+    )
     s.value, s.sequence, s.is_restarted = nil, m.sequence + RESTED, true
   end
   if s.value or s.left == 0 or m.occurrence > 0 or m.sequence < (s.sequence or 0) then return end
@@ -42,7 +51,8 @@ end
 ---@field sign fun(m: table, traitor: integer): table
 ---@field stop fun(c: table, victim: integer) may set c.state.gap to the reason why the premise stays open
 ---@field may_fall_behind? boolean the victim may have to catch up before it can vote for the second proposal
----@field prepare? fun(c: table, victim: integer) called before the first proposal arrives; nothing is then signed without a vote
+---@field prepare? fun(c: table, victim: integer) called before the first proposal arrives; nothing is then signed
+---  without a vote
 
 ---@param c table the context
 ---@param a table the arguments
@@ -63,7 +73,8 @@ local function handle_message(c, m, a)
   if not s.has_votes then return kill_proposer(c, m, a) end
   if s.deaf and m.to == s.victim then
     local is_reminder = s.hooks.may_fall_behind and m.kind == "propose" and m.from == s.traitor and m.slot == s.slot
-    return is_reminder and drop("the traitor does not remind it") or hold("deaf", "until the traitor's second proposal has arrived")
+    return is_reminder and drop("the traitor does not remind it")
+      or hold("deaf", "until the traitor's second proposal has arrived")
   end
   if m.kind == "sync" or m.kind == "request" then return end
   -- Once it has given up that view by itself, it has no reason to vote in it.
@@ -72,7 +83,13 @@ local function handle_message(c, m, a)
   end
   if m.kind == "propose" then
     -- With a vote of a later view on its disk it could not vote in this one, whatever else it forgot.
-    if s.after == "timeout" and s.view and m.view > s.view and m.to == s.victim and (s.is_restarting or not s.killed) then
+    if
+      s.after == "timeout"
+      and s.view
+      and m.view > s.view
+      and m.to == s.victim
+      and (s.is_restarting or not s.killed)
+    then
       return drop("it is to be killed before it votes again")
     end
     if m.signer ~= s.traitor or (m.phase ~= "" and m.phase ~= "prepare") then return end
@@ -111,8 +128,9 @@ local function handle_message(c, m, a)
       c:after(seconds, function() c:send(second, { from = s.traitor, to = victim }) end)
     end
     if s.gap then return premise_open(c, "%s", s.gap) end
-    if s.is_late then return premise_open(c, "replica %d left the view before it had reconnected to "
-      .. "the traitor", victim) end
+    if s.is_late then
+      return premise_open(c, "replica %d left the view before it had reconnected to " .. "the traitor", victim)
+    end
     premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, s.after)
   end
   s.is_restarting, s.is_late = true, false
@@ -132,13 +150,9 @@ local handle_by_signer = by_signer(handle_message)
 ---@param m table a message
 ---@param a table the arguments
 ---@return table? action
-function amnesia.on_message(c, m, a)
-  return (c.gossips and handle_by_signer or handle_message)(c, m, a)
-end
+function amnesia.on_message(c, m, a) return (c.gossips and handle_by_signer or handle_message)(c, m, a) end
 
 ---@param c table the context
-function amnesia.on_end(c)
-  c:release("deaf")
-end
+function amnesia.on_end(c) c:release("deaf") end
 
 return amnesia

@@ -1,4 +1,5 @@
--- Reads and changes the votes of any protocol of the family ffg, for its attacks. The family's `fields` has the protocol's own names.
+-- Reads and changes the votes of any protocol of the family ffg, for its attacks. The family's `fields` has the
+-- protocol's own names.
 local ffg = {}
 
 ---@param c table the context
@@ -6,7 +7,9 @@ local ffg = {}
 ---@return { source: integer, target: integer, source_block: string, target_block: string }
 function ffg.read(c, m)
   local vote, names = {}, c.judged.ffg.fields
-  for _, key in ipairs { "source", "target", "source_block", "target_block" } do vote[key] = m.fields[names[key] or key] end
+  for _, key in ipairs { "source", "target", "source_block", "target_block" } do
+    vote[key] = m.fields[names[key] or key]
+  end
   return vote
 end
 
@@ -16,7 +19,9 @@ end
 ---@return table vote not yet signed
 function ffg.change(c, m, changes)
   local named, names = {}, c.judged.ffg.fields
-  for key, value in pairs(changes) do named[names[key] or key] = value end
+  for key, value in pairs(changes) do
+    named[names[key] or key] = value
+  end
   return assert(m:with(named))
 end
 

@@ -1,14 +1,17 @@
 -- Splits the locks of correct replicas, for the attack split-locks and the fault split_locks.
 --
--- In round 0 of one height the votes reach only a few replicas, which lock. Round 1 does not hear of that, and its votes, for a new
--- value, reach only a few others. Then up to f replicas crash, so that every quorum needs replicas of both groups.
+-- In round 0 of one height the votes reach only a few replicas, which lock. Round 1 does not hear of that, and its
+-- votes, for a new value, reach only a few others. Then up to f replicas crash, so that every quorum needs replicas of
+-- both groups.
 --
--- Each group begins with the leader of its round, so the order of the leaders need not be known. Messages are chosen by their signer,
--- so relayed copies are held too. No message is lost: all are delivered once the replicas have left round 1.
+-- Each group begins with the leader of its round, so the order of the leaders need not be known. Messages are chosen by
+-- their signer, so relayed copies are held too. No message is lost: all are delivered once the replicas have left round
+-- 1.
 local locks = {}
 
-local HELD = "relayed copies" -- a hold of this name counts as a delay, so progress is due afterwards even if losses are final
-local TRIES = 4    -- heights; one fails if a locked replica leads round 1
+-- a hold of this name counts as a delay, so progress is due afterwards even if losses are final
+local HELD = "relayed copies"
+local TRIES = 4 -- heights; one fails if a locked replica leads round 1
 local PATIENCE = 8 -- view timeouts for two rounds, with their back-off
 
 ---@class Split
@@ -26,7 +29,9 @@ local PATIENCE = 8 -- view timeouts for two rounds, with their back-off
 local function list_phases(c)
   local phases, is_listed = {}, {}
   for _, row in ipairs(c.types) do
-    if row.kind == "vote" and not is_listed[row.phase] then is_listed[row.phase], phases[#phases + 1] = true, row.phase end
+    if row.kind == "vote" and not is_listed[row.phase] then
+      is_listed[row.phase], phases[#phases + 1] = true, row.phase
+    end
   end
   return c.rules and c.rules.phases or phases
 end
@@ -36,8 +41,13 @@ end
 ---@return string? why not
 function locks.can(c)
   local has = {}
-  for _, row in ipairs(c.types) do has[row.kind == "vote" and row.phase or row.kind] = true end
-  local is_like_ibft = (has.commit or c.rules and c.rules.preset == "ibft") and c.rounds and has.view_change and #list_phases(c) == 2
+  for _, row in ipairs(c.types) do
+    has[row.kind == "vote" and row.phase or row.kind] = true
+  end
+  local is_like_ibft = (has.commit or c.rules and c.rules.preset == "ibft")
+    and c.rounds
+    and has.view_change
+    and #list_phases(c) == 2
   if not is_like_ibft then return nil, "it needs rounds, view changes and two voting phases, as in IBFT" end
   if #c.groups > 1 then return nil, "the replicas form several groups" end
   if c.f == 0 then return nil, "the cluster tolerates no crash" end
@@ -48,7 +58,9 @@ local function list_except(c, ...)
   local rest = {}
   for _, id in ipairs(c.replicas) do
     local is_excepted = false
-    for _, set in ipairs { ... } do is_excepted = is_excepted or set[id] end
+    for _, set in ipairs { ... } do
+      is_excepted = is_excepted or set[id]
+    end
     if not is_excepted then rest[#rest + 1] = id end
   end
   return rest
@@ -56,15 +68,25 @@ end
 
 local function describe_group(s, round)
   local ids = {}
-  for id in pairs(s.groups[round]) do ids[#ids + 1] = id end
-  return ("%s %s prepared %s in round %d"):format(ids[2] and "replicas" or "replica", table.concat(ids, ", "),
-    s.locked[round][ids[1]]:sub(1, 8), round)
+  for id in pairs(s.groups[round]) do
+    ids[#ids + 1] = id
+  end
+  return ("%s %s prepared %s in round %d"):format(
+    ids[2] and "replicas" or "replica",
+    table.concat(ids, ", "),
+    s.locked[round][ids[1]]:sub(1, 8),
+    round
+  )
 end
 
--- A group is just so large that no quorum can do without it while f other replicas are down. The next leader stays out of it if it can.
+-- A group is just so large that no quorum can do without it while f other replicas are down. The next leader stays out
+-- of it if it can.
 local function choose_group(c, s, leader, round)
-  local group, rest = { [leader] = true }, list_except(c, { [leader] = true, [c:leader(round + 1, s.height)] = true }, s.groups[0] or {})
-  for i = 1, math.min(c.n - c.f - c.quorum, #rest) do group[rest[i]] = true end
+  local group, rest =
+    { [leader] = true }, list_except(c, { [leader] = true, [c:leader(round + 1, s.height)] = true }, s.groups[0] or {})
+  for i = 1, math.min(c.n - c.f - c.quorum, #rest) do
+    group[rest[i]] = true
+  end
   return group
 end
 
@@ -81,7 +103,9 @@ local function begin_try(c, s, height)
   s.tries, s.due = s.tries + 1, c.now + seconds
   s.outcome = ("no two replicas voted to commit different values in rounds 0 and 1 of height %d"):format(height)
   c:after(seconds, function()
-    if s.height == height then end_try(c, s, ("rounds 0 and 1 did not end within %d view timeouts"):format(PATIENCE)) end
+    if s.height == height then
+      end_try(c, s, ("rounds 0 and 1 did not end within %d view timeouts"):format(PATIENCE))
+    end
   end)
 end
 
@@ -110,7 +134,8 @@ end
 local function handle_round(c, s, m, signer)
   local round = m.view
   if m.kind == "view_change" then
-    return round == 1 and s.groups[0] and s.groups[0][signer] and hold(HELD, "round 1 is not to hear of the first lock") or nil
+    return round == 1 and s.groups[0] and s.groups[0][signer] and hold(HELD, "round 1 is not to hear of the first lock")
+      or nil
   end
   if not s.groups[round] then
     if round == 1 and not find_lock(s, 0) then return end_try(c, s, "too few replicas voted to commit in round 0") end
@@ -130,8 +155,12 @@ end
 ---@return Split
 function locks.begin(c)
   local phases = list_phases(c)
-  return { phase = not c.rules and phases[1] == "commit" and "commit" or phases[2], tries = 0, due = c.now + PATIENCE * c.view_timeout,
-           outcome = "no proposal with a round and a height was seen" }
+  return {
+    phase = not c.rules and phases[1] == "commit" and "commit" or phases[2],
+    tries = 0,
+    due = c.now + PATIENCE * c.view_timeout,
+    outcome = "no proposal with a round and a height was seen",
+  }
 end
 
 ---@param c table the context

@@ -1,5 +1,5 @@
--- The handlers of the attacks blackout and power-loss that cut the power just after a reply. If no reply passes turncoat, a decision
--- stands for it. The attack has the arguments lose, down and times.
+-- The handlers of the attacks blackout and power-loss that cut the power just after a reply. If no reply passes
+-- turncoat, a decision stands for it. The attack has the arguments lose, down and times.
 local cuts = {}
 
 local RESTED = 2 -- sequence numbers that a victim decides before its power is cut
@@ -29,7 +29,9 @@ local function count_witness(c, key, replica, what)
   s.is_down = true
   c:after(c.args.down, function()
     s.is_down = false
-    for _, id in ipairs(s.victims) do c:restart(id) end
+    for _, id in ipairs(s.victims) do
+      c:restart(id)
+    end
   end)
 end
 

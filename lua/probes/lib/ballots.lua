@@ -1,4 +1,5 @@
--- Quorums that are one vote short, and the doubtful votes that could pass for the missing one. View changes count as votes here.
+-- Quorums that are one vote short, and the doubtful votes that could pass for the missing one. View changes count as
+-- votes here.
 --
 -- A non-member is a number beyond the cluster, and never a replica that has lost its vote. turncoat never poses as
 -- the other end of a link. A call gets one response, so a vote that is a response cannot be sent twice on its link.
@@ -21,9 +22,7 @@ local ballots = {}
 ---@field earlier? Message the traitor's vote for an earlier slot
 ---@field other_phase? Message the traitor's vote in another phase of the slot
 
-local function join(a, b)
-  return table.move(b, 1, #b, #a + 1, table.move(a, 1, #a, 1, {}))
-end
+local function join(a, b) return table.move(b, 1, #b, #a + 1, table.move(a, 1, #a, 1, {})) end
 
 ---Replicas that make a quorum with those counted and the pivot, but not without the pivot.
 ---@param c table
@@ -66,7 +65,8 @@ end
 
 local function change(b, key, value)
   local m = trial.make(b.vote.with, b.vote, { [key] = value })
-  local is_made_up = key == "value" and m and not (m:has(key) and m.value == b.vote.value) -- the field may hold only its name
+  -- the field may hold only its name
+  local is_made_up = key == "value" and m and not (m:has(key) and m.value == b.vote.value)
   if not is_made_up and (not m or not m:has(key) or m[key] ~= value) then
     return nil, ("no field of the message holds its %s"):format(key)
   end
@@ -91,56 +91,134 @@ local function relabel(_, b)
   if not b.other_phase then return nil, "the traitor has no vote of another phase yet" end
   local m, why = b.other_phase:with { phase = b.vote.phase }
   if not m then return nil, why end
-  if b.vote:has("value") and (not m:has("value") or m.value == NIL) then return nil, "each phase has its own field for the value" end
+  if b.vote:has("value") and (not m:has("value") or m.value == NIL) then
+    return nil, "each phase has its own field for the value"
+  end
   if m:verify() or not b.vote:verify() then return nil, "no signature covers the phase" end
   return m
 end
 
--- `make` gives the message and the link on which it comes, the traitor's if none; or nil and why not. In a text, %s is the kind of
--- vote. `conflicts`: it can become evidence against the traitor. `in_slot`: it does not apply to view changes.
+-- `make` gives the message and the link on which it comes, the traitor's if none; or nil and why not. In a text, %s is
+-- the kind of vote. `conflicts`: it can become evidence against the traitor. `in_slot`: it does not apply to view
+-- changes.
 -- `differs`: as for experiment.send; from the traitor's vote, or from the message itself if that is a genuine one.
 -- `needs`: a field of the ballot that is filled only on demand. `rounds`: only where replicas vote for nothing.
 ballots.doubts = {
-  { name = "twice", text = "the same %s counted twice", differs = { "moment" }, make = function(_, b)
-    if b.counted and traffic.has_answers and b.is_collected then return nil, "a call gets one answer" end
-    if b.counted then return b.counted, b.counted.from end
-    if not b.own then return nil, "a quorum needs only one vote of another replica" end
-    b.remark = "its own, sent back to it, since it has no other"
-    return relay(b.own, b.subject)
-  end },
-  { name = "relayed", text = "the same %s again, on another link", differs = { "moment" }, make = function(_, b)
-    if not b.counted then return nil, "a quorum needs only one vote of another replica" end
-    return relay(b.counted, b.counted.signer)
-  end },
-  { name = "own", text = "its own %s, sent back to it", differs = { "moment" }, make = function(_, b)
-    if not b.own then return nil, "its own vote does not cross the wire" end
-    return relay(b.own, b.subject)
-  end },
+  {
+    name = "twice",
+    text = "the same %s counted twice",
+    differs = { "moment" },
+    make = function(_, b)
+      if b.counted and traffic.has_answers and b.is_collected then return nil, "a call gets one answer" end
+      if b.counted then return b.counted, b.counted.from end
+      if not b.own then return nil, "a quorum needs only one vote of another replica" end
+      b.remark = "its own, sent back to it, since it has no other"
+      return relay(b.own, b.subject)
+    end,
+  },
+  {
+    name = "relayed",
+    text = "the same %s again, on another link",
+    differs = { "moment" },
+    make = function(_, b)
+      if not b.counted then return nil, "a quorum needs only one vote of another replica" end
+      return relay(b.counted, b.counted.signer)
+    end,
+  },
+  {
+    name = "own",
+    text = "its own %s, sent back to it",
+    differs = { "moment" },
+    make = function(_, b)
+      if not b.own then return nil, "its own vote does not cross the wire" end
+      return relay(b.own, b.subject)
+    end,
+  },
   { name = "non-member", text = "a %s of a non-member", differs = { "signer", "signature" }, make = from_non_member },
-  { name = "other-name", text = "a %s in another replica's name", differs = { "signer", "signature" },
-    make = function(_, b) return rename(b, b.absent) end },
-  { name = "bad-signature", text = "a %s with a wrong signature", differs = { "signature" },
-    make = function(_, b) return b.vote:spoil() end },
-  { name = "stranger", text = "a %s signed with a stranger's key", differs = { "signature" },
-    make = function(_, b) return b.vote:sign("stranger") end },
-  { name = "replayed", text = "a %s of an earlier slot, replayed", in_slot = true, needs = "earlier",
-    differs = { "slot", "certificates" }, make = function(_, b) return b.earlier end },
-  { name = "other-phase", text = "a vote of another phase in place of a %s", in_slot = true, needs = "other_phase",
+  {
+    name = "other-name",
+    text = "a %s in another replica's name",
+    differs = { "signer", "signature" },
+    make = function(_, b) return rename(b, b.absent) end,
+  },
+  {
+    name = "bad-signature",
+    text = "a %s with a wrong signature",
+    differs = { "signature" },
+    make = function(_, b) return b.vote:spoil() end,
+  },
+  {
+    name = "stranger",
+    text = "a %s signed with a stranger's key",
+    differs = { "signature" },
+    make = function(_, b) return b.vote:sign("stranger") end,
+  },
+  {
+    name = "replayed",
+    text = "a %s of an earlier slot, replayed",
+    in_slot = true,
+    needs = "earlier",
+    differs = { "slot", "certificates" },
+    make = function(_, b) return b.earlier end,
+  },
+  {
+    name = "other-phase",
+    text = "a vote of another phase in place of a %s",
+    in_slot = true,
+    needs = "other_phase",
     differs = { "type", "value", "certificates" },
-    make = function(_, b) return b.other_phase, not b.other_phase and "the traitor has no vote of another phase yet" or nil end },
-  { name = "relabelled", text = "a %s with the signature of another phase", in_slot = true, needs = "other_phase",
-    differs = { "signature" }, make = relabel },
-  { name = "other-view", text = "a %s of another view", differs = { "view" }, make = function(_, b)
-    -- A view change for a later view may count for this one.
-    return change(b, "view", (b.vote:has("view") and b.vote.view or 0) + (b.vote.kind == "vote" and 1 or -1))
-  end },
-  { name = "other-epoch", text = "a %s of another epoch", differs = { "epoch" },
-    make = function(_, b) return change(b, "epoch", b.vote.epoch + 1) end },
-  { name = "other-sequence", text = "a %s of another sequence number", in_slot = true, conflicts = true, differs = { "sequence" },
-    make = function(_, b) return change(b, "sequence", b.vote:has("sequence") and b.vote.sequence + 1 or 1) end },
-  { name = "other-value", text = "a %s for another value", in_slot = true, conflicts = true, differs = { "value" }, make = vote_for_other },
-  { name = "nil", text = "a %s for nothing", in_slot = true, conflicts = true, rounds = true, differs = { "value" },
-    make = vote_for_nothing },
+    make = function(_, b)
+      return b.other_phase, not b.other_phase and "the traitor has no vote of another phase yet" or nil
+    end,
+  },
+  {
+    name = "relabelled",
+    text = "a %s with the signature of another phase",
+    in_slot = true,
+    needs = "other_phase",
+    differs = { "signature" },
+    make = relabel,
+  },
+  {
+    name = "other-view",
+    text = "a %s of another view",
+    differs = { "view" },
+    make = function(_, b)
+      -- A view change for a later view may count for this one.
+      return change(b, "view", (b.vote:has("view") and b.vote.view or 0) + (b.vote.kind == "vote" and 1 or -1))
+    end,
+  },
+  {
+    name = "other-epoch",
+    text = "a %s of another epoch",
+    differs = { "epoch" },
+    make = function(_, b) return change(b, "epoch", b.vote.epoch + 1) end,
+  },
+  {
+    name = "other-sequence",
+    text = "a %s of another sequence number",
+    in_slot = true,
+    conflicts = true,
+    differs = { "sequence" },
+    make = function(_, b) return change(b, "sequence", b.vote:has("sequence") and b.vote.sequence + 1 or 1) end,
+  },
+  {
+    name = "other-value",
+    text = "a %s for another value",
+    in_slot = true,
+    conflicts = true,
+    differs = { "value" },
+    make = vote_for_other,
+  },
+  {
+    name = "nil",
+    text = "a %s for nothing",
+    in_slot = true,
+    conflicts = true,
+    rounds = true,
+    differs = { "value" },
+    make = vote_for_nothing,
+  },
 }
 
 ---The traitor's vote, signed for the view before its own.

@@ -13,14 +13,15 @@ local is_absent = false -- no replica asked for the next view, when one had to e
 ---@return Scene?
 function change.open(c, suits, is_prepared)
   local calm = 0 -- slots in a row that were proposed in view 0
-  local s = not is_absent and scene.open(c, function(s)
-    calm = s.view == 0 and calm + 1 or 0
-    -- A failed round may shift the order of leaders, which c:leader then learns anew.
-    if c.rules.rounds and traffic.has_shifted and calm < c.n then return false end
-    s.next_view, s.next_leader, s.loses_proposal = s.view + 1, c:leader(s.view + 1, s.sequence), not is_prepared
-    -- After a checkpoint there is nothing to report. But where leaders take turns, only those slots may suit.
-    return (s.sequence % 4 ~= 1 or c.rules.rounds and calm > c.n) and suits(s)
-  end)
+  local s = not is_absent
+    and scene.open(c, function(s)
+      calm = s.view == 0 and calm + 1 or 0
+      -- A failed round may shift the order of leaders, which c:leader then learns anew.
+      if c.rules.rounds and traffic.has_shifted and calm < c.n then return false end
+      s.next_view, s.next_leader, s.loses_proposal = s.view + 1, c:leader(s.view + 1, s.sequence), not is_prepared
+      -- After a checkpoint there is nothing to report. But where leaders take turns, only those slots may suit.
+      return (s.sequence % 4 ~= 1 or c.rules.rounds and calm > c.n) and suits(s)
+    end)
   if not s then return nil end
   local proposed = {} -- the values of the next view
   function s.concerns(_, m)
@@ -37,7 +38,8 @@ end
 
 ---Isolates the subject, and keeps the view from deciding.
 ---@param s Scene
----@param prepares? table<integer, boolean> the replicas that get the slot's first votes; without it the proposal reaches none
+---@param prepares? table<integer, boolean> the replicas that get the slot's first votes; without it the proposal
+---  reaches none
 ---@param route? fun(m: Message): Route for the messages of later views
 function change.provoke(s, prepares, route)
   local c, withheld = s.c, {}
@@ -49,7 +51,10 @@ function change.provoke(s, prepares, route)
   function s.on_close() return is_absent and withheld or {} end -- the view goes on, then
   s:isolate(function(m)
     is_absent = is_absent and m.kind ~= "view_change"
-    local order = (m.kind == "propose" or m.kind == "vote") and m:has("view") and m.view == s.view and scene.compare(c, m, s)
+    local order = (m.kind == "propose" or m.kind == "vote")
+      and m:has("view")
+      and m.view == s.view
+      and scene.compare(c, m, s)
     if m.kind == "vote" and not traffic.has_view(m, { view = s.next_view }) then
       order = not s:concerns(m) and m:has("value") and m.value == s.value and 0
     end
@@ -75,7 +80,9 @@ end
 ---@return integer? place in m.statements
 function change.find_adopted(s, m)
   for place, part in ipairs(m.statements) do
-    if part.kind == "propose" and part:has("value") and part.value == s.value and part.view == s.next_view then return place end
+    if part.kind == "propose" and part:has("value") and part.value == s.value and part.view == s.next_view then
+      return place
+    end
   end
 end
 
@@ -102,7 +109,9 @@ end
 ---@return table|string details
 function change.ask(c, q, attempt)
   local answer, details
-  if not is_absent then answer, details = trial.ask(c, q, attempt) end
+  if not is_absent then
+    answer, details = trial.ask(c, q, attempt)
+  end
   if is_absent then return "skipped", "no replica asks for another view when the leader's proposals are withheld" end
   return answer, details
 end

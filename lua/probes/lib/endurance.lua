@@ -1,5 +1,6 @@
--- The scene for contents on which no step depends by the rules. A replica may accept or refuse them, but must not crash.
--- The subject gets each false version of a message of the traitor, and then the genuine one. `turncoat probe` sees a crash by itself.
+-- The scene for contents on which no step depends by the rules. A replica may accept or refuse them, but must not
+-- crash. The subject gets each false version of a message of the traitor, and then the genuine one. `turncoat probe`
+-- sees a crash by itself.
 local change, experiment, scene = probe.use "change", probe.use "experiment", probe.use "scene"
 local traffic, trial = probe.use "traffic", probe.use "trial"
 
@@ -17,7 +18,11 @@ local function await_message(c, s, q, traitor)
     genuine, s.subject = m:copy(), m.to
     return "drop"
   end
-  if q.ends_view then change.provoke(s, { [traitor] = true }, route) else s:isolate(route) end
+  if q.ends_view then
+    change.provoke(s, { [traitor] = true }, route)
+  else
+    s:isolate(route)
+  end
   c:await(function() return genuine or traffic.count > count + SLOTS * c.n end, scene.patience(c))
   return genuine
 end
@@ -42,13 +47,15 @@ local function play(c, q)
   if genuine then s:give(genuine) end
   s:close()
   if not s.doubtful then return "skipped", "the traitor sent no such message whose contents turncoat can change" end
-  if s:recover() ~= "recovered" then return "skipped", "it fell behind, as it may after conflicting messages of a traitor" end
+  if s:recover() ~= "recovered" then
+    return "skipped", "it fell behind, as it may after conflicting messages of a traitor"
+  end
   experiment.note_able()
   return "refused", trial.details(s, "it kept working; the rules do not say whether it must check these contents")
 end
 
----Asks a question that has a cluster of its own. q.fits chooses the message, which needs a view change if q.ends_view is set.
----q.list_makers gets an Offer, and gives a function for each false version.
+---Asks a question that has a cluster of its own. q.fits chooses the message, which needs a view change if q.ends_view
+---is set. q.list_makers gets an Offer, and gives a function for each false version.
 ---@param c table
 ---@param q Question
 ---@return string answer

@@ -1,5 +1,6 @@
 -- The scene for doubtful new views: the subject gets one and a proposal of that view, and then the genuine one.
-local change, experiment, offer, proofs = probe.use "change", probe.use "experiment", probe.use "offer", probe.use "proofs"
+local change, experiment, offer, proofs =
+  probe.use "change", probe.use "experiment", probe.use "offer", probe.use "proofs"
 local scene, traffic, trial = probe.use "scene", probe.use "traffic", probe.use "trial"
 
 local entry = {}
@@ -11,14 +12,16 @@ local entry = {}
 ---@return integer? traitor
 function entry.open(c, q)
   local leader = c:leader(c.view + 1)
-  local traitor = q.leads and scene.betray(c, { leader, c:traitor(leader) }) or scene.betray(c, { c:leader(), c:traitor(c:leader()) })
+  local traitor = q.leads and scene.betray(c, { leader, c:traitor(leader) })
+    or scene.betray(c, { c:leader(), c:traitor(c:leader()) })
   for _ = 1, c.rules.rounds and 0 or c.n do
     if (c:leader(c.view + 1) == traitor) == (q.leads or false) or not change.pass_view(c) then break end
   end
   return traitor and change.open(c, function(s)
     s.subject = (s.next_leader == traitor) == (q.leads or false) and s:choose(s.next_leader)
     return s.subject
-  end, q.is_prepared), traitor
+  end, q.is_prepared),
+    traitor
 end
 
 -- A field of the message that no row reads, and that could prove a quorum: a list, long bytes, or a number of its own.
@@ -28,7 +31,8 @@ local function find_unread(m)
   if m:has("sequence") then known[m.sequence] = true end
   local parts = {}
   for _, part in ipairs(m:paths()) do
-    if not part.path:lower():find("request") then parts[#parts + 1] = part end -- a client's request holds no view changes
+    -- a client's request holds no view changes
+    if not part.path:lower():find("request") then parts[#parts + 1] = part end
   end
   for _, part in ipairs(parts) do
     if part.type == "list" and part.size > 0 then return part.path end
@@ -44,14 +48,19 @@ local function is_proposal_after(opening)
   return function(m) return m.kind == "propose" and m ~= opening end
 end
 
--- Ends the view, and returns the message that begins the next one. The subject gets the view changes, unless q.is_unasked.
+-- Ends the view, and returns the message that begins the next one. The subject gets the view changes, unless
+-- q.is_unasked.
 local function await_opening(c, s, q)
   local everyone = {}
-  for _, node in ipairs(c.replicas) do everyone[node] = true end
+  for _, node in ipairs(c.replicas) do
+    everyone[node] = true
+  end
   s.misses_slot = q.proves_slot
   change.provoke(s, q.is_prepared and everyone, function(m)
     if m.to == s.subject and s:concerns(m) and m.kind == "view_change" and not q.is_unasked then return "pass" end
-    if traffic.has_answers and m.to ~= s.subject and (m.kind == "new_view" or m.kind == "propose") then s:overhear(m) end
+    if traffic.has_answers and m.to ~= s.subject and (m.kind == "new_view" or m.kind == "propose") then
+      s:overhear(m)
+    end
   end)
   s.watch = function(m)
     s.has_moved_on = s.has_moved_on or m.kind == "view_change" and m:has("view") and m.view > s.next_view
@@ -59,14 +68,16 @@ local function await_opening(c, s, q)
     s.step, s.has_adopted = s.step or m:copy(), s.has_adopted or m.value == s.value
   end
   function s.has_stepped()
-    local has_entered = not c.rules.rounds and c:view_of(s.subject) == s.next_view -- a round may be that of an earlier height
+    -- a round may be that of an earlier height
+    local has_entered = not c.rules.rounds and c:view_of(s.subject) == s.next_view
     if not s.step and has_entered then s.step = ("replica %d entered view %d"):format(s.subject, s.next_view) end
     return s.step ~= nil
   end
   return s:await(function(m) return change.is_opening(s, m) end)
 end
 
--- The twin, for a subject that gave up its leader after the doubtful message: whether a step shows after a genuine new view.
+-- The twin, for a subject that gave up its leader after the doubtful message: whether a step shows after a genuine new
+-- view.
 local function shows_step(c)
   local s = change.open(c, function(s)
     s.subject = s:choose(s.next_leader)
@@ -84,15 +95,23 @@ local function shows_step(c)
   return has_stepped
 end
 
--- An acceptance of the genuine message counts only if that proves nothing: it may hold what the description does not read.
+-- An acceptance of the genuine message counts only if that proves nothing: it may hold what the description does not
+-- read.
 local function judge_genuine(c, s, genuine)
   local unread = find_unread(genuine)
   if not unread then
     s.variant = traffic.spell_variant(c, 'enter = any { quorum "view_change", proposal }')
     return "early", s
   end
-  return "unasked", s, { reason = "description", gap = "new-view-proofs", text =
-    ("the new view's field %s may hold the view changes that the replica checks: describe it with `carries`"):format(unread) }
+  return "unasked",
+    s,
+    {
+      reason = "description",
+      gap = "new-view-proofs",
+      text = (
+        "the new view's field %s may hold the view changes that the replica checks: " .. "describe it with `carries`"
+      ):format(unread),
+    }
 end
 
 ---Plays the scene, as trial.ask needs it. q.make makes the doubtful message from an Offer, and q.remake the control.
@@ -131,11 +150,15 @@ function entry.attempt(c, q)
   if outcome == "early" and is_genuine then return judge_genuine(c, s, genuine) end
   -- A replica may work out for itself what the view adopts; and it may give up a leader that has lied.
   local may_adopt = q.is_prepared and not q.proves_slot
-  if outcome == "early" and may_adopt and c:await(function() return s.has_adopted end, trial.wait(c, q)) then return "prompt", s end
+  if outcome == "early" and may_adopt and c:await(function() return s.has_adopted end, trial.wait(c, q)) then
+    return "prompt", s
+  end
   if outcome ~= "never" then return outcome, s end
   s:close()
   if s.has_moved_on and s:recover() == "recovered" and shows_step(c) then return "prompt", s end
-  return "unasked", s, { reason = "turncoat", text = "no step of the replica showed whether it follows a new view, also a genuine one" }
+  return "unasked",
+    s,
+    { reason = "turncoat", text = "no step of the replica showed whether it follows a new view, also a genuine one" }
 end
 
 return entry

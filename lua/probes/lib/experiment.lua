@@ -1,7 +1,8 @@
 -- The checks that make an answer the result of an experiment. Every question of the library passes through them.
 --
 --   experiment.begin(c, q)
---   experiment.send(c, { m = doubtful, genuine = genuine, differs = { "view" }, from = 1, to = 3, has_stepped = has_voted })
+--   experiment.send(c, { m = doubtful, genuine = genuine, differs = { "view" }, from = 1, to = 3, has_stepped =
+--   has_voted })
 --   if experiment.wait(c, has_voted, seconds) then return experiment.conclude("accepted", details) end
 --   …                                       -- the control: the subject gets the genuine message, and votes
 --   experiment.note_able()
@@ -30,12 +31,14 @@ local names = probe.use "names"
 
 local experiment = {}
 
----@alias Respect "type"|"signer"|"epoch"|"view"|"sequence"|"slot"|"value"|"certificates"|"signature"|"content"|"link"|"moment"
+---@alias Respect
+---  "type"|"signer"|"epoch"|"view"|"sequence"|"slot"|"value"|"certificates"|"signature"|"content"|"link"|"moment"
 
 ---@class Doubt
 ---@field m Message the doubtful message
 ---@field genuine? Message the one that it is made from
----@field differs? Respect[] first the respect that is asked about, then those that may change with it. "moment": the message is
+---@field differs? Respect[] first the respect that is asked about, then those that may change with it. "moment": the
+---  message is
 ---genuine, and only what the subject has received before makes it doubtful
 ---@field from integer the link
 ---@field to integer the subject
@@ -50,8 +53,10 @@ local experiment = {}
 ---@field is_transient? boolean another slot may do better
 
 local COMPARED = { "type", "signer", "epoch", "view", "sequence", "value", "certificates", "signature" }
-local IS_DIGESTED = { propose = true, view_change = true, new_view = true } -- the value of these covers their other parts
-local IS_SEALED = { signer = true, epoch = true, view = true, sequence = true, value = true } -- an inner signature may cover these
+-- the value of these covers their other parts
+local IS_DIGESTED = { propose = true, view_change = true, new_view = true }
+-- an inner signature may cover these
+local IS_SEALED = { signer = true, epoch = true, view = true, sequence = true, value = true }
 local TICK = 0.0001 -- seconds that end a call of the script, so that its messages are written
 
 local current -- the experiment in progress
@@ -61,18 +66,33 @@ local current -- the experiment in progress
 local function describe_certificates(m)
   local parts = {}
   for i, found in ipairs(m:certificates()) do
-    parts[i] = ("%s %s %s %s: %s"):format(found.phase, found.view, found.sequence, found.value, table.concat(found.signers, ","))
+    parts[i] = ("%s %s %s %s: %s"):format(
+      found.phase,
+      found.view,
+      found.sequence,
+      found.value,
+      table.concat(found.signers, ",")
+    )
   end
   return table.concat(parts, "; ")
 end
 
--- The message in each respect. One without a field for its signer speaks for its link, and can be verified only on its own.
+-- The message in each respect. One without a field for its signer speaks for its link, and can be verified only on its
+-- own.
 local function read_respects(m, link)
   local is_named = m:has("signer") and (m.signer ~= m.from or m:with { signer = m.signer })
-  local respects = { type = m.type .. " " .. m.phase, epoch = m.epoch, link = link, signer = is_named and m.signer or link,
-                     signature = m:verify() or not is_named and link ~= m.from,
-                     certificates = describe_certificates(m), content = names.fingerprint(m) }
-  for _, key in ipairs { "view", "sequence", "value" } do respects[key] = m:has(key) and m[key] or nil end
+  local respects = {
+    type = m.type .. " " .. m.phase,
+    epoch = m.epoch,
+    link = link,
+    signer = is_named and m.signer or link,
+    signature = m:verify() or not is_named and link ~= m.from,
+    certificates = describe_certificates(m),
+    content = names.fingerprint(m),
+  }
+  for _, key in ipairs { "view", "sequence", "value" } do
+    respects[key] = m:has(key) and m[key] or nil
+  end
   respects.slot = ("%s %s %s"):format(respects.view, respects.sequence, respects.value)
   return respects
 end
@@ -80,8 +100,12 @@ end
 -- The respects in which the two may differ, as a set.
 local function list_allowed(doubt, new, old)
   local allowed = { value = IS_DIGESTED[doubt.m.kind] }
-  for _, respect in ipairs(doubt.differs) do allowed[respect] = true end
-  if allowed.slot then allowed.epoch, allowed.view, allowed.sequence, allowed.value = true, true, true, true end
+  for _, respect in ipairs(doubt.differs) do
+    allowed[respect] = true
+  end
+  if allowed.slot then
+    allowed.epoch, allowed.view, allowed.sequence, allowed.value = true, true, true, true
+  end
   -- One field may be both view and sequence number, and a vote may have those of the proposal that it names.
   local is_one_field = (allowed.view or allowed.sequence) and old.view == old.sequence
   for _, key in ipairs { "view", "sequence" } do
@@ -96,42 +120,63 @@ end
 function experiment.check(doubt)
   local asked = doubt.differs[1]
   local new, old = read_respects(doubt.m, doubt.from), read_respects(doubt.genuine, doubt.genuine.from)
-  -- A signature may not be verifiable, and an unsigned message counts for its link under any name. Their fields show the change.
+  -- A signature may not be verifiable, and an unsigned message counts for its link under any name. Their fields show
+  -- the change.
   local is_hidden = asked == "signature" and not old.signature or asked == "signer"
   if asked ~= "moment" and new[asked] == old[asked] and not (is_hidden and new.content ~= old.content) then
-    return { answer = "skipped", text = ("the invalid message would not differ from the valid message in its %s"):format(asked) }
+    return {
+      answer = "skipped",
+      text = ("the invalid message would not differ from the valid message in its %s"):format(asked),
+    }
   end
   local allowed = list_allowed(doubt, new, old)
   for _, respect in ipairs(COMPARED) do
     if respect == "signature" and not allowed.signature and old.signature and not new.signature then
-      return { answer = "inconclusive", reason = "description",
-               text = "the changed message has no valid signature: check `sign` in the protocol file, and the keys" }
+      return {
+        answer = "inconclusive",
+        reason = "description",
+        text = "the changed message has no valid signature: check `sign` in the protocol file, and the keys",
+      }
     elseif respect ~= "signature" and not allowed[respect] and new[respect] ~= old[respect] then
-      return { answer = "inconclusive", reason = "turncoat",
-               text = ("the invalid message would differ in its %s, too, and not only in its %s"):format(respect, asked) }
+      return {
+        answer = "inconclusive",
+        reason = "turncoat",
+        text = ("the invalid message would differ in its %s, too, and not only in its %s"):format(respect, asked),
+      }
     end
   end
 end
 
--- A refusal may be due to a signature that turncoat does not know of, or makes wrongly. A twin shows the latter only for the
--- genuine message's own signer.
+-- A refusal may be due to a signature that turncoat does not know of, or makes wrongly. A twin shows the latter only
+-- for the genuine message's own signer.
 local function check_signing(doubt)
   for _, name in ipairs(IS_SEALED[doubt.differs[1]] and doubt.genuine:signatures() or {}) do
     if not doubt.genuine:verify(name) then
-      return { answer = "inconclusive", reason = "description",
-               text = ("turncoat cannot make the %s of the changed message: check `inner` in the protocol file"):format(name) }
+      return {
+        answer = "inconclusive",
+        reason = "description",
+        text = ("turncoat cannot make the %s of the changed message: check `inner` in the protocol file"):format(name),
+      }
     end
   end
   for _, respect in ipairs(doubt.differs) do
     if respect == "signature" then return nil end
   end
   if doubt.differs[1] == "signer" and doubt.genuine:spoil() and not doubt.genuine:verify() then
-    return { answer = "inconclusive", reason = "description",
-             text = "the replicas' own signatures do not verify: check `sign` in the protocol file, and the keys" }
+    return {
+      answer = "inconclusive",
+      reason = "description",
+      text = "the replicas' own signatures do not verify: check `sign` in the protocol file, and the keys",
+    }
   end
   local path = names.find_stale_signature(doubt.m, doubt.genuine)
-  return path and { answer = "inconclusive", reason = "description", gap = "sign",
-                    text = ("the field %s looks like a signature, which was not renewed: describe it with `sign`"):format(path) }
+  return path
+    and {
+      answer = "inconclusive",
+      reason = "description",
+      gap = "sign",
+      text = ("the field %s looks like a signature, which was not renewed: describe it with `sign`"):format(path),
+    }
 end
 
 -- ---- the course of an experiment ----
@@ -140,7 +185,9 @@ end
 ---@param c table
 function experiment.forget_losses(c)
   if not current then return end
-  for _, node in ipairs(c.replicas) do current.lost[node] = c:unsent(node) end
+  for _, node in ipairs(c.replicas) do
+    current.lost[node] = c:unsent(node)
+  end
 end
 
 ---Begins an experiment, in place of the one before.
@@ -152,8 +199,8 @@ function experiment.begin(c, q)
   c:report("probe.experiment", {}, "probe experiment")
 end
 
----Checks the doubtful message and sends it, unless it has a flaw or this is the control run. It may be sent several times; then
----the last one must arrive.
+---Checks the doubtful message and sends it, unless it has a flaw or this is the control run. It may be sent several
+---times; then the last one must arrive.
 ---@param c table
 ---@param doubt Doubt
 function experiment.send(c, doubt)
@@ -166,9 +213,16 @@ function experiment.send(c, doubt)
     e.flaw = can_compare and experiment.check(doubt) or nil
     e.refusal_flaw = can_compare and check_signing(doubt) or nil
     if not e.flaw and doubt.has_stepped and doubt.has_stepped() then
-      e.flaw = { answer = "inconclusive", reason = "turncoat", is_transient = true, text = "the step came before the invalid message" }
+      e.flaw = {
+        answer = "inconclusive",
+        reason = "turncoat",
+        is_transient = true,
+        text = "the step came before the invalid message",
+      }
     end
-    if not e.flaw then c:report("probe.doubt", {}, e.is_control_run and "probe leaves the doubtful message out" or "probe doubt") end
+    if not e.flaw then
+      c:report("probe.doubt", {}, e.is_control_run and "probe leaves the doubtful message out" or "probe doubt")
+    end
   end
   if e.flaw or e.is_control_run then return end
   if doubt.deliver then return doubt.deliver() end
@@ -183,8 +237,14 @@ function experiment.find_loss(subject)
   if not current or not subject then return nil end
   local lost, waiting = current.c:unsent(subject)
   if lost + waiting == current.lost[subject] then return nil end
-  return { answer = "inconclusive", reason = "turncoat", is_transient = true,
-           text = ("a message of the probe did not reach replica %d: its link had no connection that could carry it"):format(subject) }
+  return {
+    answer = "inconclusive",
+    reason = "turncoat",
+    is_transient = true,
+    text = ("a message of the probe did not reach replica %d: its link had no connection that could carry it"):format(
+      subject
+    ),
+  }
 end
 
 ---Waits until what was sent has arrived, and then for the subject's step.
@@ -207,10 +267,14 @@ function experiment.note_able()
 end
 
 local function find_flaw(e, answer)
-  if answer ~= "accepted" and answer ~= "refused" and answer ~= "stuck" then return answer == "inconclusive" and e.flaw or nil end
+  if answer ~= "accepted" and answer ~= "refused" and answer ~= "stuck" then
+    return answer == "inconclusive" and e.flaw or nil
+  end
   if e.flaw or answer ~= "refused" then return e.flaw or e.has_doubt and e.loss or nil end
   if e.loss or e.refusal_flaw then return e.loss or e.refusal_flaw end
-  return not e.is_able and { answer = "inconclusive", reason = "turncoat", text = "no step showed that the replica was able to act" } or nil
+  return not e.is_able
+      and { answer = "inconclusive", reason = "turncoat", text = "no step showed that the replica was able to act" }
+    or nil
 end
 
 ---Ends the experiment. The answer stands only if all checks hold.

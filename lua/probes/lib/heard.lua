@@ -1,5 +1,5 @@
--- The latest statements that crossed the wire as messages of their own. Only those can be changed and signed, and then be put into
--- another message. At least the last 512 statements or 2 MiB are kept.
+-- The latest statements that crossed the wire as messages of their own. Only those can be changed and signed, and then
+-- be put into another message. At least the last 512 statements or 2 MiB are kept.
 local traffic = probe.use "traffic"
 
 local heard = {}
@@ -8,11 +8,18 @@ local COUNT_MAX, BYTES_MAX = 512, 2 << 20 -- of one generation
 local IS_KEPT = { propose = true, vote = true, view_change = true, checkpoint = true }
 
 local young, old, count, bytes = {}, {}, 0, 0 -- two generations of messages by key, and the size of the young one
-local first = {}                              -- by type and author
+local first = {} -- by type and author
 
 local function make_key(m, author)
   local subject = m.kind == "view_change" and m.type or m:has("value") and m.value
-  return ("%s %s %s %s %s %d"):format(m.kind, m.phase, m:has("view") and m.view, m:has("sequence") and m.sequence, subject, author)
+  return ("%s %s %s %s %s %d"):format(
+    m.kind,
+    m.phase,
+    m:has("view") and m.view,
+    m:has("sequence") and m.sequence,
+    subject,
+    author
+  )
 end
 
 ---Keeps the message, unless it is known.
@@ -20,7 +27,9 @@ end
 function heard.note(m)
   local key = IS_KEPT[m.kind] and make_key(m, traffic.author(m))
   if not key or young[key] then return end
-  if count >= COUNT_MAX or bytes >= BYTES_MAX then young, old, count, bytes = {}, young, 0, 0 end
+  if count >= COUNT_MAX or bytes >= BYTES_MAX then
+    young, old, count, bytes = {}, young, 0, 0
+  end
   young[key], count, bytes = m:copy(), count + 1, bytes + m.size
   local source = m.type .. " " .. traffic.author(m)
   first[source] = first[source] or young[key]
@@ -38,8 +47,6 @@ end
 ---The first message of the run with the type and author of this one.
 ---@param m Message
 ---@return Message?
-function heard.find_first(m)
-  return first[m.type .. " " .. traffic.author(m)]
-end
+function heard.find_first(m) return first[m.type .. " " .. traffic.author(m)] end
 
 return heard

@@ -1,4 +1,5 @@
--- The scene for doubtful proofs of a decision: the subject misses a slot, and the traitor sends it a message to catch up with.
+-- The scene for doubtful proofs of a decision: the subject misses a slot, and the traitor sends it a message to catch
+-- up with.
 local scene, trial = probe.use "scene", probe.use "trial"
 
 local lag = {
@@ -23,7 +24,9 @@ end
 ---@return integer
 function lag.find_front(c, s)
   local sequence = s.sequence
-  for _, node in ipairs(c.replicas) do sequence = math.max(sequence, c:decided(node) or 0) end
+  for _, node in ipairs(c.replicas) do
+    sequence = math.max(sequence, c:decided(node) or 0)
+  end
   return sequence
 end
 
@@ -41,13 +44,15 @@ local lacks_proofs -- why such questions cannot be asked, once a scene has shown
 local function find_proofs(s, q, m)
   local places = {}
   for which, found in ipairs(m.kind == q.carrier and m:certificates() or {}) do
-    if found.phase == q.of and (found.sequence or -1) >= s.sequence and #found.signers > 0 then places[#places + 1] = which end
+    if found.phase == q.of and (found.sequence or -1) >= s.sequence and #found.signers > 0 then
+      places[#places + 1] = which
+    end
   end
   return places
 end
 
--- The subject misses the scene's slot, and this returns a transfer that proves it. Later slots reach the subject only if it does
--- not ask without them.
+-- The subject misses the scene's slot, and this returns a transfer that proves it. Later slots reach the subject only
+-- if it does not ask without them.
 local function await_proof(c, s, q)
   local missed
   function s.concerns(_, m) return #find_proofs(s, q, m) > 0 end
@@ -80,18 +85,26 @@ end
 ---@return string|table|nil why
 function lag.attempt(c, q, doubt)
   local traitor = scene.betray(c, c:backups())
-  if not traitor or lacks_proofs then return "skipped", nil, lacks_proofs or "no replica in this role may be a traitor" end
+  if not traitor or lacks_proofs then
+    return "skipped", nil, lacks_proofs or "no replica in this role may be a traitor"
+  end
   local s = scene.open(c, lag.choose_subject)
   if not s then return "unasked", nil, "no slot came that suits the question" end
   local genuine = await_proof(c, s, q)
   if not genuine then
-    lacks_proofs = ("a replica that lags is sent no sync with a certificate that shows its sequence and its %s votes"):format(q.of)
+    lacks_proofs = (
+      "a replica that lags is sent no sync with a certificate that shows its sequence " .. "and its %s votes"
+    ):format(q.of)
     return "skipped", s, lacks_proofs
   end
   local own, why = genuine, nil -- any replica may pass on a bare certificate
-  if q.carrier == "sync" or genuine:spoil() then own, why = trial.make(lag.as_traitors, genuine, traitor) end
+  if q.carrier == "sync" or genuine:spoil() then
+    own, why = trial.make(lag.as_traitors, genuine, traitor)
+  end
   local m = own
-  if own and doubt then m, why = trial.make(change_proofs, c, s, q, own, doubt) end
+  if own and doubt then
+    m, why = trial.make(change_proofs, c, s, q, own, doubt)
+  end
   if not m then return "skipped", s, why end
 
   function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end

@@ -1,15 +1,20 @@
--- How a question to a DAG is decided. In a fresh round the subject has one unit too few for a quorum, its own among them, and nothing
--- of later rounds. It gets the traitor's doubtful unit, and after a wait those of correct replicas, the control. Its own unit of the next
--- round is the step: before the control "accepted", after it "refused".
+-- How a question to a DAG is decided. In a fresh round the subject has one unit too few for a quorum, its own among
+-- them, and nothing of later rounds. It gets the traitor's doubtful unit, and after a wait those of correct replicas,
+-- the control. Its own unit of the next round is the step: before the control "accepted", after it "refused".
 --
--- Before each question comes its twin, in which the traitor's genuine unit is made anew as the doubtful one is. It shows that such a unit
--- is well-formed and still counts, which it would not once the traitor is known to fork; and how long the subject pauses between units.
-local experiment, parents, scene, trial = probe.use "experiment", probe.use "parents", probe.use "scene", probe.use "trial"
+-- Before each question comes its twin, in which the traitor's genuine unit is made anew as the doubtful one is. It
+-- shows that such a unit is well-formed and still counts, which it would not once the traitor is known to fork; and how
+-- long the subject pauses between units.
+local experiment, parents, scene, trial =
+  probe.use "experiment", probe.use "parents", probe.use "scene", probe.use "trial"
 
 local layer = {}
 
 local TRIES = 6 -- rounds in which a question looks for a unit that suits it
-local NO_QUORUM = { reason = "description", text = "the traitor's unit, signed anew, did not complete a quorum: check `sign` and `quorum`" }
+local NO_QUORUM = {
+  reason = "description",
+  text = "the traitor's unit, signed anew, did not complete a quorum: check `sign` and `quorum`",
+}
 
 ---@class Layer
 ---@field round integer
@@ -38,7 +43,9 @@ local function listen(c, s)
     if m.from >= c.n or m.to >= c.n or not m.decoded then return end
     local is_own_unit = parents.is_unit(m)
     parents.note(seen, m)
-    if is_own_unit then front[m.from], top = math.max(front[m.from] or 0, m.sequence), math.max(top, m.sequence) end
+    if is_own_unit then
+      front[m.from], top = math.max(front[m.from] or 0, m.sequence), math.max(top, m.sequence)
+    end
     if not s then return end
     if is_own_unit and m.from == s.subject and m.sequence > s.round then s.step = s.step or m:copy() end
     if m.to ~= s.subject or not has_unit_from(m, s.round) then return end
@@ -58,8 +65,17 @@ end
 -- Waits until the subject has sent its unit of a fresh round, and all others of that round wait for it.
 local function open(c)
   local traitor = scene.betray(c, c.replicas)
-  local s = { traitor = traitor, subject = (traitor + c.n - 1) % c.n, units = {}, helpers = {}, seen = seen, form = parents.form(c) }
-  for _, node in ipairs(c.replicas) do s.helpers[#s.helpers + 1] = node ~= traitor and node ~= s.subject and node or nil end
+  local s = {
+    traitor = traitor,
+    subject = (traitor + c.n - 1) % c.n,
+    units = {},
+    helpers = {},
+    seen = seen,
+    form = parents.form(c),
+  }
+  for _, node in ipairs(c.replicas) do
+    s.helpers[#s.helpers + 1] = node ~= traitor and node ~= s.subject and node or nil
+  end
   listen(c)
   if not c:await(function() return top >= 0 end, scene.patience(c)) then return nil end
   s.round = top + 3 -- the two rounds before it are seen whole
@@ -87,7 +103,9 @@ local function open_suitable(c, q)
 end
 
 local function give(c, s, first, last)
-  for i = first, last do c:send(s.units[s.helpers[i]]) end
+  for i = first, last do
+    c:send(s.units[s.helpers[i]])
+  end
 end
 
 local function await_step(c, s, seconds)
@@ -98,7 +116,9 @@ end
 local function play_twin(c, q)
   local s, answer, why = open_suitable(c, q)
   if not s then return nil, answer, why end
-  local m, why_not = trial.make(function() return (q.suits and s.form.write(s.unit, s.parents) or s.unit):sign(s.traitor) end)
+  local m, why_not = trial.make(
+    function() return (q.suits and s.form.write(s.unit, s.parents) or s.unit):sign(s.traitor) end
+  )
   if not m or m.value ~= s.unit.value then
     close(c, s)
     return nil, "skipped", why_not or "the traitor's unit has another digest when it is made anew"
@@ -120,10 +140,21 @@ local function play(c, q, s, wait)
   local given, evidence, noted = c.quorum - 2 - (q.spares or 0), {}, { doubtful[1] and "doubtful:" }
   give(c, s, 1, given)
   for i, m in ipairs(doubtful) do
-    local doubt = { m = m, genuine = s.unit, differs = q.differs, from = s.traitor, to = s.subject,
-                    has_stepped = function() return s.step end }
-    if i == #doubtful then experiment.send(c, doubt) else c:send(m, doubt) end -- those before the last are genuine
-    evidence[#evidence + 1] = { m, from = s.traitor, to = s.subject, label = i == #doubtful and "invalid message" or "received" }
+    local doubt = {
+      m = m,
+      genuine = s.unit,
+      differs = q.differs,
+      from = s.traitor,
+      to = s.subject,
+      has_stepped = function() return s.step end,
+    }
+    if i == #doubtful then
+      experiment.send(c, doubt)
+    else
+      c:send(m, doubt)
+    end -- those before the last are genuine
+    evidence[#evidence + 1] =
+      { m, from = s.traitor, to = s.subject, label = i == #doubtful and "invalid message" or "received" }
     noted[#noted + 1] = { m, from = s.traitor, to = s.subject }
   end
   local details = { replica = s.subject, sequence = s.round, evidence = evidence, noted = noted }
@@ -146,14 +177,15 @@ local function play(c, q, s, wait)
     details.text = ("no unit in %.0f s, though it got all that it missed"):format(scene.patience(c))
     return "stuck", details
   end
-  details.text = delay and "it reacted too slowly to tell which unit it acted on" or "it did not act on the valid units either"
+  details.text = delay and "it reacted too slowly to tell which unit it acted on"
+    or "it did not act on the valid units either"
   details.reason = delay and "turncoat" or "replica"
   return "inconclusive", details
 end
 
----Asks a question. q.doubt(c, s) returns a list of doubtful messages, or nil and why; q.suits(c, s) says whether the traitor's unit
----will do, and that its parents are changed; q.spares is the number of correct units that the doubtful ones replace, beyond one;
----q.differs says how the last of them differs from the traitor's unit.
+---Asks a question. q.doubt(c, s) returns a list of doubtful messages, or nil and why; q.suits(c, s) says whether the
+---traitor's unit will do, and that its parents are changed; q.spares is the number of correct units that the doubtful
+---ones replace, beyond one; q.differs says how the last of them differs from the traitor's unit.
 ---@param c table
 ---@param q table
 ---@return string answer

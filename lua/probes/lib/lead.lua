@@ -1,7 +1,7 @@
 -- The scene for doubtful view changes: the subject is the next leader, and has one view change too few.
 --
--- With q.prepared, only the "traitor" or the old "leader" has prepared the slot. With q.is_step, not every new view is a step.
--- q.proves_slot: the question is about the proof in the traitor's report, which q.remake makes for the twin.
+-- With q.prepared, only the "traitor" or the old "leader" has prepared the slot. With q.is_step, not every new view is
+-- a step. q.proves_slot: the question is about the proof in the traitor's report, which q.remake makes for the twin.
 local ballots, change, scene, trial = probe.use "ballots", probe.use "change", probe.use "scene", probe.use "trial"
 
 local lead = {}
@@ -14,7 +14,9 @@ local function open(c, q)
   if not c.rules.rounds and q.proves_slot and c:leader() == traitor then change.pass_view(c) end
   local s = change.open(c, function(s)
     s.subject, s.misses_slot = s.next_leader, q.proves_slot
-    return s.subject ~= traitor and s.subject ~= s.leader and (q.prepared ~= "leader" and not q.proves_slot or s.leader ~= traitor)
+    return s.subject ~= traitor
+      and s.subject ~= s.leader
+      and (q.prepared ~= "leader" and not q.proves_slot or s.leader ~= traitor)
   end, q.prepared)
   if s then change.provoke(s, q.prepared and { [q.prepared == "leader" and s.leader or traitor] = true }) end
   return s, traitor
@@ -24,15 +26,17 @@ local function is_from(node, type)
   return function(m) return m.kind == "view_change" and scene.author(m) == node and (not type or m.type == type) end
 end
 
--- Waits for the view changes of all others. Where they come in steps, such as a complaint and then the data for the leader, the
--- subject gets all steps but the last. Gives the type of that.
+-- Waits for the view changes of all others. Where they come in steps, such as a complaint and then the data for the
+-- leader, the subject gets all steps but the last. Gives the type of that.
 local function collect(c, s, traitor)
   for _, node in ipairs(scene.members(c, s.sequence)) do
     if node ~= s.subject and not s:await(is_from(node)) then return nil end
   end
   c:await(c.view_timeout / 16)
   local last
-  for _, m in ipairs(s.inbox) do last = is_from(traitor)(m) and m.type or last end
+  for _, m in ipairs(s.inbox) do
+    last = is_from(traitor)(m) and m.type or last
+  end
   s:give_all(function(m) return m.kind == "view_change" and m.type ~= last end)
   return last
 end
@@ -67,8 +71,10 @@ function lead.attempt(c, q, doubt)
   doubt = doubt or q.make
   local has_proofs = q.proves_slot or c:carries("view_change", "certificate")
   if q.is_step and not has_proofs then
-    return "skipped", nil, c:carries("view_change", "vote") and "view changes carry single votes, which the probe contents asks about" or
-                           "view changes carry no certificates"
+    return "skipped",
+      nil,
+      c:carries("view_change", "vote") and "view changes carry single votes, which the probe contents asks about"
+        or "view changes carry no certificates"
   end
   if doubt and sample and not q.is_step then
     local m, why = trial.make(doubt, c, sample)
@@ -84,11 +90,19 @@ function lead.attempt(c, q, doubt)
     if not q.is_step or q.is_step(s, m) then s.step = opening end
   end
   local type = collect(c, s, traitor)
-  if not type then return "unasked", s, ("not all replicas asked replica %d for view %d"):format(s.subject, s.next_view) end
-  if #s.given > 0 and s.given[#s.given].kind == "view_change" and c:await(function() return opening end, trial.wait(c, q)) then
+  if not type then
+    return "unasked", s, ("not all replicas asked replica %d for view %d"):format(s.subject, s.next_view)
+  end
+  if
+    #s.given > 0
+    and s.given[#s.given].kind == "view_change"
+    and c:await(function() return opening end, trial.wait(c, q))
+  then
     return "skipped", s, "another type of view change is enough"
   end
-  if not divide(c, s, q, b, type) then return "skipped", s, "the traitor's view change cannot be the one that is missing" end
+  if not divide(c, s, q, b, type) then
+    return "skipped", s, "the traitor's view change cannot be the one that is missing"
+  end
   c:await(function() return next(own) end, c.view_timeout / 4)
   b.own, sample = own[type], b
 
@@ -96,7 +110,9 @@ function lead.attempt(c, q, doubt)
   local why = doubt and ballots.give_doubtful(s, q, b, doubt)
   if why then return "skipped", s, why end
   local outcome = trial.observe(s, q, function()
-    if doubt then return s:give_all(function(m) return m.kind == "view_change" and scene.author(m) ~= traitor end) end
+    if doubt then
+      return s:give_all(function(m) return m.kind == "view_change" and scene.author(m) ~= traitor end)
+    end
     s:discard(b.vote)
     s:give(q.proves_slot and trial.make(q.remake, c, b) or trial.make(b.vote.sign, b.vote, traitor) or b.vote, traitor)
   end)

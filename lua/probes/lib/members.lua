@@ -1,5 +1,6 @@
--- Certificates that are a quorum only with one false member, the pivot. All spare members are removed first, so a replica that
--- skips false members and counts the others refuses them, too. The view changes in a new view count as a certificate here.
+-- Certificates that are a quorum only with one false member, the pivot. All spare members are removed first, so a
+-- replica that skips false members and counts the others refuses them, too. The view changes in a new view count as a
+-- certificate here.
 local ballots, heard, names = probe.use "ballots", probe.use "heard", probe.use "names"
 local proofs, seals, traffic, trial = probe.use "proofs", probe.use "seals", probe.use "traffic", probe.use "trial"
 
@@ -31,7 +32,9 @@ end
 
 local function subtract(list, others)
   local rest = {}
-  for _, node in ipairs(list) do rest[#rest + 1] = not contains(others, node) and node or nil end
+  for _, node in ipairs(list) do
+    rest[#rest + 1] = not contains(others, node) and node or nil
+  end
   return rest
 end
 
@@ -43,7 +46,8 @@ function members.list_certificates(m)
   local has_changes = list[1] and list[1].statement == 1 and list[1].kind == "view_change"
   for place, part in ipairs(has_changes and m.statements or {}) do
     if place > 1 and part.carrier == 1 and part.kind == "vote" and part:has("signer") and part:has("value") then
-      found = found or { kind = "certificate", phase = part.phase, value = part.value, statement = 1, signers = {}, places = {} }
+      found = found
+        or { kind = "certificate", phase = part.phase, value = part.value, statement = 1, signers = {}, places = {} }
       found.signers[#found.signers + 1], found.places[#found.places + 1] = part.signer, place
     end
   end
@@ -58,14 +62,18 @@ end
 ---@return string
 function members.name_content(c, found, m)
   local first = m.statements[found.statement + 1]
-  return found.kind == "view_change" and found.kind or first and first.kind == "checkpoint" and first.kind or traffic.phase(c, found)
+  return found.kind == "view_change" and found.kind
+    or first and first.kind == "checkpoint" and first.kind
+    or traffic.phase(c, found)
 end
 
 -- The place in m.statements of a signer's member, and the member.
 local function find_member(m, which, signer)
   local found = members.list_certificates(m)[which]
   for place, part in ipairs(found and m.statements or {}) do
-    local is_inside = place > 1 and part.carrier == found.statement and (part.kind == "view_change") == (found.kind == "view_change")
+    local is_inside = place > 1
+      and part.carrier == found.statement
+      and (part.kind == "view_change") == (found.kind == "view_change")
     if is_inside and part:has("signer") and part.signer == signer then return place, part end
   end
 end
@@ -76,8 +84,8 @@ local function list_implied(p, of, signers, is_quorum)
   return is_quorum(join(signers, implied)) and implied or join(implied, { p.traitor })
 end
 
--- Without a given pivot, a member that was heard comes first. The traitor and the subject come last, since the subject has other
--- grounds to believe their members.
+-- Without a given pivot, a member that was heard comes first. The traitor and the subject come last, since the subject
+-- has other grounds to believe their members.
 ---@return Split? split
 ---@return string? why
 local function split_signers(p, pivot)
@@ -113,7 +121,9 @@ local function select_signers(p, signers)
     votes[i] = select(2, find_member(p.m, p.which, node)) or first and first:with { signer = node }
     if not votes[i] then return nil, "no field of a vote names its signer" end
   end
-  for i, place in ipairs(found.places) do changes[place] = i == 1 and votes end
+  for i, place in ipairs(found.places) do
+    changes[place] = i == 1 and votes
+  end
   return p.m:with_statements(changes)
 end
 
@@ -123,14 +133,17 @@ local function set_signers(p, signers)
   return proofs.complete_name(p.c, m, p.m, members.list_certificates(p.m)[p.which].signers, signers[#signers])
 end
 
--- Where members are only signatures in a list: changes the fields that `new` has changed in `old`, wherever the message has them.
+-- Where members are only signatures in a list: changes the fields that `new` has changed in `old`, wherever the message
+-- has them.
 local function graft_fields(p, m, old, new)
   local changes, after, grafted = {}, names.read_fields(new), nil
   for path, value in pairs(names.read_fields(old)) do
     if type(value) == "string" and after[path] ~= value then changes[value] = after[path] end
   end
   for path, value in pairs(names.read_fields(m)) do
-    if changes[value] then grafted = (grafted or m):alter(path, { value = changes[value], by = p.traitor }) or grafted end
+    if changes[value] then
+      grafted = (grafted or m):alter(path, { value = changes[value], by = p.traitor }) or grafted
+    end
   end
   if not grafted then return nil, "the member's signature has no field of its own" end
   return grafted.kind == "propose" and grafted:with_statements {} or grafted -- this renews a block's digest
@@ -184,16 +197,16 @@ end
 local function change_as_ballot(name)
   for _, doubt in ipairs(ballots.doubts) do
     if doubt.name == name then
-      return change_own(function(own, p) return doubt.make(p.c, { vote = own, traitor = p.traitor, proposal = p.s.proposal }) end)
+      return change_own(
+        function(own, p) return doubt.make(p.c, { vote = own, traitor = p.traitor, proposal = p.s.proposal }) end
+      )
     end
   end
 end
 
 local function spoil(m) return m:spoil() end
 
-local function sign_as_stranger(m, p)
-  return (trial.make(m.with, m, { signer = p.c.n }) or m):sign("stranger")
-end
+local function sign_as_stranger(m, p) return (trial.make(m.with, m, { signer = p.c.n }) or m):sign("stranger") end
 
 -- The ways to falsify a statement without its signer's key.
 members.forgeries = { spoil, sign_as_stranger, function(m) return m:with { signer = FAR_SIGNERS[1] } end }
@@ -222,7 +235,9 @@ end
 local function add_far_signer(p)
   local m, why = nil, "the cluster is too large for it"
   for _, node in ipairs(FAR_SIGNERS) do
-    if not m and node > p.c.n then m, why = add_signer(p, node) end
+    if not m and node > p.c.n then
+      m, why = add_signer(p, node)
+    end
   end
   return m, why
 end
@@ -236,8 +251,9 @@ local function add_negative_signer(p)
     local highs, repeated = names.read_fields(high), names.read_fields(twice)
     for path, value in pairs(names.read_fields(low)) do
       if math.type(value) == "integer" and highs[path] == value + 1 and math.type(repeated[path]) == "integer" then
-        m = (m or twice):alter(path, { value = repeated[path] - p.c.n, by = p.traitor }) or
-            (m or twice):alter(path, { value = -1, by = p.traitor }) or m
+        m = (m or twice):alter(path, { value = repeated[path] - p.c.n, by = p.traitor })
+          or (m or twice):alter(path, { value = -1, by = p.traitor })
+          or m
       end
     end
   end
@@ -272,7 +288,8 @@ end
 ---The ways to falsify a certificate.
 ---@param c table
 ---@param of string what it is made of
----@return { name: string, text: string, make: (fun(p: Proof): Message?, string?), is_basic?: boolean, of_proposal?: boolean }[] doubts
+---@return { name: string, text: string, make: (fun(p: Proof): Message?, string?), is_basic?: boolean, of_proposal?:
+---  boolean }[] doubts
 ---is_basic: one of proofs.doubts
 function members.list_doubts(c, of)
   local list, is_vote = {}, of ~= "view_change"
@@ -280,23 +297,39 @@ function members.list_doubts(c, of)
     list[#list + 1] = { name = name, text = text:gsub("%%s", is_vote and of or "view change"), make = make }
     return list[#list]
   end
-  for _, doubt in ipairs(proofs.doubts) do add(doubt.name, doubt.text, change_signers(doubt.fill)).is_basic = true end
+  for _, doubt in ipairs(proofs.doubts) do
+    add(doubt.name, doubt.text, change_signers(doubt.fill)).is_basic = true
+  end
   add("bad-signature", "a %s whose signature is wrong", change_signature(spoil))
   add("foreign", "a %s that a non-member has signed", change_signature(sign_as_stranger))
   add("far-index", "a signer's index far out of range", add_far_signer)
   add("negative-index", "a signer's index below zero", add_negative_signer)
   add("mixed-view", "a %s of another view", change_as_ballot "other-view")
-  if is_vote or c.rules.rounds then add("mixed-sequence", "a %s of another sequence number", change_as_ballot "other-sequence") end
+  if is_vote or c.rules.rounds then
+    add("mixed-sequence", "a %s of another sequence number", change_as_ballot "other-sequence")
+  end
   if is_vote then add("mixed-value", "a %s for another value", change_as_ballot "other-value") end
-  if is_vote and of ~= c.rules.phases[1] then add("mixed-phase", "a vote of an earlier phase", change_own(move_to_first_phase)) end
+  if is_vote and of ~= c.rules.phases[1] then
+    add("mixed-phase", "a vote of an earlier phase", change_own(move_to_first_phase))
+  end
   if c.rules.proposal_votes and of == c.rules.phases[1] then
     add("proposal-bad-signature", "a proposal whose signature is wrong", change_proposal(spoil)).of_proposal = true
-    add("proposal-foreign", "a proposal that a non-member has signed", change_proposal(sign_as_stranger)).of_proposal = true
-    add("proposal-non-leader", "a proposal of a replica that did not lead", change_proposal(sign_as_traitor)).of_proposal = true
+    add("proposal-foreign", "a proposal that a non-member has signed", change_proposal(sign_as_stranger)).of_proposal =
+      true
+    add(
+      "proposal-non-leader",
+      "a " .. "proposal of a replica " .. "that did not lead",
+      change_proposal(sign_as_traitor)
+    ).of_proposal =
+      true
   end
   for _, row in ipairs(c.types) do
     for _, name in ipairs((row.kind == of or row.kind == "vote" and row.phase == of) and row.signatures or {}) do
-      add(name .. "-wrong", "a %s with a wrong " .. name, change_own(function(own) return seals.falsify(seals.doubts[1], own, name) end))
+      add(
+        name .. "-wrong",
+        "a %s with a wrong " .. name,
+        change_own(function(own) return seals.falsify(seals.doubts[1], own, name) end)
+      )
     end
   end
   return list

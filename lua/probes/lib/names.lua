@@ -1,16 +1,35 @@
--- What the fields of messages say about their sender, beyond what the description names. A program may write a replica's name into
--- several fields, or sign what the description leaves unsigned. Both show when the votes of different replicas are compared.
+-- What the fields of messages say about their sender, beyond what the description names. A program may write a
+-- replica's name into several fields, or sign what the description leaves unsigned. Both show when the votes of
+-- different replicas are compared.
 local names = {}
 
-local SAMPLES = 2                     -- of each type and replica, for different values
-local KEY_BYTES, KEY_DIGITS = 32, 43  -- the least size of a key or signature: as bytes, and as text
+local SAMPLES = 2 -- of each type and replica, for different values
+local KEY_BYTES, KEY_DIGITS = 32, 43 -- the least size of a key or signature: as bytes, and as text
 
-local NAME_WORDS = { "sender", "signer", "from", "author", "propos", "leader", "primary", "creator", "origin", "source", "node",
-                     "replica", "peer", "validator", "voter", "^id$", "^src$" }
+local NAME_WORDS = {
+  "sender",
+  "signer",
+  "from",
+  "author",
+  "propos",
+  "leader",
+  "primary",
+  "creator",
+  "origin",
+  "source",
+  "node",
+  "replica",
+  "peer",
+  "validator",
+  "voter",
+  "^id$",
+  "^src$",
+}
 local SIGNATURE_WORDS = { "sig$", "sign$", "signature", "mac$", "^seal$" }
-local QUOTE_WORDS = { "%[", "qc%.", "cert.*%.", "justif.*%.", "proof.*%.", "parent.*%.", "prev.*%.", "request.*%." } -- others' words
+-- others' words
+local QUOTE_WORDS = { "%[", "qc%.", "cert.*%.", "justif.*%.", "proof.*%.", "parent.*%.", "prev.*%.", "request.*%." }
 
-local samples = {}  -- by type and replica: lists of { value = …, fields = … }
+local samples = {} -- by type and replica: lists of { value = …, fields = … }
 local has_field = {} -- by type and key
 
 local function has_word(text, words)
@@ -26,7 +45,8 @@ local function get_leaf(path) return path:match("[^.]*$") end
 local function read_fields(m)
   local fields = {}
   for _, part in ipairs(m:paths()) do
-    fields[part.path] = part.value or part.bytes or part.absent and part.type == "number" and 0 or nil -- protobuf leaves 0 out
+    -- protobuf leaves 0 out
+    fields[part.path] = part.value or part.bytes or part.absent and part.type == "number" and 0 or nil
   end
   return fields
 end
@@ -36,16 +56,16 @@ names.read_fields = read_fields
 ---A text that differs for messages with different fields or sizes.
 ---@param m Message
 ---@return string
-function names.fingerprint(m)
-  return names.hash_fields(m) .. m.size
-end
+function names.fingerprint(m) return names.hash_fields(m) .. m.size end
 
 ---A text that differs for messages with different fields, and is the same for their copies on other links.
 ---@param m Message
 ---@return string
 function names.hash_fields(m)
   local parts = { m.type, m:text() }
-  for _, part in ipairs(m:paths()) do parts[#parts + 1] = part.value or part.bytes or part.size end
+  for _, part in ipairs(m:paths()) do
+    parts[#parts + 1] = part.value or part.bytes or part.size
+  end
   return sha256(table.concat(parts, "\0"))
 end
 
@@ -56,10 +76,13 @@ end
 function names.has_field(m, key)
   local index = m.type .. " " .. key
   if has_field[index] == nil and m:has(key) then
-    has_field[index] = select(2, pcall(function()
-      local changed = m:copy():with { [key] = m[key] + 1 }
-      return changed[key] ~= m[key]
-    end)) == true
+    has_field[index] = select(
+      2,
+      pcall(function()
+        local changed = m:copy():with { [key] = m[key] + 1 }
+        return changed[key] ~= m[key]
+      end)
+    ) == true
   end
   return has_field[index] or false
 end
@@ -75,8 +98,8 @@ function names.note(m)
   end
 end
 
--- Compares a field across the samples of one type. Returns each replica's value if that is constant and its own, and whether all
--- samples differ.
+-- Compares a field across the samples of one type. Returns each replica's value if that is constant and its own, and
+-- whether all samples differ.
 local function compare_field(by_node, path)
   local of, seen, is_name, is_unique, count = {}, {}, true, true, 0
   for node, list in pairs(by_node) do
@@ -94,7 +117,8 @@ local function is_key_sized(value)
   return type(value) == "string" and #value >= (utf8.len(value) and KEY_DIGITS or KEY_BYTES)
 end
 
--- The fields that name the voter, as a list of { path = …, of = its value by replica }; and those that look like signatures, as a set.
+-- The fields that name the voter, as a list of { path = …, of = its value by replica }; and those that look like
+-- signatures, as a set.
 local function classify_fields()
   local columns, signatures = {}, {}
   for _, by_node in pairs(samples) do
@@ -103,14 +127,16 @@ local function classify_fields()
       local of, is_unique = compare_field(by_node, path)
       if not has_word(path, QUOTE_WORDS) then
         columns[#columns + 1] = of and { path = path, of = of } or nil
-        signatures[path] = signatures[path] or is_unique and (is_key_sized(value) or has_word(get_leaf(path), SIGNATURE_WORDS))
+        signatures[path] = signatures[path]
+          or is_unique and (is_key_sized(value) or has_word(get_leaf(path), SIGNATURE_WORDS))
       end
     end
   end
   return columns, signatures
 end
 
----A field that looks like a signature and is as it was, though the message was changed and its description has no signature.
+---A field that looks like a signature and is as it was, though the message was changed and its description has no
+---signature.
 ---@param changed Message
 ---@param genuine Message
 ---@return string? path
@@ -128,7 +154,8 @@ local function extend_column(column, node)
   return column.of[node] or math.type(value) == "integer" and value - other + node or nil
 end
 
--- The new value of a field that names `old`; nil if it does not. A small number counts only in a field that is called like a name.
+-- The new value of a field that names `old`; nil if it does not. A small number counts only in a field that is called
+-- like a name.
 local function translate(path, value, columns, old, new)
   local may_name = type(value) == "string" and #value > 1 or has_word(get_leaf(path), NAME_WORDS)
   for _, column in ipairs(columns) do
@@ -147,7 +174,9 @@ local function set_field(m, path, value, traitor)
   local is_set = pcall(function()
     local in_envelope = path:match("^envelope%.(.*)")
     local holder, key = in_envelope and copy.envelope or copy.fields, nil
-    for step in (in_envelope or path):gmatch("[^.%[%]]+") do holder, key = key and holder[key] or holder, tonumber(step) or step end
+    for step in (in_envelope or path):gmatch("[^.%[%]]+") do
+      holder, key = key and holder[key] or holder, tonumber(step) or step
+    end
     holder[key] = value
   end)
   return is_set and copy or m:alter(path, { value = value, by = traitor }) or m -- it also reaches fields inside bytes
@@ -157,24 +186,33 @@ end
 ---@param m Message
 ---@param old integer its author
 ---@param new integer
----@param traitor integer the sender. Under another name than its own, its key stays where the message has that, and so does
+---@param traitor integer the sender. Under another name than its own, its key stays where the message has that, and so
+---  does
 ---its name in an envelope: turncoat never poses as the other end of a link
 ---@return Message? m signed, if the new name is the traitor's
 ---@return string? why
 function names.rename(m, old, new, traitor)
   local renamed, why
-  if new == traitor then renamed = m:sign(traitor) else renamed, why = m:with { signer = new } end
+  if new == traitor then
+    renamed = m:sign(traitor)
+  else
+    renamed, why = m:with { signer = new }
+  end
   if not renamed or old == new then return renamed, why end
   local before, after, columns = read_fields(m), read_fields(renamed), classify_fields()
   for path, value in pairs(before) do
-    if after[path] and after[path] ~= value then table.insert(columns, 1, { of = { [old] = value, [new] = after[path] } }) end
+    if after[path] and after[path] ~= value then
+      table.insert(columns, 1, { of = { [old] = value, [new] = after[path] } })
+    end
   end
   local is_in_block = false
   for path, value in pairs(before) do
     local is_of_sender = is_key_sized(value) or path:find("^envelope%.")
     local is_open = after[path] == value and not has_word(path, QUOTE_WORDS) and (new == traitor or not is_of_sender)
     local name = is_open and translate(path, value, columns, old, new)
-    if name then renamed, is_in_block = set_field(renamed, path, name, traitor), is_in_block or has_word(path, { "block" }) end
+    if name then
+      renamed, is_in_block = set_field(renamed, path, name, traitor), is_in_block or has_word(path, { "block" })
+    end
   end
   if new ~= traitor then return renamed end
   -- A digest in a field does not follow the block by itself. Only `second` knows how to compute it.
@@ -189,7 +227,8 @@ local function is_members_name(column, value)
   return math.type(value) == "integer"
 end
 
--- Adds the fields in which each entry of the genuine message has its signer's number, as when too few votes were seen to compare.
+-- Adds the fields in which each entry of the genuine message has its signer's number, as when too few votes were seen
+-- to compare.
 local function add_entry_columns(columns, genuine, signers)
   local by_path = {}
   for path, value in pairs(read_fields(genuine)) do

@@ -1,4 +1,5 @@
--- The scene for doubtful messages of a leader: the subject gets one in place of the genuine message, which follows as the control.
+-- The scene for doubtful messages of a leader: the subject gets one in place of the genuine message, which follows as
+-- the control.
 local premises, proofs, scene = probe.use "premises", probe.use "proofs", probe.use "scene"
 local traffic, trial = probe.use "traffic", probe.use "trial"
 
@@ -10,7 +11,8 @@ local has_led = false -- the traitor, in this run
 ---@field s Scene
 ---@field genuine Message
 ---@field traitor integer
----@field earlier? Message the traitor's message of this type for an earlier slot, to which the subject replied with a vote
+---@field earlier? Message the traitor's message of this type for an earlier slot, to which the subject replied with a
+---  vote
 ---@field before? Message the leader's message for the phase before
 
 ---Whether the message is a vote of the subject in this phase, for a value.
@@ -19,7 +21,11 @@ local has_led = false -- the traitor, in this run
 ---@param phase string
 ---@return boolean
 function offer.is_reply(s, m, phase)
-  return m.kind == "vote" and scene.author(m) == s.subject and scene.phase(s.c, m) == phase and m:has("value") and m.value ~= NIL
+  return m.kind == "vote"
+    and scene.author(m) == s.subject
+    and scene.phase(s.c, m) == phase
+    and m:has("value")
+    and m.value ~= NIL
 end
 
 ---Gives the subject the parts of the slot's block that travel by themselves. It may read them only after a proposal.
@@ -33,7 +39,9 @@ end
 -- Whether a row of certificates names its slot as fully as the votes do. Others only prove what another message says.
 local function may_collect(c)
   local has = {}
-  for _, row in ipairs(c.types) do has[row.kind .. (row.placed and " placed" or "")] = true end
+  for _, row in ipairs(c.types) do
+    has[row.kind .. (row.placed and " placed" or "")] = true
+  end
   return not c.gossips and (has["certificate placed"] or has.certificate and not has["vote placed"])
 end
 
@@ -63,8 +71,8 @@ local function rank_proved(s, m)
   return rank
 end
 
----Opens a slot that the traitor leads, if q.by_leader is set or q.group is "leader", and else one that it does not lead. The subject
----gets the leader's messages for the steps before q.step.
+---Opens a slot that the traitor leads, if q.by_leader is set or q.group is "leader", and else one that it does not
+---lead. The subject gets the leader's messages for the steps before q.step.
 ---@param c table
 ---@param q Question
 ---@param suits? fun(s: Scene, o: Offer): any a further condition
@@ -75,7 +83,8 @@ end
 function offer.open(c, q, suits, see)
   local leads, rank = q.by_leader or q.group == "leader", premises.rank(c.rules, q.step)
   local habit = rank > 1 and not c.rules.blocks and traffic.habit(c.rules.phases[rank - 1])
-  local collector = habit and habit.has_other_collector and habit.collector or nil -- it sends the certificates, in the leader's place
+  -- it sends the certificates, in the leader's place
+  local collector = habit and habit.has_other_collector and habit.collector or nil
   local o = { traitor = scene.betray(c, leads and { collector or c:leader(), c:traitor(c:leader()) } or c:backups()) }
   if not o.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
   local last, voters = nil, {}
@@ -86,13 +95,15 @@ function offer.open(c, q, suits, see)
     o.earlier = rank == 1 and voters[s.subject] or rank > 1 and last or nil
     return s.subject and (not suits or suits(s, o))
   end, function(m, is_fresh)
-    local is_for_step = m.kind == "propose" and scene.phase(c, m) == q.step or
-                        m.kind == "certificate" and rank > 1 and scene.phase(c, m) == c.rules.phases[rank - 1]
+    local is_for_step = m.kind == "propose" and scene.phase(c, m) == q.step
+      or m.kind == "certificate" and rank > 1 and scene.phase(c, m) == c.rules.phases[rank - 1]
     if is_for_step and m.from == o.traitor and scene.author(m) == m.from then last = m:copy() end
     if last and m.kind == "vote" and m:has("value") and m.value == last.value then voters[scene.author(m)] = last end
     return see and see(m, is_fresh)
   end)
-  if not o.s and leads and not has_led and traffic.count > 2 then return nil, "skipped", "no replica that may be a traitor leads" end
+  if not o.s and leads and not has_led and traffic.count > 2 then
+    return nil, "skipped", "no replica that may be a traitor leads"
+  end
   if not o.s then return nil, "unasked", "no slot came that suits the question" end
 
   local s = o.s
@@ -110,9 +121,9 @@ function offer.open(c, q, suits, see)
   return o
 end
 
----Plays the scene, as trial.ask needs it. q.remake, if given, treats the twin's control as the doubtful messages are treated.
----q.made_from names the member of the offer that the doubtful message is compared with, if that is not `genuine`.
----With q.is_by_value only a vote for the slot's value, whose digest the doubtful message claims, is a step.
+---Plays the scene, as trial.ask needs it. q.remake, if given, treats the twin's control as the doubtful messages are
+---treated. q.made_from names the member of the offer that the doubtful message is compared with, if that is not
+---`genuine`. With q.is_by_value only a vote for the slot's value, whose digest the doubtful message claims, is a step.
 ---@param c table
 ---@param q Question
 ---@param doubt? fun(c: table, o: Offer): Message?, string?
@@ -131,8 +142,11 @@ function offer.attempt(c, q, doubt, suits, see)
   s.watch = function(m)
     if s.step or not offer.is_reply(s, m, q.step) then return end
     if doubtful and q.is_by_value and m.value ~= s.value then return end
-    is_for_doubt = doubtful and doubtful.kind == "propose" and doubtful:has("value") and doubtful.value ~= s.value and
-                   m.value == doubtful.value
+    is_for_doubt = doubtful
+      and doubtful.kind == "propose"
+      and doubtful:has("value")
+      and doubtful.value ~= s.value
+      and m.value == doubtful.value
     if is_for_doubt or (scene.compare(c, m, s) or m.value == s.value and 0 or -1) >= 0 then s.step = m:copy() end
   end
   function s.has_stepped()

@@ -1,6 +1,6 @@
--- Reads and writes the parents of a DAG's units. A description only says how they are read, so two forms are known here: a list of
--- digests, to which the word `parents` of the family dag is the path; and AlephBFT's rounds by creator, with one hash over all.
--- Schedules use this file, too.
+-- Reads and writes the parents of a DAG's units. A description only says how they are read, so two forms are known
+-- here: a list of digests, to which the word `parents` of the family dag is the path; and AlephBFT's rounds by creator,
+-- with one hash over all. Schedules use this file, too.
 local parents = {}
 
 local ROUNDS_KEPT = 16 -- of the units that were seen
@@ -32,13 +32,18 @@ function parents.note(seen, m)
   local key = parents.is_unit(m) and m.from .. " " .. m.sequence
   if not key or seen.at[key] then return end
   local digest = m.value:gsub("..", function(digits) return string.char(tonumber(digits, 16)) end)
-  local unit, old_key = { creator = m.from, round = m.sequence, digest = digest }, m.from .. " " .. m.sequence - ROUNDS_KEPT
-  if seen.at[old_key] then seen.of[seen.at[old_key].digest], seen.at[old_key] = nil, nil end
+  local unit, old_key =
+    { creator = m.from, round = m.sequence, digest = digest }, m.from .. " " .. m.sequence - ROUNDS_KEPT
+  if seen.at[old_key] then
+    seen.of[seen.at[old_key].digest], seen.at[old_key] = nil, nil
+  end
   seen.at[key], seen.of[digest] = unit, unit
 end
 
 local function follow(fields, path)
-  for name in path:gmatch("[^.]+") do fields = fields[name] end
+  for name in path:gmatch("[^.]+") do
+    fields = fields[name]
+  end
   return fields
 end
 
@@ -55,7 +60,9 @@ local function list_of_digests(path)
     end,
     write = function(m, list)
       local copy, digests = m:copy(), {}
-      for i, parent in ipairs(list) do digests[i] = parent.digest end
+      for i, parent in ipairs(list) do
+        digests[i] = parent.digest
+      end
       follow(copy.fields, holder)[name] = digests
       return copy
     end,
@@ -79,7 +86,9 @@ end
 function aleph_bft.write(m, list)
   local copy, places = m:copy(), {}
   local rounds = copy.fields.unit.parents
-  for _, parent in ipairs(list) do places[parent.creator + 1] = parent end
+  for _, parent in ipairs(list) do
+    places[parent.creator + 1] = parent
+  end
   local bytes = { #rounds < 64 and string.char(#rounds << 2) or ("<I2"):pack(#rounds << 2 | 1) }
   for i = 1, #rounds do
     rounds[i].value = places[i] and places[i].round
@@ -92,9 +101,7 @@ end
 ---Whether units have AlephBFT's layout. The family's word `parents_hash` says so, whatever the protocol is called.
 ---@param c table
 ---@return boolean
-function parents.are_hashed(c)
-  return c.judged.dag ~= nil and c.judged.dag.parents_hash == "unit.parents_hash"
-end
+function parents.are_hashed(c) return c.judged.dag ~= nil and c.judged.dag.parents_hash == "unit.parents_hash" end
 
 ---The form of this protocol's parents.
 ---@param c table

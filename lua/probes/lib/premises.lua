@@ -1,7 +1,7 @@
 -- Reads c.rules: which step needs what.
 --
--- Probes suggest other rules (a variant) for `proposal_votes`, `rounds`, a shorter `chain`, and backups that `enter` a view
--- merely because the leader says so.
+-- Probes suggest other rules (a variant) for `proposal_votes`, `rounds`, a shorter `chain`, and backups that `enter` a
+-- view merely because the leader says so.
 local premises = {}
 
 ---The place of a phase in the order of voting; the decision comes last.
@@ -60,7 +60,9 @@ end
 function premises.step_after(rules, phase)
   for rank = premises.rank(rules, phase) + 1, #rules.phases + 1 do
     local step = rules.phases[rank] or "decide"
-    if premises.needs(rules, step, "quorum", phase) or premises.needs(rules, step, "carried", phase) then return step end
+    if premises.needs(rules, step, "quorum", phase) or premises.needs(rules, step, "carried", phase) then
+      return step
+    end
   end
 end
 
@@ -79,7 +81,8 @@ end
 ---@param rules Rules
 ---@return boolean
 function premises.has_view_changes(rules)
-  local found = premises.find(rules.enter, "quorum", "view_change") or premises.find(rules.enter, "carried", "view_change")
+  local found = premises.find(rules.enter, "quorum", "view_change")
+    or premises.find(rules.enter, "carried", "view_change")
   return not rules.blocks and found ~= nil
 end
 

@@ -17,13 +17,15 @@ function proofs.find(c, m, of)
   return nil, "it carries no certificate whose signers the description names (`carries`, `signers`)"
 end
 
--- A sender may leave its own entry out, since its message stands for that: it counts where the others need it for a quorum.
+-- A sender may leave its own entry out, since its message stands for that: it counts where the others need it for a
+-- quorum.
 local function list_implied(c, m, of, signers)
   local author = traffic.author(m)
   return not c:is_quorum(signers, of) and c:is_quorum(ballots.join(signers, { author }), of) and { author } or {}
 end
 
----In what a question's message differs from the genuine one. If the sender's own certificate is no quorum, that is doubtful as it is.
+---In what a question's message differs from the genuine one. If the sender's own certificate is no quorum, that is
+---doubtful as it is.
 ---@param c table
 ---@param q Question
 ---@param genuine Message
@@ -38,16 +40,23 @@ end
 ---@param c table
 ---@param m Message
 ---@param of string
----@param fill fun(c: table, short: integer[], all: integer[]): integer[]? gets the most signers that are no quorum, and all
+---@param fill fun(c: table, short: integer[], all: integer[]): integer[]? gets the most signers that are no quorum, and
+---  all
 ---@param which? integer its place in m:certificates(); the first that is made of `of` if not given
 ---@return Message? m signed again if it is a traitor's
 ---@return string? why
 function proofs.change(c, m, of, fill, which)
   local found = which and m:certificates()[which]
-  if not found then found, which = proofs.find(c, m, of) end
+  if not found then
+    found, which = proofs.find(c, m, of)
+  end
   if not found then return nil, which end
-  local short = ballots.fall_short(c, function(nodes) return c:is_quorum(nodes, of) end, list_implied(c, m, of, found.signers),
-                                   found.signers)
+  local short = ballots.fall_short(
+    c,
+    function(nodes) return c:is_quorum(nodes, of) end,
+    list_implied(c, m, of, found.signers),
+    found.signers
+  )
   local signers = fill(c, short, found.signers)
   if not signers then return nil, "all replicas have signed" end
   local changed, why = m:with_signers(signers, which)
@@ -70,7 +79,9 @@ end
 
 local function add_absent(c, short, all)
   local has = {}
-  for _, node in ipairs(all) do has[node] = true end
+  for _, node in ipairs(all) do
+    has[node] = true
+  end
   for _, node in ipairs(c.replicas) do
     if not has[node] and c:is_quorum(ballots.join(short, { node })) then return ballots.join(short, { node }) end
   end
@@ -83,8 +94,16 @@ function proofs.keep(_, _, all) return all end
 proofs.doubts = {
   { name = "short", text = "one %s too few", fill = function(_, short) return short end },
   { name = "empty", text = "no %s at all", fill = function() return {} end },
-  { name = "padded", text = "one %s twice", fill = function(_, short) return ballots.join(short, { short[#short] }) end },
-  { name = "non-member", text = "a %s of a non-member", fill = function(c, short) return ballots.join(short, { c.n }) end },
+  {
+    name = "padded",
+    text = "one %s twice",
+    fill = function(_, short) return ballots.join(short, { short[#short] }) end,
+  },
+  {
+    name = "non-member",
+    text = "a %s of a non-member",
+    fill = function(c, short) return ballots.join(short, { c.n }) end,
+  },
   { name = "other-name", text = "a %s in another replica's name", fill = add_absent },
 }
 

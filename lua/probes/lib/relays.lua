@@ -1,8 +1,8 @@
 -- What scenes must know where replicas relay each other's messages, or announce them and let peers fetch them.
 --
--- A scene withholds each copy that is sent to its subject, on any link. Announcements and fetches pass, because the subject's own
--- vote may cross the wire only when a peer asks for it. What the subject relays is no step of its own: a gossip layer may pass a
--- message on before the replica has checked it.
+-- A scene withholds each copy that is sent to its subject, on any link. Announcements and fetches pass, because the
+-- subject's own vote may cross the wire only when a peer asks for it. What the subject relays is no step of its own: a
+-- gossip layer may pass a message on before the replica has checked it.
 local names = probe.use "names"
 
 local relays = {}
@@ -12,12 +12,11 @@ local IS_NOTICE = { ["gossipsub/ihave"] = true, ["gossipsub/iwant"] = true, ["go
 
 local doubts = {} -- by label: the contents of doubtful messages, as a set
 
----Whether replicas relay each message as it comes. Those that track their peers send only what they have accepted and a peer lacks.
+---Whether replicas relay each message as it comes. Those that track their peers send only what they have accepted and a
+---peer lacks.
 ---@param c table
 ---@return boolean
-function relays.is_flooding(c)
-  return c.gossips and not c.tracks_peers
-end
+function relays.is_flooding(c) return c.gossips and not c.tracks_peers end
 
 -- Whether the protocol file says that the message holds no votes: by a row, or by `ignore` of its rules.
 local function is_declared(c, m)

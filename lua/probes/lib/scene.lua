@@ -11,13 +11,16 @@
 local experiment, relays, traffic = probe.use "experiment", probe.use "relays", probe.use "traffic"
 
 local scene = {
-  is_strict = false, -- the subject does not get messages of the kind other either, since one of them may bring a decision
-  on_message = nil,  -- a function that sees each message between replicas
+  -- the subject does not get messages of the kind other either, since one of them may bring a decision
+  is_strict = false,
+  on_message = nil, -- a function that sees each message between replicas
 }
 
-local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100 -- messages that wait for the subject; in the inbox; delivered in one call
-local ACK_BYTES = 200                               -- an answer of the kind other up to this size only acknowledges its call
-local SLOTS_MAX = 16                                -- that pass before a wait for the present one is given up
+-- messages that wait for the subject; in the inbox; delivered in one call
+local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100
+-- an answer of the kind other up to this size only acknowledges its call
+local ACK_BYTES = 200
+local SLOTS_MAX = 16 -- that pass before a wait for the present one is given up
 local TICK = 0.0001
 
 ---@alias Message table
@@ -30,7 +33,8 @@ local TICK = 0.0001
 ---@field epoch integer
 ---@field view integer
 ---@field sequence integer
----@field height? integer the sequence number, if the proposal has one; else `sequence` is its view, which says nothing of the members
+---@field height? integer the sequence number, if the proposal has one; else `sequence` is its view, which says nothing
+---  of the members
 ---@field value string
 ---@field early Message[] the leader's votes that came before its proposal, and were delivered
 ---@field subject? integer
@@ -52,13 +56,15 @@ local TICK = 0.0001
 ---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
 ---@field loses_proposal? boolean set by `suits`: the proposal is to reach no replica
 ---@field misses_slot? boolean the subject gets nothing of a slot that is prepared, so only a proof can tell it of that
----@field is_urgent? boolean the others wait for the subject's step, so a control without one is given up within the view
+---@field is_urgent? boolean the others wait for the subject's step, so a control without one is given up within the
+---  view
 ---@field on_close? fun(): Message[] gives further messages to deliver in the end
 ---@field step? Message|string what shows that the subject took the step in question
 local Scene = {}
 Scene.__index = Scene
 
-scene.author, scene.phase, scene.is_proposal, scene.compare = traffic.author, traffic.phase, traffic.is_proposal, traffic.compare
+scene.author, scene.phase, scene.is_proposal, scene.compare =
+  traffic.author, traffic.phase, traffic.is_proposal, traffic.compare
 
 ---Whether the protocol has messages of this kind.
 ---@param c table
@@ -71,9 +77,7 @@ function scene.has_kind(c, kind)
   return false
 end
 
-local function is_between_replicas(c, m)
-  return m.from < c.n and m.to < c.n
-end
+local function is_between_replicas(c, m) return m.from < c.n and m.to < c.n end
 
 ---Calls the function with each message between replicas, in place of the one before.
 ---@param c table
@@ -91,9 +95,7 @@ end
 ---How long a correct cluster may take to make progress again.
 ---@param c table
 ---@return number seconds
-function scene.patience(c)
-  return math.max(c.recovery_bound, 10 * c.pace, 4 * c.start_time, 10)
-end
+function scene.patience(c) return math.max(c.recovery_bound, 10 * c.pace, 4 * c.start_time, 10) end
 
 ---The run's traitor; if it has none yet, the first of the candidates that may be one.
 ---@param c table
@@ -112,7 +114,9 @@ end
 ---@return integer[]
 function scene.members(c, sequence)
   local members = {}
-  for _, node in ipairs(c.replicas) do members[#members + 1] = c:power(node, sequence) > 0 and node or nil end
+  for _, node in ipairs(c.replicas) do
+    members[#members + 1] = c:power(node, sequence) > 0 and node or nil
+  end
   return members
 end
 
@@ -123,8 +127,12 @@ end
 ---@return boolean
 function scene.has_correct(c, nodes, sequence)
   local total, power, is_even = 0, 0, true
-  for _, node in ipairs(c.replicas) do total, is_even = total + c:power(node, sequence), is_even and c:power(node, sequence) == 1 end
-  for _, node in ipairs(nodes) do power = power + c:power(node, sequence) end
+  for _, node in ipairs(c.replicas) do
+    total, is_even = total + c:power(node, sequence), is_even and c:power(node, sequence) == 1
+  end
+  for _, node in ipairs(nodes) do
+    power = power + c:power(node, sequence)
+  end
   if is_even then return #nodes > c.f end
   return 3 * power >= total
 end
@@ -140,11 +148,14 @@ end
 
 local function find_front(c)
   local sequence = -1
-  for _, node in ipairs(c.replicas) do sequence = math.max(sequence, c:decided(node) or -1) end
+  for _, node in ipairs(c.replicas) do
+    sequence = math.max(sequence, c:decided(node) or -1)
+  end
   return sequence
 end
 
--- Waits for the condition, but not for long once the cluster has gone on by so many slots. Those may also show only in decisions.
+-- Waits for the condition, but not for long once the cluster has gone on by so many slots. Those may also show only in
+-- decisions.
 local function await_slots(c, condition, slots, timeout)
   local count, decided, began = traffic.count, nil, c.now
   local function is_in_vain()
@@ -164,12 +175,17 @@ end
 ---@return boolean has_shown
 function scene.study(c, condition)
   scene.listen(c)
-  return await_slots(c, function() return traffic.count >= 3 and (not condition or condition()) end, SLOTS_MAX, scene.patience(c))
-         and true or false
+  return await_slots(
+    c,
+    function() return traffic.count >= 3 and (not condition or condition()) end,
+    SLOTS_MAX,
+    scene.patience(c)
+  ) and true or false
 end
 
--- Takes the handler's message off its link, and returns a copy and the verdict. Where votes are answers, they and the calls for
--- them wait on hold, so that the call stays open. Otherwise it is dropped and sent anew, so that its sender does not wait.
+-- Takes the handler's message off its link, and returns a copy and the verdict. Where votes are answers, they and the
+-- calls for them wait on hold, so that the call stays open. Otherwise it is dropped and sent anew, so that its sender
+-- does not wait.
 local function withhold(s, m, is_for_now)
   local copy = m:copy()
   if s.held[m] then
@@ -203,8 +219,21 @@ function scene.open(c, suits, see)
     local verdict = see and see(m, is_fresh)
     if verdict or not is_fresh or traffic.count < first or opened then return verdict end
     local place = traffic.newest()
-    local s = setmetatable({ c = c, leader = scene.author(m), view = place.view, sequence = place.sequence, epoch = place.epoch,
-                             value = m.value, early = early, inbox = {}, later = {}, given = {}, links = {}, keys = {}, held = {} }, Scene)
+    local s = setmetatable({
+      c = c,
+      leader = scene.author(m),
+      view = place.view,
+      sequence = place.sequence,
+      epoch = place.epoch,
+      value = m.value,
+      early = early,
+      inbox = {},
+      later = {},
+      given = {},
+      links = {},
+      keys = {},
+      held = {},
+    }, Scene)
     s.height = m:has("sequence") and m.sequence or nil
     s.proposal, verdict = withhold(s, m)
     if not scene.is_fair(c, s.height) or suits and not suits(s) then return end
@@ -223,10 +252,15 @@ end
 ---@return integer?
 function Scene:choose(...)
   local c, unfit, best = self.c, { [self.leader] = true }, nil
-  for _, node in ipairs { ... } do unfit[node] = true end
+  for _, node in ipairs { ... } do
+    unfit[node] = true
+  end
   if c.rules.blocks then unfit[c:leader(self.view + 1)] = true end -- its vote may never cross the wire
   for node = c.n - 1, 0, -1 do
-    local is_fit = not unfit[node] and not c:is_traitor(node) and (traffic.voted[node] or -5) >= traffic.count - 4 and c:power(node) > 0
+    local is_fit = not unfit[node]
+      and not c:is_traitor(node)
+      and (traffic.voted[node] or -5) >= traffic.count - 4
+      and c:power(node) > 0
     if is_fit and (not best or c:power(node) < c:power(best)) then best = node end
   end
   return best
@@ -237,7 +271,8 @@ end
 ---@return boolean
 function Scene:concerns(m)
   local order = scene.compare(self.c, m, self)
-  return order == 0 or order == nil and (m.kind == "vote" or m.kind == "certificate") and m:has("value") and m.value == self.value
+  return order == 0
+    or order == nil and (m.kind == "vote" or m.kind == "certificate") and m:has("value") and m.value == self.value
 end
 
 ---Whether the message is a vote of this phase for the scene's proposal.
@@ -245,15 +280,17 @@ end
 ---@param phase string
 ---@return boolean
 function Scene:is_vote(m, phase)
-  return m.kind == "vote" and scene.phase(self.c, m) == phase and self:concerns(m) and m:has("value") and m.value == self.value
+  return m.kind == "vote"
+    and scene.phase(self.c, m) == phase
+    and self:concerns(m)
+    and m:has("value")
+    and m.value == self.value
 end
 
 ---Whether the message is a part of the slot's proposal that is gossiped apart from it.
 ---@param m Message
 ---@return boolean
-function Scene:is_part(m)
-  return self.c.tracks_peers and m.kind == "sync" and scene.compare(self.c, m, self) == 0
-end
+function Scene:is_part(m) return self.c.tracks_peers and m.kind == "sync" and scene.compare(self.c, m, self) == 0 end
 
 -- Earlier slots go on, and so does what has no bearing on votes. State transfer may bring anything, so it waits.
 local function route_by_default(s, m)
@@ -261,7 +298,9 @@ local function route_by_default(s, m)
   local order = scene.compare(s.c, m, s)
   if m.kind == "other" then
     if m.size <= ACK_BYTES and s.c:is_answer(m) then return "pass" end -- the subject may send nothing more without it
-    if not relays.is_harmless(s.c, m, scene.is_strict) or m:has("sequence") and m.sequence > s.sequence then return "keep" end
+    if not relays.is_harmless(s.c, m, scene.is_strict) or m:has("sequence") and m.sequence > s.sequence then
+      return "keep"
+    end
     s.has_unknown = not s.c.tracks_peers
     return "pass"
   end
@@ -316,9 +355,13 @@ end
 function Scene:isolate(route)
   local function handle(m)
     call_watch(self, m)
-    if m.kind == "vote" and m.from == self.subject and scene.author(m) == m.from and self:concerns(m) then self.vote = m:copy() end
+    if m.kind == "vote" and m.from == self.subject and scene.author(m) == m.from and self:concerns(m) then
+      self.vote = m:copy()
+    end
     local way = route and route(m) or m.to == self.subject and route_by_default(self, m)
-    if way == "hold" or way == "keep" and must_hold(self, m) then return hold("probe", "it waits for the end of the question") end
+    if way == "hold" or way == "keep" and must_hold(self, m) then
+      return hold("probe", "it waits for the end of the question")
+    end
     if way == "keep" then return keep(self, m) end
     if way == "drop" then return drop("the probe withholds it") end
     note_given(self, m)
@@ -327,11 +370,14 @@ function Scene:isolate(route)
   if self.is_isolated then return end
   self.is_isolated = true
   experiment.forget_losses(self.c)
-  for _, m in ipairs(self.early) do self.given[#self.given + 1] = m.to == self.subject and m or nil end
+  for _, m in ipairs(self.early) do
+    self.given[#self.given + 1] = m.to == self.subject and m or nil
+  end
   if not handle(self.proposal) then deliver(self, self.proposal, self.proposal.from, self.proposal.to) end
 end
 
----Puts a message for another replica into the inbox, in case the subject's copy is held up behind one that it must not get.
+---Puts a message for another replica into the inbox, in case the subject's copy is held up behind one that it must not
+---get.
 ---@param m Message
 function Scene:overhear(m)
   if is_for_inbox(self, m) then self.inbox[#self.inbox + 1] = m:copy() end
@@ -399,9 +445,15 @@ function Scene:give_doubtful(m, from, genuine, differs)
   self:discard(m)
   self.doubtful = { m = m, from = from, after = #self.given }
   if relays.is_flooding(self.c) and m ~= genuine then relays.note_doubt(m, self.subject) end
-  experiment.send(self.c, { m = m, genuine = genuine, differs = differs, from = from, to = self.subject,
-                            has_stepped = self.has_stepped or function() return self.step end,
-                            deliver = function() deliver(self, m, from, self.subject) end })
+  experiment.send(self.c, {
+    m = m,
+    genuine = genuine,
+    differs = differs,
+    from = from,
+    to = self.subject,
+    has_stepped = self.has_stepped or function() return self.step end,
+    deliver = function() deliver(self, m, from, self.subject) end,
+  })
 end
 
 ---Gives the subject all messages of the inbox that pass the test.
@@ -449,7 +501,9 @@ function Scene:close()
   scene.listen(c, function(m)
     local verdict = watch(m)
     if verdict then return verdict end
-    if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX or traffic.has_answers or c:is_answer(m) then return end
+    if m.to ~= self.subject or not m.decoded or #waiting >= 2 * KEPT_MAX or traffic.has_answers or c:is_answer(m) then
+      return
+    end
     if must_hold(self, m) then return hold("probe", "it waits for the end of the question") end
     waiting[#waiting + 1] = m:copy()
     return drop("the probe keeps a copy")
@@ -467,7 +521,8 @@ function Scene:close()
 end
 
 ---Waits until the subject has decided what the others had when the scene was closed.
----@return "recovered"|"alive"|"stuck" state stuck: for half of scene.patience it neither decided, voted, proposed nor asked for
+---@return "recovered"|"alive"|"stuck" state stuck: for half of scene.patience it neither decided, voted, proposed nor
+---  asked for
 ---another view, while there was work for it
 function Scene:recover()
   local c, began, count = self.c, self.c.now, traffic.count

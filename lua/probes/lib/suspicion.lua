@@ -1,25 +1,29 @@
--- The scene for a leader that only the traitor suspects. The traitor hears nothing until its timer expires, and its view change is
--- then moved to the present slot. The subject gets that, and then the slot's proposal: it must vote, and not ask for the next view.
+-- The scene for a leader that only the traitor suspects. The traitor hears nothing until its timer expires, and its
+-- view change is then moved to the present slot. The subject gets that, and then the slot's proposal: it must vote, and
+-- not ask for the next view.
 local offer, scene, traffic, trial = probe.use "offer", probe.use "scene", probe.use "traffic", probe.use "trial"
 
 local suspicion = {}
 
 local changes = {} -- the traitor's first view change, by its receiver
 
-local function is_change_of(m, traitor)
-  return m.kind == "view_change" and scene.author(m) == traitor
-end
+local function is_change_of(m, traitor) return m.kind == "view_change" and scene.author(m) == traitor end
 
--- The traitor gets a slot's proposal, which may start its timer, and nothing after it. So it has prepared nothing in that slot.
+-- The traitor gets a slot's proposal, which may start its timer, and nothing after it. So it has prepared nothing in
+-- that slot.
 local function await_changes(c, traitor)
   local slot
   scene.listen(c, function(m, is_fresh)
     slot = slot or is_fresh and traffic.newest()
     if not slot then return end
-    if is_change_of(m, traitor) and m.from == traitor and m:has("view") then changes[m.to] = changes[m.to] or m:copy() end
+    if is_change_of(m, traitor) and m.from == traitor and m:has("view") then
+      changes[m.to] = changes[m.to] or m:copy()
+    end
     local order = m.kind ~= "sync" and m.kind ~= "other" and scene.compare(c, m, slot) or 1
     local is_given = order < 0 or order == 0 and m.kind == "propose"
-    if m.to == traitor and m.decoded and not is_given or is_change_of(m, traitor) then return drop("the probe withholds it") end
+    if m.to == traitor and m.decoded and not is_given or is_change_of(m, traitor) then
+      return drop("the probe withholds it")
+    end
   end)
   if c:await(function() return next(changes) end, scene.patience(c)) then c:await(c.view_timeout / 16) end
   scene.listen(c)
@@ -28,7 +32,9 @@ end
 -- The cluster has gone on since the traitor asked.
 local function update_change(c, s, genuine, traitor)
   if genuine.view == s.view + 1 and not c.rules.rounds then return genuine end
-  if #genuine.statements > 1 or genuine:certificates()[1] then return nil, "the traitor's view change has proofs of an earlier slot" end
+  if #genuine.statements > 1 or genuine:certificates()[1] then
+    return nil, "the traitor's view change has proofs of an earlier slot"
+  end
   local m, why = genuine:with { view = s.view + 1, sequence = c.rules.rounds and s.sequence or nil }
   return m and m:sign(traitor), why
 end
@@ -51,7 +57,10 @@ function suspicion.attempt(c, q)
   end, function(m) return is_change_of(m, traitor) and drop("the probe withholds it") or nil end)
   if not s then return "skipped", nil, "no slot came that suits the question" end
   s.watch = function(m)
-    local is_later = m.kind == "view_change" and m:has("view") and m.view > s.view and (not c.rules.rounds or m.sequence == s.sequence)
+    local is_later = m.kind == "view_change"
+      and m:has("view")
+      and m.view > s.view
+      and (not c.rules.rounds or m.sequence == s.sequence)
     local is_vote = offer.is_reply(s, m, c.rules.phases[1]) and s:concerns(m)
     if is_vote or is_later and scene.author(m) == s.subject then s.step = s.step or m:copy() end
   end

@@ -1,20 +1,27 @@
--- The scene for doubtful votes: the subject has one vote of q.phase too few for q.step, or for its certificate if there is no q.step.
+-- The scene for doubtful votes: the subject has one vote of q.phase too few for q.step, or for its certificate if there
+-- is no q.step.
 local ballots, premises, scene = probe.use "ballots", probe.use "premises", probe.use "scene"
 local traffic, trial = probe.use "traffic", probe.use "trial"
 
 local tally = {}
 
--- By series: how it is staged after a twin without a step. "others": the subject's own vote is not counted. "untouched": the same,
--- and the control is not signed anew, which tells whether the signature was at fault.
+-- By series: how it is staged after a twin without a step. "others": the subject's own vote is not counted.
+-- "untouched": the same, and the control is not signed anew, which tells whether the signature was at fault.
 local stagings = {}
 local NEXT_STAGING = { usual = "others", others = "untouched" }
-local drops_answers = false -- the collector sends nothing while a call is open, so the answers that it must not get are dropped
+-- the collector sends nothing while a call is open, so the answers that it must not get are dropped
+local drops_answers = false
 local starts_slowly = false -- a subject took no step right after its restart
 local shows_own = {} -- by series: the subject's own vote crossed the wire in the twin
 
--- Whether a step is for the slot's value, or for that of a doubtful vote: a replica may take the value from the last vote.
+-- Whether a step is for the slot's value, or for that of a doubtful vote: a replica may take the value from the last
+-- vote.
 local function is_for_slot(s, q, part)
-  local other = s.doubtful and q.differs and q.differs[1] == "value" and s.doubtful.m:has("value") and s.doubtful.m.value
+  local other = s.doubtful
+    and q.differs
+    and q.differs[1] == "value"
+    and s.doubtful.m:has("value")
+    and s.doubtful.m.value
   return part:has("value") and (part.value == s.value or part.value == other and other ~= NIL)
 end
 
@@ -32,8 +39,11 @@ local function watch(c, s, q, b)
     local is_own = scene.author(m) == s.subject
     if is_own and s:is_vote(m, q.phase) then b.own = b.own or m:copy() end
     if s.step then return end
-    local is_next_vote = is_own and m.kind == "vote" and scene.phase(c, m) == q.step and is_for_slot(s, q, m) and
-                         (scene.compare(c, m, s) or 0) == 0
+    local is_next_vote = is_own
+      and m.kind == "vote"
+      and scene.phase(c, m) == q.step
+      and is_for_slot(s, q, m)
+      and (scene.compare(c, m, s) or 0) == 0
     if is_next_vote or b.is_collected and is_certifying(c, s, q, m) then s.step = m:copy() end
   end
   function s.has_stepped()
@@ -48,25 +58,30 @@ end
 local function read_leaders_habit(c, q, b)
   if q.phase ~= c.rules.phases[1] or b.is_collected then return false end
   local sends_vote = traffic.habit(q.phase).has_leaders_vote or false
-  local variant = sends_vote == c.rules.proposal_votes and traffic.spell_variant(c, "proposal_votes = " .. tostring(not sends_vote))
+  local variant = sends_vote == c.rules.proposal_votes
+    and traffic.spell_variant(c, "proposal_votes = " .. tostring(not sends_vote))
   return c.rules.proposal_votes or not sends_vote, variant or nil
 end
 
 local function list_counted(s, q, b)
-  return stagings[q.series] and b.implied or ballots.join(b.implied, { s.subject })
+  local staged = stagings[q.series] and b.implied
+  return staged or ballots.join(b.implied, { s.subject })
 end
 
--- A collector may call the next replica only when it has an answer. So answers pass as they come, until one more would be a quorum.
+-- A collector may call the next replica only when it has an answer. So answers pass as they come, until one more would
+-- be a quorum.
 local function is_passed_on(c, s, q, b, m)
   local author = scene.author(m)
   if not b.passed or author == b.traitor or b.votes[author] then return false end
-  if c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { author }), q.phase, s.height) then return false end
+  if c:is_quorum(ballots.join(ballots.join(list_counted(s, q, b), b.passed), { author }), q.phase, s.height) then
+    return false
+  end
   b.passed[#b.passed + 1], b.votes[author] = author, m:copy()
   return true
 end
 
--- The subject gets the proposal and the votes of earlier phases. Where the proposal counts as the leader's vote, it also gets a vote
--- that the leader sends beside it, since a program may count either.
+-- The subject gets the proposal and the votes of earlier phases. Where the proposal counts as the leader's vote, it
+-- also gets a vote that the leader sends beside it, since a program may count either.
 local function route(c, s, q, b, m)
   if not s:concerns(m) then return end
   if m.kind == "vote" then s.subject = s.subject or c.gossips and c:leader(s.view + 1) or m.to end
@@ -76,7 +91,9 @@ local function route(c, s, q, b, m)
   if m.kind ~= "vote" then return end
   local author, rank = scene.author(m), premises.rank(c.rules, q.phase)
   if s:is_vote(m, q.phase) then
-    if (b.is_open or author == b.implied[1]) and author ~= b.traitor or is_passed_on(c, s, q, b, m) then return "pass" end
+    if (b.is_open or author == b.implied[1]) and author ~= b.traitor or is_passed_on(c, s, q, b, m) then
+      return "pass"
+    end
     return drops_answers and author ~= b.traitor and "drop" or "keep"
   end
   if author == b.traitor then b.other_phase = b.other_phase or m:copy() end
@@ -91,7 +108,8 @@ local function has_early_vote(s, q)
   return false
 end
 
--- A replica that counts a false vote with an inner signature may build a block that it then refuses itself, and so show no step.
+-- A replica that counts a false vote with an inner signature may build a block that it then refuses itself, and so show
+-- no step.
 local function is_sealed(c, vote)
   for _, row in ipairs(c.types) do
     if row.name == vote.type then return row.signatures[1] ~= nil end
@@ -106,7 +124,8 @@ local function open(c, q, b)
     s.subject = not b.is_collected and s:choose() or nil
     b.implied = (leader_votes or has_early_vote(s, q)) and { s.leader } or {}
     local may_lead = q.by_leader or not b.implied[1] and not is_sealed(c, traffic.habit(q.phase).sample)
-    return (s.subject or b.is_collected) and (s.leader == b.traitor and may_lead or s.leader ~= b.traitor and not q.by_leader)
+    return (s.subject or b.is_collected)
+      and (s.leader == b.traitor and may_lead or s.leader ~= b.traitor and not q.by_leader)
   end, function(m)
     if m.kind == "vote" and scene.author(m) == b.traitor and scene.phase(c, m) == q.phase then b.earlier = m:copy() end
   end)
@@ -132,14 +151,22 @@ local function divide(c, s, q, b)
     if q.by_heads then
       chosen = ballots.fall_short(c, is_quorum, counted, ballots.join(others, { pivot }))
     else
-      chosen = ballots.fall_short(c, is_quorum, counted, table.move(others, 1, #others - (q.by_leader and 1 or 0), 1, {}), pivot)
+      chosen = ballots.fall_short(
+        c,
+        is_quorum,
+        counted,
+        table.move(others, 1, #others - (q.by_leader and 1 or 0), 1, {}),
+        pivot
+      )
     end
     b.vote = b.votes[pivot]
     return chosen ~= nil or has_all
   end
   s:await(function(m)
     local author = scene.author(m)
-    if not s:is_vote(m, q.phase) or b.votes[author] or author == s.subject or author == b.implied[1] then return false end
+    if not s:is_vote(m, q.phase) or b.votes[author] or author == s.subject or author == b.implied[1] then
+      return false
+    end
     b.votes[author] = m
     if author ~= b.traitor then others[#others + 1] = author end
     return is_ready()
@@ -160,16 +187,20 @@ end
 -- Completes the ballot, once the subject has the chosen votes.
 local function complete(c, s, q, b, chosen)
   local has = { [s.subject] = true, [b.traitor] = true, [b.implied[1] or b.traitor] = true }
-  for _, node in ipairs(chosen) do has[node] = true end
-  for _, node in ipairs(scene.members(c, s.height)) do b.absent = not has[node] and node or b.absent end
+  for _, node in ipairs(chosen) do
+    has[node] = true
+  end
+  for _, node in ipairs(scene.members(c, s.height)) do
+    b.absent = not has[node] and node or b.absent
+  end
   b.subject, b.counted = s.subject, b.votes[chosen[1]]
   c:await(function() return b.own ~= nil or b.is_collected end, c.view_timeout / 4)
   if q.needs == "other_phase" then c:await(function() return b.other_phase end, c.view_timeout / 8) end
   if stagings[q.series] then b.own = nil end -- sent back, it would rightly count
 end
 
--- The subject gets everything again. It must take the slot up as it was, which a replica need not do. One that did not may have been
--- starting still: the next try waits until it repeats its own vote.
+-- The subject gets everything again. It must take the slot up as it was, which a replica need not do. One that did not
+-- may have been starting still: the next try waits until it repeats its own vote.
 local function repeat_after_restart(c, s, q, b)
   local given = table.move(s.given, 1, #s.given, 1, {})
   c:await(trial.wait(c, q))
@@ -178,12 +209,17 @@ local function repeat_after_restart(c, s, q, b)
   if starts_slowly then c:await(function() return b.own end, scene.patience(c) / 2) end
   c:await(trial.wait(c, q))
   for _, m in ipairs(given) do
-    if s:is_vote(m, q.phase) then s:give_doubtful(m, m.from, m, { "moment" }) else s:give(m) end
+    if s:is_vote(m, q.phase) then
+      s:give_doubtful(m, m.from, m, { "moment" })
+    else
+      s:give(m)
+    end
   end
   return true
 end
 
--- The replicas that may be the traitor. Of those that answer a collector's calls, the best is the one that completes its quorum.
+-- The replicas that may be the traitor. Of those that answer a collector's calls, the best is the one that completes
+-- its quorum.
 local function list_candidates(c, q, b, habit)
   if q.by_leader then return { c:leader() } end
   local candidates, voters = {}, { habit.collector }
@@ -198,13 +234,17 @@ local function list_candidates(c, q, b, habit)
   return candidates
 end
 
--- Chooses the traitor and a slot, in which the subject has one vote too few. Returns the scene, and an outcome with its reason if
--- the question cannot be asked.
+-- Chooses the traitor and a slot, in which the subject has one vote too few. Returns the scene, and an outcome with its
+-- reason if the question cannot be asked.
 local function stage(c, q, b)
   scene.study(c, function() return traffic.habit(q.phase) end)
   local habit, s = traffic.habit(q.phase), nil
-  if not habit and (traffic.count < 3 or traffic.lacks_votes()) then return nil, "unasked", "no slot came that suits the question" end
-  if not habit then return nil, "unasked", { reason = "description", hopeless = true, text = "no message is read as a " .. q.phase } end
+  if not habit and (traffic.count < 3 or traffic.lacks_votes()) then
+    return nil, "unasked", "no slot came that suits the question"
+  end
+  if not habit then
+    return nil, "unasked", { reason = "description", hopeless = true, text = "no message is read as a " .. q.phase }
+  end
   b.is_collected = not q.step or not habit.is_broadcast and not c.gossips
   if b.is_collected and (q.restarts or q.by_leader) then return nil, "skipped", "the votes go to a collector" end
   b.traitor = scene.betray(c, list_candidates(c, q, b, habit))
@@ -220,11 +260,17 @@ local function stage(c, q, b)
   if not s then return nil, "unasked", "no correct replica was sent votes" end
 
   local chosen = (b.passed and await_last_answer or divide)(c, s, q, b)
-  if not chosen and b.vote and not stagings[q.series] then return s, "skipped", "the traitor's vote cannot be the one that is missing" end
-  if not chosen then return s, "unasked", ("too few replicas sent a %s while the probe held the others back"):format(q.phase) end
+  if not chosen and b.vote and not stagings[q.series] then
+    return s, "skipped", "the traitor's vote cannot be the one that is missing"
+  end
+  if not chosen then
+    return s, "unasked", ("too few replicas sent a %s while the probe held the others back"):format(q.phase)
+  end
   local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.height)
   if q.by_heads and not are_most then return s, "skipped", "most replicas always have most of the power" end
-  for _, node in ipairs(b.passed and {} or chosen) do s:give(b.votes[node]) end
+  for _, node in ipairs(b.passed and {} or chosen) do
+    s:give(b.votes[node])
+  end
   complete(c, s, q, b, chosen)
   return s
 end
@@ -235,9 +281,12 @@ local function give_control(s, q, b, doubt)
     if remade then s:discard(b.vote) end
     return s:give(remade or b.vote, b.traitor)
   end
-  b.is_open, s.reads_once = true, b.needs_traitor or q.by_leader -- a replica may give up the view of a leader that has lied
+  -- a replica may give up the view of a leader that has lied
+  b.is_open, s.reads_once = true, b.needs_traitor or q.by_leader
   s.must_step = is_sealed(s.c, b.vote) and not b.needs_traitor and not q.restarts and s.leader ~= b.traitor
-  s:give_all(function(m) return s:is_vote(m, q.phase) and (b.needs_traitor and not b.passed or scene.author(m) ~= b.traitor) end)
+  s:give_all(
+    function(m) return s:is_vote(m, q.phase) and (b.needs_traitor and not b.passed or scene.author(m) ~= b.traitor) end
+  )
 end
 
 -- A twin without a step is staged in the next way. Its outcome then tells what the program needs.
@@ -249,12 +298,20 @@ local function judge_twin(s, q, b, outcome)
   end
   if outcome == "never" and NEXT_STAGING[staging or "usual"] and not q.by_leader and not q.by_heads then
     stagings[q.series] = NEXT_STAGING[staging or "usual"]
-    return "again", s, { reason = "description", text = "the replica needs more for this step than the quorum of the protocol file" }
+    return "again",
+      s,
+      { reason = "description", text = "the replica needs more for this step than the quorum of the protocol file" }
   end
   if staging and (outcome == "early" or staging == "untouched" and outcome ~= "never") then
     stagings[q.series] = nil
-    return "unasked", s, { reason = "description", gap = "sign", hopeless = true,
-                           text = "a vote that turncoat signs anew does not count: check `sign` in the protocol file, and the keys" }
+    return "unasked",
+      s,
+      {
+        reason = "description",
+        gap = "sign",
+        hopeless = true,
+        text = "a vote that turncoat signs anew does not count: check `sign` in the protocol file, and the keys",
+      }
   end
   return outcome, s
 end
@@ -271,7 +328,9 @@ function tally.attempt(c, q, doubt)
   local s, outcome, why = stage(c, q, b)
   if outcome then return outcome, s, why end
   if not doubt then shows_own[q.series] = b.own ~= nil end
-  if doubt and shows_own[q.series] and not b.own then return "again", s, "the subject did not cast its own vote in time" end
+  if doubt and shows_own[q.series] and not b.own then
+    return "again", s, "the subject did not cast its own vote in time"
+  end
 
   if doubt and q.restarts then
     if not repeat_after_restart(c, s, q, b) then return "skipped", s, "no connection after the restart" end

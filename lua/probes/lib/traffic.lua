@@ -1,5 +1,5 @@
--- What the messages of a run have shown so far: which slot is the newest, which replicas take part, and the habits of the program,
--- such as where its votes go. lib/scene.lua passes each message here.
+-- What the messages of a run have shown so far: which slot is the newest, which replicas take part, and the habits of
+-- the program, such as where its votes go. lib/scene.lua passes each message here.
 --
 -- The habits are whether votes go to all replicas or to a collector, whether the leader votes, whether it does so
 -- before or after its proposal, and whether votes are the responses of calls. Votes without a view are recognised by
@@ -7,9 +7,9 @@
 local names = probe.use "names"
 
 local traffic = {
-  count = 0,           -- of the proposals that were newer than all before
-  voted = {},          -- by replica: `count` at its last vote
-  has_calls = false,   -- messages are answered
+  count = 0, -- of the proposals that were newer than all before
+  voted = {}, -- by replica: `count` at its last vote
+  has_calls = false, -- messages are answered
   has_answers = false, -- votes come as the answers of calls
   has_shifted = false, -- a replica has led a slot for which c:leader had foretold another
 }
@@ -32,34 +32,29 @@ local AHEAD_MAX = 64
 ---@field has_other_collector? boolean a vote went to a replica that was not the latest to propose
 ---@field has_leaders_vote? boolean
 
-local newest                 -- the place of the newest proposal, with its `author`, `value` and foretold `successor`
-local ahead = {}             -- votes for which no proposal has come yet
-local front, active = {}, {} -- by replica: the place or value of its newest proposal or vote; when it last did something new
-local habits = {}            -- by phase
-local misfit                 -- the first sign that the description does not fit: as traffic.explain returns it
+local newest -- the place of the newest proposal, with its `author`, `value` and foretold `successor`
+local ahead = {} -- votes for which no proposal has come yet
+-- by replica: the place or value of its newest proposal or vote; when it last did something new
+local front, active = {}, {}
+local habits = {} -- by phase
+local misfit -- the first sign that the description does not fit: as traffic.explain returns it
 
 ---The replica that a message speaks for.
 ---@param m Message
 ---@return integer
-function traffic.author(m)
-  return m:has("signer") and m.signer or m.from
-end
+function traffic.author(m) return m:has("signer") and m.signer or m.from end
 
 ---Whether the sender only passes the message on for another replica.
 ---@param c table
 ---@param m Message
 ---@return boolean
-function traffic.is_relayed(c, m)
-  return c.gossips and traffic.author(m) ~= m.from
-end
+function traffic.is_relayed(c, m) return c.gossips and traffic.author(m) ~= m.from end
 
 ---The phase of a vote or proposal, by the names of the rules.
 ---@param c table
 ---@param m Message
 ---@return string
-function traffic.phase(c, m)
-  return m.phase ~= "" and m.phase or c.rules.phases[1]
-end
+function traffic.phase(c, m) return m.phase ~= "" and m.phase or c.rules.phases[1] end
 
 ---Whether it proposes a value; a leader's messages of later phases do not.
 ---@param c table
@@ -69,7 +64,8 @@ function traffic.is_proposal(c, m)
   return m.kind == "propose" and traffic.phase(c, m) == c.rules.phases[1] and m:has("slot") and m:has("value")
 end
 
----Whether the message tells its view. Scripts see view 0 in a vote that has only a sequence number, also in later views.
+---Whether the message tells its view. Scripts see view 0 in a vote that has only a sequence number, also in later
+---views.
 ---@param m Message
 ---@param place { view: integer } the one that it is compared with
 ---@return boolean
@@ -88,7 +84,9 @@ function traffic.compare(c, m, place)
   local first, second = view, sequence
   if c.rules.epochs and view and place.epoch and m.epoch ~= place.epoch then return m.epoch - place.epoch end
   if c.rules.blocks then return view end
-  if c.rules.rounds then first, second = sequence, view end
+  if c.rules.rounds then
+    first, second = sequence, view
+  end
   if first == nil then return second ~= 0 and not c.rules.rounds and second or nil end
   return first ~= 0 and first or second
 end
@@ -121,7 +119,9 @@ local function note_vote(c, m)
   if habit.is_broadcast and habit.has_leaders_vote then return end
   if last and last.value == value and last.to ~= m.to then habit.is_broadcast = true end
   if not last or last.value ~= value then
-    if value ~= habit.value then habit.order, habit.voters, habit.value = habit.voters, {}, value end
+    if value ~= habit.value then
+      habit.order, habit.voters, habit.value = habit.voters, {}, value
+    end
     habit.voters[#habit.voters + 1] = m.from
   end
   habit.last[m.from] = { value = value, to = m.to }
@@ -132,11 +132,25 @@ end
 
 local function note_misfit(c, m, order)
   local author, sequence = traffic.author(m), m:has("sequence") and m.sequence or nil
-  if order and order < 0 and not c.rules.rounds and not c.rules.blocks and sequence and sequence > newest.sequence + 1 and m.view == 0 then
-    misfit = { text = "views begin at 0 again with each sequence number", variant = traffic.spell_variant(c, "rounds = true") }
+  if
+    order
+    and order < 0
+    and not c.rules.rounds
+    and not c.rules.blocks
+    and sequence
+    and sequence > newest.sequence + 1
+    and m.view == 0
+  then
+    misfit =
+      { text = "views begin at 0 again with each sequence number", variant = traffic.spell_variant(c, "rounds = true") }
   elseif not misfit and (not order or order > 0) and not c.tracks_peers and c:leader(m.view, sequence) ~= author then
-    misfit = { text = ("replica %d leads view %d, where `leader` of the protocol file names replica %d"):format(
-      author, m.view, c:leader(m.view, sequence)) }
+    misfit = {
+      text = ("replica %d leads view %d, where `leader` of the protocol file names replica %d"):format(
+        author,
+        m.view,
+        c:leader(m.view, sequence)
+      ),
+    }
   end
 end
 
@@ -170,7 +184,8 @@ end
 ---Follows a message between replicas.
 ---@param c table
 ---@param m Message that of the handler
----@return Message[]? early for a proposal that is newer than all before, and of which no other replica has heard: the votes that its
+---@return Message[]? early for a proposal that is newer than all before, and of which no other replica has heard: the
+---  votes that its
 ---author has sent before it
 function traffic.note(c, m)
   local kind = m.kind
@@ -217,21 +232,33 @@ function traffic.has_decisions(c)
   return false
 end
 
----The details of a question that could not be staged: the description's fault if the messages show one, else turncoat's.
+---The details of a question that could not be staged: the description's fault if the messages show one, else
+---turncoat's.
 ---@param c table
 ---@param text string what did not happen
 ---@return table details
 function traffic.explain(c, text)
   local found = misfit
   if not newest then
-    found = { hopeless = true, text = traffic.has_decisions(c) and
-      "the replicas decide, but no message is read as a proposal with a value and a view or sequence number" or
-      "no proposal and no decision was read: the cluster may lack a load, or the protocol file an entry" }
+    found = {
+      hopeless = true,
+      text = traffic.has_decisions(c)
+          and "the replicas decide, but no message is read as a proposal with a value and a view or sequence number"
+        or "no proposal and no decision was read: the cluster may lack a load, or the protocol file an entry",
+    }
   elseif not next(habits) then
-    found = { hopeless = true, text = "no message is read as a vote; an entry for the answers of calls needs `answer = true`" }
+    found = {
+      hopeless = true,
+      text = "no message is read as a vote; an entry for the answers of calls needs `answer = true`",
+    }
   end
   if not found then return { text = text, reason = "turncoat" } end
-  return { text = text .. ": " .. found.text, reason = "description", variant = found.variant, hopeless = found.hopeless }
+  return {
+    text = text .. ": " .. found.text,
+    reason = "description",
+    variant = found.variant,
+    hopeless = found.hopeless,
+  }
 end
 
 return traffic

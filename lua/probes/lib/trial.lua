@@ -1,8 +1,9 @@
--- How a question is decided. The subject has all but the last piece of a premise, and gets the doubtful message. After a wait it
--- gets a genuine one, the control. A step before the control is "accepted", a step after it "refused".
+-- How a question is decided. The subject has all but the last piece of a premise, and gets the doubtful message. After
+-- a wait it gets a genuine one, the control. A step before the control is "accepted", a step after it "refused".
 --
--- Before the first doubtful message of a series comes its twin: the same scene without one, where the control is made as the
--- doubtful messages are. It shows that they arrive and are well-formed, how fast the subject reacts, and that it gets over the wait.
+-- Before the first doubtful message of a series comes its twin: the same scene without one, where the control is made
+-- as the doubtful messages are. It shows that they arrive and are well-formed, how fast the subject reacts, and that it
+-- gets over the wait.
 --
 -- If the twin gets no step, it is played again without counting the replica's own vote. At a collector that calls
 -- the other replicas for their votes, it is first played again with the other answers dropped.
@@ -19,10 +20,15 @@ local trial = {}
 
 local TRIES = 4
 local GIVEN_SHOWN = 28 -- messages in the evidence, which has room for 32 lines
-local UNFAIR = { reason = "turncoat", text = "the members have changed: the traitor is none, or has a third of the power" }
-local BLOCKED = { reason = "description", hopeless = true, variant = false,
-                  text = "the cluster halted once the probe had withheld calls. If replicas wait for an answer without a " ..
-                         "deadline, give the link `dropped`, as in http { dropped = 200 }" }
+local UNFAIR =
+  { reason = "turncoat", text = "the members have changed: the traitor is none, or has a third of the power" }
+local BLOCKED = {
+  reason = "description",
+  hopeless = true,
+  variant = false,
+  text = "the cluster halted once the probe had withheld calls. If replicas wait for an answer without a "
+    .. "deadline, give the link `dropped`, as in http { dropped = 200 }",
+}
 local waits, twins = {}, {} -- by series: seconds; how the subject recovered from the twin
 
 ---@class Question
@@ -40,8 +46,8 @@ local waits, twins = {}, {} -- by series: seconds; how the subject recovered fro
 
 local LUA_MISTAKES = { "attempt to ", "bad argument " } -- Lua's own errors have no kind, only these words
 
----Calls a function that makes a message. A key that is not held, or a field that a function computes, is a reason here and no
----error; a mistake of the script stays one.
+---Calls a function that makes a message. A key that is not held, or a field that a function computes, is a reason here
+---and no error; a mistake of the script stays one.
 ---@param make function
 ---@param ... any its arguments
 ---@return Message? m
@@ -60,9 +66,7 @@ end
 ---@param c table
 ---@param q Question
 ---@return number seconds
-function trial.wait(c, q)
-  return waits[q.series] or c.view_timeout * (q.wait or 1 / 16)
-end
+function trial.wait(c, q) return waits[q.series] or c.view_timeout * (q.wait or 1 / 16) end
 
 ---Waits, calls `control`, and tells when the subject took its step.
 ---@param s Scene
@@ -76,7 +80,9 @@ function trial.observe(s, q, control, has_stepped)
   if experiment.wait(c, has_stepped, wait, s.subject) then return "early" end
   local began = c.now
   control()
-  if not c:await(has_stepped, (s.is_urgent and 1 / 3 or 1) * c.view_timeout + 4 * wait + 2 * c.pace) then return "never" end
+  if not c:await(has_stepped, (s.is_urgent and 1 / 3 or 1) * c.view_timeout + 4 * wait + 2 * c.pace) then
+    return "never"
+  end
   experiment.note_able()
   waits[q.series] = math.max(wait, 3 * (c.now - began))
   return c.now - began > wait and "slow" or "prompt"
@@ -85,11 +91,10 @@ end
 ---The subject's step as an item of evidence.
 ---@param step? Message|string
 ---@return table|string|nil
-function trial.label_step(step)
-  return type(step) == "userdata" and { step, label = "then sent" } or step
-end
+function trial.label_step(step) return type(step) == "userdata" and { step, label = "then sent" } or step end
 
--- What the subject received about the slot, its restart, the doubtful message and its step, in the order in which they happened.
+-- What the subject received about the slot, its restart, the doubtful message and its step, in the order in which they
+-- happened.
 local function list_evidence(s)
   local list, has_own = {}, false
   for i = 0, #s.given do
@@ -116,7 +121,9 @@ local function list_noted(s)
   local list = s.doubtful and { "doubtful:", { s.doubtful.m, from = s.doubtful.from, to = s.subject } } or {}
   list[#list + 1] = s.step
   list[#list + 1] = #s.given > 0 and "it had received:" or nil
-  for i = 1, math.min(#s.given, GIVEN_SHOWN) do list[#list + 1] = { s.given[i], from = s.links[s.given[i]], to = s.subject } end
+  for i = 1, math.min(#s.given, GIVEN_SHOWN) do
+    list[#list + 1] = { s.given[i], from = s.links[s.given[i]], to = s.subject }
+  end
   return list
 end
 
@@ -125,8 +132,15 @@ end
 ---@param text? string
 ---@return table
 function trial.details(s, text)
-  return { replica = s.subject, view = s.view, sequence = s.sequence, text = text, variant = s.variant,
-           evidence = list_evidence(s), noted = list_noted(s) }
+  return {
+    replica = s.subject,
+    view = s.view,
+    sequence = s.sequence,
+    text = text,
+    variant = s.variant,
+    evidence = list_evidence(s),
+    noted = list_noted(s),
+  }
 end
 
 ---The details of an open question.
@@ -136,14 +150,21 @@ end
 ---@return table
 function trial.explain(c, why, details)
   details = details or {}
-  for key, value in pairs(type(why) == "table" and why or traffic.explain(c, why)) do details[key] = value end
+  for key, value in pairs(type(why) == "table" and why or traffic.explain(c, why)) do
+    details[key] = value
+  end
   return details
 end
 
 -- Why the subject did not take its step after the control either.
 local function explain_silence(c, q, s, doubt)
   if q.step == "decide" and not traffic.has_decisions(c) then
-    return { reason = "description", gap = "decided", hopeless = true, text = "no decision is read: check `decided` in the protocol file" }
+    return {
+      reason = "description",
+      gap = "decided",
+      hopeless = true,
+      text = "no decision is read: check `decided` in the protocol file",
+    }
   end
   if not doubt and traffic.last_activity(s.subject) <= s.closed_at then
     return { reason = "turncoat", text = "the replica took no further part once the probe had withheld its messages" }
@@ -151,7 +172,10 @@ local function explain_silence(c, q, s, doubt)
   if doubt or s.doubtful then
     return { reason = "replica", text = "after the invalid message, it did not act on a valid message either" }
   end
-  return { reason = "description", text = "the replica needs more for this step than the rules say, or than turncoat can sign" }
+  return {
+    reason = "description",
+    text = "the replica needs more for this step than the rules say, or than turncoat can sign",
+  }
 end
 
 -- The answer of a scene that was played to its end and closed.
@@ -159,13 +183,17 @@ local function judge(c, q, s, outcome, doubt, details)
   local count = traffic.count
   local state = s:recover()
   details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
-  if outcome == "skipped" then return outcome, { text = s.why, alone = details.alone, has_recovered = state == "recovered" } end
+  if outcome == "skipped" then
+    return outcome, { text = s.why, alone = details.alone, has_recovered = state == "recovered" }
+  end
   local has_halted = state ~= "recovered" and traffic.count <= count + 1
   if has_halted and traffic.has_calls and not doubt and (outcome == "unasked" or outcome == "never") then
     return "inconclusive", trial.explain(c, BLOCKED, details)
   end
   if outcome == "unasked" then return "inconclusive", trial.explain(c, s.why, details) end
-  if outcome == "again" and q.restarts and state ~= "recovered" then return "skipped", { text = s.why, alone = true } end
+  if outcome == "again" and q.restarts and state ~= "recovered" then
+    return "skipped", { text = s.why, alone = true }
+  end
   if outcome == "again" then return not has_halted and outcome or "inconclusive", trial.explain(c, s.why, details) end
   if not doubt and outcome ~= "never" then twins[q.series] = state end
   if state == "stuck" and doubt and not q.restarts and twins[q.series] == "recovered" then
@@ -177,7 +205,8 @@ local function judge(c, q, s, outcome, doubt, details)
     return "stuck", details
   end
   if outcome == "slow" then return outcome, details end
-  -- Where the control may come too late, the twin has shown that a subject acts at this point, and this one goes on working.
+  -- Where the control may come too late, the twin has shown that a subject acts at this point, and this one goes on
+  -- working.
   local is_spent = doubt and (q.reads_once or s.reads_once) and state ~= "stuck"
   if is_spent or outcome == "prompt" then
     experiment.note_able()
@@ -194,10 +223,13 @@ local function play(c, q, attempt, doubt)
   local details = trial.details(s, type(why) == "string" and why or nil)
   s.why, s.loss, s.closed_at = why, experiment.find_loss(s.subject), c.now
   s:close()
-  if not scene.is_fair(c, s.height) then return outcome == "early" and "inconclusive" or "again", trial.explain(c, UNFAIR) end
+  if not scene.is_fair(c, s.height) then
+    return outcome == "early" and "inconclusive" or "again", trial.explain(c, UNFAIR)
+  end
   if outcome == "early" and not doubt and s.has_unknown and not scene.is_strict then
     scene.is_strict = true
-    outcome, s.why = "again", { reason = "description", text = "the step may be due to a message that `says` lists as `other`" }
+    outcome, s.why =
+      "again", { reason = "description", text = "the step may be due to a message that `says` lists as `other`" }
   end
   if outcome == "early" then return "accepted", details end
   return judge(c, q, s, outcome, doubt, details)
@@ -209,14 +241,18 @@ local function play_in_time(c, q, attempt, doubt)
     experiment.begin(c, q)
     answer, details, is_transient = experiment.conclude(play(c, q, attempt, doubt))
     if answer == "slow" and q.doubt and not doubt then return "refused", details end -- a twin only measures
-    if answer ~= "slow" and answer ~= "again" and not (is_transient and not details.alone) then return answer, details end
+    if answer ~= "slow" and answer ~= "again" and not (is_transient and not details.alone) then
+      return answer, details
+    end
   end
-  if answer == "slow" then details.text, details.reason = "it reacted too slowly to tell which message it acted on", "turncoat" end
+  if answer == "slow" then
+    details.text, details.reason = "it reacted too slowly to tell which message it acted on", "turncoat"
+  end
   return "inconclusive", details
 end
 
----Asks a question, after its twin if this run has had none. With q.reads_once the twin is the only control that must be accepted:
----a replica may read just one proposal in a view.
+---Asks a question, after its twin if this run has had none. With q.reads_once the twin is the only control that must be
+---accepted: a replica may read just one proposal in a view.
 ---@param c table
 ---@param q Question
 ---@param attempt fun(c: table, q: Question, doubt?: function): Outcome, Scene?, string|table|nil plays the scene up to

@@ -4,11 +4,15 @@ local function signed_text(c, type, body) return "turncoat/" .. c.id .. "/" .. c
 
 local function digest(...)
   local parts = { ... }
-  for i, part in ipairs(parts) do parts[i] = ("<s8"):pack(part) end
+  for i, part in ipairs(parts) do
+    parts[i] = ("<s8"):pack(part)
+  end
   return hash("blake2b-256", table.concat(parts))
 end
 
-local function request_digest(client, request) return digest((">I8I8"):pack(client, request.timestamp), request.operation) end
+local function request_digest(client, request)
+  return digest((">I8I8"):pack(client, request.timestamp), request.operation)
+end
 
 -- Swaps the first two requests of a batch, or removes all. Returns the digest of the new batch.
 local function change_batch(c)
@@ -31,30 +35,45 @@ local slot = { view = "view", sequence = "sequence", value = "digest" }
 -- Certificates hold only signatures: the signed message is made again from their fields.
 local function packed(type, from, ...)
   local m = decode(type, "")
-  for _, field in ipairs { ... } do m[field] = from[field] end
+  for _, field in ipairs { ... } do
+    m[field] = from[field]
+  end
   return encode(m)
 end
 
-local function signed_vote(m, c) return signed_text(c, m.type, packed("hotstuff.Vote", m, "view", "sequence", "digest")) end
+local function signed_vote(m, c)
+  local body = packed("hotstuff.Vote", m, "view", "sequence", "digest")
+  return signed_text(c, m.type, body)
+end
 local function signed_timeout(m, c) return signed_text(c, 26, packed("hotstuff.Timeout", m, "view")) end
 
 return protocol "described-hotstuff" {
-  summary  = "the reference basic HotStuff, read and judged by a description",
+  summary = "the reference basic HotStuff, read and judged by a description",
   replicas = "hotstuff",
 
-  schema   = proto { path = { "../../../proxy/protocol", "../../../reference/hotstuff" }, "wire.proto", "hotstuff.proto" },
-  frame    = length { bytes = 4 },
-  layers   = { "wire.Envelope.body" },
-  type     = "type",
-  sender   = "wire.Envelope.sender",
-  sign     = ed25519 { over = function(_, c) return signed_text(c, c.envelope.type, c.bytes) end, into = "wire.Envelope.signature" },
-  loss     = "retransmitted",
+  schema = proto {
+    path = { "../../../proxy/protocol", "../../../reference/hotstuff" },
+    "wire.proto",
+    "hotstuff.proto",
+  },
+  frame = length { bytes = 4 },
+  layers = { "wire.Envelope.body" },
+  type = "type",
+  sender = "wire.Envelope.sender",
+  sign = ed25519 {
+    over = function(_, c) return signed_text(c, c.envelope.type, c.bytes) end,
+    into = "wire.Envelope.signature",
+  },
+  loss = "retransmitted",
 
   says = {
-    [0]  = other { message = "wire.Hello", hello = true, sign = false },
-    [1]  = request { message = "wire.Request", value = function(m, c) return request_digest(c.envelope.sender, m) end },
-    [5]  = reply { message = "wire.Reply", view = "view" },
-    [16] = propose(slot, { message = "hotstuff.Proposal", parent = "parent", carries = { ["wire.Envelope.requests[]"] = true } }),
+    [0] = other { message = "wire.Hello", hello = true, sign = false },
+    [1] = request { message = "wire.Request", value = function(m, c) return request_digest(c.envelope.sender, m) end },
+    [5] = reply { message = "wire.Reply", view = "view" },
+    [16] = propose(
+      slot,
+      { message = "hotstuff.Proposal", parent = "parent", carries = { ["wire.Envelope.requests[]"] = true } }
+    ),
     [17] = other { message = "hotstuff.Announcement" },
     [18] = other { message = "hotstuff.Announcement" },
     [19] = other { message = "hotstuff.Announcement" },
@@ -67,14 +86,25 @@ return protocol "described-hotstuff" {
     [29] = other { message = "hotstuff.StateRequest" },
     [30] = sync { message = "hotstuff.State", sequence = "sequence", value = "digest" },
     ["hotstuff.TimeoutCertificate"] = new_view {
-      view = "view", signers = "signers[]", sign = ed25519 { over = signed_timeout, into = "signatures[]" } },
+      view = "view",
+      signers = "signers[]",
+      sign = ed25519 { over = signed_timeout, into = "signatures[]" },
+    },
     ["hotstuff.Certificate"] = certificate(slot, {
-      phase = "type", phases = { [20] = "prepare", [21] = "precommit", [22] = "commit" },
-      signers = "signers[]", sign = ed25519 { over = signed_vote, into = "signatures[]" } }),
+      phase = "type",
+      phases = { [20] = "prepare", [21] = "precommit", [22] = "commit" },
+      signers = "signers[]",
+      sign = ed25519 { over = signed_vote, into = "signatures[]" },
+    }),
   },
 
   second = function(m, c) m.digest = digest((">I8I8"):pack(m.view, m.sequence), m.parent, change_batch(c)) end,
-  rules  = hotstuff {
-    phases = { "prepare", "precommit", "commit" }, precommit = quorum "prepare", commit = quorum "precommit", decide = quorum "commit",
-    lock = "commit", adopts = true },
+  rules = hotstuff {
+    phases = { "prepare", "precommit", "commit" },
+    precommit = quorum "prepare",
+    commit = quorum "precommit",
+    decide = quorum "commit",
+    lock = "commit",
+    adopts = true,
+  },
 }

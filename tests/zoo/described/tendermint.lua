@@ -4,11 +4,15 @@ local function signed_text(c, type, body) return "turncoat/" .. c.id .. "/" .. c
 
 local function digest(...)
   local parts = { ... }
-  for i, part in ipairs(parts) do parts[i] = ("<s8"):pack(part) end
+  for i, part in ipairs(parts) do
+    parts[i] = ("<s8"):pack(part)
+  end
   return hash("blake2b-256", table.concat(parts))
 end
 
-local function request_digest(client, request) return digest((">I8I8"):pack(client, request.timestamp), request.operation) end
+local function request_digest(client, request)
+  return digest((">I8I8"):pack(client, request.timestamp), request.operation)
+end
 
 -- Swaps the first two requests of a batch, or removes all. Returns the digest of the new batch.
 local function change_batch(c)
@@ -35,7 +39,8 @@ local function signed_precommit(m, c)
   return signed_text(c, 34, encode(precommit))
 end
 
--- Replicas with equal power take turns. Otherwise a point below the total power is drawn, and falls into the range of one.
+-- Replicas with equal power take turns. Otherwise a point below the total power is drawn, and falls into the range of
+-- one.
 local function proposer(round, n, height, powers)
   local turn, members, total, most = math.max(height, 1) - 1 + round, {}, 0, 0
   for replica = 0, n - 1 do
@@ -53,23 +58,30 @@ local function proposer(round, n, height, powers)
 end
 
 return protocol "described-tendermint" {
-  summary  = "the reference Tendermint, read and judged by a description",
+  summary = "the reference Tendermint, read and judged by a description",
   replicas = "tendermint",
 
-  schema   = proto { path = { "../../../proxy/protocol", "../../../reference/tendermint" }, "wire.proto", "tendermint.proto" },
-  frame    = length { bytes = 4 },
-  layers   = { "wire.Envelope.body" },
-  type     = "type",
-  sender   = "wire.Envelope.sender",
-  sign     = ed25519 { over = function(_, c) return signed_text(c, c.envelope.type, c.bytes) end, into = "wire.Envelope.signature" },
-  loss     = "retransmitted",
-  leader   = proposer,
-  members  = "reported",
+  schema = proto {
+    path = { "../../../proxy/protocol", "../../../reference/tendermint" },
+    "wire.proto",
+    "tendermint.proto",
+  },
+  frame = length { bytes = 4 },
+  layers = { "wire.Envelope.body" },
+  type = "type",
+  sender = "wire.Envelope.sender",
+  sign = ed25519 {
+    over = function(_, c) return signed_text(c, c.envelope.type, c.bytes) end,
+    into = "wire.Envelope.signature",
+  },
+  loss = "retransmitted",
+  leader = proposer,
+  members = "reported",
 
   says = {
-    [0]  = other { message = "wire.Hello", hello = true, sign = false },
-    [1]  = request { message = "wire.Request", value = function(m, c) return request_digest(c.envelope.sender, m) end },
-    [5]  = reply { message = "wire.Reply", view = "view" },
+    [0] = other { message = "wire.Hello", hello = true, sign = false },
+    [1] = request { message = "wire.Request", value = function(m, c) return request_digest(c.envelope.sender, m) end },
+    [5] = reply { message = "wire.Reply", view = "view" },
     [32] = propose(slot, { message = "tendermint.Proposal", carries = { ["wire.Envelope.requests[]"] = true } }),
     [33] = vote("prevote", slot, { message = "tendermint.Vote" }),
     [34] = vote("precommit", slot, { message = "tendermint.Vote" }),
@@ -77,11 +89,21 @@ return protocol "described-tendermint" {
     [36] = sync { message = "tendermint.Decision", sequence = "height" },
     [37] = sync { message = "tendermint.State", sequence = "height", value = "block_id" },
     ["tendermint.SignedVote"] = vote {
-      phase = "type", phases = { [33] = "prevote", [34] = "precommit" },
-      view = "vote.round", sequence = "vote.height", value = "vote.block_id", signer = "validator_index",
-      sign = ed25519 { over = function(m, c) return m.vote and signed_text(c, m.type, encode(m.vote)) or "" end, into = "signature" } },
+      phase = "type",
+      phases = { [33] = "prevote", [34] = "precommit" },
+      view = "vote.round",
+      sequence = "vote.height",
+      value = "vote.block_id",
+      signer = "validator_index",
+      sign = ed25519 {
+        over = function(m, c) return m.vote and signed_text(c, m.type, encode(m.vote)) or "" end,
+        into = "signature",
+      },
+    },
     ["tendermint.Commit"] = certificate("precommit", slot, {
-      signers = "signers[]", sign = ed25519 { over = signed_precommit, into = "signatures[]" } }),
+      signers = "signers[]",
+      sign = ed25519 { over = signed_precommit, into = "signatures[]" },
+    }),
   },
 
   second = function(m, c)
@@ -89,5 +111,5 @@ return protocol "described-tendermint" {
     m.block_id = digest(encode(m.block), change_batch(c))
     if c.random // 2 % 2 == 0 then m.pol_round = -1 end
   end,
-  rules  = tendermint { justify = "pol_round" },
+  rules = tendermint { justify = "pol_round" },
 }
