@@ -294,6 +294,11 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
     if (run.attack.is_unfit)
         mark_unfit(request->dir, err);
     close_run(&run);
+    if (result->unprepared && run.dir[0]) { /* a directory that the user has named is not discarded */
+        char logs[TC_SUBPATH_MAX];
+        snprintf(logs, sizeof logs, "%s/logs", run.dir);
+        tc_live_remove_copies(logs);
+    }
     return outcome;
 }
 
