@@ -29,6 +29,11 @@ skip() {
   exit 77
 }
 
+# skip_part REASON: counts a comparison that the row could not make as a skip. The row goes on.
+skip_part() {
+  echo "SKIPPED $*"
+}
+
 # missing REASON: ends a row that lacks something that can be installed. In CI that is a failure.
 missing() {
   [ "${CI:-}" = true ] || skip "$@"
