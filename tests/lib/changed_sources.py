@@ -1,0 +1,37 @@
+#!/usr/bin/env python3
+"""changed_sources.py FILE…: prints the C files that differ from the latest release, or whose own header does.
+
+That release has passed the analysers, which take most of an hour for all files. A file counts as unchanged if it was only moved.
+With --all, without the history, and after a change of the analysers' rules, every file is printed.
+"""
+import io
+import os
+import re
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+
+RULES = [".clang-tidy", "tests/tidy/cppcheck.cfg"]
+INCLUDE = re.compile(rb'^#include ["<](?:.*/)?(.*)[">].*', re.MULTILINE)
+COMMENT = re.compile(rb'("(?:[^"\\\n]|\\.)*")|/\*(?! *(?:NOLINT|cppcheck)).*?\*/', re.DOTALL)
+
+
+def normalise(text: bytes) -> bytes:
+    """Leaves out what a move changes: the folders and the order of the includes, and comments."""
+    return b" ".join(sorted(INCLUDE.findall(text)) + COMMENT.sub(rb"\1", INCLUDE.sub(b"", text)).split())
+
+
+def read_release() -> set[bytes]:
+    commit = Path("tests/golden/released/commits").read_text().split()[-1]
+    if os.environ.get("TC_ALL") == "1" or subprocess.run(["git", "diff", "--quiet", commit, "--", *RULES]).returncode != 0:
+        return set()
+    with tarfile.open(fileobj=io.BytesIO(subprocess.check_output(["git", "archive", commit, "*.c", "*.h"]))) as archive:
+        return {normalise(file.read()) for member in archive if (file := archive.extractfile(member))}
+
+
+if __name__ == "__main__":
+    released = read_release()
+    for path in map(Path, sys.argv[1:]):
+        if any(file.exists() and normalise(file.read_bytes()) not in released for file in (path, path.with_suffix(".h"))):
+            print(path)
