@@ -98,6 +98,7 @@ int tc_run_reload(void *self, const struct tc_handler **handler, struct tc_error
     run->attack.previous = run->session.script;
     run->session.script = fresh;
     (void)host_script(run, &(struct tc_error){0}); /* an impossible action ends the run when the script uses it */
+    tc_script_pass_messages(fresh);
     *handler = tc_script_handler(fresh);
     report_reload(run);
     return 0;

@@ -252,6 +252,18 @@ static void mark_unfit(const char *dir, const struct tc_error *why)
     tc_buf_free(&text);
 }
 
+/* Whether the run ended at an action that its files do not provide for. A key that is named but missing is a mistake.
+ */
+static bool has_proved_unfit(const struct tc_run *run, int exit_code)
+{
+    bool names_keys = false;
+    if (!run->session.script || !tc_script_is_unfit(run->session.script))
+        return false;
+    for (uint32_t node = 0; node < run->session.cluster.n; node++)
+        names_keys |= run->scenario->cluster.nodes[node].key[0] || run->scenario->cluster.nodes[node].home[0];
+    return exit_code == tc_error_exit(TC_EUSAGE) || (exit_code == tc_error_exit(TC_EKEY) && !names_keys);
+}
+
 int tc_run_here(const struct tc_run_request *request, const struct tc_run_world *world, struct tc_run_result *result,
                 struct tc_error *err)
 {
@@ -280,7 +292,7 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
             tc_run_report(&run, ended, err, result);
         else
             result->exit_code = tc_error_exit(ended);
-        run.attack.is_unfit = run.session.script && tc_script_is_unfit(run.session.script) && result->exit_code == 64;
+        run.attack.is_unfit = has_proved_unfit(&run, result->exit_code);
         result->end = run.attack.end;
         result->replay_wanted = run.attack.replay ? tc_replay_wanted(run.attack.replay) : 0;
         result->replay_matched = run.attack.replay ? tc_replay_matched(run.attack.replay) : 0;

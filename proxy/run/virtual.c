@@ -65,8 +65,15 @@ static bool may_cut_power(const struct tc_run *run)
     return run->session.script && tc_actions_traits(tc_script_info(run->session.script)->prepared) & TC_PREPARES_WRITES;
 }
 
+static void record_module(const char *path)
+{
+    tc_warp_record_file(path, false);
+}
+
 static int open_world(struct tc_run *run, struct tc_error *err)
 {
+    if (run->session.script)
+        tc_script_each_module(run->session.script, record_module);
     if (may_cut_power(run))
         tc_warp_track_disks();
     if (run->attack.is_brief)

@@ -11,8 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MODULES  "tc.modules"  /* registry: path → what the file returned; false while it runs */
-#define NO_FLOOD "tc.no_flood" /* registry: true in a control run */
+#define MODULES     "tc.modules"     /* registry: path → what the file returned; false while it runs */
+#define OWN_MODULES "tc.own_modules" /* registry: the paths for tc_script_each_module, as a list and as keys */
+#define NO_FLOOD    "tc.no_flood"    /* registry: true in a control run */
 
 struct frame {
     const char *name;
@@ -92,6 +93,30 @@ static bool push_module(lua_State *L, const char *path)
     return true;
 }
 
+static void list_own_module(lua_State *L, const char *path)
+{
+    luaL_getsubtable(L, LUA_REGISTRYINDEX, OWN_MODULES);
+    if (lua_getfield(L, -1, path) == LUA_TNIL) {
+        lua_pushboolean(L, 1);
+        lua_setfield(L, -3, path);
+        lua_pushstring(L, path);
+        lua_rawseti(L, -3, (lua_Integer)lua_rawlen(L, -3) + 1);
+    }
+    lua_pop(L, 2);
+}
+
+void tc_script_each_module(struct tc_script *script, void (*each)(const char *path))
+{
+    lua_State *L = script->box.L;
+    const size_t count = lua_getfield(L, LUA_REGISTRYINDEX, OWN_MODULES) == LUA_TTABLE ? lua_rawlen(L, -1) : 0;
+    for (size_t i = 1; i <= count; i++) {
+        lua_rawgeti(L, -1, (lua_Integer)i);
+        each(lua_tostring(L, -1));
+        lua_pop(L, 1);
+    }
+    lua_pop(L, 1);
+}
+
 /* NAME.use "module" */
 static int use_module(lua_State *L)
 {
@@ -105,8 +130,12 @@ static int use_module(lua_State *L)
     const char *own = box->source ? box->source->path : "", *slash = strrchr(own, '/');
     const char *folder = lua_pushlstring(L, own, slash ? (size_t)(slash - own) + 1 : 0);
     const char *library = frame->owns_shared ? tc_frame_library(box->lua_dir) : box->lua_dir;
-    if (frame->beside && push_module(L, lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name)))
+    const char *beside = frame->beside ? lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name) : NULL;
+    if (beside && push_module(L, beside)) {
+        if (!frame->file)
+            list_own_module(L, beside);
         return 1;
+    }
     for (const char *const *shared = frame->shared; *shared; shared++)
         if (push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, *shared, name)))
             return 1;

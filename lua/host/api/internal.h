@@ -108,11 +108,12 @@ struct tc_script {
 
     /* script_actions.c; the sets are of actions */
     struct tc_script_host host;
-    uint64_t guessed;    /* those of info.actions that only the text suggests */
-    uint64_t allowed;    /* they need no further check */
-    uint64_t unprepared; /* as of tc_script_unprepared */
-    int refusal;         /* the error code for an action that was refused in the current call; 0: none */
-    bool is_unfit;       /* as of tc_script_is_unfit */
+    uint64_t allowed;        /* they need no further check */
+    uint64_t unprepared;     /* as of tc_script_unprepared */
+    struct tc_error refusal; /* why an action was refused in the current call; code 0: none was */
+    bool is_refused;         /* that ends the run even if the script catches the error */
+    bool is_simulated;       /* as in struct tc_script_config */
+    bool is_unfit;           /* as of tc_script_is_unfit */
     bool declares_processes;
     bool has_keyless_traitor; /* c:traitor has chosen a replica whose secret key is not known */
 
@@ -171,8 +172,9 @@ int tc_script_find_actions(struct tc_script *script, struct tc_error *err);
 void tc_script_prepare(struct tc_script *script);
 /* Call it before an action is done. Raises if the action is impossible, or if the run is not prepared for it. */
 void tc_script_use(lua_State *L, unsigned action);
-/* The error of a handler in which tc_script_use has raised. `rc` is what the handler returned. */
-int tc_script_fail_action(struct tc_script *script, int rc, struct tc_error *err);
+/* Whether a handler that ended with `rc` and `err` has failed in tc_script_use, and the error of such a handler. */
+bool tc_script_has_failed_action(const struct tc_script *script, int rc, const struct tc_error *err);
+int tc_script_fail_action(struct tc_script *script, struct tc_error *err);
 
 /* script_call.c */
 int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);

@@ -47,6 +47,7 @@ struct tc_script_info {
     /* Sets of actions (proxy/base/actions.h). The attack is refused where one of `actions` is impossible. The run is
      * prepared for all of `prepared`, which includes them. See also tc_script_set_host. */
     uint64_t actions, prepared;
+    uint64_t guessed;                /* those of `actions` that only the text suggests */
     uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
     uint64_t pace_ns;                /* of `pace`; 0: not given */
     bool is_brief;                   /* of `brief` */
@@ -63,6 +64,7 @@ struct tc_script_config {
     size_t arg_count;
     const char *const *organisations; /* of each replica, "" for none; must outlive the script. NULL: not known */
     const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
+    bool is_simulated;                /* there are no processes; this matters to a script that gets no host */
     uint64_t steps_max;               /* instructions for each call; 0 = 10 million */
     size_t memory_max;                /* bytes; 0 = 64 MiB */
 };
@@ -99,6 +101,12 @@ struct tc_script_host {
  * every other action is checked when the script first uses it. `warning` gets an error if the text suggests an action
  * that is impossible. Call it once, before the first handler. `host` is copied. */
 void tc_script_set_host(struct tc_script *script, const struct tc_script_host *host, struct tc_error *warning);
+
+/* Prepares for c:intercept and c:heard in a run that cannot start again. Call it before tc_script_handler. */
+void tc_script_pass_messages(struct tc_script *script);
+
+/* Calls `each` with the path of every module that attack.use has loaded from beside the script so far. */
+void tc_script_each_module(struct tc_script *script, void (*each)(const char *path));
 
 /* The actions for which the run was not prepared when the script used them. The handler has then failed with
  * TC_EUSAGE, and the run can start again with them in tc_script_host.known. */

@@ -299,7 +299,8 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
     script->plan = plan;
     script->unreturned = NULL;
     script->has_protocol_failed = false;
-    script->refusal = 0;
+    script->refusal.code = 0;
+    script->is_refused = false;
     if (++script->generation == 0)
         script->generation = 1;
     tc_sandbox_arm(&script->box);
@@ -317,8 +318,8 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
         rc = tc_sandbox_protect(&script->box, note_unreturned, NULL, err);
     int flushed = tc_decoded_flush(script, rc ? NULL : err);
     rc = rc ? rc : flushed;
-    if (script->unprepared || (rc && script->refusal))
-        rc = tc_script_fail_action(script, rc, err);
+    if (tc_script_has_failed_action(script, rc, err))
+        rc = tc_script_fail_action(script, err);
     else if (rc)
         rc = excuse_failure(script, rc, err);
     script->call = NULL;

@@ -50,10 +50,12 @@ static void guess_actions(struct tc_script *script)
             continue;
         info->prepared |= TC_ACTION_BIT(action);
         if (is_of_messages ? !is_probe || action == TC_USE_KIND : !script->declares_processes)
-            script->guessed |= TC_ACTION_BIT(action) & ~info->actions;
+            info->guessed |= TC_ACTION_BIT(action) & ~info->actions;
     }
-    info->actions |= script->guessed;
+    info->actions |= info->guessed;
     info->prepared |= info->actions;
+    if (script->is_of_library) /* it spells its calls in one way, so its text is as good as a declaration */
+        info->guessed = 0;
     info->needs_slots =
         script->is_of_library && (tc_source_uses(&script->source, "view") || tc_source_uses(&script->source, "slot"));
 }

@@ -204,6 +204,8 @@ static int find_cluster(struct test *t, const struct tc_arguments *a, const char
 static int install_handler(void *self, struct tc_session *session, struct tc_error *err)
 {
     struct test *t = self;
+    if (session->script)
+        tc_script_pass_messages(session->script);
     t->script = session->handler;
     t->handler = *t->script;
     t->handler.self = t;

@@ -41,6 +41,7 @@ static const struct tc_script_info *describe_attack(const char *library, const c
     if (!*name || tc_script_find(library, "attacks", name, path, &ignored) < 0 ||
         tc_script_describe(library, path, &info, &is_attack, &ignored) < 0)
         return NULL;
+    info.actions &= ~info.guessed; /* the run shows whether the attack really uses them */
     return is_attack ? &info : NULL;
 }
 
@@ -78,6 +79,7 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
         snprintf(c->need, sizeof c->need, "it needs %s", need);
         snprintf(c->protocol, sizeof c->protocol, "%s", protocol->name);
     }
-    c->may_need_sign = attack && tc_script_needs(attack, TC_NEEDS_KEYS) && tc_untested_has(gaps, TC_GAP_SIGN);
+    c->may_need_sign =
+        attack && tc_actions_traits(attack->prepared) & TC_NEEDS_KEYS && tc_untested_has(gaps, TC_GAP_SIGN);
     json_decref(gaps);
 }

@@ -165,6 +165,7 @@ int tc_session_script(struct tc_session *s, struct tc_script **out, struct tc_er
                                             .seed = s->config.seed,
                                             .organisations = s->organisations,
                                             .traitors_of = scenario->traitors_of,
+                                            .is_simulated = s->config.is_simulated,
                                             .args = args,
                                             .arg_count = scenario->arg_count};
     return tc_script_load(&config, out, err);
