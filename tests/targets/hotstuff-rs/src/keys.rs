@@ -2,8 +2,8 @@
 
 use std::{
     error::Error,
-    fs::{self, File, OpenOptions},
-    io::{Read, Write},
+    fs::{self, OpenOptions},
+    io::Write,
     os::unix::fs::OpenOptionsExt,
     path::Path,
 };
@@ -12,12 +12,9 @@ use hotstuff_rs::types::crypto_primitives::{SigningKey, VerifyingKey};
 
 pub fn generate(directory: &Path, replicas: &str) -> Result<(), Box<dyn Error>> {
     fs::create_dir_all(directory)?;
-    let mut random = File::open("/dev/urandom")?;
     let mut keys = Vec::new();
-    for _ in 0..replicas.parse::<u8>()? {
-        let mut seed = [0; 32];
-        random.read_exact(&mut seed)?;
-        keys.push(SigningKey::from_bytes(&seed));
+    for i in 0..replicas.parse::<u8>()? {
+        keys.push(SigningKey::from_bytes(&[i + 1; 32])); // fixed, so that a seed gives the same run everywhere
     }
     // Leaders take turns by the order of their public keys; so that is the order of their numbers, too.
     keys.sort_by_key(|key| key.verifying_key().to_bytes());
