@@ -206,7 +206,7 @@ def excuses() -> Blocks:
 
 def strategies() -> Blocks:
     code = "".join(path.read_text() for path in Path("lua/hunt").glob("*.lua"))
-    kinds = re.findall(r"^(?:faults\.|incidents\.|lies\.|fields\.|local lies = \{ )(\w+) =", code, re.M)
+    kinds = re.findall(r"^(?:faults\.|incidents\.|lies\.|fields\.|local lies = \{\s+)(\w+) =", code, re.M)
     for heading, entries in (("Strategies", read_entries("strategy", list_kind("strategies"))),
                              ("Kinds of faults", read_entries("fault", kinds))):
         yield f"## {heading}"

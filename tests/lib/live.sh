@@ -16,11 +16,13 @@ choose_world() {
 
 # run_scenario NAME EXIT LEAST_BITTEN VERDICT [options…]: runs it and checks exit code, verdict and the number of effective
 # faults. If scenario_file is set, the scenario of this name is read from that file. In the `world` virtual the runs of a
-# row have the seeds 1, 2, …, one date and few variables, so that they are the same each day and in each shell.
+# row have the seeds 1, 2, …, one date and few variables, so that they are the same each day and in each shell. A run that
+# passes writes its page only for a step that sets `reads_pages`.
 run_scenario() {
   local name=$1 wanted=$2 least=$3 verdict=$4 code found bitten alone=() inherited
   mapfile -t inherited < <(env | grep -E '^(TURNCOAT_[A-Z]+|XDG_CACHE_HOME)=')
   shift 4
+  [ "$wanted" != 0 ] || [ -n "${reads_pages:-}" ] || set -- --no-report "$@"
   checks=$((checks + 1))
   [ "${world:-live}" = live ] || set -- --world "$world" --seed $((++virtual_runs)) --date 2030-01-01 "$@"
   [ "${world:-live}" = live ] || alone=(env -i "PATH=$PATH" "HOME=$HOME" "${inherited[@]}")
@@ -40,9 +42,7 @@ run_scenario() {
 
 # statuses DIRECTORY: "oracle<TAB>status" of a run directory's result.json.
 statuses() {
-  awk '/^  "oracles":/ {inside = 1} /^  \]/ {inside = 0}
-       inside && /^      "name":/ {name = $0} inside && /^      "status":/ {print name "\t" $0}' "$1/result.json" |
-    sed 's/"[a-z]*": //g; s/[",]//g; s/^ *//; s/\t */\t/'
+  jq -r '.oracles[] | [.name, .status] | @tsv' "$1/result.json"
 }
 
 # agrees NAME: 'turncoat check' of the run's own trace gives the same result for every oracle. Oracles without sufficient data
