@@ -212,14 +212,23 @@ static int wait_for_gnuplot(pid_t pid, struct tc_error *err)
     return tc_error_set(err, TC_EIO, "gnuplot failed; see plots/gnuplot.log");
 }
 
-static int run_gnuplot(const char *dir, const char *name, struct tc_error *err)
+#define PLOT_COUNT (sizeof plots / sizeof *plots)
+
+/* Draws up to PLOT_COUNT plots in one process, since gnuplot takes longer to start than to draw. */
+static int run_gnuplot(const char *dir, const char *const *names, size_t count, struct tc_error *err)
 {
-    char folder[600], script[64], program[] = "gnuplot", defaults[] = "-d";
-    char *const arguments[] = {program, defaults, script, NULL};
+    char folder[600], scripts[PLOT_COUNT][64], program[] = "gnuplot", defaults[] = "-d", command[] = "-e";
+    char reset[] = "unset multiplot; unset output; reset session";
+    char *arguments[3 + 3 * PLOT_COUNT] = {program, defaults}, **next = arguments + 2;
     posix_spawn_file_actions_t actions;
     pid_t pid = 0;
     snprintf(folder, sizeof folder, "%s/plots", dir);
-    snprintf(script, sizeof script, "%s.gp", name);
+    for (size_t i = 0; i < count; i++) {
+        snprintf(scripts[i], sizeof scripts[i], "%s.gp", names[i]);
+        *next++ = scripts[i];
+        *next++ = command;
+        *next++ = reset;
+    }
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_addchdir_np(&actions, folder);
     posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
@@ -243,7 +252,7 @@ int tc_plot_script(const char *dir, const char *name, int width, int height, con
     snprintf(path, sizeof path, "plots/%s.gp", name);
     int rc = tc_out_file(dir, path, &gp, err);
     tc_buf_free(&gp);
-    return rc == 0 ? run_gnuplot(dir, name, err) : rc;
+    return rc == 0 ? run_gnuplot(dir, &name, 1, err) : rc;
 }
 
 static void set_plot_text(json_t *made, const char *name, const struct tc_protocol *protocol, const char *text)
@@ -254,7 +263,7 @@ static void set_plot_text(json_t *made, const char *name, const struct tc_protoc
     tc_buf_free(&words);
 }
 
-static json_t *make_plot(const char *dir, const struct plot *plot, const json_t *result, bool *usable)
+static json_t *prepare_plot(const char *dir, const struct plot *plot, const json_t *result)
 {
     struct tc_buf table = {0};
     struct tc_error err = {0};
@@ -273,30 +282,45 @@ static json_t *make_plot(const char *dir, const struct plot *plot, const json_t 
     set_plot_text(made, "about", protocol, rounds ? latency_of_rounds : plot->about);
     if (rc == 0)
         rc = write_script(dir, plot, result, tc_buf_get(&table), &err);
-    if (rc == 0 && !*usable)
-        rc = tc_error_set(&err, TC_ENOT_FOUND, "gnuplot is not usable");
-    if (rc == 0) {
-        rc = run_gnuplot(dir, plot->name, &err);
-        /* A missing or hanging gnuplot would fail for every plot, so one timeout of 20 s is enough. */
-        *usable = rc != TC_ENOT_FOUND && rc != TC_ELIMIT;
-    }
-    snprintf(path, sizeof path, "plots/%s.svg", plot->name);
-    json_object_set_new(made, rc == 0 ? "svg" : "error", rc == 0 ? json_string(path) : tc_json_text(err.text));
+    if (rc != 0)
+        json_object_set_new(made, "error", tc_json_text(err.text));
     tc_buf_free(&table);
     return made;
 }
 
+/* Gives each entry its "svg" or its "error". False: gnuplot is missing or hangs. */
+static bool draw_plots(const char *dir, const char *const *names, json_t *const *entries, size_t count)
+{
+    struct tc_error err = {0};
+    int rc = count > 0 ? run_gnuplot(dir, names, count, &err) : 0;
+    const bool has_failed = rc == TC_EIO; /* gnuplot stops at the first error, so each plot then gets a process */
+    for (size_t i = 0; i < count; i++) {
+        char path[64];
+        if (has_failed && (rc == 0 || rc == TC_EIO))
+            rc = run_gnuplot(dir, &names[i], 1, &err);
+        snprintf(path, sizeof path, "plots/%s.svg", names[i]);
+        json_object_set_new(entries[i], rc == 0 ? "svg" : "error",
+                            rc == 0 ? json_string(path) : tc_json_text(err.text));
+    }
+    return rc != TC_ENOT_FOUND && rc != TC_ELIMIT;
+}
+
 void tc_plots_make(const char *dir, const json_t *result, json_t *made)
 {
-    bool usable = true;
+    const char *names[PLOT_COUNT] = {0};
+    json_t *entries[PLOT_COUNT] = {0};
+    size_t count = 0;
     char log[600];
     snprintf(log, sizeof log, "%s/plots/gnuplot.log", dir);
     unlink(log);
-    for (size_t i = 0; i < sizeof plots / sizeof *plots; i++) {
-        json_t *one = make_plot(dir, &plots[i], result, &usable);
-        if (one)
-            json_array_append_new(made, one);
+    for (size_t i = 0; i < PLOT_COUNT; i++) {
+        json_t *one = prepare_plot(dir, &plots[i], result);
+        if (!one || json_array_append_new(made, one) != 0 || json_object_get(one, "error"))
+            continue;
+        names[count] = plots[i].name;
+        entries[count++] = one;
     }
+    const bool usable = draw_plots(dir, names, entries, count);
     if (access(log, F_OK) == 0 && usable) {
         struct tc_buf sent = {0};
         if (tc_out_read(dir, "plots/gnuplot.log", TABLE_MAX, &sent, NULL) == 0 && sent.len == 0)
