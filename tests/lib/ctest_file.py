@@ -7,7 +7,7 @@ import os
 import re
 import sys
 
-from rows import COSTS, ROOT, Row, list_folders, list_rows, read_table, select_rows
+from row_table import COSTS, ROOT, Row, list_folders, list_rows, read_table, select_rows
 
 JOBS = int(os.environ["TC_JOBS"])
 # How many rows of the lane `waits` run at once. Without namespaces they would share ports.

@@ -7,7 +7,7 @@ import re
 import sys
 from xml.etree import ElementTree
 
-from rows import COSTS, ROOT, read_table
+from row_table import COSTS, ROOT, read_table
 
 LISTED_S = 5  # a shorter row has no line in the table of costs
 

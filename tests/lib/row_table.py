@@ -1,4 +1,4 @@
-"""rows.py WORD…: prints the rows that these arguments of tests/run select. Run it in the repository's top folder."""
+"""row_table.py WORD…: prints the rows that these arguments of tests/run select. Run it in the repository's top folder."""
 import fnmatch
 import functools
 import os
