@@ -11,7 +11,7 @@ read_globals = {    -- of protocol files (reference/manual/protocol.md)
   "rlp", "from_rlp", "rlp_number", "compress", "decompress", "json_rpc", "ethereum_blocks",
   "from_der", "bitmap", "settings",
   "proposal", "quorum", "some", "previous", "later", "carried", "chain", "any", "all", "preset", "pbft", "ibft", "hotstuff", "tendermint",
-  "consecutive", "locked", "diem",
+  "consecutive", "locked", "diem", "extends", "simplex",
 }
 files["lua/protocol_prelude.lua"] = { ignore = { "121" } } -- it defines some of them
 files["tests/zoo/without-row.lua"] = { ignore = { "113", "211" } } -- a part of a file: the rest defines and uses its names

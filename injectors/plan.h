@@ -160,6 +160,7 @@ struct tc_call {
     struct tc_unsent (*get_unsent)(void *engine, uint16_t to); /* NULL: there are none */
     void *engine;                                              /* their first argument */
     uint64_t pace_ns;                         /* longest time between two decisions before the attack, but for one */
+    uint64_t latency_ns;                      /* the most that the cluster file adds to a message */
     uint64_t start_time_ns;                   /* that a replica needs to start; 0: not known */
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_nodeset *damaged;         /* the latest fault of their files has taken effect; may be NULL */

@@ -6,10 +6,12 @@
  *
  * Where sequence numbers have gaps by design, replicas may report different samples, such as their latest checkpoints.
  * A decision that a replica leaves out is then a breach only if it was a proposal on the wire, and all but f replicas
- * left out nothing. */
+ * left out nothing. In a chain it is none, since a decision implies its ancestors. There all decisions must lie on one
+ * chain. */
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "oracles/facts/ancestors.h"
 #include "oracles/facts/executions.h"
 #include "oracles/facts/oracles.h"
 
@@ -35,7 +37,24 @@ struct tc_oracle {
     uint64_t forked_from;
     struct tc_nodeset omitters;
     struct omitter of[TC_REPLICAS_MAX];
+    struct tc_ancestors *ancestors; /* NULL: decisions do not imply them */
 };
+
+static bool total_order_init(struct tc_oracle *o)
+{
+    o->ancestors = o->env->protocol->implies_ancestors ? tc_ancestors_new(o->env) : NULL;
+    return o->ancestors || !o->env->protocol->implies_ancestors;
+}
+
+static uint32_t total_order_wants(const struct tc_oracle *o)
+{
+    return o->ancestors ? TC_KIND_BIT(TC_KIND_PROPOSE) : 0;
+}
+
+static void total_order_release(struct tc_oracle *o)
+{
+    tc_ancestors_free(o->ancestors);
+}
 
 static void begin_order_finding(struct tc_finding *f, const struct tc_observation *observation)
 {
@@ -167,7 +186,7 @@ static void check_gap(struct tc_oracle *o, const struct tc_execution_report *rep
                                       .witness = is_here ? earlier.witness.node : report->fact.node};
     tc_nodeset_add(&o->omitters, omission.node);
     struct omitter *omitter = &o->of[omission.node];
-    if (omitter->has_proven || omitter->searches == SEARCHES_MAX)
+    if (o->ancestors || omitter->has_proven || omitter->searches == SEARCHES_MAX)
         return;
     omitter->searches++;
     omitter->proven = omission;
@@ -199,14 +218,45 @@ static void check_contents(struct tc_oracle *o, const struct tc_observation *obs
         report_contents(o, observation, &earlier);
 }
 
+static void check_ancestors(struct tc_oracle *o, const struct tc_observation *observation)
+{
+    const struct tc_descendant decision = {observation->executed.sequence, observation->time_ns, observation->node};
+    struct tc_ancestor_conflict conflict;
+    if (!o->ancestors || o->forked ||
+        tc_ancestors_decide(o->ancestors, &observation->executed.value, decision, &conflict))
+        return;
+    struct tc_finding f;
+    begin_order_finding(&f, observation);
+    tc_finding_set_cause(&f, "ancestors-differ");
+    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    tc_text_who(&t, conflict.includes.node);
+    tc_text_add(&t, " decided sequence %" PRIu64 ", whose chain has a block of view %" PRIu64 ", and ",
+                conflict.includes.sequence, conflict.view);
+    tc_text_who(&t, conflict.skips.node);
+    tc_text_add(&t, " decided sequence %" PRIu64 ", whose chain skips that view", conflict.skips.sequence);
+    const struct tc_descendant both[] = {conflict.includes, conflict.skips};
+    for (size_t i = 0; i < 2; i++) {
+        tc_nodeset_add(&f.suspects, both[i].node);
+        t = tc_finding_fact(&f, both[i].time_ns, both[i].node);
+        tc_text_add(&t, "execution line of sequence %" PRIu64, both[i].sequence);
+    }
+    o->env->report(o->env->judge, &f);
+}
+
 static void total_order_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
+    if (observation->kind == TC_OBS_MESSAGE) {
+        if (o->ancestors)
+            tc_ancestors_note_proposal(o->ancestors, observation->message.message);
+        return;
+    }
     const struct tc_execution_report *report = tc_executions_current(o->env->executions);
     /* a transferred or replayed state may start anywhere, and may be reported without its operations */
     if (!report || report->executed.source != TC_SOURCE_EXECUTION)
         return;
     check_order(o, observation, report->executed.predecessor);
     check_contents(o, observation, report);
+    check_ancestors(o, observation);
 }
 
 /* The earliest proven omission of a replica that is still correct, or NULL. */
@@ -260,8 +310,12 @@ const struct tc_oracle_class tc_oracle_total_order = {
     .name = "total-order",
     .summary = "correct replicas execute the same operations in the same order, without gaps",
     .property = TC_SAFETY,
-    .observations = TC_OBS_BIT(TC_OBS_EXECUTED),
+    .observations = TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_MESSAGE),
+    .kinds = TC_KIND_BIT(TC_KIND_PROPOSE),
     .size = sizeof(struct tc_oracle),
+    .init = total_order_init,
+    .wants = total_order_wants,
+    .release = total_order_release,
     .observe = total_order_observe,
     .finish = total_order_finish,
 };

@@ -168,13 +168,24 @@ static bool is_new_message(const struct tc_oracle *o, const struct tc_message *m
     return m->occurrence == 0 && !is_old && !is_ahead && tc_oracle_judges(o->env, m->from) && !is_sent_before(o, s);
 }
 
+/* A certificate of timeouts has no signature of its sender, which may pass it on at any time. */
+static bool may_be_late(const struct tc_protocol *protocol, const struct tc_statement *s)
+{
+    const struct tc_message_row *row = &protocol->rows[s->type];
+    if (s->kind == TC_KIND_NEW_VIEW)
+        return row->is_aggregate || (s->signature.len == 0 && (row->has_signers || protocol->has_late_votes));
+    return s->kind == TC_KIND_VOTE && protocol->has_late_votes && protocol->phase_order &&
+           s->phase != protocol->phase_order[0];
+}
+
 static void check_message_view(struct tc_oracle *o, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
     if (!o->has_views || !observation->message.sent || m->statement_count == 0 || m->from >= o->n || m->to >= o->n)
         return;
     const struct tc_statement *s = m->statements;
-    if (!(TC_KIND_BIT(s->kind) & JUDGED_KINDS) || !s->has_view || s->signer != m->from || s->type >= o->types)
+    if (!(TC_KIND_BIT(s->kind) & JUDGED_KINDS) || !s->has_view || s->signer != m->from || s->type >= o->types ||
+        may_be_late(o->env->protocol, s))
         return;
     const size_t link = ((size_t)m->from * o->n + m->to) * o->types + s->type;
     struct floor *floor = &o->floors[link], *first = &o->firsts[link];

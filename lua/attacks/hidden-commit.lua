@@ -37,8 +37,9 @@ return attack "hidden-commit" {
       return
     end
     -- Where each block has a view of its own, the votes of the current one may have passed.
-    if not s.chosen and s.view >= 0 and m.phase == a.phase and m.view > s.view then s.view = m.view end
-    if s.left == 0 or m.phase ~= a.phase or m.view ~= s.view then return end
+    local phase = phase_word(c, a.phase)
+    if not s.chosen and s.view >= 0 and m.phase == phase and m.view > s.view then s.view = m.view end
+    if s.left == 0 or m.phase ~= phase or m.view ~= s.view then return end
     if not s.chosen then
       -- Neither the leader, which is about to stop, nor the next one, which is to forget.
       local others = {}

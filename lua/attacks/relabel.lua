@@ -10,8 +10,11 @@ return attack "relabel" {
     share = { 1.0, "the share of the votes that are copied, 0 to 1", min = 0, max = 1 },
   },
   -- No traitor: what others signed is genuine, and needs no key. With gossip, a traitor spreads the copies, because a
-  -- link may sign for each message's origin.
-  traitors = function(c) return { c.gossips and not c.tracks_peers and c.f > 0 and c:traitor(c:backups()[1]) or nil } end,
+  -- link may sign for each message's origin. Authenticated links need one, too.
+  traitors = function(c)
+    local needs_traitor = c.authenticated or c.gossips and not c.tracks_peers
+    return { needs_traitor and c.f > 0 and c:traitor(c:backups()[1]) or nil }
+  end,
   expect   = { safety = true },
   verdict  = "holds  agreement  310 prepares passed on as commits, none counted",
 

@@ -121,6 +121,7 @@ return protocol "kaia" {
     reports = false,
     adopts = false,
     catch_up = { "istanbul/3", "istanbul/8", "istanbul/11" },
+    ignore = { "istanbul/3", "istanbul/8", "istanbul/11" }, -- they hold decided blocks, and no votes that count
   },
 
   -- Round 0 lasts 10 s, and round r lasts 10 + 2^r s. After a short stall, the bounds assume the timer of round 4.

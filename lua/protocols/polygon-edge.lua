@@ -140,5 +140,6 @@ return protocol "polygon-edge" {
     name_proposal(m)
   end,
   decided = log(read_decision),
-  rules = ibft { proposal_votes = true, enter = carried "view_change" },
+  -- The syncer brings decided blocks, and no votes that count.
+  rules = ibft { proposal_votes = true, enter = carried "view_change", ignore = { "/syncer/*" } },
 }

@@ -21,11 +21,12 @@ local DEFAULTS = {
 }
 
 -- Entries that describe the protocol, and are no rules.
-local FACTS = { proposal_votes = true, rounds = true, blocks = true, epochs = true, unlocks = true, complains = true }
+local FACTS =
+  { proposal_votes = true, rounds = true, blocks = true, epochs = true, unlocks = true, complains = true, lazy = true }
 
 local words = { proposal = { word = "proposal" } }
 
-for _, word in ipairs { "quorum", "some", "carried", "previous", "later", "locked", "consecutive" } do
+for _, word in ipairs { "quorum", "some", "carried", "previous", "later", "locked", "consecutive", "extends" } do
   words[word] = function(of)
     if type(of) ~= "string" then error(("%s: expected the name of a phase, found %s"):format(word, type(of)), 2) end
     return { word = word, of = of }
@@ -55,7 +56,7 @@ local function rename(entry, names)
   if type(entry) ~= "table" then return entry end
   local copy = {}
   for key, value in pairs(entry) do
-    copy[key] = key == "of" and names[value] or rename(value, names)
+    copy[key] = (key == "of" or math.type(key)) and names[value] or rename(value, names)
   end
   return copy
 end
@@ -123,7 +124,8 @@ end
 
 -- Appends the steps that `phases` lacks, each behind those that it counts.
 local function list_phases(rules)
-  local phases, listed, rest = {}, { propose = true, enter = true, decide = true, only = true, parent = true }, {}
+  local phases, listed, rest =
+    {}, { propose = true, enter = true, decide = true, view_change = true, only = true, parent = true }, {}
   for i, phase in ipairs(rules.phases or {}) do
     phases[i], listed[phase] = phase, true
   end

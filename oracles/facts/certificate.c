@@ -149,19 +149,21 @@ static void count_named(struct count *count, const struct tc_statement *certific
 {
     const struct tc_oracle_env *env = count->env;
     const uint32_t n = env->protocol_env.cluster->n;
-    const bool reads_signers = tc_votes_reads_part(env->votes, certificate->type, TC_PART_SIGNERS);
+    const struct tc_message_row *row = &env->protocol->rows[certificate->type];
+    const bool is_threshold = row->is_aggregate && !row->has_signers; /* only a quorum can make its signature */
+    const bool reads_signers = is_threshold || tc_votes_reads_part(env->votes, certificate->type, TC_PART_SIGNERS);
     int status = TC_ESIGNATURE;
     if (certificate->signature.len > 0)
         status = tc_votes_check(env->votes, certificate);
     else if (!tc_votes_reads_part(env->votes, certificate->type, TC_PART_SIGNATURE))
-        status = env->protocol->rows[certificate->type].is_signed ? TC_EKEY : 0;
+        status = row->is_signed ? TC_EKEY : 0;
     if (!reads_signers)
         count->nameless = n;
     if (status == TC_ESIGNATURE)
         return;
     count->undecided |= status != 0;
     for (uint32_t i = 0; i < n; i++)
-        if (tc_nodeset_has(&certificate->signers, i))
+        if (is_threshold || tc_nodeset_has(&certificate->signers, i))
             tc_nodeset_add(status == 0 && certificate->signature.len > 0 ? &count->members : &count->unverified, i);
 }
 
@@ -219,7 +221,8 @@ bool tc_certificates_valid(const struct tc_oracle_env *env, const struct tc_mess
     for (uint32_t i = 0; i < m->statement_count; i++) {
         const struct tc_statement *s = &m->statements[i];
         bool valid = true;
-        if (s->kind == TC_KIND_CERTIFICATE)
+        if (s->kind == TC_KIND_CERTIFICATE ||
+            (s->kind == TC_KIND_NEW_VIEW && env->protocol->rows[s->type].is_aggregate))
             valid = is_object_valid(&c, i, flaw);
         else if (s->kind == TC_KIND_VIEW_CHANGE || s->kind == TC_KIND_SYNC)
             valid = are_children_valid(&c, i, TC_KIND_CHECKPOINT, flaw);

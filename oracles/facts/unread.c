@@ -8,7 +8,8 @@
  *   assumed in messages under 8 bytes, in answers unless an entry has votes in them, and in what an entry of another
  *   kind or `rules.ignore` names.
  * - Other protocols: frames that do not decode.
- * - All protocols: bytes outside of any frame, as the type `unframed`.
+ * - All protocols: bytes outside of any frame, as the type `unframed`. Also `datagrams` that are not decoded, and
+ *   TCP to `other ports`; these two may hold votes only in a described protocol.
  *
  * Unread traffic matters only where a replica's step seems to lack its grounds:
  *
@@ -80,12 +81,35 @@ static void note_sequence(struct tc_unread_account *account, uint64_t sequence)
         account->top_sequence = sequence;
 }
 
+static void note_offer(struct tc_unread_account *account, const struct tc_cluster *cluster, uint16_t replica,
+                       const struct tc_unread_kind *kind)
+{
+    /* Before any sequence number is known, the cluster may be at any. */
+    const uint64_t last = account->top_sequence ? account->top_sequence + cluster->window + AHEAD_MIN : UINT64_MAX;
+    if (kind->what.weight != TC_UNREAD_HARMLESS)
+        account->offers[replica] = (struct tc_unread_offer){kind, last};
+}
+
+static void count_undecoded(struct tc_unread_account *account, const struct tc_protocol *protocol,
+                            const struct tc_cluster *cluster, const struct tc_observation *o)
+{
+    const char *type = tc_undecoded_type(o);
+    const bool may_matter = protocol->may_hold_votes && protocol->may_hold_votes(protocol, type);
+    struct tc_unread what = {.weight = may_matter ? TC_UNREAD_UNKNOWN : TC_UNREAD_HARMLESS};
+    memcpy(what.type, type, strlen(type) + 1);
+    struct tc_unread_kind *kind = put_kind(account, &what);
+    add_traffic(account, kind, (struct tc_unread_link){o->node, o->peer, {1, o->undecoded.bytes}});
+    note_offer(account, cluster, o->peer, kind);
+}
+
 void tc_unread_observe(struct tc_unread_account *account, const struct tc_protocol *protocol,
                        const struct tc_cluster *cluster, const struct tc_observation *observation)
 {
     struct tc_unread what;
     if (observation->kind == TC_OBS_EXECUTED)
         note_sequence(account, observation->executed.sequence);
+    if (observation->kind == TC_OBS_UNDECODED && observation->node < cluster->n && observation->peer < cluster->n)
+        count_undecoded(account, protocol, cluster, observation);
     const struct tc_message *m = observation->kind == TC_OBS_MESSAGE ? observation->message.message : NULL;
     if (!m || m->touched || m->to >= cluster->n)
         return;
@@ -96,10 +120,8 @@ void tc_unread_observe(struct tc_unread_account *account, const struct tc_protoc
     struct tc_unread_kind *kind = put_kind(account, &what);
     if (observation->message.sent)
         add_traffic(account, kind, (struct tc_unread_link){m->from, m->to, {1, what.bytes}});
-    /* Before any sequence number is known, the cluster may be at any. */
-    const uint64_t last = account->top_sequence ? account->top_sequence + cluster->window + AHEAD_MIN : UINT64_MAX;
-    if (observation->message.delivered && what.weight != TC_UNREAD_HARMLESS)
-        account->offers[m->to] = (struct tc_unread_offer){kind, last};
+    if (observation->message.delivered)
+        note_offer(account, cluster, m->to, kind);
 }
 
 void tc_unread_add_unframed(struct tc_unread_account *account, uint16_t from, uint16_t to, uint64_t bytes)

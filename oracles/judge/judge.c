@@ -183,6 +183,8 @@ static bool is_relayed_forgery(struct tc_judge *judge, const struct tc_observati
     if (!tc_relay_is_blind(judge->config.protocol) || m->statement_count == 0 || m->statements[0].signer >= judge->n)
         return false;
     const struct tc_statement *s = m->statements;
+    if (tc_relay_is_authorless(judge->config.protocol, s))
+        return false;
     if (m->touched && s->signer != m->from)
         tc_nodeset_add(&judge->impersonated, s->signer);
     return observation->message.sent && s->signer == m->from && tc_nodeset_has(&judge->impersonated, s->signer) &&

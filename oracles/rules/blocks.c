@@ -79,6 +79,11 @@ static enum tc_truth extends(struct tc_justifier *j, const struct tc_ballot *b, 
     if (j->budget == 0 || block->is_proof_unplaced)
         return TC_MAYBE;
     j->budget--;
+    if (block->has_parent_view && (block->parent_view < 0 || (uint64_t)block->parent_view >= b->key.view))
+        return TC_NO;
+    if (block->has_parent_view)
+        return (uint64_t)block->parent_view < view ? TC_NO
+                                                   : extends_at(j, (uint64_t)block->parent_view, NULL, value, view);
     enum tc_truth best = block->has_proof || block->has_parent || j->has_proofs ? TC_NO : TC_MAYBE;
     if (block->has_proof && block->proof_view > view && block->proof_view < b->key.view)
         best = extends_at(j, block->proof_view, &block->proof_value, value, view);

@@ -53,6 +53,11 @@ static const struct slot_notes *find_notes(const struct tc_ballots *store, uint6
 
 uint64_t tc_rules_since(const struct tc_justifier *j, const struct place *at)
 {
+    const struct shortfall *lack = &j->shortfall;
+    if (lack->premise && lack->premise->word == TC_WORD_EXTENDS) {
+        const struct slot_notes *then = find_notes(j->votes, lack->view);
+        return then ? then->proposed : 0;
+    }
     const bool is_about_view = (at->is_entry || at->needs_changes) && j->changes != j->votes;
     const bool is_ahead = at->step == TC_STEP_PROPOSAL || (at->is_entry && j->rules->has_blocks);
     const struct slot_notes *notes =
@@ -69,6 +74,11 @@ static bool is_early(const struct tc_justifier *j, const struct place *at)
         return false;
     if ((at->is_entry || at->needs_changes) && j->changes != j->votes)
         return !j->has_steps || at->view <= r->early_view;
+    /* A replica that turncoat has started can have only what it had stored, and so nothing of a later proposal. */
+    if (r->is_started && j->has_steps && !at->is_entry && !at->is_decision && at->step != TC_STEP_PROPOSAL)
+        return at->number <= r->early_number && (!notes || notes->proposed == 0);
+    if (r->is_started && j->has_steps)
+        return at->number <= r->early_number;
     return !j->has_steps || at->number <= r->early_number || !notes || notes->proposed == 0;
 }
 
@@ -209,6 +219,7 @@ static const char *const word_causes[TC_WORD_COUNT] = {
     [TC_WORD_LOCKED] = "quorum",     [TC_WORD_CONSECUTIVE] = "consecutive",
     [TC_WORD_CHAIN] = "chain",       [TC_WORD_ANY] = "any",
     [TC_WORD_ALL] = "all",           [TC_WORD_PREDICATE] = "predicate",
+    [TC_WORD_EXTENDS] = "extends",
 };
 
 static void explain_proposal(const struct tc_justifier *j, const struct place *at, char *why, size_t size)
@@ -252,6 +263,12 @@ static void explain_word(const struct tc_justifier *j, const struct place *at, c
                  tc_rules_view_word(j));
     else if (word == TC_WORD_CONSECUTIVE)
         snprintf(why, size, "the proposal carries no certificate of the %s before", tc_rules_view_word(j));
+    else if (word == TC_WORD_EXTENDS && lack->step == TC_STEP_VIEW_CHANGE)
+        snprintf(why, size, "the block skips %s %" PRIu64 ", and it had no %.100s that end it", tc_rules_view_word(j),
+                 lack->view, name_quorum(j, lack->step).text);
+    else if (word == TC_WORD_EXTENDS)
+        snprintf(why, size, "the block's parent is of %s %" PRIu64 ", and it had no earlier %.100s for that",
+                 tc_rules_view_word(j), lack->view, name_quorum(j, lack->step).text);
     else if (word == TC_WORD_PREDICATE)
         snprintf(why, size, "the rule's function returned false");
     else if (word == TC_WORD_PREVIOUS)
@@ -272,7 +289,7 @@ void tc_rules_report_shortfall(struct tc_justifier *j, const struct place *at, c
     else if (premise)
         explain_word(j, at, why, sizeof why);
     char whole[320];
-    snprintf(whole, sizeof whole, "%s%s%s", at->is_entry ? "to enter there " : "", why,
+    snprintf(whole, sizeof whole, "%s%s%s", rule == &j->rules->enter ? "to enter there " : "", why,
              rule->premise->word == TC_WORD_ANY ? "; nor did it have the rule's other reasons" : "");
     send_breach(j, at, rule, premise ? word_causes[premise->word] : "nothing-offered", whole);
 }

@@ -1,6 +1,8 @@
 /* Records what each replica is offered. */
 #include "parts.h"
 
+#include "proxy/protocol/auditor.h"
+
 #include <string.h>
 
 void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m)
@@ -35,9 +37,22 @@ static void note_hidden(struct tc_justifier *j, struct replica *to, const struct
     if (m->touched && (m->statement_count == 0 || m->statements[0].type == 0)) {
         to->unread_at = j->events;
     } else if (j->reader->name_hidden(j->protocol, m, name) && !tc_rules_is_ignored(j->rules, name)) {
+        if (m->statement_count > 0 && j->rules->is_catch_up[m->statements[0].type]) {
+            to->unread_at = j->events; /* the description need not say what a catch-up holds */
+            return;
+        }
         to->hidden_at = j->events;
         memcpy(to->hidden, name, sizeof name);
     }
+}
+
+void tc_rules_note_undecoded(struct tc_justifier *j, const struct tc_observation *observation)
+{
+    const char *type = tc_undecoded_type(observation);
+    if (observation->peer >= j->n || tc_rules_is_ignored(j->rules, type))
+        return;
+    j->replicas[observation->peer].hidden_at = j->events;
+    memcpy(j->replicas[observation->peer].hidden, type, strlen(type) + 1);
 }
 
 /* ---- statements ---- */

@@ -41,7 +41,8 @@ struct voices {
 /* tc_ballot.data of a proposal. Proposals of one value that differ in these members have different ballots. */
 struct block {
     uint16_t leader; /* of its view; TC_NODE_NONE: not known */
-    bool has_parent;
+    bool has_parent, has_parent_view;
+    int64_t parent_view;    /* negative: it is the first block */
     bool has_proof;         /* it carries a certificate */
     bool is_proof_unplaced; /* which is for a block of unknown view */
     bool names_proof;       /* it names the view of a quorum for its own value */
@@ -143,6 +144,8 @@ enum use {
     USE_VOTE, /* + its phase */
     USE_DECIDE = USE_VOTE + TC_PHASE_COUNT,
     USE_ENTER,
+    USE_VIEW_CHANGE,
+    USE_EXCLUSIVE,
     USE_LOCK,
     USE_LEAVES,
     USE_REPORTS,
@@ -171,8 +174,8 @@ struct tc_justifier {
     uint64_t partial_epochs; /* bit set, by their remainder of 64: an offered statement was not kept */
     struct tc_arena scratch; /* of one message */
     uint64_t events, judged, unjudged, late;
-    uint64_t applied[USE_COUNT];   /* steps of which a rule demanded something, and that it judged */
-    bool has_steps, is_fresh;      /* a proposal or vote was seen; it was the cluster's first */
+    uint64_t applied[USE_COUNT]; /* steps of which a rule demanded something, and that it judged */
+    bool has_steps, is_fresh; /* a step was seen; it was in the first slot, so no replica has stored an earlier one */
     uint64_t top_number, top_view; /* the highest in replicas' own steps */
     uint64_t first_view;           /* the lowest */
     uint64_t committed;            /* the highest number with a vote of the last phase or a decision */
@@ -215,6 +218,14 @@ static inline bool is_change_step(uint32_t step)
 static inline uint64_t change_number(const struct tc_justifier *j, uint64_t view, uint64_t sequence)
 {
     return j->rules->has_rounds ? sequence : view;
+}
+
+static inline bool is_listed(const struct tc_step_list *list, uint32_t step)
+{
+    for (uint32_t i = 0; i < list->count; i++)
+        if (list->steps[i] == step)
+            return true;
+    return false;
 }
 
 static inline void join_sets(struct justify_set *into, const struct justify_set *other)
@@ -273,6 +284,8 @@ bool tc_rules_is_unnamed(const struct tc_justifier *j, const struct tc_statement
 /* Notes that the message's link is observed. */
 void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m);
 
+/* Notes bytes that reached a replica beside its links. */
+void tc_rules_note_undecoded(struct tc_justifier *j, const struct tc_observation *observation);
 /* Counts the votes that came before this new proposal of their value as votes of its view. */
 void tc_rules_place_early_votes(struct tc_justifier *j, struct tc_ballot_slot *slot, const struct tc_ballot *proposal);
 
@@ -322,6 +335,12 @@ bool tc_rules_find_view(const struct tc_justifier *j, const struct tc_value *val
 /* Whether the block is, or descends from, that of this value and view. */
 enum tc_truth tc_rules_extends(struct tc_justifier *j, const struct tc_ballot *block, const struct tc_value *value,
                                uint64_t view);
+
+/* ---- parents.c ---- */
+
+/* Whether the replica had a quorum of the step, or of the last phase, for the parent of the place's block, and a quorum
+ * of view changes for each view between the two. `shortfall` gets the step and the view that it lacked. */
+enum tc_truth tc_rules_had_parent(struct tc_justifier *j, const struct place *at, struct shortfall *shortfall);
 
 /* ---- locks.c ---- */
 

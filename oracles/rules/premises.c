@@ -471,6 +471,8 @@ static enum tc_truth meets_word(struct tc_justifier *j, const struct place *at, 
         return may_have_locked(j, at, shortfall);
     case TC_WORD_CONSECUTIVE:
         return tc_rules_is_consecutive(j, at, premise->of);
+    case TC_WORD_EXTENDS:
+        return tc_rules_had_parent(j, at, shortfall);
     case TC_WORD_CHAIN:
         return tc_rules_had_chain(j, at, first_step(j), (uint32_t)premise->number);
     default:

@@ -134,6 +134,8 @@ static const char *name_use(const struct tc_justifier *j, enum use use)
         [USE_PROPOSE] = r->propose.premise || r->has_leaders ? "propose" : NULL,
         [USE_DECIDE] = name_rule(&r->decide),
         [USE_ENTER] = name_rule(&r->enter),
+        [USE_VIEW_CHANGE] = name_rule(&r->view_change),
+        [USE_EXCLUSIVE] = r->exclusive.count > 0 ? "exclusive" : NULL,
         [USE_LOCK] = r->lock_phase != TC_PHASE_NONE || r->lock_depth > 0 ? "lock" : NULL,
         [USE_LEAVES] = r->leaves ? "leaves" : NULL,
         [USE_REPORTS] = r->reports ? "reports" : NULL,

@@ -7,6 +7,7 @@
 
 #define TC_RULES_ROWS_MAX    256
 #define TC_RULES_IGNORED_MAX 32
+#define TC_RULES_LISTED_MAX  8
 #define TC_WINDOW_OF_CLUSTER UINT64_MAX
 #define TC_RULES_NAME_MAX    48 /* bytes of the name of a message without a row, with the NUL */
 
@@ -30,6 +31,7 @@ enum tc_premise_word {
     TC_WORD_LATER,
     TC_WORD_LOCKED,
     TC_WORD_CONSECUTIVE,
+    TC_WORD_EXTENDS,
     TC_WORD_CHAIN,
     TC_WORD_ANY,
     TC_WORD_ALL,
@@ -64,10 +66,17 @@ struct tc_rule_question {
                     struct tc_nodeset *signers);
 };
 
+/* Steps that a rule lists. */
+struct tc_step_list {
+    uint32_t steps[TC_RULES_LISTED_MAX];
+    uint32_t count;
+    const char *text; /* the list as it is written */
+};
+
 struct tc_rules {
     const char *text; /* tc_protocol.rules */
     const char *off;  /* the rules that the file turns off, for the verdict; "": none */
-    struct tc_rule propose, enter, decide, votes[TC_PHASE_COUNT];
+    struct tc_rule propose, enter, decide, view_change, votes[TC_PHASE_COUNT];
     enum tc_phase first, last; /* of the votes on one proposal */
     enum tc_phase lock_phase;  /* a vote of this phase locks its value; TC_PHASE_NONE: none does */
     uint32_t lock_depth;       /* a vote locks the block so many certificates back; 0: it does not */
@@ -85,7 +94,10 @@ struct tc_rules {
     const char *ignored[TC_RULES_IGNORED_MAX]; /* names of messages without a row that carry no votes */
     uint32_t ignored_count;
     const void *justify; /* struct tc_path of a proposal's certificate, or of the view of its proof; NULL: not given */
-    int only;            /* the function that selects the votes to which the rules apply; 0: all */
+    const void *parent_view;       /* struct tc_path of the view of a proposal's parent; NULL: not given */
+    struct tc_step_list exclusive; /* a replica takes at most one of these in a view */
+    struct tc_step_list lazy;      /* these count on their signer's own link, whatever their signature is */
+    int only;                      /* the function that selects the votes to which the rules apply; 0: all */
     /* Calls a function of the file. TC_MAYBE: it returned nil, or failed. */
     enum tc_truth (*ask)(void *self, int function, const struct tc_rule_question *question);
     void *self;

@@ -84,7 +84,7 @@ static struct voices read_signers(struct tc_justifier *j, struct reading *r, uin
     j->has_signers[s->type] |= has_inner || !tc_nodeset_empty(&s->signers);
     if (has_inner && r->is_checked)
         return voices;
-    if (s->signature.len > 0 && !is_genuine(j, r, index))
+    if ((s->signature.len > 0 || j->protocol->rows[s->type].is_aggregate) && !is_genuine(j, r, index))
         return voices;
     if (!j->has_signers[s->type])
         return all_voices(j);
@@ -111,9 +111,10 @@ struct voices tc_rules_voices(struct tc_justifier *j, struct reading *r, uint32_
     if (s->kind == TC_KIND_CERTIFICATE || (s->kind == TC_KIND_NEW_VIEW && index > 0))
         return read_signers(j, r, index);
     const uint16_t signer = find_signer(r->m, s);
+    const bool is_vouched = index == 0 && signer == r->m->from && is_listed(&j->rules->lazy, tc_rules_step(j, s));
     if (signer >= j->n) /* a stranger's signature that turncoat made is no member's */
         voices.is_vague = !r->is_checked || s->signature.len == 0;
-    else if (is_genuine(j, r, index))
+    else if (is_vouched || is_genuine(j, r, index))
         justify_add(&voices.signers, signer);
     return voices;
 }
@@ -182,6 +183,7 @@ static void read_block(struct tc_justifier *j, struct reading *r, uint32_t index
     const uint32_t proof = j->rules->justify && !named ? 0 : find_proof(j, r->m, index, named);
     if (proof > 0)
         read_proof(j, r, index, proof, block);
+    block->has_parent_view = j->protocol->parent_view && j->protocol->parent_view(j->protocol, s, &block->parent_view);
     block->has_parent = index == 0 && j->protocol->parent && j->protocol->parent(j->protocol, r->m, &block->parent) &&
                         block->parent.state == TC_VALUE_BYTES;
 }
@@ -252,7 +254,7 @@ struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uin
     struct block block = {0};
     j->has_proposed_values |= s->value.state == TC_VALUE_BYTES;
     read_block(j, r, index, &block);
-    key.tag = fold_block(&block);
+    key.tag = fold_block(&block) + (block.has_parent_view ? tc_random_mix(1, (uint64_t)block.parent_view) : 0);
     struct tc_ballot *b = tc_ballots_find(slot, &key);
     if (b)
         return b;

@@ -142,7 +142,51 @@ static void judge_adoption(struct tc_justifier *j, const struct place *step)
             tc_rules_value_text(&newest->value).text, tc_rules_view_word(j), newest->view);
 }
 
+/* Whether the replica was seen to take the step in this view of the place's sequence number. */
+static bool has_taken(const struct tc_justifier *j, const struct place *at, uint32_t step, uint64_t view)
+{
+    const uint64_t named = view + (step == TC_STEP_VIEW_CHANGE);
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, j->rules->has_blocks ? named : at->sequence);
+    for (const struct tc_ballot *b = NULL; slot && (b = tc_ballots_next(slot, b, step, named));)
+        if (justify_has(&b->sent, at->replica) && b->key.value.state != TC_VALUE_NIL)
+            return true;
+    return false;
+}
+
+/* The replica's own two messages prove the breach, in either order, so nothing unseen excuses it. */
+static void judge_exclusion(struct tc_justifier *j, const struct place *at)
+{
+    const struct tc_step_list *exclusive = &j->rules->exclusive;
+    const uint64_t view = at->view - (at->step == TC_STEP_VIEW_CHANGE);
+    if (!is_listed(exclusive, at->step) || at->value.state == TC_VALUE_NIL)
+        return;
+    j->judged++;
+    j->applied[USE_EXCLUSIVE] += at->step == TC_STEP_VIEW_CHANGE || !is_listed(exclusive, TC_STEP_VIEW_CHANGE);
+    for (uint32_t i = 0; i < exclusive->count; i++) {
+        const uint32_t other = exclusive->steps[i];
+        if (other == at->step || !has_taken(j, at, other, view))
+            continue;
+        if (other == TC_STEP_VIEW_CHANGE)
+            tc_rules_report(j, at, "exclusive", exclusive->text, "it has also given up that %s", tc_rules_view_word(j));
+        else
+            tc_rules_report(j, at, "exclusive", exclusive->text, "it has also sent its %s vote in %s %" PRIu64,
+                            tc_protocol_phase_name(j->protocol, TC_STEP_PHASE(other)), tc_rules_view_word(j), view);
+    }
+}
+
 /* ---- what a replica sends ---- */
+
+static void judge_view_change(struct tc_justifier *j, const struct place *step, const struct tc_message *m)
+{
+    struct place at = *step;
+    at.is_entry = true; /* it is about a view, and no value */
+    if (j->changes != j->votes)
+        at.number = j->top_number;
+    judge_rule(j, &at, &j->rules->view_change, USE_VIEW_CHANGE);
+    const struct change *change = j->rules->needs_changes ? tc_rules_change(j, m, 0, at.replica) : NULL;
+    if (change && j->rules->reports)
+        tc_rules_judge_reports(j, step, change);
+}
 
 static void judge_proposal(struct tc_justifier *j, struct place *at, const struct tc_ballot *b)
 {
@@ -198,19 +242,23 @@ static void judge_vote(struct tc_justifier *j, const struct place *at)
         r->committed = at->number;
 }
 
-/* Where the replicas are. The first step that is seen tells whether the cluster ran before. */
+/* `height` is the sequence number, or the view if there is none. In a chain, the first step may be a timeout. */
+static void note_first_step(struct tc_justifier *j, uint64_t view, uint64_t number, uint64_t height)
+{
+    j->has_steps = true;
+    j->is_fresh = height <= 1;
+    j->first_view = view;
+    for (uint32_t i = 0; i < j->n; i++) {
+        j->replicas[i].early_number = number + 1;
+        j->replicas[i].early_view = view + 1;
+    }
+}
+
+/* Where the replicas are. */
 static void note_progress(struct tc_justifier *j, const struct place *at)
 {
-    const struct tc_statement *s = at->statement;
-    if (!j->has_steps) {
-        j->is_fresh = (s->has_sequence ? s->sequence : s->view) <= 1;
-        j->first_view = at->view;
-        for (uint32_t i = 0; i < j->n; i++) {
-            j->replicas[i].early_number = at->number + 1;
-            j->replicas[i].early_view = at->view + 1;
-        }
-    }
-    j->has_steps = true;
+    if (!j->has_steps)
+        note_first_step(j, at->view, at->number, at->statement->has_sequence ? at->sequence : at->view);
     j->first_view = at->view < j->first_view ? at->view : j->first_view;
     j->top_number = at->number > j->top_number ? at->number : j->top_number;
     j->top_view = at->view > j->top_view ? at->view : j->top_view;
@@ -251,16 +299,17 @@ static void judge_step(struct tc_justifier *j, struct place *at, struct reading 
         return;
     if (!is_change)
         note_progress(j, at);
+    else if (!j->has_steps && j->rules->has_blocks && at->step == TC_STEP_VIEW_CHANGE && at->view > 1)
+        note_first_step(j, at->view - 1, at->view - 1, at->view - 1);
+    judge_exclusion(j, at);
     if (!b) {
         j->unjudged++;
     } else if (at->step == TC_STEP_PROPOSAL) {
         judge_proposal(j, at, b);
     } else if (!is_change) {
         judge_vote(j, at);
-    } else if (at->step == TC_STEP_VIEW_CHANGE && j->rules->needs_changes) {
-        const struct change *change = tc_rules_change(j, r->m, index, at->replica);
-        if (change && j->rules->reports && index == 0)
-            tc_rules_judge_reports(j, at, change);
+    } else if (at->step == TC_STEP_VIEW_CHANGE) {
+        judge_view_change(j, at, r->m);
     } else if (at->step == TC_STEP_NEW_VIEW && !j->rules->has_blocks) {
         judge_entry(j, at);
     }
@@ -412,6 +461,8 @@ void tc_rules_observed(struct tc_justifier *j, const struct tc_observation *obse
     j->events++;
     if (observation->node >= j->n)
         return;
+    if (observation->kind == TC_OBS_UNDECODED)
+        tc_rules_note_undecoded(j, observation);
     if (observation->kind == TC_OBS_NODE_UP && observation->incarnation <= 1)
         j->replicas[observation->node].is_started = true;
     if (observation->kind == TC_OBS_NODE_UP && observation->erased_by && !j->protocol->views_restart) {

@@ -13,7 +13,7 @@ static const char *const observations[TC_OBS_COUNT] = {
     "message",   "executed", "view",      "stable",      "requested",    "replied",  "complaint", "node_up",
     "node_exit", "link_up",  "link_down", "spliced",     "overflow",     "phase",    "faults",    "note",
     "halted",    "broken",   "accused",   "member",      "unread",       "panicked", "bypass",    "check",
-    "history",   "fact",     "disk",      "transaction", "outage_event", "clock",
+    "history",   "fact",     "disk",      "transaction", "outage_event", "clock",    "undecoded",
 };
 static const char *const outcomes[TC_OUTCOME_COUNT] = {"shown", "open", "broken"};
 static const char *const run_phases[TC_RUN_PHASE_COUNT] = {"before", "during", "after", "ended"};

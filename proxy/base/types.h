@@ -254,6 +254,7 @@ enum tc_observation_kind {
     TC_OBS_TRANSACTION, /* a transaction of a chain has reached a stage at a node */
     TC_OBS_OUTAGE,      /* an event of an outage, or of the link from `node` to `peer` after it */
     TC_OBS_CLOCK,       /* a replica reports the time of a decision, or the attack has changed its clock; its id is 0 */
+    TC_OBS_UNDECODED,   /* `node` sent `peer` bytes beside their link, which nothing decodes; its id is 0 */
     TC_OBS_COUNT
 };
 
@@ -410,6 +411,10 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             int64_t carried_ns, true_ns; /* since 1970: the decision's time, and turncoat's; 0: a change of the clock */
             bool is_wrong;               /* the clock, from now on */
         } clock;
+        struct {
+            uint64_t bytes;
+            bool is_datagram; /* false: they are part of a stream to another port */
+        } undecoded;
         struct tc_faults faults;
         struct tc_history_entry history;
     };

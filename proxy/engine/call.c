@@ -187,6 +187,7 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .is_answer = tc_engine_is_answer,
                                  .get_unsent = tc_engine_get_unsent,
                                  .engine = e,
+                                 .latency_ns = e->config.latency_ns,
                                  .start_time_ns = e->config.start_time_ns,
                                  .pace_ns = e->config.pace_ns ? e->config.pace_ns
                                             : e->pace_ns      ? e->pace_ns

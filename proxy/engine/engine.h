@@ -63,7 +63,7 @@ enum tc_capture_point {
 /* What a pair carries. Cuts apply to all of these. */
 enum tc_carriage {
     TC_CARRY_LINK = 0, /* a stream with the protocol's messages */
-    TC_CARRY_SERVICE,  /* a stream to another port of a node: neither scripts nor oracles see it */
+    TC_CARRY_SERVICE,  /* a stream to another port of a node: scripts do not see it, and oracles only its size */
     /* UDP between two sockets. Each TC_EV_BYTES and each TC_ACT_WRITE is one datagram, which may be empty. No
      * TC_ACT_DIAL is issued. Scripts get each datagram as undecoded bytes. */
     TC_CARRY_DATAGRAMS,
@@ -176,6 +176,9 @@ struct tc_engine_config {
      * quiet.c. 0: only the end of the attack restores links, and tc_faults.missing stays empty. */
     uint64_t quiet_ns;
     uint64_t pace_ns;          /* between two decisions without faults; 0: it is measured before the attack */
+    bool blocks_udp;           /* datagrams between replicas are lost, which is no fault */
+    uint64_t backoff_max_ns;   /* the longest timer of a replica, as the user has declared it; 0: not declared */
+    uint64_t latency_ns;       /* the most that the world adds to a message after the engine has sent it */
     uint64_t start_time_ns;    /* that a replica needs to start; 0: not known */
     bool measures_start;       /* the time until the first phase takes its place */
     size_t lane_budget_bytes;  /* per lane, scheduled and queued together; 0 = 4 MiB */

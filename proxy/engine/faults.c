@@ -55,6 +55,8 @@ void tc_engine_record_fault(struct tc_engine *e, const struct tc_message *m, enu
         return;
     if (verb == TC_DUPLICATE || verb == TC_SEND || verb == TC_FORWARD || (signer_fault && delivered))
         return;
+    if (loses && verb != TC_HOLD && !delivered)
+        tc_engine_setup_note_loss(e, m);
     /* A client retransmits by its own timer, which the protocol's bound does not cover: the fault ends when the
      * retransmission is seen (tc_engine_heal_client). */
     const bool is_clients = m->from >= TC_CLIENT_FIRST || m->to >= TC_CLIENT_FIRST;

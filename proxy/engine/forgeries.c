@@ -56,7 +56,8 @@ bool tc_engine_is_relayed_forgery(const struct tc_engine *e, const struct tc_mes
     const uint64_t hash = tc_relay_hash_content(e->protocol, m);
     if (!has_hash(find_set(e, hash), hash))
         return false;
-    if (m->statement_count == 0 || tc_relay_find_author(e->protocol, TC_NODES_MAX, m) != m->from)
+    if (m->statement_count == 0 || tc_relay_find_author(e->protocol, TC_NODES_MAX, m) != m->from ||
+        tc_relay_is_authorless(e->protocol, m->statements))
         return true;
     /* A signed message with an unknown signer is attributed to its link. */
     return m->statements[0].signature.len > 0 &&

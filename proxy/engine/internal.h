@@ -11,6 +11,7 @@
 #include "proxy/base/arena.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/leaders.h"
+#include "setup.h"
 #include "whole.h"
 
 #define TC_LANE_BUDGET_DEFAULT    ((size_t)4 << 20)
@@ -49,6 +50,8 @@ struct tc_lane {
     bool replied;        /* capture: the connecting node, still unknown, received a reply */
     bool raw;            /* no longer split into frames */
     bool past_preamble;  /* what follows are frames */
+    bool has_consensus;  /* setup.c: it has carried a message that cannot belong to a handshake */
+    bool has_lost_setup; /* setup.c: it has lost one that can */
     bool first_seen;     /* the first frame was handled */
     bool stopped;        /* TC_ACT_STOP_READ is in force on its source */
     bool eof;            /* its source sent FIN */
@@ -295,6 +298,7 @@ struct tc_engine {
     bool lossy_any, cut_any, away_any;
     bool has_mutual_dials;                /* two nodes have had a connection to each other in each direction at once */
     uint64_t attack_ns, cut_ns;           /* when the attack began; when the present cuts began */
+    struct tc_nodeset deciders;           /* setup.c: the replicas that have decided since the last sweep */
     uint64_t sweep_ns;                    /* quiet.c: time of the next sweep; TC_NEVER_NS: none is due */
     uint64_t started_ns[TC_REPLICAS_MAX]; /* a restarted replica counts as faulty until then */
     uint64_t redial_ns;                   /* by this time the links in `away` have to be up again */

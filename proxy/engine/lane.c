@@ -170,7 +170,8 @@ static void handle_frame(struct tc_engine *e, uint32_t conn, struct tc_lane *lan
     size_t count;
     if (awaits_preamble(e, lane)) {
         lane->past_preamble = true;
-        forward_raw(e, conn, frame);
+        if (!tc_engine_forward_bytes(e, conn, frame, TC_ITEM_RAW, 0))
+            tc_engine_pair_down(e, conn, true, true);
         return;
     }
     if (!e->protocol->split || !e->protocol->split(e->protocol, frame, &e->arena, &frames, &count)) {

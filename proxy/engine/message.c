@@ -299,6 +299,12 @@ static bool forward_rebound(struct tc_engine *e, uint32_t conn, struct tc_messag
     return true;
 }
 
+static bool is_handshake(const struct tc_engine *e, const struct tc_message *m)
+{
+    return m->statement_count > 0 && m->statements[0].type < e->protocol->row_count &&
+           e->protocol->rows[m->statements[0].type].is_handshake;
+}
+
 static bool has_message_handler(const struct tc_engine *e, enum tc_call_kind call, const struct tc_message *m)
 {
     return tc_engine_wants(e, call) && (e->handler->kinds >> get_kind(m) & 1u);
@@ -330,7 +336,9 @@ void tc_engine_message(struct tc_engine *e, uint32_t conn, struct tc_lane *lane,
     const bool is_known = lane->from != TC_NODE_NONE && lane->to != TC_NODE_NONE;
     if (is_known && !lane->shows && (e->handler || e->config.observe)) /* oracles count retransmissions separately */
         m->occurrence = tc_engine_occurrence(e, m, 0);
-    if (!is_known || !e->handler) {
+    if (!lane->has_consensus)
+        tc_engine_setup_note_message(e, conn, m);
+    if (!is_known || !e->handler || is_handshake(e, m)) {
         tc_engine_forward_message(e, conn, m);
         return;
     }

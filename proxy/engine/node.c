@@ -126,6 +126,7 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
         o->client.result = tc_arena_copy(&e->arena, o->client.result);
     }
     if (o->kind == TC_OBS_EXECUTED && o->executed.origin == TC_EXEC_EXECUTED) {
+        tc_nodeset_add(&e->deciders, o->node);
         tc_engine_call_progress(e, TC_CALL_DECIDE, o);
         if (o->executed.sequence >= e->leaders.decided)
             measure_pace(e);

@@ -5,7 +5,8 @@
  * Replicas that gossip choose their peers anew. Once links join all of them, the other links get only a short time.
  *
  * Without a quorum, view timers and clients may have backed off as well. A timer that doubles is at most as long as the
- * time for which it has run. All replicas therefore count as cut off for that time, or until they decide. */
+ * time for which it has run. All replicas therefore count as cut off for that time, or until they decide. A limit
+ * that the user has declared shortens that time. */
 #include "outage.h"
 
 #include "injectors/reach.h"
@@ -186,10 +187,12 @@ static void await_links(struct tc_engine *e)
     if (e->away_any && e->now_ns < outage->due_ns)
         return;
     give_up_links(e);
+    const uint64_t stall_ns = e->now_ns - outage->view.began_ns, limit_ns = e->config.backoff_max_ns;
     if (!e->asynchronous)
         enter_stage(e, TC_OUTAGE_OVER, TC_NEVER_NS);
     else
-        enter_stage(e, TC_OUTAGE_AWAITS_DECISION, e->now_ns + (e->now_ns - outage->view.began_ns));
+        enter_stage(e, TC_OUTAGE_AWAITS_DECISION,
+                    e->now_ns + (limit_ns > 0 && limit_ns < stall_ns ? limit_ns : stall_ns));
 }
 
 void tc_engine_outage_turn(struct tc_engine *e)

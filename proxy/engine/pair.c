@@ -182,7 +182,9 @@ static void start_datagrams(struct tc_engine *e, uint32_t conn, struct tc_pair *
     } else if (pair->carriage == TC_CARRY_LINK_DATAGRAMS && !e->has_datagram_note) {
         e->has_datagram_note = true;
         tc_engine_note(e, TC_NOTE_CONNECTION, pair->from, pair->to)->text =
-            "the replicas send UDP, which is attacked as bytes: it is decoded only with frame = connection { }";
+            e->config.blocks_udp
+                ? "the replicas send UDP, which is blocked: udp = true in the cluster file lets it pass"
+                : "the replicas send UDP, which is attacked as bytes: it is decoded only with frame = connection { }";
     }
 }
 

@@ -101,7 +101,8 @@ static bool restore_quiet_links(struct tc_engine *e)
 
 void tc_engine_quiet_sweep(struct tc_engine *e)
 {
-    const bool has_more = e->lossy_any && restore_quiet_links(e);
+    bool has_more = e->lossy_any && restore_quiet_links(e);
+    has_more |= tc_engine_setup_sweep(e);
     if (e->away_any && e->now_ns >= e->redial_ns) {
         e->away.ends = (struct tc_nodeset){0};
         e->away_any = false;

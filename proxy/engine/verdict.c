@@ -313,7 +313,9 @@ static bool replaces_unsigned(const struct tc_engine *e, const struct tc_message
  * changed on the way, and oracles could not attribute the change. */
 static bool is_vouched_for(const struct tc_engine *e, const struct tc_message *m, const struct tc_verdict *v)
 {
-    return replaces_unsigned(e, m, v) && !tc_nodeset_has(&e->traitors, m->from);
+    const bool is_authenticated =
+        v->verb == TC_REPLACE && e->protocol->authenticates_links && m->from < TC_CLIENT_FIRST;
+    return (is_authenticated || replaces_unsigned(e, m, v)) && !tc_nodeset_has(&e->traitors, m->from);
 }
 
 void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m, const struct tc_verdict *v)
@@ -326,8 +328,11 @@ void tc_engine_verdict(struct tc_engine *e, uint32_t conn, struct tc_message *m,
     if (is_vouched_for(e, m, v) && has_effect(m, v)) {
         if (!e->vouched_noted)
             tc_engine_note(e, TC_NOTE_NO_EFFECT, m->from, m->to)->text =
-                "this protocol does not sign such messages: only those of traitors are changed, others pass as they "
-                "are";
+                e->protocol->authenticates_links
+                    ? "the links are authenticated: only the messages of traitors are changed, others pass as they are"
+                    : "this protocol does not sign such messages: only those of traitors are changed, others pass as "
+                      "they "
+                      "are";
         e->vouched_noted = true;
         tc_engine_forward_message(e, conn, m);
         return;

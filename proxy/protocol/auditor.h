@@ -46,6 +46,12 @@ struct tc_unread {
     uint64_t bytes;
 };
 
+/* The type under which the bytes of a TC_OBS_UNDECODED count as unread. Static. */
+static inline const char *tc_undecoded_type(const struct tc_observation *o)
+{
+    return o->undecoded.is_datagram ? "datagrams" : "other ports";
+}
+
 /* Whether the message is not understood, with any protocol; then it fills `out`. */
 bool tc_protocol_find_unread(const struct tc_protocol *protocol, const struct tc_message *m, struct tc_unread *out);
 

@@ -74,12 +74,13 @@ uint32_t tc_quorum_next(const struct tc_message *m, struct tc_quorum quorum, uin
     return after;
 }
 
-bool tc_quorum_at(const struct tc_message *m, uint32_t index, struct tc_quorum *out)
+bool tc_quorum_at(const struct tc_protocol *protocol, const struct tc_message *m, uint32_t index, struct tc_quorum *out)
 {
     static const enum tc_kind carried[] = {TC_KIND_VIEW_CHANGE, TC_KIND_VOTE};
     const struct tc_statement *s = &m->statements[index];
     *out = (struct tc_quorum){index, s->kind == TC_KIND_CERTIFICATE ? TC_KIND_CERTIFICATE : TC_KIND_VIEW_CHANGE};
-    if (s->kind == TC_KIND_CERTIFICATE || (s->kind == TC_KIND_NEW_VIEW && !tc_nodeset_empty(&s->signers)))
+    if (s->kind == TC_KIND_CERTIFICATE ||
+        (s->kind == TC_KIND_NEW_VIEW && (!tc_nodeset_empty(&s->signers) || protocol->rows[s->type].is_aggregate)))
         return true;
     if (s->kind != TC_KIND_NEW_VIEW && s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_VIEW_CHANGE)
         return false;

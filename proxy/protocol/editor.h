@@ -58,6 +58,11 @@ struct tc_editor {
     /* As tc_edit_set_signers, for a certificate that lists signers or signatures. TC_ENOT_FOUND: it is not one. */
     int (*set_signers)(struct tc_edit *e, uint32_t index, const uint16_t *signers, size_t count);
 
+    /* The signers of a certificate without embedded votes. A threshold signature is the same for every quorum, so it
+     * has the first quorum if it verifies, and else none. NULL: they are tc_statement.signers. */
+    struct tc_nodeset (*list_signers)(const struct tc_protocol *self, const struct tc_protocol_env *env,
+                                      const struct tc_statement *s);
+
     /* Corrects `out`, the fields and the body of an embedded statement, where it stands in an envelope of its own.
      * NULL: such an envelope has the type of the message's. */
     void (*locate)(const struct tc_message *m, uint32_t index, struct tc_origin_of *out);
@@ -138,7 +143,8 @@ struct tc_quorum {
 };
 
 /* Whether the statement is a quorum, or carries one. */
-bool tc_quorum_at(const struct tc_message *m, uint32_t index, struct tc_quorum *out);
+bool tc_quorum_at(const struct tc_protocol *protocol, const struct tc_message *m, uint32_t index,
+                  struct tc_quorum *out);
 
 /* As tc_next_embedded, for the entries of the quorum. */
 uint32_t tc_quorum_next(const struct tc_message *m, struct tc_quorum quorum, uint32_t after);

@@ -77,9 +77,11 @@ struct tc_message_row {
     const void *descriptor; /* const ProtobufCMessageDescriptor * of the body */
     const char *view_field, *sequence_field, *value_field;
     bool is_signed;
-    bool has_signers; /* of a described protocol: the message lists the signers, or their signatures */
-    bool is_placed;   /* of a described protocol: it has a sequence number, and a field at any depth holds the value */
-    bool sent_once;   /* a lost one is sent again only on a new connection */
+    bool has_signers;  /* of a described protocol: the message lists the signers, or their signatures */
+    bool is_placed;    /* of a described protocol: it has a sequence number, and a field at any depth holds the value */
+    bool is_aggregate; /* its one signature is made of those of a quorum */
+    bool is_handshake; /* it sets up a connection, so scripts do not get it */
+    bool sent_once;    /* a lost one is sent again only on a new connection */
     uint8_t inner_count;
     const char *inner_names[TC_INNER_MAX]; /* of its inner signatures, innermost first */
 };
@@ -398,6 +400,11 @@ struct tc_protocol {
     /* The parent of the block in a proposal; the block's digest is not checked. False: the proposal has no block. NULL:
      * the protocol has no chain of blocks. */
     bool (*parent)(const struct tc_protocol *self, const struct tc_message *proposal, struct tc_value *parent);
+    /* The same where a proposal names its parent by that block's view, which is negative if it has none. */
+    bool (*parent_view)(const struct tc_protocol *self, const struct tc_statement *proposal, int64_t *view);
+
+    /* Whether unread traffic of this type (tc_undecoded_type) may hold proposals or votes. NULL: none does. */
+    bool (*may_hold_votes)(const struct tc_protocol *self, const char *type);
 
     /* Read an operation and a result of a client's history; slices are borrowed from the bytes. TC_EMALFORMED. NULL
      * (both): the content of requests is unknown, and linearizability is not judged. */

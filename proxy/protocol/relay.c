@@ -30,3 +30,10 @@ uint16_t tc_relay_find_author(const struct tc_protocol *protocol, uint32_t n, co
     const uint16_t author = s->signer == TC_NODE_NONE && s->origin == TC_ORIGIN_RELAYED ? m->sender : s->signer;
     return author < n ? author : TC_NODE_NONE;
 }
+
+bool tc_relay_is_authorless(const struct tc_protocol *protocol, const struct tc_statement *s)
+{
+    const struct tc_message_row *row = &protocol->rows[s->type];
+    const bool is_collection = s->kind == TC_KIND_CERTIFICATE || s->kind == TC_KIND_SYNC || s->kind == TC_KIND_NEW_VIEW;
+    return is_collection && (row->is_aggregate || (s->signature.len == 0 && (row->has_signers || !row->is_signed)));
+}

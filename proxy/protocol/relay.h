@@ -21,4 +21,8 @@ static inline bool tc_relay_is_blind(const struct tc_protocol *protocol)
     return protocol->gossips && !protocol->tracks_peers;
 }
 
+/* Whether the statement only collects the signatures of others, as a certificate does. It is attributed to its link,
+ * but any replica may have made it. */
+bool tc_relay_is_authorless(const struct tc_protocol *protocol, const struct tc_statement *s);
+
 #endif

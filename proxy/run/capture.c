@@ -37,6 +37,7 @@ static bool is_fact(const struct tc_observation *o)
     case TC_OBS_HISTORY:
     case TC_OBS_OUTAGE:
     case TC_OBS_CLOCK:
+    case TC_OBS_UNDECODED:
     case TC_OBS_FACT:
     case TC_OBS_ACCUSED:
     case TC_OBS_NODE_UP:

@@ -7,6 +7,7 @@
 #include "proxy/nodes/diagnose/follow.h"
 #include "proxy/nodes/diagnose/signers.h"
 #include "proxy/run/session/feed.h"
+#include "repeat.h"
 #include "reports/failure.h"
 #include "reports/index/index.h"
 #include "reports/screen.h"
@@ -72,6 +73,8 @@ static void fill_info(const struct tc_run *run, int ended, const struct tc_error
     const struct tc_run_request *request = run->request;
     const struct tc_scenario *scenario = run->scenario;
     tc_run_repeat(request, repeat, sizeof repeat);
+    if (!request->is_lean)
+        tc_repeat_store_environment(request, run->dir, repeat, sizeof repeat);
     snprintf(error, sizeof error, "%.*s", ended < 0 ? (int)strcspn(why->text, "\n") : 0, why->text);
     for (uint32_t i = 0; i < scenario->arg_count; i++)
         args[i] = scenario->args[i];
@@ -119,6 +122,16 @@ static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char t
                            tc_run_silence_ns(&run->checks.silence, &run->session.cluster), text);
 }
 
+static const char *describe_assumed_loss(const struct tc_verdict_summary *summary)
+{
+    struct tc_excuse excuse;
+    for (size_t cursor = 0; summary->excuses && tc_excuses_next(summary->excuses, &cursor, &excuse);)
+        if (excuse.kind == TC_EXCUSE_LOST && excuse.end_ns == TC_NEVER_NS)
+            return "a replica stayed behind after it had lost messages. A protocol file without `loss` allows that; "
+                   "write loss = \"retransmitted\" if the replica must catch up, or else loss = \"final\"";
+    return NULL;
+}
+
 /* Adds the report's notes. Their texts are valid until the next run. */
 static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summary, struct tc_run_info *info)
 {
@@ -143,6 +156,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_note(info, TC_NOTE_UNUSED_MODELS, tc_run_unused_models(run, unused));
     tc_run_note(info, TC_NOTE_KEY_MODE, run->nodes.key_warning);
     tc_run_note(info, TC_NOTE_ASSUMED, tc_compose_join_notes(&run->scenario->cluster));
+    tc_run_note(info, TC_NOTE_ASSUMED_LOSS, describe_assumed_loss(summary));
     tc_run_note(info, TC_NOTE_TLS, tc_run_tls_note(&run->nodes));
     tc_run_note(info, TC_NOTE_DESCRIPTION_FAILURE, tc_run_description_failure(&run->checks));
     tc_run_note(info, TC_NOTE_UNREAD, tc_run_unread_note(&run->checks, unread));

@@ -11,6 +11,7 @@
 #include "oracles/facts/text.h"
 #include "proxy/engine/outage.h"
 #include "proxy/run/session/feed.h"
+#include "proxy/worlds/virtual/environment.h"
 
 #define NOTED_NS         UINT64_C(1000000000)
 #define PROLONGED_MAX_NS UINT64_C(3600000000000)
@@ -60,7 +61,8 @@ static bool is_confirming(struct tc_run *run, uint64_t now_ns)
 static bool has_recorded_length(const struct tc_run *run)
 {
     const struct tc_run_request *request = run->request;
-    const struct tc_decisions_header *header = request->variables ? request->header : NULL;
+    const struct tc_decisions_header *header =
+        request->variables && !tc_warp_is_listing(request->variables) ? request->header : NULL;
     return request->replay || (header && (header->is_bound_exact || header->takes_all_turns || tc_run_has_flood(run)));
 }
 

@@ -83,6 +83,17 @@ static bool has_capture(const struct tc_run_request *request)
     return request->capture && !request->is_lean;
 }
 
+/* The tightest limit that the user has declared for a wait of the replicas; 0: none. */
+static uint64_t find_backoff_max_ns(const struct tc_run *run)
+{
+    const struct tc_cluster_spec *spec = &run->scenario->cluster;
+    const uint64_t bound_ns = tc_scenario_recovery_bound_ns(run->scenario),
+                   timer_ns = spec->cluster.view_timeout_max_ns;
+    if (!spec->view_timeout_max_given || run->session.protocol->backs_off)
+        return bound_ns;
+    return bound_ns > 0 && bound_ns < timer_ns ? bound_ns : timer_ns;
+}
+
 static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 {
     config->links_certain = tc_run_lab_is_separate(run->nodes.lab);
@@ -91,6 +102,10 @@ static void set_engine(struct tc_run *run, struct tc_engine_config *config)
     config->can_dial_late = !tc_run_tls_identities(&run->nodes); /* the dialler's handshake needs the other's */
     config->broadcasts = false;
     config->awaits_links = true;
+    config->blocks_udp =
+        run->scenario->cluster.has_udp ? run->scenario->cluster.blocks_udp : run->session.protocol->may_prefer_udp;
+    config->backoff_max_ns = find_backoff_max_ns(run);
+    config->latency_ns = tc_link_latency_most_ns(&run->scenario->cluster.links.conditions);
     config->start_time_ns = run->scenario->cluster.start_time_ns;
     config->measures_start = config->start_time_ns == 0 && tc_run_has_commands(&run->nodes);
     config->nodes_untold = !run->scenario->cluster.start && !tc_run_has_commands(&run->nodes);

@@ -11,6 +11,7 @@
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
+#include "repeat.h"
 #include "reports/replica_names.h"
 #include "reports/screen.h"
 
@@ -40,12 +41,13 @@ const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]
 
 void tc_run_repeat(const struct tc_run_request *request, char *line, size_t size)
 {
-    char seed[24];
+    char seed[24], path[PATH_MAX];
     if (request->repeat) {
         snprintf(line, size, "%s", request->repeat);
         return;
     }
-    tc_shell_line(line, size, "run", request->named);
+    tc_shell_line(line, size, "run",
+                  request->world->can_repeat ? tc_repeat_resolve(request->named, path) : request->named);
     const size_t used = strlen(line);
     if (*request->repeat_with) /* quoted already */
         snprintf(line + used, size - used, " %s", request->repeat_with);

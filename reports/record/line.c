@@ -174,6 +174,13 @@ static void add_transaction(struct tc_buf *t, const struct tc_observation *o)
     add_number_member(t, "bytes", o->transaction.bytes);
 }
 
+static void add_undecoded(struct tc_buf *t, const struct tc_observation *o)
+{
+    add_number_member(t, "peer", o->peer);
+    add_number_member(t, "bytes", o->undecoded.bytes);
+    add_bool_member(t, "datagram", o->undecoded.is_datagram);
+}
+
 static void add_outage(struct tc_buf *t, const struct tc_observation *o)
 {
     add_string_member(t, "event", tc_outage_event_name(o->outage.event));
@@ -241,6 +248,9 @@ static void add_details(struct tc_buf *t, const struct tc_observation *o)
         break;
     case TC_OBS_OUTAGE:
         add_outage(t, o);
+        break;
+    case TC_OBS_UNDECODED:
+        add_undecoded(t, o);
         break;
     case TC_OBS_CLOCK:
         add_clock(t, o);

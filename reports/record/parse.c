@@ -379,6 +379,10 @@ static bool parse_details(const json_t *line, struct tc_arena *arena, struct tc_
         return parse_transaction(line, o);
     case TC_OBS_OUTAGE:
         return parse_outage(line, o);
+    case TC_OBS_UNDECODED:
+        o->undecoded.bytes = tc_record_number(line, "bytes");
+        o->undecoded.is_datagram = json_is_true(json_object_get(line, "datagram"));
+        return true;
     case TC_OBS_CLOCK:
         return parse_clock(line, o);
     case TC_OBS_MEMBER:

@@ -229,7 +229,8 @@ void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
             hash_message(r, o);
         return;
     }
-    if (o->kind == TC_OBS_CLOCK) { /* it is neither counted nor hashed, because older recordings lack it */
+    /* These are neither counted nor hashed, because older recordings lack them. */
+    if (o->kind == TC_OBS_CLOCK || o->kind == TC_OBS_UNDECODED) {
         begin_line(r);
         tc_record_observation(&r->line, o);
         write_line(r, &r->observations);

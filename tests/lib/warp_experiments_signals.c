@@ -366,7 +366,7 @@ const struct warp_case warp_signal_experiments[] = {
     WARP_CASE(an_unread_timerfd_makes_one_edge),
     WARP_CASE(clocks_have_their_ids),
     WARP_CASE(adjtimex_has_the_date, .doubt = "adjtimex"),
-    WARP_CASE(uptime_is_in_a_file, .doubt = "/proc/uptime"),
+    WARP_CASE(uptime_is_in_a_file),
     WARP_CASE(a_profiler_sets_a_timer, .doubt = "setitimer with ITIMER_PROF"),
     WARP_CASE(a_timerfd_watches_for_steps, .doubt = "timerfd_settime with TFD_TIMER_CANCEL_ON_SET"),
     WARP_CASE(exec_releases_a_robust_mutex),

@@ -27,6 +27,7 @@ enum field {
     F_PROTOCOL,
     F_GOSSIPS,
     F_TRACKS_PEERS,
+    F_AUTHENTICATED,
     F_ROUNDS,
     F_PHASE,
     F_TYPES,
@@ -36,6 +37,7 @@ enum field {
     F_WINDOW,
     F_VIEW_TIMEOUT,
     F_START_TIME,
+    F_LATENCY,
     F_RECOVERY_BOUND
 };
 
@@ -56,6 +58,7 @@ static const struct {
               {"protocol", F_PROTOCOL},
               {"gossips", F_GOSSIPS},
               {"tracks_peers", F_TRACKS_PEERS},
+              {"authenticated", F_AUTHENTICATED},
               {"rounds", F_ROUNDS},
               {"phase", F_PHASE},
               {"types", F_TYPES},
@@ -65,6 +68,7 @@ static const struct {
               {"window", F_WINDOW},
               {"view_timeout", F_VIEW_TIMEOUT},
               {"start_time", F_START_TIME},
+              {"latency", F_LATENCY},
               {"recovery_bound", F_RECOVERY_BOUND}};
 
 struct tc_script *tc_script_running(lua_State *L)
@@ -389,6 +393,8 @@ static uint64_t get_time_ns(const struct tc_script *script, enum field field)
         return script->call->now_ns;
     case F_PACE:
         return script->call->pace_ns;
+    case F_LATENCY:
+        return script->call->latency_ns;
     case F_START_TIME:
         return script->call->start_time_ns;
     case F_RECOVERY_BOUND:
@@ -418,6 +424,7 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
     case F_PACE:
     case F_VIEW_TIMEOUT:
     case F_START_TIME:
+    case F_LATENCY:
     case F_RECOVERY_BOUND:
         lua_pushnumber(L, (lua_Number)get_time_ns(script, field) / 1e9);
         break;
@@ -441,6 +448,9 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
         break;
     case F_GOSSIPS:
         lua_pushboolean(L, script->protocol->gossips);
+        break;
+    case F_AUTHENTICATED:
+        lua_pushboolean(L, script->protocol->authenticates_links);
         break;
     case F_TRACKS_PEERS:
         lua_pushboolean(L, script->protocol->tracks_peers);

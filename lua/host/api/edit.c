@@ -201,7 +201,12 @@ static void push_quorum_signers(lua_State *L, const struct tc_message *m, struct
     if (count > 0)
         return;
     lua_pop(L, 1);
-    tc_lua_push_nodes(L, &m->statements[quorum.index].signers);
+    const struct tc_script *script = tc_script_of(L);
+    const struct tc_editor *editor = script->protocol->editor;
+    const struct tc_statement *s = &m->statements[quorum.index];
+    const struct tc_nodeset signers =
+        editor && editor->list_signers ? editor->list_signers(script->protocol, &script->env, s) : s->signers;
+    tc_lua_push_nodes(L, &signers);
 }
 
 static void push_quorum(lua_State *L, const struct tc_message *m, struct tc_quorum quorum)
@@ -244,7 +249,7 @@ static int message_certificates(lua_State *L)
     lua_Integer count = 0;
     lua_newtable(L);
     for (uint32_t i = 0; i < m->statement_count; i++) {
-        if (!tc_quorum_at(m, i, &quorum))
+        if (!tc_quorum_at(tc_script_of(L)->protocol, m, i, &quorum))
             continue;
         push_quorum(L, m, quorum);
         lua_rawseti(L, -2, ++count);
@@ -253,10 +258,11 @@ static int message_certificates(lua_State *L)
 }
 
 /* The quorum with this number in m:certificates(), from 1. */
-static bool find_quorum(const struct tc_message *m, lua_Integer which, struct tc_quorum *out)
+static bool find_quorum(const struct tc_protocol *protocol, const struct tc_message *m, lua_Integer which,
+                        struct tc_quorum *out)
 {
     for (uint32_t i = 0; i < m->statement_count; i++)
-        if (tc_quorum_at(m, i, out) && --which == 0)
+        if (tc_quorum_at(protocol, m, i, out) && --which == 0)
             return true;
     return false;
 }
@@ -288,8 +294,8 @@ static int message_with_signers(lua_State *L)
     const uint16_t signer = rc == 0 ? e.m.statements[0].signer : TC_NODE_NONE;
     tc_sandbox_charge(L, (count + 1) * (e.m.frame.len / 64 + 1));
     if (rc == 0)
-        rc = find_quorum(&e.m, which, &quorum) ? tc_edit_set_signers(&e, quorum, signers, count)
-                                               : tc_edit_refuse(&e, "the message has no such certificate");
+        rc = find_quorum(e.protocol, &e.m, which, &quorum) ? tc_edit_set_signers(&e, quorum, signers, count)
+                                                           : tc_edit_refuse(&e, "the message has no such certificate");
     return renew_and_close(L, &e, signer, "with_signers", rc);
 }
 

@@ -39,6 +39,8 @@ void tc_lua_push_types(lua_State *L)
         lua_setfield(L, -2, "signed");
         lua_pushboolean(L, row->is_placed || (row->sequence_field && row->value_field));
         lua_setfield(L, -2, "placed");
+        lua_pushboolean(L, row->is_aggregate);
+        lua_setfield(L, -2, "aggregate");
         tc_lua_push_inner_names(L, row);
         lua_setfield(L, -2, "signatures");
         lua_rawseti(L, -2, (lua_Integer)i + 1);

@@ -1,5 +1,6 @@
 /* One call from the engine into the script: sets the budget, runs the handler, reads the verdict, and invalidates the
  * handles. */
+#include "frame.h"
 #include "internal.h"
 
 #include "proxy/base/names.h"
@@ -284,6 +285,9 @@ static int excuse_failure(struct tc_script *script, int rc, struct tc_error *err
     struct tc_error failure = *err;
     *err = (struct tc_error){0};
     script->plan->verdict.verb = TC_FORWARD;
+    /* A probe whose coroutine has died can give no answer any more. */
+    if (script->routine.thread && lua_status(script->routine.thread) > LUA_YIELD && tc_frame_is(script, TC_FRAME_PROBE))
+        script->plan->finish = true;
     tc_sandbox_arm(&script->box);
     lua_pushcfunction(L, leave_open);
     lua_pushvalue(L, script->at_context);

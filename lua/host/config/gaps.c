@@ -20,6 +20,7 @@ enum gap {
     VOTE_FOR,
     RULES,
     CERTIFICATES,
+    CERTIFICATE_SIGNATURES,
     VIEW_CHANGES,
     ENTER,
     NEW_VIEW_PROOFS,
@@ -62,9 +63,13 @@ static const struct {
     [VOTE_FOR] = {"vote-for", "", "votes that are counted for the wrong value",
                   "vote_for = function(m, proposal) m.FIELD = proposal.FIELD end"},
     [RULES] = {TC_GAP_RULES, "", "quorums that are too small and other missing checks, unless they lead to a fork",
-               "rules = pbft {} -- or ibft, tendermint, hotstuff, diem"},
+               "rules = pbft {} -- or ibft, tendermint, hotstuff, diem, simplex"},
     [CERTIFICATES] = {"certificates", "says", "certificates that are accepted with too few or repeated signers",
                       "signers = \"FIELD[].FIELD\""},
+    [CERTIFICATE_SIGNATURES] = {"certificate-signatures", "says",
+                                "forged certificates, because turncoat cannot verify their signatures",
+                                "sign = adapter { aggregate = true, over = FUNCTION, into = \"FIELD\" } -- or any "
+                                "scheme with into = \"FIELD[]\""},
     [VIEW_CHANGES] = {"view-changes", "says", "view changes that are counted wrongly, or lose a prepared value",
                       "TYPE = view_change { view = \"FIELD\", signer = \"FIELD\" }"},
     [ENTER] = {"enter", "rules", "views that begin without a quorum", "enter = quorum \"view_change\""},
@@ -120,13 +125,25 @@ static bool can_carry(const struct search *s, enum tc_kind outer, enum tc_kind i
     return editor && editor->carries && editor->carries(s->protocol, outer, inner);
 }
 
+/* In a chain, a new view is a certificate of timeouts. */
+static bool is_unverified_certificate(const struct search *s, uint32_t row)
+{
+    const struct tc_saying *says = &s->d->says[row - 1];
+    const enum tc_kind kind = s->d->rows[row].kind;
+    if (kind != TC_KIND_CERTIFICATE && !(kind == TC_KIND_NEW_VIEW && s->d->rules && s->d->rules->has_blocks))
+        return false;
+    if (says->signing.is_aggregate || says->signing.into.is_list || says->carried)
+        return false;
+    return s->d->rows[row].has_signers || !says->type || !can_carry(s, kind, tc_kind_counted(kind));
+}
+
 static void search_lies(struct search *s)
 {
     const struct tc_description *d = s->d;
     bool is_signed = false, has_signers = can_carry(s, TC_KIND_CERTIFICATE, TC_KIND_VOTE);
     for (uint32_t i = 0; i < d->says_count; i++) {
         is_signed |= d->says[i].signing.given;
-        has_signers |= d->says[i].signers.count > 0 || d->says[i].recovers_signers;
+        has_signers |= d->says[i].signers.count > 0 || d->says[i].recovers_signers || d->says[i].signing.is_aggregate;
     }
     s->is_open[ENCODE] = d->decode > 0 && d->encode == 0;
     s->is_open[CLOSE] = d->frame.open > 0 && d->frame.close == 0;
@@ -138,6 +155,13 @@ static void search_lies(struct search *s)
         open_in_row(s, VOTE_FOR, TC_KIND_VOTE);
     if (!has_signers)
         open_in_row(s, CERTIFICATES, TC_KIND_CERTIFICATE);
+    for (uint32_t i = 0; is_signed && i < d->says_count; i++) {
+        if (!is_unverified_certificate(s, i + 1))
+            continue;
+        s->rows[CERTIFICATE_SIGNATURES] =
+            s->is_open[CERTIFICATE_SIGNATURES] || d->says[i].is_inline ? NULL : d->says[i].key;
+        s->is_open[CERTIFICATE_SIGNATURES] = true;
+    }
 }
 
 /* A protocol with locks keeps its decisions without reports, and need not have view changes. */

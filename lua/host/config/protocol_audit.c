@@ -288,7 +288,8 @@ static const char *find_wrong_row(const struct tc_described *p, char text[static
     for (uint32_t i = 1; i <= p->description->says_count; i++) {
         const struct tc_audit *audit = &p->audits[i];
         const char *name = p->description->rows[i].name;
-        if (audit->refused > 0)
+        /* An aggregate has no key of its own that could be wrong, so one that verifies shows that `sign` is right. */
+        if (audit->refused > 0 && !(p->description->rows[i].is_aggregate && audit->verified > 0))
             snprintf(text, TC_AUDIT_TEXT_SIZE,
                      "the signatures of %" PRIu64 " of %" PRIu64
                      " %s messages are wrong: see `sign` there, and the keys",

@@ -118,6 +118,8 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     d->gossips |= lua_toboolean(r->L, -1); /* its link may imply it */
     lua_getfield(r->L, table, "backs_off");
     d->backs_off = lua_toboolean(r->L, -1);
+    lua_getfield(r->L, table, "authenticated");
+    d->authenticates_links = lua_toboolean(r->L, -1);
     lua_getfield(r->L, table, "rounds");
     d->has_rounds = lua_toboolean(r->L, -1);
     lua_settop(r->L, table + 1);

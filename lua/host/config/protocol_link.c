@@ -160,11 +160,8 @@ static void check_options(struct tc_reader *r, const struct tc_link *link, int t
 {
     static const struct {
         const char *key, *layer;
-    } options[] = {{"preamble", "rlpx"},
-                   {"capabilities", "devp2p"},
-                   {"message_id", "gossipsub"},
-                   {"keep_ids", "gossipsub"},
-                   {"pubsub", "gossipsub"}};
+    } options[] = {{"preamble", "rlpx"},      {"capabilities", "devp2p"}, {"message_id", "gossipsub"},
+                   {"keep_ids", "gossipsub"}, {"pubsub", "gossipsub"},    {"length_bytes", "yamux"}};
     tc_protocol_keys(r, table, "link", "link", TC_API_STACK);
     for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
         if (lua_getfield(r->L, table, options[i].key) != LUA_TNIL && !has_layer(link, options[i].layer))
@@ -177,12 +174,14 @@ static void check_options(struct tc_reader *r, const struct tc_link *link, int t
 static void read_options(struct tc_reader *r, struct tc_protocol_file *file, struct tc_link *link, int table)
 {
     static const char *const ids[] = {[TC_MESSAGE_ID_ORIGIN] = "origin", [TC_MESSAGE_ID_CONTENT] = "content"};
-    uint64_t preamble = 0;
+    uint64_t preamble = 0, length_bytes = 0;
     int id = TC_MESSAGE_ID_ORIGIN;
     char format[32];
     check_options(r, link, table);
     tc_read_integer(r, table, "link", "preamble", 0, TC_LINK_PREAMBLE_MAX, &preamble);
     link->preamble = (uint32_t)preamble;
+    tc_read_integer(r, table, "link", "length_bytes", 1, 8, &length_bytes);
+    link->length_bytes = (uint8_t)length_bytes;
     tc_read_choice(r, table, "link", "message_id", ids, 2, &id);
     link->message_id = (enum tc_message_id)id;
     tc_read_string(r, table, "link", "pubsub", link->pubsub, sizeof link->pubsub);
@@ -207,6 +206,7 @@ static void apply_link(struct tc_reader *r, struct tc_description *d, struct tc_
     d->link = link;
     d->transport = link->layer_count > 0 ? &tc_link_transport : NULL;
     d->gossips |= has_layer(link, "gossipsub");
+    d->may_prefer_udp = has_layer(link, "multistream");
     if (!tc_link_has_names(link)) {
         if (d->named_count > 0)
             tc_read_fail(r, "link.types", "link.types: these layers give messages no names; use `frame` and `message`");

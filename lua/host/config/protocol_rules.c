@@ -108,8 +108,8 @@ static bool is_word(lua_State *L)
 /* The value on top. NULL after an error. */
 static const struct tc_premise *read_premise(struct job *job, int depth, const struct tc_premise *next)
 {
-    static const char *const words[] = {"proposal", "quorum",      "some",  "carried", "previous", "later",
-                                        "locked",   "consecutive", "chain", "any",     "all"};
+    static const char *const words[] = {"proposal", "quorum",      "some",    "carried", "previous", "later",
+                                        "locked",   "consecutive", "extends", "chain",   "any",      "all"};
     struct tc_reader *r = job->r;
     const int table = lua_gettop(r->L);
     luaL_checkstack(r->L, 8, NULL);
@@ -141,7 +141,7 @@ static const struct tc_premise *read_premise(struct job *job, int depth, const s
     } else if (word != TC_WORD_PROPOSAL) {
         read_of(job, table, premise);
     }
-    job->rules->has_blocks |= word == TC_WORD_CHAIN || word == TC_WORD_CONSECUTIVE;
+    job->rules->has_blocks |= word == TC_WORD_CHAIN || word == TC_WORD_CONSECUTIVE || word == TC_WORD_EXTENDS;
     job->rules->needs_changes |= word == TC_WORD_CARRIED && premise->of == TC_STEP_VIEW_CHANGE;
     job->rules->needs_proofs |= word == TC_WORD_CARRIED && premise->of != TC_STEP_VIEW_CHANGE;
     return r->code ? NULL : premise;
@@ -311,22 +311,48 @@ static void read_catch_up(struct job *job)
         job->rules->ignored_count = (uint32_t)count;
 }
 
-static void read_justify(struct job *job)
+static void read_steps(struct job *job, const char *key, struct tc_step_list *list)
+{
+    const struct tc_description *d = &job->file->description;
+    lua_State *L = job->r->L;
+    const int top = lua_gettop(L);
+    const char *names[TC_RULES_LISTED_MAX];
+    size_t count = 0;
+    lua_getfield(L, job->table, key);
+    if (lua_toboolean(L, -1) && read_names(job, key, names, TC_RULES_LISTED_MAX, &count) && !job->r->code) {
+        call_part(L, "spell", top + 1);
+        list->text = tc_protocol_text(job->r, job->file, lua_tostring(L, -1));
+    }
+    lua_settop(L, top);
+    for (size_t i = 0; i < count; i++) {
+        uint32_t step = TC_STEP_PROPOSAL;
+        const bool is_known = strcmp(names[i], "proposal") == 0 || tc_protocol_rules_step(d, names[i], &step);
+        if (!is_known || step == 0 || !tc_protocol_rules_has_row(d, step))
+            tc_read_fail(
+                job->r, job->path,
+                "%s: \"%s\" names no entry of says: expected a phase of votes, \"view_change\" or \"proposal\"",
+                job->path, names[i]);
+        list->steps[list->count++] = step;
+    }
+}
+
+/* NULL: the entry is absent or wrong. */
+static const struct tc_path *read_proposal_field(struct job *job, const char *key)
 {
     const struct tc_description *d = &job->file->description;
     char text[256];
-    if (!tc_read_string(job->r, job->table, "rules", "justify", text, sizeof text))
-        return;
+    if (!tc_read_string(job->r, job->table, "rules", key, text, sizeof text))
+        return NULL;
     struct tc_path *path = allocate(job, sizeof *path);
-    if (!path || !tc_protocol_path(job->r, job->file, "rules.justify", text, path))
-        return;
-    job->rules->justify = path;
+    if (!path || !tc_protocol_path(job->r, job->file, set_path(job, key), text, path))
+        return NULL;
     for (uint32_t row = 1; row <= d->says_count; row++) {
         struct tc_path resolved = *path;
         if (d->rows[row].kind == TC_KIND_PROPOSE && !tc_path_resolve(d, &resolved, d->rows[row].descriptor))
-            return;
+            return path;
     }
-    tc_read_fail(job->r, "rules.justify", "rules.justify: no proposal has the field '%s'", text);
+    tc_read_fail(job->r, job->path, "%s: no proposal has the field '%s'", job->path, text);
+    return NULL;
 }
 
 static void read_only(struct job *job)
@@ -374,7 +400,11 @@ static void read_entries(struct job *job)
     read_lock(job);
     read_window(job);
     read_catch_up(job);
-    read_justify(job);
+    read_rule(job, "view_change", &rules->view_change);
+    read_steps(job, "exclusive", &rules->exclusive);
+    read_steps(job, "lazy", &rules->lazy);
+    rules->justify = read_proposal_field(job, "justify");
+    rules->parent_view = read_proposal_field(job, "parent_view");
     read_only(job);
     tc_protocol_set_parent(job->r, job->file, "parent", job->table);
     rules->has_leaders = lua_getfield(job->r->L, job->table, "propose") != LUA_TBOOLEAN && d->leader > 0;

@@ -55,6 +55,35 @@ static void refuse(struct check *c, const char *key, const char *why)
 
 /* ---- premises ---- */
 
+static void check_extends(struct check *c, const struct tc_premise *premise)
+{
+    const struct tc_rules *rules = c->rules;
+    bool has_parent = rules->parent_view || rules->justify;
+    for (uint32_t i = 0; i < c->d->says_count; i++)
+        has_parent |= c->d->says[i].parent.kind != TC_TERM_NONE;
+    if (TC_STEP_KIND(premise->of) != TC_KIND_VOTE)
+        refuse(c, c->rule->name, "extends: expected a phase");
+    if (c->rule == &rules->enter || c->rule == &rules->decide || c->rule == &rules->view_change)
+        refuse(c, c->rule->name, "`extends` is a precondition of proposals and votes only");
+    if (!has_parent)
+        refuse(c, c->rule->name,
+               "`extends` needs the parent of a proposal: add parent_view = \"FIELD\" to the rules if a field holds "
+               "the parent's view, or parent = \"FIELD\" if it holds its digest");
+}
+
+static void check_exclusive(struct check *c)
+{
+    const struct tc_step_list *list = &c->rules->exclusive;
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (list->count < 2 || (list->steps[i] != TC_STEP_VIEW_CHANGE && TC_STEP_KIND(list->steps[i]) != TC_KIND_VOTE))
+            refuse(c, "exclusive", "expected at least two steps, each a phase of votes or \"view_change\"");
+        if (list->steps[i] == TC_STEP_VIEW_CHANGE && !c->rules->has_blocks && !c->rules->has_rounds)
+            refuse(c, "exclusive",
+                   "a view change can exclude a vote only if a view has one proposal: expected blocks = true or rounds "
+                   "= true");
+    }
+}
+
 static void check_premise(struct check *c, const struct tc_premise *premise)
 {
     const struct tc_rules *rules = c->rules;
@@ -73,6 +102,8 @@ static void check_premise(struct check *c, const struct tc_premise *premise)
         refuse(c, c->rule->name, "carried: expected a phase or \"view_change\"");
     if (premise->word == TC_WORD_CONSECUTIVE && !is_of_votes)
         refuse(c, c->rule->name, "consecutive: expected a phase");
+    if (premise->word == TC_WORD_EXTENDS)
+        check_extends(c, premise);
     if (premise->word == TC_WORD_LOCKED && !is_of_votes)
         refuse(c, c->rule->name, "locked: expected a phase");
     const uint32_t certified = premise->word == TC_WORD_CHAIN ? TC_STEP(TC_KIND_VOTE, rules->first) : premise->of;
@@ -136,15 +167,21 @@ static void check_rows(struct check *c)
 void tc_protocol_rules_check(struct tc_reader *r, const struct tc_description *d, const struct tc_rules *rules)
 {
     struct check c = {.r = r, .d = d, .rules = rules};
-    const struct tc_rule *const steps[] = {&rules->propose, &rules->enter, &rules->decide};
-    for (size_t i = 0; !r->code && i < 3 + TC_PHASE_COUNT; i++) {
-        c.rule = i < 3 ? steps[i] : &rules->votes[i - 3];
+    const struct tc_rule *const steps[] = {&rules->propose, &rules->enter, &rules->decide, &rules->view_change};
+    const size_t count = sizeof steps / sizeof *steps;
+    for (size_t i = 0; !r->code && i < count + TC_PHASE_COUNT; i++) {
+        c.rule = i < count ? steps[i] : &rules->votes[i - count];
         if (c.rule->premise)
             check_premise(&c, c.rule->premise);
     }
     if (r->code)
         return;
     check_circles(&c);
+    check_exclusive(&c);
+    if (rules->view_change.premise && !tc_protocol_rules_has_row(d, TC_STEP_VIEW_CHANGE))
+        refuse(&c, "view_change", "it names no entry of says: expected view_change { … } there");
+    if (rules->parent_view && !rules->has_blocks)
+        refuse(&c, "parent_view", "it is about a chain of blocks: expected blocks = true");
     if (rules->has_rounds && rules->has_blocks)
         refuse(&c, "rounds", "the rules contradict each other: views cannot restart where blocks form a chain by view");
     if (rules->has_epochs && !rules->has_blocks)

@@ -254,6 +254,8 @@ static void fill_row(const struct tc_saying *says, struct tc_message_row *row)
     row->is_placed =
         says->sequence.kind && (says->value.kind == TC_TERM_PATH || says->value.kind == TC_TERM_OF_SIGNATURE);
     row->is_signed = says->signing.given;
+    row->is_aggregate = says->signing.is_aggregate;
+    row->is_handshake = says->is_handshake;
     row->has_signers = says->signers.count > 0 || says->signing.into.is_list;
     if (tc_names_are_used(says)) /* the name must be written together with these */
         return;
@@ -330,6 +332,7 @@ static void read_items(struct tc_reader *r, struct tc_protocol_file *file, int t
 {
     says->is_answer = read_flag(r, table, "answer");
     says->is_hello = read_flag(r, table, "hello");
+    says->is_handshake = read_flag(r, table, "handshake");
     tc_protocol_term(r, file, table, "view", &says->view);
     tc_protocol_term(r, file, table, "sequence", &says->sequence);
     tc_protocol_term(r, file, table, "epoch", &says->epoch);
@@ -347,6 +350,10 @@ static void read_items(struct tc_reader *r, struct tc_protocol_file *file, int t
     if (says->parent.kind != TC_TERM_NONE && kind != TC_KIND_PROPOSE && kind != TC_KIND_SYNC)
         tc_read_fail(r, tc_protocol_key(file, "parent").text,
                      "%sparent: expected it in an entry propose { … } or sync { … }", file->where);
+    if (says->is_handshake && kind != TC_KIND_OTHER && kind != TC_KIND_SYNC)
+        tc_read_fail(r, tc_protocol_key(file, "handshake").text,
+                     "%shandshake: expected it in an entry other { … } or sync { … }: attacks do not see a handshake",
+                     file->where);
     if (says->is_hello && kind != TC_KIND_OTHER)
         tc_read_fail(r, tc_protocol_key(file, "hello").text,
                      "%shello: expected it in an entry other { … }: attacks do not see a hello", file->where);

@@ -137,6 +137,18 @@ static void read_signature_fields(struct tc_reader *r, struct tc_protocol_file *
     lua_settop(r->L, sign);
 }
 
+static bool read_ability(struct tc_reader *r, struct tc_protocol_file *file, int sign, const char *key)
+{
+    const int type = lua_getfield(r->L, sign, key);
+    const bool is_set = lua_toboolean(r->L, -1);
+    if (type != LUA_TNIL && type != LUA_TBOOLEAN)
+        tc_read_mistake(r, tc_protocol_key(file, key).text, "true or false", -1);
+    lua_pop(r->L, 1);
+    if (is_set && !tc_protocol_is_adapter(r, sign))
+        tc_read_fail(r, tc_protocol_key(file, key).text, "sign: expected `%s` only in adapter { … }", key);
+    return is_set;
+}
+
 void tc_protocol_read_signing(struct tc_reader *r, struct tc_protocol_file *file, int sign, bool has_field,
                               struct tc_signing *signing)
 {
@@ -154,6 +166,11 @@ void tc_protocol_read_signing(struct tc_reader *r, struct tc_protocol_file *file
     signing->fill = tc_protocol_entry(r, file, sign, "fill");
     if (has_field)
         read_signature_fields(r, file, sign, signing);
+    signing->has_stranger = read_ability(r, file, sign, "stranger");
+    signing->is_aggregate = read_ability(r, file, sign, "aggregate");
+    if (signing->is_aggregate && signing->into.is_list)
+        tc_read_fail(r, tc_protocol_key(file, "into").text,
+                     "sign: expected one field for an aggregate signature, found a list");
     if (!r->code && signing->over.kind == TC_TERM_NONE)
         tc_read_fail(r, tc_protocol_key(file, "").text,
                      "sign: expected over = …, a field or a function that gives the signed bytes");

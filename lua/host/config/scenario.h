@@ -265,13 +265,15 @@ struct tc_cluster_spec {
     bool view_timeout_given;          /* set in the file, so the value that nodes report is ignored */
     uint64_t recovery_bound_ns;       /* if the scenario has none; 0 = the protocol's */
     uint64_t ready_timeout_ns;        /* only with commands; 0 = the default */
-    uint64_t start_time_ns;           /* from a replica's start until it takes part; 0 = the run measures it */
-    bool decision_timeout_given;      /* set in the file: */
-    uint64_t decision_timeout_ns;     /* for the first decision; 0 = it is not awaited */
-    uint32_t vote_extensions;         /* CometBFT: first height with vote extensions; 0 none */
-    char data_dir[TC_PATH_MAX];       /* for replica state; "" = tmpfs if there is one */
-    char note[256];                   /* what turncoat chose for a cluster without a cluster file; "" = nothing */
-    char upgrade[TC_PATH_MAX];        /* only with `start`: the second program, or its version; "" = none */
+    bool view_timeout_max_given;
+    bool has_udp, blocks_udp;     /* between replicas; without the key, the protocol decides */
+    uint64_t start_time_ns;       /* from a replica's start until it takes part; 0 = the run measures it */
+    bool decision_timeout_given;  /* set in the file: */
+    uint64_t decision_timeout_ns; /* for the first decision; 0 = it is not awaited */
+    uint32_t vote_extensions;     /* CometBFT: first height with vote extensions; 0 none */
+    char data_dir[TC_PATH_MAX];   /* for replica state; "" = tmpfs if there is one */
+    char note[256];               /* what turncoat chose for a cluster without a cluster file; "" = nothing */
+    char upgrade[TC_PATH_MAX];    /* only with `start`: the second program, or its version; "" = none */
     struct tc_planned_stop planned_stop;
     struct tc_chain_load chain_load;
     struct tc_links_spec links;

@@ -395,6 +395,16 @@ static void read_powers(struct tc_reader *r, int table, struct tc_cluster *clust
     lua_pop(r->L, 1);
 }
 
+static void read_udp(struct tc_reader *r, int table, struct tc_cluster_spec *spec)
+{
+    const int type = lua_getfield(r->L, table, "udp");
+    if (type != LUA_TNIL && type != LUA_TBOOLEAN)
+        tc_read_mistake(r, "udp", "true or false", lua_gettop(r->L));
+    spec->has_udp = type != LUA_TNIL;
+    spec->blocks_udp = spec->has_udp && !lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+}
+
 static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec *spec)
 {
     struct tc_cluster *cluster = &spec->cluster;
@@ -407,7 +417,8 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
     read_u32(r, table, "batch_max", 1, 1024, &cluster->batch_max);
     read_u32(r, table, "pipeline_max", 1, 4096, &cluster->pipeline_max);
     spec->view_timeout_given = tc_read_seconds(r, table, "", "view_timeout", 0.001, 3600, &cluster->view_timeout_ns);
-    tc_read_seconds(r, table, "", "view_timeout_max", 0.001, 86400, &cluster->view_timeout_max_ns);
+    spec->view_timeout_max_given =
+        tc_read_seconds(r, table, "", "view_timeout_max", 0.001, 86400, &cluster->view_timeout_max_ns);
     const bool has_step = tc_read_seconds(r, table, "", "view_timeout_step", 0, 86400, &cluster->round_delta_ns);
     const bool has_pause = tc_read_seconds(r, table, "", "decision_pause", 0, 86400, &cluster->decision_wait_ns);
     /* 0 would mean that the key is not given. */
@@ -424,6 +435,7 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
     if (tc_read_choice(r, table, "", "loss", losses, 2, &way))
         cluster->loses_for_good = way == 1;
     tc_reads_read(r, table, spec);
+    read_udp(r, table, spec);
     if (cluster->view_timeout_max_ns < cluster->view_timeout_ns)
         cluster->view_timeout_max_ns = cluster->view_timeout_ns;
     if (!r->code && cluster->window <= cluster->checkpoint_interval)

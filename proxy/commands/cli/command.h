@@ -70,6 +70,10 @@ struct tc_recorded {
     bool has_attack, has_args; /* --attack, --arg */
 };
 
+/* Appends a given option to a command that repeats a run. Where runs repeat exactly, a path becomes absolute. */
+void tc_command_repeat_option(const struct tc_arguments *a, enum tc_option_id id, const struct tc_world *world,
+                              char *line, size_t size);
+
 /* These write what tc_command_header and the `repeat_with` of tc_command_request have, but of the attack's options only
  * the recorded ones. */
 void tc_command_record_header(const struct tc_arguments *arguments, struct tc_recorded recorded, const char *named,

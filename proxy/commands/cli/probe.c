@@ -9,6 +9,7 @@
 #include "proxy/commands/gate/gate.h"
 #include "proxy/nodes/start/names.h"
 #include "proxy/protocol/registry/registry.h"
+#include "proxy/run/repeat.h"
 #include "proxy/run/run.h"
 #include "reference/replica/replica.h"
 #include "reports/failure.h"
@@ -133,8 +134,10 @@ static int write_commands(const struct tc_arguments *a, struct parts *p, struct 
         if (tc_arguments_has(&p->arguments, id))
             add_run_option(p, id, value);
         if (tc_arguments_has(a, id))
-            tc_shell_option(p->repeat_with, sizeof p->repeat_with, tc_options[id].name, value);
+            tc_command_repeat_option(a, id, p->world, p->repeat_with, sizeof p->repeat_with);
     }
+    if (tc_arguments_has(a, TC_OPTION_ENVIRONMENT)) /* a question's command names the copy in its own run */
+        add_run_option(p, TC_OPTION_ENVIRONMENT, a->values[TC_OPTION_ENVIRONMENT]);
     add_shared_option(p, TC_OPTION_WORLD, p->world->name);
     if (p->world->has_machines)
         add_shared_option(p, TC_OPTION_DATE, tc_virtual_format_date(date_s, p->date));

@@ -256,9 +256,11 @@ static int open_protocol(const struct tc_arguments *a, const char *trace, struct
         return status;
     const bool has_cluster = cluster || open_cluster_beside(lua_dir, trace, &scenario.cluster);
     const struct tc_protocol *protocol = cluster ? tc_protocol_find(scenario.cluster.protocol) : NULL;
+    const char *folder = protocol ? protocol->files.schema_folder : NULL;
+    const char *schemas = folder && folder[0] ? folder : ".";
     /* The file may be a new version of the cluster's, with the same name. */
-    if (a->operand_count > 0 && tc_protocol_file_load(lua_dir, a->operands[0], ".", &protocol, err) != 0 &&
-        (!has_cluster || tc_protocol_file_apart(lua_dir, a->operands[0], ".", &protocol, err) != 0))
+    if (a->operand_count > 0 && tc_protocol_file_load(lua_dir, a->operands[0], schemas, &protocol, err) != 0 &&
+        (!has_cluster || tc_protocol_file_apart(lua_dir, a->operands[0], schemas, &protocol, err) != 0))
         return err->code;
     if (tc_protocol_file_examine(protocol, &t->protocol, err) != 0)
         return err->code;

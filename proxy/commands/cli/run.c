@@ -9,6 +9,7 @@
 #include "sweep.h"
 
 #include "proxy/protocol/registry/registry.h"
+#include "proxy/run/repeat.h"
 #include "reports/ci/ci.h"
 
 #include <inttypes.h>
@@ -233,17 +234,25 @@ static bool is_recorded(const struct tc_arguments *a, struct tc_recorded recorde
     return tc_arguments_has(a, option) && (option != TC_OPTION_ATTACK || recorded.has_attack);
 }
 
+void tc_command_repeat_option(const struct tc_arguments *a, enum tc_option_id id, const struct tc_world *world,
+                              char *line, size_t size)
+{
+    char path[PATH_MAX];
+    const char *value = tc_options[id].argument ? a->values[id] : NULL;
+    tc_shell_option(line, size, tc_options[id].name,
+                    value && world->can_repeat ? tc_repeat_resolve(value, path) : value);
+}
+
 void tc_command_record_options(const struct tc_arguments *a, struct tc_recorded recorded,
                                const struct tc_run_request *request, char *out, size_t size)
 {
-    char date[TC_VIRTUAL_DATE_SIZE];
+    char date[TC_VIRTUAL_DATE_SIZE], path[PATH_MAX];
     out[0] = 0;
     for (size_t i = 0; i < sizeof repeated_options / sizeof *repeated_options; i++)
         if (is_recorded(a, recorded, repeated_options[i]))
-            tc_shell_option(out, size, tc_options[repeated_options[i]].name,
-                            tc_options[repeated_options[i]].argument ? a->values[repeated_options[i]] : NULL);
+            tc_command_repeat_option(a, repeated_options[i], request->world, out, size);
     if (get_named_library(a))
-        tc_shell_option(out, size, tc_options[TC_OPTION_LUA_DIR].name, get_named_library(a));
+        tc_shell_option(out, size, tc_options[TC_OPTION_LUA_DIR].name, tc_repeat_resolve(get_named_library(a), path));
     for (size_t i = 0; recorded.has_args && i < a->arg_count; i++)
         tc_shell_option(out, size, tc_options[TC_OPTION_ARG].name, a->args[i]);
     for (size_t i = 0; i < a->threshold_count; i++)
@@ -302,6 +311,8 @@ int tc_command_apply_virtual(const struct tc_arguments *a, struct tc_run_request
         result = tc_arguments_time_ns(a, TC_OPTION_POLL, 0, &request->poll_ns, err);
     if (result == 0 && tc_arguments_has(a, TC_OPTION_POLL) && (request->poll_ns < 1000 || request->poll_ns > SECOND_NS))
         return tc_error_set(err, TC_EUSAGE, "--poll expects 1us to 1s, found %s", a->values[TC_OPTION_POLL]);
+    if (result == 0 && tc_arguments_has(a, TC_OPTION_ENVIRONMENT))
+        result = tc_repeat_load_environment(a->values[TC_OPTION_ENVIRONMENT], request, err);
     return result;
 }
 
@@ -325,6 +336,8 @@ static int apply_world(const struct tc_arguments *a, struct tc_run_request *requ
         return tc_error_set(err, TC_EUSAGE, "--signatures expects --world sim: live nodes always sign with Ed25519");
     if (!request->world->has_machines && (tc_arguments_has(a, TC_OPTION_DATE) || tc_arguments_has(a, TC_OPTION_POLL)))
         return tc_error_set(err, TC_EUSAGE, "--date and --poll expect --world virtual");
+    if (!request->world->has_machines && tc_arguments_has(a, TC_OPTION_ENVIRONMENT))
+        return tc_error_set(err, TC_EUSAGE, "--environment expects --world virtual");
     return tc_command_apply_virtual(a, request, err);
 }
 

@@ -432,7 +432,7 @@ void tc_examiner_finish(struct tc_examiner *examiner)
         is_merged[at] = !e->has_best && e->moved_to > 0 && !g->dir[0];
         if (is_merged[at])
             merge_group(&r->groups[e->moved_to - 1], g, e->shrunk_count);
-        if (is_merged[at] || (g->stored && !e->must_store && !e->is_storing) || examiner->hunt->request->find_only)
+        if (is_merged[at] || (g->stored && !e->must_store && !e->is_storing))
             continue;
         if (!e->has_best && e->run_count == 0) /* its faults are not known */
             continue;

@@ -15,6 +15,7 @@
 #include "injectors/process/process.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/commands/jobs/pool.h"
+#include "proxy/run/repeat.h"
 #include "reports/out.h"
 
 #include <stdio.h>
@@ -224,8 +225,10 @@ static int write_attack(struct tc_job_work *w, bool is_named, struct tc_run_requ
     tc_buf_free(&text);
     if (status == 0)
         status = request_run(w, job->dir, &file, run);
-    if (status == 0)
+    if (status == 0) {
         tc_run_repeat(run, job->command, sizeof job->command);
+        tc_repeat_store_environment(run, job->dir, job->command, sizeof job->command);
+    }
     return status;
 }
 

@@ -1,6 +1,7 @@
 /* Makes the request for one run from the hunt's prepared run. */
 #define _GNU_SOURCE
 #include "schedule_request.h"
+#include "proxy/run/repeat.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -38,7 +39,7 @@ static void record_attack(struct tc_hunt_run *run, const char *attack)
     struct tc_decisions_header *header = &run->_header;
     char absolute[PATH_MAX];
     run->_options[0] = 0;
-    tc_shell_option(run->_options, sizeof run->_options, "attack", attack);
+    tc_shell_option(run->_options, sizeof run->_options, "attack", tc_repeat_resolve(attack, absolute));
     const size_t used = strlen(run->_options);
     snprintf(run->_options + used, sizeof run->_options - used, " %s", run->options);
     if (realpath(attack, absolute) && sizeof "attack=" + strlen(absolute) <= sizeof *header->options)

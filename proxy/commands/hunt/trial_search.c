@@ -180,15 +180,17 @@ static void drop_late_groups(struct tc_hunt *hunt)
         r->group_count--;
 }
 
-/* Examines the groups in the order of their first runs. After an interrupt, only stores their decisions. */
+/* Examines the groups in the order of their first runs. After an interrupt, and with --find-only, only stores their
+ * decisions. */
 static int examine_groups(struct tc_hunt *hunt, int status, struct tc_error *err)
 {
     struct tc_hunt_result *r = hunt->result;
     drop_late_groups(hunt);
-    for (uint32_t i = 0; status == 0 && !hunt->request->find_only && i < r->group_count; i++) {
-        if (r->groups[i].stored && (tc_hunt_interrupted() || r->groups[i].cause != TC_HUNT_UNKNOWN))
+    for (uint32_t i = 0; status == 0 && i < r->group_count; i++) {
+        const bool is_brief = tc_hunt_interrupted() || hunt->request->find_only;
+        if (r->groups[i].stored && (is_brief || r->groups[i].cause != TC_HUNT_UNKNOWN))
             continue;
-        status = tc_hunt_examine(hunt->request, r, i, tc_hunt_interrupted(), err);
+        status = tc_hunt_examine(hunt->request, r, i, is_brief, err);
         tc_hunt_save(hunt);
     }
     return status;

@@ -9,6 +9,7 @@
 #include "probe.h"
 
 #include "proxy/base/shell.h"
+#include "proxy/run/repeat.h"
 #include "reports/screen.h"
 
 #include <assert.h>
@@ -205,9 +206,12 @@ static void set_origin(const struct asking *a, const struct lane *lane, uint32_t
     for (uint32_t i = 0; i < count; i++)
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i ? "," : "",
                  items[lane->asked[i]].question.name);
-    tc_shell_line(line, sizeof line, "probe", a->plan->files[items[lane->first].file].operand);
+    char path[PATH_MAX];
+    tc_shell_line(line, sizeof line, "probe", tc_repeat_resolve(a->plan->files[items[lane->first].file].operand, path));
     tc_shell_option(line, sizeof line, "ask", names);
     snprintf(line + strlen(line), sizeof line - strlen(line), " %s", a->request->repeat_with);
+    snprintf(path, sizeof path, "%s/%s", a->request->dir, lane->run);
+    tc_repeat_name_environment(path, line, sizeof line);
     tc_json_set(to, "run", tc_json_text(lane->run));
     tc_json_set(to, "repeat", tc_json_text(line));
 }

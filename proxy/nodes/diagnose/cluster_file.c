@@ -69,7 +69,7 @@ static void check_key(struct tc_run_checks *checks, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
     if (!s->signature.len || s->signer != m->from || m->from >= checks->session->cluster.n ||
-        tc_nodeset_has(&checks->keys_checked, m->from))
+        tc_nodeset_has(&checks->keys_checked, m->from) || checks->session->protocol->rows[s->type].is_aggregate)
         return;
     const bool wrong =
         checks->session->protocol->verify(checks->session->protocol, &checks->session->env, s) == TC_ESIGNATURE;

@@ -16,6 +16,7 @@
  * - In virtual time, the adapter runs under the scheduler too.
  * - Only a cluster file can name an adapter, and `turncoat report` never starts it. */
 #include "parts.h"
+#include "proxy/base/nodeset.h"
 #include "proxy/wire/schema/json.h"
 
 #include <inttypes.h>
@@ -209,7 +210,8 @@ int tc_adapter_encode(struct tc_described *p, const struct tc_parts *parts, stru
 
 static void add_signed(struct tc_adapter_request *request, uint16_t node, const char *type)
 {
-    tc_adapter_add_number(request, "node", node);
+    if (node != TC_NODE_NONE)
+        tc_adapter_add_number(request, "node", node);
     add_string(request, "type", (struct tc_slice){(const uint8_t *)type, strlen(type)});
     tc_adapter_add_bytes(request, "bytes", request->about);
 }
@@ -217,26 +219,81 @@ static void add_signed(struct tc_adapter_request *request, uint16_t node, const 
 int tc_adapter_sign(struct tc_described *p, uint16_t node, const char *type, struct tc_slice bytes,
                     struct tc_arena *arena, struct tc_slice *signature)
 {
-    struct tc_adapter_request request = {.p = p, .arena = arena, .op = "sign", .about = bytes, .is_forged = true};
+    const char *op = node == TC_NODE_NONE ? "sign_as_stranger" : "sign";
+    struct tc_adapter_request request = {.p = p, .arena = arena, .op = op, .about = bytes, .is_forged = true};
     add_signed(&request, node, type);
     const int rc = tc_adapter_send(&request, true);
     return rc != 0 ? rc : tc_adapter_take_bytes(&request, "signature", signature);
 }
 
 /* Oracles ask for it where a replica may have contradicted itself, so a failure leaves safety open. */
+static int ask_validity(struct tc_adapter_request *request, struct tc_slice signature)
+{
+    struct tc_slice text;
+    tc_adapter_add_bytes(request, "signature", signature);
+    if (tc_adapter_send(request, true) == 0) {
+        const int first =
+            tc_json_member(request->answer, "valid", request->arena, &text) == 0 && text.len > 0 ? text.data[0] : 0;
+        if (first == 't' || first == 'f' || first == 'n')
+            return first == 't' ? 0 : first == 'f' ? TC_ESIGNATURE : TC_EKEY;
+        (void)tc_adapter_fail_expecting(request, "\"valid\": true, false or null");
+    }
+    tc_described_doubt(request->p);
+    return TC_ESCRIPT;
+}
+
 int tc_adapter_verify(struct tc_described *p, uint16_t node, const char *type, struct tc_slice bytes,
                       struct tc_slice signature, struct tc_arena *arena)
 {
     struct tc_adapter_request request = {.p = p, .arena = arena, .op = "verify", .about = bytes};
-    struct tc_slice text;
     add_signed(&request, node, type);
-    tc_adapter_add_bytes(&request, "signature", signature);
-    if (tc_adapter_send(&request, true) == 0) {
-        const int first = tc_json_member(request.answer, "valid", arena, &text) == 0 && text.len > 0 ? text.data[0] : 0;
-        if (first == 't' || first == 'f' || first == 'n')
-            return first == 't' ? 0 : first == 'f' ? TC_ESIGNATURE : TC_EKEY;
-        (void)tc_adapter_fail_expecting(&request, "\"valid\": true, false or null");
+    return ask_validity(&request, signature);
+}
+
+static void append_text(struct tc_adapter_request *request, const char *text)
+{
+    request->is_full |= tc_bytes_append(&request->text, (struct tc_slice){(const uint8_t *)text, strlen(text)}) != 0;
+}
+
+static void append_node(struct tc_adapter_request *request, const char *before, unsigned node)
+{
+    char text[32];
+    snprintf(text, sizeof text, "%s%u", before, node);
+    append_text(request, text);
+}
+
+static void begin_list(struct tc_adapter_request *request, const char *name)
+{
+    tc_adapter_add_json(request, name, (struct tc_slice){(const uint8_t *)"[", 1});
+}
+
+int tc_adapter_verify_certificate(struct tc_described *p, const struct tc_nodeset *signers, const char *type,
+                                  struct tc_slice bytes, struct tc_slice signature, struct tc_arena *arena)
+{
+    struct tc_adapter_request request = {.p = p, .arena = arena, .op = "verify_certificate", .about = bytes};
+    add_signed(&request, TC_NODE_NONE, type);
+    if (signers) {
+        begin_list(&request, "signers");
+        for (unsigned node = 0, count = 0; node < TC_REPLICAS_MAX; node++)
+            if (tc_nodeset_has(signers, node))
+                append_node(&request, count++ > 0 ? "," : "", node);
+        append_text(&request, "]");
     }
-    tc_described_doubt(p);
-    return TC_ESCRIPT;
+    return ask_validity(&request, signature);
+}
+
+int tc_adapter_aggregate(struct tc_described *p, const struct tc_share *shares, size_t count, const char *type,
+                         struct tc_slice bytes, struct tc_arena *arena, struct tc_slice *signature)
+{
+    struct tc_adapter_request request = {.p = p, .arena = arena, .op = "aggregate", .about = bytes, .is_forged = true};
+    add_signed(&request, TC_NODE_NONE, type);
+    begin_list(&request, "shares");
+    for (size_t i = 0; i < count; i++) {
+        append_node(&request, i > 0 ? ",{\"node\":" : "{\"node\":", shares[i].node);
+        tc_adapter_add_bytes(&request, "signature", shares[i].signature);
+        append_text(&request, "}");
+    }
+    append_text(&request, "]");
+    const int rc = tc_adapter_send(&request, true);
+    return rc != 0 ? rc : tc_adapter_take_bytes(&request, "signature", signature);
 }

@@ -20,11 +20,23 @@ int tc_adapter_encode(struct tc_described *p, const struct tc_parts *parts, stru
                       struct tc_arena *arena, struct tc_slice *payload);
 
 /* `type`: the name of the message's row. TC_ESIGNATURE: the signature is wrong; TC_EKEY: the adapter cannot tell.
- * A failure to verify leaves safety open. */
+ * A failure to verify leaves safety open. To sign as a stranger, pass TC_NODE_NONE. */
 int tc_adapter_sign(struct tc_described *p, uint16_t node, const char *type, struct tc_slice bytes,
                     struct tc_arena *arena, struct tc_slice *signature);
 int tc_adapter_verify(struct tc_described *p, uint16_t node, const char *type, struct tc_slice bytes,
                       struct tc_slice signature, struct tc_arena *arena);
+
+/* One signature in an aggregate, and the name under which it counts. */
+struct tc_share {
+    uint16_t node;
+    struct tc_slice signature;
+};
+
+/* The same for an aggregate signature. `signers` NULL: the certificate names none, as with a threshold signature. */
+int tc_adapter_aggregate(struct tc_described *p, const struct tc_share *shares, size_t count, const char *type,
+                         struct tc_slice bytes, struct tc_arena *arena, struct tc_slice *signature);
+int tc_adapter_verify_certificate(struct tc_described *p, const struct tc_nodeset *signers, const char *type,
+                                  struct tc_slice bytes, struct tc_slice signature, struct tc_arena *arena);
 
 /* For adapter_link.c. A request: its members are added by the functions below, and it is used once. */
 struct tc_adapter_request {

@@ -40,7 +40,7 @@ static void audit_encoding(struct tc_described *p, const struct tc_message *m, s
 static void audit_signature(struct tc_described *p, const struct tc_protocol_env *env, const struct tc_statement *s,
                             struct tc_audit *audit)
 {
-    if (!tc_described_is_signed(p->description, s))
+    if (!tc_described_is_signed(p->description, s) && !p->base.rows[s->type].is_aggregate)
         return;
     const int rc = env->keys ? tc_described_verify(&p->base, env, s) : TC_EKEY;
     if (rc == TC_ESCRIPT && p->error.code == 0)

@@ -1,5 +1,6 @@
 /* New messages of a described protocol: changed, signed, second proposals, votes for them. Each is made from the parts
  * of a frame, encoded, and decoded again. */
+#include "aggregate.h"
 #include "inner.h"
 #include "names.h"
 #include "proxy/protocol/base.h"
@@ -70,11 +71,44 @@ int tc_described_encode(const struct tc_protocol *self, const struct tc_message 
     return tc_parts_write(p, &parts, arena, frame);
 }
 
+#define VIEW_DEPTH_MAX 3 /* of the field from which a function computes the view */
+
+/* A timeout names the view that it ends, and its row computes the next one. Finds the field in `at` that holds the view
+ * before the statement's, and sets it so that the row's function gives `view`. False: there is none. */
+static bool shift_view(struct tc_described *p, const struct tc_statement *s, struct tc_fields at, uint64_t view,
+                       int depth, struct tc_arena *arena)
+{
+    struct tc_scope scope = tc_statement_scope(s);
+    scope.is_forged = true;
+    for (size_t i = 0; i < tc_fields_count(at); i++) {
+        const char *name = tc_fields_name(at, i);
+        struct tc_field_value old;
+        struct tc_answer answer;
+        uint64_t number;
+        if (tc_fields_repeated(at, name) || tc_fields_get(at, name, 0, &old) != 0)
+            continue;
+        if (old.message.base && depth < VIEW_DEPTH_MAX && shift_view(p, s, old.message, view, depth + 1, arena))
+            return true;
+        const struct tc_field_value shifted = {
+            .type = old.type, .uint_value = view - 1, .int_value = (int64_t)(view - 1)};
+        const bool is_number = (old.type == TC_FIELD_UINT || old.type == TC_FIELD_INT) && tc_number_read(&old, &number);
+        if (!is_number || number + 1 != s->view || tc_fields_set(at, name, 0, &shifted, arena) != 0)
+            continue;
+        if (tc_described_ask(p, tc_saying_of(&p->base, s)->view.function, &scope, arena, &answer) == 0 &&
+            answer.kind == TC_ANSWER_NUMBER && answer.number == view)
+            return true;
+        (void)tc_fields_set(at, name, 0, &old, arena);
+    }
+    return false;
+}
+
 int tc_described_set_place(const struct tc_protocol *self, const struct tc_message *m, bool is_view, uint64_t number,
                            struct tc_arena *arena)
 {
     const struct tc_saying *says = tc_saying_of(self, m->statements);
     struct tc_statement *s = m->statements;
+    if (says && is_view && says->view.kind == TC_TERM_FUNCTION && s->has_view && number > 0)
+        return shift_view(tc_described_of(self), s, s->fields, number, 0, arena) ? 0 : TC_ENOT_FOUND;
     const int rc =
         says ? tc_described_write_number(is_view ? &says->view : &says->sequence, s, number, arena) : TC_ENOT_FOUND;
     if (rc != 0 || !tc_names_are_used(says) || s->value.state != TC_VALUE_BYTES || says->value.kind == TC_TERM_FUNCTION)
@@ -88,7 +122,7 @@ int tc_described_set_place(const struct tc_protocol *self, const struct tc_messa
 bool tc_described_is_signed(const struct tc_description *d, const struct tc_statement *s)
 {
     const struct tc_signing *signing = s->type > 0 ? &d->says[s->type - 1].signing : NULL;
-    return signing && signing->given && (!signing->into.is_list || s->signature.len > 0);
+    return signing && signing->given && !signing->is_aggregate && (!signing->into.is_list || s->signature.len > 0);
 }
 
 /* Puts the signer's name where the message has one. */
@@ -228,6 +262,8 @@ int tc_described_verify(const struct tc_protocol *self, const struct tc_protocol
     uint16_t node = s->signer;
     if (!is_verifiable(p, s))
         return TC_EKEY;
+    if (self->rows[s->type].is_aggregate)
+        return tc_aggregate_verify(p, env, s);
     if (!tc_described_is_signed(p->description, s))
         return 0;
     const struct tc_saying *says = &p->description->says[s->type - 1];
@@ -328,7 +364,7 @@ static int vote_for_nothing(const struct change *c, const struct tc_message *vot
 {
     if (!c->p->description->has_rounds && c->says->null.state == TC_VALUE_ABSENT)
         return TC_EUNSUPPORTED;
-    const int rc = tc_described_write_nil(c->says, c->decoded.statements, c->arena);
+    const int rc = tc_described_write_nil(c->p->description, c->decoded.statements, c->arena);
     return rc == 0 ? close_change(c, vote, out) : rc == TC_ELIMIT ? rc : TC_EUNSUPPORTED;
 }
 
@@ -454,6 +490,21 @@ bool tc_described_rebind(const struct tc_protocol *self, const struct tc_protoco
 
 /* ---- other types ---- */
 
+/* A function that chooses the row may pass on the text of a field. */
+static int set_computed_type(const struct change *c, const struct tc_saying *says)
+{
+    const struct tc_slice old = {(const uint8_t *)c->says->key, strlen(c->says->key)};
+    for (size_t i = 0; c->message.base && i < tc_fields_count(c->message); i++) {
+        const char *name = tc_fields_name(c->message, i);
+        struct tc_field_value value;
+        if (tc_fields_get(c->message, name, 0, &value) != 0 || !tc_slices_equal(value.bytes, old))
+            continue;
+        value.bytes = (struct tc_slice){(const uint8_t *)says->key, strlen(says->key)};
+        return tc_fields_set(c->message, name, 0, &value, c->arena);
+    }
+    return TC_EUNSUPPORTED;
+}
+
 /* Sets the field that chooses the row. */
 static int set_type(const struct change *c, const struct tc_saying *says)
 {
@@ -463,7 +514,7 @@ static int set_type(const struct change *c, const struct tc_saying *says)
         return says->is_named && !says->is_undecoded && !strchr(says->key, '*') ? 0 : TC_EUNSUPPORTED;
     }
     if (c->p->description->type.kind != TC_TERM_PATH)
-        return TC_EUNSUPPORTED;
+        return set_computed_type(c, says);
     const uint32_t last = c->parts->layer_count - (c->says->body ? 2 : 1); /* the layer with the type field */
     const struct tc_slice key = {(const uint8_t *)says->key, strlen(says->key)};
     struct tc_field_value present, value;

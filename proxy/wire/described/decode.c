@@ -237,7 +237,7 @@ static void read_signatures(struct tc_builder *b, const struct tc_saying *says, 
         list->elements[i].node = TC_NODE_NONE;
     if (says->bitmap.order != TC_BITS_NONE)
         add_bits(b, says, message, list);
-    else
+    else if (signers->is_list)
         tc_path_each(signers, b->parts, message, add_signer, list);
     for (uint32_t i = 0; says->signing.given && says->signing.into.is_list && i < list->count; i++)
         if (tc_signature_get(&says->signing, b->parts, message, i, b->list.arena, &list->elements[i].signature) != 0)
@@ -312,7 +312,9 @@ __attribute__((noinline)) static int add_certificate(struct tc_builder *b, uint3
     *index = -1;
     read_signatures(b, says, message, &list);
     count_signers(&from, says, &list);
-    if (list.count == 0 && !says->carried && tc_item_number(&from, TC_ITEM_VIEW, &view) && view == 0)
+    const bool is_threshold = says->signing.is_aggregate && says->signers.count == 0;
+    if (list.count == 0 && !says->carried && !(is_threshold && parent == TC_PARENT_NONE) &&
+        tc_item_number(&from, TC_ITEM_VIEW, &view) && view == 0)
         return 0;
     const int added = add_statement(b, row, says, message, parent);
     if (added < 0)
@@ -339,7 +341,7 @@ static inline int add_row(struct tc_builder *b, uint32_t row, struct tc_fields m
             return from.is_unknown && parent != TC_PARENT_NONE ? tc_builder_add_other(b, message, parent) : 0;
         says = &b->p->description->says[row - 1];
     }
-    if (find_signers(says)->is_list || says->bitmap.order != TC_BITS_NONE)
+    if (find_signers(says)->is_list || says->bitmap.order != TC_BITS_NONE || says->signing.is_aggregate)
         rc = add_certificate(b, row, message, parent, index);
     else if ((*index = add_statement(b, row, says, message, parent)) < 0)
         rc = *index;

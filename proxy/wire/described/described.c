@@ -274,6 +274,25 @@ void tc_described_set_capabilities(struct tc_protocol *protocol)
     protocol->may_repeat_decisions = true;
 }
 
+static bool has_phase(const struct tc_description *d, enum tc_phase phase)
+{
+    for (uint32_t row = 1; row <= d->says_count; row++)
+        if (d->rows[row].phase == phase)
+            return true;
+    return false;
+}
+
+/* The library's attacks call two phases "prepare" and "commit". Where the rules have others, these stand for them. */
+static void add_phase_words(struct tc_protocol *base, const struct tc_description *d)
+{
+    if (!d->rules || d->rules->first == d->rules->last)
+        return;
+    if (!has_phase(d, TC_PHASE_PREPARE))
+        base->prepare_word = d->rules->votes[d->rules->first].name;
+    if (!has_phase(d, TC_PHASE_COMMIT))
+        base->commit_word = d->rules->votes[d->rules->last].name;
+}
+
 static void add_stated_capabilities(struct tc_protocol *base, const struct tc_description *d)
 {
     base->decides_always = d->declares_always;
@@ -290,6 +309,14 @@ static void add_stated_capabilities(struct tc_protocol *base, const struct tc_de
     base->signs_without_keys = !base->foreign_keys;
     base->hides_decisions = base->decided_by == TC_DECIDED_BY_NOTHING && !has_votes(d);
     base->logs_once = d->logs_once;
+    add_phase_words(base, d);
+    base->may_prefer_udp = d->may_prefer_udp;
+    base->authenticates_links = d->authenticates_links || (d->rules && d->rules->lazy.count > 0);
+    base->may_hold_votes = tc_described_may_hold_votes;
+    const struct tc_rules *chain = d->rules && d->rules->has_blocks ? d->rules : NULL;
+    base->implies_ancestors = chain && d->is_sparse;
+    base->has_late_votes = chain && !chain->leaves && chain->lock_phase == TC_PHASE_NONE && chain->lock_depth == 0;
+    base->parent_view = chain && chain->parent_view ? tc_described_parent_view : NULL;
 }
 
 static void add_members(struct tc_protocol *base, const struct tc_description *d)

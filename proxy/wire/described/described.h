@@ -81,8 +81,10 @@ struct tc_term {
 /* How statements are signed. */
 struct tc_signing {
     bool given;
-    bool is_common;  /* that of the whole protocol: messages without its field are not signed */
-    bool by_adapter; /* the user's program signs and verifies, and `form` is not used */
+    bool is_common;    /* that of the whole protocol: messages without its field are not signed */
+    bool by_adapter;   /* the user's program signs and verifies, and `form` is not used */
+    bool is_aggregate; /* the adapter makes this one signature of those of a quorum */
+    bool has_stranger; /* the adapter has a key that is no replica's */
     struct tc_signature_form form;
     struct tc_term over;   /* the signed bytes */
     struct tc_path into;   /* the field with the signature; a list: those of a certificate's signers */
@@ -146,6 +148,7 @@ struct tc_saying {
     struct tc_carried *carried;  /* NULL: none */
     bool is_inline;              /* written in `carries`: no type or value of the type field chooses it */
     bool is_named, is_undecoded; /* the key is a name that the link gives; such messages are not decoded */
+    bool is_handshake;           /* as in struct tc_message_row */
     bool is_hello;               /* the first message of a connection, which names its sender */
     int cost;                    /* a function for its messages in one decision; 0: none */
     struct tc_signing signing;
@@ -350,13 +353,14 @@ struct tc_description {
         const char *key, *public_key, *certificate, *certificate_key, *ca, *identity;
     } home;
     bool decided_by_reply;
-    bool mentions_time;   /* the file has the key `time` somewhere */
-    bool is_model;        /* its nodes print the lines of reference replicas */
-    bool logs_once;       /* each execution has one line */
-    bool declares_always; /* decides = "always": replicas decide also without requests */
-    bool gossips;         /* replicas relay each other's messages */
-    bool backs_off;       /* view timers have no limit */
-    bool is_sparse;       /* sequence numbers have gaps */
+    bool mentions_time;                       /* the file has the key `time` somewhere */
+    bool is_model;                            /* its nodes print the lines of reference replicas */
+    bool logs_once;                           /* each execution has one line */
+    bool declares_always;                     /* decides = "always": replicas decide also without requests */
+    bool gossips;                             /* replicas relay each other's messages */
+    bool may_prefer_udp, authenticates_links; /* as in struct tc_protocol */
+    bool backs_off;                           /* view timers have no limit */
+    bool is_sparse;                           /* sequence numbers have gaps */
     enum tc_loss loss;
     bool is_loss_assumed;
     const struct tc_own_oracles *own_oracles; /* these three as in struct tc_protocol */

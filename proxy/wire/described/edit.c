@@ -1,8 +1,11 @@
 /* Writes the neutral parts of a statement into the fields that its row names, each in the form that the field has. */
 #include "edit.h"
+
+#include "aggregate.h"
 #include "inner.h"
 #include "names.h"
 #include "proxy/protocol/base.h"
+#include "proxy/wire/schema/layout.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -130,8 +133,19 @@ int tc_described_write_digest(const struct tc_path *path, const struct tc_statem
     return rc != 0 ? rc : tc_path_set(path, s->parts, s->fields, &written, arena);
 }
 
-int tc_described_write_nil(const struct tc_saying *says, const struct tc_statement *s, struct tc_arena *arena)
+/* False: the field cannot be absent. */
+static bool clear_field(const struct tc_path *path, const struct tc_statement *s)
 {
+    struct tc_path up = *path;
+    struct tc_field_value holder = {.message = tc_path_root(path, s->parts, s->fields)};
+    if (up.count == 0 || (--up.count > 0 && tc_path_get(&up, s->parts, s->fields, &holder) != 0))
+        return false;
+    return tc_fields_clear(holder.message, path->steps[up.count].name) == 0;
+}
+
+int tc_described_write_nil(const struct tc_description *d, const struct tc_statement *s, struct tc_arena *arena)
+{
+    const struct tc_saying *says = &d->says[s->type - 1];
     const struct tc_path *path = &says->value.path;
     struct tc_slice digest = {NULL, 0};
     struct tc_field_value value;
@@ -144,6 +158,8 @@ int tc_described_write_nil(const struct tc_saying *says, const struct tc_stateme
     if (value.type != TC_FIELD_BYTES && value.type != TC_FIELD_STRING && value.type != TC_FIELD_MESSAGE)
         return TC_ENOT_FOUND;
     value = (struct tc_field_value){.type = value.type, .message.descriptor = value.message.descriptor};
+    if (d->codec == &tc_layout_codec && d->has_rounds && clear_field(path, s))
+        return 0;
     return tc_path_set(path, s->parts, s->fields, &value, arena);
 }
 
@@ -162,7 +178,7 @@ static int set_value(struct tc_edit *e, const struct tc_value *value)
     if (!says || says->value.kind != TC_TERM_PATH)
         return TC_ENOT_FOUND;
     const int rc = value->state == TC_VALUE_NIL
-                       ? tc_described_write_nil(says, s, e->arena)
+                       ? tc_described_write_nil(tc_described_of(e->protocol)->description, s, e->arena)
                        : tc_described_write_digest(&says->value.path, s, value, &digest, e->arena);
     return rc == TC_EUNSUPPORTED ? TC_ENOT_FOUND : rc;
 }
@@ -196,7 +212,7 @@ static int sign_as_stranger(struct tc_edit *e)
     const struct tc_statement *s = e->m.statements;
     if (!signing)
         return tc_edit_refuse(e, "the message has no signature");
-    if (signing->by_adapter || signing->form.scheme == TC_SIGNATURE_RSA)
+    if (signing->by_adapter ? !signing->has_stranger : signing->form.scheme == TC_SIGNATURE_RSA)
         return tc_edit_refuse(e, "turncoat has no stranger's key for RSA or an adapter");
     /* Under a member's name only the outer signature is wrong. Any other message becomes wholly the stranger's. */
     const bool names_member =
@@ -423,6 +439,7 @@ const struct tc_editor tc_described_editor = {
     .spoil = spoil,
     .sign_as_stranger = sign_as_stranger,
     .set_signers = tc_described_set_signers,
+    .list_signers = tc_aggregate_list_signers,
     .locate = locate,
     .convert = convert,
     .extend = extend,

@@ -39,7 +39,7 @@ int tc_described_write_digest(const struct tc_path *path, const struct tc_statem
                               struct tc_slice *digest, struct tc_arena *arena);
 
 /* Makes the statement's value nil. Errors as tc_described_write_number. */
-int tc_described_write_nil(const struct tc_saying *says, const struct tc_statement *s, struct tc_arena *arena);
+int tc_described_write_nil(const struct tc_description *d, const struct tc_statement *s, struct tc_arena *arena);
 
 /* ---- edit_signers.c: tc_editor.set_signers ---- */
 

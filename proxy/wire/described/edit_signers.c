@@ -1,5 +1,6 @@
 /* Changes the entries of a certificate with signers that its row names: by a list, by bits, or by the places of their
  * signatures. An entry is one element of each list that `signers` and `sign.into` lead through. */
+#include "aggregate.h"
 #include "edit.h"
 #include "proxy/base/nodeset.h"
 #include "signers.h"
@@ -214,17 +215,22 @@ int tc_described_set_signers(struct tc_edit *e, uint32_t index, const uint16_t *
     uint16_t spread[TC_EDIT_ENTRIES_MAX];
     uint32_t picks[TC_EDIT_ENTRIES_MAX];
     struct tc_place place;
-    if (!c.says || (!c.says->signers.is_list && !c.says->signing.into.is_list && c.says->bitmap.order == TC_BITS_NONE))
+    const bool has_entries =
+        c.says && (c.says->signers.is_list || c.says->signing.into.is_list || c.says->bitmap.order != TC_BITS_NONE);
+    if (!has_entries && !(c.says && c.says->signing.is_aggregate))
         return TC_ENOT_FOUND;
     if (s->fields.base != e->m.statements[0].fields.base &&
         (!tc_place_find(e->protocol, &e->m, index, &place) || place.value.message.base != s->fields.base))
         return tc_edit_refuse(e, "the certificate stands in embedded bytes");
-    const int rc = read_certificate(&c);
+    spread_signers(signers, count, spread);
+    int rc = c.says->signing.is_aggregate ? tc_aggregate_replace(e, s, signers, spread, count) : 0;
+    if (rc != 0 || !has_entries)
+        return rc;
+    rc = read_certificate(&c);
     if (rc != 0)
         return rc;
     if (count > 0 && c.first == NO_ENTRY)
         return tc_edit_refuse(e, "the certificate has no entry that could be copied");
-    spread_signers(signers, count, spread);
     for (size_t i = 0; i < count; i++)
         picks[i] = c.entry_of[signers[i]] != NO_ENTRY ? c.entry_of[signers[i]] : c.first;
     return c.by_place || c.says->bitmap.order != TC_BITS_NONE ? set_placed(&c, spread, picks, count)

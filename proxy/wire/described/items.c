@@ -4,6 +4,7 @@
  * misspelt, or because writers leave out 0 and "". It is taken for the latter once a message had it, and is unknown
  * until then. */
 #include "parts.h"
+#include "proxy/wire/schema/layout.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,6 +22,13 @@ static struct tc_reading *get_reading(const struct tc_item_source *from, enum tc
 static bool is_json(const struct tc_item_source *from)
 {
     return from->p->description->codec->describes_itself;
+}
+
+/* Rust types write a vote for nil as an Option that is None. */
+static bool is_none_nil(const struct tc_item_source *from)
+{
+    const struct tc_description *d = from->p->description;
+    return d->codec == &tc_layout_codec && d->has_rounds && d->rows[from->row].kind == TC_KIND_VOTE;
 }
 
 const char *tc_described_item_key(enum tc_item item)
@@ -278,6 +286,10 @@ static inline int read_digest(struct tc_item_source *from, enum tc_item item, co
         rc = tc_value_read_path(&term->path, from->parts, from->message, out);
     else if ((rc = read_term(from, term, &value)) == 0)
         tc_value_read(&value, out);
+    if (rc == TC_ENOT_FOUND && item == TC_ITEM_VALUE && term->kind == TC_TERM_PATH && is_none_nil(from)) {
+        *out = (struct tc_value){.state = TC_VALUE_NIL};
+        rc = 0;
+    }
     if (rc != 0 && rc != TC_ENOT_FOUND)
         count_unknown(from, item, NULL);
     else

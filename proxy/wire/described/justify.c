@@ -131,7 +131,7 @@ static size_t count_votes(struct tc_fields fields, int depth, const char **name)
     return all;
 }
 
-/* Whether a nested message has the type of a row of votes, in the field that names types. */
+/* Whether a nested message has the type of a row of proposals, votes or certificates, in the field that names types. */
 static bool has_vote_type(const struct tc_description *d, const struct tc_parts *parts, struct tc_fields nested)
 {
     const struct tc_term *by = tc_described_chooser(d);
@@ -141,25 +141,25 @@ static bool has_vote_type(const struct tc_description *d, const struct tc_parts 
         return false;
     write_value(&type, name);
     for (size_t row = 1; row <= d->says_count; row++)
-        if (d->rows[row].kind == TC_KIND_VOTE && strcmp(d->rows[row].name, name) == 0)
+        if (tc_kind_is_vital(d->rows[row].kind) && strcmp(d->rows[row].name, name) == 0)
             return true;
     return false;
 }
 
-/* The field in which a vote, or a message of a row `other`, has further votes that no row reads; NULL: none. In
- * a vote only a list counts, since a single message may be the vote's own body. */
+/* The field in which a vote, or a message of a row `other` or `sync`, has further votes that no row reads; NULL: none.
+ * In a vote only a list counts, since a single message may be the vote's own body. */
 static const char *find_nested_vote(const struct tc_description *d, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    if ((s->kind != TC_KIND_VOTE && s->kind != TC_KIND_OTHER) || m->statement_count > 1 || !s->fields.base ||
-        d->rules->is_catch_up[s->type] || tc_described_chooser(d)->kind != TC_TERM_PATH)
+    if ((s->kind != TC_KIND_VOTE && s->kind != TC_KIND_OTHER && s->kind != TC_KIND_SYNC) || m->statement_count > 1 ||
+        !s->fields.base || tc_described_chooser(d)->kind != TC_TERM_PATH)
         return NULL;
     for (size_t i = 0; i < tc_fields_count(s->fields) && i < FIELDS_MAX; i++) {
         const char *field = tc_fields_name(s->fields, i);
         struct tc_field_value value;
         if (tc_fields_get(s->fields, field, 0, &value) == 0 && value.message.base &&
             has_vote_type(d, m->parts, value.message) &&
-            (s->kind == TC_KIND_OTHER || tc_fields_repeated(s->fields, field)))
+            (s->kind != TC_KIND_VOTE || tc_fields_repeated(s->fields, field)))
             return field;
     }
     return NULL;
@@ -176,7 +176,11 @@ static bool name_field(const struct tc_description *d, const struct tc_message *
     }
     const bool is_vote = s->kind == TC_KIND_VOTE || s->kind == TC_KIND_REQUEST || s->kind == TC_KIND_REPLY ||
                          (s->kind == TC_KIND_PROPOSE && (s->phase == TC_PHASE_NONE || s->phase == d->rules->first));
-    if (is_vote || !s->fields.base || d->rules->is_catch_up[s->type] || !tc_nodeset_empty(&s->signers))
+    if (s->type > 0 && d->rules->is_catch_up[s->type] && d->says[s->type - 1].is_undecoded) {
+        snprintf(name, TC_RULES_NAME_MAX, "%s", m->type);
+        return true;
+    }
+    if (is_vote || !s->fields.base || !tc_nodeset_empty(&s->signers))
         return false;
     size_t known = s->signature.len > 0 && d->says[s->type - 1].signing.into.count > 1;
     for (uint32_t i = 1; i < m->statement_count; i++)
@@ -249,6 +253,11 @@ bool tc_described_find_unread(const struct tc_protocol *self, const struct tc_me
     const struct tc_description *d = tc_described_of(self)->description;
     const struct tc_statement *s = m->decoded && m->parts && m->statement_count > 0 ? m->statements : NULL;
     const struct tc_parts *parts = m->parts;
+    if (s && s->type > 0 && d->says[s->type - 1].is_undecoded && parts->payload.len > 0) {
+        snprintf(out->type, sizeof out->type, "%s", d->rows[s->type].name);
+        out->weight = TC_UNREAD_HARMLESS; /* its row says what it is; the rules excuse what a catch-up may explain */
+        return true;
+    }
     if (s && (s->type > 0 ? !is_blank(d, s) : parts->payload.len == 0 || is_plumbing(d, parts)))
         return false;
     const struct tc_undecoded found = tc_described_undecoded(tc_described_of(self), m->frame);
@@ -274,7 +283,29 @@ bool tc_described_find_unread(const struct tc_protocol *self, const struct tc_me
     return true;
 }
 
+bool tc_described_may_hold_votes(const struct tc_protocol *self, const char *type)
+{
+    const struct tc_rules *rules = tc_described_of(self)->description->rules;
+    return !rules || !tc_rules_is_ignored(rules, type);
+}
+
 /* ---- the justifier ---- */
+
+bool tc_described_parent_view(const struct tc_protocol *self, const struct tc_statement *proposal, int64_t *view)
+{
+    const struct tc_path *path = tc_described_of(self)->description->rules->parent_view;
+    struct tc_field_value value;
+    uint64_t read;
+    if (!proposal->parts || tc_path_get(path, proposal->parts, proposal->fields, &value) != 0)
+        return false;
+    if (value.type == TC_FIELD_INT)
+        *view = value.int_value;
+    else if (tc_number_read(&value, &read))
+        *view = read > INT64_MAX ? INT64_MAX : (int64_t)read;
+    else
+        return false;
+    return true;
+}
 
 static bool read_justify(const struct tc_protocol *protocol, const struct tc_statement *proposal, const void **fields,
                          int64_t *number)

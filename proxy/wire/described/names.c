@@ -243,6 +243,20 @@ static struct match find_by_name(const struct ring *ring, uint8_t index, const s
     return match;
 }
 
+/* A replica may vote in one view with the name that a proposal has in another. That shows a fault of the replica and
+ * none of `named`, so the vote is for that proposal, and the rules judge it. */
+static struct tc_value try_other_views(const struct tc_item_source *from, const struct tc_statement *s)
+{
+    const struct proposal *at;
+    for (uint32_t age = 0; age < TRIED_MAX && (at = get_proposal(&from->p->names->rings[SENT], age)); age++) {
+        struct tc_statement moved = *s;
+        moved.view = at->view;
+        if (at->sequence == s->sequence && at->view != s->view && is_for(from, &moved, at, false))
+            return at->names[0].value;
+    }
+    return (struct tc_value){0};
+}
+
 void tc_names_resolve(const struct tc_item_source *from, struct tc_statement *s, bool is_draft)
 {
     const struct tc_saying *says = &from->p->description->says[s->type - 1];
@@ -255,6 +269,9 @@ void tc_names_resolve(const struct tc_item_source *from, struct tc_statement *s,
         value = says->named.name > 0 ? find_by_name(ring, says->named.name, &s->value).value
                                      : try_values(from, ring, s, is_draft);
     }
+    if (value.state == TC_VALUE_ABSENT && says->named.function > 0 && s->kind == TC_KIND_VOTE &&
+        !from->parts->is_forged)
+        value = try_other_views(from, s);
     s->value = value;
     audit->resolved += from->counts && value.state == TC_VALUE_BYTES;
     audit->unresolved += from->counts && value.state != TC_VALUE_BYTES;

@@ -125,7 +125,7 @@ int tc_signers_sign(struct tc_described *p, const struct tc_protocol_env *env, u
 {
     const struct tc_signature_form *form = &what->signing->form;
     struct tc_keyring *keys;
-    if (node != TC_NODE_NONE && what->signing->by_adapter)
+    if (what->signing->by_adapter && (node != TC_NODE_NONE || what->signing->has_stranger))
         return tc_adapter_sign(p, node, what->type, what->bytes, arena, &what->signature);
     if (node != TC_NODE_NONE)
         return tc_sign_exact(env->keys, node, form, what->bytes, arena, &what->signature);

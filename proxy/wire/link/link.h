@@ -41,8 +41,9 @@ struct tc_link {
     enum tc_message_id message_id;
     bool keeps_ids;   /* a changed message keeps its sequence number, so a node accepts only one version */
     char pubsub[128]; /* how further names of gossipsub's streams begin; "": there are none */
-    const char *streams[TC_LINK_STREAMS_MAX]; /* protocols whose streams carry messages, each behind a varint */
+    const char *streams[TC_LINK_STREAMS_MAX]; /* protocols whose streams carry messages, each behind its length */
     size_t stream_count;
+    uint8_t length_bytes; /* of that length, which is big-endian; 0: it is a varint */
 };
 
 /* The index-th layer of layers.def; NULL: there are no more. */

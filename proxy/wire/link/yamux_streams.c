@@ -49,6 +49,22 @@ static bool has_word(struct tc_slice name, const char *word)
     return false;
 }
 
+/* As tc_libp2p_read_record, for a stream of tc_link.streams. */
+static int64_t read_message(const struct tc_link *link, struct tc_slice in, struct tc_slice *body)
+{
+    uint64_t len = 0;
+    if (link->length_bytes == 0)
+        return tc_libp2p_read_record(in, TC_PIECE_PAYLOAD_MAX, body);
+    if (in.len < link->length_bytes)
+        return TC_FRAME_PARTIAL;
+    for (uint8_t i = 0; i < link->length_bytes; i++)
+        len = len << 8 | in.data[i];
+    if (len > TC_PIECE_PAYLOAD_MAX)
+        return TC_FRAME_MALFORMED;
+    *body = (struct tc_slice){in.data + link->length_bytes, len};
+    return in.len < link->length_bytes + len ? TC_FRAME_PARTIAL : (int64_t)(link->length_bytes + len);
+}
+
 /* The index of the name in tc_link.streams; -1: none. */
 static int find_protocol(const struct tc_link *link, struct tc_slice name)
 {
@@ -186,6 +202,13 @@ static int write_record(struct tc_yamux *y, struct tc_yamux_stream *s, unsigned 
     uint8_t head[TC_LIBP2P_HEAD_MAX];
     struct tc_slice length = tc_libp2p_write_head(0, len, head);
     tc_libp2p_take(&length, 1); /* A record is a field without its tag. */
+    const uint8_t fixed = s && s->content == TC_YAMUX_MESSAGES ? y->base.link->length_bytes : 0;
+    if (fixed > 0 && fixed < sizeof len && len >> 8 * fixed > 0)
+        return TC_EUNSUPPORTED;
+    for (uint8_t i = 0; i < fixed; i++)
+        head[i] = (uint8_t)((uint64_t)len >> 8 * (fixed - 1 - i));
+    if (fixed > 0)
+        length = (struct tc_slice){head, fixed};
     int status = tc_yamux_check_room(y, length.len + len);
     const bool is_direct = status == 0 && s && tc_yamux_begin_data(y, s, from, length.len + len);
     for (size_t i = 0; status == 0 && i <= count; i++) {
@@ -330,7 +353,7 @@ static int hand_up_messages(struct tc_yamux *y, struct tc_yamux_stream *s, unsig
         h->offset += h->pending.len;
         h->pending.len = 0;
     }
-    while (status == 0 && (size = tc_libp2p_read_record(*rest, TC_PIECE_PAYLOAD_MAX, &piece.payload)) > 0) {
+    while (status == 0 && (size = read_message(y->base.link, *rest, &piece.payload)) > 0) {
         tc_libp2p_take(rest, (size_t)size);
         place.offset = h->offset + h->pending.len;
         place.check = compute_check(&y->base, s->id, from, &place);
@@ -340,8 +363,8 @@ static int hand_up_messages(struct tc_yamux *y, struct tc_yamux_stream *s, unsig
     if (size != TC_FRAME_MALFORMED)
         return status;
     return tc_error_set(y->base.err, TC_EUNSUPPORTED,
-                        "expected a varint length of at most 32 MiB in the stream %.80s of `types`",
-                        y->base.link->streams[protocol]);
+                        "expected a %slength of at most 32 MiB in the stream %.80s of `types`",
+                        y->base.link->length_bytes ? "" : "varint ", y->base.link->streams[protocol]);
 }
 
 /* The end of the stream no longer waits for this message. Its copies do not count again. */

@@ -1,6 +1,7 @@
 /* The clocks of the nodes, and the calls that read them or sleep. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proc_files.h"
 
 #include <errno.h>
 #include <sys/resource.h>
@@ -93,6 +94,8 @@ void tc_warp_show_clocks(struct tc_warp_node *node)
                                           .reads_max = is_host ? HOST_READS_MAX : READS_MAX,
                                           .step_ns = !is_host};
     node->shown_ns = monotonic_ns + ahead_ns;
+    if (!is_host)
+        tc_warp_update_proc_files();
 }
 
 void tc_warp_hide_clocks(struct tc_warp_node *node)

@@ -28,6 +28,7 @@
  * that cannot hide it. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proc_files.h"
 
 #include <fcntl.h>
 #include <openssl/evp.h>
@@ -217,10 +218,10 @@ enum tc_warp_next tc_warp_on_open(struct tc_warp_thread *t)
     const uint64_t address = t->args[t->call->flags - 1];
     const size_t in_page = PAGE_BYTES - address % PAGE_BYTES;
     char path[512] = "", route[sizeof path + 48];
-    if (t->process->node->id >= TC_NODES_MAX || (!tc_warp_peek(t, address, path, sizeof path - 1) &&
-                                                 (in_page >= sizeof path || !tc_warp_peek(t, address, path, in_page))))
+    if (tc_warp_is_host(t) || (!tc_warp_peek(t, address, path, sizeof path - 1) &&
+                               (in_page >= sizeof path || !tc_warp_peek(t, address, path, in_page))))
         return GO_ON;
-    if (strcmp(path, "/proc/uptime") == 0) /* it is a real clock */
+    if (!tc_warp_open_proc_file(path))
         tc_warp_doubt(t->process, path);
     if (!is_recorded(t))
         return GO_ON;

@@ -1,6 +1,7 @@
 /* What the processes of a run see of the machine: /proc, processors, network, environment, process ids. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proc_files.h"
 
 #include <errno.h>
 #include <net/if.h>
@@ -14,12 +15,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define SHARERS_MAX   64 /* runs on one core that are told apart */
-#define PROCESSORS    "/sys/devices/system/cpu"
-#define VARIABLES_MAX 4096
-#define VALUES_MAX    ((size_t)1 << 20) /* bytes of all */
-#define PID_LEAST     1000
-#define PID_CHOICES   8000
+#define SHARERS_MAX 64 /* runs on one core that are told apart */
+#define PROCESSORS  "/sys/devices/system/cpu"
+#define PID_LEAST   1000
+#define PID_CHOICES 8000
 
 /* The claim is the name of an abstract socket, which the kernel releases. */
 static bool claim(int fd, int core, int level)
@@ -78,6 +77,10 @@ int tc_warp_furnish(uint32_t processors, struct tc_error *err)
         return tc_error_set(err, TC_EPERMISSION,
                             "virtual time needs a /proc of its own: %s; in a container, start that with --privileged",
                             strerror(errno));
+    if (mount("none", PROCESSORS, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=1m") == 0) {
+        tc_warp_cover_proc_files(PROCESSORS);
+        umount2(PROCESSORS, MNT_DETACH);
+    }
     show_processors(processors);
     const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     const int result = ioctl(fd, SIOCSIFFLAGS, &(struct ifreq){.ifr_name = "lo", .ifr_flags = IFF_UP});
@@ -92,105 +95,4 @@ void tc_warp_seed_pids(void)
     char text[24];
     snprintf(text, sizeof text, "%u", (unsigned)(PID_LEAST + tc_random_mix_text(tc_warp.seed, "pids") % PID_CHOICES));
     write_text("/proc/sys/kernel/ns_last_pid", text);
-}
-
-static int compare_texts(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-/* These describe the shell and its terminal, or the command. Even their length would move a program's memory. */
-static bool is_shells(const char *variable)
-{
-    static const char *const prefixes[] = {"_=",
-                                           "PWD=",
-                                           "OLDPWD=",
-                                           "SHLVL=",
-                                           "TERM=",
-                                           "TERM_PROGRAM",
-                                           "TERM_SESSION_ID=",
-                                           "COLORTERM=",
-                                           "COLUMNS=",
-                                           "LINES=",
-                                           "LS_COLORS=",
-                                           "SSH_CLIENT=",
-                                           "SSH_CONNECTION=",
-                                           "SSH_TTY=",
-                                           "SSH_AUTH_SOCK=",
-                                           "TMUX=",
-                                           "TMUX_PANE=",
-                                           "STY=",
-                                           "WINDOW=",
-                                           "WINDOWID=",
-                                           "SUDO_COMMAND=",
-                                           "XDG_SESSION_ID=",
-                                           "GPG_TTY=",
-                                           "NO_COLOR=",
-                                           "TURNCOAT_IMAGES="};
-    for (size_t i = 0; i < COUNT(prefixes); i++)
-        if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0)
-            return true;
-    return false;
-}
-
-/* The variable of the environment with this name; else one that means nothing and is as long as the recorded one. */
-static char *restore_variable(const char *name, size_t name_len, size_t value_len)
-{
-    for (char **variable = environ; *variable; variable++)
-        if (strncmp(*variable, name, name_len + 1) == 0)
-            return *variable;
-    char *filler = calloc(1, name_len + 1 + value_len + 1);
-    if (!filler)
-        tc_warp_fail(TC_EMEMORY, "no memory for the nodes' environment");
-    memcpy(filler, name, name_len + 1);
-    memset(filler + name_len + 1, 'x', value_len);
-    filler[0] = '_';
-    return filler;
-}
-
-static size_t restore_environment(const char *shape, char **variables)
-{
-    size_t count = 0, size = 0;
-    for (const char *equals; count < VARIABLES_MAX && (equals = strchr(shape, '=')) && equals > shape;) {
-        char *end;
-        const size_t value_len = strtoul(equals + 1, &end, 10);
-        if (*end != ' ' || value_len > VALUES_MAX - size)
-            break;
-        variables[count++] = restore_variable(shape, (size_t)(equals - shape), value_len);
-        size += value_len;
-        shape = end + 1;
-    }
-    return count;
-}
-
-/* Leaves the text empty if it has no room. */
-static void write_shape(char *const *variables, char *shape, size_t size)
-{
-    size_t used = 0;
-    for (; *variables && used < size; variables++) {
-        const size_t name_len = strcspn(*variables, "=");
-        if (name_len > 0 && (*variables)[name_len])
-            used += (size_t)snprintf(shape + used, size - used, "%.*s=%zu ", (int)name_len, *variables,
-                                     strlen(*variables + name_len + 1));
-    }
-    if (used >= size)
-        shape[0] = '\0';
-}
-
-char **tc_warp_settle_environment(const char *shape, struct tc_virtual *record)
-{
-    static char *restored[VARIABLES_MAX + 1];
-    size_t count = 0;
-    setenv("LSAN_OPTIONS", "detect_leaks=0", 0); /* LeakSanitizer fails in a traced process */
-    for (char **variable = environ; *variable; variable++)
-        if (!is_shells(*variable))
-            environ[count++] = *variable;
-    environ[count] = NULL;
-    qsort(environ, count, sizeof *environ, compare_texts);
-    char **variables = shape && restore_environment(shape, restored) > 0 ? restored : environ;
-    record->environment = 1;
-    for (char **variable = variables; *variable; variable++)
-        record->environment = tc_random_mix_text(record->environment, *variable);
-    write_shape(variables, record->variables, sizeof record->variables);
-    return variables == restored ? restored : NULL;
 }

@@ -3,7 +3,7 @@
  * but the record counts it as not faithful. tests/unit/test_warp_differences.c compares calls with a direct run.
  *
  * result.json lists such calls under virtual.not_faithful. The run may still repeat. For example:
- *  - adjtimex, /proc/uptime, SO_TIMESTAMP and TCP_INFO show real time. The first TCP_INFO of a connection is not
+ *  - adjtimex, SO_TIMESTAMP and TCP_INFO show real time. The first TCP_INFO of a connection is not
  *    counted, because gRPC reads it for statistics.
  *  - Timeouts are real for futexes with priority inheritance, semtimedop, AIO, SO_LINGER, and any call that blocks
  *    in the kernel.

@@ -1,0 +1,66 @@
+#include "setup.h"
+
+#include "internal.h"
+#include "note.h"
+
+#define SETUP_MESSAGES_MAX 8 /* of a handshake, in one direction */
+
+void tc_engine_setup_note_message(struct tc_engine *e, uint32_t conn, const struct tc_message *m)
+{
+    struct tc_pair *pair = tc_engine_pair(e, conn);
+    const enum tc_kind kind = m->statement_count > 0 ? m->statements[0].kind : TC_KIND_OTHER;
+    if (!pair || kind == TC_KIND_OTHER || kind == TC_KIND_SYNC)
+        return;
+    pair->lanes[conn & 1].has_consensus = true;
+    pair->lanes[!(conn & 1)].has_lost_setup = false; /* the sender does not wait for what it has missed */
+}
+
+/* The layers of a link with streams make their handshakes where scripts do not see them. */
+static bool may_have_handshake(const struct tc_engine *e, const struct tc_pair *pair)
+{
+    const struct tc_protocol *p = e->protocol;
+    return e->config.awaits_links && p->has_unknown_messages && !p->is_whole_connection && !p->stream &&
+           pair->carriage == TC_CARRY_LINK && pair->from < TC_REPLICAS_MAX && pair->to < TC_REPLICAS_MAX;
+}
+
+static bool has_consensus(const struct tc_pair *pair)
+{
+    return pair->lanes[0].has_consensus || pair->lanes[1].has_consensus;
+}
+
+void tc_engine_setup_note_loss(struct tc_engine *e, const struct tc_message *m)
+{
+    struct tc_pair *pair = tc_engine_pair(e, m->conn);
+    if (!pair || !may_have_handshake(e, pair) || has_consensus(pair))
+        return;
+    struct tc_lane *lane = &pair->lanes[m->from != pair->from];
+    lane->has_lost_setup |= lane->messages <= SETUP_MESSAGES_MAX;
+}
+
+/* Messages of consensus on the connection do not show that their receiver reads them, so both ends must also decide. */
+static bool is_working(const struct tc_engine *e, const struct tc_pair *pair)
+{
+    return has_consensus(pair) && tc_nodeset_has(&e->deciders, pair->from) && tc_nodeset_has(&e->deciders, pair->to);
+}
+
+bool tc_engine_setup_sweep(struct tc_engine *e)
+{
+    bool has_more = false;
+    for (uint32_t i = 0; i < e->pair_count; i++) {
+        const struct tc_pair *pair = e->pairs[i];
+        if (!pair || !pair->open || !(pair->lanes[0].has_lost_setup || pair->lanes[1].has_lost_setup))
+            continue;
+        if (tc_links_has(&e->recent, pair->from, pair->to) || is_working(e, pair)) {
+            has_more = true;
+            continue;
+        }
+        tc_engine_note(e, TC_NOTE_CONNECTION, pair->from, pair->to)->text =
+            "the connection was reset, because the attack may have dropped a part of its handshake: "
+            "handshake = true in an entry of `says` spares such a message";
+        e->away_any |= tc_links_add(&e->away, pair->from, pair->to);
+        tc_engine_quiet_await(e);
+        tc_engine_pair_down(e, TC_CONN_NEAR(i), true, true);
+    }
+    e->deciders = (struct tc_nodeset){0};
+    return has_more;
+}

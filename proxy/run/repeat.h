@@ -1,0 +1,23 @@
+/* The command that repeats a run. Where runs repeat exactly, it does so from any shell, directory and day. */
+#ifndef TC_RUN_REPEAT_H
+#define TC_RUN_REPEAT_H
+
+#include "run.h"
+
+#include <limits.h>
+
+/* The absolute path in `out` if `word` is the path of a file, and else `word` itself. */
+const char *tc_repeat_resolve(const char *word, char out[static PATH_MAX]);
+
+/* Writes the nodes' environment into the folder, and appends the option that reads it to the command. Does nothing
+ * outside of virtual time, if the command has its own source of the environment, or if the file cannot be written. */
+void tc_repeat_store_environment(const struct tc_run_request *request, const char *dir, char *line, size_t size);
+
+/* Only appends the option, if the folder has such a file. */
+void tc_repeat_name_environment(const char *dir, char *line, size_t size);
+
+/* Sets request->variables to the file's text, which is static, and warns of the values that it cannot restore.
+ * TC_EUSAGE: the file cannot be read, is too long, or is of another kind. */
+int tc_repeat_load_environment(const char *path, struct tc_run_request *request, struct tc_error *err);
+
+#endif
