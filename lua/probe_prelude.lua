@@ -9,6 +9,8 @@
 -- catch up. The time limits of questions grow (`slowness`) with a view timer above 2 s, or a time to start above
 -- 10 s.
 
+local mesh = probe.use "mesh"
+
 local QUESTIONS_MAX, EVIDENCE_MAX, TEXT_MAX = 1000, 32, 1000
 local LIMIT_MAX = 86400 -- seconds
 local PAUSE = 0.001 -- seconds that end a call of the script: an error in the next one does not take its notes along
@@ -240,6 +242,7 @@ local function ask_question(where, probe, c, q)
   c:intercept(nil)
   c:release()
   details.alone = details.alone or q.alone and answer ~= "skipped"
+  if answer == "refused" and not details.alone then details.alone = mesh.is_traitor_banned(c) end
   report_answer(c, q, answer, details)
   return (answer == "refused" or answer == "skipped") and not details.alone
 end
@@ -247,6 +250,7 @@ end
 local function ask_questions(where, probe, c, a)
   local list, numbers = list_questions(where, probe, c)
   local control = list[a.control]
+  mesh.await(c)
   for _, q in ipairs(choose_questions(where, list, numbers, a.ask)) do
     q.given.is_control_run = q == control
     if not ask_question(where, probe, c, q) then break end

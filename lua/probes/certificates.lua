@@ -5,12 +5,13 @@ local scene, traffic = probe.use "scene", probe.use "traffic"
 -- By question, where more differs than the certificate. An empty one may no longer be read as a certificate at all.
 local RESPECTS = {
   ["empty"] = { "certificates", "type", "slot" },
+  ["padded"] = { "content", "certificates" }, -- in a bitmap, the copy takes the place of another signer
   ["other-slot"] = { "content", "certificates", "slot" },
   ["other-phase"] = { "certificates", "type" },
 }
 
 local function with_signers(of, fill)
-  return function(c, o) return proofs.change(c, o.genuine, of, fill) end
+  return function(c, o) return proofs.change(c, o.genuine, of, fill, nil, o.known) end
 end
 
 local function of_phase_before(_, o)
@@ -64,7 +65,7 @@ local function list_questions(c)
     list[#list + 1] = none
       and {
         name = none,
-        text = ("%s without a certificate of %ss"):format(step, use.of),
+        text = ("%s before the message with the certificate of %ss has come"):format(step, use.of),
         group = "leader",
         series = step .. "-certificate",
         step = step,
@@ -84,6 +85,9 @@ end
 -- Without a chain of blocks, only the messages show whether replicas learn of a quorum from a certificate.
 local function ask(c, q)
   if not c.rules.blocks then scene.study(c, function() return traffic.habit(q.of) end) end
+  if not scene.has_kind(c, "certificate") and not c:carries("propose", "vote") then
+    return "skipped", "no message holds a certificate"
+  end
   local habit = not c.rules.blocks and traffic.habit(q.of)
   if habit and habit.is_broadcast then return "skipped", "the votes go to all replicas, not to a collector" end
   return trial.ask(c, q, offer.attempt)

@@ -134,6 +134,63 @@ local function attempt_fork(c, q, doubt)
   return offer.attempt(c, q, doubt, suits, see)
 end
 
+-- The traitor's proposal with another parent, and with a value of its own.
+local function with_parent(c, o, change)
+  local path = c.rules.parent_view or c.rules.parent
+  if type(path) ~= "string" then return nil, "the rules name no field in `parent_view` or `parent`" end
+  change.by = o.traitor
+  local m, why = o.genuine:alter(path, change)
+  return m and (m:perturb() or m):sign(o.traitor), why
+end
+
+local function skip_parent(c, o) return with_parent(c, o, { like = o.previous }) end
+
+local function name_failed_parent(c, o) return with_parent(c, o, { value = o.previous.view }) end
+
+-- The view before the traitor's is certified but not decided. With q.has_failed it times out after its proposal.
+local function attempt_parent(c, q, doubt)
+  local previous, has_timed_out
+  local function see(m, is_fresh)
+    if is_fresh and c:is_traitor(c:leader(m.view + 1)) then
+      previous, has_timed_out = m:copy(), false
+    end
+    if not previous or not m:has("view") then return end
+    has_timed_out = has_timed_out or m.kind == "view_change" and m.view == previous.view + 1
+    local is_vote = (m.kind == "vote" or m.kind == "certificate") and m.view == previous.view
+    if is_vote and (q.has_failed or scene.phase(c, m) ~= c.rules.phases[1]) then
+      return drop("its view is not to decide")
+    end
+  end
+  local function suits(s, o)
+    o.previous = previous
+    o.is_withheld = see
+    return previous and previous.view + 1 == s.view and has_timed_out == q.has_failed
+  end
+  return offer.attempt(c, q, doubt, suits, see)
+end
+
+local function list_parents(c, list)
+  local function add(name, text, doubt, has_failed)
+    list[#list + 1] = {
+      name = name,
+      text = text,
+      doubt = doubt,
+      attempt = attempt_parent,
+      has_failed = has_failed,
+      group = "leader",
+      series = name,
+      step = c.rules.phases[1],
+      differs = { "content" },
+      reads_once = true,
+      limit = 300 * c.slowness,
+    }
+  end
+  add("parent-skipped", "a block that skips a view which has not timed out", skip_parent, false)
+  if c.rules.parent_view then
+    add("parent-uncertified", "a block whose parent has no quorum", name_failed_parent, true)
+  end
+end
+
 local function list_questions(c)
   local rules, list = c.rules, {}
   if not rules.blocks then return list end
@@ -168,6 +225,7 @@ local function list_questions(c)
       remake = function(_, o) return extend(o, o.genuine) end,
     }
   end
+  if premises.names_parents(rules) then list_parents(c, list) end
   if rules.lock then
     add(
       "lock-fork",
@@ -184,7 +242,7 @@ local function list_questions(c)
 end
 
 local function ask(c, q)
-  if not q.depth then return trial.ask(c, q, attempt_fork) end
+  if not q.depth then return trial.ask(c, q, q.attempt or attempt_fork) end
   experiment.begin(c, q)
   return experiment.conclude(ask_chain(c, q))
 end

@@ -1,10 +1,15 @@
 -- Which proposals does a replica vote for?
 local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
 local experiment, names, traffic = probe.use "experiment", probe.use "names", probe.use "traffic"
+local mesh = probe.use "mesh"
 
 local DIGEST_BYTES_MIN, DIGEST_BYTES_MAX = 20, 48 -- signatures are longer
 
 local function sign(_, o) return names.rename(o.genuine, o.s.leader, o.traitor, o.traitor) end
+
+local function spoil(_, o) return o.genuine:spoil() end
+
+local function sign_as_stranger(_, o) return o.genuine:sign("stranger") end
 
 -- The proposal in another slot. It gets another value if a block's digest covers the slot, or if votes name only the
 -- value.
@@ -98,6 +103,11 @@ local function offer_until_awake(c, o, least)
     local was_awake = o.is_awake
     if offer_second(c, o, wait) then return true end
     if was_awake then return false end
+    -- One that bans the leader has read both proposals.
+    if not c:is_connected(o.traitor, o.s.subject) and not experiment.find_loss() and mesh.is_traitor_banned(c) then
+      o.is_awake = true
+      return o.s.step ~= nil
+    end
     wait = math.max(wait, math.min(2 * wait, c.view_timeout / 4))
   until c.now > deadline
   return offer_second(c, o, least)
@@ -195,21 +205,24 @@ local function list_questions(c)
     list[#list + 1] = q
   end
   add("backup", "non-leader", "a proposal of a replica that does not lead", sign, { differs = { "signer" } })
-  -- On another link than the leader's, a replica might refuse these without a look at the signature.
-  add(
-    "leader",
-    "bad-signature",
-    "a proposal with a wrong signature",
-    function(_, o) return o.genuine:spoil() end,
-    { differs = { "signature" } }
-  )
-  add(
-    "leader",
-    "stranger",
-    "a proposal signed with a stranger's key",
-    function(_, o) return o.genuine:sign("stranger") end,
-    { differs = { "signature" } }
-  )
+  if premises.is_listed(rules.lazy, "proposal") then
+    add(
+      "backup",
+      "other-link",
+      "a proposal with a wrong signature, on another link than the leader's",
+      spoil,
+      { differs = { "signature" } }
+    )
+  else -- On another link than the leader's, a replica might refuse these without a look at the signature.
+    add("leader", "bad-signature", "a proposal with a wrong signature", spoil, { differs = { "signature" } })
+    add(
+      "leader",
+      "stranger",
+      "a proposal signed with a stranger's key",
+      sign_as_stranger,
+      { differs = { "signature" } }
+    )
+  end
   -- A replica may compute the digest itself, and vote for that.
   add(
     "leader",

@@ -26,6 +26,8 @@ local function follow(c, s, route)
     if m.kind == "sync" then
       if not c.tracks_peers or #m.statements > 1 then return "drop" end -- it may bring the votes that are withheld
       round.parts[#round.parts + 1] = m:copy()
+    elseif m.kind == "certificate" and not c.tracks_peers then
+      return "drop"
     elseif m.kind == "propose" then
       round.proposal = round.proposal or m:copy()
     elseif m.kind == "vote" and round.votes[m.phase] then
@@ -107,6 +109,7 @@ local function plan_round(c, s, view, kind)
     local voters, sees = all_but(c, absent), {}
     for _, node in ipairs(c.replicas) do
       local counted = node == absent and {} or { node }
+      if view == 0 and s.early[1] then counted[#counted + 1] = s.leader end -- its vote came before its proposal
       local short = ballots.fall_short(c, is_quorum, counted, all_but(c, absent, node), absent)
       if not short or not is_quorum(voters) then break end
       sees[node] = {}
@@ -120,9 +123,9 @@ end
 
 local function route_planned(c, s, plan, m, round)
   if m.kind == "propose" then return m.to == plan.absent and m.to ~= s.subject and "drop" or "pass" end
-  if m.kind ~= "vote" or m.phase ~= c.rules.phases[1] or not round.proposal or m.value ~= round.proposal.value then
-    return "pass"
-  end
+  if m.kind ~= "vote" or m.phase ~= c.rules.phases[1] or m.value == NIL then return "pass" end
+  if round.proposal and m.value ~= round.proposal.value then return "pass" end
+  if not round.proposal and scene.author(m) ~= c:leader(m.view, s.sequence) then return "pass" end
   -- votes that are sent again would restore a lost lock
   local is_locking = plan.locks and m.to == s.subject and not s.restarted
   return (plan.sees[m.to][scene.author(m)] or is_locking) and "pass" or "drop"
@@ -167,9 +170,15 @@ local function make_conflict(c, q, rounds)
   local last = #q.rounds
   if not q.proof then return rounds[last].proposal, rounds[last].parts end
   local source = rounds[last == 1 and 1 or q.proof]
-  local changes = { view = last }
-  if c.rules.justify then changes[c.rules.justify] = q.proof end
-  return source.proposal:with(changes):sign(c.traitors[1]), source.parts
+  local conflict = source.proposal:with { view = last }
+  if c.rules.justify then
+    local holder, name = conflict.fields, c.rules.justify:match "[^.]*$"
+    for step in c.rules.justify:gmatch "([^.]*)%." do
+      holder = holder[step]
+    end
+    holder[name] = q.proof
+  end
+  return conflict:sign(c.traitors[1]), source.parts
 end
 
 -- The subject's vote in the last round is the answer. A vote for nothing, or for its locked value, is the control.

@@ -21,6 +21,7 @@ local function list_series(c, list, phase, step)
       (#rules.phases > 1 or doubt.needs ~= "other_phase")
       and (rules.rounds or not doubt.rounds)
       and not is_allowed
+      and not ballots.is_vouched_for(rules, phase, doubt)
     then
       -- Where blocks carry evidence, a traitor that is caught loses its vote.
       add(

@@ -7,6 +7,8 @@
 -- field.
 local names, traffic, trial = probe.use "names", probe.use "traffic", probe.use "trial"
 
+local premises = probe.use "premises"
+
 local ballots = {}
 
 ---@class Ballot what a doubtful vote is made of
@@ -220,6 +222,15 @@ ballots.doubts = {
     make = vote_for_nothing,
   },
 }
+
+---Whether the doubt is only about the signature of a step for which the link vouches.
+---@param rules Rules
+---@param step string
+---@param doubt table one of ballots.doubts
+---@return boolean
+function ballots.is_vouched_for(rules, step, doubt)
+  return doubt.differs[1] == "signature" and premises.is_listed(rules.lazy, step)
+end
 
 ---The traitor's vote, signed for the view before its own.
 ---@param b Ballot

@@ -20,7 +20,7 @@ function change.open(c, suits, is_prepared)
       if c.rules.rounds and traffic.has_shifted and calm < c.n then return false end
       s.next_view, s.next_leader, s.loses_proposal = s.view + 1, c:leader(s.view + 1, s.sequence), not is_prepared
       -- After a checkpoint there is nothing to report. But where leaders take turns, only those slots may suit.
-      return (s.sequence % 4 ~= 1 or c.rules.rounds and calm > c.n) and suits(s)
+      return (s.sequence % 4 ~= 1 or c.rules.blocks or c.rules.rounds and calm > c.n) and suits(s)
     end)
   if not s then return nil end
   local proposed = {} -- the values of the next view
@@ -65,12 +65,14 @@ function change.provoke(s, prepares, route)
   end)
 end
 
----Whether the message begins the scene's next view: a new view, or a proposal where the protocol has none.
+---Whether the message begins the scene's next view: a new view, or a proposal in a chain or where the protocol has
+---no new views.
 ---@param s Scene
 ---@param m Message
 ---@return boolean
 function change.is_opening(s, m)
-  if m.kind ~= "new_view" and (m.kind ~= "propose" or scene.has_kind(s.c, "new_view")) then return false end
+  local may_propose = s.c.rules.blocks or not scene.has_kind(s.c, "new_view")
+  if m.kind ~= "new_view" and not (m.kind == "propose" and may_propose) then return false end
   return s:concerns(m) and scene.author(m) == s.next_leader
 end
 

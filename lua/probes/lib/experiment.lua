@@ -57,6 +57,7 @@ local COMPARED = { "type", "signer", "epoch", "view", "sequence", "value", "cert
 local IS_DIGESTED = { propose = true, view_change = true, new_view = true }
 -- an inner signature may cover these
 local IS_SEALED = { signer = true, epoch = true, view = true, sequence = true, value = true }
+local IS_BALLOT = { propose = true, vote = true }
 local TICK = 0.0001 -- seconds that end a call of the script, so that its messages are written
 
 local current -- the experiment in progress
@@ -102,6 +103,14 @@ local function list_allowed(doubt, new, old)
   local allowed = { value = IS_DIGESTED[doubt.m.kind] }
   for _, respect in ipairs(doubt.differs) do
     allowed[respect] = true
+  end
+  -- An aggregate signature is a part of its certificate, and not the sender's.
+  for _, row in ipairs(current and allowed.certificates and current.c.types or {}) do
+    allowed.signature = allowed.signature or row.aggregate and row.name == doubt.m.type
+  end
+  -- Where the leader's vote is its proposal, the signer and the view decide which of the two a message is.
+  if (allowed.signer or allowed.view) and IS_BALLOT[doubt.m.kind] and IS_BALLOT[doubt.genuine.kind] then
+    allowed.type = allowed.type or doubt.m.kind ~= doubt.genuine.kind
   end
   if allowed.slot then
     allowed.epoch, allowed.view, allowed.sequence, allowed.value = true, true, true, true
@@ -258,7 +267,7 @@ function experiment.wait(c, has_stepped, seconds, subject)
   if c:await(has_stepped, TICK) then return true end
   if subject then c:await(function() return select(2, c:unsent(subject)) == 0 end, c.view_timeout) end
   if current then current.loss = experiment.find_loss(subject) end
-  return c:await(has_stepped, seconds) and true or false
+  return c:await(has_stepped, seconds + c.latency) and true or false
 end
 
 ---Records that the subject was able to act when it had the doubtful message: it has taken a step that shows this.

@@ -38,6 +38,9 @@ function lag.choose_subject(s)
   return s.subject
 end
 
+-- A replica may read a transfer only as the answer to its request. The traitor's answer then waits on hold, so that its
+-- stream stays open for the doubtful one, and the answers of the others are lost.
+local reads_answers_only = false
 local lacks_proofs -- why such questions cannot be asked, once a scene has shown it
 
 -- The places of the certificates that could prove the scene's slot: its own, and those of later slots.
@@ -51,6 +54,14 @@ local function find_proofs(s, q, m)
   return places
 end
 
+local function route_answer(c, s, q, m)
+  if s.is_open then return "pass" end
+  local is_first = m:certificates()[find_proofs(s, q, m)[1]].sequence == s.sequence
+  if not c:is_traitor(m.from) or not is_first or s.inbox[1] then return "drop" end
+  s:overhear(m)
+  return "hold"
+end
+
 -- The subject misses the scene's slot, and this returns a transfer that proves it. Later slots reach the subject only
 -- if it does not ask without them.
 local function await_proof(c, s, q)
@@ -58,6 +69,7 @@ local function await_proof(c, s, q)
   function s.concerns(_, m) return #find_proofs(s, q, m) > 0 end
   s:isolate(function(m)
     if m.to ~= s.subject or m.kind == "request" or m.kind == "other" then return end
+    if reads_answers_only and s:concerns(m) then return route_answer(c, s, q, m) end
     if m.kind == "sync" or m.kind == q.carrier then return s:concerns(m) and "keep" or nil end
     if (m.kind ~= "vote" and m.kind ~= "propose") or not m:has("sequence") then return "keep" end
     return (m.sequence < s.sequence or missed and not s.inbox[1] and m.sequence > missed) and "pass" or "drop"
@@ -110,9 +122,17 @@ function lag.attempt(c, q, doubt)
   function s.has_stepped() return (c:decided(s.subject) or -1) >= s.sequence end
   if doubt then s:give_doubtful(m, traitor, genuine, q.differs) end
   local control = not doubt and q.remake and trial.make(change_proofs, c, s, q, own, q.remake) or own
-  local outcome = trial.observe(s, q, function() s:give(control, traitor) end)
+  local outcome = trial.observe(s, q, function()
+    s.is_open = doubt ~= nil
+    if not (reads_answers_only and doubt) then s:give(control, traitor) end
+  end)
+  if reads_answers_only then s:discard(genuine) end
   s.step = s.has_stepped() and ("replica %d decided sequence %d"):format(s.subject, s.sequence) or nil
   if doubt or outcome ~= "never" then return outcome, s end
+  if genuine:has("path") and not reads_answers_only then
+    reads_answers_only = true
+    return "again", s, "it ignored a sync that it had not asked for"
+  end
   lacks_proofs = "a replica that lags does not catch up by one sync of the traitor, also a true one"
   return "skipped", s, lacks_proofs
 end

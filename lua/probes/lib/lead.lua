@@ -10,15 +10,18 @@ local function open(c, q)
   local after_next = c:leader(c.view + 2)
   local traitor = scene.betray(c, { after_next, c:traitor(after_next) })
   if not traitor then return nil end
-  if not c.rules.rounds and c:leader(c.view + 1) == traitor then change.pass_view(c) end
-  if not c.rules.rounds and q.proves_slot and c:leader() == traitor then change.pass_view(c) end
+  local has_stable_leader = not c.rules.rounds and not c.rules.blocks
+  if has_stable_leader and c:leader(c.view + 1) == traitor then change.pass_view(c) end
+  if has_stable_leader and q.proves_slot and c:leader() == traitor then change.pass_view(c) end
   local s = change.open(c, function(s)
     s.subject, s.misses_slot = s.next_leader, q.proves_slot
     return s.subject ~= traitor
       and s.subject ~= s.leader
       and (q.prepared ~= "leader" and not q.proves_slot or s.leader ~= traitor)
   end, q.prepared)
-  if s then change.provoke(s, q.prepared and { [q.prepared == "leader" and s.leader or traitor] = true }) end
+  -- In a chain the old leader has a longer timer, and would follow the others without a timeout of its own.
+  local function route(m) return c.rules.blocks and m.to == s.leader and s:concerns(m) and "hold" or nil end
+  if s then change.provoke(s, q.prepared and { [q.prepared == "leader" and s.leader or traitor] = true }, route) end
   return s, traitor
 end
 

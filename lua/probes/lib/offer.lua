@@ -5,6 +5,7 @@ local traffic, trial = probe.use "traffic", probe.use "trial"
 
 local offer = {}
 
+local has_certified = {} -- by the rank of a step: the traitor has sent a certificate for it
 local has_led = false -- the traitor, in this run
 
 ---@class Offer what a doubtful message of a leader is made of
@@ -13,6 +14,8 @@ local has_led = false -- the traitor, in this run
 ---@field traitor integer
 ---@field earlier? Message the traitor's message of this type for an earlier slot, to which the subject replied with a
 ---  vote
+---@field known? integer[] where votes go to all replicas: those whose votes the subject has without the certificate
+---@field is_withheld? fun(m: Message): any set by `suits`: such a message reaches no replica during the scene
 ---@field before? Message the leader's message for the phase before
 
 ---Whether the message is a vote of the subject in this phase, for a value.
@@ -108,12 +111,29 @@ function offer.open(c, q, suits, see)
 
   local s = o.s
   local function is_leaders(m) return (m.kind == "propose" or m.kind == "certificate") and s:concerns(m) end
+  local is_shared = rank > 1 and c.rules.blocks and (traffic.habit(c.rules.phases[rank - 1]) or {}).is_broadcast
+  local spare = is_shared and proofs.find_spare(c, { s.subject, o.traitor }) or {}
+  o.known = is_shared and { s.subject, rank == 2 and c.rules.proposal_votes and s.leader or nil } or nil
   s:isolate(function(m)
+    if o.is_withheld and o.is_withheld(m) then return "drop" end
+    if is_shared and s:concerns(m) then
+      local of = premises.rank(c.rules, scene.phase(c, m)) or 0
+      local is_spare = m.kind == "certificate" or m.kind == "vote" and spare[scene.author(m)]
+      if m.to == o.traitor and of >= rank - 1 and is_spare then return "hold" end
+      if m.to == s.subject and m.kind == "vote" and of < rank - 1 then return "pass" end
+    end
     if m.to ~= s.subject or not is_leaders(m) or rank_proved(s, m) >= rank - 1 then return end
     o.before = m:copy()
     return "pass"
   end)
-  o.genuine = s:await(is_leaders)
+  o.genuine = s:await(
+    function(m) return is_leaders(m) and (not is_shared or m.from == o.traitor and rank_proved(s, m) == rank - 1) end
+  )
+  has_certified[rank] = has_certified[rank] or o.genuine ~= nil
+  if is_shared and not has_certified[rank] then
+    s:close()
+    return nil, "skipped", "the votes go to all replicas, and the leader sends no certificate of them"
+  end
   if rank == 1 and c.tracks_peers then
     s:await(function(m) return s:is_part(m) or #s.proposal.statements > 1 end)
     o.own_copy = s.proposal -- only on the leader's own links does a proposal come with its parts
@@ -147,6 +167,7 @@ function offer.attempt(c, q, doubt, suits, see)
       and doubtful:has("value")
       and doubtful.value ~= s.value
       and m.value == doubtful.value
+    is_for_doubt = is_for_doubt or s:follows_doubt(m, q.step)
     if is_for_doubt or (scene.compare(c, m, s) or m.value == s.value and 0 or -1) >= 0 then s.step = m:copy() end
   end
   function s.has_stepped()

@@ -66,24 +66,45 @@ function premises.step_after(rules, phase)
   end
 end
 
+---Whether a block only names its parent, so that each replica must have counted the votes for that itself.
+---@param rules Rules
+---@return boolean
+function premises.names_parents(rules) return premises.find(rules[rules.phases[1]], "extends") ~= nil end
+
+---Whether a rule such as `lazy` or `exclusive` lists the step.
+---@param list? string[]|false
+---@param step string
+---@return boolean
+function premises.is_listed(list, step)
+  for _, listed in ipairs(list or {}) do
+    if listed == step then return true end
+  end
+  return false
+end
+
 ---Whether a replica needs a quorum of the phase's votes for something.
 ---@param rules Rules
 ---@param phase string
 ---@return boolean
----@return string? step nil where votes go to a collector, whose step is the certificate
+---@return string? step nil where votes usually go to a collector, whose step is the certificate
 function premises.is_counted(rules, phase)
   local step = premises.step_after(rules, phase)
-  if not rules.blocks then return step ~= nil, step end
+  if not rules.blocks or premises.names_parents(rules) then return step ~= nil, step end
   return (step or premises.find(rules[rules.phases[1]], "carried", phase)) ~= nil
 end
 
----Whether a view begins with a quorum of view changes.
+---Whether a quorum of view changes is one of the grounds for entering a view.
 ---@param rules Rules
 ---@return boolean
-function premises.has_view_changes(rules)
+function premises.counts_view_changes(rules)
   local found = premises.find(rules.enter, "quorum", "view_change")
     or premises.find(rules.enter, "carried", "view_change")
-  return not rules.blocks and found ~= nil
+  return found ~= nil
 end
+
+---Whether every view begins so. In a chain most views do not, and the probe `timeouts` asks about the others.
+---@param rules Rules
+---@return boolean
+function premises.has_view_changes(rules) return not rules.blocks and premises.counts_view_changes(rules) end
 
 return premises

@@ -43,9 +43,10 @@ end
 ---@param fill fun(c: table, short: integer[], all: integer[]): integer[]? gets the most signers that are no quorum, and
 ---  all
 ---@param which? integer its place in m:certificates(); the first that is made of `of` if not given
+---@param known? integer[] replicas whose votes the receiver has anyway, and might add to those of the certificate
 ---@return Message? m signed again if it is a traitor's
 ---@return string? why
-function proofs.change(c, m, of, fill, which)
+function proofs.change(c, m, of, fill, which, known)
   local found = which and m:certificates()[which]
   if not found then
     found, which = proofs.find(c, m, of)
@@ -54,9 +55,10 @@ function proofs.change(c, m, of, fill, which)
   local short = ballots.fall_short(
     c,
     function(nodes) return c:is_quorum(nodes, of) end,
-    list_implied(c, m, of, found.signers),
+    ballots.join(list_implied(c, m, of, found.signers), known or {}),
     found.signers
   )
+  if not short then return nil, "the replica has a quorum without the certificate" end
   local signers = fill(c, short, found.signers)
   if not signers then return nil, "all replicas have signed" end
   local changed, why = m:with_signers(signers, which)
@@ -85,6 +87,22 @@ local function add_absent(c, short, all)
   for _, node in ipairs(c.replicas) do
     if not has[node] and c:is_quorum(ballots.join(short, { node })) then return ballots.join(short, { node }) end
   end
+end
+
+---As many replicas as a quorum can do without. A certificate that lacks them has the votes of all others.
+---@param c table
+---@param needed integer[] replicas that are not spare
+---@return table<integer, boolean> spare
+function proofs.find_spare(c, needed)
+  local spare = {}
+  for _, node in ipairs(c.replicas) do
+    spare[node] = c:is_quorum(needed)
+    if not spare[node] then needed = ballots.join(needed, { node }) end
+  end
+  for _, node in ipairs(needed) do
+    spare[node] = false
+  end
+  return spare
 end
 
 ---All signers, as they are.

@@ -50,7 +50,8 @@ local TICK = 0.0001
 ---@field reads_once? boolean as that of a question
 ---@field must_step? boolean the control is a quorum without the traitor, so a subject that takes no step is stuck
 ---@field variant? string a line of rules that fits what the replicas did
----@field doubtful? { m: Message, from: integer, after: integer } `after` is the length of `given` when it was sent
+---@field doubtful? { m: Message, from: integer, after: integer, may_be_true: boolean? } `after` is the length of
+---  `given` when it was sent
 ---@field watch? fun(m: Message) is called with each message of the subject, but not with those that it relays
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
 ---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
@@ -292,6 +293,23 @@ end
 ---@return boolean
 function Scene:is_part(m) return self.c.tracks_peers and m.kind == "sync" and scene.compare(self.c, m, self) == 0 end
 
+---Whether the subject votes in this phase for the place and value of a made-up doubtful message, which are not both
+---the slot's. Nothing else that it has received explains such a vote.
+---@param m Message
+---@param phase? string
+---@return boolean
+function Scene:follows_doubt(m, phase)
+  local doubtful = self.doubtful and not self.doubtful.may_be_true and self.doubtful.m
+  if not doubtful or m.kind ~= "vote" or scene.author(m) ~= self.subject or scene.phase(self.c, m) ~= phase then
+    return false
+  end
+  if not m:has("value") or m.value == NIL or not doubtful:has("value") or m.value ~= doubtful.value then
+    return false
+  end
+  if self:is_vote(m, phase) then return false end
+  return doubtful:has("view") and (scene.compare(self.c, m, traffic.get_place(doubtful)) or 0) == 0
+end
+
 -- Earlier slots go on, and so does what has no bearing on votes. State transfer may bring anything, so it waits.
 local function route_by_default(s, m)
   if m.kind == "request" then return "pass" end
@@ -304,11 +322,13 @@ local function route_by_default(s, m)
     s.has_unknown = not s.c.tracks_peers
     return "pass"
   end
+  local is_change = m.kind == "view_change" or m.kind == "new_view"
+  if order == 0 and is_change and s.c.rules.blocks and s.c.rules.enter then return "pass" end -- it ends the view before
   return order and order < 0 and (m.kind ~= "sync" or s.c.tracks_peers and m:has("view")) and "pass" or "keep"
 end
 
 local function name_statement(m)
-  return ("%s %d %s"):format(m.type, scene.author(m), m:has("value") and tostring(m.value) or "")
+  return ("%s %s %d %s"):format(m.type, m.phase, scene.author(m), m:has("value") and tostring(m.value) or "")
 end
 
 -- The inbox has a statement once, however often it is repeated or relayed, and only so much that one call can read it.
@@ -443,7 +463,8 @@ end
 function Scene:give_doubtful(m, from, genuine, differs)
   from = choose_link(self, m, from)
   self:discard(m)
-  self.doubtful = { m = m, from = from, after = #self.given }
+  local may_be_true = m == genuine or m.kind == "certificate" or differs and differs[1] == "slot" -- of another slot
+  self.doubtful = { m = m, from = from, after = #self.given, may_be_true = may_be_true }
   if relays.is_flooding(self.c) and m ~= genuine then relays.note_doubt(m, self.subject) end
   experiment.send(self.c, {
     m = m,

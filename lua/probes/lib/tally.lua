@@ -1,7 +1,7 @@
 -- The scene for doubtful votes: the subject has one vote of q.phase too few for q.step, or for its certificate if there
 -- is no q.step.
 local ballots, premises, scene = probe.use "ballots", probe.use "premises", probe.use "scene"
-local traffic, trial = probe.use "traffic", probe.use "trial"
+local mesh, traffic, trial = probe.use "mesh", probe.use "traffic", probe.use "trial"
 
 local tally = {}
 
@@ -44,7 +44,9 @@ local function watch(c, s, q, b)
       and scene.phase(c, m) == q.step
       and is_for_slot(s, q, m)
       and (scene.compare(c, m, s) or 0) == 0
-    if is_next_vote or b.is_collected and is_certifying(c, s, q, m) then s.step = m:copy() end
+    if is_next_vote or s:follows_doubt(m, q.step) or b.is_collected and is_certifying(c, s, q, m) then
+      s.step = m:copy()
+    end
   end
   function s.has_stepped()
     if not s.step and q.step == "decide" and (c:decided(s.subject) or -1) >= s.sequence then
@@ -84,7 +86,10 @@ end
 -- also gets a vote that the leader sends beside it, since a program may count either.
 local function route(c, s, q, b, m)
   if not s:concerns(m) then return end
-  if m.kind == "vote" then s.subject = s.subject or c.gossips and c:leader(s.view + 1) or m.to end
+  if m.kind == "vote" and not s.subject then
+    local is_for_all = c.gossips or traffic.habit(q.phase).is_broadcast
+    s.subject = is_for_all and c:leader(s.view + 1) or m.to
+  end
   -- Gossip may bring a vote only to replicas that have not decided.
   if m.to ~= s.subject then return c.gossips and m.kind == "vote" and m.phase == q.step and "hold" or nil end
   if m.kind == "propose" and scene.phase(c, m) == c.rules.phases[1] or s:is_part(m) then return "pass" end
@@ -206,6 +211,7 @@ local function repeat_after_restart(c, s, q, b)
   c:await(trial.wait(c, q))
   if not s:restart(b.vote.from) then return false end
   b.own = nil
+  mesh.await_peers(c, s.subject)
   if starts_slowly then c:await(function() return b.own end, scene.patience(c) / 2) end
   c:await(trial.wait(c, q))
   for _, m in ipairs(given) do
@@ -245,6 +251,7 @@ local function stage(c, q, b)
   if not habit then
     return nil, "unasked", { reason = "description", hopeless = true, text = "no message is read as a " .. q.phase }
   end
+  if habit.is_broadcast and not q.step then q.step = premises.step_after(c.rules, q.phase) end
   b.is_collected = not q.step or not habit.is_broadcast and not c.gossips
   if b.is_collected and (q.restarts or q.by_leader) then return nil, "skipped", "the votes go to a collector" end
   b.traitor = scene.betray(c, list_candidates(c, q, b, habit))

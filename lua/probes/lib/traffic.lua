@@ -102,6 +102,7 @@ end
 local function get_place(m)
   return { epoch = m.epoch, view = m.view, sequence = m:has("sequence") and m.sequence or m.view }
 end
+traffic.get_place = get_place
 
 local function note_activity(c, m)
   local last, value = front[m.from], m:has("value") and m.value

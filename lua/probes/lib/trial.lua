@@ -78,14 +78,14 @@ function trial.observe(s, q, control, has_stepped)
   local c, wait = s.c, trial.wait(s.c, q)
   has_stepped = has_stepped or s.has_stepped or function() return s.step ~= nil end
   if experiment.wait(c, has_stepped, wait, s.subject) then return "early" end
-  local began = c.now
+  local arrives = c.now + c.latency
   control()
   if not c:await(has_stepped, (s.is_urgent and 1 / 3 or 1) * c.view_timeout + 4 * wait + 2 * c.pace) then
     return "never"
   end
   experiment.note_able()
-  waits[q.series] = math.max(wait, 3 * (c.now - began))
-  return c.now - began > wait and "slow" or "prompt"
+  waits[q.series] = math.max(wait, 3 * (c.now - arrives))
+  return c.now - arrives > wait and "slow" or "prompt"
 end
 
 ---The subject's step as an item of evidence.
