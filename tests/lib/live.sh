@@ -54,7 +54,7 @@ agrees() {
   ! has '"rule": "decide"' "$run/result.json" || is_early=1
   checks=$((checks + 1))
   "$turncoat" check "$run/trace.pcap" --cluster "$run/cluster.lua" --observations "$run/observations.jsonl" --quiet \
-    --out "$out/checked/$1" --color never >"$logs/check-$1.log" 2>&1
+    --adapter --out "$out/checked/$1" --color never >"$logs/check-$1.log" 2>&1
   differing=$(join -t "$(printf '\t')" <(statuses "$run" | sort) <(statuses "$out/checked/$1/check/latest" | sort) |
     awk -F '\t' -v is_early=$is_early -v is_cut="${ends_with_decision:-0}" '{n++}
                  $1 == "bounded-recovery" && is_cut && $2 == "holds" && $3 == "inconclusive" {next}
