@@ -2,6 +2,7 @@
 
 #include "internal.h"
 #include "note.h"
+#include "proxy/protocol/auditor.h"
 
 #define SETUP_MESSAGES_MAX 8 /* of a handshake, in one direction */
 
@@ -12,14 +13,15 @@ void tc_engine_setup_note_message(struct tc_engine *e, uint32_t conn, const stru
     if (!pair || kind == TC_KIND_OTHER || kind == TC_KIND_SYNC)
         return;
     pair->lanes[conn & 1].has_consensus = true;
-    pair->lanes[!(conn & 1)].has_lost_setup = false; /* the sender does not wait for what it has missed */
+    if (!e->protocol->stream)
+        pair->lanes[!(conn & 1)].has_lost_setup = false; /* the sender does not wait for what it has missed */
 }
 
-/* The layers of a link with streams make their handshakes where scripts do not see them. */
+/* Each call of HTTP or gRPC stands alone. */
 static bool may_have_handshake(const struct tc_engine *e, const struct tc_pair *pair)
 {
     const struct tc_protocol *p = e->protocol;
-    return e->config.awaits_links && p->has_unknown_messages && !p->is_whole_connection && !p->stream &&
+    return e->config.awaits_links && p->has_unknown_messages && !p->is_whole_connection && (!p->stream || p->link) &&
            pair->carriage == TC_CARRY_LINK && pair->from < TC_REPLICAS_MAX && pair->to < TC_REPLICAS_MAX;
 }
 
@@ -28,10 +30,22 @@ static bool has_consensus(const struct tc_pair *pair)
     return pair->lanes[0].has_consensus || pair->lanes[1].has_consensus;
 }
 
+/* On a link with streams, each of the application's protocols sets itself up, also while votes already flow on another
+ * stream. The link's own notices, such as IHAVE, set up nothing. */
+static bool may_set_up_stream(const struct tc_protocol *p, const struct tc_message *m)
+{
+    struct tc_unread unread = {0};
+    if (m->statement_count > 0 && m->statements[0].type > 0)
+        return m->statements[0].kind == TC_KIND_OTHER;
+    return p->find_unread && p->find_unread(p, m, &unread);
+}
+
 void tc_engine_setup_note_loss(struct tc_engine *e, const struct tc_message *m)
 {
     struct tc_pair *pair = tc_engine_pair(e, m->conn);
-    if (!pair || !may_have_handshake(e, pair) || has_consensus(pair))
+    if (!pair || !may_have_handshake(e, pair))
+        return;
+    if (e->protocol->stream ? !may_set_up_stream(e->protocol, m) : has_consensus(pair))
         return;
     struct tc_lane *lane = &pair->lanes[m->from != pair->from];
     lane->has_lost_setup |= lane->messages <= SETUP_MESSAGES_MAX;
