@@ -40,6 +40,8 @@ const struct tc_advice *tc_advice_find(const char *oracle, const char *rule, con
 {
     const struct tc_advice *found = &findings[0], *advice;
     assert(!*found->oracle);
+    if (cause && strcmp(cause, "extends") == 0) /* the same check is missing, whichever step shows it */
+        rule = cause;
     for (size_t i = 0; (advice = tc_advice_at(i)); i++) {
         if (strcmp(advice->oracle, oracle) != 0)
             continue;

@@ -140,12 +140,24 @@ local function with_parent(c, o, change)
   if type(path) ~= "string" then return nil, "the rules name no field in `parent_view` or `parent`" end
   change.by = o.traitor
   local m, why = o.genuine:alter(path, change)
-  return m and (m:perturb() or m):sign(o.traitor), why
+  if not m then return nil, why end
+  m = m:perturb() or m
+  if m.value == o.genuine.value then return nil, "the block would keep its old digest: the protocol file needs `second`" end
+  return m:sign(o.traitor)
 end
 
 local function skip_parent(c, o) return with_parent(c, o, { like = o.previous }) end
 
-local function name_failed_parent(c, o) return with_parent(c, o, { value = o.previous.view }) end
+local function name_failed_parent(c, o)
+  if c.rules.parent_view then return with_parent(c, o, { value = o.previous.view }) end
+  local digest = o.previous.value
+  local bytes = digest:gsub("..", function(digits) return string.char(tonumber(digits, 16)) end)
+  for _, spelt in ipairs { digest, "0x" .. digest, bytes } do
+    local m = trial.make(with_parent, c, o, { value = spelt })
+    if m and m:has("parent") and m.parent == digest then return m end
+  end
+  return nil, "the block's parent cannot be set: the protocol file needs `second`, and a field in `parent`"
+end
 
 -- The view before the traitor's is certified but not decided. With q.has_failed it times out after its proposal.
 local function attempt_parent(c, q, doubt)
@@ -186,9 +198,7 @@ local function list_parents(c, list)
     }
   end
   add("parent-skipped", "a block that skips a view which has not timed out", skip_parent, false)
-  if c.rules.parent_view then
-    add("parent-uncertified", "a block whose parent has no quorum", name_failed_parent, true)
-  end
+  add("parent-uncertified", "a block whose parent has no quorum", name_failed_parent, true)
 end
 
 local function list_questions(c)

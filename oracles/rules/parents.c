@@ -33,6 +33,12 @@ static enum tc_truth had_skips(struct tc_justifier *j, const struct place *at, u
     return worst;
 }
 
+/* View 0 is that of the genesis block, unless a replica has taken a step in it. */
+static uint64_t get_first_view(const struct tc_justifier *j)
+{
+    return j->first_view == 0 ? 0 : 1;
+}
+
 static enum tc_truth had_parent_in(struct tc_justifier *j, const struct place *at, uint64_t view,
                                    const struct tc_value *value, struct shortfall *lack)
 {
@@ -41,13 +47,27 @@ static enum tc_truth had_parent_in(struct tc_justifier *j, const struct place *a
     lack->view = view;
     if (view >= at->view)
         return TC_NO;
-    enum tc_truth certified = view == 0 ? TC_YES : had_quorum_in(j, at, lack->step, view, value);
+    enum tc_truth certified = view < get_first_view(j) ? TC_YES : had_quorum_in(j, at, lack->step, view, value);
     if (certified != TC_YES)
         certified = truth_max(certified, had_quorum_in(j, at, last_step, view, value));
     return certified == TC_NO ? TC_NO : truth_min(certified, had_skips(j, at, view + 1, lack));
 }
 
-/* A value may have been proposed in several views. One that was never proposed may be the genesis block. */
+/* It is the genesis block if all views were skipped. Otherwise it needs a quorum in or after the last view that was
+ * not. */
+static enum tc_truth had_unproposed_parent(struct tc_justifier *j, const struct place *at,
+                                           const struct tc_value *parent, struct shortfall *lack)
+{
+    enum tc_truth best = had_skips(j, at, get_first_view(j), lack);
+    if (!j->has_named_parents) /* parents may be spelt in another way than values */
+        return truth_max(best, TC_MAYBE);
+    struct shortfall unused = *lack;
+    for (uint64_t view = lack->view; best == TC_NO && view < at->view; view++)
+        best = had_parent_in(j, at, view, parent, &unused);
+    return best;
+}
+
+/* A value may have been proposed in several views. */
 static enum tc_truth had_named_parent(struct tc_justifier *j, const struct place *at, const struct tc_value *parent,
                                       struct shortfall *lack)
 {
@@ -59,15 +79,19 @@ static enum tc_truth had_named_parent(struct tc_justifier *j, const struct place
         is_proposed = true;
         best = truth_max(best, had_parent_in(j, at, at->view - back, parent, lack));
     }
-    return is_proposed ? best : truth_max(had_skips(j, at, 1, lack), TC_MAYBE);
+    j->has_named_parents |= is_proposed;
+    return is_proposed ? best : had_unproposed_parent(j, at, parent, lack);
 }
 
 static enum tc_truth had_parent_of(struct tc_justifier *j, const struct place *at, const struct block *block,
                                    struct shortfall *lack)
 {
-    if (block->has_parent_view)
-        return block->parent_view <= 0 ? had_skips(j, at, 1, lack)
-                                       : had_parent_in(j, at, (uint64_t)block->parent_view, NULL, lack);
+    if (block->has_parent_view) {
+        const enum tc_truth is_genesis = block->parent_view <= 0 ? had_skips(j, at, get_first_view(j), lack) : TC_NO;
+        if (block->parent_view < 0 || is_genesis == TC_YES)
+            return is_genesis;
+        return truth_max(is_genesis, had_parent_in(j, at, (uint64_t)block->parent_view, NULL, lack));
+    }
     if (block->has_parent || block->has_proof)
         return had_named_parent(j, at, block->has_parent ? &block->parent : &block->proof_value, lack);
     return TC_MAYBE;

@@ -185,6 +185,7 @@ struct tc_justifier {
     /* What messages were seen to hold. Until then the description may lack it, so its absence proves nothing. */
     bool has_signers[TC_RULES_ROWS_MAX];
     bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_proposed_values, has_decided_values;
+    bool has_named_parents;              /* the digest of some parent was the value of a proposal */
     char undescribed[TC_RULES_NAME_MAX]; /* the first name by which a step was not judged */
     bool lacks_names;                    /* a replica has itself voted for a name that no proposal has */
     struct early_vote early[EARLY_KEPT]; /* a ring */

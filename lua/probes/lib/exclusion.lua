@@ -5,11 +5,23 @@ local mesh, trial = probe.use "mesh", probe.use "trial"
 
 local exclusion = {}
 
--- Whether the message is the proposal, or a vote of an earlier phase.
+-- Whether the message is the proposal, or a vote or certificate of an earlier phase.
 local function is_reason(s, q, m)
   local rank = premises.rank(s.c.rules, scene.phase(s.c, m))
   local is_earlier = rank ~= nil and rank < premises.rank(s.c.rules, q.phase)
-  return s:concerns(m) and (m.kind == "propose" or m.kind == "vote" and is_earlier)
+  return s:concerns(m) and (m.kind == "propose" or (m.kind == "vote" or m.kind == "certificate") and is_earlier)
+end
+
+-- Whether the subject got enough for its vote. Without that, its silence shows nothing.
+local function is_tempted(s, q)
+  local voters = {}
+  for _, m in ipairs(s.given) do
+    if is_reason(s, q, m) then
+      if m.kind == "certificate" or q.phase == s.c.rules.phases[1] then return true end
+      if m.kind == "vote" or s.c.rules.proposal_votes then voters[#voters + 1] = scene.author(m) end
+    end
+  end
+  return s.c:is_quorum(voters)
 end
 
 -- Returns the scene, and a table that gets the subject's `vote` and `timeout` in the slot, and any `later` timeout.
@@ -71,6 +83,7 @@ function exclusion.tempt_vote(c, q)
   s:give_all(function(m) return is_reason(s, q, m) end)
   experiment.wait(c, function() return sent.vote end, c.view_timeout / 2, s.subject)
   s.step = sent.vote
+  if not s.step and not is_tempted(s, q) then return give_up(c, s, "no quorum for its vote came for the replica") end
   return conclude(s, "it voted in a view that it had given up")
 end
 

@@ -298,12 +298,20 @@ bool tc_described_parent_view(const struct tc_protocol *self, const struct tc_st
     uint64_t read;
     if (!proposal->parts || tc_path_get(path, proposal->parts, proposal->fields, &value) != 0)
         return false;
-    if (value.type == TC_FIELD_INT)
+    if (value.type == TC_FIELD_INT) {
         *view = value.int_value;
-    else if (tc_number_read(&value, &read))
-        *view = read > INT64_MAX ? INT64_MAX : (int64_t)read;
-    else
+        return true;
+    }
+    if (!tc_number_read(&value, &read)) {
+        const struct tc_parts *parts = proposal->parts;
+        if (proposal->view <= 1 || value.bytes.len == 0 || parts->is_forged)
+            return false; /* the first block may name its parent in any way */
+        tc_described_fail(tc_described_of(self), false, parts->payload, "rules.parent_view",
+                          "the field holds no number; for a digest, write `parent` in place of `parent_view`");
+        tc_described_doubt(tc_described_of(self));
         return false;
+    }
+    *view = read > INT64_MAX ? INT64_MAX : (int64_t)read;
     return true;
 }
 

@@ -59,10 +59,12 @@ class Replica:
         return parent < self.view and is_skipped and (self.is_certified(parent) or "any-parent" in SWITCHES)
 
     def propose(self) -> None:
-        highest = 18 if "forks" in SWITCHES and self.view == 20 else self.view - 1
+        highest = (0 if "digests" in SWITCHES else 18) if "forks" in SWITCHES and self.view == 20 else self.view - 1
         parent = next(view for view in range(highest, -1, -1) if self.is_certified(view))
         if self.can_extend(parent) and not ("slow-start" in SWITCHES and self.view == 1):
-            self.say("propose", self.view, parent=parent, value=hashlib.sha256(b"%d %d" % (self.view, parent)).hexdigest())
+            proof = self.certificates.get(("notarize", parent)) or self.certificates.get(("finalize", parent), {})
+            value = hashlib.sha256(b"%d %d" % (self.view, parent)).hexdigest()
+            self.say("propose", self.view, parent=parent, parent_value=proof.get("value", "ab" * 32), value=value)
 
     def act(self) -> None:
         if self.view > 0 and self.view % REPLICAS == self.me:
