@@ -142,7 +142,9 @@ local function with_parent(c, o, change)
   local m, why = o.genuine:alter(path, change)
   if not m then return nil, why end
   m = m:perturb() or m
-  if m.value == o.genuine.value then return nil, "the block would keep its old digest: the protocol file needs `second`" end
+  if m.value == o.genuine.value then
+    return nil, "the block would keep its old digest: the protocol file needs `second`"
+  end
   return m:sign(o.traitor)
 end
 

@@ -142,6 +142,12 @@ end
 local function change_proof(stage, make)
   return function(c, o, which)
     local genuine = o.vote or o.genuine
+    for _, row in ipairs(c.types) do
+      if row.aggregate and row.name == genuine.type then
+        absent[stage.series] = "an aggregate signature has no parts: the probe `certificates` asks about its shares"
+        return nil, absent[stage.series]
+      end
+    end
     which = which or find_proof(c, stage, o.s, genuine)
     if not which then
       absent[stage.series] =

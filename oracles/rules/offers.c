@@ -143,13 +143,15 @@ static void offer_change(struct tc_justifier *j, uint16_t replica, const struct 
 }
 
 /* A new view stands for the view changes of its signers. One that never shows them is believed if the leader sent it.
- */
+ * An aggregate, and the timeout certificate of a chain, can come from any replica. */
 static void offer_new_view(struct tc_justifier *j, uint16_t replica, struct reading *r, uint32_t index,
                            const struct voices *sender)
 {
     const struct tc_statement *s = &r->m->statements[index];
     const struct voices signers = index == 0 ? tc_rules_new_view_voices(j, r) : *sender;
-    const uint16_t leader = j->has_signers[s->type] ? TC_NODE_NONE : tc_rules_leader(j, s->view, s->sequence);
+    const bool is_certificate =
+        j->has_signers[s->type] || j->protocol->rows[s->type].is_aggregate || j->rules->has_blocks;
+    const uint16_t leader = is_certificate ? TC_NODE_NONE : tc_rules_leader(j, s->view, s->sequence);
     if (leader != TC_NODE_NONE && r->m->touched && !justify_has(&sender->signers, leader))
         return;
     struct tc_ballot *b = tc_rules_ballot(j, r, index, TC_STEP_VIEW_CHANGE);

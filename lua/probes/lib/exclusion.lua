@@ -80,7 +80,7 @@ function exclusion.tempt_vote(c, q)
   if q.restarts and not restart(c, s) then
     return "skipped", { text = "no connection after the restart", alone = true }
   end
-  s:give_all(function(m) return is_reason(s, q, m) end)
+  s:give_all(function(m) return is_reason(s, q, m) and (not q.restarts or c:is_connected(m.from, s.subject)) end)
   experiment.wait(c, function() return sent.vote end, c.view_timeout / 2, s.subject)
   s.step = sent.vote
   if not s.step and not is_tempted(s, q) then return give_up(c, s, "no quorum for its vote came for the replica") end
