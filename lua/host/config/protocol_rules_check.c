@@ -168,7 +168,7 @@ void tc_protocol_rules_check(struct tc_reader *r, const struct tc_description *d
 {
     struct check c = {.r = r, .d = d, .rules = rules};
     const struct tc_rule *const steps[] = {&rules->propose, &rules->enter, &rules->decide, &rules->view_change};
-    const size_t count = sizeof steps / sizeof *steps;
+    const size_t count = sizeof steps / sizeof steps[0];
     for (size_t i = 0; !r->code && i < count + TC_PHASE_COUNT; i++) {
         c.rule = i < count ? steps[i] : &rules->votes[i - count];
         if (c.rule->premise)

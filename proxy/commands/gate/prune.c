@@ -20,10 +20,10 @@
     "the gate deleted the messages, decisions, logs and plots of this run, because it passed; the command under "      \
     "'repeat' makes a complete run, and 'turncoat gate --keep-files' keeps all files"
 
-/* Beginnings of the paths that stay: what the page links to, and what comparisons and the index read. */
-static const char *const kept[] = {"result.json",    "junit.xml",         "report.html",      "metrics.tsv",
-                                   "evidence/",      "plots/latency.tsv", "plots/series.tsv", "plots/latency_cdf.tsv",
-                                   TC_HTML_GATE_FILE};
+/* Beginnings of the paths that stay: what the page links to, and what comparisons, the index and `repeat` read. */
+static const char *const kept[] = {"result.json",     "junit.xml",         "report.html",      "metrics.tsv",
+                                   "evidence/",       "plots/latency.tsv", "plots/series.tsv", "plots/latency_cdf.tsv",
+                                   "environment.txt", TC_HTML_GATE_FILE};
 
 static size_t prefix_len; /* of the run directory with its slash; nftw passes no argument on */
 
