@@ -62,7 +62,7 @@ class Replica:
         highest = (0 if "digests" in SWITCHES else 18) if "forks" in SWITCHES and self.view == 20 else self.view - 1
         parent = next(view for view in range(highest, -1, -1) if self.is_certified(view))
         if self.can_extend(parent) and not ("slow-start" in SWITCHES and self.view == 1):
-            proof = self.certificates.get(("notarize", parent)) or self.certificates.get(("finalize", parent), {})
+            proof = self.certificates.get(("notarize", parent)) or self.certificates.get(("finalize", parent)) or {}
             value = hashlib.sha256(b"%d %d" % (self.view, parent)).hexdigest()
             self.say("propose", self.view, parent=parent, parent_value=proof.get("value", "ab" * 32), value=value)
 
