@@ -231,6 +231,13 @@ static void wrong_keys_pass_unread(void **state)
 
 /* ---- messages ---- */
 
+static void eth_72_has_22_codes(void **state)
+{
+    open_link(4, "eth/71 eth/72 snap/1", "eth/71 eth/72 snap/1");
+    assert_named(0, "25c0", "eth/21", "c0");
+    assert_named(0, "26c0", "snap/0", "c0");
+}
+
 static void offsets_follow_the_highest_shared_versions(void **state)
 {
     open_link(4, "snap/1 istanbul/100 eth/68 eth/69 eth/70 IBF/1 les/4",
@@ -347,6 +354,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(preamble_is_forwarded_at_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(other_protocols_pass_unread, set_up, tear_down),
         cmocka_unit_test_setup_teardown(wrong_keys_pass_unread, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(eth_72_has_22_codes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(offsets_follow_the_highest_shared_versions, set_up, tear_down),
         cmocka_unit_test_setup_teardown(stated_lengths_come_first, set_up, tear_down),
         cmocka_unit_test_setup_teardown(missing_length_is_named, set_up, tear_down),

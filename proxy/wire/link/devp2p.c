@@ -27,9 +27,9 @@ enum { ALREADY_CONNECTED = 5, SUBPROTOCOL_ERROR = 16 };
 
 /* The numbers of codes in go-ethereum, Besu and GoQuorum. */
 static const struct tc_link_capability known_capabilities[] = {
-    {"eth", 62, 8},  {"eth", 63, 17}, {"eth", 64, 17},      {"eth", 65, 17},      {"eth", 66, 17},
-    {"eth", 67, 17}, {"eth", 68, 17}, {"eth", 69, 18},      {"eth", 70, 18},      {"eth", 71, 20},
-    {"snap", 1, 8},  {"IBF", 1, 4},   {"istanbul", 99, 18}, {"istanbul", 100, 22}};
+    {"eth", 62, 8},  {"eth", 63, 17}, {"eth", 64, 17}, {"eth", 65, 17},      {"eth", 66, 17},
+    {"eth", 67, 17}, {"eth", 68, 17}, {"eth", 69, 18}, {"eth", 70, 18},      {"eth", 71, 20},
+    {"eth", 72, 22}, {"snap", 1, 8},  {"IBF", 1, 4},   {"istanbul", 99, 18}, {"istanbul", 100, 22}};
 
 static const char *const disconnect_reasons[] = {"requested",
                                                  "network-error",
