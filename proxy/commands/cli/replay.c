@@ -14,9 +14,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define CHANGED_MAX 320
+
+/* A run directory stands for its decisions file. The result is the operand, or static. */
+static const char *find_recording(const char *operand)
+{
+    static char path[PATH_MAX];
+    struct stat st;
+    if (stat(operand, &st) != 0 || !S_ISDIR(st.st_mode))
+        return operand;
+    snprintf(path, sizeof path, "%s%sdecisions.jsonl", operand, operand[strlen(operand) - 1] == '/' ? "" : "/");
+    return path;
+}
 
 static int read_recording(const char *path, struct tc_decisions *out, struct tc_error *err)
 {
@@ -257,7 +269,7 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
         return tc_error_set(err, TC_EUSAGE,
                             "'turncoat replay' needs one file: decisions.jsonl of a simulated or virtual run, or "
                             "shrunk.jsonl of a hunt");
-    const char *path = a->operands[0];
+    const char *path = find_recording(a->operands[0]);
     int status = read_recording(path, &decisions, err);
     if (status == 0)
         status = replace_program(a, &decisions.header, err);
@@ -378,7 +390,7 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
         return tc_error_set(
             err, TC_EUSAGE,
             "'turncoat shrink' needs one file: decisions.jsonl of a simulated or virtual run that was violated");
-    const char *path = a->operands[0];
+    const char *path = find_recording(a->operands[0]);
     int status = read_recording(path, &decisions, err);
     if (status == 0)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
