@@ -16,9 +16,13 @@ local function change(node, entries) return nodes.make(node, nodes.copy(node.map
 
 local function replacing(node) return node.tag == "!reset" and node or nodes.copy(node, { tag = "!override" }) end
 
--- A command is split as a shell would, but nothing is expanded, and it ends before an operator.
+local ESCAPES = { n = "\n", t = "\t" }
+
+-- A command is split as a shell would, but nothing is expanded, and it ends before an operator. A substitution, $(a b)
+-- or `a b`, stays as it is written.
 local function split_words(node, what)
   local words, word, quote, is_escaped = {}, nil, nil, false
+  local closer -- the character that ends the open substitution
   local function add(char)
     word = word or {}
     word[#word + 1] = char
@@ -27,8 +31,15 @@ local function split_words(node, what)
     words[#words + 1], word = word and { at = node.at, text = table.concat(word) }, nil
   end
   for char in node.text:gmatch(".") do
-    if is_escaped then
+    if closer then
+      if char == closer and not is_escaped then closer = nil end
+      is_escaped = char == "\\" and not is_escaped
+      add(char)
+    elseif is_escaped then
       is_escaped = false
+      add(ESCAPES[char] or char)
+    elseif not quote and char:find("[(`]") then
+      closer = char == "(" and ")" or char
       add(char)
     elseif char == "\\" and quote ~= "'" then
       is_escaped = true
@@ -45,6 +56,7 @@ local function split_words(node, what)
     end
   end
   if quote or is_escaped then nodes.refuse(node, "%s: a quote or a backslash is not closed", what) end
+  if closer then nodes.refuse(node, "%s: a closing %s is missing", what, closer) end
   finish()
   return words
 end

@@ -4,6 +4,7 @@
 -- This module and service.lua support:
 --  - Files: anchors and <<, several files and documents, !reset, !override, include, extends and profiles. The
 --    override file is merged only into a single file named compose or docker-compose, with the ending .yaml or .yml.
+--    If COMPOSE_FILE lists the single file, its files are read instead.
 --  - Variables: $A, ${A}, $$, the operators :- - :? ? :+ +, environment and env_file. The shell's variables override
 --    .env.
 --  - Programs: image, build (context, dockerfile, target, args), entrypoint, command, user, working_dir,
@@ -238,8 +239,53 @@ function Project:check_dependencies(service, states)
   states[service.name] = "done"
 end
 
----@param request { at: string, files: string[], env_files: string[]?, profiles: string[]?, wanted: table? } absolute
---- paths; the services in `wanted` are active whatever their profiles
+-- The files of COMPOSE_FILE. Their paths are relative to the project's folder, where the user runs Compose.
+function Project:list_variable_files(scope)
+  local rest, separator = scope.lookup("COMPOSE_FILE") or "", scope.lookup("COMPOSE_PATH_SEPARATOR") or ""
+  self.values.COMPOSE_FILE = nil -- reports would hide it as a secret
+  if separator == "" then separator = ":" end
+  local files = {}
+  while rest ~= "" and #files <= FILES_MAX do
+    local after = rest:find(separator, 1, true) or #rest + 1
+    local name = rest:sub(1, after - 1)
+    local path = paths.clean(paths.join(self.folder, name))
+    files[#files + 1] = { name = name, path = path }
+    rest = rest:sub(after + #separator)
+  end
+  return files
+end
+
+-- Puts the files of COMPOSE_FILE into the request, if the user has named one of them and no other file.
+function Project:apply_file_variable(request, scope)
+  local files, others = {}, {}
+  local named = select(2, host.find(request.files[1]))
+  for i, file in ipairs(self:list_variable_files(scope)) do
+    files[i] = file.path
+    if select(2, host.find(file.path)) ~= named then others[#others + 1] = file.name end
+  end
+  if #files == 0 then return end
+  local is_single = #request.files == 1 or request.added
+  if not is_single or #others == #files or request.override == false then
+    self.ignored.COMPOSE_FILE = true
+    return
+  end
+  for _, path in ipairs(files) do
+    self:read(path, { at = request.at .. ": COMPOSE_FILE" })
+  end
+  request.files = files
+  request.added = others[1] and table.concat(others, ", ") .. " (from COMPOSE_FILE)"
+end
+
+---@class Request
+---@field at string
+---@field files string[] absolute, as are `env_files`. COMPOSE_FILE may replace them, and `added` with them
+---@field added string? names those of the files that the user has not named
+---@field override boolean? false: no file is added
+---@field env_files string[]?
+---@field profiles string[]?
+---@field wanted table<string, boolean>? services that are active whatever their profiles
+
+---@param request Request
 ---@return Project
 return function(request)
   local self = setmetatable({
@@ -257,6 +303,11 @@ return function(request)
   }, Project)
   local function getenv(name) return host.getenv(name) or name == "PWD" and paths.clean(self.here) or nil end
   local scope = self:open_scope(self.folder, request.env_files or {}, { lookup = getenv, depth = 0 }, request)
+  self:apply_file_variable(request, scope)
+  if paths.folder(request.files[1]) ~= self.folder then
+    self.folder = paths.folder(request.files[1])
+    scope = self:open_scope(self.folder, request.env_files or {}, scope, request)
+  end
   self.name = self:find_name(request.files, scope, request)
   local whole = self:merge_files(request.files, scope, request)
   self.top, self.at = whole.map, (whole.map.services or whole).at

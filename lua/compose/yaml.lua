@@ -36,6 +36,22 @@ local function resolve_plain(text)
   return number and format_float(number + 0.0) or text
 end
 
+-- Compose allows punctuation in the name of an anchor, and libyaml does not. So in every word that may be an anchor or
+-- an alias, each such byte is replaced by this mark and its code. Values get their bytes back.
+local MARK, PUNCTUATION = "TcByte", "./@+$*?#%%=~^()<>;|!&"
+
+local function encode_byte(char) return ("%s%02x"):format(MARK, char:byte()) end
+
+local function encode_anchors(text)
+  local function encode(sign, name) return sign .. name:gsub("[" .. PUNCTUATION .. "]", encode_byte) end
+  text = text:gsub(MARK, encode_byte(MARK) .. MARK:sub(2))
+  return (text:gsub("([%s,[{][&*])([%w_" .. PUNCTUATION .. "-]+)", encode))
+end
+
+local function decode_byte(code) return string.char(tonumber(code, 16)) end
+
+local function decode(text) return text and (text:gsub(MARK .. "(%x%x)", decode_byte)) end
+
 local read_node
 
 local function read_map(stream)
@@ -72,6 +88,7 @@ end
 -- Returns nil at the end of a list, of a map and of the text.
 function read_node(stream)
   local kind, line, anchor, tag, text, is_plain = stream.next()
+  anchor, text = decode(anchor), decode(text)
   local node = { at = stream.name .. ":" .. line, tag = tag }
   if kind == "end" or kind == "eof" then return nil end
   if kind == "error" then nodes.refuse(node, "not valid YAML: %s", anchor) end
@@ -108,7 +125,8 @@ end
 ---@param name string of the file, for messages
 ---@return Node[] documents
 return function(text, name)
-  local stream = { next = host.yaml(text), name = name, anchors = {}, count = 0, depth = 0, deepest = 0 }
+  local next_event = host.yaml(encode_anchors(text))
+  local stream = { next = next_event, name = name, anchors = {}, count = 0, depth = 0, deepest = 0 }
   local documents = {}
   for document in read_node, stream do
     if #documents == DOCUMENTS_MAX then nodes.refuse(document, "more than %d documents", DOCUMENTS_MAX) end

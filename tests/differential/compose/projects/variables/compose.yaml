@@ -25,6 +25,10 @@ services:
       ./node --id 1
       --peers=a,b 2>&1 | tee log
     healthcheck: { test: ./ping || exit 1, interval: 1m1.5s }
+  substitutions:
+    image: &v1.0/image node
+    hostname: *v1.0/image
+    command: a=$(b "c d" | e \) f) `g; h` "$(i j)" k\tl "m\n" *.txt TcByte2e
   inactive:
     image: node
     profiles: ["off"]
