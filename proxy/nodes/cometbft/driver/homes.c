@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "homes.h"
 
+#include "mounted.h"
 #include "proxy/base/net/listen.h"
 #include "proxy/base/net/listen_link.h"
 #include "proxy/base/nodeset.h"
@@ -23,10 +24,9 @@
 
 /* ---- files ---- */
 
-/* Paths of the cluster file count from where it stands. */
-static void find_home(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home)
+void tc_home_locate(const struct tc_cluster_spec *spec, const char *named, struct tc_home *home)
 {
-    const char *slash = strrchr(spec->path, '/'), *named = spec->nodes[node].home;
+    const char *slash = strrchr(spec->path, '/');
     snprintf(home->path, sizeof home->path, "%.*s%s", named[0] != '/' && slash ? (int)(slash + 1 - spec->path) : 0,
              spec->path, named);
 }
@@ -62,7 +62,7 @@ bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node)
     struct tc_home home = {0};
     char path[sizeof home.path + 64];
     struct flock other = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
-    find_home(spec, node, &home);
+    tc_home_locate(spec, spec->nodes[node].home, &home);
     snprintf(path, sizeof path, "%s/data/blockstore.db/LOCK", home.path);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -119,11 +119,22 @@ static int parse_home(const struct tc_cluster_spec *spec, uint32_t node, struct 
     return 0;
 }
 
-int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
+static int read_config(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
 {
-    find_home(spec, node, home);
     const int status = map_file(home, tc_cometbft_settings.file, &home->config, err);
     return status < 0 ? status : parse_home(spec, node, home, err);
+}
+
+int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
+{
+    tc_home_locate(spec, spec->nodes[node].home, home);
+    return read_config(spec, node, home, err);
+}
+
+int tc_home_identify(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
+{
+    const int status = read_config(spec, node, home, err);
+    return status < 0 ? status : read_id(home, err);
 }
 
 void tc_home_close(struct tc_home *home)
@@ -138,7 +149,7 @@ int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node
                                struct tc_error *err)
 {
     struct tc_home home = {0};
-    find_home(spec, node, &home);
+    tc_home_locate(spec, spec->nodes[node].home, &home);
     const bool has_file =
         spec->nodes[node].home[0] && map_file(&home, tc_cometbft_settings.file, &home.config, NULL) == 0;
     if (!has_file && !spec->commands)
@@ -180,8 +191,7 @@ bool tc_home_dials_turncoat(const struct tc_home *home)
     return tc_cometbft_address_find(home->places.persistent_peers, NULL, address, sizeof address) && is_link(address);
 }
 
-/* The address by which the node `from` dials `to`. False: it does not. */
-static bool find_peer(const struct tc_home *from, const struct tc_home *to, char address[static TC_ADDRESS_MAX])
+bool tc_home_find_peer(const struct tc_home *from, const struct tc_home *to, char address[static TC_ADDRESS_MAX])
 {
     return tc_cometbft_address_find(from->places.persistent_peers, to->id, address, TC_ADDRESS_MAX) ||
            tc_cometbft_address_find(from->places.seeds, to->id, address, TC_ADDRESS_MAX);
@@ -193,7 +203,8 @@ static int find_dialled(struct tc_cluster_spec *spec, const struct tc_home *home
     char address[TC_ADDRESS_MAX], *found = spec->nodes[node].address;
     uint32_t first = 0;
     for (uint32_t from = 0; from < spec->cluster.n; from++) {
-        if (from == node || !find_peer(&homes[from], &homes[node], address) || is_turncoats(spec, node, address))
+        if (from == node || !tc_home_find_peer(&homes[from], &homes[node], address) ||
+            is_turncoats(spec, node, address))
             continue;
         if (found[0] && strcmp(found, address) != 0 && is_lab(spec))
             return tc_error_set(err, TC_EUSAGE,
@@ -273,7 +284,8 @@ static int read_homes(const struct tc_cluster_spec *spec, struct tc_home *homes,
         if (!spec->nodes[i].home[0])
             continue;
         struct tc_error why = {0};
-        if ((tc_home_open(spec, i, &homes[i], &why) < 0 || read_id(&homes[i], &why) < 0) && needed) {
+        tc_home_locate(spec, spec->nodes[i].home, &homes[i]);
+        if (tc_home_identify(spec, i, &homes[i], &why) < 0 && needed) {
             *err = why;
             return why.code;
         }
@@ -290,7 +302,7 @@ static void find_peers(struct tc_cluster_spec *spec, const struct tc_home *homes
     char address[TC_ADDRESS_MAX];
     spec->nodes[node].peers_known = homes[node].id[0] != '\0';
     for (uint32_t to = 0; to < spec->cluster.n; to++)
-        if (to != node && homes[to].id[0] && find_peer(&homes[node], &homes[to], address))
+        if (to != node && homes[to].id[0] && tc_home_find_peer(&homes[node], &homes[to], address))
             tc_nodeset_add(&spec->nodes[node].peers, to);
 }
 
@@ -329,6 +341,8 @@ static int complete_nodes(struct tc_cluster_spec *spec, const struct tc_home *ho
 int tc_cometbft_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err)
 {
     bool lacks_address = false;
+    if (tc_cometbft_find_mounted_homes(spec, err) < 0)
+        return err->code;
     for (uint32_t i = 0; i < spec->cluster.n; i++)
         lacks_address |= !spec->nodes[i].address[0];
     struct tc_home *homes = calloc(spec->cluster.n, sizeof *homes);

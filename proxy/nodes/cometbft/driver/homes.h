@@ -25,6 +25,15 @@ struct tc_home {
 int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err);
 void tc_home_close(struct tc_home *home);
 
+/* Sets home->path from a path that is relative to the cluster file. */
+void tc_home_locate(const struct tc_cluster_spec *spec, const char *named, struct tc_home *home);
+
+/* As tc_home_open, but for the home at home->path, and also reads its id. */
+int tc_home_identify(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err);
+
+/* The address by which the node `from` dials `to`. False: it does not. */
+bool tc_home_find_peer(const struct tc_home *from, const struct tc_home *to, char address[static TC_ADDRESS_MAX]);
+
 /* Parses the text of config.toml with what the invocation overrides. `is_chain`: the home has TC_COMETBFT_CHAIN_FILE.
  */
 int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation, bool is_chain,
