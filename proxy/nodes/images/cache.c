@@ -144,7 +144,7 @@ static int name_link(const struct tc_image_source *source, char link[static 80],
     if (source->path[0] && !S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
         return tc_error_set(err, TC_EUSAGE, "expected an archive or a folder at %s, found %s", source->path,
                             st.st_mode ? "a special file" : "nothing");
-    snprintf(text, sizeof text, "%s %s %ju %ju %jd %jd.%ld", source->built.id, source->tag, (uintmax_t)st.st_dev,
+    snprintf(text, sizeof text, "%s %s %ju %ju %jd %jd.%ld", source->built.content, source->tag, (uintmax_t)st.st_dev,
              (uintmax_t)st.st_ino, (intmax_t)st.st_size, (intmax_t)st.st_ctim.tv_sec, st.st_ctim.tv_nsec);
     tc_image_hash(text, strlen(text), digest);
     snprintf(link, 80, "from-%s", digest);

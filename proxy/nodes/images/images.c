@@ -98,12 +98,12 @@ static int set_command(struct tc_start_spec *start, const json_t *settings, stru
         add_list(&row, json_object_get(settings, "Cmd"));
     if (row.count > 0)
         return keep_row(&row, "the command", &start->command, &start->argument_count, err);
-    return tc_error_set(
-        err, TC_EUSAGE, "%s",
-        start->container.root
-            ? "it has no command: give one"
-            : "neither docker nor podman works here, and no command is known: start one of them, name an archive of "
-              "'docker save' as the image, or give a command for this machine's programs");
+    if (start->container.root)
+        return tc_error_set(err, TC_EUSAGE, "it has no command: give one");
+    return tc_error_set(err, TC_EUSAGE,
+                        "%s, and no command is known: make one of them work, name an archive of "
+                        "'docker save' as the image, or give a command for this machine's programs",
+                        tc_images_engine_fault());
 }
 
 /* The machine's folders follow those that were meant for the image. */
@@ -256,16 +256,16 @@ static int build_image(const char *folder, struct tc_container_spec *container, 
 static int find_image(const char *file, struct tc_container_spec *container, json_t **settings, struct tc_error *err)
 {
     struct tc_image_source source = {.tag = ""};
-    char folder[TC_PATH_MAX], root[PATH_MAX];
+    char folder[TC_PATH_MAX], root[PATH_MAX] = "";
     const char *slash = strrchr(file, '/');
     int status = 0;
     snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - file) : 1, slash ? file : ".");
     if (!container->image || !find_file(folder, container->image, &source))
         status = container->build.context ? build_image(folder, container, &source.built, settings, err)
                                           : tc_image_engine_find(container->image, &source.built, err);
-    if (status < 0 || (!source.path[0] && !source.built.engine[0]))
-        return status;
-    status = tc_image_cache_get(&source, root, settings, err);
+    if (status == 0 && (source.path[0] || source.built.engine[0]))
+        status = tc_image_cache_get(&source, root, settings, err);
+    tc_image_engine_release(&source.built);
     return status < 0 ? status : keep_default(root, &container->root, err);
 }
 
@@ -343,12 +343,17 @@ static bool lacks_image(const struct tc_start_spec *start)
 
 const char *tc_images_note(const struct tc_cluster_spec *spec)
 {
+    static char note[400];
     bool is_lacking = lacks_image(&spec->clients);
     for (uint32_t i = 0; i < spec->cluster.n; i++)
         is_lacking |= lacks_image(&spec->nodes[i].start);
     for (uint32_t i = 0; i < spec->setup_count; i++)
         is_lacking |= lacks_image(&spec->setup[i]);
-    return is_lacking ? "neither docker nor podman works here, so the services ran without their images, using the "
-                        "programs on this machine. turncoat skipped RUN and COPY --from in Dockerfiles"
-                      : NULL;
+    if (!is_lacking)
+        return NULL;
+    snprintf(note, sizeof note,
+             "%s, so the services ran without their images, using the programs on this machine. "
+             "turncoat skipped RUN and COPY --from in Dockerfiles",
+             tc_images_engine_fault());
+    return note;
 }

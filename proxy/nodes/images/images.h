@@ -21,6 +21,9 @@ int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err);
 /* The sentence which says that this machine's programs stand in for an image; NULL: they do for none. Static. */
 const char *tc_images_note(const struct tc_cluster_spec *spec);
 
+/* The clause "neither docker nor podman works here", with the engine's complaint if it had one. Static. */
+const char *tc_images_engine_fault(void);
+
 /* Sets the user and groups of `identity` from "USER" or "USER:GROUP", by /etc/passwd and /etc/group below `root` (NULL:
  * the machine's). `home` is "/" for a number without an entry. TC_EUSAGE: a name has no entry. */
 int tc_images_find_user(const char *root, const char *name, struct tc_process_identity *identity,

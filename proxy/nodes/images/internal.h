@@ -55,13 +55,19 @@ int tc_image_layout_unpack(int folder_fd, const struct tc_image_layout *layout, 
 struct tc_image_built {
     char engine[8]; /* "docker" or "podman"; "": neither works */
     char id[TC_IMAGE_DIGEST_SIZE];
+    /* A hash of its layers and settings. With the containerd store, each build of the same image has another id. */
+    char content[TC_IMAGE_DIGEST_SIZE];
+    pid_t remover; /* if positive, the process that removes the image when `remover_fd` is closed */
+    int remover_fd;
 };
 
 /* Asks the engines for the image with this name. That no engine works is no error. */
 int tc_image_engine_find(const char *name, struct tc_image_built *out, struct tc_error *err);
-/* The same for the container's `build`, with these absolute paths. */
+/* The same for the container's `build`, with these absolute paths. Release `out`, also after an error. */
 int tc_image_engine_build(const struct tc_container_spec *container, const char *context, const char *dockerfile,
                           struct tc_image_built *out, struct tc_error *err);
+/* Removes what the build has added to the engine, except for its build cache. Save the image first. */
+void tc_image_engine_release(struct tc_image_built *image);
 /* Has the engine write the image to the file `path`. */
 int tc_image_engine_save(const struct tc_image_built *image, const char *path, struct tc_error *err);
 

@@ -235,9 +235,10 @@ static bool take_room(struct reader *r, struct archive_entry *entry)
     if (r->room.entries == 0)
         return refuse(r, "the image has too many files");
     if (size > r->room.bytes) {
-        archive_set_error(r->tar, EFBIG, "the image is too large: this file has %llu bytes, and there is room for %llu",
-                          (unsigned long long)size, (unsigned long long)r->room.bytes);
-        return false;
+        char reason[128]; /* libarchive's own formatter lacks some conversions */
+        snprintf(reason, sizeof reason, "the image is too large: this file has %llu bytes, and there is room for %llu",
+                 (unsigned long long)size, (unsigned long long)r->room.bytes);
+        return refuse(r, reason);
     }
     r->room.entries--;
     r->room.bytes -= size;
