@@ -59,7 +59,7 @@ struct tc_judge {
     enum tc_note_kind overflow_kind; /* of the first */
     bool has_undecoded;  /* a correct replica sent a message that was too large: it may justify any later step */
     uint64_t violations; /* over all oracles, kept current because it is read after every observation */
-    char overflow[128];  /* the first overflow, a sentence */
+    char overflow[512];  /* the first overflow, a sentence */
     char excuse[256];    /* the reason given to tc_judge_excuse; "": none */
     char unsure[256];    /* the reason given to tc_judge_unsure; "": none */
     char distrust[400];  /* the reason given to tc_judge_distrust; "": none */

@@ -26,8 +26,10 @@ struct tc_adapter {
      * deadline, and is not asked again; TC_ELIMIT. */
     int (*ask)(void *self, struct tc_slice request, bool is_pure, struct tc_arena *arena, struct tc_slice *answer,
                struct tc_error *err);
+    bool has_handshakes; /* its first answer has asked for `open`; see proxy/wire/described/adapter_link.c */
     /* Of tc_adapter_transport: it has reset a connection between replicas, or of a client. */
     bool has_lost_replica, has_lost_client;
+    bool has_begun_handshake, has_finished_handshake; /* on any connection between replicas */
 };
 
 /* What the cluster file says of a replica, for requests that are made in its name. Borrowed; empty: not given. */

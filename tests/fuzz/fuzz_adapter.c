@@ -1,5 +1,5 @@
 /* Arbitrary bytes as the answers of an adapter, one on each line and in turn, to every kind of request. A failure has
- * a reason, and a connection yields whole frames. */
+ * a reason, and a connection yields whole frames, but none before its handshakes are finished. */
 #include "lua/host/config/protocol_file.h"
 #include "proxy/wire/described/described.h"
 
@@ -11,7 +11,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 #define MEMORY_MAX ((size_t)16 << 20)
-#define ROUNDS     3
+#define ROUNDS     6
 
 static struct tc_slice input;
 static size_t input_at;
@@ -80,28 +80,40 @@ static void try_payloads(struct tc_described *p)
     must(rc == TC_ESCRIPT ? p->failure.code != 0 : rc == 0 || rc == TC_ESIGNATURE || rc == TC_EKEY);
 }
 
-static void try_connection(struct tc_described *p)
+static void forward_frames(struct tc_described *p, struct tc_transport *t, unsigned side, struct tc_bytes *frames)
+{
+    for (struct tc_slice rest = tc_bytes_slice(frames); rest.len > 0;) {
+        const int64_t len = p->base.frame(&p->base, rest);
+        must(len > 0 && (size_t)len <= rest.len && tc_adapter_transport.open(t));
+        must(tc_adapter_transport.send(t, !side, (struct tc_slice){rest.data, (size_t)len}) == 0 || p->last.code != 0);
+        rest = (struct tc_slice){rest.data + len, rest.len - (size_t)len};
+    }
+    frames->len = 0;
+}
+
+static void try_connection(struct tc_described *p, bool has_handshakes)
 {
     const struct tc_transport_class *class = &tc_adapter_transport;
     struct tc_transport_io io = {0};
     struct tc_error err = {0};
     begin(p);
+    p->adapter.has_handshakes = has_handshakes;
     struct tc_transport *t = class->create(&(struct tc_transport_config){.nodes = {0, 1}, .protocol = &p->base});
-    must(t && class->start(t, &io, &err) == 0);
-    for (int round = 0; round < ROUNDS && class->receive(t, 0, frame, &io, &err) == 0; round++) {
-        for (struct tc_slice rest = tc_bytes_slice(&io.frames[0]); rest.len > 0;) {
-            const int64_t len = p->base.frame(&p->base, rest);
-            must(len > 0 && (size_t)len <= rest.len);
-            must(class->send(t, 1, (struct tc_slice){rest.data, (size_t)len}) == 0 || p->last.code != 0);
-            rest = (struct tc_slice){rest.data + len, rest.len - (size_t)len};
-        }
-        io.frames[0].len = 0;
+    must(t != NULL);
+    const int rc = class->start(t, &io, &err);
+    for (unsigned round = 0; rc == 0 && round < ROUNDS && class->receive(t, round % 2, frame, &io, &err) == 0;
+         round++) {
+        for (unsigned side = 0; side < 2; side++)
+            forward_frames(p, t, side, &io.frames[side]);
         must(class->flush(t, &io) == 0);
+        must(class->open(t) ? !io.holds_end[0] && !io.holds_end[1] : has_handshakes);
     }
-    must(err.code == 0 || p->failure.code != 0);
+    must(err.code == TC_EREFUSED ? has_handshakes && p->last.code != 0 : err.code == 0 || p->failure.code != 0);
     class->destroy(t);
-    tc_bytes_free(&io.frames[0]);
-    tc_bytes_free(&io.wire[1]);
+    for (unsigned side = 0; side < 2; side++) {
+        tc_bytes_free(&io.frames[side]);
+        tc_bytes_free(&io.wire[side]);
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -116,6 +128,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     input = (struct tc_slice){data, size};
     try_payloads(payloads);
-    try_connection(connections);
+    try_connection(connections, false);
+    try_connection(connections, true);
     return 0;
 }

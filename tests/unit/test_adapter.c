@@ -238,6 +238,106 @@ static void a_forged_message_that_is_refused_harms_no_other(void **state)
     assert_int_equal(p->failure.code, 0);
 }
 
+/* ---- handshakes ---- */
+
+#define GREETS   "{\"reply\":\"aGk=\",\"pending\":true}"
+#define EARLY    ("{\"messages\":[" MESSAGE "],\"pending\":true,\"hang_up\":null}")
+#define HANGS_UP "{\"messages\":[],\"reply\":\"bm8=\",\"hang_up\":\"wrong key\"}"
+
+static struct tc_described *dial_with_handshake(void)
+{
+    struct tc_described *p = describe_with(CONNECTIONS);
+    p->adapter.has_handshakes = true;
+    dial(p, 2);
+    return p;
+}
+
+static void receive_from_listener(const char *bytes)
+{
+    struct tc_error err = {0};
+    assert_int_equal(class->receive(transport, 1, slice_of(bytes), &io, &err), 0);
+    assert_int_equal(class->flush(transport, &io), 0);
+}
+
+static void messages_wait_for_both_handshakes(void **state)
+{
+    ANSWERS(GREETS, EARLY, "{\"messages\":[],\"reply\":\"b2s=\"}", "{}", "{}");
+    const struct tc_described *p = dial_with_handshake();
+    assert_string_equal(fake.requests[0], "{\"op\":\"open\",\"stream\":6,\"connection\":3,\"from\":2,\"to\":1}");
+    assert_same_bytes(tc_bytes_slice(&io.wire[0]), slice_of("hi"));
+    assert_passes("ok, and a message", "");
+    assert_int_equal(io.frames[0].len, 0);
+    assert_true(io.holds_end[0]);
+    assert_false(class->open(transport));
+    assert_true(p->adapter.has_begun_handshake && !p->adapter.has_finished_handshake);
+    receive_from_listener("hi");
+    assert_true(p->adapter.has_finished_handshake);
+    assert_same_bytes(tc_bytes_slice(&io.wire[1]), slice_of("ok"));
+    assert_int_equal(io.frames[0].len, 4 + strlen(MESSAGE));
+    assert_false(io.holds_end[0]);
+    assert_true(class->open(transport));
+    hang_up();
+    assert_int_equal(p->error.code | p->failure.code, 0);
+}
+
+static void no_message_waits_for_a_node_that_has_closed(void **state)
+{
+    struct tc_error err = {0};
+    ANSWERS(GREETS, EARLY, "{}");
+    dial_with_handshake();
+    assert_passes("ok, and a message", "");
+    assert_int_equal(class->end(transport, 1, &io, &err), 0);
+    assert_int_equal(class->flush(transport, &io), 0);
+    assert_false(io.holds_end[0]);
+    hang_up();
+}
+
+static void hanging_up_leaves_safety_open_unless_it_was_provoked(void **state)
+{
+    ANSWERS(GREETS, HANGS_UP, "{}");
+    const struct tc_described *p = dial_with_handshake();
+    assert_int_equal(pass("xy", false), TC_EREFUSED);
+    assert_same_bytes(tc_bytes_slice(&io.wire[0]), slice_of("hino"));
+    hang_up();
+    assert_has(p->failure.text, "it hung up: wrong key");
+    assert_false(p->adapter.has_lost_replica);
+
+    ANSWERS("{}", "{\"bytes\":\"bmV3\"}", HANGS_UP, "{}");
+    p = dial_with_handshake();
+    assert_int_equal(class->send(transport, 1, read_hex("000000027b7d")), 0);
+    assert_int_equal(pass("xy", false), TC_EREFUSED);
+    hang_up();
+    assert_int_equal(p->error.code | p->failure.code, 0);
+}
+
+static void the_directions_of_a_handshake_fail_together(void **state)
+{
+    ANSWERS("{\"error\":\"no key\"}", "{}");
+    const struct tc_described *p = dial_with_handshake();
+    assert_true(class->open(transport));
+    assert_passes("ab", "ab");
+    receive_from_listener("cd");
+    assert_same_bytes(tc_bytes_slice(&io.wire[0]), slice_of("cd"));
+    hang_up();
+    assert_has(p->failure.text, "the adapter's open failed: no key");
+
+    ANSWERS(GREETS, "{\"messages\":[],\"reply\":7}", "{}");
+    p = dial_with_handshake();
+    assert_int_equal(pass("ab", false), TC_ELIMIT);
+    hang_up();
+    assert_has(p->failure.text, "\"reply\" in base64");
+}
+
+static void an_adapter_without_handshakes_may_use_their_members(void **state)
+{
+    ANSWERS(HANGS_UP, EARLY, "{\"bytes\":\"bmV3\"}", "{}");
+    dial(describe_with(CONNECTIONS), 0);
+    assert_passes("ab", "");
+    assert_passes("cd", "new");
+    assert_int_equal(io.wire[0].len, 0);
+    hang_up();
+}
+
 /* ---- the process ---- */
 
 /* The script runs after two lines of a banner and the first answer. */
@@ -248,7 +348,7 @@ static struct tc_adapter_process *start(struct tc_described *p, const char *scri
     struct tc_error err = {0};
     snprintf(spec.adapter.start, sizeof spec.adapter.start, "echo; read -r line; printf '\\n{}\\n'; %s", script);
     spec.adapter.deadline_ns = deadline_ms * 1000000;
-    if (tc_adapter_start(&spec, &p->base, NULL, &process, &err) != 0)
+    if (tc_adapter_start(&spec, &p->base, "/dev/null", &process, &err) != 0)
         fail_msg("%s", err.text);
     return process;
 }
@@ -293,6 +393,9 @@ static void a_process_that_fails_is_not_asked_again(void **state)
         const char *script, *why;
         uint64_t deadline_ms;
     } cases[] = {{"exit", "it has ended", 60000},
+                 {"printf 'no key\\n\\tat Main\\nbye\\033.\\r\\n' >&2", "; its last output: no key bye .", 60000},
+                 {"seq 9999 >&2", " 9998 9999", 60000},
+                 {"read -r line; printf '{\"half'", "; its last output: {\"half", 60000},
                  {"exec sleep 600", "no answer within 0.01 s", 10},
                  {"read -r line; echo noise; exec cat", "found: noise", 60000},
                  {"read -r line; printf '{}\\n{}\\n'; exec cat", "one JSON object for each request", 60000}};
@@ -321,6 +424,11 @@ int main(void)
         cmocka_unit_test(a_failure_before_the_first_write_forwards_all_that_came),
         cmocka_unit_test(a_later_failure_resets_the_connection),
         cmocka_unit_test(a_forged_message_that_is_refused_harms_no_other),
+        cmocka_unit_test(messages_wait_for_both_handshakes),
+        cmocka_unit_test(no_message_waits_for_a_node_that_has_closed),
+        cmocka_unit_test(hanging_up_leaves_safety_open_unless_it_was_provoked),
+        cmocka_unit_test(the_directions_of_a_handshake_fail_together),
+        cmocka_unit_test(an_adapter_without_handshakes_may_use_their_members),
         cmocka_unit_test(pure_answers_are_remembered),
         cmocka_unit_test(an_answer_may_come_before_the_newline_is_read),
         cmocka_unit_test(a_process_that_fails_is_not_asked_again),

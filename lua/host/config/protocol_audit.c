@@ -258,9 +258,13 @@ static const char *find_unread(const struct tc_described *p, bool is_early, char
 
 static const char *find_unread_at_end(const struct tc_described *protocol, char text[static TC_AUDIT_TEXT_SIZE])
 {
-    if (protocol->failure.code == 0)
+    if (protocol->failure.code != 0)
+        snprintf(text, TC_AUDIT_TEXT_SIZE, "%s", protocol->failure.text);
+    else if (protocol->adapter.has_begun_handshake && !protocol->adapter.has_finished_handshake)
+        snprintf(text, TC_AUDIT_TEXT_SIZE,
+                 "the adapter finished no handshake between replicas: check its keys, and the replicas' logs");
+    else
         return find_unread(protocol, false, text);
-    snprintf(text, TC_AUDIT_TEXT_SIZE, "%s", protocol->failure.text);
     return text;
 }
 

@@ -29,6 +29,8 @@
 #define KEPT             1024 /* answers */
 #define KEPT_BYTES_MAX   ((size_t)64 << 20)
 #define SHOWN_MAX        160
+#define TAIL_BYTES       8192 /* of the log, in which its last output is sought */
+#define QUOTED_MAX       240  /* bytes of that output; a claim of the verdict has room for them */
 
 /* A message is decoded for each of its receivers, and again when an oracle looks at it. */
 struct kept {
@@ -40,6 +42,8 @@ struct tc_adapter_process {
     pid_t pid;
     int in_fd, out_fd, log_fd; /* its standard input, output and error */
     size_t banner_left;        /* bytes of other lines that may still come before its first answer */
+    bool has_log;              /* otherwise its standard error is turncoat's */
+    bool has_handshakes;
     uint64_t deadline_ns;
     pthread_mutex_t lock; /* of everything below */
     struct tc_bytes line;
@@ -47,6 +51,56 @@ struct tc_adapter_process {
     struct kept kept[KEPT];
     size_t kept_bytes;
 };
+
+/* ---- its last output ---- */
+
+/* Reads the last bytes of the log as a string, without the white space at their end. */
+static void read_tail(const struct tc_adapter_process *a, char *text, size_t size)
+{
+    const off_t end = a->has_log ? lseek(a->log_fd, 0, SEEK_END) : 0, most = (off_t)size - 1;
+    const ssize_t count = end > 0 ? pread(a->log_fd, text, size - 1, end > most ? end - most : 0) : 0;
+    size_t len = count > 0 ? (size_t)count : 0;
+    while (len > 0 && (uint8_t)text[len - 1] <= ' ')
+        len--;
+    for (size_t i = 0; i < len; i++)
+        if ((uint8_t)text[i] < ' ' && text[i] != '\n')
+            text[i] = ' ';
+    text[len] = '\0';
+}
+
+/* Makes one line of ASCII, and returns its length. Indented lines are left out unless all are, because the frames of a
+ * stack trace would displace its message. */
+static size_t join_lines(char *text)
+{
+    size_t len = 0;
+    bool has_heading = false;
+    char *rest = NULL;
+    for (const char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+        if (line[0] == ' ' && has_heading)
+            continue;
+        has_heading |= line[0] != ' ';
+        if (len > 0)
+            text[len++] = ' ';
+        for (; *line; line++)
+            text[len++] = (char)((uint8_t)*line <= '~' ? *line : '?');
+    }
+    text[len] = '\0';
+    return len;
+}
+
+/* Adds it to the reason in a->ended. An unfinished line on its standard output counts, too. */
+static void quote_last_output(struct tc_adapter_process *a)
+{
+    const struct tc_error cause = a->ended;
+    char text[TAIL_BYTES];
+    if (a->line.len > 0)
+        dprintf(a->log_fd, "%.*s\n", (int)(a->line.len < SHOWN_MAX / 2 ? a->line.len : SHOWN_MAX / 2),
+                (const char *)a->line.data);
+    read_tail(a, text, sizeof text);
+    const size_t len = join_lines(text), cut = len > QUOTED_MAX ? len - QUOTED_MAX : 0;
+    if (len > 0)
+        tc_error_set(&a->ended, cause.code, "%s; its last output: %s%s", cause.text, cut > 0 ? "…" : "", text + cut);
+}
 
 /* ---- one question ---- */
 
@@ -65,6 +119,7 @@ static int refuse_output(struct tc_adapter_process *a, const char *expected)
     const size_t len = a->line.len < SHOWN_MAX ? a->line.len : SHOWN_MAX;
     for (size_t i = 0; i < len; i++)
         a->line.data[i] = a->line.data[i] >= ' ' && a->line.data[i] <= '~' ? a->line.data[i] : ' ';
+    a->line.len = 0;
     return tc_error_set(&a->ended, TC_EIO, "expected %s on its standard output, found: %.*s", expected, (int)len,
                         (const char *)a->line.data);
 }
@@ -130,6 +185,14 @@ static int exchange(struct tc_adapter_process *a, struct tc_slice request, uint6
     return rc < 0 ? rc : 0;
 }
 
+static int exchange_or_explain(struct tc_adapter_process *a, struct tc_slice request)
+{
+    const int rc = exchange(a, request, a->deadline_ns);
+    if (rc != 0)
+        quote_last_output(a);
+    return rc;
+}
+
 static void forget(struct tc_adapter_process *a, struct kept *kept)
 {
     a->kept_bytes -= kept->request.len + kept->answer.len;
@@ -161,7 +224,7 @@ static int ask(void *self, struct tc_slice request, bool is_pure, struct tc_aren
         is_pure && kept->request.len == request.len && memcmp(kept->request.data, request.data, request.len) == 0;
     if (!is_known && a->ended.code != 0)
         rc = tc_error_set(err, TC_EIO, "not asked after an earlier failure: %s", a->ended.text);
-    else if (!is_known && exchange(a, request, a->deadline_ns) != 0)
+    else if (!is_known && exchange_or_explain(a, request) != 0)
         rc = tc_error_set(err, TC_EIO, "%s", a->ended.text);
     else if (!(*answer = tc_arena_copy(arena, tc_bytes_slice(is_known ? &kept->answer : &a->line))).data)
         rc = tc_error_set(err, TC_ELIMIT, "its answer is too long");
@@ -189,6 +252,16 @@ static _Noreturn void become_adapter(const char *command, const char *directory,
     _exit(127);
 }
 
+/* A log that is to be discarded becomes a file without a name, so that a failure can quote it. */
+static int open_log(const char *log)
+{
+    if (!log)
+        return fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+    const int flags = O_RDWR | O_APPEND | O_CLOEXEC;
+    const int fd = strcmp(log, "/dev/null") == 0 ? open(P_tmpdir, flags | O_TMPFILE, 0600) : -1;
+    return fd >= 0 ? fd : open(log, flags | O_CREAT, 0644);
+}
+
 static int spawn(struct tc_adapter_process *a, const struct tc_cluster_spec *spec, const char *log,
                  struct tc_error *err)
 {
@@ -196,8 +269,8 @@ static int spawn(struct tc_adapter_process *a, const struct tc_cluster_spec *spe
     int in[2] = {-1, -1}, out[2] = {-1, -1};
     tc_run_resolve_path(spec->path, spec->adapter.directory[0] ? spec->adapter.directory : ".", directory);
     (void)signal(SIGPIPE, SIG_IGN);
-    a->log_fd =
-        log ? open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644) : fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+    a->log_fd = open_log(log);
+    a->has_log = log != NULL;
     a->pid = a->log_fd >= 0 && pipe2(in, O_CLOEXEC) == 0 && pipe2(out, O_CLOEXEC) == 0 ? fork() : -1;
     const int cause = errno;
     if (a->pid == 0)
@@ -212,22 +285,6 @@ static int spawn(struct tc_adapter_process *a, const struct tc_cluster_spec *spe
     fcntl(a->in_fd, F_SETFL, O_NONBLOCK);
     fcntl(a->out_fd, F_SETFL, O_NONBLOCK);
     return 0;
-}
-
-/* The end of what it wrote to its log, since a run that does not begin leaves no directory. */
-static const char *read_last_words(const char *log, char text[static 400])
-{
-    FILE *file = log ? fopen(log, "rbe") : NULL;
-    size_t len = 0;
-    if (file) {
-        if (fseek(file, -398, SEEK_END) != 0)
-            rewind(file);
-        text[0] = '\n';
-        len = fread(text + 1, 1, 398, file);
-        (void)fclose(file);
-    }
-    text[len > 0 && text[len] != '\n' ? len + 1 : len] = '\0';
-    return text;
 }
 
 /* Leaves the reason for a failure in a->ended. */
@@ -248,6 +305,7 @@ static int greet(struct tc_adapter_process *a, uint32_t replicas)
     json_t *answer = json_loadb((const char *)a->line.data, a->line.len, 0, NULL);
     if (!answer || json_string_length(json_object_get(answer, "error")) > 0)
         rc = refuse_output(a, "a JSON object without \"error\"");
+    a->has_handshakes = json_is_true(json_object_get(answer, "handshakes"));
     json_decref(answer);
     return rc;
 }
@@ -268,14 +326,16 @@ int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protoco
     *a = (struct tc_adapter_process){
         .protocol = protocol, .deadline_ns = spec->adapter.deadline_ns, .lock = PTHREAD_MUTEX_INITIALIZER};
     int rc = spawn(a, spec, log, err);
-    if (rc == 0 && greet(a, spec->cluster.n) != 0)
-        rc = tc_error_set(err, TC_EUSAGE, "%s: the adapter '%.200s' did not start: %s%s", spec->path,
-                          spec->adapter.start, a->ended.text, read_last_words(log, text));
+    if (rc == 0 && greet(a, spec->cluster.n) != 0) {
+        read_tail(a, text, sizeof text); /* a run that does not begin leaves no directory */
+        rc = tc_error_set(err, TC_EUSAGE, "%s: the adapter '%.200s' did not start: %s%s%s", spec->path,
+                          spec->adapter.start, a->ended.text, text[0] ? "\n" : "", text);
+    }
     if (rc != 0) {
         tc_adapter_stop(a);
         return rc;
     }
-    protocol->set_adapter(protocol, (struct tc_adapter){.self = a, .ask = ask});
+    protocol->set_adapter(protocol, (struct tc_adapter){.self = a, .ask = ask, .has_handshakes = a->has_handshakes});
     *out = a;
     return 0;
 }

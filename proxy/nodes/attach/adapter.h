@@ -8,7 +8,8 @@
 struct tc_adapter_process;
 
 /* Starts the adapter of the cluster file, waits for its first answer, and gives it to the protocol. *out is NULL if the
- * protocol needs none. Its standard error is appended to `log`; NULL: it is turncoat's. Call it before any thread
+ * protocol needs none. Its standard error is appended to `log`; NULL: it is turncoat's. A failure
+ * quotes the end of the log, also of "/dev/null". Call it before any thread
  * starts. TC_EUSAGE: the cluster file names none, or it does not start; TC_EIO, TC_EMEMORY. */
 int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protocol *protocol, const char *log,
                      struct tc_adapter_process **out, struct tc_error *err);

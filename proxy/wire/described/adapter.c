@@ -5,7 +5,7 @@
  * - The adapter has 60 s to answer `start`. An error in that answer ends the run with exit code 64. Up to 64 KiB of
  *   other lines before the first answer go to adapter.log.
  * - Each later answer is due within the cluster's `deadline`, which is 5 s by default and at most 9 s. An adapter
- *   that exits, misses the deadline or prints anything else is not asked again.
+ *   that exits, misses the deadline or prints anything else is not asked again. The failure quotes its last output.
  * - After an error, the message is forwarded unchanged. The verdict names the request and its first bytes, and the
  *   claims that needed the message stay open.
  * - With link = adapter { }, the receiver gets every message from the adapter's encoder, so that the stream stays
@@ -105,6 +105,11 @@ static int fail_with(const struct tc_adapter_request *request, const char *what,
     return fail(request, why);
 }
 
+int tc_adapter_fail_quoting(const struct tc_adapter_request *request, const char *what, struct tc_slice text)
+{
+    return fail_with(request, what, text, SIZE_MAX);
+}
+
 int tc_adapter_fail_expecting(const struct tc_adapter_request *request, const char *member)
 {
     char what[96];
@@ -138,7 +143,7 @@ int tc_adapter_send(struct tc_adapter_request *request, bool is_pure)
     if (tc_json_codec.decode(NULL, NULL, line, request->arena, &request->answer, NULL) != 0)
         return fail_with(request, "expected a line of JSON, found ", line, SHOWN_MAX);
     if (tc_fields_get(request->answer, "error", 0, &said) == 0 && said.bytes.len > 0)
-        return fail_with(request, "", said.bytes, SIZE_MAX);
+        return tc_adapter_fail_quoting(request, "", said.bytes);
     return 0;
 }
 

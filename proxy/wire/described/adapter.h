@@ -56,12 +56,14 @@ void tc_adapter_add_json(struct tc_adapter_request *request, const char *name, s
 int tc_adapter_send(struct tc_adapter_request *request, bool is_pure);
 /* Reads a member of the answer that holds base64. TC_ESCRIPT as above. */
 int tc_adapter_take_bytes(const struct tc_adapter_request *request, const char *name, struct tc_slice *bytes);
+/* Keeps the failure `what`, followed by a text of the adapter's. Returns TC_ESCRIPT. */
+int tc_adapter_fail_quoting(const struct tc_adapter_request *request, const char *what, struct tc_slice text);
 /* Keeps the failure that the answer lacks this member. Returns TC_ESCRIPT. */
 int tc_adapter_fail_expecting(const struct tc_adapter_request *request, const char *member);
 
-/* Connections whose encoding has a state, such as Go's gob or one ObjectOutputStream of Java for many objects: the
- * adapter reads and writes each direction as a whole. A frame is a message as JSON behind its length, four bytes
- * big-endian. Needs tc_transport_config.protocol. */
+/* Connections with a handshake, or whose encoding has a state, such as Go's gob or one ObjectOutputStream of Java for
+ * many objects: the adapter reads and writes each direction as a whole. A frame is a message as JSON behind its length,
+ * four bytes big-endian. Needs tc_transport_config.protocol. */
 extern const struct tc_transport_class tc_adapter_transport;
 
 #endif

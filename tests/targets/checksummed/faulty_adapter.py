@@ -57,6 +57,7 @@ def misbehave(fault: str) -> dict[str, Any] | None:
         case "ends":
             sys.exit("the adapter gives up")
         case "hangs":
+            print("the adapter waits", file=sys.stderr, flush=True)
             signal.pause()
         case "noise":
             print("DEBUG a line of its log", flush=True)
