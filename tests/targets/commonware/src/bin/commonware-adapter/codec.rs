@@ -15,11 +15,11 @@ const CERTIFICATE_CHANNEL: u8 = 1;
 const RESOLVER_CHANNEL: u8 = 2;
 const RESPONSE: u8 = 1;
 
-pub fn to_text(bytes: &[u8]) -> Value {
+fn to_text(bytes: &[u8]) -> Value {
     STANDARD.encode(bytes).into()
 }
 
-pub fn from_text(text: &Value) -> Option<Vec<u8>> {
+fn from_text(text: &Value) -> Option<Vec<u8>> {
     STANDARD.decode(text.as_str()?).ok()
 }
 
@@ -32,7 +32,7 @@ fn take_number(rest: &mut &[u8]) -> Option<u64> {
     Some(UInt::<u64>::decode(take(rest, len)?.to_vec()).ok()?.0)
 }
 
-pub fn wrap_raw(name: &str, bytes: &[u8]) -> Value {
+fn wrap_raw(name: &str, bytes: &[u8]) -> Value {
     json!({ "type": name, "raw": to_text(bytes) })
 }
 

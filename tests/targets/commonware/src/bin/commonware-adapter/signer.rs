@@ -6,6 +6,7 @@ use commonware_consensus::types::Round;
 use commonware_cryptography::{certificate::Attestation, sha256::Digest};
 use commonware_parallel::Sequential;
 use commonware_utils::iter::NonEmpty;
+use turncoat_adapter::Share;
 
 /// The bytes of `over` are 0, 1 or 2 for the kind of vote, and then the encoded proposal or round.
 fn with_subject<T>(over: &[u8], work: impl FnOnce(Subject<Digest>) -> Option<T>) -> Option<T> {
@@ -36,8 +37,11 @@ pub fn verify_certificate<S: Scheme<Digest>>(scheme: &S, over: &[u8], signature:
     with_subject(over, |subject| Some(scheme.verify_certificate::<_, Digest>(&mut rand::rng(), subject, &proof, &Sequential)))
 }
 
-/// None: the shares are too few, or one is not a member's.
-pub fn aggregate(scheme: &impl Scheme<Digest>, shares: &[(usize, Vec<u8>)]) -> Option<Vec<u8>> {
-    let shares = shares.iter().filter_map(|(node, signature)| read_share(*node, signature));
-    Some(scheme.assemble(NonEmpty::try_new(shares)?, &Sequential).ok()?.encode().to_vec())
+/// Commonware refuses to combine too few shares. The first one then stands for their sum: it is a point of the curve, too.
+pub fn aggregate(scheme: &impl Scheme<Digest>, shares: &[Share]) -> Option<Vec<u8>> {
+    let read = shares.iter().filter_map(|share| read_share(share.node, &share.signature));
+    match NonEmpty::try_new(read).map(|read| scheme.assemble(read, &Sequential)) {
+        Some(Ok(whole)) => Some(whole.encode().to_vec()),
+        _ => Some(shares.first()?.signature.clone()),
+    }
 }
