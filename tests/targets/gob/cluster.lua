@@ -1,5 +1,5 @@
--- Four replicas in Go, with the adapter reference/adapters/gob.go. For each line of `variants` there is a copy of this file,
--- NAME.lua, in which these two values are set.
+-- Four replicas in Go, with the adapter gob.go. For each line of `variants` there is a copy of this file, NAME.lua, in which these
+-- two values are set. The folder tls gets the same cluster with a handshake, and the example of reference/adapters/go as its adapter.
 local description, options = "gob.lua", ""
 
 return cluster {

@@ -39,8 +39,10 @@ var (
 func dial(peer int, queue chan any) {
 	for m := range queue {
 		if connection, err := net.DialTimeout("tcp", fmt.Sprintf("10.5.0.%d:7000", peer+1), time.Second); err == nil {
-			for encoder := gob.NewEncoder(connection); encoder.Encode(&m) == nil; {
-				m = <-queue
+			if secured, err := secure(connection, me, true); err == nil {
+				for encoder := gob.NewEncoder(secured); encoder.Encode(&m) == nil; {
+					m = <-queue
+				}
 			}
 			connection.Close()
 		}
@@ -49,7 +51,11 @@ func dial(peer int, queue chan any) {
 
 func serve(connection net.Conn, inbox chan any) {
 	defer connection.Close()
-	for decoder := gob.NewDecoder(connection); ; {
+	secured, err := secure(connection, me, false)
+	if err != nil {
+		return
+	}
+	for decoder := gob.NewDecoder(secured); ; {
 		var m any
 		if decoder.Decode(&m) != nil {
 			return

@@ -1,0 +1,1 @@
+../../../reference/adapters/go/example/transport.go
