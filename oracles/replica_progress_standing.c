@@ -32,7 +32,7 @@ static bool has_power(const struct tc_oracle *o, uint32_t node)
         return set ? set->of[node] > 0 : o->replicas[node].tracks[VOTING].has_stepped;
     for (uint32_t i = 0; i < env->cluster->n; i++)
         total |= env->cluster->powers[i];
-    return total == 0 || env->cluster->powers[node] > 0;
+    return total == 0 ? node < tc_cluster_voters(env->cluster) : env->cluster->powers[node] > 0;
 }
 
 static uint64_t get_bound_ns(const struct tc_oracle *o, const struct replica *r)

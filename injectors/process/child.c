@@ -109,6 +109,7 @@ bool tc_process_child_store(struct tc_process_child *child, const struct tc_proc
         return false;
     store_strings(child, command, texts);
     child->is_client = command->node >= TC_CLIENT_FIRST;
+    child->side = command->side;
     child->identity = command->identity;
     child->health_interval_ns = command->health_interval_ns;
     child->has_terminal = command->has_terminal;
@@ -209,23 +210,27 @@ _Noreturn void tc_process_child_execute(const struct tc_process_child *child, in
                                            duplicate_high(child->files.user_fd)};
     const int net_fd = duplicate_high(child->net_fd);
     set_up_descriptors(child, output_fd, errors_fd);
+    const pid_t leader = getpid();
+    struct tc_process_group group = {0};
+    child = tc_process_group_fork_sides(child, &group);
+    const bool is_side = child->side.number > 0;
     enter_namespaces(child, &files, net_fd);
     take_identity(child);
-    close_range(child->listen_fd >= 0 ? 4 : 3, ~0u, 0);
+    tc_process_group_close_others(&group, child->listen_fd >= 0 ? 4 : 3);
     /* The child is killed with the supervisor, which may have exited between fork and prctl. Entering a user namespace
      * would undo this. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != supervisor_pid)
+    if (getppid() != (is_side ? leader : supervisor_pid))
         _exit(127);
     if (*child->directory && chdir(child->directory))
         give_up("change to the directory", child->directory, errno);
     for (size_t i = 0; i < child->environment_count; i++)
         putenv(child->environment[i]);
-    if (child->health[0] && child->incarnation == 1)
-        tc_process_health_start(child->health, child->health_interval_ns);
+    if (child->health[0] && (is_side || child->incarnation == 1))
+        tc_process_health_start(child->health, child->health_interval_ns, is_side ? group.sockets[0] : STDERR_FILENO);
     if (child->has_terminal)
         tc_terminal_hide_from_static();
-    char *const *arguments = child->beside_count > 0 ? tc_process_group_start(child) : child->commands[0];
+    char *const *arguments = tc_process_group_start(child, &group);
     execvp(arguments[0], arguments);
     give_up("start", arguments[0], errno);
 }
@@ -236,6 +241,7 @@ _Noreturn void tc_process_child_stop(struct tc_process_child *child, pid_t super
     char *const arguments[] = {shell, option, (char *)(uintptr_t)child->stop, NULL};
     child->commands[0] = arguments;
     child->beside_count = 0;
+    child->next_side = NULL;
     child->health = (char *const[]){NULL};
     child->stderr_path = "";
     child->listen_fd = -1;

@@ -29,6 +29,8 @@ struct tc_process_child {
     struct tc_process_mount mounts[TC_PROCESS_MOUNTS_MAX];
     size_t beside_count, environment_count, mount_count;
     const char *stderr_path, *data_dir, *directory, *stop;
+    struct tc_process_side side;
+    struct tc_process_child *next_side; /* owned: the node's first side service, or the one after this; NULL: none */
 };
 
 /* Copies the fields of a SPAWN command and takes over its descriptors; false if it is malformed or memory is

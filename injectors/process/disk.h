@@ -24,6 +24,7 @@ struct tc_disk {
     char directory[TC_DISK_PATH_MAX]; /* files below it are reported by relative names */
     char log[TC_DISK_PATH_MAX];       /* name or pattern, as the node sees it, of files that never change; "": none */
     bool is_all_data; /* all files in the folders are data; else only those that differ from the first copy */
+    uint16_t side;    /* the number of the side service that has these files; 0: the node itself */
     uint32_t folder_count;
     struct tc_disk_folder folders[TC_DISK_FOLDERS_MAX];
 };

@@ -45,7 +45,7 @@ static int try_command(char *const *arguments)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-static void repeat_command(char *const *arguments, uint64_t interval_ns)
+static void repeat_command(char *const *arguments, uint64_t interval_ns, int report_fd)
 {
     int last = -1;
     for (uint64_t wait_ns = FIRST_WAIT_NS; last != 0; wait_ns *= 2) {
@@ -57,16 +57,16 @@ static void repeat_command(char *const *arguments, uint64_t interval_ns)
                     code == 127 ? ": its program was not found" : "");
         last = code;
     }
-    dprintf(STDERR_FILENO, TC_PROCESS_HEALTHY "\n");
+    dprintf(report_fd, TC_PROCESS_HEALTHY "\n");
 }
 
 /* It forks twice, so that the node's program has no child that it does not know. */
-void tc_process_health_start(char *const *arguments, uint64_t interval_ns)
+void tc_process_health_start(char *const *arguments, uint64_t interval_ns, int report_fd)
 {
     const pid_t pid = fork();
     if (pid == 0) {
         if (fork() == 0)
-            repeat_command(arguments, interval_ns);
+            repeat_command(arguments, interval_ns, report_fd);
         _exit(0);
     }
     if (pid > 0)

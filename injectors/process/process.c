@@ -229,6 +229,7 @@ int tc_supervisor_set_disk(struct tc_supervisor *supervisor, uint16_t node, cons
     if (!command)
         return tc_error_set(err, TC_EMEMORY, "no memory to name the files of node %u", (unsigned)node);
     *command = (struct tc_process_command){.op = TC_PROCESS_DISK, .node = node, .string_bytes = sizeof *disk};
+    command->side.number = disk->side;
     memcpy(command->strings, disk, sizeof *disk);
     const int status = send_command(supervisor, command, NULL, 0, err);
     free(command);
@@ -260,8 +261,10 @@ int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_proces
         return tc_error_set(err, TC_EMEMORY, "no memory to start a process");
     command->op = TC_PROCESS_SPAWN;
     command->verb = tc_nodeset_has(&supervisor->deferred, spec->node) ? TC_KILL : TC_RESTART;
-    tc_nodeset_remove(&supervisor->deferred, spec->node);
+    if (spec->side.number == 0)
+        tc_nodeset_remove(&supervisor->deferred, spec->node);
     command->node = spec->node;
+    command->side = spec->side;
     command->identity = spec->identity;
     command->health_interval_ns = spec->health_interval_ns;
     command->has_terminal = spec->has_terminal;

@@ -52,9 +52,19 @@ struct tc_process_files {
 /* The line on a node's standard error once its health check has succeeded. */
 #define TC_PROCESS_HEALTHY "turncoat: the health check has succeeded"
 
+/* A side service is a process of a node's group with its own files, user and environment. {0}: it is the node. */
+struct tc_process_side {
+    uint16_t number;      /* from 1 to TC_PROCESS_BESIDE_MAX, without gaps, in the order of the starts */
+    uint16_t ready_port;  /* what follows it starts once this TCP port is open; 0: once its health check has passed */
+    uint16_t needed_port; /* it starts once this TCP port is open, and nothing waits for it; 0: none */
+    bool is_optional;     /* its failure does not end the node */
+    char name[TC_NAME_MAX];
+};
+
 /* What to execute and where. Strings and lists are copied; NULL or zero: as turncoat's own. */
 struct tc_process_spec {
     uint16_t node;
+    struct tc_process_side side;
     const char *const *argv; /* NULL-terminated; argv[0] is a path, or a name that PATH has */
     /* Further commands in the same process group, with the same namespaces and output: lists like argv, one after the
      * other. One that fails ends the node with its status. */
@@ -95,6 +105,7 @@ struct tc_supervisor_observer {
     void (*starting)(uint16_t node);   /* in the supervisor: its next child is this node's */
     void (*scratch)(const char *path); /* a directory that is to be removed at the end has been made */
     void (*environment)(void);         /* gives the calling process the nodes' environment */
+    void (*entering)(uint16_t side);   /* the calling process becomes this side service of its node */
 };
 
 /* Applies to the supervisors that are started later. The observer is borrowed. */
@@ -102,6 +113,9 @@ void tc_supervisor_observe(const struct tc_supervisor_observer *observer);
 
 /* For a forked child that is no node: takes the nodes' environment from the observer, if there is one. */
 void tc_process_take_environment(void);
+
+/* Tells the observer, if there is one, that the calling process becomes this side service. */
+void tc_process_report_side(uint16_t side);
 
 /* Tells the observer, if there is one, of such a directory. */
 void tc_process_report_scratch(const char *path);
@@ -117,7 +131,8 @@ int tc_supervisor_start(struct tc_supervisor **out, struct tc_error *err);
 uint64_t tc_supervisor_stop(struct tc_supervisor *supervisor);
 
 /* Registers and starts a process; an `up` event follows. The spec's strings are copied. TC_EIO if the request cannot be
- * sent; a program that cannot be executed causes an `up` event and then an exit with status 127. */
+ * sent; a program that cannot be executed causes an `up` event and then an exit with status 127. A side service is only
+ * registered, and starts with each later start of its node. */
 int tc_supervisor_spawn(struct tc_supervisor *supervisor, const struct tc_process_spec *spec, struct tc_error *err);
 
 /* Lets the next tc_supervisor_spawn of this node only register it. TC_RESTART or another spawn then starts it. */

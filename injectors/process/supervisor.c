@@ -48,6 +48,12 @@ void tc_process_take_environment(void)
         observer->environment();
 }
 
+void tc_process_report_side(uint16_t side)
+{
+    if (observer)
+        observer->entering(side);
+}
+
 void tc_process_report_scratch(const char *path)
 {
     if (observer)
@@ -257,23 +263,38 @@ static void act_on_disk(struct supervisor *supervisor, uint16_t id, enum tc_verb
     struct tc_disk_state *state = &supervisor->nodes[id].disk;
     struct tc_process_report report = {.node = id, .disk = tc_disk_act(state, verb, damage)};
     report.is_wiped = state->is_wiped;
+    const bool is_for_all = verb == TC_BACK_UP || verb == TC_RESTORE;
+    for (struct tc_process_child *side = supervisor->nodes[id].next_side; is_for_all && side; side = side->next_side) {
+        const struct tc_disk_effect effect = tc_disk_act(&side->disk, verb, NULL);
+        if (effect.is_effective && !report.disk.is_effective)
+            report.disk = effect;
+    }
     if (report.disk.is_effective) /* turncoat must read the error with which the node may refuse to start */
         supervisor->nodes[id].stderr_path = "-";
     send_report(supervisor, &report, NULL, 0);
 }
 
+/* False: it has no such directory, and needs its first copy back. */
+static bool empty_data_dir(struct tc_process_child *child)
+{
+    child->disk.is_wiped = child->disk.is_wiped_since_backup = true;
+    if (child->data_dir[0] == '\0' || strcmp(child->data_dir, "/") == 0)
+        return false;
+    nftw(child->data_dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    mkdir(child->data_dir, 0700);
+    return true;
+}
+
+/* Side services lose their data too: a replica may refuse an application that is ahead of it. */
 static void wipe_data(struct supervisor *supervisor, uint16_t id)
 {
     struct tc_process_child *node = &supervisor->nodes[id];
     node->wipe = false;
-    node->disk.is_wiped = node->disk.is_wiped_since_backup = true;
-    if (node->data_dir[0] == '\0' || strcmp(node->data_dir, "/") == 0) {
-        if (!node->is_client)
-            act_on_disk(supervisor, id, TC_WIPE, NULL);
-        return;
-    }
-    nftw(node->data_dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-    mkdir(node->data_dir, 0700);
+    for (struct tc_process_child *side = node->next_side; side; side = side->next_side)
+        if (!empty_data_dir(side))
+            (void)tc_disk_act(&side->disk, TC_WIPE, NULL);
+    if (!empty_data_dir(node) && !node->is_client)
+        act_on_disk(supervisor, id, TC_WIPE, NULL);
 }
 
 /* Kills and reaps the rest of a process group whose leader has ended: a shell ends before the program that it started,
@@ -411,13 +432,28 @@ static void execute_action(struct supervisor *supervisor, const struct tc_proces
     }
 }
 
+/* The node of a command, or its side service, which is added if it is new. */
+static struct tc_process_child *find_child(struct supervisor *supervisor, const struct tc_process_command *command)
+{
+    struct tc_process_child *child = &supervisor->nodes[command->node];
+    for (uint16_t i = 0; i < command->side.number; i++, child = child->next_side) {
+        if (child->next_side)
+            continue;
+        child->next_side = malloc(sizeof *child);
+        if (!child->next_side)
+            kill_all_and_exit(supervisor);
+        *child->next_side = (struct tc_process_child){.listen_fd = -1, .net_fd = -1, .files = TC_PROCESS_FILES_NONE};
+    }
+    return child;
+}
+
 static void execute_command(struct supervisor *supervisor, const struct tc_process_command *command,
                             const int *descriptors, size_t count)
 {
-    struct tc_process_child *node = &supervisor->nodes[command->node];
+    struct tc_process_child *node = find_child(supervisor, command);
     switch (command->op) {
     case TC_PROCESS_SPAWN:
-        if (tc_process_child_store(node, command, descriptors, count))
+        if (tc_process_child_store(node, command, descriptors, count) && command->side.number == 0)
             execute_verb(supervisor, command->node, command->verb);
         break;
     case TC_PROCESS_ACT:
@@ -456,7 +492,7 @@ static void receive_command(struct supervisor *supervisor)
         kill_all_and_exit(supervisor);
     const struct tc_process_command *command = (const void *)supervisor->packet;
     if ((size_t)got < sizeof *command || (size_t)got != sizeof *command + command->string_bytes ||
-        command->node >= TC_NODES_MAX)
+        command->node >= TC_NODES_MAX || command->side.number > TC_PROCESS_BESIDE_MAX)
         kill_all_and_exit(supervisor); /* only a programmer error sends such a packet */
     execute_command(supervisor, command, descriptors, count);
 }

@@ -21,6 +21,7 @@ struct tc_process_command {
     enum tc_process_op op;
     enum tc_verb verb;
     uint16_t node;
+    struct tc_process_side side;
     uint16_t argument_count, environment_count, mount_count;
     uint16_t beside_count,
         lengths[1 + TC_PROCESS_BESIDE_MAX]; /* arguments of each command; argument_count is their sum */

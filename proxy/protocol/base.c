@@ -350,12 +350,12 @@ int tc_envelope_verify(const struct tc_protocol *self, const struct tc_protocol_
 
 uint16_t tc_protocol_in_turn(const struct tc_protocol *self, const struct tc_cluster *cluster, uint64_t view)
 {
-    return cluster->n > 0 ? (uint16_t)(view % cluster->n) : TC_NODE_NONE;
+    return cluster->n > 0 ? (uint16_t)(view % tc_cluster_voters(cluster)) : TC_NODE_NONE;
 }
 
 uint32_t tc_protocol_majority(const struct tc_protocol *self, const struct tc_cluster *cluster)
 {
-    return (cluster->n + cluster->f + 2) / 2;
+    return (tc_cluster_voters(cluster) + cluster->f + 2) / 2;
 }
 
 uint64_t tc_protocol_recovery_ns(const struct tc_cluster *cluster, uint64_t timeout_now_ns, uint32_t leaders)

@@ -29,6 +29,7 @@ enum tc_consistency { TC_LINEARIZABLE = 0, TC_SESSION, TC_PREFIX, TC_CONSISTENCY
 struct tc_cluster {
     char id[TC_NAME_MAX];         /* cluster id: part of every signature's domain */
     uint32_t n, f;                /* replicas, and how many of them may be faulty */
+    uint32_t follower_count;      /* of the n, the last ones do not vote, and count for no quorum or bound */
     uint32_t quorum;              /* votes that make a certificate; 0 = the protocol's rule for n and f */
     uint32_t client_count;        /* clients are nodes TC_CLIENT_FIRST … */
     uint32_t checkpoint_interval; /* sequence numbers between checkpoints (PBFT K) */
@@ -61,6 +62,12 @@ struct tc_cluster {
     uint32_t group_count;
     uint32_t group; /* the only one that counts, in a copy of the cluster for its oracles; 0: the whole cluster */
 };
+
+/* The n of the protocol's formulas. The replicas that vote have the ids below it. */
+static inline uint32_t tc_cluster_voters(const struct tc_cluster *cluster)
+{
+    return cluster->n - cluster->follower_count;
+}
 
 /* Fills the fields that are zero: n 4, f ⌊(n-1)/3⌋, checkpoint_interval 128, window 256, batch_max 64, pipeline_max 16,
  * view_timeout 500 ms, view_timeout_max 8 s (never below view_timeout), id "turncoat". quorum 0 keeps its meaning. */

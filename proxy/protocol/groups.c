@@ -22,7 +22,7 @@ static uint32_t count_members(const struct tc_cluster *cluster, uint32_t group)
 
 uint32_t tc_group_size(const struct tc_cluster *cluster)
 {
-    return cluster->group_count ? count_members(cluster, tc_group_chosen(cluster)) : cluster->n;
+    return cluster->group_count ? count_members(cluster, tc_group_chosen(cluster)) : tc_cluster_voters(cluster);
 }
 
 uint32_t tc_group_bearable(const struct tc_cluster *cluster, uint32_t group)

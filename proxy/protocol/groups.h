@@ -27,7 +27,7 @@ static inline uint32_t tc_group_chosen(const struct tc_cluster *cluster)
 
 struct tc_nodeset tc_group_members(const struct tc_cluster *cluster, uint32_t group);
 
-/* The number of members of the chosen group. */
+/* The number of voting members of the chosen group. */
 uint32_t tc_group_size(const struct tc_cluster *cluster);
 
 /* The faulty members that a group tolerates: less than a third, and at most the cluster's f. */

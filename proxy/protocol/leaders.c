@@ -130,7 +130,7 @@ static uint16_t count_on(const struct tc_power_set *powers, uint32_t n, uint32_t
 uint16_t tc_leaders_find(const struct tc_leaders *leaders, const struct tc_protocol *protocol,
                          const struct tc_protocol_env *env, uint64_t view, uint64_t sequence)
 {
-    const uint32_t n = env->cluster->n;
+    const uint32_t n = tc_cluster_voters(env->cluster);
     assert(n > 0 && n <= TC_REPLICAS_MAX);
     const struct tc_power_set *powers = env->powers ? tc_powers_at(env->powers, sequence) : NULL;
     const uint16_t leader = ask_protocol(protocol, env, view, sequence);

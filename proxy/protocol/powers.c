@@ -263,7 +263,7 @@ static enum tc_bound find_bound(const struct tc_protocol_env *env, const struct 
 {
     if (env->cluster->group_count > 0)
         return find_groups_bound(env, faulty, sequence);
-    const uint32_t count = count_replicas(faulty, env->cluster->n);
+    const uint32_t count = count_replicas(faulty, env->powers ? env->cluster->n : tc_cluster_voters(env->cluster));
     if (!env->powers)
         return count <= tc_protocol_bearable(env->cluster) ? TC_BOUND_WITHIN : TC_BOUND_BEYOND;
     const struct tc_power_set *set = tc_powers_at(env->powers, sequence);
@@ -296,7 +296,7 @@ static bool is_quorum_in(const struct tc_protocol *protocol, const struct tc_clu
 {
     if (set)
         return tc_powers_sum(set, signers) >= tc_powers_needed(protocol, set, kind, phase);
-    return count_replicas(signers, cluster->n) >= tc_protocol_quorum_of(protocol, cluster, kind, phase);
+    return count_replicas(signers, tc_cluster_voters(cluster)) >= tc_protocol_quorum_of(protocol, cluster, kind, phase);
 }
 
 bool tc_is_quorum_of(const struct tc_protocol *protocol, const struct tc_protocol_env *env,

@@ -76,7 +76,7 @@ uint32_t tc_protocol_faults_max(uint32_t n)
 
 uint32_t tc_protocol_bearable(const struct tc_cluster *cluster)
 {
-    const uint32_t most = tc_protocol_faults_max(cluster->n);
+    const uint32_t most = tc_protocol_faults_max(tc_cluster_voters(cluster));
     return cluster->f < most ? cluster->f : most;
 }
 
@@ -118,7 +118,7 @@ void tc_cluster_defaults(struct tc_cluster *c)
     if (!c->id[0])
         (void)snprintf(c->id, sizeof c->id, "turncoat");
     c->n = c->n ? c->n : 4;
-    c->f = c->f ? c->f : tc_protocol_faults_max(c->n);
+    c->f = c->f ? c->f : tc_protocol_faults_max(tc_cluster_voters(c));
     c->checkpoint_interval = c->checkpoint_interval ? c->checkpoint_interval : 128;
     if (!c->window)
         c->window = c->checkpoint_interval > 128 ? 2 * c->checkpoint_interval : 256;

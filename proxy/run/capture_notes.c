@@ -13,8 +13,8 @@ void tc_run_check_show(const struct tc_run *run)
     if (run->request->quiet)
         return;
     printf("capture   %s%s\n", check->capture ? check->capture : "live, from ", check->capture ? "" : check->interface);
-    printf("cluster   %s, %u replicas (f=%u), %s\n", run->session.protocol->name, run->session.cluster.n,
-           run->session.cluster.f, run->scenario->cluster.path);
+    printf("cluster   %s, %u replicas (f=%u), %s\n", run->session.protocol->name,
+           tc_cluster_voters(&run->session.cluster), run->session.cluster.f, run->scenario->cluster.path);
     if (check->observations)
         printf("observed  %s\n", check->observations);
     fflush(stdout);

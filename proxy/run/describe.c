@@ -54,6 +54,8 @@ static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
     tc_buf_format(t, "    { id = %u", id);
     add_field(t, "address", tc_run_node_address(&run->nodes, id));
     add_field(t, "listen", tc_run_dialled(&run->nodes, TC_NODE_NONE, id));
+    if (id >= tc_cluster_voters(&run->session.cluster))
+        tc_buf_add(t, ", follower = true");
     add_link_ports(t, run, id);
     if (get_public_key(run, id, foreign))
         snprintf(foreign, sizeof foreign, "protocol/" KEY_FILE, id);

@@ -47,7 +47,10 @@ static int show_laboratory(const struct tc_cluster_spec *spec)
         const char *argument = spec->nodes[i].start.command;
         for (uint32_t k = 0; k < spec->nodes[i].start.argument_count; k++, argument += strlen(argument) + 1)
             tc_shell_add(line, sizeof line, tc_compose_hide_secrets(spec, argument, shown, sizeof shown));
-        printf("%7u   %-25s %s\n", i, spec->nodes[i].address, line);
+        if (spec->nodes[i].is_follower)
+            printf("follower  %-25s %s\n", spec->nodes[i].address, line);
+        else
+            printf("%7u   %-25s %s\n", i, spec->nodes[i].address, line);
     }
     printf("Each replica gets a network of its own, where turncoat has the addresses of the others.\n");
     return 0;

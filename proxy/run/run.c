@@ -174,7 +174,8 @@ static void describe_case(struct tc_run *run, struct tc_buf *out)
 {
     const struct tc_scenario *scenario = run->scenario;
     const char *name, *value, *attack = tc_run_attack_name(run);
-    tc_buf_format(out, "%s %s n=%u", scenario->name, run->session.protocol->name, run->session.cluster.n);
+    tc_buf_format(out, "%s %s n=%u", scenario->name, run->session.protocol->name,
+                  tc_cluster_voters(&run->session.cluster));
     for (size_t i = 0; (name = tc_overrides_get(i, &value)); i++)
         tc_buf_format(out, " %s=%s", name, value);
     if (*attack)

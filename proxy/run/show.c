@@ -75,7 +75,7 @@ void tc_run_show_head(const struct tc_run *run, const char *how)
     const struct tc_scenario *scenario = run->scenario;
     if (tc_run_is_quiet(run))
         return;
-    printf("cluster   %s, %u replicas", run->session.protocol->name, run->session.cluster.n);
+    printf("cluster   %s, %u replicas", run->session.protocol->name, tc_cluster_voters(&run->session.cluster));
     if (run->session.cluster.group_count > 1)
         printf(" in %u groups", run->session.cluster.group_count);
     printf(" (f=%u), ", run->session.cluster.f);

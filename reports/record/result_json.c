@@ -324,6 +324,8 @@ static json_t *make_cluster(const struct tc_cluster *c, const struct tc_protocol
     json_t *o = json_object();
     tc_json_set(o, "id", tc_json_text(c->id));
     tc_json_set(o, "replicas", tc_json_count(c->n));
+    if (c->follower_count > 0)
+        tc_json_set(o, "followers", tc_json_count(c->follower_count));
     tc_json_set(o, "faults_max", tc_json_count(c->f));
     if (tc_protocol_bearable(c) != c->f)
         tc_json_set(o, "faults_borne", tc_json_count(tc_protocol_bearable(c)));

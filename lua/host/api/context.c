@@ -270,6 +270,8 @@ static int context_backups(lua_State *L)
     const uint16_t leader = find_leader(L, script);
     struct tc_nodeset set = tc_group_members(script->env.cluster, tc_group_of(script->env.cluster, leader));
     tc_nodeset_remove(&set, leader);
+    for (uint32_t node = tc_cluster_voters(script->env.cluster); node < script->env.cluster->n; node++)
+        tc_nodeset_remove(&set, node);
     tc_lua_push_nodes(L, &set);
     return 1;
 }
@@ -338,7 +340,8 @@ static int context_traitor(lua_State *L)
     const struct tc_powers *powers = script->env.powers;
     const struct tc_power_set *set = powers && wanted < n ? tc_powers_at(powers, TC_SEQUENCE_LATEST) : NULL;
     const bool needs_key = tc_script_needs(&script->info, TC_NEEDS_KEYS);
-    lua_pushinteger(L, wanted);
+    const uint32_t voters = tc_cluster_voters(script->env.cluster);
+    lua_pushinteger(L, wanted >= voters && wanted < n ? voters - 1 : wanted);
     for (uint32_t i = 0; set && i < n; i++) {
         const uint32_t node = (wanted + i) % n;
         const bool lacks_key = script->env.keys && !tc_keyring_has_secret(script->env.keys, node);

@@ -89,11 +89,11 @@ static uint16_t read_replica(lua_State *L, int arg)
 /* c:power(replica [, sequence]) */
 static int context_power(lua_State *L)
 {
-    const struct tc_powers *powers = tc_script_running(L)->env.powers;
+    const struct tc_protocol_env *env = &tc_script_running(L)->env;
     const uint16_t node = read_replica(L, 2);
     const uint64_t sequence = read_sequence(L, 3);
-    const struct tc_power_set *set = powers ? tc_powers_at(powers, sequence) : NULL;
-    lua_pushinteger(L, set ? (lua_Integer)set->of[node] : 1);
+    const struct tc_power_set *set = env->powers ? tc_powers_at(env->powers, sequence) : NULL;
+    lua_pushinteger(L, set ? (lua_Integer)set->of[node] : node < tc_cluster_voters(env->cluster));
     return 1;
 }
 

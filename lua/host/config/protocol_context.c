@@ -164,7 +164,7 @@ static void push_member(lua_State *L, const struct tc_protocol_file *file, enum 
     else if (member == NODE && scope->node != TC_NODE_NONE)
         lua_pushinteger(L, scope->node);
     else if (member == N && env)
-        lua_pushinteger(L, env->cluster->n);
+        lua_pushinteger(L, tc_cluster_voters(env->cluster));
     else if (member == ID && env)
         lua_pushstring(L, env->cluster->id);
     else if (member == RANDOM)

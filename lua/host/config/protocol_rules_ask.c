@@ -81,7 +81,7 @@ static int run_function(lua_State *L)
     set_number(L, "replica", question->replica);
     set_number(L, "view", question->view);
     set_number(L, "sequence", question->sequence);
-    set_number(L, "n", question->cluster->n);
+    set_number(L, "n", tc_cluster_voters(question->cluster));
     set_number(L, "f", question->cluster->f);
     set_number(L, "quorum", question->quorum);
     if (question->value.state == TC_VALUE_BYTES) {

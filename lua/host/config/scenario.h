@@ -90,6 +90,8 @@ struct tc_start_spec {
     const char *command;     /* the arguments in a row */
     uint32_t beside_count;
     struct tc_beside_spec beside[TC_BESIDE_MAX];
+    uint32_t side_count; /* the entries of `beside` that are side services; only those of a replica's `start` run */
+    const struct tc_start_spec *sides[TC_BESIDE_MAX];
     const char *stop;            /* line for the shell that ends it; NULL or "" = SIGTERM */
     char directory[TC_PATH_MAX]; /* "" = that of the cluster file */
     uint32_t environment_count;
@@ -106,6 +108,10 @@ struct tc_start_spec {
     /* Only of `upgrade` and `join`, which also have `left_out`: */
     const char *program;  /* replaces the program in its commands; NULL: none does */
     bool has_other_image; /* than `start` */
+    /* Only of a side service, which also has `is_optional` and `left_out`: */
+    const char *name;
+    const char *host;     /* its IP address; NULL: that of its replica */
+    uint16_t needed_port; /* it starts once this port is open; 0: none */
     /* Only of a step of `setup`: */
     enum tc_step_runs runs;
     bool is_optional;     /* if it fails, the run goes on */
@@ -157,6 +163,7 @@ enum tc_cluster_network {
 /* A node of a cluster that runs already, or that turncoat starts. */
 struct tc_cluster_node {
     uint16_t id;
+    bool is_follower;             /* it does not vote */
     char address[TC_ADDRESS_MAX]; /* host:port of the node's own listener; "" = turncoat chooses, or its home says it */
     /* host:port of the proxy's listener for the node (per-destination mode); "" = turncoat chooses */
     char listen[TC_ADDRESS_MAX];

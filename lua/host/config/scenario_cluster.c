@@ -271,6 +271,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     tc_read_string(r, table, path, "container", node->container, sizeof node->container);
     tc_read_string(r, table, path, "organisation", node->organisation, sizeof node->organisation);
     tc_start_read(r, table, path, &node->start);
+    tc_votes_read(r, table, path, node);
     tc_other_starts_read(r, table, node);
     tc_ports_read(r, table, path, node->ports);
     tc_tls_spec_read(r, table, path, &node->tls);
@@ -373,28 +374,6 @@ static void read_idles(struct tc_reader *r, int table, struct tc_cluster_spec *s
     lua_pop(r->L, 1);
 }
 
-/* One power for each replica, or no list. */
-static void read_powers(struct tc_reader *r, int table, struct tc_cluster *cluster)
-{
-    if (!tc_read_table(r, table, "", "powers", "a list like { 40, 20, 20, 20 }"))
-        return;
-    const size_t count = lua_rawlen(r->L, -1);
-    uint64_t sum = 0;
-    if (count != cluster->n)
-        tc_read_fail(r, "powers", "powers: expected one for each of %u replicas, found %zu", cluster->n, count);
-    for (size_t i = 1; i <= count && !r->code; i++) {
-        int is_integer;
-        lua_rawgeti(r->L, -1, (lua_Integer)i);
-        const lua_Integer power = lua_tointegerx(r->L, -1, &is_integer);
-        if (is_integer && power >= 0 && power <= TC_POWER_MAX - (lua_Integer)sum)
-            sum += cluster->powers[i - 1] = (uint64_t)power;
-        else
-            tc_read_mistake(r, "powers", "whole numbers from 0, with a sum below 2^60", -1);
-        lua_pop(r->L, 1);
-    }
-    lua_pop(r->L, 1);
-}
-
 static void read_udp(struct tc_reader *r, int table, struct tc_cluster_spec *spec)
 {
     const int type = lua_getfield(r->L, table, "udp");
@@ -491,17 +470,18 @@ static void read_byte_size(struct tc_reader *r, int table, struct tc_cluster_spe
     struct tc_cluster *cluster = &spec->cluster;
     uint32_t n = 0;
     read_replicas(r, table, spec);
-    if (read_u32(r, table, "n", TC_CLUSTER_N_MIN, TC_REPLICAS_MAX, &n)) {
+    tc_followers_count(r, spec);
+    if (read_u32(r, table, "n", TC_CLUSTER_N_MIN, TC_REPLICAS_MAX, &n) && n != tc_cluster_voters(cluster)) {
         lua_getfield(r->L, table, "replicas");
         if (!lua_isnil(r->L, -1) && n != cluster->n)
             tc_read_fail(r, "n", "n: %u, but %u replicas are listed", n, cluster->n);
         lua_pop(r->L, 1);
         cluster->n = n;
     }
-    cluster->f = tc_protocol_faults_max(cluster->n);
+    cluster->f = tc_protocol_faults_max(tc_cluster_voters(cluster));
     /* 0 means "default" elsewhere; here it is the default only if n replicas tolerate no fault. */
-    read_u32(r, table, "f", cluster->f > 0, cluster->n - 1, &cluster->f);
-    read_u32(r, table, "quorum", TC_CLUSTER_QUORUM_MIN, cluster->n, &cluster->quorum);
+    read_u32(r, table, "f", cluster->f > 0, tc_cluster_voters(cluster) - 1, &cluster->f);
+    read_u32(r, table, "quorum", TC_CLUSTER_QUORUM_MIN, tc_cluster_voters(cluster), &cluster->quorum);
     for (uint32_t i = 0; i < cluster->n; i++)
         spec->nodes[i].id = (uint16_t)i;
 }
@@ -557,7 +537,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     tc_read_string(r, table, "", "application", spec->application, sizeof spec->application);
     read_u32(r, table, "vote_extensions", 1, 1000000, &spec->vote_extensions);
     tc_read_string(r, table, "", "rpc_ca", spec->rpc_ca, sizeof spec->rpc_ca);
-    read_powers(r, table, &spec->cluster);
+    tc_powers_read(r, table, &spec->cluster);
     read_idles(r, table, spec);
     tc_settings_read(r, table, spec->cluster.settings);
     read_tunables(r, table, spec);

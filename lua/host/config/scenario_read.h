@@ -82,6 +82,12 @@ void tc_read_protocol(struct tc_reader *r, const char *path, const char *name, c
 void tc_start_inherit(struct tc_reader *r, int cluster, int replica, uint32_t id);
 /* Reads how a process is started; the table at `table` is a replica's or the load's. */
 void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start);
+/* Reads `follower` of one node. */
+void tc_votes_read(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node);
+/* Sets the cluster's follower_count once all nodes are read, and fails unless the followers come last. */
+void tc_followers_count(struct tc_reader *r, struct tc_cluster_spec *spec);
+/* Reads `powers`: one for each node, one for each that votes, or no list. */
+void tc_powers_read(struct tc_reader *r, int table, struct tc_cluster *cluster);
 /* Reads the list of a replica's other ports. */
 void tc_ports_read(struct tc_reader *r, int table, const char *path, uint16_t ports[static TC_PORTS_MAX]);
 /* Reads the network; checks that all replicas have a command, or none. */

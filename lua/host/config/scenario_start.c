@@ -112,6 +112,16 @@ static void read_command(struct tc_reader *r, int table, const char *path, struc
     lua_pop(r->L, 1);
 }
 
+/* True if the entry of `beside` at the top of the stack has keys, as a side service does. */
+static bool is_side(lua_State *L)
+{
+    if (!lua_istable(L, -1) || lua_rawlen(L, -1) > 0)
+        return false;
+    const size_t count = tc_lua_keys(L, lua_gettop(L));
+    lua_pop(L, 1);
+    return count > 0;
+}
+
 static void read_beside(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
 {
     static const char expected[] = "a list of commands like { \"./worker --id 1\", { \"./monitor\", \"-v\" } }";
@@ -129,7 +139,8 @@ static void read_beside(struct tc_reader *r, int table, const char *path, struct
     for (size_t i = 1; i <= count && !r->code; i++) {
         if (lua_rawgeti(r->L, -1, (lua_Integer)i) == LUA_TSTRING && lua_tostring(r->L, -1)[0] == '-')
             tc_read_mistake(r, full, expected, -1); /* the arguments of one command */
-        start->beside[start->beside_count++] = append_command(r, full, row);
+        if (!is_side(r->L))
+            start->beside[start->beside_count++] = append_command(r, full, row);
         lua_pop(r->L, 1);
     }
     lua_pop(r->L, 1);
@@ -409,7 +420,7 @@ static void read_origin(struct tc_reader *r, int table, const char *path, struct
         tc_read_fail(r, path, "%s: no memory", path);
 }
 
-void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+static void read_process(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
 {
     *start = (struct tc_start_spec){0};
     read_container(r, table, path, &start->container);
@@ -425,6 +436,55 @@ void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_s
     read_ready(r, table, path, start);
     read_healthy(r, table, path, start);
     read_after(r, table, path, start);
+}
+
+/* Adds the table at the top of the stack to owner->sides. */
+static void read_side(struct tc_reader *r, struct tc_start_spec *owner)
+{
+    static const char *const keys[] = {"name",       "start",  "directory", "environment", "image",   "build",
+                                       "entrypoint", "user",   "workdir",   "mounts",      "names",   "host",
+                                       "data",       "origin", "optional",  "ready",       "healthy", "awaits"};
+    static const char path[] = "beside";
+    const int table = lua_gettop(r->L);
+    struct tc_start_spec side;
+    uint64_t port;
+    tc_read_keys(r, table, path, "a side service", keys, sizeof keys / sizeof *keys);
+    read_process(r, table, path, &side);
+    side.name = read_name(r, table, path, "name");
+    side.host = read_name(r, table, path, "host");
+    side.is_optional = read_flag(r, table, path, "optional");
+    if (tc_read_integer(r, table, path, "awaits", 1, 65535, &port))
+        side.needed_port = (uint16_t)port;
+    if (!side.directory[0])
+        memcpy(side.directory, owner->directory, sizeof side.directory);
+    if (!side.name || !is_plain_name(side.name, TC_ADDRESS_MAX - 1) || !tc_start_is_given(&side)) {
+        tc_read_fail(r, path,
+                     "beside: a side service needs a name of letters, digits and ._-, and a start or an image");
+        return;
+    }
+    if (side.ready[0])
+        tc_read_fail(r, path, "beside: %s: expected a port as ready, found a text", side.name);
+    for (uint32_t i = 0; i < owner->side_count; i++)
+        if (strcmp(owner->sides[i]->name, side.name) == 0)
+            tc_read_fail(r, path, "beside: the name %s is given twice", side.name);
+    const struct tc_start_spec *kept = tc_start_keep_spec(&side);
+    if (kept)
+        owner->sides[owner->side_count++] = kept;
+    else
+        tc_read_fail(r, path, "beside: no memory");
+}
+
+void tc_start_read(struct tc_reader *r, int table, const char *path, struct tc_start_spec *start)
+{
+    read_process(r, table, path, start);
+    const size_t count = push_list(r, table, path, "beside", "a list", TC_BESIDE_MAX);
+    for (size_t i = 1; i <= count && !r->code; i++) {
+        lua_rawgeti(r->L, -1, (lua_Integer)i);
+        if (is_side(r->L))
+            read_side(r, start);
+        lua_pop(r->L, 1);
+    }
+    lua_pop(r->L, 1);
 }
 
 /* Adds the table at the top of the stack to spec->setup. */
@@ -496,6 +556,8 @@ void tc_start_check(struct tc_reader *r, int cluster, struct tc_cluster_spec *sp
         if (!tc_start_is_given(&spec->nodes[i].start))
             tc_read_fail(r, "replicas", "replica %u has no start, others have: expected one for each, or for none", i);
     spec->commands = started > 0 && !spec->start;
+    if (spec->clients.side_count > 0)
+        tc_read_fail(r, "load.beside", "load.beside: expected commands, found a side service: move it to setup");
     read_setup(r, cluster, spec);
     tc_upgrades_read(r, cluster, spec);
     if (spec->commands)

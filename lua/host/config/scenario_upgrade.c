@@ -73,6 +73,8 @@ static void read_other(struct tc_reader *r, int replica, const char *key, const 
     tc_read_keys(r, changes, key, key, keys, sizeof keys / sizeof *keys);
     push_merged(r->L, replica, changes);
     tc_start_read(r, changes + 1, key, &start);
+    if (start.side_count > 0 && has_entry(r->L, changes, "beside"))
+        tc_read_fail(r, key, "%s.beside: expected commands, because the side services stay as they are", key);
     const bool has_program = tc_read_string(r, changes, key, "program", program, sizeof program);
     start.program = has_program ? tc_start_keep(program, strlen(program) + 1) : NULL;
     start.has_other_image = has_entry(r->L, changes, "image") || has_entry(r->L, changes, "build");

@@ -63,7 +63,7 @@ static int context_power(lua_State *L)
     if (env->powers && !set)
         lua_pushnil(L);
     else
-        lua_pushinteger(L, node >= env->cluster->n ? 0 : set ? (lua_Integer)set->of[node] : 1);
+        lua_pushinteger(L, node >= tc_cluster_voters(env->cluster) ? 0 : set ? (lua_Integer)set->of[node] : 1);
     return 1;
 }
 

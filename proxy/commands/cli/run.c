@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "proxy/run/run.h"
 #include "command.h"
+#include "lua/host/config/compose_output.h"
 #include "proxy/nodes/images/images.h"
 #include "proxy/nodes/start/open.h"
 #include "proxy/nodes/start/program.h"
@@ -159,8 +160,11 @@ static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, stru
                             "--bug expects turncoat's own reference replicas; this cluster has other programs");
     if (*bug)
         snprintf(scenario->cluster.bug, sizeof scenario->cluster.bug, "%s", bug);
-    if (!tc_arguments_has(a, TC_OPTION_INTERCEPT) && tc_images_resolve(&scenario->cluster, err) < 0)
+    if (!tc_arguments_has(a, TC_OPTION_INTERCEPT) && tc_images_resolve(&scenario->cluster, err) < 0) {
+        if (tc_arguments_has(a, TC_OPTION_DRY_RUN)) /* the roles can be checked without the images */
+            tc_compose_print_notes(&scenario->cluster);
         return err->code;
+    }
     return tc_arguments_has(a, TC_OPTION_PROGRAM)
                ? tc_cluster_program(&scenario->cluster, a->values[TC_OPTION_PROGRAM], err)
                : 0;

@@ -14,7 +14,9 @@ struct tc_run_lab {
     struct tc_commands *commands;
     struct tc_lab_names names;
     uint32_t n;
-    struct tc_endpoint endpoints[TC_LAB_MEMBERS_MAX]; /* of the replicas, then of the clients */
+    struct tc_endpoint endpoints[TC_LAB_MEMBERS_MAX];                 /* of the replicas, then of the clients */
+    struct tc_endpoint side_hosts[TC_LAB_MEMBERS_MAX][TC_BESIDE_MAX]; /* of the side services that have their own */
+    size_t side_host_counts[TC_LAB_MEMBERS_MAX];
     char addresses[TC_REPLICAS_MAX][TC_ENDPOINT_TEXT_MAX], rpc[TC_REPLICAS_MAX][TC_ENDPOINT_TEXT_MAX];
 };
 
@@ -82,13 +84,40 @@ static int find_client_address(struct tc_run_lab *lab, const struct tc_cluster_s
                         spec->path, spec->nodes[0].address, spec->client_address);
 }
 
-static int add_names(struct tc_run_lab *lab, const struct tc_start_spec *start, uint32_t member, struct tc_error *err)
+static int add_names(struct tc_run_lab *lab, const struct tc_start_spec *start, const struct tc_endpoint *address,
+                     struct tc_error *err)
 {
     const char *name = start->container.names.row;
     int status = 0;
     for (uint32_t i = 0; status == 0 && i < start->container.names.count; i++, name += strlen(name) + 1)
-        status = tc_lab_names_alias(&lab->names, name, &lab->endpoints[member], err);
+        status = tc_lab_names_alias(&lab->names, name, address, err);
     return status;
+}
+
+static bool is_host_taken(const struct tc_run_lab *lab, const struct tc_endpoint *host)
+{
+    bool is_taken = false;
+    for (uint32_t member = 0; member <= lab->n; member++)
+        is_taken |= tc_run_lab_has_host(lab, (uint16_t)member, host);
+    return is_taken;
+}
+
+static int add_side(struct tc_run_lab *lab, uint32_t node, const struct tc_start_spec *side, struct tc_error *err)
+{
+    const struct tc_endpoint *own = &lab->endpoints[node];
+    struct tc_endpoint *host = &lab->side_hosts[node][lab->side_host_counts[node]];
+    char text[TC_PATH_MAX + 8];
+    if (!side->host)
+        return add_names(lab, side, own, err);
+    snprintf(text, sizeof text, strchr(side->host, ':') ? "[%s]:1" : "%s:1", side->host);
+    if (tc_endpoint_parse(text, host, NULL) < 0 || host->address.ss_family != own->address.ss_family ||
+        tc_endpoint_is_loopback(host) || tc_endpoint_is_loopback(own) || is_host_taken(lab, host))
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s: %s: expected an IP address of its own, of the same family as its replica's %s, found "
+                            "%s. Neither may be a loopback address",
+                            side->origin, side->name, lab->addresses[node], side->host);
+    lab->side_host_counts[node]++;
+    return add_names(lab, side, host, err);
 }
 
 static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *spec, struct tc_error *err)
@@ -97,14 +126,18 @@ static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *s
     int status = find_addresses(lab, spec, err);
     if (status == 0)
         status = find_client_address(lab, spec, err);
+    for (uint32_t i = 0; status == 0 && i < lab->n; i++) {
+        const struct tc_start_spec *start = &spec->nodes[i].start;
+        status = add_names(lab, start, &lab->endpoints[i], err);
+        for (uint32_t k = 0; status == 0 && k < start->side_count; k++)
+            status = add_side(lab, i, start->sides[k], err);
+    }
     for (uint32_t i = 0; i <= lab->n; i++)
-        members[i].address = lab->endpoints[i];
-    for (uint32_t i = 0; status == 0 && i < lab->n; i++)
-        status = add_names(lab, &spec->nodes[i].start, i, err);
+        members[i] = (struct tc_lab_member){lab->endpoints[i], 0, lab->side_hosts[i], lab->side_host_counts[i]};
     if (status == 0)
-        status = add_names(lab, &spec->clients, lab->n, err);
+        status = add_names(lab, &spec->clients, &lab->endpoints[lab->n], err);
     for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
-        status = spec->setup[i].left_out ? 0 : add_names(lab, &spec->setup[i], lab->n, err);
+        status = spec->setup[i].left_out ? 0 : add_names(lab, &spec->setup[i], &lab->endpoints[lab->n], err);
     if (status == 0)
         status = tc_lab_open(members, lab->n + 1, &lab->lab, err);
     return status < 0 ? status : tc_lab_names_write(&lab->names, tc_commands_scratch(lab->commands), err);
@@ -167,9 +200,9 @@ int tc_run_lab_join(struct tc_run_nodes *nodes, const int *pids, const struct tc
     for (uint32_t i = 0; i < lab->n; i++) {
         lab->endpoints[i] = addresses[i];
         tc_endpoint_text(&addresses[i], lab->addresses[i]);
-        members[i] = (struct tc_lab_member){addresses[i], pids[i]};
+        members[i] = (struct tc_lab_member){.address = addresses[i], .pid = pids[i]};
     }
-    members[lab->n] = (struct tc_lab_member){choose_client_address(lab), 0};
+    members[lab->n] = (struct tc_lab_member){.address = choose_client_address(lab)};
     return tc_lab_open(members, lab->n + 1, &lab->lab, err);
 }
 
@@ -197,6 +230,19 @@ const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node)
 const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint16_t node)
 {
     return &lab->endpoints[node];
+}
+
+const struct tc_endpoint *tc_run_lab_side_host(const struct tc_run_lab *lab, uint16_t node, size_t index)
+{
+    return index < lab->side_host_counts[node] ? &lab->side_hosts[node][index] : NULL;
+}
+
+bool tc_run_lab_has_host(const struct tc_run_lab *lab, uint16_t node, const struct tc_endpoint *address)
+{
+    for (size_t i = 0; i < lab->side_host_counts[node]; i++)
+        if (tc_endpoint_same_host(address, &lab->side_hosts[node][i]))
+            return true;
+    return tc_endpoint_same_host(address, &lab->endpoints[node]);
 }
 
 bool tc_run_lab_has_name(const struct tc_run_lab *lab, const char *name)

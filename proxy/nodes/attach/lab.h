@@ -31,6 +31,10 @@ struct tc_commands *tc_run_lab_commands(const struct tc_run_lab *lab); /* borrow
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node);
 const char *tc_run_lab_rpc(const struct tc_run_lab *lab, uint16_t node);
 const struct tc_endpoint *tc_run_lab_endpoint(const struct tc_run_lab *lab, uint16_t node); /* n: the clients */
+/* One of the addresses that the node's side services have of their own; borrowed. NULL: there are no more. */
+const struct tc_endpoint *tc_run_lab_side_host(const struct tc_run_lab *lab, uint16_t node, size_t index);
+/* True if the node or one of its side services has the host of this address. */
+bool tc_run_lab_has_host(const struct tc_run_lab *lab, uint16_t node, const struct tc_endpoint *address);
 
 /* Opens a listener for each dialler and destination, and one for each replica on this machine's loopback, for clients.
  * `listeners` has room for n * (n + 1). Errors as tc_listen_open. */

@@ -234,7 +234,7 @@ static bool is_wanted(uint16_t owner, uint16_t viewer, const struct tc_endpoint 
         return false;
     return tc_endpoint_same_machine(get_host(owner), get_host(viewer))
                ? can_share(owner, viewer, address, is_udp)
-               : tc_endpoint_same_host(address, get_host(owner)) && !tc_endpoint_is_loopback(address) &&
+               : tc_run_lab_has_host(net.nodes->lab, owner, address) && !tc_endpoint_is_loopback(address) &&
                      !tc_endpoint_is_loopback(get_host(viewer));
 }
 
@@ -256,6 +256,11 @@ static void add_relays_of(uint16_t owner, const struct tc_listener *listener)
                                             tc_endpoint_of(listener->local.ip, port)};
     for (size_t i = 0; i < (tc_socket_end_is_wildcard(&listener->local) ? 3u : 4u); i++)
         add_relays(owner, &addresses[i], listener->is_udp);
+    const struct tc_endpoint *host;
+    for (size_t i = 0; !is_link_port(owner, port) && (host = tc_run_lab_side_host(net.nodes->lab, owner, i)); i++) {
+        const struct tc_endpoint address = tc_endpoint_with_port(host, port);
+        add_relays(owner, &address, listener->is_udp);
+    }
 }
 
 static bool is_still_awaited(uint16_t owner)

@@ -215,6 +215,14 @@ static pid_t find_first_process(const struct tc_run_nodes *nodes, uint16_t node)
     return tc_run_adopted(nodes) ? tc_adopted_pid(tc_run_adopted(nodes), node) : 0;
 }
 
+static bool has_several_processes(const struct tc_start_spec *start)
+{
+    for (uint32_t i = 0; i < start->side_count; i++)
+        if (!start->sides[i]->left_out)
+            return true;
+    return start->beside_count > 0;
+}
+
 uint64_t tc_sampler_read(struct tc_sampler *sampler, struct tc_usage_sample *samples)
 {
     const struct tc_run_nodes *nodes = sampler->nodes;
@@ -231,8 +239,8 @@ uint64_t tc_sampler_read(struct tc_sampler *sampler, struct tc_usage_sample *sam
         if (node == TC_NODE_NONE)
             continue;
         /* The parent of several commands is a fork of turncoat. */
-        const bool is_ours = process->pid == firsts[node] && tc_run_has_commands(nodes) &&
-                             nodes->scenario->cluster.nodes[node].start.beside_count > 0;
+        const struct tc_start_spec *start = &nodes->scenario->cluster.nodes[node].start;
+        const bool is_ours = process->pid == firsts[node] && tc_run_has_commands(nodes) && has_several_processes(start);
         if (!is_ours && add_process(sampler, process->pid, &samples[node]))
             samples[node].pid = firsts[node];
     }

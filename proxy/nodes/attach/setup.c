@@ -36,13 +36,21 @@ static struct {
 
 /* ---- failures ---- */
 
+static void add_note(const char *name, const char *what, const char *output)
+{
+    const size_t len = strlen(setup.note);
+    snprintf(setup.note + len, sizeof setup.note - len, "%s%s %s%s%s", len ? "; " : "", name, what, *output ? ": " : "",
+             output);
+    for (char *at = setup.note; (at = strpbrk(at, "\n\t"));)
+        *at = ' ';
+}
+
 /* 0 if the run can go on without the step, which is noted; else TC_EUNREACHABLE. A client may give up under attack. */
 static int report_step(const struct tc_run_nodes *nodes, uint32_t index, const char *what, const char *output,
                        struct tc_error *err)
 {
     const struct tc_start_spec *start = &nodes->scenario->cluster.setup[index];
     const bool lacks_image = tc_start_has_image(start) && !start->container.root;
-    const size_t len = strlen(setup.note);
     char number[32];
     snprintf(number, sizeof number, "step %u of setup", index + 1);
     const char *name = start->container.names.count > 0 ? start->container.names.row : number;
@@ -51,10 +59,7 @@ static int report_step(const struct tc_run_nodes *nodes, uint32_t index, const c
                             lacks_image ? ", on this machine's programs, since neither docker nor podman works here"
                                         : "",
                             *output ? "\nits last output:\n" : "; it printed nothing", output);
-    snprintf(setup.note + len, sizeof setup.note - len, "%s%s %s%s%s", len ? "; " : "", name, what, *output ? ": " : "",
-             output);
-    for (char *at = setup.note; (at = strpbrk(at, "\n\t"));)
-        *at = ' ';
+    add_note(name, what, output);
     return 0;
 }
 
@@ -179,6 +184,12 @@ int tc_run_setup(struct tc_run_nodes *nodes, struct tc_error *err)
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     int status = 0;
     setup.note[0] = '\0';
+    for (uint32_t node = 0; node < spec->cluster.n; node++) {
+        const struct tc_start_spec *start = &spec->nodes[node].start;
+        for (uint32_t i = 0; i < start->side_count; i++)
+            if (start->sides[i]->left_out)
+                add_note(start->sides[i]->name, "was not started", start->sides[i]->left_out);
+    }
     for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++) {
         setup.steps[i] = (struct step){.pipes = {-1, -1}};
         setup.count = i + 1;

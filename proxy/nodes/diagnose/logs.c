@@ -22,12 +22,14 @@ static void report_unread(void *self, uint16_t node, const char *text)
 {
     struct tc_run_checks *checks = self;
     const bool answers = checks->nodes->driver->rpc && checks->scenario->cluster.nodes[node].rpc[0];
+    if (checks->scenario->cluster.nodes[node].is_follower) /* a seed decides nothing */
+        return;
     print_message(self, text);
     if (checks->session->judge && !answers)
         tc_judge_executions_partial(checks->session->judge);
     tc_nodeset_add(&checks->unread, node);
     if (checks->session->judge && !tc_run_can_query(checks) &&
-        tc_nodeset_count(&checks->unread) == checks->session->cluster.n)
+        tc_nodeset_count(&checks->unread) == tc_cluster_voters(&checks->session->cluster))
         tc_judge_executions_unread(checks->session->judge);
 }
 
@@ -143,9 +145,10 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
         snprintf(text, TC_UNREAD_SIZE, "a decision was not read: %.480s", failure);
         return text;
     }
-    for (uint32_t node = 0; node < checks->session->cluster.n && node < TC_REPLICAS_MAX; node++) {
+    for (uint32_t node = 0; node < tc_cluster_voters(&checks->session->cluster) && node < TC_REPLICAS_MAX; node++) {
         if (p->may_buffer_output && tc_nodeset_has(&checks->unread, node) && tc_nodeset_has(&u->deciders, node) &&
-            tc_nodeset_count(&checks->unread) == checks->session->cluster.n && !tc_run_can_query(checks)) {
+            tc_nodeset_count(&checks->unread) == tc_cluster_voters(&checks->session->cluster) &&
+            !tc_run_can_query(checks)) {
             snprintf(text, TC_UNREAD_SIZE,
                      "replica %u reported its first decisions long after it had voted for them. If it buffers its "
                      "output, flush each line",

@@ -74,6 +74,14 @@ static void forget_soon(void)
     write_setting("/proc/sys/net/ipv4/tcp_orphan_retries", "1");
 }
 
+static int add_other_addresses(const struct tc_lab_member *member, struct tc_netlink *netlink, struct tc_error *err)
+{
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < member->other_count; i++)
+        status = tc_netlink_add_address(netlink, CABLE, &member->others[i], err);
+    return status;
+}
+
 /* In the gate: the addresses of all members elsewhere are local, and the cable leads to the member. */
 static int furnish_gate(const struct helper *h, size_t member, struct tc_netlink *netlink, struct tc_error *err)
 {
@@ -88,11 +96,15 @@ static int furnish_gate(const struct helper *h, size_t member, struct tc_netlink
         if (!is_new)
             continue;
         status = tc_netlink_add_address(netlink, CABLE, address, err);
+        if (status == 0)
+            status = add_other_addresses(&h->members[i], netlink, err);
         if (address->address.ss_family == own->address.ss_family)
             other = address;
     }
     if (status == 0)
         status = tc_netlink_up(netlink, CABLE, err);
+    for (size_t i = 0; status == 0 && other && i < h->members[member].other_count; i++)
+        status = tc_netlink_add_route(netlink, CABLE, &h->members[member].others[i], other, err);
     return status == 0 && other ? tc_netlink_add_route(netlink, CABLE, own, other, err) : status;
 }
 
@@ -100,6 +112,8 @@ static int furnish_member(const struct helper *h, size_t member, struct tc_netli
 {
     const struct tc_endpoint *own = &h->members[member].address;
     int status = tc_netlink_add_address(netlink, CABLE, own, err);
+    if (status == 0)
+        status = add_other_addresses(&h->members[member], netlink, err);
     if (own->address.ss_family == AF_INET)
         tc_netlink_omit_link_local(netlink, CABLE);
     if (status == 0)

@@ -28,8 +28,10 @@
 #define TC_LAB_MEMBERS_MAX 129 /* replicas, and one for the clients */
 
 struct tc_lab_member {
-    struct tc_endpoint address; /* the port does not matter */
-    pid_t pid;                  /* a process in the member's namespace; 0: make one */
+    struct tc_endpoint address;       /* the port does not matter */
+    pid_t pid;                        /* a process in the member's namespace; 0: make one */
+    const struct tc_endpoint *others; /* its further addresses, of the same family; borrowed during tc_lab_open */
+    size_t other_count;
 };
 
 /* The pairs of `n` members in two halves. From 4 members on, each half alone connects them all: replicas that pass on

@@ -23,7 +23,7 @@
 
 /* What the second process of a replica has in place of the first one's view and of the shared directories. */
 struct tc_twin_view {
-    struct tc_view view;
+    struct tc_view views[1 + TC_BESIDE_MAX]; /* the replica's, then those of its side services */
     struct tc_view_copy temporary[TC_VIEW_SHARED_MAX];
     struct tc_process_files files;
     bool is_wiped;
@@ -155,10 +155,9 @@ static void list_copy(struct mount_list *list, enum tc_process_mount_kind kind, 
     list->items[list->count++] = (struct tc_process_mount){kind, copy->at, copy->by, copy->from};
 }
 
-static void list_mounts(const struct tc_commands *c, uint16_t node, const struct tc_twin_view *twin,
-                        struct mount_list *list)
+static void list_mounts(const struct tc_commands *c, uint16_t node, const struct tc_view *view,
+                        const struct tc_twin_view *twin, struct mount_list *list)
 {
-    const struct tc_view *view = twin ? &twin->view : c->views[node];
     const struct tc_view_copy *temporary = twin ? twin->temporary : c->temporary;
     list->count = 0;
     if (view->root.by[0])
@@ -237,14 +236,23 @@ static int open_shared(const struct tc_view_copy *copies, size_t count, int user
     return files->mount_fd < 0 ? tc_mounts_open(mounts, count, user_fd, files, err) : 0;
 }
 
-/* A `process` other than `node` is its twin. */
-static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, uint16_t process,
-                         int user_fd, int net_fd, struct tc_error *err)
+static struct tc_process_side describe_side(const struct tc_start_spec *start, uint16_t number)
+{
+    if (number == 0)
+        return (struct tc_process_side){0};
+    struct tc_process_side side = {number, start->ready_port, start->needed_port, start->is_optional, ""};
+    snprintf(side.name, sizeof side.name, "%s", start->name);
+    return side;
+}
+
+/* Registers a side service, or with `side` 0 starts the node. */
+static int spawn_part(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, uint16_t side,
+                      uint16_t process, int user_fd, int net_fd, struct tc_error *err)
 {
     struct tc_twin_view *twin = process != node ? c->twins[node] : NULL;
     if (tc_nodeset_has(&c->afresh, node))
         twin = c->twins[TC_REPLICAS_MAX + node];
-    const struct tc_view *view = twin ? &twin->view : c->views[node];
+    const struct tc_view *view = twin ? &twin->views[side] : c->views[tc_view_of_side(node, side)];
     const struct tc_start_spec *start = view->start;
     struct tc_process_files *files = twin ? &twin->files : &c->files;
     _Static_assert(TC_BESIDE_MAX <= TC_PROCESS_BESIDE_MAX, "the supervisor takes all commands");
@@ -262,18 +270,21 @@ static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor
     const int status = open_shared(twin ? twin->temporary : c->temporary, c->temporary_count, user_fd, files, err);
     if (status < 0)
         return status;
-    list_mounts(c, node, twin, &mounts);
-    list_home_files(c, node, view, &mounts);
+    list_mounts(c, node, view, twin, &mounts);
+    if (side == 0)
+        list_home_files(c, node, view, &mounts);
     if (net_fd >= 0) {
         list_name_file(c, view, "/etc/hosts", &mounts);
         list_name_file(c, view, "/etc/resolv.conf", &mounts);
     }
     const struct tc_process_spec spec = {
         .node = process,
+        .side = describe_side(start, side),
         .argv = arguments,
         .beside = beside,
         .beside_count = start->beside_count,
-        .health = node != TC_CLIENT_FIRST && !twin && !start->ready[0] && !start->ready_port ? health : NULL,
+        .health =
+            node != TC_CLIENT_FIRST && (!twin || side > 0) && !start->ready[0] && !start->ready_port ? health : NULL,
         .health_interval_ns = start->healthy_interval_ns,
         .identity = view->identity,
         .has_terminal = needs_terminal(c, node),
@@ -290,6 +301,16 @@ static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor
     return tc_supervisor_spawn(supervisor, &spec, err);
 }
 
+/* A `process` other than `node` is its twin. */
+static int start_process(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, uint16_t process,
+                         int user_fd, int net_fd, struct tc_error *err)
+{
+    int status = 0;
+    for (uint16_t side = 1; status == 0 && side <= c->views[node]->side_count; side++)
+        status = spawn_part(c, supervisor, node, side, process, user_fd, net_fd, err);
+    return status < 0 ? status : spawn_part(c, supervisor, node, 0, process, user_fd, net_fd, err);
+}
+
 int tc_commands_start(struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, int user_fd, int net_fd,
                       struct tc_error *err)
 {
@@ -303,7 +324,7 @@ int tc_commands_choose(struct tc_commands *c, uint16_t node, enum tc_start_kind 
     if (start->left_out)
         return tc_error_set(err, TC_EUSAGE, "%s: %s", start->origin, start->left_out);
     return tc_view_switch(c,
-                          tc_nodeset_has(&c->afresh, node) ? &c->twins[TC_REPLICAS_MAX + node]->view : c->views[node],
+                          tc_nodeset_has(&c->afresh, node) ? c->twins[TC_REPLICAS_MAX + node]->views : c->views[node],
                           node, start, err);
 }
 
@@ -340,7 +361,7 @@ int tc_commands_end_step(struct tc_commands *c, uint16_t step, struct tc_error *
         tc_mounts_close(&c->files);
     for (size_t i = 0; status == 0 && i < view->changed_count; i++) {
         status = has_service ? 0 : pass_changes(&view->changed[i], c->temporary, c->temporary_count, err);
-        for (size_t node = 0; status == 0 && node < TC_NODES_MAX; node++)
+        for (size_t node = 0; status == 0 && node < TC_VIEWS_MAX; node++)
             if ((node < TC_SETUP_FIRST || node > step) && c->views[node])
                 status = pass_changes(&view->changed[i], c->views[node]->changed, c->views[node]->changed_count, err);
     }
@@ -370,27 +391,38 @@ static int copy_for_twin(const struct tc_commands *c, uint16_t node, char path[s
     return status < 0 ? status : tc_copy_changes(from, to, room_bytes, err);
 }
 
-static int copy_view(struct tc_commands *c, const struct tc_view *view, uint16_t node, bool is_wiped,
+static int copy_view(const struct tc_commands *c, uint16_t number, struct tc_view *view, uint64_t *room_bytes,
                      struct tc_error *err)
+{
+    int status = view->wiped[0] ? copy_for_twin(c, number, view->wiped, "", room_bytes, err) : 0;
+    if (status == 0 && view->root.by[0])
+        status = copy_for_twin(c, number, view->root.by, "/changes", room_bytes, err);
+    for (size_t i = 0; status == 0 && i < view->changed_count; i++)
+        status = copy_for_twin(c, number, view->changed[i].by, "/changes", room_bytes, err);
+    return status;
+}
+
+/* Makes c->twins[number]. */
+static int copy_replica(struct tc_commands *c, uint16_t node, uint16_t number, bool is_wiped, struct tc_error *err)
 {
     uint64_t room_bytes = TC_VIEW_COPY_BYTES;
     char volumes[TC_PATH_MAX];
-    assert(!c->twins[node]);
-    struct tc_twin_view *twin = c->twins[node] = malloc(sizeof *twin);
+    int status = 0;
+    assert(!c->twins[number]);
+    struct tc_twin_view *twin = c->twins[number] = malloc(sizeof *twin);
     if (!twin)
         return tc_error_set(err, TC_EMEMORY, "no memory for its directories");
-    *twin = (struct tc_twin_view){.view = *view, .files = TC_PROCESS_FILES_NONE, .is_wiped = is_wiped, .number = node};
+    *twin = (struct tc_twin_view){.files = TC_PROCESS_FILES_NONE, .is_wiped = is_wiped, .number = number};
     memcpy(twin->temporary, c->temporary, sizeof twin->temporary);
-    int status = twin->view.wiped[0] ? copy_for_twin(c, node, twin->view.wiped, "", &room_bytes, err) : 0;
-    if (status == 0 && twin->view.root.by[0])
-        status = copy_for_twin(c, node, twin->view.root.by, "/changes", &room_bytes, err);
+    for (uint16_t side = 0; status == 0 && side <= c->views[node]->side_count; side++) {
+        twin->views[side] = *c->views[tc_view_of_side(node, side)];
+        status = copy_view(c, number, &twin->views[side], &room_bytes, err);
+    }
     snprintf(volumes, sizeof volumes, "%s" TC_VIEW_VOLUMES, c->scratch);
     if (status == 0 && access(volumes, F_OK) == 0)
-        status = copy_for_twin(c, node, volumes, "", &room_bytes, err);
-    for (size_t i = 0; status == 0 && i < twin->view.changed_count; i++)
-        status = copy_for_twin(c, node, twin->view.changed[i].by, "/changes", &room_bytes, err);
+        status = copy_for_twin(c, number, volumes, "", &room_bytes, err);
     for (size_t i = 0; status == 0 && i < c->temporary_count; i++)
-        status = copy_for_twin(c, node, twin->temporary[i].by, "/changes", &room_bytes, err);
+        status = copy_for_twin(c, number, twin->temporary[i].by, "/changes", &room_bytes, err);
     if (status == TC_ELIMIT)
         return tc_error_set(err, TC_ELIMIT,
                             "expected at most 1 GiB to copy, but the replica has written more: start its twin earlier");
@@ -399,13 +431,13 @@ static int copy_view(struct tc_commands *c, const struct tc_view *view, uint16_t
 
 int tc_commands_add_twin(struct tc_commands *c, uint16_t node, bool is_wiped, struct tc_error *err)
 {
-    return copy_view(c, c->views[node], node, is_wiped, err);
+    return copy_replica(c, node, node, is_wiped, err);
 }
 
 void tc_commands_keep_fresh(struct tc_commands *c, uint16_t node)
 {
     struct tc_error ignored = {0};
-    if (copy_view(c, c->views[node], TC_REPLICAS_MAX + node, false, &ignored) == 0)
+    if (copy_replica(c, node, TC_REPLICAS_MAX + node, false, &ignored) == 0)
         return;
     free(c->twins[TC_REPLICAS_MAX + node]);
     c->twins[TC_REPLICAS_MAX + node] = NULL;
@@ -440,7 +472,7 @@ void tc_commands_free(struct tc_commands *c)
             tc_mounts_close(&c->twins[i]->files);
         free(c->twins[i]);
     }
-    for (size_t i = 0; i < TC_NODES_MAX; i++) {
+    for (size_t i = 0; i < TC_VIEWS_MAX; i++) {
         if (c->views[i])
             free(c->views[i]->binds);
         free(c->views[i]);

@@ -223,7 +223,7 @@ static int write_content(const char *path, const char *content, struct tc_error 
 static size_t count_uses(const struct tc_commands *c, const char *volume)
 {
     size_t count = 0;
-    for (size_t node = 0; node < TC_NODES_MAX; node++) {
+    for (size_t node = 0; node < TC_VIEWS_MAX; node++) {
         for (uint32_t i = 0; c->views[node] && i < c->views[node]->start->container.mount_count; i++) {
             const char *other = c->views[node]->start->container.mounts[i].volume;
             count += other && strcmp(other, volume) == 0;

@@ -57,24 +57,31 @@ static int add_data(const struct tc_view *view, struct tc_disk *disk, struct tc_
     return tc_copy_up(lower, changes, below, &(uint64_t){TC_DISK_COPY_BYTES}, err);
 }
 
-static bool is_shared_with_replica(const struct tc_commands *c, uint16_t node, const struct tc_view_bind *bind)
+static bool has_bind_below(const struct tc_view *view, const struct tc_view_bind *bind)
 {
-    for (uint32_t other = 0; other < c->spec->cluster.n; other++) {
-        for (size_t i = 0; other != node && i < c->views[other]->bind_count; i++) {
-            const struct tc_view_bind *theirs = &c->views[other]->binds[i];
-            if (tc_view_below(theirs->by, bind->by))
+    for (size_t i = 0; i < view->bind_count; i++)
+        if (tc_view_below(view->binds[i].by, bind->by))
+            return true;
+    return false;
+}
+
+/* What a replica shares with its own side service counts as the replica's. */
+static bool is_shared(const struct tc_commands *c, uint16_t node, uint16_t side, const struct tc_view_bind *bind)
+{
+    for (uint32_t other = 0; other < c->spec->cluster.n; other++)
+        for (uint16_t theirs = 0; theirs <= c->views[other]->side_count; theirs++)
+            if ((other != node || theirs < side) &&
+                has_bind_below(c->views[tc_view_of_side((uint16_t)other, theirs)], bind))
                 return true;
-        }
-    }
     return false;
 }
 
 /* Of a mount that replicas share, each has its `home`. */
 static void add_own_folders(const struct tc_commands *c, uint16_t node, struct tc_disk *disk)
 {
-    const struct tc_view *view = c->views[node];
+    const struct tc_view *view = c->views[tc_view_of_side(node, disk->side)];
     char home[TC_PATH_MAX] = "";
-    if (c->spec->nodes[node].home[0])
+    if (disk->side == 0 && c->spec->nodes[node].home[0])
         tc_commands_inner_path(c, node, c->spec->nodes[node].home, home);
     if (view->root.by[0])
         add_changed(disk, &view->root, "");
@@ -82,20 +89,20 @@ static void add_own_folders(const struct tc_commands *c, uint16_t node, struct t
         add_changed(disk, &view->changed[i], view->changed[i].at);
     for (size_t i = 0; i < view->bind_count; i++) {
         const struct tc_view_bind *bind = &view->binds[i];
-        if (!tc_mounts_is_kernels(bind->at) && !is_shared_with_replica(c, node, bind))
+        if (!tc_mounts_is_kernels(bind->at) && !is_shared(c, node, disk->side, bind))
             add_bound(disk, bind, bind->at);
         else if (tc_view_find_bind(view, home) == bind && strcmp(home, bind->at) != 0)
             add_bound(disk, bind, home);
     }
 }
 
-int tc_commands_set_disk(const struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node,
-                         struct tc_error *err)
+static int set_disk(const struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node, uint16_t side,
+                    struct tc_error *err)
 {
-    const struct tc_view *view = c->views[node];
-    struct tc_disk disk = {0};
+    const struct tc_view *view = c->views[tc_view_of_side(node, side)];
+    struct tc_disk disk = {.side = side};
     int status = 0;
-    snprintf(disk.copies, sizeof disk.copies, "%s/%u.copies", c->scratch, node);
+    snprintf(disk.copies, sizeof disk.copies, "%s/%u.copies", c->scratch, tc_view_of_side(node, side));
     snprintf(disk.directory, sizeof disk.directory, "%s", view->directory);
     if (c->spec->nodes[node].log[0])
         tc_commands_inner_path(c, node, c->spec->nodes[node].log, disk.log);
@@ -107,4 +114,13 @@ int tc_commands_set_disk(const struct tc_commands *c, struct tc_supervisor *supe
         return tc_error_set(err, TC_EUSAGE, "replica %u can write in more than %d mounts: name its data by data = …",
                             node, TC_DISK_FOLDERS_MAX);
     return status < 0 ? status : tc_supervisor_set_disk(supervisor, node, &disk, err);
+}
+
+int tc_commands_set_disk(const struct tc_commands *c, struct tc_supervisor *supervisor, uint16_t node,
+                         struct tc_error *err)
+{
+    int status = 0;
+    for (uint16_t side = 0; status == 0 && side <= c->views[node]->side_count; side++)
+        status = set_disk(c, supervisor, node, side, err);
+    return status;
 }

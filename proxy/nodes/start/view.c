@@ -296,6 +296,16 @@ static int add_view(struct tc_commands *c, uint32_t node, const struct tc_start_
     return 0;
 }
 
+static int add_replica_views(struct tc_commands *c, uint16_t node, struct tc_error *err)
+{
+    const struct tc_start_spec *start = &c->spec->nodes[node].start;
+    int status = add_view(c, node, start, err);
+    for (uint32_t i = 0; c->views[node] && status == 0 && i < start->side_count; i++)
+        if (!start->sides[i]->left_out)
+            status = add_view(c, tc_view_of_side(node, ++c->views[node]->side_count), start->sides[i], err);
+    return status;
+}
+
 int tc_views_make(struct tc_commands *c, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = c->spec;
@@ -303,12 +313,12 @@ int tc_views_make(struct tc_commands *c, struct tc_error *err)
     if (status == 0)
         status = add_temporary(c, err);
     for (uint32_t node = 0; status == 0 && node < spec->cluster.n; node++)
-        status = add_view(c, node, &spec->nodes[node].start, err);
+        status = add_replica_views(c, (uint16_t)node, err);
     if (status == 0 && tc_start_is_given(&spec->clients))
         status = add_view(c, TC_CLIENT_FIRST, &spec->clients, err);
     for (uint32_t step = 0; status == 0 && step < spec->setup_count; step++)
         status = spec->setup[step].left_out ? 0 : add_view(c, TC_SETUP_FIRST + step, &spec->setup[step], err);
-    for (uint16_t node = 0; status == 0 && node < TC_NODES_MAX; node++) {
+    for (uint16_t node = 0; status == 0 && node < TC_VIEWS_MAX; node++) {
         if (!c->views[node])
             continue;
         status = add_directories(c, node, err);

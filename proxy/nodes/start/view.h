@@ -11,6 +11,8 @@
 #define TC_VIEW_VOLUMES    "/volumes"           /* in the scratch directory: those that no wipe empties */
 #define TC_VIEW_COPY_BYTES ((uint64_t)1 << 30)  /* that are copied for one purpose */
 
+#define TC_VIEWS_MAX (TC_NODES_MAX + TC_REPLICAS_MAX * TC_BESIDE_MAX) /* the nodes, then the side services */
+
 /* A directory of the machine, and where its changes go. */
 struct tc_view_copy {
     char at[TC_PATH_MAX], by[TC_PATH_MAX];
@@ -29,6 +31,7 @@ struct tc_view_bind {
  * copies, its binds. */
 struct tc_view {
     const struct tc_start_spec *start;
+    uint16_t side_count;      /* of the side services that run */
     struct tc_view_copy root; /* by is "": it has the machine's, read-only */
     struct tc_view_copy changed[TC_VIEW_COPIES_MAX];
     size_t changed_count;
@@ -43,7 +46,7 @@ struct tc_commands {
     const struct tc_cluster_spec *spec;
     char scratch[TC_PATH_MAX];
     char settings[TC_REPLICAS_MAX][TC_PATH_MAX]; /* the file that replaces those in a home; "": none */
-    struct tc_view *views[TC_NODES_MAX];         /* NULL: there is no such process */
+    struct tc_view *views[TC_VIEWS_MAX];         /* NULL: there is no such process */
     /* Shared by all processes. If a mount has a source elsewhere, the last is the root, which only binds show. */
     struct tc_view_copy temporary[TC_VIEW_SHARED_MAX];
     size_t temporary_count;
@@ -54,6 +57,12 @@ struct tc_commands {
     struct tc_nodeset afresh;  /* the replicas that start on their fresh copies */
     const struct tc_start_spec *starts[TC_REPLICAS_MAX][TC_START_KINDS]; /* with their programs; NULL: not given */
 };
+
+/* The place in `views` of a replica's side service, counted from 1. With 0 it is that of the node itself. */
+static inline uint16_t tc_view_of_side(uint16_t node, uint16_t side)
+{
+    return side == 0 ? node : (uint16_t)(TC_NODES_MAX + node * TC_BESIDE_MAX + side - 1);
+}
 
 /* ---- view.c ---- */
 

@@ -4,10 +4,9 @@
 
 #include <stdio.h>
 
-void tc_commands_visit_written(const struct tc_commands *c, uint16_t node, void (*visit)(void *self, const char *path),
-                               void *self)
+static void visit_view(const struct tc_commands *c, const struct tc_view *view,
+                       void (*visit)(void *self, const char *path), void *self)
 {
-    const struct tc_view *view = c->views[node];
     char path[TC_PATH_MAX + 16];
     for (size_t i = 0; i <= view->changed_count; i++) {
         const struct tc_view_copy *copy = i < view->changed_count ? &view->changed[i] : &view->root;
@@ -26,4 +25,11 @@ void tc_commands_visit_written(const struct tc_commands *c, uint16_t node, void 
         else if (tc_view_find_written(c, NULL, bind->source, path, NULL) > 0)
             visit(self, path);
     }
+}
+
+void tc_commands_visit_written(const struct tc_commands *c, uint16_t node, void (*visit)(void *self, const char *path),
+                               void *self)
+{
+    for (uint16_t side = 0; side <= c->views[node]->side_count; side++)
+        visit_view(c, c->views[tc_view_of_side(node, side)], visit, self);
 }

@@ -57,7 +57,7 @@ static uint16_t ask_group_leader(struct tc_described *p, const struct tc_cluster
                                  uint64_t sequence, const struct tc_power_set *powers)
 {
     if (cluster->group_count == 0)
-        return ask_leader(p, cluster->n, view, sequence, powers);
+        return ask_leader(p, tc_cluster_voters(cluster), view, sequence, powers);
     struct tc_power_set own = {0};
     uint16_t members[TC_REPLICAS_MAX];
     uint32_t count = 0;

@@ -249,8 +249,9 @@ static void ask_members(struct tc_described *p, const struct tc_cluster *cluster
     *set = (struct tc_power_set){0};
     for (uint32_t node = 0; node < cluster->n; node++)
         has_powers |= cluster->powers[node] > 0;
-    for (uint32_t node = 0; node < cluster->n; node++) {
-        const struct tc_scope scope = {.numbers = {node, epoch, cluster->n}, .number_count = 3, .node = TC_NODE_NONE};
+    for (uint32_t node = 0; node < tc_cluster_voters(cluster); node++) {
+        const struct tc_scope scope = {
+            .numbers = {node, epoch, tc_cluster_voters(cluster)}, .number_count = 3, .node = TC_NODE_NONE};
         uint64_t power;
         if (!tc_described_ask_number(p, p->description->power, &scope, &power) || power > TC_POWER_MAX - set->total) {
             set->total = 0;
@@ -292,8 +293,9 @@ int tc_described_groups(const struct tc_protocol *protocol, struct tc_cluster *c
     if (rc != 0)
         return rc;
     cluster->group_count = 1;
-    for (uint32_t node = 0; node < cluster->n; node++) {
-        const struct tc_scope scope = {.numbers = {node, cluster->n}, .number_count = 2, .node = TC_NODE_NONE};
+    for (uint32_t node = 0; node < tc_cluster_voters(cluster); node++) {
+        const struct tc_scope scope = {
+            .numbers = {node, tc_cluster_voters(cluster)}, .number_count = 2, .node = TC_NODE_NONE};
         uint64_t group;
         if (!tc_described_ask_number(p, p->description->group_of, &scope, &group))
             return tc_error_set(err, TC_EUSAGE, "%s: %s", p->description->path, p->last.text);

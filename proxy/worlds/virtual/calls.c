@@ -178,6 +178,10 @@ static enum tc_warp_next on_output_control(struct tc_warp_thread *t)
 static enum tc_warp_next on_command(struct tc_warp_thread *t)
 {
     static uint32_t starts;
+    if (t->args[1] == COMMAND_ENTER_SIDE && !t->process->has_executed) {
+        t->process->side = (uint16_t)t->args[2];
+        return tc_warp_answer(t, 0);
+    }
     if (!tc_warp_is_host(t) || t->args[2] >= TC_NODES_MAX)
         return GO_ON;
     struct tc_warp_node *node = &tc_warp.nodes[t->args[2]];

@@ -54,8 +54,11 @@ struct tc_warp_change {
     bool is_durable;  /* it is about to leave the journal */
 };
 
+/* A side service has its own view of the files, and so a disk of its own. */
 struct tc_warp_disk {
+    struct tc_warp_disk *next; /* owned: that of the node's next side service; NULL: none */
     uint16_t node;
+    int64_t active_ns;      /* the last input or output of its processes */
     int root_fd, mounts_fd; /* the view of the node's latest start, which they keep alive; -1: it has none yet */
     size_t root_length;     /* of the root's path in the links of /proc */
     int64_t started_ns, installed_ns; /* the node's latest start; when turncoat last replaced its data */
@@ -70,6 +73,8 @@ struct tc_warp_disk {
 
 /* The node is about to be started. It is tracked from now on if the host has asked for that. */
 void tc_warp_start_disk(uint16_t node);
+/* The disk of the thread's process, which is added for a new side service. NULL: the node is not tracked. */
+struct tc_warp_disk *tc_warp_find_disk(const struct tc_warp_thread *t);
 /* The thread has executed a program. */
 void tc_warp_attach_disk(const struct tc_warp_thread *t);
 /* As tc_machines.reset_disk and tc_machines.power_off. The latter kills the processes of any node. */

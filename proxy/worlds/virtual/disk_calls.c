@@ -224,7 +224,8 @@ static void begin_disk_sync(struct call *call)
 {
     const struct tc_warp_thread *t = call->thread;
     if (!call->row->fd || (t->is_answered && t->result == 0)) {
-        tc_warp_sync_disk(call->disk);
+        for (struct tc_warp_disk *disk = tc_warp_disks[call->disk->node]; disk; disk = disk->next)
+            tc_warp_sync_disk(disk);
         return;
     }
     for (struct tc_warp_file *file = call->disk->files; file; file = file->next)
@@ -286,8 +287,7 @@ static bool is_leveldb_log(const struct call *call, const struct tc_warp_file *f
 static void begin_creation(struct call *call)
 {
     struct tc_warp_file *folder = find_folder(call, call->row->fd, call->row->path);
-    const bool is_early =
-        !tc_warp.shared->has_attack_begun || call->thread->process->node->active_ns <= call->disk->started_ns;
+    const bool is_early = !tc_warp.shared->has_attack_begun || call->disk->active_ns <= call->disk->started_ns;
     struct stat status;
     if (folder && !tc_warp_stat_path(call->disk, call->path, &status))
         call->change = (struct tc_warp_change){.kind = CHANGE_CREATE,
@@ -467,7 +467,7 @@ static struct call current; /* without a `disk`: there is none */
 void tc_warp_begin_file_call(struct tc_warp_thread *t)
 {
     const struct tc_warp_file_call *row = t->file_call;
-    struct tc_warp_disk *disk = tc_warp_disks[t->process->node->id];
+    struct tc_warp_disk *disk = tc_warp_find_disk(t);
     t->file_call = NULL;
     if (!row || !disk || disk->root_fd < 0 || (t->is_answered && !(t->call && t->call->handle == tc_warp_on_sync)))
         return;

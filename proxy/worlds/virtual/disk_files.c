@@ -44,17 +44,26 @@ bool tc_warp_stat_path(const struct tc_warp_disk *disk, const char *path, struct
     return exists;
 }
 
-void tc_warp_start_disk(uint16_t node)
+static struct tc_warp_disk *make_disk(uint16_t node, uint16_t side)
 {
-    struct tc_warp_disk *disk = tc_warp_disks[node];
-    if (!tc_warp.shared->tracks_disks)
-        return;
-    if (!disk) {
-        disk = tc_warp_disks[node] = tc_warp_require(calloc(1, sizeof *disk));
-        disk->node = node;
-        disk->root_fd = disk->mounts_fd = -1;
-        disk->random = tc_random_mix(tc_random_mix_text(tc_warp.seed, "power"), node);
-    }
+    struct tc_warp_disk *disk = tc_warp_require(calloc(1, sizeof *disk));
+    disk->node = node;
+    disk->root_fd = disk->mounts_fd = -1;
+    disk->random = tc_random_mix(tc_random_mix_text(tc_warp.seed, "power"), (uint64_t)side << 16 | node);
+    return disk;
+}
+
+struct tc_warp_disk *tc_warp_find_disk(const struct tc_warp_thread *t)
+{
+    struct tc_warp_disk *disk = tc_warp_disks[t->process->node->id];
+    for (uint16_t side = 0; disk && side < t->process->side; side++, disk = disk->next)
+        if (!disk->next)
+            disk->next = make_disk(disk->node, side + 1);
+    return disk;
+}
+
+static void close_view(struct tc_warp_disk *disk)
+{
     for (struct tc_warp_file *file = disk->files; file; file = file->next) {
         tc_warp_compare_image(disk, file, 0, DISK_END);
         tc_warp_free_image(disk, file);
@@ -63,7 +72,16 @@ void tc_warp_start_disk(uint16_t node)
     close(disk->root_fd);
     close(disk->mounts_fd);
     disk->root_fd = disk->mounts_fd = -1;
-    disk->started_ns = tc_warp.now_ns;
+}
+
+void tc_warp_start_disk(uint16_t node)
+{
+    if (tc_warp.shared->tracks_disks && !tc_warp_disks[node])
+        tc_warp_disks[node] = make_disk(node, 0);
+    for (struct tc_warp_disk *disk = tc_warp_disks[node]; disk; disk = disk->next) {
+        close_view(disk);
+        disk->started_ns = tc_warp.now_ns;
+    }
 }
 
 static void open_view(struct tc_warp_disk *disk, pid_t tid)
@@ -88,20 +106,19 @@ static void open_view(struct tc_warp_disk *disk, pid_t tid)
 /* What a start script writes before it executes the replica stands for an installation that was made long ago. */
 void tc_warp_attach_disk(const struct tc_warp_thread *t)
 {
-    struct tc_warp_disk *disk = tc_warp_disks[t->process->node->id];
+    struct tc_warp_disk *disk = tc_warp_find_disk(t);
     if (disk && disk->root_fd < 0)
         open_view(disk, t->tid);
-    if (disk && t->process->node->active_ns <= disk->installed_ns)
+    if (disk && disk->active_ns <= disk->installed_ns)
         tc_warp_sync_disk(disk);
 }
 
 void tc_warp_reset_disk(uint16_t node)
 {
-    struct tc_warp_disk *disk = tc_warp_disks[node];
-    if (!disk)
-        return;
-    tc_warp_clear_disk(disk);
-    disk->installed_ns = tc_warp.now_ns;
+    for (struct tc_warp_disk *disk = tc_warp_disks[node]; disk; disk = disk->next) {
+        tc_warp_clear_disk(disk);
+        disk->installed_ns = tc_warp.now_ns;
+    }
 }
 
 /* ---- files ---- */
@@ -130,15 +147,16 @@ struct tc_warp_file *tc_warp_find_inode(const struct tc_warp_disk *disk, dev_t d
 static void pin_if_shared(struct tc_warp_disk *disk, const char *path, const struct stat *status)
 {
     for (size_t node = 0; node < TC_NODES_MAX; node++) {
-        struct tc_warp_disk *other = tc_warp_disks[node];
-        const struct tc_warp_file *same =
-            other && other != disk ? tc_warp_find_inode(other, status->st_dev, status->st_ino) : NULL;
-        if (!same)
-            continue;
-        tc_warp_pin_path(other, same->path);
-        tc_warp_pin_path(disk, path);
-        if (S_ISREG(status->st_mode))
-            tc_warp_note_untracked(disk, "files that several nodes write", path);
+        for (struct tc_warp_disk *other = tc_warp_disks[node]; other; other = other->next) {
+            const struct tc_warp_file *same =
+                other != disk ? tc_warp_find_inode(other, status->st_dev, status->st_ino) : NULL;
+            if (!same)
+                continue;
+            tc_warp_pin_path(other, same->path);
+            tc_warp_pin_path(disk, path);
+            if (S_ISREG(status->st_mode))
+                tc_warp_note_untracked(disk, "files that several nodes write", path);
+        }
     }
 }
 

@@ -202,21 +202,25 @@ static void undo_changes(struct tc_warp_disk *disk, enum tc_how how)
     }
 }
 
-void tc_warp_power_off(uint16_t node, enum tc_how how)
+static void lose_changes(struct tc_warp_disk *disk, enum tc_how how)
 {
     static const enum tc_how hows[] = {TC_HOW_ALL, TC_HOW_SUFFIX, TC_HOW_TORN};
-    struct tc_warp_disk *disk = tc_warp_disks[node];
-    first_loss = tc_warp.shared->loss_count;
-    if (disk && disk->root_fd >= 0) {
+    if (disk->root_fd >= 0) {
         for (struct tc_warp_file *file = disk->files; file; file = file->next)
             tc_warp_compare_image(disk, file, 0, DISK_END);
         tc_warp_pin_logs(disk);
         undo_changes(disk, how == TC_HOW_ANY ? hows[tc_warp_draw(&disk->random) % COUNT(hows)] : how);
-    } else if (disk && disk->count > 0) {
+    } else if (disk->count > 0) {
         tc_warp_note_untracked(disk, "the files of a replica that was just being started", NULL);
     }
-    if (disk)
-        tc_warp_clear_disk(disk);
+    tc_warp_clear_disk(disk);
+}
+
+void tc_warp_power_off(uint16_t node, enum tc_how how)
+{
+    first_loss = tc_warp.shared->loss_count;
+    for (struct tc_warp_disk *disk = tc_warp_disks[node]; disk; disk = disk->next)
+        lose_changes(disk, how);
     /* The supervisor would miss a process that has left its group and its parent. */
     for (uint32_t i = 0; i < tc_warp.thread_count; i++)
         if (tc_warp.threads[i]->process->node->id == node && tc_warp.threads[i]->state != DEAD)

@@ -63,6 +63,7 @@ struct tc_warp_shared {
 #define COMMAND_OPTION 0x74637770
 enum tc_warp_command {
     COMMAND_START_NODE,
+    COMMAND_ENTER_SIDE, /* by a node's process, with the number of a side service in place of the node */
     COMMAND_SET_MACHINE,
     COMMAND_END_RECORD,
     COMMAND_POWER_OFF,
@@ -109,6 +110,7 @@ struct tc_warp_process {
     int pidfd;
     uint32_t threads;
     struct tc_warp_node *node;
+    uint16_t side; /* the number of its side service; 0: it is the node's own */
     bool is_paused;
     bool has_executed;                     /* it is no longer a copy of the host */
     bool has_signalfd, has_blocked_signal; /* the latter: perhaps pending */

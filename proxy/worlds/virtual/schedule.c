@@ -12,6 +12,7 @@
  *    processor can trap cpuid.
  *  - ports and process ids, in the run's namespaces */
 #define _GNU_SOURCE
+#include "disk.h"
 #include "internal.h"
 #include "monitor.h"
 #include "outage.h"
@@ -95,8 +96,11 @@ enum tc_warp_next tc_warp_idle(struct tc_warp_thread *t, int64_t least_ns)
 
 void tc_warp_note_activity(struct tc_warp_thread *t)
 {
+    struct tc_warp_disk *disk = tc_warp_find_disk(t);
     t->polls = 0;
     t->process->node->active_ns = tc_warp.now_ns;
+    if (disk)
+        disk->active_ns = tc_warp.now_ns;
 }
 
 static int64_t get_later_ns(int64_t a_ns, int64_t b_ns)

@@ -37,6 +37,7 @@ static struct tc_warp_process *add_process(pid_t pid, struct tc_warp_thread *par
     *p = (struct tc_warp_process){.pid = pid, .pidfd = pidfd, .node = &tc_warp.nodes[NODE_HOST], .name = "turncoat"};
     if (parent) {
         p->node = parent->child_node ? parent->child_node : parent->process->node;
+        p->side = parent->process->side;
         p->has_executed = parent->process->has_executed;
         p->has_signalfd = parent->process->has_signalfd;
         p->page = parent->process->page;
