@@ -2,20 +2,26 @@
 local host = ...
 local nodes, paths = host.import("nodes"), host.import("paths")
 local read_project, mentions, roles = host.import("project"), host.import("mentions"), host.import("roles")
-local steps = host.import("steps")
+local sides, steps = host.import("sides"), host.import("steps")
+local add_once, list_free = roles.add_once, roles.list_free
 
 local CONTAINERS_MAX, REPLICAS_MAX, NAMED_MAX = 512, 128, 24
 local OVERRIDES =
   { "compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml" }
-local LISTS = { replicas = true, setup = true, without = true, profiles = true, env_file = true }
+local LISTS = { replicas = true, followers = true, setup = true, without = true, profiles = true, env_file = true }
 
 ---@class Container one instance of a service
 ---@field name string the service's, or PROJECT-SERVICE-N if that has several
 ---@field service Service
 ---@field names string[] its host names
 ---@field mentions table<string, Scores>
----@field role "replica"|"load"|"client"|"setup"|"service"|"without"|nil
+---@field role "replica"|"follower"|"side"|"load"|"client"|"setup"|"service"|"without"|nil
 ---@field is_finite? boolean a service awaits its end
+---@field is_like_setup? boolean it seems to make files and end
+---@field mount_users Container[][] for each of its volumes and directories, all that mount it
+---@field sides? Container[] of a replica or follower
+---@field owner? Container of a side service
+---@field port_candidates? integer[] if its port is a guess
 ---@field obstacle? string why it is not started
 
 local function refuse(format, ...) error({ key = "compose", text = "compose: " .. format:format(...) }) end
@@ -28,6 +34,18 @@ local function read_list(key, value)
     end
   end
   return list
+end
+
+local function read_beside(value, wanted)
+  local lists = {}
+  for node, names in pairs(type(value) == "table" and value or { value }) do
+    if type(node) ~= "string" then refuse('beside: expected the services of each node, like { node1 = { "app1" } }') end
+    lists[node] = read_list("beside", names)
+    for _, name in ipairs(lists[node]) do
+      wanted[name] = true
+    end
+  end
+  return lists
 end
 
 local function find_files(names, folder)
@@ -47,18 +65,21 @@ local function read_options(given, folder)
       files[#files + 1] = value
     elseif LISTS[key] or key == "load" then
       options[key] = read_list(key, value or {})
+    elseif key == "beside" then
+      options.beside = read_beside(value or {}, options.wanted)
     elseif key == "port" or key == "override" and type(value) == "boolean" then
       options[key] = value
     else
       refuse(
-        "expected files, replicas, load, setup, without, port, profiles, env_file or override, found %s = %s",
+        "expected files, replicas, followers, beside, load, setup, without, port, profiles, env_file or override, "
+          .. "found %s = %s",
         key,
         value
       )
     end
   end
   if #files == 0 then refuse("expected the path of a Compose file, found none") end
-  for _, key in ipairs({ "replicas", "load", "setup" }) do
+  for _, key in ipairs({ "replicas", "followers", "load", "setup" }) do
     for _, name in ipairs(options[key] or {}) do
       options.wanted[name] = true
     end
@@ -77,13 +98,6 @@ end
 
 local function advise(options, entry)
   return ('write a cluster file: return cluster { compose = { "%s", %s } }'):format(options.first, entry)
-end
-
-local function add_once(list, value)
-  for _, entry in ipairs(list) do
-    if entry == value then return end
-  end
-  list[#list + 1] = value
 end
 
 local function list_keys(set)
@@ -183,53 +197,114 @@ local function mark_finite(containers)
   end
 end
 
-local function list_free(containers)
-  return roles.filter(containers, function(container) return not container.role and not container.is_finite end)
+local function give_role(containers, role)
+  for _, container in ipairs(containers) do
+    container.role, container.sides = role, {}
+  end
+  return containers
 end
 
-local function infer_replicas(project, containers, options)
-  local replicas, rivals = roles.find_replicas(list_free(containers))
-  if not replicas or rivals then
-    local why = rivals and ("%s, or %s"):format(join_names(replicas), join_names(rivals))
-      or ("no two of the active services (%s) look like replicas of one program"):format(join_names(containers))
-    nodes.refuse(
-      project,
-      "cannot tell which services are the replicas: %s; %s",
-      why,
-      advise(options, 'replicas = { "NAME", … }')
-    )
+local function quote_names(containers)
+  local names = {}
+  for _, container in ipairs(containers) do
+    add_once(names, container.service.name)
   end
-  for _, replica in ipairs(replicas) do
-    replica.role = "replica"
+  return ('{ "%s" }'):format(table.concat(names, '", "'))
+end
+
+local function refuse_replicas(project, plan, group, rivals)
+  local why = rivals and ("%s, or %s"):format(join_names(group), join_names(rivals))
+    or ("no two of the active services (%s) look like replicas of one program"):format(join_names(plan.containers))
+  local entry = "replicas = " .. (group and quote_names(group) or '{ "NAME", … }')
+  nodes.refuse(project, "cannot tell which services are the replicas: %s; %s", why, plan.advise(entry))
+end
+
+-- A follower keeps a port of its own that is sure, and a function need not know the followers.
+local function state_port(node, id, given)
+  local is_follower, port = node.role == "follower", given
+  if type(given) == "function" and is_follower then
+    port = select(2, pcall(given, id))
+    if math.type(port) ~= "integer" then return end
+  elseif type(given) == "function" then
+    port = given(id)
+  elseif is_follower and node.dialled[node.port or 0] and not node.dialled[given] then
+    return
   end
-  return replicas
+  if math.type(port) ~= "integer" or port < 1 or port > 65535 then
+    refuse("port: expected 1 to 65535, found %s", port)
+  end
+  node.port, node.port_reason, node.port_candidates = port, "as the cluster file says", nil
+end
+
+local function add_nodes(plan, group, role, options)
+  local first = #plan.nodes
+  table.move(give_role(group, role), 1, #group, first + 1, plan.nodes)
+  if #plan.nodes < 2 or #plan.nodes > REPLICAS_MAX then
+    refuse("expected 2 to %d replicas, found %d", REPLICAS_MAX, #plan.nodes)
+  end
+  roles.find_ports(group, plan.nodes)
+  for place, node in ipairs(options.port and group or {}) do
+    state_port(node, first + place - 1, options.port)
+  end
+end
+
+local function find_nodes(project, plan, options)
+  local containers = plan.containers
+  local followers = assign(containers, options.followers, "follower")
+  local group, rivals, runners_up = roles.find_replicas(list_free(containers))
+  if not options.replicas and (not group or rivals) then refuse_replicas(project, plan, group, rivals) end
+  plan.replicas = assign(containers, options.replicas, "replica") or followers and group or roles.find_voters(group)
+  add_nodes(plan, plan.replicas, "replica", options)
+  local candidates = options.has_addresses and options.replicas and {} or list_free(containers)
+  plan.followers = followers or roles.find_followers(candidates, plan.replicas, group or {})
+  add_nodes(plan, plan.followers, "follower", options)
+  local is_stated = options.replicas or followers
+  plan.unclear = is_stated and {}
+    or runners_up
+    or roles.find_unclear(plan.replicas, plan.followers, list_free(containers))
+end
+
+local function add_stated_sides(plan, stated)
+  for name, containers in pairs(stated) do
+    local owners = of_service(plan.nodes, name)
+    if #owners ~= 1 then refuse("beside: expected one of the nodes %s, found %s", join_names(plan.nodes), name) end
+    for _, container in ipairs(containers) do
+      sides.add(container, owners[1])
+    end
+  end
 end
 
 local function make_plan(project, options)
-  local containers = list_containers(project)
-  local plan = { containers = containers, steps = {}, advise = function(entry) return advise(options, entry) end }
+  local containers, stated_sides = list_containers(project), {}
+  local plan = { containers = containers, nodes = {}, steps = {} }
+  function plan.advise(entry) return advise(options, entry) end
   mark_finite(containers)
   mentions.find(containers)
+  roles.mark(containers)
   assign(containers, options.without, "without")
   local setup, loads = assign(containers, options.setup, "setup"), assign(containers, options.load, "load")
-  plan.replicas = assign(containers, options.replicas, "replica") or infer_replicas(project, containers, options)
-  if #plan.replicas < 2 or #plan.replicas > REPLICAS_MAX then
-    refuse("expected 2 to %d replicas, found %d", REPLICAS_MAX, #plan.replicas)
+  for name, names in pairs(options.beside or {}) do
+    stated_sides[name] = assign(containers, names, "side")
   end
+  find_nodes(project, plan, options)
+  add_stated_sides(plan, stated_sides)
+  if not options.beside then sides.find(plan) end
   for _, container in ipairs(setup or {}) do
     steps.add_required(plan, container)
   end
-  for _, replica in ipairs(plan.replicas) do
-    steps.add_required(plan, replica)
+  for _, node in ipairs(plan.nodes) do
+    steps.add_required(plan, node)
+    for _, side in ipairs(node.sides) do
+      steps.add_required(plan, side)
+    end
   end
-  loads = loads or { roles.find_load(list_free(containers), plan.replicas) }
+  loads = loads or { roles.find_load(roles.drop_spare_replicas(list_free(containers), plan.replicas), plan.nodes) }
   plan.load = loads[1]
   for i, container in ipairs(loads) do
     container.role = i == 1 and "load" or "client"
     steps.add_required(plan, container)
   end
   steps.add_optional(plan, roles.drop_spare_replicas(list_free(containers), plan.replicas), not options.load)
-  roles.find_ports(plan.replicas)
   return plan
 end
 
@@ -254,11 +329,11 @@ local function inherit_mounts(services, service)
 end
 
 local function make_process(container)
-  local lacks = container.service.lacks
+  local lacks = steps.find_lack(container)
   if lacks then nodes.refuse(lacks, "%s cannot run in a laboratory: %s", container.name, lacks.why) end
   container.is_started = true
   local process = nodes.copy(container.service.process, { names = container.names })
-  if container.role ~= "replica" then process.healthy = nil end
+  if not container.sides then process.healthy = nil end
   return process
 end
 
@@ -268,7 +343,7 @@ local function make_address(container, port)
 end
 
 local function make_replica(plan, id, options)
-  local container = plan.replicas[id + 1]
+  local container = plan.nodes[id + 1]
   local replica = make_process(container)
   -- Compose allows some names that `name` refuses.
   if
@@ -279,13 +354,12 @@ local function make_replica(plan, id, options)
   then
     replica.name = container.name
   end
-  if options.port then
-    local port = type(options.port) == "function" and options.port(id) or options.port
-    if math.type(port) ~= "integer" or port < 1 or port > 65535 then
-      refuse("port: expected 1 to 65535, found %s", port)
-    end
-    container.port, container.port_reason = port, "as the cluster file says"
-  elseif not container.port and not options.has_addresses then
+  replica.follower = container.role == "follower" or nil
+  replica.beside = {}
+  for i, side in ipairs(sides.order(container)) do
+    replica.beside[i] = nodes.copy(make_process(side), sides.make_entries(side))
+  end
+  if not container.port and not options.has_addresses then
     nodes.refuse(
       container.service,
       "cannot tell on which port %s listens for its peers; add `expose`, or %s",
@@ -294,7 +368,7 @@ local function make_replica(plan, id, options)
     )
   end
   replica.address, replica.after = container.port and make_address(container, container.port), {}
-  for place, other in ipairs(plan.replicas) do
+  for place, other in ipairs(plan.nodes) do
     local dependency = container.service.depends_on[other.service.name]
     -- A health check may need a quorum, so it is awaited only where Compose awaits it.
     if dependency and (dependency.condition == "service_healthy" or not other.service.process.healthy) then
@@ -311,11 +385,44 @@ local function make_load(plan)
   local service = owner.service
   local port = owner.port or service.addresses[1] and (service.expose[1] or service.ports[1])
   for _, container in ipairs(plan.containers) do
-    if container.role ~= "replica" and container.service.addresses[1] and not (container == owner and port) then
+    local has_own = container.sides or container.owner
+    if not has_own and container.service.addresses[1] and not (container == owner and port) then
       container.service.ignored["the address of " .. container.service.name] = true
     end
   end
   return nodes.copy(load or {}, { address = port and make_address(owner, port) })
+end
+
+-- Returns what the file leaves open, and the entries that settle it as turncoat has guessed.
+local function make_question(plan, options)
+  local questions, entries, ports, candidates = {}, {}, {}, nil
+  if #plan.unclear > 0 then
+    table.insert(questions, ("which of %s vote"):format(join_names(plan.unclear)))
+    if #plan.unclear == 1 then questions[1] = ("does %s vote"):format(plan.unclear[1].name) end
+    table.insert(entries, "replicas = " .. quote_names(plan.replicas))
+  end
+  for _, replica in ipairs(options.has_addresses and {} or plan.replicas) do
+    table.insert(ports, replica.port)
+    if replica.port_candidates and not candidates then
+      candidates = table.concat(replica.port_candidates, ", ")
+      table.insert(questions, ("do its peers reach %s on port %s or another"):format(replica.name, candidates))
+    end
+  end
+  if candidates then
+    local is_common = #roles.filter(ports, function(port) return port == ports[1] end) == #ports
+    local by_id = ("function(id) return ({ %s })[id + 1] end"):format(table.concat(ports, ", "))
+    table.insert(entries, "port = " .. (is_common and ports[1] or by_id))
+  end
+  if #questions == 0 then return "" end
+  return ("%s? To answer, %s"):format(table.concat(questions, ", and "), plan.advise(table.concat(entries, ", ")))
+end
+
+local function join_sides(plan)
+  local named = {}
+  for _, node in ipairs(plan.nodes) do
+    if #node.sides > 0 then table.insert(named, { name = ("%s (%s)"):format(node.name, join_names(node.sides)) }) end
+  end
+  return join_names(named)
 end
 
 local function describe(project, plan, options)
@@ -331,6 +438,8 @@ local function describe(project, plan, options)
   if not options.has_addresses then
     add("port between replicas: ", ("%s (%s)"):format(table.concat(ports, ", "), plan.replicas[1].port_reason))
   end
+  add(("followers, which do not vote, from id %d: "):format(#plan.replicas), join_names(plan.followers))
+  add("side services: ", join_sides(plan))
   add("load: ", plan.load and plan.load.name or "no service")
   for _, row in ipairs({
     { "client", "with the load: " },
@@ -347,6 +456,7 @@ local function describe(project, plan, options)
   add("also read: ", options.added or "")
   add("variables that are not set: ", table.concat(list_keys(project.unset), ", "))
   add("ignored: ", (table.concat(list_keys(ignored), ", "):gsub("%c", "?")))
+  add("question: ", make_question(plan, options))
   return notes
 end
 
@@ -364,7 +474,7 @@ return function(given, folder, has_addresses)
   end
   local plan = make_plan(project, options)
   local entries = { protocol = "tcp", replicas = {}, setup = {}, load = make_load(plan) }
-  for place in ipairs(plan.replicas) do
+  for place in ipairs(plan.nodes) do
     entries.replicas[place] = make_replica(plan, place - 1, options)
   end
   for i, container in ipairs(plan.steps) do

@@ -2,13 +2,15 @@
 --
 --  - Replicas are services whose names differ only in a number, or that have the same image and command. Services
 --    that mention each other are preferred. Ids follow the names, with node9 before node10.
+--  - Followers run the replicas' program, but do not vote. Only names show that, so a doubt remains unless the replicas
+--    are called validators.
 --  - The load has a name like client, load or bench. Otherwise it is the service that mentions or depends on the
 --    most replicas.
 --  - The port is the port with which other services mention the replica. Otherwise it comes from a setting like
 --    --port or LISTEN, from `expose`, from `ports`, or from EXPOSE in the Dockerfile.
 --
 -- A service mentions another service in its command, its environment, or a small configuration file in its mounts or
--- build context. steps.lua handles the remaining services.
+-- build context. sides.lua and steps.lua handle the remaining services.
 local host = ...
 local nodes, mentions = host.import("nodes"), host.import("mentions")
 local has_any = mentions.has_any
@@ -16,6 +18,8 @@ local has_any = mentions.has_any
 local roles = {}
 local CLIENT_WORDS = { "client", "load", "bench", "stress", "driver", "tester" }
 local REPLICA_WORDS = { "node", "replica", "validator", "orderer", "server" }
+local FOLLOWER_WORDS = { "rpc", "seed", "sentry", "full", "boot", "archive", "observer", "follower" }
+local SETUP_WORDS = { "init", "setup", "genesis", "keygen", "genkeys", "generat", "migrat" }
 local LEADER_WORDS = { "primary", "leader", "master" }
 local AUXILIARY_WORDS = { "registry", "discovery", "tracker", "directory", "database", "broker" }
 local TOOL_WORDS = {
@@ -38,6 +42,9 @@ local TOOL_WORDS = {
   "couchdb",
   "redis",
 }
+
+local USUAL_PORTS = { [26656] = true, [30303] = true } -- of CometBFT and of RLPx
+local VOTERS_MIN = 4 -- fewer tolerate no fault, so a testnet hardly has them
 
 local function get_stem(container) return (container.service.name:gsub("%d+", ""):gsub("[-_.]%a$", "")) end
 
@@ -72,6 +79,39 @@ local function filter(list, keeps)
   return kept
 end
 
+local function has(list, value)
+  for _, entry in ipairs(list) do
+    if entry == value then return true end
+  end
+  return false
+end
+
+local function add_once(list, value)
+  if not has(list, value) then table.insert(list, value) end
+end
+
+local function subtract(list, others)
+  return filter(list, function(entry) return not has(others, entry) end)
+end
+
+local function list_called(group, words)
+  return filter(group, function(container) return has_any(container.service.name:lower(), words) end)
+end
+
+local function list_validators(group)
+  return subtract(list_called(group, { "validator" }), list_called(group, { "non", table.unpack(FOLLOWER_WORDS) }))
+end
+
+local function is_called_replicas(group) return 2 * #list_called(group, REPLICA_WORDS) > #group end
+
+local function has_alike(group, container, get_key)
+  local key = get_key(container)
+  for _, other in ipairs(group) do
+    if get_key(other) == key then return true end
+  end
+  return false
+end
+
 local function count_diallers(container, group)
   return #filter(group, function(other) return other ~= container and other.mentions[container.name] end)
 end
@@ -86,10 +126,10 @@ local function group_by(candidates, get_key, groups)
   end
 end
 
-local function score_equally(ports)
+local function score_listed(ports)
   local scores = {}
   for _, port in ipairs(ports) do
-    scores[port] = 2
+    scores[port] = USUAL_PORTS[port] and 3 or 2
   end
   return scores
 end
@@ -103,6 +143,14 @@ local function find_common(replicas)
   return next(common) and not next(common, (next(common))) and common or {}
 end
 
+local function is_checked(service, port)
+  local command = service.process.healthy and service.process.healthy.command or ""
+  local line = type(command) == "table" and table.concat(command, " ") or command
+  return port and line:find("%f[%d]" .. port .. "%f[%D]")
+end
+
+-- Returns the port and the reason, and the candidates if a doubt remains. A port that is published, or that a health check
+-- asks, is often one for clients.
 local function choose_port(replica, common)
   local service = replica.service
   local own = mentions.listening(service.process)
@@ -111,9 +159,9 @@ local function choose_port(replica, common)
     { "from the peer addresses", replica.dialled },
     { "from the peer addresses", is_common and common or {} },
     { "from the command or environment", own },
-    { "from `expose`", score_equally(service.expose) },
-    { "from `ports`", score_equally(service.ports) },
-    { "from EXPOSE in the Dockerfile", score_equally(mentions.exposed(service.process)) },
+    { "from `expose`", score_listed(service.expose), is_weak = is_checked(service, service.expose[1]) },
+    { "from `ports`", score_listed(service.ports), is_weak = true },
+    { "from EXPOSE in the Dockerfile", score_listed(mentions.exposed(service.process)), is_weak = true },
   }
   for _, least in ipairs({ 2, 1 }) do
     for _, source in ipairs(sources) do
@@ -126,7 +174,10 @@ local function choose_port(replica, common)
         end
       end
       if best then
-        return best, #ports == 1 and reason or ("a guess among %s, %s"):format(table.concat(ports, ", "), reason)
+        local equals = filter(ports, function(port) return scores[port] == scores[best] end)
+        if #equals > 1 then return best, ("a guess among %s, %s"):format(table.concat(ports, ", "), reason), ports end
+        local is_sure = scores[best] > (source.is_weak and 2 or 1)
+        return best, reason, not is_sure and ports or nil
       end
     end
   end
@@ -164,20 +215,58 @@ end
 local function rate_group(group)
   local named = #filter(group, function(container) return count_diallers(container, group) > 0 end)
   local known = #filter(group, function(container) return 2 * count_diallers(container, group) > #group end)
-  local called = #filter(group, function(container) return has_any(container.service.name:lower(), REPLICA_WORDS) end)
   return (known == #group and known > 2 and 4000 or named > 0 and 2000 or 0)
-    + (2 * called > #group and 1000 or 0)
+    + (is_called_replicas(group) and 1000 or 0)
     + #group
+end
+
+-- True if each of `group` is needed by exactly one of `users`, as transaction managers are. They name each other too.
+local function serves(group, users)
+  for _, container in ipairs(group) do
+    local function needs(user) return user.service.depends_on[container.service.name] or user.mentions[container.name] end
+    if #filter(users, needs) ~= 1 then return false end
+  end
+  return true
+end
+
+-- One program may run in pairs, as a primary with its worker.
+local function drop_partners(group)
+  local numbered = {}
+  group_by(group, get_stem, numbered)
+  if #numbered ~= 2 or #numbered[1] < VOTERS_MIN or #numbered[1] ~= #numbered[2] then return group end
+  for i = 1, 2 do
+    if serves(numbered[i], numbered[3 - i]) then
+      local partners = is_called_replicas(numbered[3 - i]) and numbered[i] or numbered[3 - i]
+      return subtract(group, partners)
+    end
+  end
+  return group
+end
+
+-- Returns the replicas, and another group that could be them.
+local function weigh_others(best, groups)
+  for _, group in ipairs(groups) do
+    if #group >= VOTERS_MIN and #subtract(group, best) == #group then
+      local is_called_better = is_called_replicas(group) and not is_called_replicas(best)
+      if is_called_better and serves(best, group) then return group end
+      if is_called_better and #best < VOTERS_MIN then return group, best end
+      if is_called_replicas(group) or not is_called_replicas(best) then return best, group end
+    end
+  end
+  return best
 end
 
 ---@param candidates Container[] in their natural order
 ---@return Container[]? replicas
 ---@return Container[]? rivals others that fit as well
+---@return Container[]? runners_up others that fit less well
 function roles.find_replicas(candidates)
   local groups, best, rival, best_rate = {}, nil, nil, 0
   candidates = filter(
     candidates,
-    function(container) return not is_called_client(container) and not is_tool(container) end
+    function(container)
+      return not is_called_client(container) and not is_tool(container) and not container.is_like_setup
+    end
   )
   group_by(candidates, get_stem, groups)
   group_by(candidates, get_launch, groups)
@@ -201,7 +290,109 @@ function roles.find_replicas(candidates)
       rival = group
     end
   end
-  return best, rival
+  if rival or not best then return best, rival end
+  local replicas, runners_up = weigh_others(drop_partners(best), groups)
+  return replicas, nil, runners_up
+end
+
+--- Those of a group of like services that seem to vote.
+---@type fun(group: Container[]): Container[]
+function roles.find_voters(group)
+  for _, voters in ipairs({ list_validators(group), subtract(group, list_called(group, FOLLOWER_WORDS)) }) do
+    if #voters >= VOTERS_MIN then return voters end
+  end
+  return group
+end
+
+--- The candidates that are nodes like the replicas, whose ports must be set. `group` has services of one kind.
+---@type fun(candidates: Container[], replicas: Container[], group: Container[]): Container[]
+function roles.find_followers(candidates, replicas, group)
+  local are_validators = #list_validators(replicas) == #replicas
+  return filter(candidates, function(container)
+    if container.service.lacks or container.service.network_of or container.is_like_setup then return false end
+    if is_called_client(container) or not has_alike(replicas, container, get_program) then return false end
+    if has_alike(replicas, container, get_stem) then return true end
+    local port = choose_port({ service = container.service, dialled = mentions.dialled(container, replicas) }, {})
+    local is_in_group = has(group, container) and has(group, replicas[1])
+    local is_alike = has_alike(replicas, container, get_launch) or port and port == replicas[1].port
+    if #list_called({ container }, FOLLOWER_WORDS) > 0 then return is_alike or is_in_group end
+    return is_in_group and is_alike or are_validators and is_alike and is_called_replicas({ container })
+  end)
+end
+
+--- The nodes of which it is not clear whether they vote: followers, replicas that are called unlike the others, and
+--- those of `free` that have a replica's program and a follower's name.
+---@type fun(replicas: Container[], followers: Container[], free: Container[]): Container[]
+function roles.find_unclear(replicas, followers, free)
+  if #list_validators(replicas) == #replicas and #replicas >= VOTERS_MIN then return {} end
+  local numbered = {}
+  group_by(replicas, get_stem, numbered)
+  local unclear = subtract(replicas, numbered[1] or replicas)
+  for _, container in ipairs(list_called(free, FOLLOWER_WORDS)) do
+    if has_alike(replicas, container, get_program) then table.insert(unclear, container) end
+  end
+  return table.move(followers, 1, #followers, #unclear + 1, unclear)
+end
+
+--- True if both mount a volume or directory that at most `users_max` containers mount.
+---@type fun(container: Container, other: Container, users_max: number): boolean
+function roles.shares_mount(container, other, users_max)
+  for _, users in ipairs(container.mount_users) do
+    if #users <= users_max and has(users, other) then return true end
+  end
+  return false
+end
+
+-- Nothing says that it listens or stays.
+local function seems_to_end(container, containers)
+  local service, process = container.service, container.service.process
+  local line = table.concat(process.entrypoint or {}, " ") .. " " .. table.concat(process.start or {}, " ")
+  if process.healthy or #service.ports + #service.expose > 0 then return false end
+  return not has_any(line, { "sleep inf", "tail -f" }) and not next(mentions.dialled(container, containers))
+end
+
+--- Sets `mount_users` and `is_like_setup` of each container.
+---@param containers Container[]
+function roles.mark(containers)
+  local users, called = {}, list_called(containers, SETUP_WORDS)
+  for _, container in ipairs(containers) do
+    container.mount_users = {}
+    for _, mount in ipairs(container.service.process.mounts) do
+      local place = mount.source or mount.volume
+      if place then
+        users[place] = users[place] or {}
+        add_once(users[place], container)
+        table.insert(container.mount_users, users[place])
+      end
+    end
+  end
+  local others = subtract(containers, called)
+  for _, container in ipairs(called) do
+    local has_results = #container.mount_users > 0 and #others > 1
+    container.is_like_setup = has_results
+      and seems_to_end(container, containers)
+      and not has_alike(others, container, get_launch)
+  end
+end
+
+--- The containers that have no role yet, and whose end no service awaits.
+---@type fun(containers: Container[]): Container[]
+function roles.list_free(containers)
+  return filter(containers, function(container) return not container.role and not container.is_finite end)
+end
+
+--- True for a step like the making of a genesis file, even if no replica waits for it.
+---@type fun(container: Container, replicas: Container[]): boolean?
+function roles.prepares(container, replicas)
+  if not container.is_like_setup or next(container.service.depends_on) or is_called_client(container) then
+    return false
+  end
+  for _, mount in ipairs(container.service.process.mounts) do
+    for _, theirs in ipairs(mount.source and replicas[1].service.process.mounts or {}) do
+      if (theirs.source or ""):sub(1, #mount.source + 1) == mount.source .. "/" then return true end
+    end
+  end
+  return #filter(replicas, function(replica) return roles.shares_mount(container, replica, math.huge) end) > 0
 end
 
 --- The first that is called a client, or else names or waits for the most replicas.
@@ -214,27 +405,34 @@ function roles.find_load(candidates, replicas)
         local is_mentioned = container.mentions[replica.name]
         return is_mentioned or container.service.depends_on[replica.service.name]
       end)
-    if rate > best_rate and not is_tool(container) then
+    if rate > best_rate and not is_tool(container) and not roles.prepares(container, replicas) then
       best, best_rate = container, rate
     end
   end
   return best
 end
 
---- Sets `port` and `port_reason` of each replica for which something tells them.
----@param replicas Container[]
-function roles.find_ports(replicas)
-  for _, replica in ipairs(replicas) do
-    replica.dialled = mentions.dialled(replica, replicas)
+--- Sets `port`, `port_reason` and `port_candidates` of each of `group` for which something tells them. One with a
+--- doubt gets the port of which the others are sure.
+---@param group Container[]
+---@param all Container[] the nodes, with the group
+function roles.find_ports(group, all)
+  for _, node in ipairs(group) do
+    node.dialled = mentions.dialled(node, all)
   end
-  local common, found = find_common(replicas), {}
-  for _, replica in ipairs(replicas) do
-    replica.port, replica.port_reason = choose_port(replica, common)
-    if replica.port then found[replica.port] = true end
+  local common, found, sure = find_common(all), {}, {}
+  for _, node in ipairs(group) do
+    node.port, node.port_reason, node.port_candidates = choose_port(node, common)
   end
-  local only = next(found)
-  for _, replica in ipairs(only and not next(found, only) and replicas or {}) do
-    replica.port, replica.port_reason = only, replica.port_reason or "as that of the others"
+  local settled = filter(all, function(node) return node.port and not node.port_candidates end)
+  for _, node in ipairs(all) do
+    if node.port then add_once(found, node.port) end
+    if has(settled, node) then add_once(sure, node.port) end
+  end
+  for _, node in ipairs(subtract(group, settled)) do
+    if #sure == 1 and #settled > 1 or #found == 1 and not node.port then
+      node.port, node.port_reason, node.port_candidates = sure[1] or found[1], "as that of the others", nil
+    end
   end
 end
 
@@ -246,4 +444,5 @@ function roles.drop_spare_replicas(candidates, replicas)
 end
 
 roles.filter, roles.is_tool, roles.is_called_client, roles.choose_port = filter, is_tool, is_called_client, choose_port
+roles.add_once = add_once
 return roles

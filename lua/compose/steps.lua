@@ -1,7 +1,7 @@
--- Orders the containers that are neither replicas nor the load as steps of `setup`, which share the load's network.
+-- Orders the containers that are no nodes, side services or load as steps of `setup`, which share the load's network.
 --
 --  - A service always runs to its end first if another service awaits it with service_completed_successfully. So
---    does a replica's dependency with a name like keygen or init.
+--    does a replica's dependency with a name like keygen or genesis, and such a service that shares its files.
 --  - A further client has a client's name, or mentions or depends on replicas. It starts with the load, unless
 --    `load` names other services or its port is taken. Clients do not wait for each other.
 --  - A failure or a missing image ends the run if a replica depends on the service, or if the load waits for it to
@@ -15,11 +15,14 @@ local STEPS_MAX = 16
 local COMPLETED = "service_completed_successfully"
 local SETUP_NAMES = { keygen = true, genkeys = true, keygenerator = true, init = true, setup = true, migrate = true }
 local IS_EARLY = { setup = true, service = true }
-local IS_LATE = { replica = true, load = true, client = true }
+local IS_LATE = { replica = true, follower = true, side = true, load = true, client = true }
 
 ---@class Plan
 ---@field containers Container[]
 ---@field replicas Container[]
+---@field followers Container[]
+---@field nodes Container[] the replicas, then the followers
+---@field unclear Container[] those that may or may not vote
 ---@field load? Container
 ---@field steps Container[] in the order of their starts
 ---@field advise fun(entry: string): string how to add an entry to `compose`
@@ -32,6 +35,16 @@ local function refuse(plan, node, container, why)
     container.name,
     plan.advise(('without = "%s"'):format(container.service.name))
   )
+end
+
+--- Why the container cannot run in a laboratory, if it cannot.
+---@type fun(container: Container): { at: string, why: string }?
+function steps.find_lack(container)
+  local service, owner = container.service, container.owner
+  if service.lacks or not service.network_of then return service.lacks end
+  if owner and owner.service.name == service.network_of then return nil end
+  local why = ("it shares the network of %s, but is no side service of that"):format(service.network_of)
+  return { at = service.depends_on[service.network_of].at, why = why }
 end
 
 local function list_dependencies(plan, container)
@@ -62,7 +75,7 @@ local function find_clash(plan, container, role)
     or nil
   for _, other in ipairs(container.port and list_sharers(plan) or {}) do
     if other ~= container and other.port == container.port then
-      return ("%s and %s both listen on port %d, but all services except the replicas share one network"):format(
+      return ("%s and %s both listen on port %d, but share one network unless `beside` gives each to a replica"):format(
         other.name,
         container.name,
         container.port
@@ -73,6 +86,7 @@ end
 
 -- Projects often only depend on the start of such a service, and rely on restarts if it has not ended in time.
 local function is_like_setup(plan, container)
+  if container.is_like_setup then return true end
   return SETUP_NAMES[container.service.name:lower():gsub("%A", "")]
     and not container.service.process.healthy
     and not next(mentions.dialled(container, plan.containers))
@@ -83,7 +97,7 @@ end
 function steps.add_required(plan, container)
   if container.is_ordered then return end
   container.is_ordered = true
-  local is_client = container.role == "load" or container.role == "client"
+  local is_client = container.role == "load" or container.role == "client" or container.is_optional
   for _, other in ipairs(list_dependencies(plan, container)) do
     local dependency = container.service.depends_on[other.service.name]
     if not other.role and (dependency.condition == COMPLETED or not is_client and not dependency.is_optional) then
@@ -100,7 +114,7 @@ function steps.add_required(plan, container)
       )
     end
   end
-  if container.role == "replica" then return end
+  if container.sides or container.owner then return end
   local clash = find_clash(plan, container, container.role)
   if clash then refuse(plan, container.service, container, clash) end
   if container.role ~= "load" then table.insert(plan.steps, container) end
@@ -115,8 +129,9 @@ end
 local function try_optional(plan, container, wants_clients)
   if container.role or container.is_ordered then return end
   container.is_ordered = true
-  local is_late = not container.is_finite and is_like_client(plan, container)
-  local obstacle = container.service.lacks and container.service.lacks.why
+  local is_finite = container.is_finite or roles.prepares(container, plan.replicas)
+  local is_late = not is_finite and is_like_client(plan, container)
+  local obstacle = (steps.find_lack(container) or {}).why
   for _, other in ipairs(list_dependencies(plan, container)) do
     local dependency = container.service.depends_on[other.service.name]
     try_optional(plan, other, wants_clients)
@@ -126,7 +141,7 @@ local function try_optional(plan, container, wants_clients)
     end
   end
   if is_late and not wants_clients and not is_needed(container, { plan.load }) then return end
-  local role = is_late and "client" or container.is_finite and "setup" or "service"
+  local role = is_late and "client" or is_finite and "setup" or "service"
   local clash = find_clash(plan, container, role)
   if clash and not is_late and is_needed(container, plan.replicas) then
     refuse(plan, container.service, container, clash)

@@ -172,6 +172,79 @@ static void roles_are_inferred(void **state)
     }
 }
 
+/* Four replicas with the anchor n, and further services. */
+#define FOUR(others)                                                                                                   \
+    "services: {n1: &n {image: x, expose: [7], volumes: ['./sub/a:/a']}, n2: *n, n3: *n, n4: *n, " others "}"
+
+static void followers_sides_and_doubts_are_inferred(void **state)
+{
+    static const char *const rows[][2] = {
+        {FOUR("seed: *n"), "from id 4: seed; load: no service; question: does seed vote? To answer"},
+        {FOUR("extra: *n"), "replicas = { \"extra\", \"n1\","},
+        {"services: {seed: &n {image: x, expose: [7]}, n1: *n, n2: *n, n3: *n}", "0 to 3: n1, n2, n3, seed;"},
+        {"services: {n1: &n {image: x, ports: [6060, 26656]}, n2: *n}", "26656 (from `ports`)"},
+        {"services: {n1: &n {image: x, ports: [6, 7]}, n2: *n}", "reach n1 on port 6, 7 or another?"},
+        {PAIR("healthcheck: {test: nc localhost 7}"), "reach n2 on port 7 or another?"},
+        {FOUR("genesis: {image: g, volumes: ['./sub:/all']}"), "set-up: genesis"},
+        {FOUR("genesis: {image: g, volumes: ['./sub:/all'], expose: [80]}"), "beside the replicas: genesis"},
+        {FOUR("kms: {image: k, network_mode: 'service:n2'}"), "side services: n2 (kms);"},
+        {FOUR("w1: {<<: *n, expose: [8], depends_on: [n1]}, w2: {<<: *n, expose: [8], depends_on: [n2]},"
+              "w3: {<<: *n, expose: [8], depends_on: [n3]}, w4: {<<: *n, expose: [8], depends_on: [n4]}"),
+         "side services: n1 (w1), n2 (w2), n3 (w3), n4 (w4);"},
+        {"services: {node1: &n {image: x, expose: [7]}, node2: *n, s1: {image: s, command: 'node1:7'},"
+         "s2: {image: s, command: 'node2:7'}}",
+         "load: s1; with the load: s2"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        load_cluster(put("a.yml", rows[i][0]));
+        assert_part(tc_compose_join_notes(&spec), rows[i][1]);
+    }
+}
+
+static void settings_for_the_replicas_need_not_know_a_follower(void **state)
+{
+    put("a.yml", FOUR("n0: *n"));
+    load_cluster(put("c.lua", "return cluster { n = 4, powers = { 2, 1, 1, 1 },\n"
+                              "key = function(id) return ({ 'a', 'b', 'c', 'd' })[id + 1] .. '.pem' end,\n"
+                              "compose = { 'a.yml', replicas = { 'n1', 'n2', 'n3', 'n4' },\n"
+                              "port = function(id) return ({ 1, 2, 3, 4 })[id + 1] end } }"));
+    assert_int_equal(tc_cluster_voters(&spec.cluster), 4);
+    assert_true(spec.nodes[4].is_follower);
+    assert_string_equal(spec.nodes[4].address, "n0:7");
+    assert_null(strstr(tc_compose_join_notes(&spec), "question"));
+    load_cluster(put("c.lua", "return cluster { compose = { 'a.yml', followers = { 'n1', 'n2' } } }"));
+    assert_int_equal(spec.cluster.f, 0);
+    assert_string_equal(spec.nodes[3].name, "n1");
+}
+
+static void side_services_start_in_order(void **state)
+{
+    static const char *const mistakes[][2] = {
+        {"compose = { 'a.yml', beside = { 'db1' } }", "beside: expected the services of each node"},
+        {"compose = { 'a.yml', beside = { db2 = 'db1' } }", "one of the nodes node1, node2, found db2"},
+        {"compose = 'a.yml', beside = { { start = 'x' } }", "a side service needs a name"},
+        {"compose = 'a.yml', load = { start = 'x', beside = { { name = 'y', start = 'y' } } }", "move it to setup"},
+        {"compose = 'a.yml', follower = true", "found a follower with id 0"},
+    };
+    char text[200];
+    put("a.yml", "services: {node1: {image: x, expose: [7], command: 'app1:5'}, app1: {image: a, command: 'db1:6'},"
+                 "node2: {image: x, expose: [7], command: 'app2:5'}, app2: {image: a, command: 'db2:6'},"
+                 "db1: &d {image: postgres}, db2: *d, kms1: {image: k, command: 'node1:9'},"
+                 "kms2: {image: k, command: 'node2:9'}}");
+    load_cluster(put("c.lua", "return cluster { compose = 'a.yml', beside = { './worker' } }"));
+    const struct tc_start_spec *start = &spec.nodes[1].start;
+    assert_true(start->side_count == 3 && start->beside_count == 1 && spec.setup_count == 0);
+    assert_string_equal(start->sides[0]->name, "db2");
+    assert_true(start->sides[0]->ready_port == 6 && start->sides[1]->ready_port == 5);
+    assert_true(start->sides[2]->needed_port == 9 && start->sides[2]->is_optional);
+    load_cluster(put("c.lua", "return cluster { compose = { 'a.yml', beside = { node2 = { 'app1' } } } }"));
+    assert_true(spec.nodes[0].start.side_count == 0 && start->side_count == 1);
+    for (size_t i = 0; i < sizeof mistakes / sizeof *mistakes; i++) {
+        snprintf(text, sizeof text, "return cluster { %s }", mistakes[i][0]);
+        assert_refused(put("c.lua", text), mistakes[i][1]);
+    }
+}
+
 static void other_services_are_steps(void **state)
 {
     load_cluster(
@@ -257,10 +330,17 @@ static void the_program_is_found_in_its_mount(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_FOLDER(paths_stay_relative_to_their_file),  IN_FOLDER(mistakes_of_cluster_files_name_their_file),
-        IN_FOLDER(variables_are_those_of_compose),     IN_FOLDER(files_are_merged),
-        IN_FOLDER(the_program_is_found_in_its_mount),  IN_FOLDER(roles_are_inferred),
-        IN_FOLDER(mistakes_have_file_line_and_reason), IN_FOLDER(files_of_windows_are_read_and_values_hidden),
+        IN_FOLDER(paths_stay_relative_to_their_file),
+        IN_FOLDER(mistakes_of_cluster_files_name_their_file),
+        IN_FOLDER(variables_are_those_of_compose),
+        IN_FOLDER(files_are_merged),
+        IN_FOLDER(the_program_is_found_in_its_mount),
+        IN_FOLDER(roles_are_inferred),
+        IN_FOLDER(mistakes_have_file_line_and_reason),
+        IN_FOLDER(files_of_windows_are_read_and_values_hidden),
+        IN_FOLDER(followers_sides_and_doubts_are_inferred),
+        IN_FOLDER(settings_for_the_replicas_need_not_know_a_follower),
+        IN_FOLDER(side_services_start_in_order),
         IN_FOLDER(other_services_are_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
