@@ -108,6 +108,8 @@ static int receive_event(struct tc_supervisor *supervisor, struct tc_process_eve
         supervisor->dead = true;
         return TC_EIO;
     }
+    if (report.is_echo)
+        return 0;
     if (report.up && report.node < TC_NODES_MAX)
         supervisor->pids[report.node] = report.pid;
     if (report.disk.verb == TC_RESTORE && !report.is_wiped)
@@ -145,8 +147,8 @@ static int wait_for_room(struct tc_supervisor *supervisor)
     return 0;
 }
 
-static int send_command(struct tc_supervisor *supervisor, const struct tc_process_command *command,
-                        const int *descriptors, size_t count, struct tc_error *err)
+static int send_packet(struct tc_supervisor *supervisor, const struct tc_process_command *command,
+                       const int *descriptors, size_t count, struct tc_error *err)
 {
     const size_t size = sizeof *command + command->string_bytes;
     for (;;) {
@@ -160,6 +162,15 @@ static int send_command(struct tc_supervisor *supervisor, const struct tc_proces
         if (room)
             return tc_error_set(err, room, "cannot reach the supervisor: it exited");
     }
+}
+
+/* Events that wait_for_room has queued would wake no poll, so an echo follows them. */
+static int send_command(struct tc_supervisor *supervisor, const struct tc_process_command *command,
+                        const int *descriptors, size_t count, struct tc_error *err)
+{
+    static const struct tc_process_command echo = {.op = TC_PROCESS_ECHO};
+    const int status = send_packet(supervisor, command, descriptors, count, err);
+    return status == 0 && supervisor->first ? send_packet(supervisor, &echo, NULL, 0, err) : status;
 }
 
 /* Appends `prefix` and the string with its NUL; false if it does not fit. */

@@ -468,6 +468,9 @@ static void execute_command(struct supervisor *supervisor, const struct tc_proce
             kill_all_and_exit(supervisor);
         memcpy(node->disk.disk, command->strings, sizeof(struct tc_disk));
         break;
+    case TC_PROCESS_ECHO:
+        send_report(supervisor, &(struct tc_process_report){.is_echo = true}, NULL, 0);
+        break;
     case TC_PROCESS_TERMINATE:
         terminate_child(node);
         break;

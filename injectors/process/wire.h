@@ -8,7 +8,14 @@
 #define TC_PROCESS_ARGS_MAX        2048         /* of all commands of a node */
 #define TC_PROCESS_ENVIRONMENT_MAX 1024
 
-enum tc_process_op { TC_PROCESS_SPAWN, TC_PROCESS_ACT, TC_PROCESS_TERMINATE, TC_PROCESS_SCRATCH, TC_PROCESS_DISK };
+enum tc_process_op {
+    TC_PROCESS_SPAWN,
+    TC_PROCESS_ACT,
+    TC_PROCESS_TERMINATE,
+    TC_PROCESS_SCRATCH,
+    TC_PROCESS_DISK,
+    TC_PROCESS_ECHO
+};
 
 /* Descriptors that may be attached to a SPAWN, in this order: the listening socket, the network namespace, and the
  * three of a tc_process_files. */
@@ -38,6 +45,7 @@ struct tc_process_command {
 /* An event; if `up`, the read ends of standard output and perhaps of standard error are attached. */
 struct tc_process_report {
     uint16_t node;
+    bool is_echo; /* no event: it answers ECHO, and only makes the socket readable */
     bool up;
     uint32_t incarnation;
     int status;
