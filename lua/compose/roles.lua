@@ -149,8 +149,8 @@ local function is_checked(service, port)
   return port and line:find("%f[%d]" .. port .. "%f[%D]")
 end
 
--- Returns the port and the reason, and the candidates if a doubt remains. A port that is published, or that a health check
--- asks, is often one for clients.
+-- Returns the port and the reason, and the candidates if a doubt remains. A port that is published, or that a health
+-- check asks, is often one for clients.
 local function choose_port(replica, common)
   local service = replica.service
   local own = mentions.listening(service.process)
@@ -223,7 +223,8 @@ end
 -- True if each of `group` is needed by exactly one of `users`, as transaction managers are. They name each other too.
 local function serves(group, users)
   for _, container in ipairs(group) do
-    local function needs(user) return user.service.depends_on[container.service.name] or user.mentions[container.name] end
+    local name = container.service.name
+    local function needs(user) return user.service.depends_on[name] or user.mentions[container.name] end
     if #filter(users, needs) ~= 1 then return false end
   end
   return true
