@@ -49,7 +49,8 @@ jobs:
       - name: Gate
         env:
           BASE_BRANCH: ${{ github.base_ref || github.event.repository.default_branch }}
-        run: bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua
+        run: |-
+          bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua
 
       - uses: actions/upload-artifact@v7
         if: always()

@@ -29,7 +29,8 @@ turncoat:
       test -d "$TURNCOAT_SOURCE/reports/ci" || { echo "expected TURNCOAT_REPOSITORY, or turncoat's sources in $TURNCOAT_SOURCE"; exit 64; }
     - bash "$TURNCOAT_SOURCE/reports/ci/install-package" .turncoat/package
     - export BASE_BRANCH="${CI_MERGE_REQUEST_TARGET_BRANCH_NAME:-$CI_DEFAULT_BRANCH}"
-    - bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua --junit junit.xml
+    - |-
+      bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua --junit junit.xml
   artifacts:
     when: always
     paths: [out]
