@@ -147,15 +147,27 @@ local function port(entry)
   return nodes.make(entry, { target = target, protocol = protocol })
 end
 
+local function is_folder(context)
+  return context and not (context:find("^[%a-]+://") or context:find("^git@") or context:find("^service:"))
+end
+
+local function additional_contexts(node, folder)
+  local long = assignments(node, "build.additional_contexts")
+  for _, entry in pairs(long.map) do
+    if is_folder(entry.text) then entry.text = forms.path(folder, entry.text) end
+  end
+  return long
+end
+
 local function build(node, what, folder)
   if nodes.is_null(node) then return node end
   local long = node.text and nodes.make(node, { context = node.text }) or node
   local context = nodes.text(nodes.map(long, what).context, "build.context")
-  local is_local = context and not context:find("^%a+://") and not context:find("^git@")
-  local args = long.map.args
+  local args, others = long.map.args, long.map.additional_contexts
   return change(long, {
-    context = is_local and forms.path(folder, context) or nil,
+    context = is_folder(context) and forms.path(folder, context) or nil,
     args = args and assignments(args, "build.args"),
+    additional_contexts = others and additional_contexts(others, folder),
   })
 end
 

@@ -7,8 +7,8 @@
 --    If COMPOSE_FILE lists the single file, its files are read instead.
 --  - Variables: $A, ${A}, $$, the operators :- - :? ? :+ +, environment and env_file. The shell's variables override
 --    .env.
---  - Programs: image, build (context, dockerfile, target, args), entrypoint, command, user, working_dir,
---    deploy.replicas and scale.
+--  - Programs: image, build (context, dockerfile, target, args, additional_contexts), entrypoint, command, user,
+--    working_dir, deploy.replicas and scale.
 --  - Host names: the service's name, PROJECT-SERVICE-N, container_name, hostname, aliases, links, and extra_hosts
 --    with a service's address.
 --  - Addresses: the first ipv4_address or ipv6_address. With network_mode: host, the address is 127.0.0.1.

@@ -63,9 +63,20 @@ local function read_environment(project, map, scope)
   return read_assignments(map.environment, "environment", scope.lookup, values)
 end
 
+local function read_contexts(service, node)
+  local contexts = {}
+  for name, entry in pairs(nodes.map(node, "build.additional_contexts")) do
+    contexts[name] = nodes.required(entry, "build.additional_contexts." .. name)
+    if contexts[name]:find("^service:") then
+      lack(service, entry, "its build uses %s; build that first, and name its image as docker-image://NAME", entry.text)
+    end
+  end
+  return contexts
+end
+
 local function read_build(service, node, scope)
   if nodes.is_null(node) then return nil end
-  local map = take(service, node, "build", "context dockerfile target args")
+  local map = take(service, node, "build", "context dockerfile target args additional_contexts")
   local context = read_name(map.context, "build.context") or scope.folder
   if map.dockerfile_inline then
     lack(service, map.dockerfile_inline, "dockerfile_inline is not built; move it to a file")
@@ -76,6 +87,7 @@ local function read_build(service, node, scope)
     dockerfile = read_name(map.dockerfile, "build.dockerfile") or not map.dockerfile_inline and "Dockerfile" or nil,
     target = read_name(map.target, "build.target"),
     args = read_assignments(map.args, "build.args", scope.lookup, {}),
+    additional_contexts = read_contexts(service, map.additional_contexts),
   }
 end
 

@@ -66,7 +66,8 @@ struct tc_container_spec {
         const char *context;    /* relative to the cluster file; NULL: there is no `build` */
         const char *dockerfile; /* relative to the context */
         const char *target;
-        struct tc_texts args; /* NAME=value */
+        struct tc_texts args;     /* NAME=value */
+        struct tc_texts contexts; /* NAME=URL, or NAME=path relative to the context */
     } build;
     struct tc_texts entrypoint;
     const char *user, *workdir;

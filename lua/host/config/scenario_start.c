@@ -281,7 +281,7 @@ static bool is_plain_name(const char *name, size_t len_max)
 
 static void read_build(struct tc_reader *r, int table, const char *path, struct tc_container_spec *container)
 {
-    static const char *const keys[] = {"context", "dockerfile", "target", "args"};
+    static const char *const keys[] = {"context", "dockerfile", "target", "args", "additional_contexts"};
     char full[160];
     if (!tc_read_table(r, table, path, "build", "a table like { context = \".\" }"))
         return;
@@ -293,6 +293,7 @@ static void read_build(struct tc_reader *r, int table, const char *path, struct 
     container->build.dockerfile = dockerfile ? dockerfile : "Dockerfile";
     container->build.target = read_name(r, build, full, "target");
     container->build.args = read_variables(r, build, full, "args");
+    container->build.contexts = read_variables(r, build, full, "additional_contexts");
     lua_pop(r->L, 1);
 }
 

@@ -243,7 +243,7 @@ int tc_image_engine_find(const char *name, struct tc_image_built *out, struct tc
 
 /* The arguments of a build. The first is the engine, and a NULL follows the last. */
 struct command {
-    const char *words[2 * TC_COMMAND_WORDS_MAX + 16];
+    const char *words[4 * TC_COMMAND_WORDS_MAX + 16];
     size_t count;
 };
 
@@ -251,6 +251,26 @@ static void add_option(struct command *command, const char *option, const char *
 {
     command->words[command->count++] = option;
     command->words[command->count++] = value;
+}
+
+/* The engine would take a relative path from the working directory. */
+static int add_contexts(struct command *command, const char *folder, struct tc_texts pairs, struct tc_error *err)
+{
+    char pair[2 * PATH_MAX];
+    for (; pairs.count > 0; pairs.count--, pairs.row += strlen(pairs.row) + 1) {
+        const int name_len = (int)strcspn(pairs.row, "=");
+        const char *place = pairs.row + name_len + 1;
+        const bool is_relative = *place != '/' && !strchr(place, ':');
+        const int len = snprintf(pair, sizeof pair, "%.*s=%s%s%s", name_len, pairs.row, is_relative ? folder : "",
+                                 is_relative ? "/" : "", place);
+        if (len >= (int)sizeof pair)
+            return tc_error_set(err, TC_EUSAGE, "%.60s…: the path is too long", pairs.row);
+        const char *kept = tc_start_keep(pair, (size_t)len + 1);
+        if (!kept)
+            return tc_error_set(err, TC_EMEMORY, "no memory for the contexts of a build");
+        add_option(command, "--build-context", kept);
+    }
+    return 0;
 }
 
 /* Starts a process that removes the tag when its pipe is closed, which also happens if turncoat is killed. Without
@@ -334,6 +354,8 @@ int tc_image_engine_build(const struct tc_container_spec *container, const char 
         add_option(&command, "--target", container->build.target);
     for (uint32_t i = 0; i < container->build.args.count; i++, arg += strlen(arg) + 1)
         add_option(&command, "--build-arg", arg);
+    if (add_contexts(&command, context, container->build.contexts, err) < 0)
+        return err->code;
     uint64_t question = tc_random_mix_text(1, context);
     for (size_t i = 0; i < command.count; i++)
         question = tc_random_mix_text(question, command.words[i]);

@@ -65,7 +65,7 @@ def convert_theirs(project: Table, service: Table) -> Table:
     ranges = [entry.split("/")[0].split("-") for entry in service.get("expose", [])]
     return {
         **{key: service.get(key) for key in ("image", "entrypoint", "environment", "user", "hostname")},
-        "build": {key: service.get("build", {}).get(key) for key in ("context", "dockerfile", "target", "args")},
+        "build": {key: service.get("build", {}).get(key) for key in ("context", "dockerfile", "target", "args", "additional_contexts")},
         "start": service.get("command"),
         "workdir": service.get("working_dir"),
         "mounts": convert_mounts(project, service),

@@ -29,6 +29,8 @@ services:
     image: &v1.0/image node
     hostname: *v1.0/image
     command: a=$(b "c d" | e \) f) `g; h` "$(i j)" k\tl "m\n" *.txt TcByte2e
+  contexts:
+    build: { context: ../merging, additional_contexts: [near=../merging/base, "far=docker-image://node:1"] }
   inactive:
     image: node
     profiles: ["off"]
