@@ -44,7 +44,7 @@ local PATHS = {
   adapter = { directory = always },
 }
 PATHS.load, PATHS.setup = PATHS, { ["*"] = PATHS }
-PATHS.upgrade, PATHS.join = PATHS, PATHS
+PATHS.upgrade, PATHS.join, PATHS.beside = PATHS, PATHS, PATHS.setup
 
 -- The value with its paths relative to the first file. Values of a wrong type are left to the reader in C.
 local function rebase(value, rule, layer)
@@ -59,6 +59,18 @@ local function rebase(value, rule, layer)
   return rebased
 end
 
+-- A new `beside` replaces the commands, and the side services of the same name.
+local function keep_sides(old, new)
+  local is_replaced = {}
+  for _, entry in ipairs(new) do
+    if type(entry) == "table" and entry.name then is_replaced[entry.name] = true end
+  end
+  for _, entry in ipairs(old) do
+    if type(entry) == "table" and entry.name and not is_replaced[entry.name] then table.insert(new, entry) end
+  end
+  return new
+end
+
 -- Adds entries to a replica, the load or another process. It runs beside the file that first says how it starts.
 local function add_process(process, entries, layer)
   if entries.image then process.build = nil end
@@ -68,6 +80,8 @@ local function add_process(process, entries, layer)
       for name, text in pairs(value) do
         process[key][name] = text or nil
       end
+    elseif key == "beside" and type(value) == "table" and type(process[key]) == "table" then
+      process[key] = keep_sides(process[key], value)
     else
       process[key] = value or nil
     end
@@ -110,6 +124,13 @@ local function index_replicas(list)
   return by_id
 end
 
+-- A function may know only the replicas that vote. A follower then keeps what it has.
+local function ask_setting(setting, id, is_follower)
+  if not is_follower then return setting(id) end
+  local is_known, value = pcall(setting, id)
+  if is_known then return value end
+end
+
 local function merge_replicas(layers, n, is_replica_key)
   local replicas, listed = {}, {}
   local count = math.min(math.tointeger(n or 0) or 0, REPLICAS_MAX)
@@ -125,7 +146,7 @@ local function merge_replicas(layers, n, is_replica_key)
       local entries = copy(listed[i][id] or {})
       for key, value in pairs(layer.entries) do
         if is_replica_key[key] and entries[key] == nil then
-          if type(value) == "function" then value = value(id) end
+          if type(value) == "function" then value = ask_setting(value, id, replicas[id + 1].follower) end
           entries[key] = value
         end
       end
@@ -198,7 +219,7 @@ end
 
 local function extend(own, file, is_replica_key, result)
   local layers = load_layers(own, paths.folder(file), result.bases, result.files)
-  local plan = layers[1].entries.compose ~= nil and add_compose_layer(layers, result) or { replicas = {} }
+  local plan = layers[1].entries.compose ~= nil and add_compose_layer(layers, result) or { nodes = {} }
   local whole, schemas = {}, nil
   for _, layer in ipairs(layers) do
     for key, value in pairs(layer.entries) do
@@ -208,7 +229,7 @@ local function extend(own, file, is_replica_key, result)
   end
   whole.schemas = whole.schemas or schemas
   whole.replicas = merge_replicas(layers, whole.n, is_replica_key)
-  for i, container in ipairs(plan.replicas) do
+  for i, container in ipairs(plan.nodes) do
     mark_line(whole.replicas[i], container, file)
   end
   for i, container in ipairs(type(whole.setup) == "table" and plan.steps or {}) do

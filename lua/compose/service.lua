@@ -17,6 +17,7 @@ local CONDITIONS = { service_started = true, service_healthy = true, service_com
 ---@field addresses string[] those that are fixed
 ---@field hosts table<string, string> its own names for others: a service or an address for each
 ---@field is_on_host boolean network_mode: host
+---@field network_of string? the service whose network it shares
 ---@field ports integer[] in the container
 ---@field expose integer[]
 ---@field depends_on table<string, { at: string, condition: string, is_optional: boolean? }>
@@ -204,7 +205,8 @@ end
 local function read_network(project, service, map)
   local mode = read_name(map.network_mode, "network_mode") or "bridge"
   if mode == "none" then service.ignored.network_mode = true end
-  if mode:find(":") then
+  service.network_of = mode:match("^service:(.*)")
+  if mode:find(":") and not service.network_of then
     lack(service, map.network_mode, "it shares the network of %s, but each node has its own", mode)
   end
   service.is_on_host = mode == "host"

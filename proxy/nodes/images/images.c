@@ -304,10 +304,26 @@ static int resolve_step(const char *file, struct tc_start_spec *step, struct tc_
     return step->left_out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a message");
 }
 
+static int resolve_sides(const char *file, struct tc_start_spec *start, struct tc_error *err)
+{
+    for (uint32_t i = 0; i < start->side_count; i++) {
+        struct tc_start_spec side = *start->sides[i];
+        const int status = resolve_step(file, &side, err);
+        if (status < 0)
+            return status;
+        start->sides[i] = tc_start_keep_spec(&side);
+        if (!start->sides[i])
+            return tc_error_set(err, TC_EMEMORY, "no memory for a command");
+    }
+    return 0;
+}
+
 /* Without an engine both images would be this machine's programs, and an upgrade would change nothing. */
 static int resolve_replica(const char *file, struct tc_cluster_node *node, struct tc_error *err)
 {
     int status = resolve_start(file, &node->start, err);
+    if (status == 0)
+        status = resolve_sides(file, &node->start, err);
     for (int kind = 0; status == 0 && kind < TC_START_KINDS; kind++) {
         if (!node->others[kind])
             continue;
