@@ -260,6 +260,8 @@ static void configure_recording(struct tc_run *run, struct tc_live_config *confi
     snprintf(log_dir, sizeof log_dir, "%s%s", run->dir, request->is_lean ? "" : "/logs");
     config->capture_path = has_capture(request) ? capture_path : NULL;
     config->capture_plain = run->session.protocol->transport != NULL;
+    config->captures_dials = run->session.protocol->is_undecoded;
+    config->captures_datagrams = run->session.protocol->is_undecoded || run->session.protocol->is_whole_connection;
     config->log_dir = run->dir[0] ? log_dir : NULL;
     config->line = request->outcome ? tc_run_outcome_line : NULL;
     config->line_self = run;

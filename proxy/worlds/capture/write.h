@@ -8,6 +8,9 @@
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 
+/* A datagram is recorded as a connection of its own, with this port at the client's end. */
+#define TC_CAPTURE_PORT_OF_DATAGRAMS 1
+
 struct tc_capture;
 
 /* Opens the file and starts the writer. TC_EIO with the path and reason. */

@@ -66,6 +66,7 @@ static void start_pair(struct tc_live_conn *near)
     }
     tc_loop_refresh_ns(live->loop); /* the first connection relates the capture's clock to wall-clock time */
     tc_live_capture_begin(near);
+    tc_live_capture_dial(near);
     tc_live_update_interest(near);
     tc_live_step(live, &(struct tc_event){.kind = TC_EV_ACCEPTED,
                                           .conn = near->number,

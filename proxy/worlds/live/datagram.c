@@ -71,6 +71,7 @@ static struct tc_live_conn *open_flow(struct tc_live_port *port, const struct tc
     if (near->state != TC_LIVE_OPEN)
         return NULL;
     attach_side(far, &port->route.address);
+    tc_live_capture_dial(near);
     return near;
 }
 
@@ -91,14 +92,17 @@ void tc_live_flows_read(void *self, uint32_t events)
         struct tc_live_conn *conn = find_flow(port, &source);
         if (!conn && port->state == TC_PORT_OPEN && !tc_live_twin_refuses(port))
             conn = open_flow(port, &source);
-        if (conn && !conn->read_stopped) /* else the lane's budget is spent, which the engine has reported */
-            tc_live_receive(conn, (struct tc_slice){bytes, (size_t)got});
+        if (!conn || conn->read_stopped) /* the lane's budget is spent, which the engine has reported */
+            continue;
+        tc_live_capture_datagram(conn, (struct tc_slice){bytes, (size_t)got}, true);
+        tc_live_receive(conn, (struct tc_slice){bytes, (size_t)got});
     }
 }
 
 /* A datagram that the kernel does not take is lost, as it would be at the sender. */
 void tc_live_flow_send(const struct tc_live_conn *conn, struct tc_slice bytes)
 {
+    tc_live_capture_datagram(conn, bytes, false);
     (void)sendto(conn->port->fd, bytes.data ? (const void *)bytes.data : "", bytes.len, 0,
                  (const struct sockaddr *)&conn->peer.address, conn->peer.length);
 }

@@ -362,6 +362,10 @@ void tc_live_pair_open(struct tc_live_conn *conn); /* so is the link: notifies t
  * which says nothing about the node. */
 void tc_live_dial_failed(struct tc_live_conn *conn, int code, int reason);
 void tc_live_capture_begin(const struct tc_live_conn *conn); /* the connection stands: it enters the capture */
+/* Records a datagram of a link that was received from the node of `conn`, or sent to it. Nothing for other bytes. */
+void tc_live_capture_datagram(const struct tc_live_conn *conn, struct tc_slice bytes, bool is_received);
+/* Records a connection or flow to another port of a replica than its link, without its bytes. */
+void tc_live_capture_dial(const struct tc_live_conn *near);
 void tc_live_dial_check(struct tc_live *live); /* aborts connection attempts older than TC_LIVE_DIAL_MAX_NS */
 void tc_live_pairs_free(struct tc_live *live); /* closes and frees connections, pairs and listeners */
 

@@ -136,6 +136,8 @@ struct tc_live_config {
     const char *capture_path; /* trace.pcap; NULL: no capture */
     bool
         capture_plain; /* capture the plaintext that the engine provides (TC_ACT_PLAIN), not the bytes on the sockets */
+    bool captures_datagrams; /* those of the links, each as a connection of its own */
+    bool captures_dials;     /* to the replicas' other ports, each as an empty connection */
     /* Connect to a node from the link's address, on which the connection was accepted, if both are loopback addresses.
      * Nodes that accept only one connection from each address then see a different address for each peer. */
     bool dial_from_link;

@@ -170,6 +170,40 @@ static uint32_t get_far_client_ip(const struct tc_live_conn *conn, const struct 
                                                              : tc_endpoint_recorded(local);
 }
 
+/* Records a whole connection on the link between two nodes, as its near or its far leg. */
+static void capture_connection(const struct tc_live_conn *conn, bool is_received, struct tc_slice bytes)
+{
+    const struct tc_live_conn *other = is_near(conn) ? conn + 1 : conn - 1;
+    const struct tc_live_route *route = &(is_received ? conn : other)->port->route;
+    const uint16_t port = tc_endpoint_port(&route->address);
+    char text[TC_LINK_HOST_MAX + 8], host[TC_LINK_HOST_MAX];
+    struct tc_endpoint link;
+    snprintf(text, sizeof text, "%s:%u", tc_link_host(route->from, route->to, host), port);
+    if (!conn->live->capture || route->to >= TC_CLIENT_FIRST || tc_endpoint_parse(text, &link, NULL) != 0)
+        return;
+    struct tc_capture *capture = conn->live->capture;
+    const uint64_t now_ns = tc_live_time_ns(conn->live);
+    const uint32_t link_ip = tc_endpoint_recorded(&link), node_ip = tc_endpoint_recorded(&route->address);
+    tc_capture_connect(capture, now_ns, conn->number, is_received ? node_ip : link_ip, TC_CAPTURE_PORT_OF_DATAGRAMS,
+                       is_received ? link_ip : node_ip, port);
+    tc_capture_bytes(capture, now_ns, conn->number, true, bytes);
+    tc_capture_close(capture, now_ns, conn->number, true, false);
+    tc_capture_close(capture, now_ns, conn->number, false, false);
+}
+
+void tc_live_capture_datagram(const struct tc_live_conn *conn, struct tc_slice bytes, bool is_received)
+{
+    if (conn->carriage == TC_CARRY_LINK_DATAGRAMS && conn->live->config.captures_datagrams)
+        capture_connection(conn, is_received, bytes);
+}
+
+void tc_live_capture_dial(const struct tc_live_conn *near)
+{
+    const bool is_link = near->carriage == TC_CARRY_LINK || near->carriage == TC_CARRY_LINK_DATAGRAMS;
+    if (!is_link && near->live->config.captures_dials)
+        capture_connection(near, true, (struct tc_slice){0});
+}
+
 void tc_live_capture_begin(const struct tc_live_conn *conn)
 {
     struct tc_endpoint local, peer;
