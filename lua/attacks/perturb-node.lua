@@ -20,11 +20,12 @@ return attack "perturb-node" {
     local known = { disconnect = true, pause = true, kill = true, restart = true }
     if not known[a.how] then error("how: expected disconnect, pause, kill or restart, found '" .. a.how .. "'") end
     c.state.has_votes = has_votes(c)
+    for _, row in ipairs(c.types) do c.state.has_roles = c.state.has_roles or row.kind ~= "other" end
   end,
 
   -- Once it takes part: a node that is still catching up is another story.
   on_message = function(c, m, a)
-    if m.kind == "other" and m.type ~= "bytes" then return end -- of a link that cannot be decoded, any bytes will do
+    if m.kind == "other" and m.type ~= "bytes" and c.state.has_roles then return end -- otherwise any message will do
     if m.kind == "propose" and c.state.has_votes then return end
     local voter = m:has("signer") and m.signer or m.from -- the voter, if known
     if c.state.begun or voter ~= a.victim then return end
