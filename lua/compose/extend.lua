@@ -157,10 +157,12 @@ local function merge_replicas(layers, n, is_replica_key)
 end
 
 -- The file that `extends` of this layer names, relative to the first file.
-local function find_base(layer)
-  local name = layer.entries.extends
+local function find_base(layer, name)
   if type(name) ~= "string" then refuse("extends", "expected the path of a cluster file, found a %s", type(name)) end
-  if layer.entries.compose then refuse("extends", "expected either extends or compose, found both") end
+  local compose = layer.entries.compose
+  if compose and (type(compose) ~= "table" or compose[1]) then
+    refuse("extends", "expected either extends or compose, found both")
+  end
   local path = paths.join(layer.folder, name)
   local kind = host.find(path)
   if not kind then refuse("extends", "there is no file %s", path) end
@@ -178,8 +180,11 @@ local function load_layers(own, folder, bases, files)
     if #layers == LAYERS_MAX then
       refuse("extends", "more than %d files build on each other; does one extend itself?", LAYERS_MAX)
     end
-    local file = find_base(layers[1])
-    local prefix = paths.folder(file)
+    -- The drafts of init write { FILE, folder = … } for a copy whose paths begin in the folder of its original.
+    local base = layers[1].entries.extends
+    local is_copy = type(base) == "table" and type(base.folder) == "string"
+    local file = find_base(layers[1], is_copy and base[1] or base)
+    local prefix = is_copy and base.folder or paths.folder(file)
     bases[#bases + 1], files[#files + 1] = load(file), paths.join(folder, file)
     table.insert(layers, 1, { entries = bases[#bases], prefix = prefix, folder = paths.join(folder, prefix) })
   end
@@ -195,7 +200,11 @@ end
 
 local function add_compose_layer(layers, result)
   local base = layers[1]
-  local made = host.import("cluster")(base.entries.compose, base.folder, has_addresses(layers))
+  local settings = type(base.entries.compose) == "table" and base.entries.compose or { base.entries.compose }
+  for i = 2, #layers do -- a later file may add settings, such as the port
+    settings = copy(settings, layers[i].entries.compose)
+  end
+  local made = host.import("cluster")(settings, base.folder, has_addresses(layers))
   local prefix = paths.join(base.prefix, paths.folder(made.first))
   table.insert(layers, 1, { entries = made.entries, prefix = prefix, folder = made.project.folder })
   table.move(made.project.files, 1, #made.project.files, #result.files + 1, result.files)

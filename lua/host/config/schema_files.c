@@ -27,6 +27,10 @@ static int read_text(const char *path, struct tc_arena *arena, struct tc_slice *
 /* The path of `name` in the index-th place. False: there is no such place, or the path is too long. */
 static bool make_path(const struct tc_schema_search *search, size_t index, const char *name, char path[static PATH_MAX])
 {
+    if (index >= search->folder_count + 2) { /* each folder again, as seen from `beside` */
+        const char *below = search->folders[index - search->folder_count - 2];
+        return search->beside[0] && snprintf(path, PATH_MAX, "%s/%s/%s", search->beside, below, name) < PATH_MAX;
+    }
     const bool is_beside = index == search->folder_count;
     const char *folder = is_beside ? search->beside : index < search->folder_count ? search->folders[index] : "";
     const char *slash = strrchr(search->base, '/'), *home = getenv("HOME");
@@ -44,7 +48,7 @@ static bool make_path(const struct tc_schema_search *search, size_t index, const
 static bool find_file(const struct tc_schema_search *search, const char *name, char whole[static PATH_MAX])
 {
     char path[PATH_MAX];
-    for (size_t i = 0; i < search->folder_count + 2; i++)
+    for (size_t i = 0; i < 2 * search->folder_count + 2; i++)
         if (make_path(search, i, name, path) && realpath(path, whole))
             return true;
     return false;
@@ -70,9 +74,9 @@ int tc_schema_search_read(struct tc_schema_search *search, const char *name, str
     char path[PATH_MAX];
     bool is_import = true;
     int rc = TC_ENOT_FOUND;
-    for (size_t i = 0; rc == TC_ENOT_FOUND && i < search->folder_count + 2; i++) {
+    for (size_t i = 0; rc == TC_ENOT_FOUND && i < 2 * search->folder_count + 2; i++) {
         rc = make_path(search, i, name, path) ? read_text(path, search->texts, text) : TC_ENOT_FOUND;
-        search->has_beside |= rc == 0 && i == search->folder_count;
+        search->has_beside |= rc == 0 && (i == search->folder_count || i >= search->folder_count + 2);
     }
     for (size_t i = 0; i < search->file_count; i++)
         is_import &= strcmp(search->files[i], name) != 0;

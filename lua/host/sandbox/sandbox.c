@@ -114,10 +114,14 @@ static void *allocate(void *self, void *old, size_t old_size, size_t new_size)
     return made;
 }
 
-/* Raises "the budget is spent" until the next call. */
+/* Raises "the budget is spent" until the next call, unless the owner renews the budget. */
 static void raise_exhausted(lua_State *L)
 {
     struct tc_sandbox *box = tc_sandbox_of(L);
+    if (!box->exhausted && box->may_go_on && box->may_go_on(box->owner)) {
+        tc_sandbox_arm(box);
+        return;
+    }
     if (!box->exhausted) {
         box->exhausted = true;
         lua_sethook(L, exhausted_hook, LUA_MASKCOUNT, 1);

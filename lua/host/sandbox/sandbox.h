@@ -77,8 +77,11 @@ struct tc_sandbox {
     /* a protected call is running and the memory limit is in force; turncoat's own small allocations outside of
      * calls must not fail */
     bool calling;
-    char refused_at[160];     /* "file:line" of the last allocation beyond the limit */
-    bool exhausted;           /* set until the next call is armed, so that pcall cannot hide the error */
+    char refused_at[160]; /* "file:line" of the last allocation beyond the limit */
+    bool exhausted;       /* set until the next call is armed, so that pcall cannot hide the error */
+    /* Is asked when the steps are used up. True: the call gets `steps_max` more. NULL: it never does. */
+    bool (*may_go_on)(void *owner);
+    void *owner;
     _Atomic bool halted;      /* set by another thread, and never reset */
     struct tc_script *script; /* NULL: no script (scenario files, help) */
     const struct tc_source *source;

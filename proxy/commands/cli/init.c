@@ -13,7 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define JOBS_MAX 4 /* no more experiments are independent of each other */
+#define BUDGET_NS UINT64_C(120000000000)
+#define JOBS_MAX  4 /* no more experiments are independent of each other */
 
 static int check_arguments(const struct tc_arguments *a, uint64_t *n, struct tc_error *err)
 {
@@ -38,7 +39,12 @@ static int write_options(const struct tc_arguments *a, uint64_t n, char **option
     char path[PATH_MAX], quoted[2 * PATH_MAX] = "", *suite;
     const struct tc_world *world;
     struct tc_error why = {0};
+    uint64_t budget_ns;
     started.commands = true;
+    if (tc_arguments_time_ns(a, TC_OPTION_BUDGET, BUDGET_NS, &budget_ns, err) != 0)
+        return err->code;
+    if (budget_ns == 0)
+        return tc_error_set(err, TC_EUSAGE, "--budget: expected more than 0 seconds");
     if (tc_command_choose_world(a, &started, &world, &why, err) != 0)
         return err->code;
     if (!world->has_processes)
@@ -49,12 +55,12 @@ static int write_options(const struct tc_arguments *a, uint64_t n, char **option
     tc_shell_add(quoted, sizeof quoted, out);
     if (tc_new_suite_text(tc_command_lua_dir(a), path, "cluster.lua", "ci", &suite, err) != 0)
         return err->code;
-    json_t *root =
-        json_pack("{s:[] s:s s:s s:s s:s s:s* s:s* s:s* s:s* s:i s:b s:b}", "files", "out", out, "quoted_out", quoted,
-                  "suite", suite, "world", world->name, "note", why.code ? why.text : NULL, "start",
-                  tc_arguments_text(a, TC_OPTION_START, NULL), "load", tc_arguments_text(a, TC_OPTION_LOAD, NULL),
-                  "address", tc_arguments_text(a, TC_OPTION_ADDRESS, NULL), "n", (int)n, "check",
-                  tc_arguments_has(a, TC_OPTION_CHECK), "verbose", tc_arguments_has(a, TC_OPTION_VERBOSE));
+    json_t *root = json_pack(
+        "{s:[] s:s s:s s:s s:s s:s* s:s* s:s* s:s* s:i s:b s:b s:f}", "files", "out", out, "quoted_out", quoted,
+        "suite", suite, "world", world->name, "note", why.code ? why.text : NULL, "start",
+        tc_arguments_text(a, TC_OPTION_START, NULL), "load", tc_arguments_text(a, TC_OPTION_LOAD, NULL), "address",
+        tc_arguments_text(a, TC_OPTION_ADDRESS, NULL), "n", (int)n, "check", tc_arguments_has(a, TC_OPTION_CHECK),
+        "verbose", tc_arguments_has(a, TC_OPTION_VERBOSE), "budget", (double)budget_ns / 1e9);
     bool is_complete = root != NULL;
     for (size_t i = 0; is_complete && i < a->operand_count; i++)
         is_complete = json_array_append_new(json_object_get(root, "files"), json_string(a->operands[i])) == 0;

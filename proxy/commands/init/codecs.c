@@ -37,6 +37,13 @@ static int measure_value(lua_State *L)
 static int choose_codec(lua_State *L)
 {
     struct tc_init_host *host = tc_init_host_of(L);
+    if (lua_isinteger(L, 1)) {
+        const size_t index = (size_t)lua_tointeger(L, 1) - 1;
+        luaL_argcheck(L, index < host->reader.file_count, 1, "expected the id of a reader");
+        host->file->description.codec = host->reader.files[index]->description.codec;
+        host->file->description.schema = host->reader.files[index]->description.schema;
+        return 0;
+    }
     const struct tc_codec_class *codec = check_codec(L);
     const size_t schema = codec->describes_itself ? 0 : (size_t)luaL_checkinteger(L, 2);
     luaL_argcheck(L, codec->describes_itself || (schema < host->schema_count && host->codecs[schema] == codec), 2,
@@ -77,11 +84,12 @@ static void push_field(lua_State *L, const ProtobufCFieldDescriptor *field)
     lua_setfield(L, -2, "names");
 }
 
-static void set_types(lua_State *L, const struct tc_schema *schema)
+static void set_types(lua_State *L, const struct tc_schema *schema,
+                      const void *(*get_type)(const struct tc_schema *schema, size_t index))
 {
     const ProtobufCMessageDescriptor *type;
     lua_newtable(L);
-    for (size_t i = 0; (type = tc_proto_type(schema, i)); i++) {
+    for (size_t i = 0; (type = get_type(schema, i)); i++) {
         lua_newtable(L);
         for (unsigned field = 0; field < type->n_fields; field++) {
             push_field(L, &type->fields[field]);
@@ -106,6 +114,23 @@ static void set_methods(lua_State *L, const struct tc_schema *schema)
     lua_setfield(L, -2, "methods");
 }
 
+void tc_init_push_schema(lua_State *L, const struct tc_codec_class *codec, const struct tc_schema *schema, size_t id)
+{
+    lua_newtable(L);
+    lua_pushinteger(L, (lua_Integer)id);
+    lua_setfield(L, -2, "id");
+    if (codec == &tc_proto_codec) {
+        tc_init_set_text(L, "encoding", "proto");
+        set_types(L, schema, tc_proto_type);
+        set_methods(L, schema);
+    } else if (codec == &tc_layout_codec) {
+        tc_init_set_text(L, "encoding", "layout");
+        set_types(L, schema, tc_layout_type);
+    } else if (codec) {
+        tc_init_set_text(L, "encoding", codec == &tc_json_codec ? "json" : "msgpack");
+    }
+}
+
 static int read_schema_file(void *search, const char *path, struct tc_slice *text)
 {
     return tc_schema_search_read(search, path, text);
@@ -127,11 +152,7 @@ static int load_schema(lua_State *L)
         return tc_lua_refuse(L, err.text);
     const size_t id = host->schema_count++;
     host->codecs[id] = &tc_proto_codec;
-    lua_newtable(L);
-    lua_pushinteger(L, (lua_Integer)id);
-    lua_setfield(L, -2, "id");
-    set_types(L, *schema);
-    set_methods(L, *schema);
+    tc_init_push_schema(L, &tc_proto_codec, *schema, id);
     return 1;
 }
 

@@ -34,22 +34,54 @@ static int read_file(lua_State *L)
     return tc_init_push_buffer(L);
 }
 
-static int create_file(lua_State *L)
+/* Writes the text at 3, or raises an error. */
+static void write_new_file(lua_State *L, const char *path)
 {
     struct tc_error err = {0};
     size_t len;
-    const char *folder = luaL_checkstring(L, 1), *text = luaL_checklstring(L, 3, &len);
-    const char *path = lua_pushfstring(L, "%s/%s", folder, luaL_checkstring(L, 2));
-    if (tc_make_directories(folder, &err) != 0)
-        return tc_init_fail(L, &err);
+    const char *text = luaL_checklstring(L, 3, &len);
     FILE *stream = fopen(path, "wxe");
     const bool is_written = stream && fwrite(text, 1, len, stream) == len;
     if (stream && fclose(stream) == 0 && is_written)
-        return 1;
+        return;
     tc_error_set(&err, stream ? TC_EIO : TC_EUSAGE, "cannot write %s: %s", path, strerror(errno));
     if (stream)
         unlink(path);
+    tc_init_fail(L, &err);
+}
+
+static int create_file(lua_State *L)
+{
+    struct tc_error err = {0};
+    const char *folder = luaL_checkstring(L, 1);
+    if (tc_make_directories(folder, &err) != 0)
+        return tc_init_fail(L, &err);
+    write_new_file(L, lua_pushfstring(L, "%s/%s", folder, luaL_checkstring(L, 2)));
+    return 1;
+}
+
+/* The new text takes the place of the old one in one step. A link and the file's permissions stay as they are. */
+static int replace_file(lua_State *L)
+{
+    char whole[PATH_MAX];
+    struct stat status;
+    struct tc_error err = {0};
+    const char *path = lua_pushfstring(L, "%s/%s", luaL_checkstring(L, 1), luaL_checkstring(L, 2));
+    if (!realpath(path, whole) || stat(whole, &status) != 0)
+        return create_file(L);
+    const char *temporary = lua_pushfstring(L, "%s.%d.new", whole, (int)getpid());
+    write_new_file(L, temporary);
+    if (chmod(temporary, status.st_mode & ALLPERMS) == 0 && rename(temporary, whole) == 0)
+        return 0;
+    tc_error_set(&err, TC_EIO, "cannot write %s: %s", path, strerror(errno));
+    unlink(temporary);
     return tc_init_fail(L, &err);
+}
+
+static int remove_file(lua_State *L)
+{
+    unlink(luaL_checkstring(L, 1));
+    return 0;
 }
 
 static int list_directory(lua_State *L)
@@ -77,5 +109,10 @@ static int examine_path(lua_State *L)
     return 3;
 }
 
-const luaL_Reg tc_init_files[] = {
-    {"read", read_file}, {"create", create_file}, {"list", list_directory}, {"stat", examine_path}, {NULL, NULL}};
+const luaL_Reg tc_init_files[] = {{"read", read_file},
+                                  {"create", create_file},
+                                  {"replace", replace_file},
+                                  {"remove", remove_file},
+                                  {"list", list_directory},
+                                  {"stat", examine_path},
+                                  {NULL, NULL}};

@@ -1,12 +1,13 @@
 /* Opens the sandbox of lua/init, and calls a module.
  *
- * lua/init/main.lua is the command. trials.lua orders the runs, experiment.lua is their attack, and learn.lua calls
- * the steps of the inference, one file each. These modules run in the sandbox of a protocol file, with the functions
- * of this folder (lua/init/host.d.lua). A formula that they verify therefore means the same in the file that they
- * write. To teach them a new format, first add a made-up run to tests/init/cases.lua.
+ * lua/init/main.lua is the command. facts.lua reads what a person has stated, survey.lua observes the cluster, and
+ * learn.lua calls the steps of the inference, one file each. trials.lua orders the experiments, whose attack is
+ * experiment.lua, and revises the choices by their results. output.lua writes the files. These modules run in the
+ * sandbox of a protocol file, with the functions of this folder (lua/init/host.d.lua). A formula that they verify
+ * therefore means the same in the file that they write. Do not teach them further formats: the user states those.
  *
- * Each experiment runs on a fresh cluster. It is stopped after 150 real seconds, or after ten minutes in a live run.
- * All links have a latency of 5 ms, which separates the voting phases. The experiments are:
+ * Each experiment runs on a fresh cluster. It is stopped after a sixth of the budget, or after ten real minutes. Runs
+ * that are recorded have a latency of at least 5 ms, which separates the voting phases. The experiments are:
  *  - "calm" injects no fault for 4 s, or for up to 120 s until there are 12 sequence numbers. It shows the framing,
  *    message types, proposals, votes, signers, digests and the log line.
  *  - "silent" silences the leader for up to 65 s, and then withholds all proposals for a while. It shows views, view
@@ -19,17 +20,18 @@
  *    the keys.
  *  - "second" sends all backups a changed proposal, and tries up to five changes. It tests `second`.
  *
- * Finally, "prepared" and "deaf" are repeated with the complete protocol file, and the oracles judge them.
+ * Finally, "prepared" and "deaf" are repeated with the complete protocol file, and the oracles judge them. If they
+ * find anything, "watch" judges five sequence numbers without faults, once for each candidate that is tried.
  *
  * The inference recognises these formats:
- *  - Messages travel over HTTP, gRPC, WebSocket or TCP. On TCP they have a length (2, 4 or 8 bytes, a varint or
+ *  - Messages travel over HTTP, gRPC, WebSocket, UDP or TCP. On TCP they have a length (2, 4 or 8 bytes, a varint or
  *    digits), a delimiter, a connection each, or no framing. A header or trailer may surround the payload.
  *  - JSON and msgpack may be inside an envelope or a protobuf field. Protobuf is read with the project's .proto
  *    files. Without them it is read by field numbers, which are written to messages.proto.
  *  - RLP is read by the places of its items, which are written to messages.rs.
  *  - RLPx and libp2p are recognised by their first bytes (stacks.lua), and opened with keys from the project's files
- *    (identities.lua). Their payloads may be compressed. If a protocol of the library fits (stock.lua), only the
- *    experiment "restart" follows.
+ *    (identities.lua). Their payloads may be compressed.
+ *  - If a built-in protocol fits (stock.lua), only "restart" follows, and "silent" if its timers are not known.
  *  - Votes go to all replicas or to a collector, and may be relayed.
  *  - The hashed or signed bytes are a field, a part of the message, or up to nine fields in a row. A part may omit
  *    members, and may be sorted or spaced. Fields in a row have a separator, are packed, or are in DER.
@@ -44,15 +46,19 @@
 #include "proxy/nodes/driver/launch_files.h"
 #include "reports/screen.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#define MEMORY_MAX ((size_t)2 << 30) /* bytes, of Lua and of decoded messages each */
+#define MEMORY_MAX  ((size_t)2 << 30)    /* bytes, of Lua and of decoded messages each */
+#define CHECK_STEPS 200000               /* of Lua, between two checks for an interrupt or the deadline */
+#define GRACE_NS    UINT64_C(4000000000) /* for a run to stop */
 
 int tc_init_fail(lua_State *L, const struct tc_error *err)
 {
     tc_init_host_of(L)->failure = *err;
+    tc_sandbox_of(L)->exhausted = true; /* so that no pcall catches it */
     return luaL_error(L, "%s", err->text);
 }
 
@@ -100,11 +106,8 @@ static int compile_text(lua_State *L)
     return luaL_loadbufferx(L, text, len, text, "t") == LUA_OK ? run_chunk(L) : lua_error(L);
 }
 
-/* The pool takes the signals, so long computations call this to end after an interrupt. */
 static int show_progress(lua_State *L)
 {
-    if (tc_jobs_is_interrupted(tc_init_host_of(L)->pool))
-        return tc_init_fail(L, &(struct tc_error){TC_EINTERRUPTED, "interrupted; no file was written"});
     if (isatty(STDOUT_FILENO))
         tc_screen_progress(luaL_checkstring(L, 1));
     return 0;
@@ -139,8 +142,15 @@ static int call_module(lua_State *L)
     static const luaL_Reg own[] = {
         {"use", use_module},  {"compile", compile_text},   {"print", print_line}, {"refuse", refuse_input},
         {"json", parse_json}, {"progress", show_progress}, {NULL, NULL}};
-    static const luaL_Reg *const parts[] = {own,          tc_init_files, tc_init_runs, tc_init_streams, tc_init_codecs,
-                                            tc_init_keys, NULL};
+    static const luaL_Reg *const parts[] = {own,
+                                            tc_init_files,
+                                            tc_init_runs,
+                                            tc_init_streams,
+                                            tc_init_codecs,
+                                            tc_init_keys,
+                                            tc_init_readers,
+                                            tc_init_budget,
+                                            NULL};
     struct tc_init_host *host = lua_touserdata(L, 1);
     lua_newtable(L);
     for (size_t i = 0; parts[i]; i++) {
@@ -178,7 +188,8 @@ static int open_host(struct tc_init_host *host, struct tc_error *err)
     }
     snprintf(path, sizeof path, "%s/protocols/tcp.lua", host->request->lua_dir);
     const int rc = tc_protocol_file_open(host->request->lua_dir, path, "", &host->file, err);
-    return rc != 0 ? rc : tc_jobs_open(&(struct tc_jobs_options){.job_size = sizeof(lua_Integer)}, &host->pool, err);
+    const struct tc_jobs_options jobs = {.job_size = sizeof(lua_Integer), .grace_ns = GRACE_NS};
+    return rc != 0 ? rc : tc_jobs_open(&jobs, &host->pool, err);
 }
 
 static void close_host(struct tc_init_host *host)
@@ -188,6 +199,7 @@ static void close_host(struct tc_init_host *host)
     if (host->file)
         host->file->description.codec = NULL; /* the schemas are the host's */
     tc_protocol_file_free(host->file);
+    tc_init_reader_free(&host->reader);
     for (size_t i = 0; i < host->schema_count; i++)
         host->codecs[i]->free(host->schemas[i]);
     tc_arena_free(&host->messages);
@@ -200,13 +212,15 @@ static void close_host(struct tc_init_host *host)
 
 int tc_init_run(const struct tc_init_request *request, struct tc_error *err)
 {
-    struct tc_init_host host = {.request = request};
+    struct tc_init_host host = {.request = request, .deadline_s = HUGE_VAL};
     int rc = open_host(&host, err);
     if (rc == 0 && host.file) {
         struct tc_sandbox *box = &host.file->script.box;
         host.file->arena = &host.messages;
         box->memory_max = MEMORY_MAX;
-        box->steps_max = INT64_MAX; /* each search has a bound of its own */
+        box->steps_max = CHECK_STEPS;
+        box->may_go_on = tc_init_may_go_on;
+        box->owner = &host;
         tc_sandbox_arm(box);
         lua_pushcfunction(box->L, call_module);
         lua_pushlightuserdata(box->L, &host);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #define WORDS_MAX 96
+#define POLL_NS   UINT64_C(500000000) /* between two readings of the processor time */
 
 static void append_text(lua_State *L, const char *text)
 {
@@ -43,6 +44,16 @@ static void set_flag(lua_State *L, const char *key, bool value)
 static void push_replica(lua_State *L, const struct tc_cluster_node *node)
 {
     lua_newtable(L);
+    set_flag(L, "is_follower", node->is_follower);
+    lua_newtable(L);
+    for (uint32_t i = 0; i < node->start.side_count; i++)
+        append_text(L, node->start.sides[i]->name);
+    lua_setfield(L, -2, "sides");
+    tc_init_set_text(L, "name", node->name);
+    tc_init_set_text(L, "address", node->address);
+    tc_init_set_text(L, "log", node->log);
+    tc_init_set_text(L, "home", node->home);
+    tc_init_set_text(L, "organisation", node->organisation);
     tc_init_set_text(L, "key", node->key);
     tc_init_set_text(L, "identity", node->identity);
     tc_init_set_text(L, "key_password", node->key_password);
@@ -64,7 +75,7 @@ static int read_cluster(lua_State *L)
     memset(spec, 0, sizeof *spec);
     if (tc_cluster_open(host->request->lua_dir, luaL_checkstring(L, 1), false, spec, &err) != 0 ||
         tc_images_resolve(spec, &err) != 0)
-        return tc_init_fail(L, &err);
+        return err.code == TC_EUSAGE ? tc_lua_refuse(L, err.text) : tc_init_fail(L, &err);
     tc_names_set_current(tc_cluster_names(spec));
     lua_newtable(L);
     set_open_row(L, "notes", spec->base_notes);
@@ -74,6 +85,10 @@ static int read_cluster(lua_State *L)
     set_flag(L, "has_commands", spec->commands);
     set_flag(L, "has_load", tc_start_is_given(&spec->clients));
     set_flag(L, "has_upgrade", spec->nodes[0].others[TC_START_UPGRADE] != NULL);
+    set_flag(L, "has_adapter", spec->adapter.start[0] != '\0');
+    set_flag(L, "has_links", spec->links.given);
+    lua_pushnumber(L, spec->links.has_latency ? (double)tc_link_latency_most_ns(&spec->links.conditions) / 1e9 : 0);
+    lua_setfield(L, -2, "latency");
     set_flag(L, "has_timer", spec->view_timeout_given);
     set_flag(L, "is_isolated", spec->network == TC_NETWORK_LAB && !spec->data_dir[0]);
     for (uint32_t i = 0; i < spec->cluster.n; i++) {
@@ -107,8 +122,9 @@ static void start_command(lua_State *L, lua_Integer *job, lua_Integer place)
 
 static int run_commands(lua_State *L)
 {
-    const struct tc_init_host *host = tc_init_host_of(L);
+    struct tc_init_host *host = tc_init_host_of(L);
     luaL_checktype(L, 1, LUA_TTABLE);
+    const double stop_s = tc_init_spent_s() + luaL_checknumber(L, 3);
     const lua_Integer count = (lua_Integer)lua_rawlen(L, 1);
     struct tc_jobs_end end;
     tc_jobs_set_limit(host->pool, (uint64_t)luaL_checkinteger(L, 2) * UINT64_C(1000000000));
@@ -117,8 +133,15 @@ static int run_commands(lua_State *L)
     for (lua_Integer next = 1, *job;;) {
         while (next <= count && (job = tc_jobs_take(host->pool, host->request->jobs)))
             start_command(L, job, next++);
-        if (!tc_jobs_wait(host->pool, TC_NEVER_NS, &end))
+        if (tc_jobs_busy(host->pool) == 0)
             break;
+        if (!tc_jobs_wait(host->pool, POLL_NS, &end)) {
+            const double spent_s = tc_init_spent_s();
+            host->is_overdue |= spent_s >= host->deadline_s;
+            if (host->is_overdue || spent_s >= stop_s)
+                tc_jobs_set_limit(host->pool, 1);
+            continue;
+        }
         lua_newtable(L);
         tc_init_set_text(L, "error", end.error);
         set_flag(L, "is_overdue", end.is_overdue);
@@ -126,9 +149,7 @@ static int run_commands(lua_State *L)
         lua_setfield(L, -2, "exit");
         lua_rawseti(L, 2, *(const lua_Integer *)end.job);
     }
-    if (tc_jobs_is_interrupted(host->pool))
-        return tc_init_fail(L, &(struct tc_error){TC_EINTERRUPTED, "interrupted; no file was written"});
-    return 1;
+    return tc_init_may_go_on(host) ? 1 : luaL_error(L, "the runs were stopped");
 }
 
 static int name_replicas(lua_State *L)

@@ -6,6 +6,7 @@
 #include "proxy/wire/http/http.h"
 #include "proxy/worlds/capture/calls.h"
 #include "proxy/worlds/capture/live.h"
+#include "proxy/worlds/capture/write.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,9 @@ struct head {
     uint16_t dialler, listener; /* TC_NODE_NONE: no replica, or not known */
     uint16_t is_from_dialler;
     uint16_t is_http; /* the bytes are frames of proxy/wire/http/call.h */
-    uint32_t len;
+    uint16_t port;    /* that was dialled; 0 in the listener's leg of a trace */
+    uint16_t is_datagram;
+    uint32_t unused, len;
 };
 
 struct stream {
@@ -89,6 +92,8 @@ static void begin_stream(struct collector *c, const struct tc_capture_segment *s
     if (!c->running) {
         stream->is_near = tc_link_of_ipv4(segment->server_ip, &head->dialler, &head->listener);
         stream->is_link = stream->is_near || tc_link_of_ipv4(segment->client_ip, &head->dialler, &head->listener);
+        head->port = stream->is_near ? segment->server_port : 0;
+        head->is_datagram = segment->client_port == TC_CAPTURE_PORT_OF_DATAGRAMS;
         return;
     }
     stream->is_link = find_replicas(c, &segment->client, &segment->server, head);
@@ -120,6 +125,8 @@ static int take_segment(void *self, const struct tc_capture_segment *segment)
     if (segment->begins)
         begin_stream(c, segment, stream);
     stream->is_link &= !segment->gap;
+    if (segment->begins && stream->is_near && c->result->len <= BYTES_MAX) /* without bytes, it stands for the dial */
+        return tc_bytes_append(c->result, (struct tc_slice){(const uint8_t *)&stream->head, sizeof stream->head});
     if (!stream->is_link || bytes.len == 0 || c->result->len > BYTES_MAX)
         return 0;
     if (!stream->has_begun && is_http(bytes, segment->from_client))

@@ -174,6 +174,14 @@ const struct tc_layout *tc_layout_of(const struct tc_schema *schema, const void 
     return layout;
 }
 
+const void *tc_layout_type(const struct tc_schema *schema, size_t index)
+{
+    for (const struct tc_layout *layout = schema->messages; layout; layout = layout->next)
+        if (layout->descriptor && index-- == 0)
+            return layout->descriptor;
+    return NULL;
+}
+
 /* A declared name leads to what it stands for; other names are those of types inside others, or have arguments. */
 static const void *find(const struct tc_schema *schema, const char *name)
 {

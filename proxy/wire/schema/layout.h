@@ -78,6 +78,9 @@ struct tc_layout_input {
 int tc_layout_load_all(const struct tc_layout_encoding *encoding, const struct tc_layout_input *input,
                        struct tc_schema **out, struct tc_error *err);
 
+/* The index-th struct or enum, as a `const ProtobufCMessageDescriptor *` that the schema owns; NULL: no more. */
+const void *tc_layout_type(const struct tc_schema *schema, size_t index);
+
 /* What is missing if no message of `type` can be decoded, or none of those that stand in a message of the type `outer`.
  * NULL: some can, or there are none in it. */
 const char *tc_layout_obstacle(const struct tc_schema *schema, const void *outer, const void *type);
