@@ -2,6 +2,7 @@
 -- learned.
 local lists, rows, runs, trials, writer =
   host.use "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
+local misfits = host.use "misfits"
 
 local EXITS = { wrong = 1, missing = 3 }
 local LABELS = {
@@ -12,41 +13,17 @@ local LABELS = {
   certificate = "certificate",
 }
 
-local function add_up(made, name)
-  local sum = 0
-  for _, run in ipairs(made) do
-    sum = sum + (run.report[name] or 0)
-  end
-  return sum
-end
+local add_up = misfits.add_up
 
 local function check_reading(made, say)
   local proposals, votes, decisions = add_up(made, "proposals"), add_up(made, "votes"), add_up(made, "decisions")
-  for _, run in ipairs(made) do
-    local open = lists.find(
-      run.result.claims or {},
-      function(claim) return claim.name == "safety" and claim.outcome == "open" end
-    )
-    if open then
-      say("missing", "safety", open.text)
-      break
-    end
-  end
-  if proposals == 0 or votes == 0 then
-    say(
-      "wrong",
-      "messages",
-      ("%d proposals and %d votes were read: check `frame`, `type` and `says`"):format(proposals, votes)
-    )
-  elseif add_up(made, "unmatched") > votes / 2 then
-    say("wrong", "messages", "most votes name a value that no proposal has: check `value` in their entries of `says`")
-  else
-    say("fits", "messages", ("%d proposals and %d votes were read"):format(proposals, votes))
-  end
-  if decisions == 0 then
-    say("missing", "decisions", "no decision was read: check `decided`")
-  elseif proposals > 0 and add_up(made, "strange") > decisions / 2 then
-    say("wrong", "decisions", "most decisions have a value that no proposal has: check `decided`")
+  local open = lists.find(made, function(run) return run.open.safety end)
+  if open then say("missing", "safety", open.open.safety[1].text) end
+  local _, by_key = lists.group(misfits.list(made), "key")
+  local read = ("%d proposals and %d votes were read"):format(proposals, votes)
+  say((by_key.says or votes == 0) and "wrong" or "fits", "messages", by_key.says and by_key.says[1].text or read)
+  if by_key.decided then
+    say(by_key.decided[1].is_missing and "missing" or "wrong", "decisions", by_key.decided[1].text)
   else
     say("fits", "decisions", ("%d were read"):format(decisions))
   end
@@ -144,7 +121,7 @@ return function(setup, model)
     )
   end
   local report = honest[1].report
-  if report.has_begun then
+  if report.has_begun and report.proposals > 0 then
     check_lies(setup, cluster, honest, model, say)
     if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
       say("wrong", "rules", "the leader also votes for its proposal: add proposal_votes = false")

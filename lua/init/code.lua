@@ -48,6 +48,16 @@ function code.plain(text)
   return (text:gsub(utf8.len(text) and "%c" or "[%c\128-\255]", " "))
 end
 
+---@param text string
+---@return string[] lines without their ends
+function code.list_lines(text)
+  local lines = {}
+  for line in text:gmatch("([^\n]*)\n?") do
+    lines[#lines + 1] = line:gsub("\r$", "")
+  end
+  return lines
+end
+
 ---@param key string|integer
 ---@return string key as it stands before `=` in a table
 function code.key(key) return is_name(key) and key or "[" .. code.quote(key) .. "]" end

@@ -1,8 +1,10 @@
 -- Finds the log line of a decision: one that each replica prints once for each slot, after the votes.
 local code, fields, lists, names, patterns =
   host.use "code", host.use "fields", host.use "lists", host.use "names", host.use "patterns"
+local choices = host.use "choices"
 local decisions = {}
 
+local SCORE_MARGIN, LINES_MIN = 2.5, 5
 local SAMPLES, GROUPS_MAX, RECENT_SLOTS, SLACK = 80, 60, 24, 0.002
 
 ---@class Decided
@@ -15,6 +17,8 @@ local SAMPLES, GROUPS_MAX, RECENT_SLOTS, SLACK = 80, 60, 24, 0.002
 ---@field is_counted boolean the line has neither a sequence number nor a value
 ---@field is_named_only boolean no slots were found to compare it with
 ---@field reply Row? in place of all else: its messages are the decisions
+---@field is_sparse boolean? its numbers have gaps
+---@field pace number? seconds between two lines, if no slots were found
 ---@field score number
 
 -- The ways in which a line may show a slot's value. Each has the text for a slot, and the expression that reads it.
@@ -186,8 +190,8 @@ local function find_state(group, sequence, value)
       or not (value or names.weigh(label, { parent = 1, signature = 1 }) > 0)
     local lead = word.text:match("^0x") or ""
     local mark = is_meant
-      and #word.text >= 12
-      and word.text:find("^%x*[a-f]%x*$", #lead + 1)
+      and #word.text >= (value and 12 or 8)
+      and word.text:find("^%x*[a-fA-F]%x*$", #lead + 1)
       and { name = "state", first = word.first + #lead, last = word.last, capture = "(%x+)" }
     local items = mark and select(2, match_group(group, { mark, sequence, value }))
     local slots = lists.group(items or {}, "sequence")
@@ -329,9 +333,10 @@ local function list_groups(model, lines, least)
         or (#word.text >= 6 and not names.suggests(word.text, "decision"))
     end
   end
+  local count = model.voters and #model.voters or model.n
   local groups = lists.rank(
-    patterns.group(lines, model.n * least, is_variable),
-    function(group) return #lists.distinct(group, "node") == model.n and -#group end
+    patterns.group(lines, count * least, is_variable),
+    function(group) return #lists.distinct(group, "node") >= count and -#group end
   )
   local kinds = lists.map(lists.group(lines, function(line) return table.concat(line.words, " ") end), 1)
   return lists.map(lists.first(groups, GROUPS_MAX), function(group)
@@ -368,6 +373,13 @@ local function find_reply(model)
   end
 end
 
+-- A line that scores far below the best is no candidate: it could pass a test only by showing less.
+local function choose_line(model, candidates)
+  local ranked = lists.map(lists.group(lists.rank(candidates, "score"), "pattern"), 1)
+  local near = lists.filter(ranked, function(line) return line.score >= ranked[1].score - SCORE_MARGIN end)
+  model.decided = choices.take(model, "decided", near, function(line) return patterns.show(line.pattern) end)
+end
+
 ---Sets `decided` of the model, if a line or a reply fits.
 ---@param model Model with slots
 ---@param runs Recording[] the one without faults first
@@ -378,43 +390,65 @@ function decisions.find(model, runs)
     list_groups(model, lines, 0.7 * #model.slots),
     function(group) return examine_group(model, group, runs) end
   )
-  model.decided = lists.best(candidates, "score") or find_reply(model)
+  choose_line(model, candidates)
+  model.decided = model.decided or find_reply(model)
 end
 
----The same where no slots were found: a line that speaks of a decision, with a number that rises by one.
+-- Whether the number rises on each replica, and the replicas print the same numbers. Also whether it has gaps.
+local function examine_number(items)
+  local logs, has_gaps = lists.group(items, function(item) return item.line.node end), false
+  for _, own in ipairs(logs) do
+    for i = 2, #own do
+      local step = tonumber(own[i].sequence) - tonumber(own[i - 1].sequence)
+      if step < 1 then return false end
+      has_gaps = has_gaps or step > 1
+    end
+  end
+  return lists.share(lists.group(items, "sequence"), function(same) return #same == #logs end) > 0.6, has_gaps
+end
+
+local function guess_number(group, word)
+  local text = group.example.text
+  if not word.text:find("^%d+$") or #word.text > 18 or is_in_clock(text, word.first) then return nil end
+  local mark = { name = "sequence", first = word.first, last = word.last, capture = "(%d+)" }
+  local rises, has_gaps = examine_number(select(2, match_group(group, { mark })) or {})
+  local by_label = names.weigh(read_label(text, word.first), { sequence = 0.4, view = 0.2, time = -1, parent = -1 })
+  if not rises or (has_gaps and by_label <= 0) then return nil end
+  local state = find_state(group, mark)
+  local pattern, _, captures = match_group(group, { mark, state })
+  local own = lists.group(group, "node")[1]
+  return {
+    pattern = pattern,
+    captures = captures,
+    is_named_only = true,
+    has_value = state ~= nil,
+    is_sparse = has_gaps or by_label == 0.2, -- a view may end without a decision
+    agreed = #own,
+    pace = ((own[#own].time or 0) - (own[1].time or 0)) / #own,
+    score = (state and 1 or 0) + by_label,
+    entries = { "sequence = tonumber(sequence)", state and "value = state" },
+  }
+end
+
+---The same where no slots were found: a line that speaks of a decision, with a number that rises on all replicas. Also
+---sets `lines` of the model to the kinds of lines that all replicas repeat, the likeliest first.
 ---@param model Model
 ---@param runs Recording[]
 function decisions.guess(model, runs)
-  model.decided = lists.best(
-    lists.map(list_groups(model, runs[1].lines, 8), function(group)
-      local score =
+  model.lines = lists.rank(
+    lists.map(list_groups(model, runs[1].lines, LINES_MIN), function(group)
+      local by_name =
         names.weigh(table.concat(lists.keys(group.is_constant), "x"), { decision = 3, commit = 1, progress = -2 })
-      for _, word in ipairs(score > 0 and patterns.split(group.example.text) or {}) do
-        local mark = word.text:find("^%d+$")
-          and not is_in_clock(group.example.text, word.first)
-          and { name = "sequence", first = word.first, last = word.last, capture = "(%d+)" }
-        local logs = lists.group(
-          mark and select(2, match_group(group, { mark })) or {},
-          function(item) return item.line.node end
-        )
-        if
-          lists.all(logs, function(own) return #lists.distinct(own, "sequence") == #own end)
-          and examine_faults(group, { mark }, runs)
-        then
-          local state = find_state(group, mark)
-          local pattern, _, captures = match_group(group, { mark, state })
-          return {
-            pattern = pattern,
-            captures = captures,
-            is_named_only = true,
-            score = score + (state and 1 or 0),
-            entries = { "sequence = tonumber(sequence)", state and "value = state" },
-          }
-        end
-      end
+      local numbers = lists.map(patterns.split(group.example.text), function(word) return guess_number(group, word) end)
+      local line = lists.best(numbers, "score") or { score = -1 }
+      line.example, line.is_named, line.score = group.example.text, by_name > 0, line.score + by_name
+      line.count = #group // model.n
+      return line
     end),
     "score"
   )
+  if model.proposal then return end
+  choose_line(model, lists.filter(model.lines, function(line) return line.pattern and line.is_named end))
 end
 
 return decisions

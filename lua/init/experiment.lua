@@ -3,8 +3,19 @@
 local PATIENCE, STARVING_MAX = 65, 120 -- seconds: for a view change or a start; without proposals
 local SLOTS = 3 -- that a step of an experiment lasts
 
-local report =
-  { proposals = 0, misled = 0, votes = 0, unmatched = 0, verified = 0, unverified = 0, decisions = 0, strange = 0 }
+local report = {
+  values = 0,
+  asked = 0,
+  proposals = 0,
+  misled = 0,
+  votes = 0,
+  unmatched = 0,
+  verified = 0,
+  unverified = 0,
+  decisions = 0,
+  strange = 0,
+}
+local voters, has_voted, is_asked = {}, {}, {} -- in order; by replica; by replica, whether a client sends to it
 local proposed, decided = {}, {} -- the values that were proposed; by replica, the sequence numbers that it decided
 local rule -- the present step's action for a message
 local last_phase, wait -- the phase of the last votes; seconds for a few slots
@@ -29,9 +40,16 @@ local function count(name, happens) report[name] = report[name] + (happens and 1
 
 -- Compares the description with what honest replicas send.
 local function observe(c, m)
-  if not is_replica(c, m.from) then return end
+  if not is_replica(c, m.from) then
+    count("asked", not is_asked[m.to])
+    is_asked[m.to] = true
+    return
+  end
   for _, statement in ipairs(m.decoded and m.statements or {}) do
-    if statement.kind == "propose" and statement:has("value") then proposed[statement.value] = true end
+    if statement.kind == "propose" and statement:has("value") then
+      count("values", not proposed[statement.value])
+      proposed[statement.value] = true
+    end
   end
   if is_proposal(m) then
     count("proposals", true)
@@ -40,13 +58,19 @@ local function observe(c, m)
     count("votes", true)
     count("unmatched", m:has("value") and m.value ~= NIL and not proposed[m.value])
   end
+  if m.kind == "vote" or m.kind == "propose" then has_voted[get(m, "signer") or m.from] = true end
   if is_signed[m.type] and (m.kind == "vote" or m.kind == "propose") and report.verified + report.unverified < 100 then
     count(m:verify() and "verified" or "unverified", true)
   end
 end
 
--- Waits for the proposals of some further slots, and returns the last one.
+-- Waits for the proposals of some further slots, and returns the last one. Without proposals, decisions count.
 local function await_slots(c, slots)
+  if not report.kinds.propose then
+    local goal = report.decisions + slots * (c.n - 1)
+    c:await(function() return report.decisions >= goal end, wait)
+    return { from = voters[1] }
+  end
   local m
   for _ = 1, slots do
     local before = m
@@ -68,7 +92,13 @@ local function await_successor(c, leader, seconds)
   return c:await { kind = "propose", timeout = seconds, where = function(m) return is_own(m) and m.from ~= leader end }
 end
 
-local function find_backup(c, leader) return (leader + c.n - 1) % c.n end
+-- The voter that comes so many places after the leader; by default the last one.
+local function find_backup(leader, distance)
+  for place, id in ipairs(voters) do
+    if id == leader then return voters[(place - 1 + (distance or -1)) % #voters + 1] end
+  end
+  return voters[#voters]
+end
 
 -- Whether the replica reaches the others within this time; nil if it is not seen to be behind.
 local function await_catch_up(c, victim, leader, seconds)
@@ -116,8 +146,8 @@ function experiments.prepared(c, leader)
       complaints, has_complained[m.from] = complaints + 1, true
     end
     is_silent = is_silent or m.phase == last_phase
-    local is_lost = m.phase == last_phase or ((m.kind == "vote" or m.kind == "sync") and m.to == find_backup(c, leader))
-    if (is_silent and m.from == leader) or (is_lost and complaints < c.n - 1) then
+    local is_lost = m.phase == last_phase or ((m.kind == "vote" or m.kind == "sync") and m.to == find_backup(leader))
+    if (is_silent and m.from == leader) or (is_lost and complaints < #voters - 1) then
       return drop("the slot stays open")
     end
   end
@@ -127,7 +157,7 @@ function experiments.prepared(c, leader)
 end
 
 function experiments.deaf(c, leader)
-  local victim = find_backup(c, leader)
+  local victim = find_backup(leader)
   rule = function(m) return m.to == victim and is_replica(c, m.from) and drop("the replica is deaf") or nil end
   await_slots(c, 2 * SLOTS)
   rule = nil
@@ -138,7 +168,7 @@ function experiments.deaf(c, leader)
 end
 
 function experiments.restart(c, leader)
-  local victim = find_backup(c, leader)
+  local victim = find_backup(leader)
   c:kill(victim)
   await_slots(c, SLOTS)
   c:restart(victim)
@@ -161,7 +191,11 @@ end
 -- So many votes are lost that the traitor's are needed. They are encoded and signed again; then, as the control, signed
 -- wrongly.
 function experiments.resign(c, leader)
-  local traitor, is_control, has_rotated = find_backup(c, leader), false, false
+  local traitor, is_control, has_rotated = find_backup(leader), false, false
+  local is_spare = {}
+  for distance = 1, #voters - c.quorum do
+    is_spare[find_backup(leader, distance)] = true
+  end
   assert(c:betray(traitor))
   rule = function(m)
     local author = m.kind == "vote" and (get(m, "signer") or m.from)
@@ -169,7 +203,7 @@ function experiments.resign(c, leader)
     if
       m.kind == "sync"
       or (m.kind == "certificate" and m.from ~= leader and not has_rotated)
-      or (author and (author - leader - 1) % c.n < c.n - c.quorum)
+      or (author and is_spare[author])
     then
       return drop("the traitor's vote is needed")
     end
@@ -210,6 +244,7 @@ function experiments.second(c, leader)
 end
 
 local function describe_protocol(c)
+  if report.kinds then return end
   report.kinds, report.carried, report.has_rules = {}, {}, c.rules ~= nil
   report.gossips = c.gossips
   report.proposal_votes = c.rules and c.rules.proposal_votes
@@ -230,11 +265,13 @@ return attack "experiment" {
     name = { "silent", "the experiment" },
     pace = { 0.1, "seconds from one proposal to the next" },
     timer = { 0.5, "seconds in which a silent leader is replaced" },
+    idle = { "", "the numbers of the replicas that do not vote" },
   },
   expect = { safety = true },
   processes = function(a) return a.name == "restart" and { "kill", "restart" } or {} end,
 
   on_message = function(c, m)
+    describe_protocol(c)
     observe(c, m)
     return rule and c.phase == "during" and rule(m) or nil
   end,
@@ -249,20 +286,33 @@ return attack "experiment" {
   run = function(c, a)
     describe_protocol(c)
     wait = 2 + 8 * a.pace
-    local first, phases = c:await { kind = "propose", timeout = PATIENCE }, {}
+    for id = 0, c.n - 1 do
+      voters[#voters + 1] = not a.idle:find("%f[%d]" .. id .. "%f[%D]") and id or nil
+    end
+    local first, phases = not report.kinds.propose or c:await { kind = "propose", timeout = PATIENCE }, {}
+    local since = c.now
     rule = function(m)
-      local is_new_phase = m.kind == "vote" and not phases[m.phase] and get(m, "sequence") == get(first, "sequence")
+      local is_new_phase = report.kinds.propose
+        and m.kind == "vote"
+        and not phases[m.phase]
+        and get(m, "sequence") == get(first, "sequence")
       if is_new_phase then
         last_phase, phases[m.phase] = m.phase, true
       end
     end
     local latest = first and await_slots(c, SLOTS + 2)
     rule = nil
-    report.has_begun = latest ~= nil
+    report.has_begun, report.pace = latest ~= nil, (c.now - since) / (SLOTS + 2)
     if latest then experiments[a.name](c, latest.from) end
     report.ended_at = c.now
     c:finish()
   end,
 
-  on_end = function(c) c:report("experiment", report) end,
+  on_end = function(c)
+    report.voters = {}
+    for id = 0, c.n - 1 do
+      report.voters[#report.voters + 1] = has_voted[id] and id or nil
+    end
+    c:report("experiment", report)
+  end,
 }

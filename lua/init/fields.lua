@@ -51,7 +51,7 @@ end
 
 local function add_field(message, parent, name, value, model)
   local field = code.member(parent, name)
-  if #message.fields == FIELDS_MAX or code.depth(field) > DEPTH_MAX then return end
+  if message.kinds[field] or #message.fields == FIELDS_MAX or code.depth(field) > DEPTH_MAX then return end
   message.fields[#message.fields + 1], message.parents[field] = field, parent
   if type(value) ~= "userdata" then
     message.kinds[field], message.values[field] = type(value), value

@@ -17,6 +17,7 @@ local STYLES = { -- options of `encode`
   msgpack = { {}, { "sorted = true" } },
   proto = { {} },
   rlp = { {} },
+  layout = { {} },
 }
 local MEMBERS_MAX, ORDERS_MAX = 9, 2000 -- of an object whose members are combined; orders of them that are tried
 

@@ -21,7 +21,7 @@ local NAMES_MAX, NAMES_TRIED, PIECES_MAX = 30, 3, 5000 -- of a stack; that are r
 ---@field seal string? the expression that makes a frame of `content`
 ---@field before integer? bytes in front of a length
 ---@field delimiter string?
----@field preamble integer?
+---@field preamble (fun(side: Side): integer)? the bytes in front of the first frame
 
 ---@class Wire
 ---@field framing Framing? nil: the link is HTTP
@@ -35,6 +35,12 @@ local NAMES_MAX, NAMES_TRIED, PIECES_MAX = 30, 3, 5000 -- of a stack; that are r
 ---@field head { name: string, first: integer, last: integer? }[] fields of the lead: one byte, or text up to `last`
 ---@field holder integer? payloads are protobuf, and this field of them holds the message in `encoding`
 ---@field has_kind_before boolean? the bytes in front of the length vary
+---@field is_datagram boolean?
+---@field is_stated boolean? a person has stated the frame or the link, so `lead`, `trailer` and `head` are nil
+---@field schema Schema? the stated decoder; it has no `types` if its messages describe themselves
+---@field is_translated boolean? an adapter or a function decodes
+---@field prepare fun()? opens the reader of the stated entries
+---@field translate (fun(frames: table[]): table[])? applies that reader
 
 -- ---- candidates ----
 
@@ -50,7 +56,7 @@ local function by_length(size, order, before, adds, preamble)
     summary = ("behind a length of %d bytes"):format(size),
     skip = before + size,
     before = before,
-    preamble = preamble,
+    preamble = function(side) return side.is_dialler and preamble or 0 end,
     seal = ('c.bytes:sub(1, %d) .. ("%s"):pack(%s) .. content'):format(before, format, code.plus("#content", -adds)),
     cut = function(bytes, at)
       local first = at + before + size
@@ -165,18 +171,19 @@ local function cut_call(bytes, at)
   return first, at + 3 + length, at + 4 + length, path, part
 end
 
--- At most `limit` frames of a side, and whether they took all of its bytes or reached the limit.
+-- At most `limit` frames of a side, and the place of bytes that are no frame.
 local function cut_side(framing, side, limit)
   local cut, list, piece = framing and framing.cut or cut_call, {}, 1
-  local at = 1 + (framing and side.is_dialler and framing.preamble or 0)
+  local at = 1 + (framing and framing.preamble and framing.preamble(side) or 0)
   while at <= #side.bytes and #list < limit do
     local first, last, after, path, part = cut(side.bytes, at)
-    if not first or after > #side.bytes + 1 then return list, false end
+    if not first or after > #side.bytes + 1 then return list, at end
     while side.pieces[piece].last < after - 1 do
       piece = piece + 1
     end
     list[#list + 1] = {
       content = side.bytes:sub(first, last),
+      whole = side.bytes:sub(at, after - 1),
       before = side.bytes:sub(at, at + (framing and framing.before or 0) - 1),
       path = path,
       part = part,
@@ -187,18 +194,25 @@ local function cut_side(framing, side, limit)
     }
     at = after
   end
-  return list, true
+  return list
 end
 
-local function cut_samples(framing, sides)
+frames.cut_side = cut_side
+
+---The first frames of these sides.
+---@param framing Framing? nil: the link is HTTP
+---@param sides Side[]
+---@return table[] frames none if too many sides cannot be cut
+---@return { from: integer, bytes: string } misfit where that failed
+function frames.cut_samples(framing, sides)
   local parts, failures = {}, 0
   for _, side in ipairs(sides) do
-    local list, is_whole = cut_side(framing, side, FRAMES)
+    local list, stuck = cut_side(framing, side, FRAMES)
     parts[#parts + 1] = lists.filter(list, function(frame) return frame.content ~= "" end)
-    if not is_whole then failures = failures + 1 end
-    if failures > (1 - FIT) * #sides then return {} end
+    if stuck then failures = failures + 1 end
+    if failures > (1 - FIT) * #sides then return {}, { from = side.from, bytes = side.bytes:sub(stuck) } end
   end
-  return lists.join(parts)
+  return lists.join(parts), sides[1]
 end
 
 -- ---- the payload in a frame ----
@@ -207,6 +221,7 @@ local function find_payload(lead, content) return lead ~= "word" and lead + 1 or
 
 -- How many bytes follow the payload that begins at `first`; nil if none begins there.
 local function measure_trailer(encoding, content, first)
+  if type(encoding) == "function" then return first <= #content and encoding(content:sub(first)) and 0 or nil end
   if encoding == "proto" then return first < #content and protobuf.parse(content:sub(first)) and 0 or nil end
   if encoding == "rlp" then return first + 8 < #content and items.parse(content:sub(first)) and 0 or nil end
   local length = content:find(encoding == "json" and "^[{[]" or "^[\129-\159\220-\223]", first)
@@ -235,17 +250,15 @@ local function describe_head(lead, samples)
 end
 
 -- Some programs use protobuf only to carry JSON or msgpack.
-local function find_holder(wire, samples)
-  local payloads = lists.map(samples, function(frame) return frame.content:sub(wire.lead + 1) end)
+local function find_holder(wire)
+  local payloads = lists.map(wire.samples, function(frame) return frame.content:sub(wire.lead + 1) end)
   for _, number in ipairs(lists.distinct(lists.join(lists.map(payloads, protobuf.parse)), "number")) do
     for _, encoding in ipairs { "json", "msgpack" } do
       local share = lists.share(payloads, function(payload)
         local inner = host.evaluate(proto_field, payload, number)
         return type(inner) == "string" and 3 * #inner > 2 * #payload and measure_trailer(encoding, inner, 1) == 0
       end)
-      if share > FIT then
-        wire.holder, wire.encoding = number, encoding
-      end
+      if share > FIT then return setmetatable({ holder = number, encoding = encoding }, { __index = wire }) end
     end
   end
 end
@@ -256,12 +269,10 @@ local function fit_payloads(framing, encoding, samples)
     leads[#leads + 1] = lead
   end
   if can_wrap and encoding == "json" then leads[#leads + 1] = "word" end
-  local best, best_count = nil, FIT * #samples
+  local best, best_count, few = nil, FIT * #samples, lists.sample(samples, 4)
   for _, lead in ipairs(leads) do
-    local groups = lists.group(
-      samples,
-      function(frame) return measure_trailer(encoding, frame.content, find_payload(lead, frame.content)) end
-    )
+    local function measure(frame) return measure_trailer(encoding, frame.content, find_payload(lead, frame.content)) end
+    local groups = lists.find(few, measure) and lists.group(samples, measure) or {}
     local fitting = lists.best(groups, function(group) return (can_wrap or group.key == 0) and #group end)
     if fitting and #fitting > best_count then
       best_count = #fitting
@@ -272,50 +283,73 @@ local function fit_payloads(framing, encoding, samples)
         trailer = fitting.key,
         head = describe_head(lead, fitting),
         has_kind_before = #lists.distinct(samples, "before") > 1,
+        samples = samples,
       }
     end
+    if best_count == #samples then break end
   end
-  if best and encoding == "proto" then find_holder(best, samples) end
   return best
 end
 
-local function find_http_wire(sides)
-  local samples = cut_samples(nil, sides)
-  for _, encoding in ipairs(ENCODINGS) do
-    local wire = fit_payloads(nil, encoding, samples)
-    if wire then
-      local is_grpc = encoding == "proto"
-        and lists.all(samples, function(frame) return frame.path:find("^/[%w_.]*%u[%w_]*/[%w_]+$") end)
-      wire.link = samples[1].part == SOCKET and "websocket" or is_grpc and "grpc" or "http"
-      return wire
-    end
+local function fit_encodings(framing, encodings, samples)
+  for _, encoding in ipairs(encodings) do
+    local wire = fit_payloads(framing, encoding, samples)
+    if wire then return wire end
   end
-  return nil, samples[1] and samples[1].content or ""
 end
 
----@param sides Side[] between replicas
----@return Wire?
----@return string? example the first bytes, if nothing fits
-function frames.find_wire(sides)
-  local dialled = lists.filter(sides, "is_dialler")
+---@param payloads string[]
+---@return string? encoding that reads nearly all of them
+function frames.find_encoding(payloads)
+  local samples = lists.map(payloads, function(payload) return { content = payload } end)
+  return (fit_encodings(nil, ENCODINGS, samples) or {}).encoding
+end
+
+---@param calls table[] frames of HTTP
+---@return "http"|"grpc"|"websocket"
+function frames.name_http_link(calls)
+  if calls[1] and calls[1].part == SOCKET then return "websocket" end
+  local function is_method(call) return call.path:find("^/[%w_.]*%u[%w_]*/[%w_]+$") and protobuf.parse(call.content) end
+  return lists.all(calls, is_method) and "grpc" or "http"
+end
+
+---Some typical sides, of which all or none are HTTP.
+---@param sides Side[] between replicas; at least one
+---@return Side[] sides with `has_answers`
+function frames.choose_sides(sides)
   local typical = lists.median(sides, "size")
   local chosen = lists.filter(
     sides,
     function(side) return side.is_dialler and 8 * side.size >= typical or side.size > 1024 end
   )
   chosen = lists.sample(#chosen > 0 and chosen or sides, SIDES)
-  if lists.share(chosen, "is_http") > 0.5 then return find_http_wire(lists.filter(chosen, "is_http")) end
-  local candidates = lists.map(list_framings(chosen[1].bytes, #sides > 1.5 * #dialled), function(framing)
-    local samples = cut_samples(framing, chosen)
-    return #samples > 0 and { framing = framing, samples = lists.sample(samples, 60) } or nil
-  end)
-  for _, candidate in ipairs(candidates) do
-    for _, encoding in ipairs(ENCODINGS) do
-      local wire = fit_payloads(candidate.framing, encoding, candidate.samples)
-      if wire then return wire end
-    end
+  chosen = lists.best(lists.group(chosen, "is_http"), function(same) return #same end)
+  chosen.has_answers = #sides > 1.5 * #lists.filter(sides, "is_dialler")
+  return chosen
+end
+
+-- Without a wire, the second result is an example of the bytes, and the third is a frame that cuts them.
+local function find_wire(sides, encodings)
+  if sides[1].is_http then
+    local samples = frames.cut_samples(nil, sides)
+    local wire = fit_encodings(nil, encodings, samples)
+    if wire then wire.link = frames.name_http_link(samples) end
+    return wire, samples[1] and samples[1].content or "", { link = frames.name_http_link(samples) }
   end
-  return nil, chosen[1].bytes
+  local cutting
+  for _, framing in
+    ipairs(sides[1].is_datagram and { BY_CONNECTION } or list_framings(sides[1].bytes, sides.has_answers))
+  do
+    local samples = frames.cut_samples(framing, sides)
+    local wire = #samples > 0 and fit_encodings(framing, encodings, lists.sample(samples, 60))
+    if wire then
+      wire.is_datagram = sides[1].is_datagram
+      return wire
+    end
+    local is_evident = #samples > 0 and (framing.maker == "length" or sides[1].is_datagram)
+    if is_evident and not cutting then cutting = { framing = framing, lead = 0, trailer = 0, head = {} } end
+  end
+  return nil, sides[1].bytes, cutting
 end
 
 local BY_PIECE = { cut = stacks.cut_piece }
@@ -325,7 +359,7 @@ local function decompress_content(compression, content)
 end
 
 -- The wire that reads the frames of one name; nil if none does.
-local function fit_name(stack, named)
+local function fit_name(stack, named, encodings)
   local samples = lists.sample(lists.filter(named, function(frame) return frame.content ~= "" end), 60)
   local compression = #samples > 0
       and lists.find(COMPRESSIONS, function(format)
@@ -333,28 +367,21 @@ local function fit_name(stack, named)
       end)
     or nil
   samples = lists.map(samples, function(frame) return { content = decompress_content(compression, frame.content) } end)
-  local wire = lists.map(
-    { "rlp", "json", "msgpack", "proto" },
-    function(encoding) return fit_payloads(BY_PIECE, encoding, samples) end
-  )[1]
+  local wire = fit_encodings(BY_PIECE, encodings or { "rlp", "json", "msgpack", "proto" }, samples)
   if wire then
     wire.stack, wire.compression, wire.name, wire.is_read = stack, compression, named.key, { [named.key] = true }
   end
   return wire
 end
 
----The ways to read an opened stack: one of its most frequent names alone, or all that are encoded like the most
----frequent one.
----@param stack Stack
----@param runs Recording[]
----@return Wire[]
----@return string[] names
-function frames.list_stack_wires(stack, runs)
+-- The ways to read an opened stack: one of its most frequent names alone, or all that are encoded like the most
+-- frequent one. Also returns the names.
+local function list_stack_wires(stack, runs, encodings)
   local sides = lists.filter(lists.join(lists.map(runs, "sides")), recording.is_between_replicas)
   local groups =
     lists.group(lists.join(lists.map(sides, function(side) return (cut_side(BY_PIECE, side, PIECES_MAX)) end)), "path")
   groups = lists.first(lists.rank(groups, function(group) return group.key ~= "" and #group end), NAMES_MAX)
-  local wires = lists.map(groups, function(group) return fit_name(stack, group) end)
+  local wires = lists.map(groups, function(group) return fit_name(stack, group, encodings) end)
   local alike = lists.filter(
     wires,
     function(wire) return wire.encoding == wires[1].encoding and wire.compression == wires[1].compression end
@@ -362,6 +389,27 @@ function frames.list_stack_wires(stack, runs)
   local joint = #alike > 1 and setmetatable({ is_read = lists.set(lists.map(alike, "name")) }, { __index = wires[1] })
     or nil
   return lists.join { lists.first(wires, NAMES_TRIED), { joint } }, lists.map(groups, "key")
+end
+
+---@param model Model its `names` or its `cutting` are set
+---@param runs Recording[]
+---@param sides Side[] from choose_sides
+---@param encodings? (fun(payload: string): boolean?)[] tests that take the place of the usual encodings
+---@return Wire[] wires the likeliest first
+---@return string? example the first bytes, if nothing fits
+function frames.list_wires(model, runs, sides, encodings)
+  local wires, example = {}, nil
+  if model.project.stack then
+    wires, model.names = list_stack_wires(model.project.stack, runs, encodings)
+  else
+    wires[1], example, model.cutting = find_wire(sides, encodings or ENCODINGS)
+  end
+  return lists.join(lists.map(wires, function(wire)
+    local holder = wire.encoding == "proto" and find_holder(wire) or nil
+    if holder and #model.project.schemas == 0 then return { holder, wire } end
+    return { wire, holder }
+  end)),
+    example
 end
 
 -- ---- reading and writing ----
@@ -398,8 +446,10 @@ end
 ---@param limit integer
 ---@return table[]
 function frames.read(wire, run, limit)
+  if wire.prepare then wire.prepare() end
+  local has_link = wire.link ~= nil and (wire.is_stated or run.name ~= "calm") -- a run with `link` records calls
   local parts = lists.map(run.sides, function(side)
-    local is_call = side.is_http or (wire.link ~= nil and run.name ~= "calm") -- a run with `link` records calls
+    local is_call = side.is_http or has_link
     if is_call ~= (wire.link ~= nil) or (side.from and side.to and not recording.is_between_replicas(side)) then
       return nil
     end
@@ -410,10 +460,10 @@ function frames.read(wire, run, limit)
   end)
   local list =
     lists.first(lists.rank(lists.join(parts), function(frame) return frame.content ~= "" and -frame.time end), limit)
-  for _, frame in ipairs(list) do
+  for _, frame in ipairs(wire.is_stated and {} or list) do
     open_frame(wire, frame)
   end
-  return list
+  return wire.translate and wire.translate(list) or list
 end
 
 local function write_functions(wire)
@@ -484,9 +534,11 @@ end
 ---@return string
 function frames.summarise(wire)
   local links = { http = "over HTTP", grpc = "over gRPC", websocket = "over WebSocket" }
-  return ({ json = "JSON", msgpack = "msgpack", proto = "protobuf", rlp = "RLP" })[wire.encoding]
+  local encodings = { json = "JSON", msgpack = "msgpack", proto = "protobuf", rlp = "RLP", layout = "Rust types" }
+  local way = wire.is_datagram and "in datagrams" or wire.stack and "over " .. wire.stack.title or links[wire.link]
+  return (wire.is_translated and "your own encoding," or encodings[wire.encoding])
     .. " "
-    .. (wire.stack and "over " .. wire.stack.title or links[wire.link] or wire.framing.summary)
+    .. (way or wire.framing.summary)
 end
 
 return frames

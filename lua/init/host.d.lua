@@ -12,25 +12,37 @@
 ---@field progress fun(text: string) shows the text on a terminal until the next line is printed
 ---@field refuse fun(text: string, exit_code: integer?) ends the command with this error; the exit code is 64 if not
 ---  given
+---@field within fun(seconds: number, f: function, ...: any): boolean, any whether the function returned within this
+---  processor time, which includes that of runs, and its result. Its errors pass through
 ---@field json fun(text: string): table? nil if the text is no JSON object
 ---
 ---@field read fun(path: string, size_max: integer?, offset: integer?): string? about `size_max` bytes at most, by
 ---  default 32 MiB
 ---@field create fun(folder: string, name: string, text: string): string the path of a new file; ends the command if one
 ---  exists
+---@field replace fun(folder: string, name: string, text: string) writes a file, or replaces it in one step
+---@field remove fun(path: string)
 ---@field list fun(folder: string): string the names in it, each followed by "\0"
 ---@field stat fun(path: string): string?, "file"|"directory"|"other", integer its real path, kind and size; nothing if
 ---  it is missing
 ---
----@field cluster fun(file: string): Cluster ends the command if the file is wrong
----@field run fun(commands: string[][], limit_s: integer): { exit: integer, error: string?, is_overdue: boolean }[] runs
----  turncoat
+---@field cluster fun(file: string): Cluster?, string? or nil and the mistake in the file
+---@field run fun(commands: string[][], real_s: integer, processor_s: number): Ending[] runs turncoat. The first
+---  limit is for each command, and the second for all of them
 ---@field trace fun(path: string): string?, string? the segments of a run's capture, for recording.read_sides; or nil
 ---  and the reason
 ---@field watch fun(seconds: number): string?, string? the same from the network, of the cluster that 'turncoat
 ---  discover' found
 ---
----@field codec fun(encoding: "json"|"msgpack"|"proto"|"rlp", schema: integer?) chooses what `decode` and `encode` use
+---@field reader fun(protocol: string, schemas: string?): Schema?, string? makes the next four functions read with a
+---  protocol in C, or with the file at an absolute path. Its adapter is that of the cluster that was read last
+---@field preamble fun(bytes: string, is_dialler: boolean): integer? its length
+---@field frame fun(bytes: string, at: integer): integer? the length of the whole frame that begins there
+---@field open fun(frame: string): Opened[] its messages
+---@field kind fun(frame: string): string? such as "vote"
+---
+---@field codec fun(encoding: "json"|"msgpack"|"proto"|"rlp"|integer, schema: integer?) chooses what `decode` and
+---  `encode` use; a number is the id of a reader's schema
 ---@field measure fun(encoding: "json"|"msgpack", bytes: string, at: integer): integer? the bytes of the value that
 ---  begins there
 ---@field schema fun(...: string): Schema?, string? reads .proto files
@@ -48,7 +60,26 @@
 ---@field verify fun(key: userdata, scheme: table, bytes: string, signature: string): boolean? nothing if the key is of
 ---  another scheme
 
+---@alias Ending { exit: integer, error: string?, is_overdue: boolean }
+
+---@class Opened as much of a message as could be read
+---@field payload string
+---@field plain string what the schema reads, after an adapter or `decode`
+---@field path string?
+---@field is_answer boolean
+---@field head userdata?
+---@field envelope userdata?
+---@field m userdata?
+---@field why string? it does not decode
+
 ---@class Replica
+---@field name string?
+---@field address string
+---@field is_follower boolean
+---@field sides string[] the names of its side services
+---@field home string?
+---@field log string?
+---@field organisation string?
 ---@field key string?
 ---@field identity string?
 ---@field key_password string?
@@ -64,6 +95,9 @@
 ---@field fallback string? says that this machine's programs stand in for an image
 ---@field secrets string[] variables of a Compose file, as NAME=value, which no output may show
 ---@field has_commands boolean
+---@field has_adapter boolean
+---@field has_links boolean
+---@field latency number the longest that the file gives a link, in seconds
 ---@field has_load boolean
 ---@field has_timer boolean the file gives `view_timeout`
 ---@field has_start_time boolean

@@ -16,6 +16,11 @@ local function list_places(replica)
   return places
 end
 
+local function find_by_host(files, replica)
+  local folder = "/" .. (replica.address or ""):gsub(":%d+$", "") .. "/"
+  return lists.find(files, function(file) return file:find(folder, 1, true) end)
+end
+
 -- Gives each replica the only key of a family that it is started with. Otherwise they get them in the order of their
 -- numbers.
 local function assign_family(family, cluster)
@@ -28,7 +33,7 @@ local function assign_family(family, cluster)
     owned[#owned + 1] = lists.map(list_places(replica), function(place)
       local inside = lists.filter(ordered, function(name) return is_within(name, place) end)
       return #inside == 1 and inside[1] or nil
-    end)[1]
+    end)[1] or find_by_host(ordered, replica)
   end
   return table.move(#lists.distinct(owned) == #cluster and owned or ordered, 1, #cluster, 0, set)
 end
@@ -36,7 +41,7 @@ end
 ---The ways to give each replica one of the keys, the likely ones first. The keys of one set have similar names.
 ---@param keys Key[]
 ---@param cluster Cluster
----@param entry "key"|"identity" the cluster file's own set comes first
+---@param entry "key"|"identity"|"home" the cluster file's own set comes first
 ---@param hints string[] patterns for likely names
 ---@return table<integer, string>[]
 function identities.list_sets(keys, cluster, entry, hints)
@@ -120,6 +125,17 @@ function identities.find(setup, model, calm)
     why = why or ("%s and similar files were tried: %s"):format(project.relate(host.stat("."), set[0]), obstacle)
   end
   setup.stack, stack.identities, stack.obstacle = nil, nil, why or "the project's files have no key for each replica"
+end
+
+---The ways to give each replica a signing key. Those of RLPx nodes are usually their identities.
+---@param setup Setup
+---@param found Project
+---@return table<integer, string>[]
+function identities.list_key_sets(setup, found)
+  local keys = lists.filter(project.list_keys(found), "is_secret")
+  local sets = identities.list_sets(keys, found.cluster, "key", { "validator", "consensus", "priv", "secret" })
+  if setup.stack and setup.stack.maker == "rlpx" then table.insert(sets, 1, setup.stack.identities) end
+  return sets
 end
 
 return identities

@@ -2,7 +2,7 @@
 local lists, names, recording, writer = host.use "lists", host.use "names", host.use "recording", host.use "writer"
 local idle = {}
 
-local LINES, LINE_MAX = 4, 200
+local LINES = 4
 -- types that a stuck cluster goes on sending
 local WAITING = { routine = 1, request = 1, view_change = 1, new_view = 1, transfer = 1 }
 
@@ -14,8 +14,6 @@ local function find_cause(model, calm)
       crash.node < model.n and "replica " .. crash.node or "the client",
       crash.status
     )
-  elseif not idle.is_idle(model) then
-    return "the replicas only send heartbeats, or messages that turncoat cannot read or tell apart"
   elseif not model.project.cluster.has_load then
     return "no client sends requests. Add one: a service of the Compose file, `load` in the cluster file, "
       .. "or --load COMMAND"
@@ -29,15 +27,12 @@ local function find_cause(model, calm)
     .. "it must send requests continuously"
 end
 
-local function print_tail(label, lines, secrets)
-  for i = math.max(1, #lines - LINES + 1), #lines do
-    local text = lines[i].text
-    for _, secret in ipairs(secrets) do
-      text = text:gsub(secret:gsub("%p", "%%%0"), "…")
-    end
-    writer.print_line(label, "| " .. text:sub(1, LINE_MAX))
-    label = ""
-  end
+local function print_tail(label, lines, cluster)
+  writer.print_samples(
+    label,
+    lists.map(table.move(lines, math.max(1, #lines - LINES + 1), #lines, 1, {}), "text"),
+    cluster
+  )
   if #lines == 0 then writer.print_line(label, "printed nothing") end
 end
 
@@ -57,7 +52,6 @@ end
 ---@param calm Run
 function idle.explain(model, calm)
   local _, by_node = lists.group(calm.lines, "node")
-  local secrets = lists.map(model.project.cluster.secrets, function(variable) return variable:match("=(......+)") end)
   writer.print_line(
     "no decisions",
     ("no proposals with votes were seen in %.0f s"):format((calm.result.duration_ns or 0) / 1e9)
@@ -67,10 +61,10 @@ function idle.explain(model, calm)
     if claim.name == "links" and claim.outcome == "open" then writer.print_line("", claim.text) end
   end
   for id = 0, math.min(model.n, 4) - 1 do
-    print_tail("replica " .. id, by_node[id] or {}, secrets)
+    print_tail("replica " .. id, by_node[id] or {}, model.project.cluster)
   end
   local output = host.read(calm.directory .. "/logs/node-c0.log")
-  if output then print_tail("client", recording.read_lines(output, -1, {}), secrets) end
+  if output then print_tail("client", recording.read_lines(output, -1, {}), model.project.cluster) end
 end
 
 return idle

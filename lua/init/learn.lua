@@ -1,33 +1,44 @@
 -- From recordings to a model of the protocol. Each step needs the ones before it, and the model has as much as could be
 -- found.
-local carries, decisions, frames, lists = host.use "carries", host.use "decisions", host.use "frames", host.use "lists"
+local carries, decisions, wires, lists = host.use "carries", host.use "decisions", host.use "wires", host.use "lists"
 local messages, recording, rules, signatures =
   host.use "messages", host.use "recording", host.use "rules", host.use "signatures"
 local signers, slots, stacks, values, views =
   host.use "signers", host.use "slots", host.use "stacks", host.use "values", host.use "views"
+local choices, facts = host.use "choices", host.use "facts"
 local learn = {}
 
 ---@class Model
 ---@field n integer
 ---@field project Project
+---@field runs Recording[]? nil: the cluster has not run yet
+---@field picks Picks
+---@field candidates table<Topic, string[]>
+---@field reading Model? the part that no pick changes: the wire and the decoded messages
 ---@field is_silent boolean the replicas sent each other nothing
 ---@field sealed Stack? the links have this stack, and were not opened
 ---@field names string[]? of what was sent on an opened stack, the most frequent first
 ---@field stock Stock? a protocol of the library fits
 ---@field wire Wire?
 ---@field example string? the first bytes, without a wire
+---@field cutting Wire? a frame that fits them, although their encoding is not known
 ---@field schema Schema?
 ---@field layer { name: string, field: string, inner: string? }? the envelope
 ---@field typing Typing?
 ---@field rows Row[]
 ---@field proposal Row? all that follows needs it
 ---@field votes Row[] by phase
+---@field voters integer[]? nil: all replicas vote
 ---@field slots Slot[]
 ---@field ancestors string[] the fields of a proposal that hold the value of the one before
 ---@field pace number seconds from one proposal to the next
 ---@field digest Digest?
 ---@field content string? the value of a proposal, if votes have another name for it in each view
 ---@field decided Decided?
+---@field lines Decided[]? candidates for a question, each with its `example`
+---@field is_complete boolean? it is more than an outline
+---@field is_judged boolean? the oracles have judged runs with this description
+---@field refutations table<string, string[]>? by topic of a question: why the candidates were given up
 ---@field signing Signing?
 ---@field doubts Section[] what failed, and possible bugs
 ---@field seconds string[][] candidates
@@ -35,68 +46,133 @@ local learn = {}
 ---@field rules Rules?
 ---@field tested table<string, string> what an experiment on the program has shown, by entry
 
--- A step that others can do without. If it fails, the file says so, and has what the others found.
+-- A step that others can do without. If it fails or takes too long, the file says so, and has what the others found.
 local function attempt(model, subject, step, ...)
-  local is_done, result = pcall(step, model, ...)
-  host.progress("  reading the messages") -- raises an interrupt again
-  if is_done then return result end
-  table.insert(
-    model.doubts,
-    { basis = "not known", summary = subject, evidence = "turncoat failed here, which is its own bug: " .. result }
-  )
+  local has_run, is_done, result = pcall(host.within, model.project.step_seconds or math.huge, step, model, ...)
+  if has_run and is_done then return result end
+  local why = has_run and "the search took too long. A larger --budget gives it more time"
+    or "turncoat failed here, which is its own bug: " .. tostring(is_done)
+  table.insert(model.doubts, { basis = "not known", summary = subject, evidence = why })
 end
 
--- Consensus may have one topic or code to itself, or a name for each type.
-local function read_stack(model, runs)
-  local wires
-  wires, model.names = frames.list_stack_wires(model.project.stack, runs)
-  for _, wire in ipairs(wires) do
-    model.wire, model.schema, model.layer, model.typing, model.rows = wire, nil, nil, nil, {}
-    messages.read(model, runs)
-    slots.find(model)
-    if model.proposal then return end
-  end
-end
-
----What the experiments with faults need: messages, the normal case and decisions.
+---A model that knows nothing yet, or that knows what `base` does.
 ---@param project Project
----@param runs Recording[] the one without faults first
+---@param base? Model
+---@param picks? Picks
 ---@return Model
-function learn.outline(project, runs)
-  local sides = lists.filter(runs[1].sides, recording.is_between_replicas)
-  local model = {
-    n = #project.cluster,
-    project = project,
-    latency = runs[1].latency,
-    is_silent = #sides == 0,
-    rows = {},
-    tested = {},
-    doubts = {},
-  }
-  if model.is_silent then return model end
-  host.progress("  reading the messages")
-  model.sealed = not project.stack and stacks.recognise(sides) or nil
-  if project.stack then
-    read_stack(model, runs)
-  elseif not model.sealed then
-    model.wire, model.example = frames.find_wire(sides)
-    if model.wire then messages.read(model, runs) end
-    slots.find(model)
+function learn.begin(project, base, picks)
+  local model = { n = #project.cluster, project = project, rows = {}, tested = {}, doubts = {}, candidates = {} }
+  model.picks = picks or {}
+  return setmetatable(model, { __index = base })
+end
+
+-- The stated rows must be those of messages that were sent.
+local function has_stated_rows(model)
+  return lists.find(model.rows, "stated") or not next(facts.list_rows(model.project.facts))
+end
+
+-- Tries what may name the types, from the picked candidate on. Returns the first model with a proposal, else the first.
+local function find_roles(reading, picks)
+  local first
+  for place = picks.type or 1, #reading.typings do
+    local model = learn.begin(reading.project, reading, setmetatable({ type = place }, { __index = picks }))
+    messages.use_codec(model)
+    messages.sort(
+      model,
+      choices.take(model, "type", reading.typings, function(typing) return typing.field or typing.body end)
+    )
+    if has_stated_rows(model) then
+      slots.find(model)
+      if model.proposal then return model end
+      first = first or model
+    end
   end
-  if not model.proposal then
-    attempt(model, "the log", decisions.guess, runs)
-    return model
+  return first or learn.begin(reading.project, reading, picks)
+end
+
+-- Tries the wires in the same way.
+local function read_messages(base, runs)
+  local list, first
+  list, base.example = wires.list(base, runs)
+  for _, wire in ipairs(list) do
+    local reading = learn.begin(base.project, base)
+    reading.wire, reading.reading = wire, reading
+    messages.read(reading, runs)
+    local model = find_roles(reading, base.picks)
+    if model.proposal then return model end
+    if not first or (model.typing and not first.typing) then first = model end
   end
-  attempt(model, "the signers", signers.find)
-  views.find(model)
-  attempt(model, "the digest", values.find)
-  attempt(model, "the log", decisions.find, runs)
+  return first or base
+end
+
+local function add_outline(model)
+  if model.proposal then
+    attempt(model, "the signers", signers.find)
+    views.find(model)
+    attempt(model, "the digest", values.find)
+    attempt(model, "the log", decisions.find, model.runs)
+  end
+  local is_stated = model.project.facts.values.decided
+  if not model.decided or is_stated then attempt(model, "the log", decisions.guess, model.runs) end
+  model.pace = model.pace or (model.lines and model.lines[1] or {}).pace
+  if is_stated then
+    model.decided, model.candidates.decided = { is_stated = true, has_value = true }, nil
+  end
   return model
 end
 
+---What the experiments with faults need: messages, the normal case and decisions. Raises a Contradiction.
+---@param project Project
+---@param runs Recording[] the one without faults first
+---@param picks? Picks
+---@return Model
+function learn.outline(project, runs, picks)
+  local sides, model = lists.filter(runs[1].sides, recording.is_between_replicas), learn.begin(project, nil, picks)
+  model.runs, model.latency, model.is_silent = runs, runs[1].latency, #sides == 0
+  host.progress("  reading the messages")
+  model.sealed = not project.stack and stacks.recognise(sides) or nil
+  return add_outline((model.is_silent or model.sealed) and model or read_messages(model, runs))
+end
+
+---Only the decisions, which is quick.
+---@param project Project
+---@param runs Recording[]
+---@return Model
+function learn.read_log(project, runs) return add_outline(learn.begin(project, { runs = runs })) end
+
+---The outline of the same recordings with other choices.
+---@param model Model
+---@param picks Picks
+---@return Model
+function learn.revise(model, picks)
+  if model.proposal then return add_outline(find_roles(model.reading, picks)) end
+  return learn.drop_roles(model, picks)
+end
+
+---Gives up the model's line of a decision.
+---@param model Model
+function learn.drop_decided(model)
+  attempt(model, "the log", decisions.guess, model.runs)
+  model.decided = false
+end
+
+---The model without its proposals and votes.
+---@param model Model
+---@param picks? Picks
+---@return Model
+function learn.drop_roles(model, picks)
+  local plain = learn.begin(model.project, model.reading or model, picks)
+  plain.decided = false
+  if model.typing then messages.sort(plain, model.typing) end
+  return add_outline(plain)
+end
+
 ---Adds what is carried, signatures, the candidates for a second proposal, and rules.
----@param model Model with a proposal
+---@param model Model
 function learn.complete(model)
+  model.is_complete = true
+  if not model.proposal then return end
+  messages.use_codec(model)
   attempt(model, "what messages carry", carries.find)
   attempt(model, "the signatures", signatures.find)
   attempt(model, "the names of values", values.find_content)

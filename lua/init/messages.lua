@@ -1,6 +1,7 @@
 -- Turns recordings into decoded messages, and sorts them into rows by their type.
 local code, fields, frames, lists = host.use "code", host.use "fields", host.use "frames", host.use "lists"
 local items, protobuf, recording, types = host.use "items", host.use "protobuf", host.use "recording", host.use "types"
+local facts, sheets = host.use "facts", host.use "sheets"
 local messages = {}
 
 local FRAMES_MAX, ROWS_MAX = 15000, 40 -- of one recording; of a protocol
@@ -17,6 +18,7 @@ local FRAMES_MAX, ROWS_MAX = 15000, 40 -- of one recording; of a protocol
 ---@field sequence string?
 ---@field value string?
 ---@field signer string?
+---@field stated table? the row that a person wrote for it
 
 -- One message for the frames in which a node sent the same bytes.
 local function merge_copies(run, wire)
@@ -78,20 +80,22 @@ local function assign_types(model, list)
   end)
   groups = lists.rank(groups, function(group) return #lists.filter(group, is_calm) end)
   local find_schema = model.wire.encoding == "rlp" and items.make_schema or protobuf.find_schema
-  model.schema = find_schema(groups, model.project.schemas, is_grpc)
+  model.schema = model.wire.schema or find_schema(groups, model.project.schemas, is_grpc)
   if not model.schema then return end
   model.message_by, model.message_types = chooser and "frame." .. chooser or model.wire.link == "http" and "path", {}
   for _, group in ipairs(groups) do
-    local method = model.schema.methods[group[1].path or ""]
+    local method = (model.schema.methods or {})[group[1].path or ""]
     local name = method and method[group[1].is_answer and "answer" or "request"]
-    if model.schema.roots then
+    if group[1].m then -- a stated entry has chosen it
+      name = nil
+    elseif model.schema.roots then
       name = model.schema.roots[group.key]
     elseif not is_grpc then
       name = protobuf.find_type(model.schema, lists.map(group, "payload"), tostring(group.key))
     end
     model.message_types[group.key] = name
     for _, message in ipairs(group) do
-      message.type_name = name
+      message.type_name = message.m and host.type_of(message.m) or name
     end
   end
 end
@@ -106,6 +110,7 @@ function messages.find_inner(model, message, field)
   local text = message.kinds[field] == "string" and message.values[field]
   -- A schema of RLP opens such fields itself.
   if not text or #text < 2 or model.wire.encoding == "rlp" then return nil end
+  if model.wire.encoding == "layout" then return protobuf.find_type(model.schema, { text }) and text, field end
   if model.schema then return not text:find("^[ -~]*$") and protobuf.parse(text) and text or nil, field end
   local bytes, form = fields.decode_text(text)
   if not bytes:find("^[{\129-\143\222]") or host.measure(model.wire.encoding, bytes, 1) == nil then return nil end
@@ -123,14 +128,18 @@ end
 
 -- If nearly all messages are envelopes around the bytes of another one, that one takes their place.
 local function open_envelopes(model, list)
-  local calm = lists.filter(list, is_calm)
+  local calm, found = lists.filter(list, is_calm), model.project.facts
+  local opened = lists.find(calm, "envelope")
+  if opened then model.layer = { name = model.schema and host.type_of(opened.envelope) or "envelope" } end
+  local has_paths = found.values.type or next(facts.list_rows(found)) -- a new layer would change their meaning
+  if opened or (has_paths and not found.values.layers and not sheets.index(found.protocol, true).layers) then return end
   local field = lists.find(fields.list_common(calm, 0.9), function(field)
     return code.depth(field) == 1
       and lists.share(calm, function(message) return messages.find_inner(model, message, field) end) > 0.9
   end)
   if not field then return end
   local function find_inner(message) return (messages.find_inner(model, message, field)) end
-  model.typing = model.schema and types.find(calm, model)
+  model.typing = model.schema and types.list(calm, model)[1]
   model.layer = { field = code.leaf(field), name = calm[1].type_name or "envelope" }
   for _, group in
     ipairs(lists.group(list, function(message) return not model.typing or code.run(model.typing.body, message) end))
@@ -149,22 +158,22 @@ local function open_envelopes(model, list)
 end
 
 -- A protobuf type that the head chooses, and that the usual messages do not have, is a row of its own.
-local function find_typing(model, calm)
+local function list_typings(model, calm)
   local chooser = not model.layer and model.message_by and model.message_by:match("^frame%.(.*)")
   local usual = chooser
     and lists.find(
       lists.group(calm, fields.reader("c.frame." .. chooser)),
       function(same) return #same > 0.9 * #calm end
     )
-  local typing = types.find(usual or calm, model)
-  if not typing or not usual or #lists.keys(model.message_types) == 1 then return typing end
+  local typings = types.list(usual or calm, model)
+  if not usual or #lists.keys(model.message_types) <= 1 or model.project.facts.values.type then return typings end
   local case = ('if c.frame.%s ~= %s then return "%s " .. c.frame.%s end\n'):format(
     chooser,
     code.quote(usual.key),
     chooser,
     chooser
   )
-  return { body = case .. typing.body }
+  return lists.map(typings, function(typing) return { body = case .. typing.body } end)
 end
 
 -- The answers of a gRPC stream that has several types are messages like those of the caller. Other answers are then
@@ -177,7 +186,7 @@ local function open_streams(model, list)
     for _, message in ipairs(answers) do
       message.c.is_answer = false
     end
-    is_stream[answers.key] = is_alike and types.find(lists.filter(answers, is_calm), model) or nil
+    is_stream[answers.key] = is_alike and types.list(lists.filter(answers, is_calm), model)[1] or nil
     for _, message in ipairs(answers) do
       message.c.is_answer = not is_stream[answers.key]
     end
@@ -197,9 +206,11 @@ local function make_rows(model, list)
       group,
       function(message) return recording.is_between_replicas(message) and not message.is_relayed end
     )
+    local name, stated = name_row(model, group.key, group[1]), facts.list_rows(model.project.facts)
     return {
       key = group.key,
-      name = name_row(model, group.key, group[1]),
+      name = name,
+      stated = stated[group.key] or stated[name],
       all = group,
       own = own,
       calm = lists.filter(own, is_calm),
@@ -211,22 +222,32 @@ local function make_rows(model, list)
   end)
 end
 
----Sets `schema`, `layer`, `typing`, `rows`, `message_count` and `decoded_count` of a model that has its `wire`.
+---Makes `decode` and `encode` use the encoding of a model that has decoded messages.
+---@param model Model
+function messages.use_codec(model)
+  host.codec(model.wire.schema and model.wire.schema.id or model.wire.encoding, model.schema and model.schema.id)
+end
+
+---Sets `schema`, `layer`, `messages`, `typings`, `message_count` and `decoded_count` of a model that has its `wire`.
 ---@param model Model
 ---@param runs Recording[]
 function messages.read(model, runs)
   local list =
     drop_acknowledgements(lists.join(lists.map(runs, function(run) return merge_copies(run, model.wire) end)))
   model.message_count, model.decoded_count = #lists.filter(list, recording.is_between_replicas), 0
-  if model.wire.encoding == "proto" or model.wire.encoding == "rlp" then
+  model.messages, model.typings = {}, {}
+  if #list == 0 then return end
+  if model.wire.encoding ~= "json" and model.wire.encoding ~= "msgpack" then
     assign_types(model, list)
     if not model.schema then return end
   end
-  host.codec(model.wire.encoding, model.schema and model.schema.id)
+  messages.use_codec(model)
   list = lists.filter(list, function(message)
-    message.m = (message.type_name or not model.schema) and messages.decode(message.type_name, message.payload)
+    message.m = message.m
+      or (message.type_name or not model.schema) and messages.decode(message.type_name, message.payload)
     message.c = {
-      bytes = message.outer or message.payload,
+      bytes = message.outer or message.bytes or message.payload,
+      envelope = message.envelope,
       frame = message.head,
       path = message.path,
       is_answer = message.is_answer,
@@ -237,9 +258,16 @@ function messages.read(model, runs)
   if model.wire.link == "grpc" then list = open_streams(model, list) end
   model.has_answers = lists.find(list, function(message) return message.c.is_answer end) ~= nil
   open_envelopes(model, list)
-  model.typing = model.typing or find_typing(model, lists.filter(list, is_calm))
-  if not model.typing then return end
-  model.rows = make_rows(model, list)
+  model.messages, model.typings =
+    list, model.typing and { model.typing } or list_typings(model, lists.filter(list, is_calm))
+end
+
+---Sets `typing` and `rows` of a model whose messages were read.
+---@param model Model
+---@param typing Typing
+function messages.sort(model, typing)
+  model.typing = typing
+  model.rows = make_rows(model, model.messages)
   if lists.find(model.rows, "has_both_ways") then -- each row is written twice, since answers need rows of their own
     for _, row in ipairs(model.rows) do
       row.has_both_ways, row.is_answer = true, false

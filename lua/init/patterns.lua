@@ -138,4 +138,13 @@ function patterns.write(text, marks, is_constant, key)
   return lists.distinct(results)
 end
 
+---A pattern for people, in quotes.
+---@param pattern string
+---@return string
+function patterns.show(pattern)
+  local shown = pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…")
+  shown = shown:gsub("%[%%w%.%]%+", "…"):gsub("%.%-", "…"):gsub("……", "…"):gsub(" %+", " ")
+  return '"' .. shown:gsub("%%(%p)", "%1"):gsub("[\1\2]", { ["\1"] = "(", ["\2"] = ")" }) .. '"'
+end
+
 return patterns

@@ -50,6 +50,9 @@ local SOURCES = lists.set {
 ---@field schemas string[]
 ---@field secrets string[]
 ---@field cluster table from host.cluster
+---@field facts Facts
+---@field step_seconds number? the processor time of one search
+---@field signings Signing[]? those that an earlier model has found
 ---@field stack Stack? its runs record the opened connections of this stack
 
 ---@param path string
@@ -69,6 +72,23 @@ function project.relate(folder, path)
   local relative = (up .. path:sub(#folder + 2)):gsub("/$", "")
   return relative == "" and "." or relative
 end
+
+---The absolute path of a file or folder that need not exist. A link at its end is not followed.
+---@param path string
+---@param folder? string from which a relative path begins, in place of the working directory
+---@return string
+function project.make_absolute(path, folder)
+  if folder and not path:find("^/") then path = folder .. "/" .. path end
+  local parent, name = project.folder_of(path), path:match("[^/]*$")
+  if name == "" or name == "." then return host.stat(path) or project.make_absolute(parent) end
+  if name == ".." then return host.stat(path) or project.folder_of(project.make_absolute(parent)) end
+  return (host.stat(parent) or project.make_absolute(parent)):gsub("/$", "") .. "/" .. name
+end
+
+---An absolute path as the user would type it.
+---@param path string
+---@return string
+function project.show(path) return project.relate(host.stat("."), path) end
 
 local function list_files(roots)
   local files, queue, is_seen = {}, lists.join { roots }, {}
@@ -90,14 +110,16 @@ end
 
 ---Reads a cluster file, and makes its paths absolute.
 ---@param file string absolute
----@return table cluster as from host.cluster
+---@return Cluster?
+---@return string? mistake in the file
 function project.read_cluster(file)
   local function resolve(path)
     local name, field = path:match("^([^#]*)(.*)")
     local whole = host.stat(name:find("^/") and name or project.folder_of(file) .. "/" .. name)
     return whole and whole .. field
   end
-  local cluster = host.cluster(file)
+  local cluster, mistake = host.cluster(file)
+  if not cluster then return nil, mistake end
   for _, replica in ipairs(cluster) do
     replica.key, replica.mounts =
       replica.key and (resolve(replica.key) or replica.key), lists.map(replica.mounts, resolve)
@@ -109,8 +131,9 @@ end
 
 ---@param cluster table from project.read_cluster
 ---@param folder string of the project
+---@param facts Facts
 ---@return Project
-function project.read(cluster, folder)
+function project.read(cluster, folder, facts)
   local roots, variables = { folder }, { cluster.environment, cluster.secrets }
   for _, replica in ipairs(cluster) do
     roots = lists.join { roots, { replica.directory }, replica.mounts }
@@ -119,6 +142,7 @@ function project.read(cluster, folder)
   local files = list_files(roots)
   return {
     cluster = cluster,
+    facts = facts,
     files = files,
     schemas = lists.map(files, function(file) return file.path:find("%.proto$") and file.path end),
     secrets = lists.distinct(lists.join(variables), function(variable) return variable:match("^[^=]*=(......+)") end),

@@ -8,6 +8,7 @@ local SCALARS = { [0] = "uint64", [1] = "fixed64", [2] = "bytes", [5] = "fixed32
 
 ---@class Schema
 ---@field id integer for host.codec
+---@field encoding string? "proto", "layout", "json" or "msgpack"
 ---@field types table<string, table<integer, table>> the fields of each type by number: name, wire, is_list, message,
 ---  names
 ---@field methods table<string, { request: string?, answer: string? }> by path
@@ -69,6 +70,20 @@ local function count_explained(schema, name, bytes, depth)
   return count
 end
 
+-- The same for Rust types. The bytes have no tags, so only decoding shows whether a type fits. A type with one field,
+-- such as a digest, fits by its size alone.
+local function count_decoded(schema, name, bytes)
+  local function count_members(value, depth)
+    local count = 0
+    for _, member in pairs(type(value) == "userdata" and depth < DEPTH_MAX and host.type_of(value) and value or {}) do
+      count = count + 1 + count_members(member, depth + 1)
+    end
+    return count
+  end
+  local is_decoded, object = pcall(decode, name, bytes)
+  return is_decoded and #lists.keys(schema.types[name]) > 1 and 1 + count_members(object, 0) or nil
+end
+
 local function simplify(name) return (name:lower():gsub("%W", ""):gsub("message", ""):gsub("msg", "")) end
 
 ---The type that explains most of the payloads. Of equal ones, that which is called like `hint`, else the smallest.
@@ -82,7 +97,7 @@ function protobuf.find_type(schema, payloads, hint)
   local best = lists.best(lists.keys(schema.types), function(name)
     local sum, failures = 0, 0
     for _, bytes in ipairs(samples) do
-      local count = count_explained(schema, name, bytes, 0)
+      local count = (schema.encoding == "layout" and count_decoded or count_explained)(schema, name, bytes, 0)
       sum, failures = sum + (count or 0), failures + (count and 0 or 1)
       if failures > #samples // 10 then return nil end
     end

@@ -3,7 +3,7 @@
 local lists = host.use "lists"
 local recording = {}
 
-local SEGMENT, NO_NODE = "=I8I4I2I2I2I2s4", 0xffff -- struct head of proxy/commands/init/streams.c
+local SEGMENT, NO_NODE = "=I8I4I2I2I2I2I2I2xxxxs4", 0xffff -- struct head of proxy/commands/init/streams.c
 local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 
 ---@class Side one direction of a connection
@@ -11,6 +11,7 @@ local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 ---@field to integer?
 ---@field is_dialler boolean
 ---@field is_http boolean the bytes are frames of proxy/wire/http/call.h
+---@field is_datagram boolean?
 ---@field bytes string
 ---@field pieces { last: integer, time: number }[] when the bytes up to `last` were written
 
@@ -22,41 +23,59 @@ local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 ---@class Recording
 ---@field name string of the experiment; "calm": a run without faults
 ---@field sides Side[]
+---@field dials { to: integer, port: integer }[] the ports of replicas to which other replicas connected
 ---@field lines Line[]
 ---@field latency number? of its links; nil: not known
 ---@field report table what the experiment has reported
 
+local function add_sizes(sides)
+  local sum = 0
+  for _, side in ipairs(lists.filter(sides, recording.is_between_replicas)) do
+    sum = sum + side.size
+  end
+  return sum
+end
+
+---If the replicas use both TCP and UDP, only the one that carries more bytes counts.
 ---@param segments string from host.trace or host.watch
 ---@param start_ns integer since 1970
----@return Side[]
+---@return Side[] sides with `size`, the bytes between replicas
+---@return table[] dials
 function recording.read_sides(segments, start_ns)
-  local sides, by_key, at = {}, {}, 1
+  local sides, by_key, dials, at = {}, {}, {}, 1
   while at <= #segments do
-    local time_ns, stream, from, to, is_dialler, is_http, bytes, after = SEGMENT:unpack(segments, at)
+    local time_ns, stream, from, to, is_dialler, is_http, port, is_datagram, bytes, after = SEGMENT:unpack(segments, at)
     local key = 2 * stream + is_dialler
-    if not by_key[key] then
+    from, to, at = from ~= NO_NODE and from or nil, to ~= NO_NODE and to or nil, after
+    if bytes == "" then
+      dials[#dials + 1] = { from = from, to = to, port = port }
+    elseif not by_key[key] then
       if is_dialler == 0 then
         from, to = to, from
       end
       by_key[key] = {
-        from = from ~= NO_NODE and from or nil,
-        to = to ~= NO_NODE and to or nil,
+        from = from,
+        to = to,
         is_dialler = is_dialler == 1,
         is_http = is_http == 1,
+        is_datagram = is_datagram == 1,
         pieces = {},
         size = 0,
       }
       sides[#sides + 1] = by_key[key]
     end
-    local side = by_key[key]
-    side.size = side.size + #bytes
-    side.pieces[#side.pieces + 1] = { bytes = bytes, last = side.size, time = (time_ns - start_ns) / 1e9 }
-    at = after
+    if bytes ~= "" then
+      local side = by_key[key]
+      side.size = side.size + #bytes
+      side.pieces[#side.pieces + 1] = { bytes = bytes, last = side.size, time = (time_ns - start_ns) / 1e9 }
+    end
   end
+  sides = lists.best(lists.group(sides, "is_datagram"), add_sizes) or {}
   for _, side in ipairs(sides) do
     side.bytes = table.concat(lists.map(side.pieces, "bytes"))
   end
-  return sides
+  sides.size = add_sizes(sides)
+  return sides, lists.filter(dials, recording.is_between_replicas)
 end
 
 ---@param text string the output of one replica

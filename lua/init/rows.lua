@@ -38,6 +38,7 @@ function rows.find_common_signing(model)
 end
 
 local function write_own_signing(model, row)
+  if model.project and model.project.facts.entries.sign then return nil end
   local common, signing = rows.find_common_signing(model), (row.base or row).signing
   if signing and signing == common and not row.base then return nil end
   local has_field = common
@@ -92,7 +93,10 @@ local function list_entries(model, row)
   add("signer", is_recovered(row) and '"of signature"')
   add("signers", row.signers and code.quote(row.signers))
   add("sign", write_own_signing(model, row))
-  local vote_for = row.kind == "vote" and row.step and values.write_vote_for(model, row)
+  local vote_for = row.kind == "vote"
+    and row.step
+    and not model.project.facts.entries.vote_for
+    and values.write_vote_for(model, row)
   add("vote_for", vote_for and ("function(m, proposal) %s end"):format(vote_for))
   return entries
 end
@@ -134,9 +138,11 @@ function rows.write(model)
   local ordered = lists.rank(model.rows, function(row) return -(ORDER[row.kind or ""] or 9) end)
   local lines = lists.map(ordered, function(row)
     local name = math.type(row.key) and row.name ~= tostring(row.key) and " -- " .. code.plain(row.name) or ""
-    if row.kind then return rows.write_one(model, row) .. name end
+    if row.stated then return nil end
+    if row.kind and model.proposal then return rows.write_one(model, row) .. name end
     local paths = lists.map(lists.first(row.all[1].fields, 12), function(field) return code.path(field, "m") end)
-    return code.plain(("-- %s = …, with the fields %s"):format(code.key(row.key), table.concat(paths, ", ")))
+    local bare = { key = row.key, kind = "other", message = row.message, is_answer = row.is_answer }
+    return rows.write_one({ rows = {} }, bare) .. code.plain(" -- it has the fields " .. table.concat(paths, ", "))
   end)
   for _, name in ipairs(model.names or {}) do
     local is_of_link = name:find("^gossipsub/") or name:find("^p2p/") or name:find("^/ipfs/")
@@ -145,6 +151,7 @@ function rows.write(model)
       lines[#lines + 1] = ("%s = %s {}, -- not decoded"):format(code.key(name), kind)
     end
   end
+  if #lines == 0 then return "says = {\n}" end
   return "says = {\n  " .. table.concat(lines, "\n"):gsub("\n", "\n  ") .. "\n}"
 end
 

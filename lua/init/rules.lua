@@ -10,6 +10,7 @@ local WEAKER = {
   ibft = { enter = ENTER, leaves = LEAVES },
   tendermint = { leaves = LEAVES },
   hotstuff = { decide = { "chain(2)" }, lock = { "1" } },
+  simplex = {},
   [""] = {},
 }
 
@@ -31,9 +32,22 @@ local function choose_duties(model, entries)
   if has_reports ~= model.has_rounds then
     entries.reports, entries.adopts = tostring(has_reports), tostring(has_reports)
   end
-  if not model.has_rounds and model.votes[1].senders == model.n then entries.proposal_votes = "false" end
-  if model.has_rounds and model.votes[1].senders < model.n then entries.proposal_votes = "true" end
+  local voters = model.voters and #model.voters or model.n
+  if not model.has_rounds and model.votes[1].senders == voters then entries.proposal_votes = "false" end
+  if model.has_rounds and model.votes[1].senders < voters then entries.proposal_votes = "true" end
   if model.has_rounds and #changes > 0 and #model.proposal.carries == 0 then entries.enter = ENTER[1] end
+end
+
+-- Where each block has a view of its own and no height, the field of a proposal that has the view of its parent.
+local function find_parent_view(model)
+  local row = model.proposal
+  if not row.view or row.view ~= row.sequence or #select_rows(model, "view_change") == 0 then return nil end
+  return lists.find(lists.map(row.keys, "field"), function(field)
+    return lists.all(
+      model.slots,
+      function(slot) return (slot.proposal.values[field] or 0) == (slot.sequence or 0) - 1 end
+    )
+  end)
 end
 
 ---@param model Model
@@ -43,11 +57,14 @@ function rules.choose(model)
     model.votes,
     function(row) return row.value and (row.sequence or model.proposal.sequence) end
   )
-  if not has_slots or not (model.proposal.value or model.proposal.computed_value) then return nil end
+  local has_value = model.proposal.value or model.proposal.computed_value or model.proposal.stated_value
+  if not has_slots or not has_value or model.project.facts.entries.rules then return nil end
   local chosen, phases = { preset = "", entries = {}, broken = {} }, lists.map(model.votes, "phase")
   local entries = chosen.entries
   if phases[1] == "prevote" then
     chosen.preset = "tendermint"
+  elseif #phases == 2 and find_parent_view(model) then
+    chosen.preset, entries.parent_view = "simplex", code.term(find_parent_view(model))
   elseif #phases == 2 then
     chosen.preset = model.has_rounds and "ibft" or "pbft"
     choose_duties(model, entries)

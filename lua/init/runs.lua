@@ -1,11 +1,12 @@
 -- Makes the runs of 'turncoat init' in its temporary directory, each with a draft of the two files.
 local lists, recording, sections, writer =
   host.use "lists", host.use "recording", host.use "sections", host.use "writer"
-local stacks = host.use "stacks"
+local code, facts, sheets, stacks = host.use "code", host.use "facts", host.use "sheets", host.use "stacks"
+local project, wires = host.use "project", host.use "wires"
 local runs = {}
 
-local LATENCY = 0.005 -- seconds, of all links: it separates the phases of a slot, and limits the rate
-local LIMITS = { virtual = 150, live = 600 } -- real seconds of one run
+local REAL_SECONDS_MAX = 600 -- of one run
+local BUDGET_SHARE = 1 / 6 -- of one run
 -- An outline lacks views and certificates, so its findings mean nothing and must not end a run.
 local WAIVED = {
   "agreement",
@@ -28,6 +29,24 @@ local count = 0
 
 ---@class Setup how the cluster is run
 ---@field base fun(folder: string): string[] the entries that start it, for a cluster file in this folder
+---@field facts Facts
+---@field folder string of the project
+---@field origin string what the cluster comes from, for people
+---@field is_costly boolean? the budget does not allow all experiments
+---@field is_overdue table<string, boolean> by experiment: its last run had to be stopped
+---@field is_check boolean?
+---@field has_compose boolean? init may add settings to `compose`
+---@field has_links boolean? a person has stated the conditions of the links
+---@field list_stated fun(setting: "port"|"replicas"): string[] the keys with which a person may have fixed this
+---@field change { ports: table<integer, integer>, port: string, cluster: Cluster }? in place of the guessed ports
+---@field replicas string[]? the services that were seen to vote, in place of the guessed ones
+---@field budget number processor seconds
+---@field latency number? of the links in runs that are recorded
+---@field model Model the best one so far
+---@field keep fun(model: Model) makes it the best one, and writes its files
+---@field idle integer[]? the replicas that do not vote
+---@field is_load_narrow boolean? the client sends to one replica only
+---@field is_leader_replaced boolean?
 ---@field world string
 ---@field stack Stack? with its identities
 ---@field is_sealed boolean? its stack could not be opened
@@ -38,35 +57,72 @@ local count = 0
 ---@field catches_up boolean? a replica that had missed decisions reached the others
 ---@field is_isolated boolean? two runs at a time do not disturb each other
 
+-- The entries that start the cluster. A person's lines keep their meaning, although the draft is in another folder.
+local function draft_base(setup, folder)
+  local found = setup.facts
+  if not found.cluster then return setup.base(folder) end
+  local text = sheets.merge(found.cluster, writer.write_cluster(setup.base(found.out)), "cluster")
+  host.create(folder, "stated.lua", text)
+  return { ('extends = { "stated.lua", folder = %s }'):format(code.quote(found.out)) }
+end
+
+-- A protocol that decodes nothing, but opens the links as far as that is known. The trace then has their plain bytes.
+local function draft_recorder(setup, folder)
+  local found, link = setup.facts, wires.name_link(setup.facts)
+  if setup.stack or (link and link ~= "rlpx" and link ~= "libp2p") then
+    facts.draft(
+      found,
+      folder,
+      link and wires.list_fillers(found) or { stacks.write(setup.stack) },
+      link and wires.KEYS or {}
+    )
+  else
+    facts.draft(found, folder, {}, { settings = true, home = true })
+  end
+end
+
 ---Writes the files of a model into a new folder, and returns the cluster file.
 ---@param setup Setup
----@param model Model?
+---@param model Model? nil: the run only records
 ---@param entries? string[] for the cluster file, in place of its `protocol`
 ---@return string
 function runs.draft(setup, model, entries)
-  count = count + 1
-  local folder = host.directory .. "/draft-" .. count
-  if model then
-    host.create(folder, "protocol.lua", writer.write_protocol("protocol.lua", sections.list(model, folder)))
+  local folder, found = facts.name_draft(), setup.facts
+  if model and not model.stock then
+    facts.draft(found, folder, writer.write_protocol(sections.list(model, folder)))
+    if model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
+  elseif not model and not entries then
+    draft_recorder(setup, folder)
   end
-  if model and model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
-  if setup.stack and not model then
-    host.create(folder, "protocol.lua", ('return protocol "opened" { %s }'):format(stacks.write(setup.stack)))
-  end
-  local identities = setup.stack and not model and (not entries or #entries > 0) and setup.stack.identities
-  entries = entries
-    or {
-      (model or setup.stack) and 'protocol = "protocol.lua"' or 'protocol = "tcp"',
-      -- only `sign` says how a secret of HMAC is read
-      setup.has_keys and not (model and model.signing) and "key = false" or nil,
-    }
+  local is_recorded = not entries and not (model and (model.is_complete or model.stock))
+  local identities = setup.stack and not model and not entries and setup.stack.identities
+  local schemas = not entries and facts.find_schemas(found)
+  local is_signed = model and (model.signing or model.stock or next(found.entries))
   local base = lists.join {
-    setup.base(folder),
-    entries,
-    { "links = { latency = " .. LATENCY .. " }" },
+    draft_base(setup, folder),
+    entries or { not (model and model.stock) and 'protocol = "protocol.lua"' or nil },
+    { not entries and setup.has_keys and not is_signed and "key = false" or nil }, -- only `sign` says how it is read
+    { schemas and "schemas = " .. code.quote(schemas) or nil },
+    {
+      setup.latency and (is_recorded or not setup.has_links) and ("links = { latency = %s }"):format(setup.latency)
+        or nil,
+    },
     { identities and writer.write_paths("identity", identities, #identities + 1, folder) or nil },
   }
   return host.create(folder, "cluster.lua", (writer.write_cluster(base, model, folder)))
+end
+
+---Reads the cluster as it is set up now. A mistake in its files ends the command.
+---@param setup Setup
+---@param entries? string[] as for `draft`
+---@return Cluster
+function runs.load(setup, entries)
+  setup.has_keys, setup.latency = nil, nil
+  local cluster, mistake = project.read_cluster(runs.draft(setup, nil, entries))
+  if not cluster then host.refuse(facts.relocate(setup.facts, mistake)) end
+  setup.is_isolated, setup.has_keys, setup.has_links = cluster.is_isolated, cluster[1].key ~= nil, cluster.has_links
+  setup.latency = math.max(writer.LATENCY, cluster.latency)
+  return cluster
 end
 
 ---@class Order
@@ -87,6 +143,8 @@ local function write_command(setup, order, directory)
     ("pace=%.3f"):format(setup.pace or 1),
     "--arg",
     ("timer=%.3f"):format(setup.timer or 0.5),
+    "--arg",
+    "idle=" .. code.list(setup.idle or {}),
   }
   return lists.join {
     {
@@ -104,7 +162,7 @@ local function write_command(setup, order, directory)
     { "--lua-dir", host.library, "--no-report", "--quiet", "--before", "0.1s", "--after", "0.1s", "--max-wait", "0s" },
     order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or experiment,
     order.name == "restart" and { "--threshold", "disk_peak=value>=0" } or {}, -- so that the result has the value
-    not order.is_judged and { "--waive", table.concat(WAIVED, ",") } or {},
+    { "--waive", order.is_judged and "crashes" or table.concat(WAIVED, ",") }, -- a waived finding is still listed
   }
 end
 
@@ -113,6 +171,8 @@ end
 ---@field exit integer
 ---@field error string? why it could not be made
 ---@field result table its result.json
+---@field open table<string, table[]> its open claims, by name
+---@field cost number processor seconds
 ---@field exits table[] the observations of processes that ended
 
 local function read_outcome(run)
@@ -124,6 +184,11 @@ local function read_outcome(run)
     if event == "node_exit" then run.exits[#run.exits + 1] = observation end
     if observation.name == "experiment" then run.report = observation.table end
   end
+  run.cost = (tonumber(run.result.processor_ns) or 0) / 1e9
+  run.open = select(
+    2,
+    lists.group(run.result.claims or {}, function(claim) return claim.outcome == "open" and claim.name or nil end)
+  )
 end
 
 ---Makes the runs, side by side where that is possible.
@@ -131,27 +196,30 @@ end
 ---@param orders Order[]
 ---@return Run[] runs without `sides` and `lines`
 function runs.make(setup, orders)
+  setup.is_overdue = setup.is_overdue or {}
   local made = lists.map(orders, function(order)
     count = count + 1
     local directory = ("%s/%d-%s"):format(host.directory, count, order.name)
     return {
       name = order.name,
       directory = directory,
-      latency = LATENCY,
+      latency = setup.latency,
       seconds = order.seconds,
       command = write_command(setup, order, directory),
     }
   end)
   for _, batch in ipairs(setup.is_isolated and { made } or lists.map(made, function(run) return { run } end)) do
     host.progress("  running the cluster: " .. table.concat(lists.map(batch, "name"), ", "))
-    local limit = LIMITS[setup.world]
-    for i, ending in ipairs(host.run(lists.map(batch, "command"), limit)) do
+    local seconds = #batch * BUDGET_SHARE * setup.budget
+    for i, ending in ipairs(host.run(lists.map(batch, "command"), REAL_SECONDS_MAX, seconds)) do
       batch[i].exit, batch[i].is_overdue = ending.exit, ending.is_overdue
-      batch[i].error = ending.is_overdue and ("the run was stopped after %d s"):format(limit)
+      batch[i].error = ending.is_overdue
+          and "the run took too long, and was stopped. A larger --budget gives it more time"
         or ending.error and ending.error:match("^(.-)\nstack traceback")
         or ending.error
-      batch[i].error = batch[i].error and batch[i].error:gsub(host.directory:gsub("%p", "%%%0") .. "/draft%-%d+/", "")
+      batch[i].error = batch[i].error and facts.relocate(setup.facts, batch[i].error)
       read_outcome(batch[i])
+      setup.is_overdue[batch[i].name] = ending.is_overdue
     end
   end
   return made
@@ -162,7 +230,7 @@ end
 ---@param n integer
 ---@return Run
 function runs.read(run, n)
-  run.sides = recording.read_sides(host.trace(run.directory .. "/trace.pcap") or "", run.start_ns or 0)
+  run.sides, run.dials = recording.read_sides(host.trace(run.directory .. "/trace.pcap") or "", run.start_ns or 0)
   run.lines = recording.read_logs(run.directory, n)
   return run
 end

@@ -2,20 +2,37 @@
 -- them.
 local code, frames, lists, project = host.use "code", host.use "frames", host.use "lists", host.use "project"
 local rows, rules, signatures, stacks = host.use "rows", host.use "rules", host.use "signatures", host.use "stacks"
+local facts, patterns, questions = host.use "facts", host.use "patterns", host.use "questions"
 local sections = {}
 
 local ADDRESS_BYTES = 20
 
 ---@class Section
----@field basis "tested"|"seen"|"guess"|"not known"|"possible bug" tested: the program accepted an experiment; seen: it
----  fits the recordings
+---@field basis "tested"|"seen"|"stated"|"guess"|"not known"|"possible bug" tested: the program accepted an
+---  experiment; seen: it fits the recordings
 ---@field label string? in the summary; nil: it has a line there only if it needs the reader's attention
 ---@field summary string
 ---@field evidence string
 ---@field entries string[] source text; of what is not known, an example to fill in
+---@field question string? init asks this, and is not done until it is answered. The next fields come with it
+---@field observed string? what is known instead
+---@field samples string[]? bytes or lines of the program; only for the terminal
+---@field weighed string[]?
+---@field purpose string? the beginning of the sentence that says what an answer gains
 
 local function describe_unknown(summary, evidence, ...)
   return { basis = "not known", summary = summary, evidence = evidence, entries = { ... } }
+end
+
+-- The section has the person's key, so that the file gets no comment for it.
+local function describe_stated(model, key, label)
+  return {
+    basis = model.tested[key] and "tested" or "stated",
+    label = label,
+    summary = "your entry at " .. facts.locate(model.project.facts, { key }),
+    evidence = model.tested[key] or "no experiment has confirmed it",
+    entries = { key .. " = nil" },
+  }
 end
 
 local function write_function(name, parameters, body)
@@ -24,7 +41,8 @@ local function write_function(name, parameters, body)
 end
 
 local function list_schema_entries(model, folder)
-  local schema, layer = model.schema, model.layer
+  local schema, layer = model.schema, model.layer and model.layer.field and model.layer
+  local is_stated = model.wire.schema ~= nil
   local holder = model.wire.holder
     and {
       write_function(
@@ -38,20 +56,22 @@ local function list_schema_entries(model, folder)
     }
   if not schema then
     return lists.join {
-      { "schema = " .. model.wire.encoding .. " {}", layer and "layers = " .. code.list { layer.field } },
+      { not is_stated and "schema = " .. model.wire.encoding .. " {}" or model.project.facts.assumed },
+      { layer and "layers = " .. code.list { layer.field } },
       holder,
     }
   end
   local files = schema.text and { schema.name }
-    or lists.map(schema.files, function(file) return project.relate(folder, file) end)
+    or lists.map(schema.files or {}, function(file) return project.relate(folder, file) end)
   local keys = lists.keys(model.message_types)
   local types = lists.map(keys, function(key) return code.key(key) .. " = " .. code.quote(model.message_types[key]) end)
   local choice = layer and "layers = " .. code.list { layer.name .. "." .. layer.field, layer.inner }
     or model.wire.link == "grpc" and 'method = "path"'
-    or model.message_by and "message = " .. code.table(
+    or keys[1] and model.message_by and "message = " .. code.table(
       lists.join { { "by = " .. code.quote(model.message_by) }, types }
     )
     or not model.wire.stack and keys[1] and "message = " .. code.quote(model.message_types[keys[1]])
+  if is_stated then return { choice or nil } end
   local maker = schema.roots and ('layout("rlp", %s)'):format(code.quote(files[1])) or "proto " .. code.list(files)
   return { "schema = " .. maker, choice or nil }
 end
@@ -73,36 +93,9 @@ local function describe_stack(model)
 end
 
 local function describe_messages(model, folder)
-  if model.sealed then
-    return describe_unknown(
-      "the messages inside " .. model.sealed.title,
-      (
-        "%s. Give each replica's `identity` in a cluster file, with `key_password` if it is encrypted, "
-        .. "and run 'turncoat init' on that file"
-      ):format(model.sealed.obstacle or "They are encrypted"),
-      stacks.write(model.sealed)
-    )
-  elseif model.project.stack and not is_decoded(model) then
-    return describe_unknown(
-      "how messages are encoded",
-      "They are not RLP, protobuf, JSON or msgpack. Give a schema, and add " .. "types = { [NAME] = TYPE } to `link`",
-      'schema = layout("bincode", "messages.rs")'
-    )
-  elseif not is_decoded(model) then
-    local is_tls = (model.example or ""):find("^\22\3")
-    return describe_unknown(
-      "how messages are framed and encoded",
-      (
-        is_tls and "The links are TLS: give `tls` in the cluster file. "
-        or "They are not JSON, msgpack, protobuf or RLP in a usual frame. "
-      ) .. "With these entries, attacks can treat messages one by one",
-      "frame = length { bytes = 4 }",
-      'schema = layout("bincode", "messages.rs")'
-    )
-  end
-  local types = model.schema and model.message_types
-  local entries, typing =
-    lists.join { { frames.write(model.wire, types) }, list_schema_entries(model, folder) }, model.typing
+  if not is_decoded(model) then return questions.ask_messages(model) end
+  local frame = not model.wire.is_stated and frames.write(model.wire, model.schema and model.message_types) or nil
+  local entries, typing = lists.join { { frame }, list_schema_entries(model, folder) }, model.typing
   entries[#entries + 1] = typing
     and (
       not typing.written and typing.field and "type = " .. code.term(typing.field, model.layer and model.layer.name)
@@ -125,14 +118,7 @@ local function name_rows(model, selector)
 end
 
 local function describe_rows(model)
-  if not model.proposal then
-    return describe_unknown(
-      "which messages are proposals and votes",
-      "No type of message looked like a proposal that gets votes. "
-        .. "Once `says` describes them, oracles can check the votes",
-      model.typing and rows.write(model) or 'type = "kind", says = { … }'
-    )
-  end
+  local declared = model.n - #lists.filter(model.project.cluster, "is_follower")
   local called, entries = model.called, { rows.write(model) }
   local formula = called and code.by_replica(called, model.n)
   local is_ethereum = model.signing and model.signing.scheme[2] == "keccak-256" and #lists.keys(model.keys) == model.n
@@ -148,14 +134,48 @@ local function describe_rows(model)
   end
   entries[#entries + 1] = (model.has_rounds or model.votes[1].phase == "prevote") and "rounds = true" or nil
   entries[#entries + 1] = model.null and "null = " .. code.quote(model.null)
-  entries[#entries + 1] = model.is_sparse and "sparse = true" or nil
-  entries[#entries + 1] = not model.project.cluster.has_load and 'decides = "always"' or nil
+  entries[#entries + 1] = model.voters and #model.voters < declared and "members = " .. code.list(model.voters) or nil
   return {
-    basis = "seen",
+    basis = model.is_judged and "seen" or "guess",
     label = "proposal",
     entries = entries,
     summary = ("%s; votes: %s"):format(name_row(model.proposal), table.concat(lists.map(model.votes, name_row), ", ")),
-    evidence = ("%d decisions went through these message types"):format(#model.slots),
+    evidence = ("%d decisions went through these message types%s"):format(
+      #model.slots,
+      model.is_judged and "" or ", but no run has tested these roles"
+    ),
+  }
+end
+
+local function describe_types(model)
+  return model.typing
+    and {
+      basis = "seen",
+      label = "types",
+      summary = name_rows(model, function() return true end),
+      evidence = "the replicas sent these",
+      entries = { rows.write(model) },
+    }
+end
+
+local function describe_roles(model)
+  if facts.has_roles(model.project.facts) then return describe_stated(model, "says", "proposal") end
+  return is_decoded(model) and questions.ask_roles(model) or nil
+end
+
+local function describe_pace(model)
+  local is_sparse = model.is_sparse or (model.decided or {}).is_sparse
+  local is_idle = not model.project.cluster.has_load and (model.decided or model.proposal)
+  if not is_sparse and not is_idle then return nil end
+  return {
+    basis = is_sparse and "guess" or "seen",
+    label = "pace",
+    summary = table.concat(
+      lists.join { { is_idle and "without requests" or nil }, { is_sparse and "with gaps" or nil } },
+      ", "
+    ),
+    evidence = is_sparse and "not every number seems to need a decision" or "the cluster has no client",
+    entries = lists.join { { is_sparse and "sparse = true" or nil }, { is_idle and 'decides = "always"' or nil } },
   }
 end
 
@@ -252,21 +272,8 @@ end
 
 local function describe_decisions(model)
   local decided = model.decided
-  if not decided and (model.sealed or model.project.stack or {}).maker == "rlpx" then
-    return describe_unknown(
-      "how decisions are read",
-      "No log line fits. If the nodes serve Ethereum's JSON-RPC, give `rpc` in "
-        .. "the cluster file. With this entry, oracles find forks and halts",
-      "decided = ethereum_blocks {}"
-    )
-  elseif not decided then
-    return describe_unknown(
-      "the log line of a decision",
-      "The replicas printed no line once per decision. If they log to "
-        .. "files, give `log` in the cluster file. With this entry, oracles find forks and halts",
-      'decided = log("committed (%d+)", function(sequence) return { sequence = tonumber(sequence) } end)'
-    )
-  end
+  if model.project.facts.values.decided then return describe_stated(model, "decided", "decisions") end
+  if not decided then return questions.ask_decisions(model) end
   if decided.reply then
     return {
       basis = "guess",
@@ -276,30 +283,18 @@ local function describe_decisions(model)
       evidence = "no log line fits. A replica that decides without replying will seem to skip a decision",
     }
   end
-  local parameters = lists.join { #decided.captures > 0 and decided.captures or { "_" }, { decided.prelude and "c" } }
-  local body = ((decided.prelude and decided.prelude .. "\n" or "") .. "return " .. code.table(decided.entries)):gsub(
-    "\n",
-    "\n  "
-  )
-  local shown = decided.pattern:gsub("%%[()]", { ["%("] = "\1", ["%)"] = "\2" }):gsub("%b()", "…")
-  shown = shown:gsub("%[%%w%.%]%+", "…"):gsub("%.%-", "…"):gsub("……", "…"):gsub(" %+", " ")
+  local is_named_only = decided.is_named_only and not (decided.has_value and model.is_judged)
   local evidence = decided.is_counted
       and "the line has no sequence number, so lines are counted and the rule `decide` is off"
-    or decided.is_named_only and "the line's text suggests a decision, and its number rises by one on all replicas"
+    or is_named_only and "the line's text suggests a decision, and its number rises on all replicas"
     or decided.has_value and ("all replicas logged the same %d decisions"):format(decided.agreed)
     or ("all replicas logged %d decisions, whose values are taken from the votes"):format(decided.agreed)
   return {
-    basis = (decided.is_counted or decided.is_named_only) and "guess" or "seen",
+    basis = (decided.is_counted or is_named_only) and "guess" or "seen",
     label = "decisions",
     evidence = evidence,
-    summary = '"' .. shown:gsub("%%(%p)", "%1"):gsub("[\1\2]", { ["\1"] = "(", ["\2"] = ")" }) .. '"',
-    entries = {
-      ("decided = log(%s, function(%s)\n  %s\nend)"):format(
-        code.quote(decided.pattern),
-        table.concat(parameters, ", "),
-        body
-      ),
-    },
+    summary = patterns.show(decided.pattern),
+    entries = { questions.write_decided(decided) },
   }
 end
 
@@ -363,7 +358,8 @@ end
 
 local function describe_unverified(model)
   local function is_open(row)
-    return row.signature and not row.signing and row.kind ~= "other" and row.kind ~= "certificate"
+    local is_stated = model.project.facts.entries.sign or (row.stated or {}).sign ~= nil
+    return row.signature and not row.signing and not is_stated and row.kind ~= "other" and row.kind ~= "certificate"
   end
   local row = lists.find(lists.join { model.votes, model.rows }, is_open)
   local cause = model.key_count == 0 and "No key was found among the project's files: give `key` in the cluster file. "
@@ -394,14 +390,14 @@ local function describe_inner(model)
 end
 
 local function describe_value(model)
-  if not lists.all(model.votes, "value") then
+  if not lists.all(model.votes, function(row) return row.value or (row.stated or {}).value end) then
     return describe_unknown(
       "the value that votes name",
       "No field of these votes matches the proposal. Add `value` to their entries in `says`, "
         .. "so that oracles can compare them"
     )
   end
-  return not (model.proposal.value or model.proposal.computed_value)
+  return not (model.proposal.value or model.proposal.computed_value or model.proposal.stated_value)
       and describe_unknown(
         "how to compute the value " .. "that votes name from a proposal",
         "Add value = function(m) return sha256(…) end to the proposal's entry in `says`. "
@@ -431,6 +427,7 @@ local function describe_second(model)
 end
 
 local function describe_rules(model)
+  if model.refuted_rules then return questions.ask_rules(model) end
   if not model.rules then
     return describe_unknown(
       "the rules",
@@ -461,11 +458,19 @@ local function describe_broken(broken)
   }
 end
 
+-- Makes a part give way to a person's entry.
+local function unless_stated(key, label, describe)
+  return function(model)
+    if model.project.facts.entries[key] then return describe_stated(model, key, label) end
+    return describe(model)
+  end
+end
+
 ---@param model Model
 ---@param folder string in which the file will be; absolute
 ---@return Section[]
 function sections.list(model, folder)
-  local parts = { describe_stack, describe_messages, describe_rows, describe_decisions }
+  local parts = { describe_decisions, describe_pace, describe_stack, describe_messages, describe_roles, describe_types }
   if model.proposal then
     parts = {
       describe_messages,
@@ -475,14 +480,15 @@ function sections.list(model, folder)
       describe_changes,
       describe_unseen,
       describe_slow_path,
-      describe_leader,
+      unless_stated("leader", "leader", describe_leader),
       describe_decisions,
-      describe_loss,
-      describe_signatures,
+      describe_pace,
+      unless_stated("loss", "catch-up", describe_loss),
+      unless_stated("sign", "signatures", describe_signatures),
       describe_unverified,
       describe_inner,
-      describe_second,
-      describe_rules,
+      unless_stated("second", "second", describe_second),
+      unless_stated("rules", "rules", describe_rules),
     }
   end
   return lists.join {

@@ -313,18 +313,20 @@ function signatures.find(model)
     row.signature = find_field(row, model.votes[1].signature)
     return row.signature
   end)
-  local search = { model = model, keys = #rows > 0 and project.list_keys(model.project) or {}, known = {} }
+  local earlier = model.project.signings -- the search is long, so a revised model does not repeat it
+  local search = { model = model, keys = #rows > 0 and project.list_keys(model.project) or {}, known = earlier or {} }
+  model.project.signings = search.known
   model.keys, model.key_count, model.verified = {}, #search.keys, 0
   for i, row in ipairs(rows) do
     row.signing = reuse_signing(search, row)
-    if not row.signing and (i == 1 or (#search.known > 0 and row.kind ~= "other")) then
+    if not row.signing and not earlier and (i == 1 or (#search.known > 0 and row.kind ~= "other")) then
       row.signing = search_signing(search, row)
       search.known[#search.known + 1] = row.signing
       if row.signing then row.signing.fill = find_fill(model, row) end
     end
     if row.signing then model.verified = model.verified + #sample_signed(row) end
+    model.signing = model.signing or row.signing
   end
-  model.signing = search.known[1]
 end
 
 return signatures

@@ -2,10 +2,14 @@
 -- replicas send votes, phase by phase, that share its sequence number or its value. The run's links have a latency,
 -- which separates the phases.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local choices, facts = host.use "choices", host.use "facts"
 local slots = {}
 
 local MOST, SLOTS_MIN, REPEATS_MAX = 0.7, 3, 3
+---Fewer voters tolerate no fault, so the silent replicas are more likely broken than meant not to vote.
+slots.VOTERS_MIN = 4
 local NO_STEP = { request = 1, reply = 1, routine = 1, view_change = 1, new_view = 1 }
+local STEPS = { vote = true, certificate = true }
 local PHASES = { { "prepare" }, { "prepare", "commit" }, { "prepare", "precommit", "commit" } }
 
 -- The most messages that one replica sent to one other.
@@ -136,17 +140,38 @@ local function is_inherited(row, key)
     end)
 end
 
+-- The links for the sequence number or the value, one for each field. Stated fields leave no choice.
+local function rank_links(model, rows, topic, links, score)
+  for side, row in pairs(rows) do
+    local stated = facts.express((row.stated or {})[topic], model.layer and model.layer.name)
+    local fitting = lists.filter(links, function(link) return link[side] and link[side].field == stated end)
+    if #fitting > 0 then links = fitting end
+  end
+  return lists.map(lists.group(lists.rank(links, score), "key"), 1)
+end
+
 -- How the row's messages follow the proposals; nil if they do not.
-local function find_step(proposal, row)
-  if row == proposal or names.weigh(row.name, NO_STEP) > 0 then return nil end
-  local links = list_links(proposal, row)
-  local counter = lists.best(links, score_counter)
+local function find_step(model, proposal, row)
+  local is_step = row.stated and STEPS[row.stated.made] or not row.stated and names.weigh(row.name, NO_STEP) == 0
+  if row == proposal or not is_step then return nil end
+  local links, rows = list_links(proposal, row), { key = row, source = proposal }
+  local counters = rank_links(model, rows, "sequence", links, score_counter)
+  local counter = counters[model.picks.sequence or 1] or counters[1]
   local others = lists.filter(links, function(link) return not (counter and link.key == counter.key) end)
-  local value = lists.best(lists.join { others, list_digest_links(proposal, row, counter) }, function(link)
-    local holds_counter = counter and link.key.leaf:find("^f%d+$") and code.is_within(counter.key.field, link.key.field)
-    local score = not is_inherited(row, link.key) and score_value(link)
-    return score and score - (holds_counter and 4 or 0)
-  end)
+  local values = rank_links(
+    model,
+    rows,
+    "value",
+    lists.join { others, list_digest_links(proposal, row, counter) },
+    function(link)
+      local holds_counter = counter
+        and link.key.leaf:find("^f%d+$")
+        and code.is_within(counter.key.field, link.key.field)
+      local score = not is_inherited(row, link.key) and score_value(link)
+      return score and score - (holds_counter and 4 or 0)
+    end
+  )
+  local value = values[model.picks.value or 1] or values[1]
   local main = counter or value
   if not main then return nil end
   return {
@@ -155,40 +180,68 @@ local function find_step(proposal, row)
     counter = counter,
     value = value,
     delay = main.delay,
-    is_vote = main.key.senders > 1,
-    is_collected = count_receivers(main.key) == 1,
+    candidates = { sequence = counters, value = values },
+    senders = main.key.senders,
+    -- All senders have the same bytes. If those of the first vote differ, this is more likely a certificate.
+    is_copied = lists.share(main.key.groups, function(group) return #lists.distinct(group, "payload") == 1 end) > 0.5,
+    is_collected = count_receivers(main.key) <= model.n // 2,
   }
 end
 
-local function list_steps(proposal, rows)
-  local steps = lists.rank(
-    lists.map(rows, function(row) return find_step(proposal, row) end),
-    function(step) return -step.delay end
-  )
-  local has_values = lists.find(steps, function(step) return step.is_vote and step.value end)
-  local votes, is_complete = {}, false
+-- The steps that at least so many replicas send are the votes. `certificates` has the step that announces each quorum.
+local function select_votes(steps, senders)
+  local function is_vote(step)
+    if step.row.stated then return step.row.stated.made == "vote" end
+    return step.senders >= senders and not (step.is_copied and not steps[1].is_copied)
+  end
+  local has_values = lists.find(steps, function(step) return is_vote(step) and step.value end)
+  local certificates = {}
+  local votes, is_complete = { certificates = certificates }, false
   for _, step in ipairs(steps) do
     local is_named = names.suggests(step.row.name, "commit")
-    if step.is_vote and not is_complete and (step.value or is_named or not has_values) then
-      votes[#votes + 1], is_complete = step, is_named or #votes + 1 == #PHASES
-    elseif not step.is_vote and #votes > 0 and votes[#votes].is_collected then
-      votes[#votes].certificate = votes[#votes].certificate or step
+    local fits = step.row.stated or (not is_complete and (step.value or is_named or not has_values))
+    if is_vote(step) and fits and #votes < #PHASES then
+      votes[#votes + 1], is_complete = step, is_named
+    elseif not is_vote(step) and #votes > 0 and votes[#votes].is_collected then
+      certificates[votes[#votes]] = certificates[votes[#votes]] or step
     end
   end
+  local last = votes[#PHASES]
   if
-    #votes == #PHASES
-    and votes[#votes - 1].certificate
-    and votes[#votes].is_collected
-    and not votes[#votes].certificate
+    last
+    and certificates[votes[#PHASES - 1]]
+    and last.is_collected
+    and not certificates[last]
+    and not last.row.stated
   then
-    votes[#votes] = nil -- the collector does nothing with them, so they only acknowledge its last certificate
+    votes[#PHASES] = nil -- the collector does nothing with them, so they only acknowledge its last certificate
   end
   return votes
 end
 
+local function name_votes(votes)
+  return table.concat(lists.map(votes, function(step) return step.row.name end), ", ")
+end
+
+-- The candidates for the votes on a proposal: what most replicas send, what several send, and each without one type.
+local function list_votings(model, proposal, rows)
+  local steps = lists.rank(
+    lists.map(rows, function(row) return find_step(model, proposal, row) end),
+    function(step) return -step.delay end
+  )
+  local most = (lists.best(steps, "senders") or { senders = 0 }).senders
+  local senders = math.max(2, most // 2 + 1)
+  local votings = { select_votes(steps, senders), select_votes(steps, 2) }
+  for i = #votings[1], 1, -1 do
+    local others = lists.filter(steps, function(step) return step ~= votings[1][i] or step.row.stated end)
+    votings[#votings + 1] = select_votes(others, senders)
+  end
+  return lists.map(lists.group(lists.filter(votings, 1), name_votes), 1)
+end
+
 local function fill_row(step, kind, phase)
   local row = step.row
-  row.kind, row.phase, row.step = kind, phase, step
+  row.kind, row.phase, row.step = kind, row.stated and row.stated[1] or phase, step
   row.sequence, row.value = step.counter and step.counter.key.field, step.value and step.value.key.field
 end
 
@@ -240,8 +293,8 @@ end
 ---@field sequence integer?
 ---@field value string|integer|nil as votes have it
 
----Sets `proposal`, `votes`, `slots`, `ancestors` and `pace` of the model, and the kind, sequence number and value of
----their rows. Nothing if no type behaves like a proposal with votes.
+---Sets `proposal`, `votes`, `voters`, `slots`, `ancestors` and `pace` of the model, and the kind, sequence number and
+---value of their rows. Nothing if no type behaves like a proposal with votes.
 ---@param model Model
 function slots.find(model)
   local rows = lists.filter(model.rows, function(row)
@@ -250,21 +303,38 @@ function slots.find(model)
     row.senders = row.main and row.main.senders
     return row.main
   end)
-  model.proposal = lists.best(rows, function(row)
-    if row.senders > 1 or count_receivers(row.main) < model.n // 2 then return nil end
-    row.steps = list_steps(row, rows)
-    local by_name = names.weigh(row.name, { proposal = 1.5, request = -1.5, routine = -3 })
-    return #row.steps > 0 and #row.steps + by_name - row.steps[1].delay / 100
+  local function is_stated(row) return row.stated and row.stated.made == "propose" end
+  local has_stated = lists.find(model.rows, is_stated)
+  local proposals = lists.rank(rows, function(row)
+    local is_broadcast = row.senders == 1 and count_receivers(row.main) >= model.n // 2
+    if not is_stated(row) and (has_stated or row.stated or not is_broadcast) then return nil end
+    row.votings = list_votings(model, row, rows)
+    local votes = row.votings[1]
+    return votes
+      and #votes + names.weigh(row.name, { proposal = 1.5, request = -1.5, routine = -3 }) - votes[1].delay / 100
   end)
+  model.proposal = choices.take(model, "proposal", proposals, "name")
   if not model.proposal then return end
-  local steps = model.proposal.steps
+  local steps = choices.take(model, "votes", model.proposal.votings, name_votes)
+  model.proposal.steps = steps
+  for topic, links in pairs(steps[1].candidates) do
+    choices.take(model, topic, links, function(link) return code.leaf(link.key.field) end)
+  end
   local phases = #steps == 2 and names.suggests(steps[1].row.name, "prevote") and { "prevote", "precommit" }
     or PHASES[#steps]
   for i, step in ipairs(steps) do
     fill_row(step, "vote", phases[i])
+    step.certificate = steps.certificates[step]
     if step.certificate then fill_row(step.certificate, "certificate", phases[i]) end
   end
   model.votes = lists.map(steps, "row")
+  local sent = lists.join(lists.map(lists.join { model.votes, { model.proposal } }, "own"))
+  local voters = lists.keys(lists.set(lists.map(sent, "from")))
+  local has_crash = lists.find(
+    model.runs[1].exits or {},
+    function(exit) return exit.node < model.n and not exit.asked end
+  )
+  model.voters = #voters >= slots.VOTERS_MIN and #voters < model.n and not has_crash and voters or nil
   fill_proposal(model)
 end
 

@@ -1,13 +1,17 @@
--- Recognises RLPx and libp2p by their first bytes, and writes the entry `link` for them.
+-- Recognises encrypted links by their first bytes, and writes the entry `link` for them.
 local code, lists = host.use "code", host.use "lists"
 local stacks = {}
 
-local MULTISTREAM = "\19/multistream/1.0.0\n"
+local BEGINNINGS = { -- patterns of what the dialler sends first
+  { "^\19/multistream/1%.0%.0\n", "libp2p", "libp2p" },
+  { "^\34\10\32", "secret-connection", "SecretConnection" }, -- a key of 32 bytes in protobuf
+  { "^\22\3", "tls", "TLS" },
+}
 local PREAMBLE_MAX, POINT_BYTES, OLD_AUTH_BYTES = 16, 65, 307
 local PIECE, IS_MESSAGE = ">I4BI4I2I4", 8 -- proxy/wire/link/piece.h
 
 ---@class Stack
----@field maker "rlpx"|"libp2p"
+---@field maker "rlpx"|"libp2p"|"secret-connection"|"tls"
 ---@field title string for people
 ---@field preamble integer bytes
 ---@field identities table<integer, string>? the file of each replica's key, once they are known
@@ -33,8 +37,11 @@ end
 function stacks.recognise(sides)
   local dialled =
     lists.sample(lists.filter(sides, function(side) return side.is_dialler and side.size > PREAMBLE_MAX end), 12)
-  if lists.share(dialled, function(side) return side.bytes:sub(1, #MULTISTREAM) == MULTISTREAM end) > 0.5 then
-    return { maker = "libp2p", title = "libp2p", preamble = 0 }
+  for _, beginning in ipairs(BEGINNINGS) do
+    local pattern, maker, title = table.unpack(beginning)
+    if lists.share(dialled, function(side) return side.bytes:find(pattern) end) > 0.5 then
+      return { maker = maker, title = title, preamble = 0 }
+    end
   end
   for preamble = 0, PREAMBLE_MAX do
     if lists.share(dialled, function(side) return begins_with_auth(side, preamble) end) > 0.5 then
@@ -62,6 +69,9 @@ end
 ---@param options? string[] further entries
 ---@return string
 function stacks.write(stack, options)
+  if stack.maker == "secret-connection" then
+    return "link = stack " .. code.table(lists.join { { '"secret-connection"' }, options })
+  end
   local preamble = stack.preamble > 0 and "preamble = " .. stack.preamble or nil
   return ("link = %s %s"):format(stack.maker, code.table(lists.join { { preamble }, options }))
 end

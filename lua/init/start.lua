@@ -1,12 +1,14 @@
--- Makes a cluster of --start, --load and --address, in which {id} stands for a replica's number from 0, and {7000+id}
--- for a sum.
+-- The entries that start the cluster. They come from the files on the command line, from an earlier init, or from
+-- --start, --load and --address, in which {id} stands for a replica's number from 0, and {7000+id} for a sum.
 local code, lists, project, recording, runs =
   host.use "code", host.use "lists", host.use "project", host.use "recording", host.use "runs"
+local facts, sheets = host.use "facts", host.use "sheets"
 local start = {}
 
-local PORTS_MAX = 4 -- of one replica, that are tried as its link
+local COMPOSE_FILES = { "compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml" }
+local COMMAND_KEYS = { "n", "directory", "address", "start", "load" }
 -- Runs beside a replica. It prints the kernel's table of listeners as soon as there is one, and again a second later.
-local SURVEY = [[list() { grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | grep .; }; ]]
+local SURVEY = [[list() { grep -hsE ':0000 0[A7] ' /proc/net/tcp* /proc/net/udp* | grep -v ':0035 ' ; }; ]]
   .. [[until list; do sleep 0.05; done; sleep 1; list; ]]
   .. [[echo "turncoat has the ports"]]
 
@@ -37,7 +39,12 @@ end
 -- The ports on which each replica listens, in rising order. Each has a host of its own here, so that it sees only its
 -- own.
 local function survey_ports(options)
-  local setup = { world = options.world, base = make_base(options, write_template("10.77.0.{id+1}:1"), false) }
+  local setup = {
+    facts = facts.make_empty(),
+    budget = options.budget,
+    world = options.world,
+    base = make_base(options, write_template("10.77.0.{id+1}:1"), false),
+  }
   local cluster = runs.draft(
     setup,
     nil,
@@ -48,7 +55,7 @@ local function survey_ports(options)
   for id = 0, options.n - 1 do
     ports[id] = lists.distinct(
       lines[id] or {},
-      function(line) return tonumber(line.text:match("%d+: %x+:(%x+) %x+:0000 0A ") or "", 16) end
+      function(line) return tonumber(line.text:match("%d+: %x+:(%x+) %x+:0000 0[A7] ") or "", 16) end
     )
     table.sort(ports[id])
     if #ports[id] == 0 then
@@ -61,32 +68,126 @@ local function survey_ports(options)
   return ports
 end
 
----The ways to start the cluster: one for each port that may be the replicas' link.
----@param options table of the command line
----@return (fun(folder: string): string[])[]
-function start.list_bases(options)
-  if options.address then return { make_base(options, write_template(options.address), true) } end
-  local ports, bases = survey_ports(options), {}
-  for place = 1, math.min(#ports[0], PORTS_MAX) do
+-- The lowest port that differs between the replicas. survey.lua corrects it if they connect to another one.
+local function find_address(options)
+  local ports = survey_ports(options)
+  for place = 1, #ports[0] do
     local chosen = {}
     for id = 0, options.n - 1 do
-      chosen[id] = ports[id][place] or ports[id][1]
+      chosen[id] = "localhost:" .. (ports[id][place] or ports[id][1])
     end
-    local port = code.by_replica(chosen, options.n)
-      or ("(%s)[id + 1]"):format(code.list { chosen[0], table.unpack(chosen) })
-    if chosen[0] ~= chosen[1] then
-      bases[#bases + 1] = make_base(options, ('function(id) return "localhost:" .. %s end'):format(port), true)
-    end
+    if chosen[0] ~= chosen[1] then return start.write_addresses(chosen, options.n) end
   end
-  if #bases == 0 then
-    host.refuse(
-      (
-        "all replicas listen on port %d. Give the host names that they use for each other, "
-        .. "as in --address 'node{id+1}:%d'"
-      ):format(ports[0][1], ports[0][1])
+  host.refuse(
+    (
+      "all replicas listen on port %d. Give the host names that they use for each other, "
+      .. "as in --address 'node{id+1}:%d'"
+    ):format(ports[0][1], ports[0][1])
+  )
+end
+
+---@param addresses table<integer, string> by replica
+---@param n integer
+---@return string function
+function start.write_addresses(addresses, n)
+  local listed = ("(%s)[id + 1]"):format(code.list { addresses[0], table.unpack(addresses) })
+  return ("function(id) return %s end"):format(code.by_replica(addresses, n) or listed)
+end
+
+local function is_compose(file) return file:find("%.ya?ml$") ~= nil end
+
+-- The absolute paths of the files on which the cluster builds; none if the cluster file of an earlier init has
+-- commands.
+local function list_files(options, found)
+  local files = options.files
+  if found.cluster and (#files == 0 or host.stat(files[1]) == host.stat(found.out .. "/cluster.lua")) then
+    local own = sheets.index(found.cluster, true)
+    local named = facts.evaluate(own.extends or own.compose)
+    return lists.map(
+      type(named) == "table" and named or { named },
+      function(file) return project.make_absolute(file, found.out) end
     )
   end
-  return bases
+  if #files == 0 then
+    files = { lists.find(options.check and { options.out .. "/cluster.lua" } or COMPOSE_FILES, host.stat) }
+  end
+  if #files == 0 then
+    host.refuse("expected a Compose file, a cluster file, or --start COMMAND; see 'turncoat help init'")
+  end
+  for _, file in ipairs(files) do
+    if not host.stat(file) then host.refuse(file .. ": there is no such file") end
+    if #files > 1 and not is_compose(file) then
+      host.refuse(file .. ": expected one cluster file, or several Compose files")
+    end
+  end
+  return lists.map(files, project.make_absolute)
+end
+
+local function list_file_entries(setup, files, folder)
+  local paths = lists.map(files, function(file) return code.quote(project.relate(folder, file)) end)
+  local port = setup.has_compose and setup.change and setup.change.port
+  local settings = lists.join {
+    { setup.replicas and "replicas = " .. code.list(setup.replicas) },
+    { port and (tonumber(port) and "port = %s" or "port = function(id) return %s end"):format(port) or nil },
+  }
+  if not is_compose(files[1]) then
+    return { "extends = " .. paths[1], settings[1] and "compose = " .. code.table(settings) }
+  end
+  return { "compose = " .. (#paths + #settings == 1 and paths[1] or code.table(lists.join { paths, settings })) }
+end
+
+-- Without `compose`, another port needs other addresses.
+local function move_addresses(entries, change)
+  local addresses = {}
+  for id, port in pairs(change.ports) do
+    addresses[id] = change.cluster[id + 1].address:gsub("%d+$", port)
+  end
+  entries = lists.filter(entries, function(entry) return not entry:find("^address") end)
+  return lists.join { entries, { "address = " .. start.write_addresses(addresses, #change.cluster) } }
+end
+
+local function choose_base(setup, options, files)
+  if #files > 0 then
+    return function(folder) return list_file_entries(setup, files, folder) end
+  end
+  if options.start then
+    return make_base(options, options.address and write_template(options.address) or find_address(options), true)
+  end
+  local own = sheets.index(setup.facts.cluster, true)
+  return function()
+    return lists.map(COMMAND_KEYS, function(key) return own[key] and key .. " = " .. own[key].value end)
+  end
+end
+
+---Reads the facts, and sets what starts the cluster: `facts`, `base`, `folder`, `origin`, `has_compose`, `list_stated`.
+---@param setup Setup
+---@param options table of the command line
+function start.prepare(setup, options)
+  local out = host.stat(options.out) or project.make_absolute(options.out)
+  local found = options.check and facts.make_empty() or facts.read_folder(out)
+  local files, stated = options.start and {} or list_files(options, found), sheets.index(found.cluster, false)
+  if not options.check then facts.complete(found, files[1] and not is_compose(files[1]) and files[1] or nil) end
+  local named = facts.evaluate(stated.extends or stated.compose)
+  named = type(named) == "table" and named[1] or named
+  named = type(named) == "string" and project.make_absolute(named, out) or nil
+  if named and (options.start or (files[1] and files[1] ~= named)) then
+    local place = facts.locate(found, { "extends", "compose" })
+    host.refuse(place .. " names another cluster, and is not overwritten. Name another directory with --out")
+  end
+  local first = files[1] or named
+  setup.facts, setup.folder = found, first and project.folder_of(first) or host.stat(".")
+  setup.origin = options.start and "--start"
+    or table.concat(lists.map(files[1] and files or { out .. "/cluster.lua" }, project.show), ", ")
+  setup.has_compose = files[1] and not stated.compose and (is_compose(files[1]) or found.settings.compose ~= nil)
+  local list_entries = choose_base(setup, options, files)
+  function setup.base(folder)
+    local entries = list_entries(folder)
+    return setup.change and not setup.has_compose and move_addresses(entries, setup.change) or entries
+  end
+  function setup.list_stated(setting)
+    local compose = found.settings.compose
+    return { "address", "replicas", compose and compose.value:find("%f[%w]" .. setting .. "%s*=") and "compose" or nil }
+  end
 end
 
 return start

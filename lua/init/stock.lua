@@ -1,75 +1,171 @@
--- Finds a protocol file of the library that fits a cluster whose RLPx or libp2p was opened.
-local code, identities, lists, project = host.use "code", host.use "identities", host.use "lists", host.use "project"
-local runs, trials, writer = host.use "runs", host.use "trials", host.use "writer"
+-- Finds the built-in protocol that fits a cluster. The first bytes name the candidates, and a run tests each.
+local code, facts, frames, identities = host.use "code", host.use "facts", host.use "frames", host.use "identities"
+local learn, lists, project, recording = host.use "learn", host.use "lists", host.use "project", host.use "recording"
+local misfits, runs, wires, writer = host.use "misfits", host.use "runs", host.use "wires", host.use "writer"
 local stock = {}
 
--- The protocols that have this kind of link, and a schema for one of the names that were seen.
-local function list_candidates(model)
-  local folder, found = host.library .. "/protocols/", {}
-  for name in host.list(folder):gmatch("([^\0]+)%.lua\0") do
-    local link = (host.read(folder .. name .. ".lua") or ""):match(
-      "%f[%w]" .. model.project.stack.maker .. "[%s(]*(%b{})"
-    )
-    if link and lists.find(model.names, function(seen) return link:find(code.quote(seen), 1, true) end) then
-      found[#found + 1] = name
-    end
-  end
-  table.sort(found)
-  return found
-end
-
--- The signing keys of RLPx nodes are usually their identities, and those of libp2p nodes are not.
-local function list_key_sets(setup, found)
-  local sets =
-    identities.list_sets(project.list_keys(found, host.identity), found.cluster, "key", { "validator", "consensus" })
-  if setup.stack.maker == "rlpx" and not setup.has_keys then table.insert(sets, 1, setup.stack.identities) end
-  return sets
-end
-
--- Why the run speaks against the protocol, and whether other keys might change that.
-local function find_misfit(run)
-  local report = run.report
-  if not report.has_begun or report.verified == 0 or report.unverified > 0 then
-    return run.error or "no proposals and votes were read whose signatures the project's keys verify", true
-  end
-  if report.unmatched > report.votes / 2 then return "the votes do not name the blocks as it expects" end
-  if report.decisions == 0 then
-    return "it reads the messages, but no decisions. If the replicas log to files, give `log`"
-  end
-  if report.strange > report.decisions / 2 then return "the logs do not name the blocks as it expects" end
-end
+local NATIVE = { "pbft", "hotstuff", "chained-hotstuff", "tendermint" } -- they have no file
+-- The protocols whose links only the keys in a home open, each with a file that such a home has.
+local WITH_HOMES = {
+  ["secret-connection"] = { name = "cometbft", file = "/config/node_key%.json$" },
+  tls = { name = "fabric", file = "/tls/server%.key$" },
+}
+local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate reads; bytes of a file of settings
 
 ---@class Stock
----@field name string
----@field keys table<integer, string>
----@field evidence string
+---@field name string or the path of a person's file to which init cannot add
+---@field write fun(folder: string): string[] the entries of a cluster file in this folder
+---@field has_timers boolean? the protocol knows the timers of its system
+---@field evidence string?
+
+local function find_library_file(name) return host.stat(("%s/protocols/%s.lua"):format(host.library, name)) end
+
+-- `more` is a list of functions that each give an entry.
+local function make_stock(name, more)
+  local text = host.read(find_library_file(name) or name)
+  return {
+    name = name,
+    has_timers = not text or text:find("\n%s*defaults%s*=") ~= nil,
+    write = function(folder)
+      local named = name:find("/") and project.relate(folder, name) or name
+      return lists.join {
+        { "protocol = " .. code.quote(named) },
+        lists.map(more, function(write) return write(folder) end),
+      }
+    end,
+  }
+end
+
+local function name_schemas(schemas)
+  return schemas and function(folder) return "schemas = " .. code.quote(project.relate(folder, schemas)) end
+end
+
+-- ---- candidates that read the recorded bytes ----
+
+local function is_recognised(sides)
+  local count = 0
+  for _, frame in
+    ipairs(lists.join(lists.map(sides, function(side) return frames.cut_side(wires.BY_READER, side, FRAMES_MAX) end)))
+  do
+    local kind = host.kind(frame.whole)
+    count = count + ((kind == "vote" or kind == "propose") and 1 or 0)
+  end
+  return count >= 4
+end
+
+local function list_readers(model)
+  local names = {}
+  for name in host.list(host.library .. "/protocols"):gmatch("([^\0]+)%.lua\0") do
+    names[#names + 1] = name ~= "tcp" and name or nil
+  end
+  table.sort(names)
+  local sides = frames.choose_sides(lists.filter(model.runs[1].sides, recording.is_between_replicas))
+  return lists.map(lists.join { names, NATIVE }, function(name)
+    local file = find_library_file(name)
+    local wanted = file and host.read(file):match('"([%w_]+%.proto)"')
+    local schema = lists.find(model.project.schemas, function(path) return path:match("[^/]*$") == wanted end)
+    local schemas = schema and project.folder_of(schema)
+    local is_open = wires.open(name, function() return file or name, schemas end)
+    return is_open and is_recognised(sides) and make_stock(name, { name_schemas(schemas) }) or nil
+  end)
+end
+
+-- ---- candidates with homes ----
+
+-- The MSP ID of a Fabric orderer is in its environment, or in the settings that name its home.
+local function find_organisation(found, replica, home)
+  local words = table.concat(lists.join { replica.environment, replica.command }, " ")
+  return words:match("LOCALMSPID=([%w._-]+)")
+    or lists.map(found.files, function(file)
+      local text = file.path:find("/orderer%.ya?ml$") and host.read(file.path, SETTINGS_MAX) or ""
+      return text:find(home:match("/[^/]*$") .. "/", 1, true) and text:match("\n%s*LocalMSPID:[%s\"']*([%w._-]+)")
+        or nil
+    end)[1]
+end
+
+-- Nil if the homes are not those of orderers.
+local function list_fabric_entries(found, homes)
+  local names = {}
+  for id, home in pairs(homes) do
+    names[id + 1] = found.cluster[id + 1].organisation or find_organisation(found, found.cluster[id + 1], home)
+    if not names[id + 1] then return nil end
+  end
+  local users = project.folder_of(project.folder_of(homes[0])) .. "/users/"
+  local client = lists.map(
+    found.files,
+    function(file) return file.path:sub(1, #users) == users and file.path:match("^(.*)/tls/client%.key$") or nil end
+  )[1]
+  return {
+    function() return ("organisation = function(id) return (%s)[id + 1] end"):format(code.list(names)) end,
+    found.cluster.has_load and client and function(folder)
+      return ("load = { home = %s }"):format(code.quote(project.relate(folder, client)))
+    end or nil,
+  }
+end
+
+local function list_with_homes(setup, model, known)
+  local found = model.project
+  local as_it_is = project.read_cluster(runs.draft(setup, nil, { "protocol = " .. code.quote(known.name) }))
+  if as_it_is and as_it_is[1].home then return { make_stock(known.name, {}) } end
+  local files = lists.map(found.files, function(file) return file.path:find(known.file) and { name = file.path } end)
+  return lists.map(identities.list_sets(files, found.cluster, "home", { "orderer" }), function(homes)
+    for id, file in pairs(homes) do
+      homes[id] = file:gsub(known.file, "")
+    end
+    local more = known.name ~= "fabric" and {} or list_fabric_entries(found, homes)
+    local function name_homes(folder) return (writer.write_paths("home", homes, model.n, folder)) end
+    return more and make_stock(known.name, lists.join { { name_homes }, more })
+  end)
+end
+
+-- ---- tests ----
+
+-- Returns the model with this protocol, and why it does not fit.
+local function try_stock(setup, base, candidate)
+  local model = learn.begin(base.project)
+  model.stock, model.runs = candidate, base.runs
+  local run = misfits.watch_with_keys(setup, model)
+  local misfit = lists.find(misfits.list { run }, function(item) return item.key ~= "sign" or not model.lacks_keys end)
+  if misfit then return model, misfit.text, run end
+  model.report, model.is_judged, setup.pace = run.report, true, run.report.pace
+  candidate.evidence = ("it read %d decisions, and verified %d signatures"):format(
+    run.report.decisions,
+    run.report.verified
+  )
+  return model
+end
 
 ---Tries the candidates in runs without faults, and prints why one does not fit.
----@param setup Setup with `stack`
----@param model Model
----@return Stock?
-function stock.find(setup, model)
-  setup.pace = model.pace
-  for _, name in ipairs(list_candidates(model)) do
-    local why, may_be_keys = "the project's files have no signing key for each replica", true
-    for _, keys in ipairs(list_key_sets(setup, model.project)) do
-      if not may_be_keys then break end
-      local entries = { "protocol = " .. code.quote(name), (writer.write_paths("key", keys, model.n, "/")) }
-      local run = trials.make(setup, runs.draft(setup, nil, entries), { "watch" }, false)[1]
-      why, may_be_keys = find_misfit(run)
-      if not why then
-        return {
-          name = name,
-          keys = keys,
-          evidence = ("it read %d decisions, and verified %d signatures"):format(
-            run.report.decisions,
-            run.report.verified
-          ),
-        }
-      end
-    end
-    writer.print_line("note", ("the built-in protocol %s does not fit: %s"):format(name, why))
+---@param setup Setup
+---@param base Model of the run without faults
+---@return Model? model with `stock`
+function stock.find(setup, base)
+  local known = base.sealed and WITH_HOMES[base.sealed.maker]
+  if base.is_silent or (base.sealed and not known) then return nil end
+  setup.pace = base.pace
+  for _, candidate in ipairs(known and list_with_homes(setup, base, known) or list_readers(base)) do
+    local model, why = try_stock(setup, base, candidate)
+    if not why then return model end
+    writer.print_line("note", ("the built-in protocol %s does not fit: %s"):format(candidate.name, why))
   end
+  return nil
+end
+
+---The protocol that a person has stated as a whole.
+---@param found Facts with `whole`
+---@return Stock
+function stock.name_stated(found) return make_stock(found.whole, { name_schemas(facts.find_schemas(found)) }) end
+
+---Tests that protocol. Raises a Contradiction if it does not fit.
+---@param setup Setup
+---@return Model
+function stock.test_stated(setup)
+  local model, why, run = try_stock(setup, setup.model, stock.name_stated(setup.facts))
+  if not why then return model end
+  if run.error then host.refuse(run.error, run.exit) end
+  local side = lists.find(runs.read(run, model.n).sides, recording.is_between_replicas)
+  facts.contradict(setup.facts, { "protocol" }, why, { side and side.bytes })
+  host.refuse(("%s does not fit: %s"):format(project.show(setup.facts.whole), why))
 end
 
 return stock

@@ -1,6 +1,6 @@
 -- Finds how the value that votes name follows from a proposal, and from that the candidates for a second proposal.
 local code, fields, formulas = host.use "code", host.use "fields", host.use "formulas"
-local lists, names = host.use "lists", host.use "names"
+local facts, lists, names = host.use "facts", host.use "lists", host.use "names"
 local values = {}
 
 local SAMPLES, JOINS_MAX, CHANGES_MAX = 20, 150000, 4
@@ -154,6 +154,7 @@ end
 ---@param model Model
 function values.find(model)
   local row, example = model.proposal, model.slots[#model.slots]
+  row.stated_value = row.stated and type(row.stated.value) == "function" and facts.express(row.stated.value) or nil
   if example.value == nil then -- votes name only the slot
     row.value = lists.best(list_contents(model), function(field)
       local text = example.proposal.values[field]
@@ -258,7 +259,9 @@ end
 -- Whether the statements give a copy of the proposal another value.
 local function changes_value(model, lines)
   local row, example = model.proposal, model.slots[#model.slots].proposal
-  local value = row.computed_value or (example.parts[row.value] and "encode(%s)" or "%s"):format(row.value)
+  local value = row.stated_value
+    or row.computed_value
+    or (example.parts[row.value] and "encode(%s)" or "%s"):format(row.value)
   if model.digest then value = model.digest.expression end
   local copy = ("m = decode(%sencode(m)) "):format(model.schema and code.quote(host.type_of(example.m)) .. ", " or "")
   local changed = code.run(copy .. table.concat(lines, " ") .. " return " .. value, example)
@@ -270,7 +273,7 @@ end
 ---@return string[][] lines of each
 function values.list_seconds(model)
   local row, example = model.proposal, model.slots[#model.slots].proposal
-  if not row.value and not row.computed_value then return {} end
+  if not (row.value or row.computed_value or row.stated_value) then return {} end
   local renewal, is_derived = write_renewal(model)
   local leaves = lists.rank(fields.list_common(row.calm, 1), function(field)
     local kind, count = example.kinds[field], #lists.distinct(row.calm, fields.reader(field))

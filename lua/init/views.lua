@@ -7,6 +7,7 @@ local views = {}
 -- The sums that may give the leader, each with its factors of the view and of the sequence number.
 local LEADER_RULES =
   { { "view", 1, 0 }, { "view + sequence", 1, 1 }, { "sequence", 0, 1 }, { "sequence - view", -1, 1 }, { nil, 0, 0 } }
+local STATED_KINDS = lists.set { "view_change", "new_view", "sync" } -- of other stated rows, nothing more is learned
 local TERM_MAX = 100 -- views of one leader in a row
 
 local function select_silent(list)
@@ -16,7 +17,7 @@ end
 local function read_view(row, message) return fields.number(message, row.view) or 0 end
 
 -- The view is a number that is the same in all messages until the leader falls silent, and then rises.
-local function find_view_field(row)
+local function find_view_field(model, row)
   local silent = select_silent(row.own)
   local function rises(field)
     local first = fields.number(row.calm[#row.calm], field) or 0
@@ -33,6 +34,10 @@ local function find_view_field(row)
       or not lists.find(row.own, read)
       or (field:find("%[%d+%]%.") and not lists.all(row.calm, read))
     then
+      return nil
+    end
+    local parent = lists.find(row.own, read).parents[field]
+    if model.wire.encoding == "layout" and parent:find("^m") and not row.calm[#row.calm].parts[parent] then
       return nil
     end
     -- Replicas that connect late may lose the first view.
@@ -193,7 +198,7 @@ local function find_nil_votes(model)
 end
 
 local function find_leader(model)
-  local proposal, n = model.proposal, model.n
+  local proposal, n = model.proposal, model.n - #lists.filter(model.project.cluster, "is_follower")
   local turns = lists.map(
     proposal.own,
     function(message)
@@ -260,7 +265,7 @@ end
 ---@param model Model
 function views.find(model)
   for _, row in ipairs(lists.filter(model.rows, "kind")) do
-    if find_view_field(row) then model.has_view_changed = true end
+    if find_view_field(model, row) then model.has_view_changed = true end
   end
   local proposal = model.proposal
   -- without faults, a view for each slot counts like a sequence number
@@ -276,6 +281,8 @@ function views.find(model)
     function(message) return message.time >= (message.run.report.silent_at or math.huge) - 0.002 end
   )
   for _, row in ipairs(model.rows) do
+    local made = not row.kind and row.stated and row.stated.made
+    if made then row.kind = STATED_KINDS[made] and #row.own > 0 and made or "other" end
     row.is_like_vote = not row.kind and #row.calm == 0 and is_like_vote(model, row)
     if not row.kind then classify_handover(row) end
     if not row.kind and silenced then classify_change(model, row, silenced) end

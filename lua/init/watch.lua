@@ -30,7 +30,7 @@ return function(options)
     return { command = {}, environment = variables, mounts = {} }
   end)
   cluster.environment, cluster.has_load = {}, true
-  local model = run and learn.outline(project.read(cluster, options.folder), { run })
+  local model = run and learn.outline(project.read(cluster, options.folder, host.use("facts").make_empty()), { run })
   if not model or not model.proposal then
     writer.print_line(
       "not known",
@@ -49,7 +49,9 @@ return function(options)
   end
   local described, keys =
     sections.list(model, options.folder), select(2, writer.write_cluster({}, model, options.folder))[1]
-  host.create(options.folder, options.name, writer.write_protocol(options.name, described))
+  local text = writer.write_protocol(described)
+  host.create(options.folder, options.name, text)
+  writer.locate(described, options.name, text)
   writer.print_summary(described)
   if keys.label == "keys" then writer.print_line("keys", "add to the cluster file: " .. keys.entries[1]) end
   return 0

@@ -3,13 +3,14 @@ local code, lists, project = host.use "code", host.use "lists", host.use "projec
 local writer = {}
 
 local WIDTH, SUMMARY_WIDTH = 118, 42
+local SAMPLE_WIDTH, DUMP_LINES = 200, 4
+---Seconds, on links for which the user states nothing. This separates the phases of a slot, and limits their rate.
+writer.LATENCY = 0.005
+
 local LEGEND = [[
--- turncoat wrote this file, and you may edit it. Each comment says how certain the entry below it is:
---   Tested      An experiment on your program confirmed the entry.
---   Seen        The entry matches what your replicas sent and printed.
---   Guess       Check the entry against your code.
---   Not known   Fill in the entry if you can, so that turncoat can test more.
--- 'turncoat help api' explains all entries. After an edit, 'turncoat init --check' tests them again.
+-- You may edit this file. 'turncoat init' keeps and tests each line of yours, and learns the other lines again.
+-- Its comments say how certain an entry is: tested by an experiment, seen in the traffic or the logs, or a guess.
+-- Fill in what is not known if you can, so that turncoat can test more. 'turncoat help api' explains all entries.
 ]]
 
 local function write_comment(text)
@@ -23,10 +24,10 @@ end
 
 local function write_section(section)
   local entries, basis = section.entries or {}, section.basis:gsub("^%l", string.upper)
-  local comment = (#entries == 0 or not section.label)
+  local comment = (#entries == 0 or not section.label or section.observed)
       and ("%s: %s%s. %s."):format(
         basis,
-        section.label and section.label .. ": " or "",
+        section.label and not section.observed and section.label .. ": " or "",
         section.summary,
         section.evidence:gsub("^%l", string.upper)
       )
@@ -38,20 +39,24 @@ local function write_section(section)
   ) .. "\n"
 end
 
-local function write_file(name, opening, sections)
-  local text = LEGEND .. opening
-  for _, section in ipairs(sections) do
-    section.place = ("%s:%d"):format(name, select(2, text:gsub("\n", "")) + 2)
-    text = text .. write_section(section)
-  end
-  return text .. "}\n"
+local function write_file(opening, sections)
+  return LEGEND .. opening .. table.concat(lists.map(sections, write_section)) .. "}\n"
 end
 
----The text of a protocol file. Sets `place` of each section.
----@param file string its name
 ---@param sections Section[]
----@return string
-function writer.write_protocol(file, sections) return write_file(file, 'return protocol "learned" {', sections) end
+---@return string text of a protocol file
+function writer.write_protocol(sections) return write_file('return protocol "learned" {\n', sections) end
+
+---Sets `place` of each section that stands in this text.
+---@param sections Section[]
+---@param file string
+---@param text string
+function writer.locate(sections, file, text)
+  for _, section in ipairs(sections) do
+    local at = text:find(write_section(section):match("%-%-[^\n]*"), 1, true)
+    section.place = at and ("%s:%d"):format(file, #code.list_lines(text:sub(1, at))) or file
+  end
+end
 
 local function round(seconds) return ("%g"):format(tonumber(("%.2g"):format(seconds))) end
 
@@ -75,11 +80,19 @@ function writer.write_paths(entry, paths, n, folder)
 end
 
 local function describe_keys(model, folder)
-  local paths, is_secret = model.stock and model.stock.keys or {}, true
+  local paths, is_secret = model.key_files or {}, true
   for id, key in pairs(model.signing and model.keys or {}) do
     paths[id], is_secret = key.name, is_secret and key.is_secret
   end
   local count = #lists.keys(paths)
+  if model.lacks_keys then
+    return {
+      basis = "not known",
+      summary = "the signing keys",
+      entries = { 'key = function(id) return "../keys/" .. id end' },
+      evidence = "No files of the project verify the signatures. With the keys, traitors can forge messages",
+    }
+  end
   if count == 0 or model.project.cluster[1].key then return nil end
   local entry, summary = writer.write_paths(is_secret and "key" or "public_key", paths, model.n, folder)
   return {
@@ -107,19 +120,20 @@ local function describe_identities(model, folder)
   }
 end
 
-local function describe_stock(model)
+local function describe_stock(model, folder)
   return model.stock
     and {
-      basis = "seen",
+      basis = model.stock.evidence and "seen" or "guess",
       label = "protocol",
-      summary = model.stock.name .. ", which is built in",
-      evidence = model.stock.evidence,
-      entries = { "protocol = " .. code.quote(model.stock.name) },
+      summary = model.stock.name:find("/") and project.show(model.stock.name)
+        or model.stock.name .. ", which is built in",
+      evidence = model.stock.evidence or "no run has confirmed it",
+      entries = model.stock.write(folder),
     }
 end
 
 local function describe_timers(model)
-  if model.project.cluster.has_timer or model.stock then return nil end
+  if model.project.cluster.has_timer or (model.stock and not model.timeout) then return nil end
   if not model.timeout then
     return {
       basis = "not known",
@@ -155,6 +169,17 @@ local function describe_start(model)
     or nil
 end
 
+local function describe_links(model)
+  if model.project.cluster.has_links then return nil end
+  return {
+    basis = model.runs and "seen" or "guess",
+    label = "links",
+    summary = ("%g ms of latency"):format(1000 * writer.LATENCY),
+    entries = { ("links = { latency = %s }"):format(writer.LATENCY) },
+    evidence = "init learns under this condition",
+  }
+end
+
 ---The text of a cluster file, and its sections.
 ---@param base string[] the entries that say how the cluster is started
 ---@param model Model?
@@ -162,9 +187,12 @@ end
 ---@return string
 ---@return Section[]
 function writer.write_cluster(base, model, folder)
-  local parts = model and { describe_stock, describe_keys, describe_identities, describe_timers, describe_start } or {}
+  local parts = model
+      and { describe_stock, describe_keys, describe_identities, describe_links, describe_timers, describe_start }
+    or {}
   local sections = lists.map(parts, function(describe) return describe(model, folder) end)
-  return write_file("cluster.lua", "return cluster {\n  " .. table.concat(base, ",\n  ") .. ",\n", sections), sections
+  local lines = lists.map(base, function(entry) return "  " .. entry .. ",\n" end)
+  return write_file("return cluster {\n" .. table.concat(lines), sections), sections
 end
 
 ---Prints one line of the summary.
@@ -181,11 +209,43 @@ function writer.print_line(label, summary, evidence)
   )
 end
 
+---Prints what a program sent or printed: text as it is, and other bytes in hexadecimal too.
+---@param label string
+---@param samples string[]
+---@param cluster Cluster? the values of its secrets are hidden
+function writer.print_samples(label, samples, cluster)
+  local secrets = lists.map(
+    cluster and cluster.secrets or {},
+    function(variable) return variable:match("=(......+)") end
+  )
+  for _, sample in ipairs(samples) do
+    local bytes = sample:sub(1, 16 * SAMPLE_WIDTH)
+    for _, secret in ipairs(secrets) do
+      bytes = bytes:gsub(secret:gsub("%p", "%%%0"), "…")
+    end
+    local text = bytes:sub(1, SAMPLE_WIDTH):gsub("[\194-\244][\128-\191]*$", "")
+    local lines = { (text:gsub("[\r\n]", { ["\r"] = "\\r", ["\n"] = "\\n" })) }
+    local is_binary = not utf8.len(text) or text:find("[\0-\8\14-\31]")
+    for i = 1, is_binary and math.min(DUMP_LINES, (#bytes + 15) // 16) or 0 do
+      local part = bytes:sub(16 * i - 15, 16 * i)
+      lines[i] = ("%-48s %s"):format(hex(part):gsub("..", "%0 "), part:gsub("[^ -~]", "."))
+    end
+    for _, line in ipairs(lines) do
+      writer.print_line(label, "| " .. line)
+      label = ""
+    end
+  end
+end
+
 ---Prints what was learned, and then what needs the reader's attention.
 ---@param sections Section[] with their places
 function writer.print_summary(sections)
   for _, section in ipairs(lists.filter(sections, "label")) do
-    writer.print_line(section.label, section.summary, section.basis .. ": " .. section.evidence)
+    if section.basis == "not known" then
+      writer.print_line(section.label, "not known: " .. section.observed)
+    else
+      writer.print_line(section.label, section.summary, section.basis .. ": " .. section.evidence)
+    end
   end
   for _, section in ipairs(sections) do
     if not section.label then

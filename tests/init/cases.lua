@@ -1,7 +1,7 @@
 -- The cases of tests/unit/test_init.c. Each makes up a run of four replicas, and checks the protocol file that is
 -- learned from it.
 local code, learn, lists, project = host.use "code", host.use "learn", host.use "lists", host.use "project"
-local identities, runs = host.use "identities", host.use "runs"
+local facts, identities, runs = host.use "facts", host.use "identities", host.use "runs"
 
 local SLOTS, LATENCY = 8, 0.005
 local USUAL = {
@@ -58,7 +58,11 @@ end
 -- The protocol file for a run.
 local function describe(run, stack)
   local replica = { command = {}, environment = { "URL=db://me:opensesame@here" }, mounts = {} }
-  local found = project.read({ replica, replica, replica, replica, environment = {} }, host.directory .. "/none")
+  local found = project.read(
+    { replica, replica, replica, replica, environment = {} },
+    host.directory .. "/none",
+    facts.make_empty()
+  )
   found.stack = stack
   local model = learn.outline(found, { run })
   if model.proposal then
@@ -66,8 +70,10 @@ local function describe(run, stack)
     model.second = model.seconds[1]
   end
   assert(#model.doubts == 0, (model.doubts[1] or {}).evidence)
-  local cluster =
-    runs.draft({ base = function() return { "n = 4", 'address = function(id) return "a:" .. id + 1 end' } end }, model)
+  local cluster = runs.draft({
+    facts = found.facts,
+    base = function() return { "n = 4", 'address = function(id) return "a:" .. id + 1 end' } end,
+  }, model)
   return host.read((cluster:gsub("cluster.lua$", "protocol.lua"))), cluster
 end
 
@@ -102,11 +108,7 @@ function cases.frames()
   expect({ frame = function(payload) return payload end }, "values {}", VOTE)
   expect({ frame = function(payload, kind) return kind:sub(1, 1) .. payload end }, "values {\n    before = 1", VOTE)
   expect({ frame = function(payload) return payload end, closes = true }, "connection {}", VOTE)
-  expect(
-    { frame = function(payload) return "\22\3\1" .. sha256(payload) end },
-    "Not known: how messages are framed",
-    "TLS"
-  )
+  expect({ frame = function(payload) return "\22\3\1" .. sha256(payload) end }, "Not known: the messages inside TLS")
 end
 
 function cases.types()
@@ -389,6 +391,73 @@ function cases.source_text()
   host.codec("json")
   assert(joined(decode('{"a":1,"b":{"c":["x"]}}'), "|", { "a", "z.y", "b.c[1]", "b", "" }) == '1||x|{"c":["x"]}|')
   assert(joined(decode('{"a":1}'), "", { "a" }, ">I2") == "\0\1")
+end
+
+local FRESH = 'return protocol "learned" {\n\n  -- Seen.\n  frame = 1,\n  type = 2,\n\n'
+  .. "  -- Seen too.\n  says = {\n    a = 3,\n    b = 4,\n  },\n}\n"
+
+-- Merges FRESH into a file twice. Returns the text and its table.
+local function merge_twice(text, record)
+  local sheets = host.use "sheets"
+  local first, written = sheets.merge(text and assert(sheets.parse(text, "protocol", record or {})), FRESH, "protocol")
+  local second = sheets.merge(sheets.parse(first, "protocol", written), FRESH, "protocol")
+  assert(first:gsub("%s", "") == second:gsub("%s", ""), first .. second)
+  return first, host.compile("local function protocol() return function(t) return t end end " .. first), written
+end
+
+function cases.sheets()
+  local text, entries, record = merge_twice()
+  assert(text == FRESH and entries.says.b == 4)
+  text, entries = merge_twice(FRESH:gsub("a = 3,", "a = 5, -- mine"):gsub("type = 2", "type = nil"), record)
+  assert(text:find("a = 5, -- mine", 1, true) and entries.says.b == 4 and not entries.type and entries.frame == 1)
+  for _, own in ipairs {
+    "{ frame = 9 }",
+    "{ frame = 9, says = {} }",
+    "{\n says = { a = 7 }, frame = 9 }",
+    "({ frame = 9;\n})",
+  } do
+    _, entries = merge_twice('return protocol "x" ' .. own)
+    assert(entries.frame == 9 and entries.type == 2 and entries.says.b == 4, own)
+  end
+  assert(not merge_twice('return protocol "x" {\r\n  frame = 9,\r\n}\r\n'):find("[^\r]\n"))
+end
+
+-- A person's lines survive in their order, wherever they stand between those of init.
+function cases.kept_lines()
+  local pieces = {
+    "  -- a comment, with } and {",
+    "  --[[ a long\n  comment = { ]]",
+    '  leader = function(v) if v then return "}\\"" end end, loss = 1,',
+    "  second = function()\n    -- Seen.\n    for _ = 1, 2 do end\n\n  end;",
+    "  summary = [==[\n  frame = 1,\n]] } ]==],",
+    '  ["frame"] = 9, -- mine',
+  }
+  local record = select(3, merge_twice())
+  for round = 1, 200 do
+    local lines, draws = code.list_lines(FRESH), sha256(tostring(round))
+    for i, piece in ipairs(pieces) do
+      local place = ({ 1, 2, 3, 4, 5, 6, 7, 11 })[draws:byte(i) % 8 + 1]
+      lines[place] = lines[place] .. "\n" .. piece
+    end
+    local edited = table.concat(lines, "\n")
+    local text, entries = merge_twice(edited, record)
+    local function list_order(whole)
+      return table.concat(
+        lists.rank(pieces, function(piece) return assert(whole:find("\n" .. piece .. "\n", 1, true), whole) end)
+      )
+    end
+    assert(list_order(text) == list_order(edited) and entries.frame == 9 and entries.says.a == 3, text)
+  end
+end
+
+function cases.budget()
+  assert(select(2, host.within(60, math.abs, -1)) == 1)
+  assert(not host.within(0.01, function()
+    while true do
+      pcall(host.evaluate, string.rep, "x", 10)
+    end
+  end))
+  assert(host.within(60, host.within, 0.01, string.find, ("a"):rep(4000), ".-.-.-.-b"))
 end
 
 return function(options)

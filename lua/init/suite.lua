@@ -1,0 +1,152 @@
+-- Writes the suite. It has each case that can run with what is known, and the others as comments with their reasons.
+local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "lists", host.use "sheets"
+local suite = {}
+
+local REASONS = {
+  virtual = "it needs virtual time",
+  disk = "no replica was seen to store data",
+  catch_up = "a replica that had missed decisions was not seen to catch up",
+  upgrade = "it needs `upgrade` in the cluster file",
+  time = "it needs a `time` from `decided` in the protocol file",
+  decisions = "it needs `decided` in the protocol file",
+  fields = "it needs the fields of messages",
+  changes = "it needs `sign` and the keys, `encode` or `close`, so that messages can be changed",
+  roles = "it needs proposals and votes in `says`",
+  second = "it needs `second` in the protocol file",
+  rules = "it needs `rules` in the protocol file",
+  punishes = "CometBFT's example application kvstore halts when it punishes a validator twice",
+  spare = "it needs at least four replicas",
+  requests = "it needs `load` in the cluster file, and a `request` in `says`",
+  wide_load = "the client reaches only one replica, so the others have no reason to replace it",
+}
+-- Comments, and cases with what they need. `tests` is for the sentence on the terminal.
+local CASES = {
+  { "correct" },
+  { "equivocate-half", "roles", "changes", "second", tests = "traitors" },
+  { "silent-leader", "roles", "wide_load" },
+  { "partition-and-heal", tests = "partitions" },
+  { "reorder-and-duplicate", "fields" },
+  { "perturb-node", "spare", tests = "crashes" },
+  { "crash-restart", "spare", "disk" },
+  { "twins", "decisions", "punishes", tests = "twins" },
+  { "one-field", "fields", "changes", tests = "changed fields" },
+  "",
+  "-- Incidents of operation. 'turncoat help operations' explains them.",
+  { "power-loss", "virtual", "disk", tests = "lost power" },
+  { "lost-fsync", "virtual", "disk" },
+  { "blackout", "virtual", "disk" },
+  { "damaged-disk", "disk", "catch_up" },
+  { "late-join", "catch_up" },
+  { "rolling-upgrade", "upgrade", "decisions" },
+  { "mixed-versions", "upgrade", "decisions" },
+  { "planned-upgrade", "upgrade", "decisions" },
+  { "long-outage", "virtual", "decisions" },
+  { "request-burst", "requests" },
+  { "flood", "roles" },
+  { "wrong-time", "virtual", "time" },
+  "",
+  "-- The probe sends invalid messages. The hunt tries random faults in so many runs, however fast the machine is.",
+  "-- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.",
+  { "probe", "roles", "rules", "changes", entry = '{ "probe", waive = {} }' },
+  { "hunt", "decisions", "fields", entry = '{ "hunt", runs = RUNS, waive = {} }' },
+}
+local OF_VOTES = {
+  "equivocation",
+  "certificate-validity",
+  "certificate-uniqueness",
+  "view-monotonicity",
+  "accountability",
+  "justification",
+}
+local HUNT_RUNS, HUNT_RUNS_SLOW = 200, 24 -- a run of a whole blockchain node takes many seconds
+
+local function list_abilities(setup, model)
+  local report, stated, cluster = model.report or {}, setup.facts.values, model.project.cluster
+  local kinds = model.is_judged and report.kinds or {}
+  local lacks_signing = not report.signs and lists.find(model.votes or {}, "signature")
+  local lacks_encoder = (stated.decode and not stated.encode)
+    or (type(stated.frame) == "table" and stated.frame.open and not stated.frame.close)
+  return {
+    virtual = setup.world == "virtual",
+    disk = setup.stores_data,
+    catch_up = setup.catches_up,
+    upgrade = cluster.has_upgrade,
+    requests = cluster.has_load and kinds.request,
+    decisions = model.stock or model.decided,
+    fields = model.stock or (model.decoded_count or 0) > 0 or facts.has_roles(setup.facts),
+    changes = not lacks_signing and not model.lacks_keys and not lacks_encoder,
+    roles = kinds.propose,
+    spare = model.n >= 4,
+    punishes = not (
+        model.stock
+        and model.stock.name == "cometbft"
+        and table.concat(cluster[1].command):find("kvstore")
+      ),
+    second = model.stock or model.second or stated.second,
+    rules = report.has_rules,
+    wide_load = setup.is_leader_replaced or not setup.is_load_narrow,
+  }
+end
+
+-- What no run can show with this description is waived, so that the gate judges the rest.
+local function write_waivers(model, has)
+  local names, reasons = {}, {}
+  local function waive(reason, list)
+    names, reasons[#reasons + 1] = lists.join { names, list }, reason
+  end
+  if not has.decisions and not has.roles then
+    waive("without decisions, only crashes are found", { "safety", "progress", "replicas" })
+  elseif not has.decisions then
+    waive("without decisions, halts are not found", { "safety", "progress", "replicas" })
+  elseif not has.roles and not model.stock and (model.open or { safety = not model.decided.has_value }).safety then
+    waive("forks are found only if `decided` returns a value", { "safety" })
+  end
+  if model.proposal and not has.roles then waive("no run has tested the roles", OF_VOTES) end
+  return ("  waive = %s,%s\n"):format(code.list(names), reasons[1] and " -- " .. table.concat(reasons, "; ") or "")
+end
+
+---@param template string from lua/templates/turncoat-suite.lua
+---@param setup Setup
+---@param model Model
+---@return string text
+---@return string[] subjects what it tests, for people
+function suite.write(template, setup, model)
+  local has, subjects = list_abilities(setup, model), {}
+  local hunt_runs = (model.stock or setup.is_costly) and HUNT_RUNS_SLOW or HUNT_RUNS
+  local lines = lists.map(CASES, function(case)
+    if type(case) == "string" then return case == "" and "\n" or "    " .. case .. "\n" end
+    local lack = lists.find({ table.unpack(case, 2) }, function(need) return not has[need] end)
+    local entry = (case.entry or code.quote(case[1])):gsub("RUNS", hunt_runs) .. ","
+    if lack then return ("    -- %-18s -- %s\n"):format(entry, REASONS[lack]) end
+    subjects[#subjects + 1] = case.tests
+    return "    " .. entry .. "\n"
+  end)
+  local before, opening, after = template:match("^(.-partial[^\n]*\n)(.-scenarios = {\n).-\n(  },\n.*)")
+  if not has.virtual then
+    before = before:gsub('(world%s*= )"virtual",[^\n]*', "%1" .. code.quote(setup.world) .. ",")
+  end
+  return before .. write_waivers(model, has) .. opening .. table.concat(lines) .. after, subjects
+end
+
+local function name_line(line)
+  return line:match('^    [-{ ]*"([%w-]+)"') or line:match("^  (waive) =") or line:match("^  (world) =")
+end
+
+---Replaces each line that init wrote for a case by its new line. Cases that a person has changed or removed stay so.
+---@param old string? the present file
+---@param fresh string from `write`
+---@param record table<string, true>
+---@return string
+---@return table<string, true> record of the result
+function suite.merge(old, fresh, record)
+  local _, by_name = lists.group(code.list_lines(fresh), name_line)
+  local written = {}
+  local merged = (old or fresh):gsub("[^\r\n]+", function(line)
+    local new = (not old or record[sheets.fingerprint(line)]) and by_name[name_line(line) or ""]
+    if new then written[sheets.fingerprint(new[1])] = true end
+    return new and new[1]
+  end)
+  return merged, written
+end
+
+return suite
