@@ -2,7 +2,7 @@ return attack "perturb-node" {
   summary  = "One replica is cut off, frozen, killed or restarted for a while, and must catch up.",
   source   = "CometBFT test/e2e/runner/perturb.go (disconnect, pause, kill, restart)",
   tags     = { "liveness", "crash", "network" },
-  kinds    = { "vote?", "propose?", "other" },
+  kinds    = "all",
   args     = {
     how    = { "kill", "disconnect, pause, kill or restart" },
     victim = { 3, "the affected replica", min = 0 },
@@ -20,12 +20,14 @@ return attack "perturb-node" {
     local known = { disconnect = true, pause = true, kill = true, restart = true }
     if not known[a.how] then error("how: expected disconnect, pause, kill or restart, found '" .. a.how .. "'") end
     c.state.has_votes = has_votes(c)
-    for _, row in ipairs(c.types) do c.state.has_roles = c.state.has_roles or row.kind ~= "other" end
+    c.state.has_roles = c.state.has_votes
+    for _, row in ipairs(c.types) do c.state.has_roles = c.state.has_roles or row.kind == "propose" end
   end,
 
   -- Once it takes part: a node that is still catching up is another story.
   on_message = function(c, m, a)
-    if m.kind == "other" and m.type ~= "bytes" and c.state.has_roles then return end -- otherwise any message will do
+    local is_step = m.kind == "vote" or m.kind == "propose" or m.type == "bytes"
+    if not is_step and c.state.has_roles then return end -- without roles, any message will do
     if m.kind == "propose" and c.state.has_votes then return end
     local voter = m:has("signer") and m.signer or m.from -- the voter, if known
     if c.state.begun or voter ~= a.victim then return end

@@ -220,11 +220,14 @@ function experiments.resign(c, leader)
   report.is_undecided = has_rotated and not report.is_accepted
 end
 
--- All backups get a second proposal in place of the leader's.
-function experiments.second(c, leader)
-  local second, slot
+-- All backups get a second proposal in place of the next one.
+function experiments.second(c, _, latest)
+  local second, slot, leader
   c:await(0.001)
   rule = function(m)
+    if is_proposal(m) and not leader and (m.slot ~= latest.slot or not m:has("sequence")) and c:betray(m.from) then
+      leader = m.from
+    end
     if not is_proposal(m) or m.from ~= leader then return end
     if not second then
       second, report.why = call(m, "perturb")
@@ -232,8 +235,8 @@ function experiments.second(c, leader)
     end
     return second and m.slot == slot and replace(second, "the second proposal") or nil
   end
-  assert(c:betray(leader))
   if not c:await(function() return second end, wait) then return end
+  report.is_sent = true
   report.is_accepted = c:await {
     kind = "vote",
     timeout = wait,
@@ -303,7 +306,7 @@ return attack "experiment" {
     local latest = first and await_slots(c, SLOTS + 2)
     rule = nil
     report.has_begun, report.pace = latest ~= nil, (c.now - since) / (SLOTS + 2)
-    if latest then experiments[a.name](c, latest.from) end
+    if latest then experiments[a.name](c, latest.from, latest) end
     report.ended_at = c.now
     c:finish()
   end,

@@ -16,6 +16,7 @@ local EMPTY = 'return protocol "learned" {\n}\n'
 ---@field entries table<string, Entry> a person's entries in it
 ---@field values table what they evaluate to
 ---@field assumed string? an entry that is tried like a fact, since the cluster has an adapter
+---@field note string? for the terminal
 ---@field whole string? a protocol to which init cannot add: a built-in name, or the path of a file that is computed
 
 ---No facts.
@@ -96,7 +97,8 @@ local function evaluate_protocol(sheet)
   local text = sheets.merge(sheet, EMPTY, "protocol"):gsub("^\239\187\191", "")
   local maker = "local host; local function protocol() return function(entries) return entries end end "
   local is_known, values = pcall(host.compile, maker .. text)
-  return is_known and type(values) == "table" and values or nil
+  if is_known and type(values) == "table" then return values end
+  return nil, is_known and "it returns no table" or tostring(values):match("[^:]*$"):gsub("^ ", "")
 end
 
 ---Adds the facts of the files that the cluster builds on, and those of its protocol file.
@@ -115,16 +117,23 @@ function facts.complete(found, base)
     local path = resolve(found.settings.protocol, name)
     if is_named_here then found.target = path end
     if is_named_here or (host.stat(path) and not facts.is_edited(found, found.target)) then found.source = path end
+    if found.source ~= path and host.stat(path) then
+      found.note = ("%s is no longer read, since you have edited its copy"):format(project.show(path))
+    end
   elseif type(name) == "string" and (name ~= "tcp" or is_named_here) then
     found.whole = name
   end
   if found.whole or not (host.read(found.source) or ""):find("%S") then return end
   local sheet = facts.read_protocol(found)
-  local values = sheet and evaluate_protocol(sheet)
+  local values, why = nil, "its table is not written out"
+  if sheet then
+    values, why = evaluate_protocol(sheet)
+  end
   if values then
     found.protocol, found.values, found.entries = sheet, values, sheets.index(sheet, false)
   else
     found.whole = found.source
+    found.note = ("%s is tested, but init cannot add to it: %s"):format(project.show(found.source), why)
   end
 end
 
@@ -148,6 +157,14 @@ function facts.has_roles(found)
     kinds[row.made or ""] = true
   end
   return kinds.propose == true and (kinds.vote or found.values.judged) ~= nil
+end
+
+---Whether a person has said how any message is signed.
+---@param found Facts
+---@return boolean
+function facts.has_signing(found)
+  local rows = facts.list_rows(found)
+  return (found.values.sign or lists.find(lists.keys(rows), function(key) return rows[key].sign end)) ~= nil
 end
 
 ---The expression that reads a stated path or calls a stated function. The second kind must not be written to a file.

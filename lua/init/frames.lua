@@ -134,7 +134,7 @@ local function by_values(encoding, before)
   }
 end
 
-local function list_framings(example, has_answers)
+local function list_framings(example, stays_open)
   local list = {}
   for _, preamble in ipairs { 0, 1, 2, 4, 8 } do
     for _, before in ipairs { 0, 1, 2, 3, 4, 5, 6, 8, 12, 16 } do
@@ -156,7 +156,7 @@ local function list_framings(example, has_answers)
     list[#list + 1] = by_delimiter(between:sub(-4))
   end
   -- A sender that waits for an answer does not end its message by closing the connection.
-  list[#list + 1] = not has_answers and BY_CONNECTION or nil
+  list[#list + 1] = not stays_open and BY_CONNECTION or nil
   for _, before in ipairs { false, 1, 2, 4, 8, 12 } do
     list = lists.join { list, { by_values("json", before or nil), by_values("msgpack", before or nil) } }
   end
@@ -315,7 +315,7 @@ end
 
 ---Some typical sides, of which all or none are HTTP.
 ---@param sides Side[] between replicas; at least one
----@return Side[] sides with `has_answers`
+---@return Side[] sides with `stays_open`
 function frames.choose_sides(sides)
   local typical = lists.median(sides, "size")
   local chosen = lists.filter(
@@ -324,7 +324,7 @@ function frames.choose_sides(sides)
   )
   chosen = lists.sample(#chosen > 0 and chosen or sides, SIDES)
   chosen = lists.best(lists.group(chosen, "is_http"), function(same) return #same end)
-  chosen.has_answers = #sides > 1.5 * #lists.filter(sides, "is_dialler")
+  chosen.stays_open = #sides > 1.5 * #lists.filter(sides, "is_dialler") or lists.share(chosen, "is_left_open") > 0.5
   return chosen
 end
 
@@ -338,7 +338,7 @@ local function find_wire(sides, encodings)
   end
   local cutting
   for _, framing in
-    ipairs(sides[1].is_datagram and { BY_CONNECTION } or list_framings(sides[1].bytes, sides.has_answers))
+    ipairs(sides[1].is_datagram and { BY_CONNECTION } or list_framings(sides[1].bytes, sides.stays_open))
   do
     local samples = frames.cut_samples(framing, sides)
     local wire = #samples > 0 and fit_encodings(framing, encodings, lists.sample(samples, 60))
@@ -499,8 +499,9 @@ end
 ---The entry `frame` or `link`.
 ---@param wire Wire
 ---@param types? table<string, string> the schema's type for each name of a stack
+---@param dropped? integer the status of a dropped HTTP call
 ---@return string
-function frames.write(wire, types)
+function frames.write(wire, types, dropped)
   if wire.stack then
     local named = lists.map(
       lists.keys(types or wire.is_read),
@@ -510,7 +511,9 @@ function frames.write(wire, types)
       .. (wire.compression and ",\ncompressed = " .. code.quote(wire.compression) or "")
   end
   if wire.link then
-    return "link = " .. wire.link .. (({ http = " { dropped = 200 }", grpc = " { dropped = 14 }" })[wire.link] or " {}")
+    return "link = "
+      .. wire.link
+      .. (({ http = (" { dropped = %d }"):format(dropped or 200), grpc = " { dropped = 14 }" })[wire.link] or " {}")
   end
   local framing = wire.framing
   local options = code.table(framing.options)

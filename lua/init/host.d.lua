@@ -34,6 +34,7 @@
 ---@field watch fun(seconds: number): string?, string? the same from the network, of the cluster that 'turncoat
 ---  discover' found
 ---
+---@field protocols fun(): string[] the names of those in C whose links are not encrypted
 ---@field reader fun(protocol: string, schemas: string?): Schema?, string? makes the next four functions read with a
 ---  protocol in C, or with the file at an absolute path. Its adapter is that of the cluster that was read last
 ---@field preamble fun(bytes: string, is_dialler: boolean): integer? its length

@@ -112,11 +112,11 @@ local function add_outline(model)
     attempt(model, "the digest", values.find)
     attempt(model, "the log", decisions.find, model.runs)
   end
-  local is_stated = model.project.facts.values.decided
+  local is_stated = model.project.facts.entries.decided
   if not model.decided or is_stated then attempt(model, "the log", decisions.guess, model.runs) end
   model.pace = model.pace or (model.lines and model.lines[1] or {}).pace
   if is_stated then
-    model.decided, model.candidates.decided = { is_stated = true, has_value = true }, nil
+    model.decided, model.candidates.decided = model.project.facts.values.decided ~= nil and { has_value = true }, nil
   end
   return model
 end
@@ -174,7 +174,8 @@ function learn.complete(model)
   if not model.proposal then return end
   messages.use_codec(model)
   attempt(model, "what messages carry", carries.find)
-  attempt(model, "the signatures", signatures.find)
+  local is_unsigned = model.project.facts.entries.sign and not model.project.facts.values.sign
+  if not is_unsigned then attempt(model, "the signatures", signatures.find) end
   attempt(model, "the names of values", values.find_content)
   model.seconds = attempt(model, "second proposals", values.list_seconds) or {}
   model.rules = rules.choose(model)

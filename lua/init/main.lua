@@ -51,6 +51,9 @@ local function study(setup)
       and idle.is_idle(model)
     then
       idle.explain(model, calm)
+      if setup.world == "virtual" and not model.is_silent then
+        writer.print_line("note", "if the cluster decides when you start it yourself, try --world live")
+      end
       return EXIT_UNREACHABLE
     end
   end
@@ -83,7 +86,7 @@ local function report(options, setup, written, is_done)
   local gap = is_done and ask_question(setup, written.sections)
   local _, mistake = host.cluster(options.out .. "/cluster.lua")
   if mistake then host.refuse(mistake) end
-  local is_complete = is_done and not gap and setup.model.is_judged
+  local is_complete = is_done and not gap and setup.model.is_judged and not setup.is_overdue.second
   if is_complete then
     host.print(("Wrote %s/%s."):format(options.out, table.concat(written.names, ", ")))
     host.print("Next: turncoat gate " .. options.quoted_out .. "/suite.lua")
@@ -114,7 +117,10 @@ return function(options)
   if options.note then writer.print_line("note", options.note) end
   local setup =
     { world = options.world, budget = options.check and math.huge or options.budget, is_check = options.check }
+  local was_live = not options.check and (host.read(options.out .. "/suite.lua") or ""):find('\n%s*world%s*= "live"')
+  if was_live and not options.has_world then setup.world = "live" end
   start.prepare(setup, options)
+  if setup.facts.note then writer.print_line("note", setup.facts.note) end
   local first = learn.begin(survey.load(setup))
   if not first.project.cluster.has_commands then
     host.refuse(setup.origin .. ": expected `start` for each replica, since each experiment needs a fresh cluster")

@@ -19,12 +19,15 @@ function misfits.add_up(made, name)
   return sum
 end
 
+-- A run ends at the first signature that does not verify with a key that it has.
+local function has_wrong_signature(run) return (run.error or ""):find("the signature of its", 1, true) ~= nil end
+
 ---What speaks against the entries `says`, `sign` and `decided`.
 ---@param made Run[]
 ---@return Misfit[]
 function misfits.list(made)
   local list, failed = {}, lists.find(made, "error")
-  if failed then return { { key = "run", text = failed.error } } end
+  if failed then return { { key = has_wrong_signature(failed) and "sign" or "run", text = failed.error } } end
   local function count(name) return misfits.add_up(made, name) end
   local function add(key, text, is_missing) list[#list + 1] = { key = key, text = text, is_missing = is_missing } end
   local proposals, votes, decisions = count("proposals"), count("votes"), count("decisions")
@@ -55,7 +58,8 @@ end
 ---@return Run
 function misfits.watch_with_keys(setup, model)
   local function watch() return runs.make(setup, { { name = "watch", cluster = runs.draft(setup, model) } })[1] end
-  local function lacks_keys(run) return not run.start_ns or (run.report.unverified or 0) > 0 end
+  local function lacks_keys(run) if not run.start_ns or has_wrong_signature(run) then return true end
+ return (run.report.unverified or 0) > 0 end
   local first = watch()
   for _, files in
     ipairs(lacks_keys(first) and not setup.has_keys and identities.list_key_sets(setup, model.project) or {})

@@ -1,10 +1,12 @@
 -- Writes init's files. Each time, it reads them again first, since a person may edit them while init runs.
 local code, facts, lists, project = host.use "code", host.use "facts", host.use "lists", host.use "project"
 local sections, sheets, suite, writer = host.use "sections", host.use "sheets", host.use "suite", host.use "writer"
+local learn, wires = host.use "learn", host.use "wires"
 local output = {}
 
 local RECORD_HEAD =
   "# Fingerprints of the lines that 'turncoat init' wrote. It never changes any other line. Commit this file.\n"
+local OPTIONAL_FILES = { "protocol.lua", "messages.proto", "messages.rs" } -- removed once nothing needs them
 local LEVEL_MAX = 7
 
 ---@class Written
@@ -60,12 +62,21 @@ local function add_protocol(found, model, add)
   return described
 end
 
-local function add_cluster(setup, model, add)
+-- A person's entry may need others that init has not learned yet, as a row of `says` needs `schema`.
+local function can_load(found, model)
+  if model.stock or model.proposal or not next(found.entries) then return true end
+  local folder = facts.name_draft()
+  if model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
+  local file = facts.draft(found, folder, writer.write_protocol(sections.list(model, folder)))
+  return wires.open(file, function() return file, facts.find_schemas(found) end) ~= nil
+end
+
+local function add_cluster(setup, model, add, protocol)
   local found = setup.facts
   local path, schemas = found.out .. "/cluster.lua", not model.stock and facts.find_schemas(found)
   local base = lists.join {
     setup.base(found.out),
-    { not model.stock and 'protocol = "protocol.lua"' or nil },
+    { not model.stock and "protocol = " .. code.quote(protocol) or nil },
     { schemas and schemas ~= found.out and "schemas = " .. code.quote(project.relate(found.out, schemas)) or nil },
   }
   local fresh, measured = writer.write_cluster(base, model, found.out)
@@ -89,8 +100,9 @@ function output.write(setup, model, template, least)
     record = lists.set(lists.join { lists.keys(record), lists.keys(written) })
   end
   local described = model.stock and {} or add_protocol(found, model, add)
-  local measured = add_cluster(setup, model, add)
-  local fresh, subjects = suite.write(template, setup, model)
+  local is_usable = can_load(found, model)
+  local measured = add_cluster(setup, model, add, is_usable and "protocol.lua" or "tcp")
+  local fresh, subjects = suite.write(template, setup, is_usable and model or learn.begin(model.project))
   add(found.out .. "/suite.lua", suite.merge(host.read(found.out .. "/suite.lua"), fresh, found.record))
   -- Whenever init is killed, the record has all of its lines.
   write_record(found, lists.set(lists.join { lists.keys(record), lists.keys(found.record) }))
@@ -98,12 +110,12 @@ function output.write(setup, model, template, least)
     if host.read(file.path) ~= file.text then host.replace(project.folder_of(file.path), file.name, file.text) end
   end
   local is_written = lists.set(lists.map(files, "name"))
-  for _, name in ipairs { "protocol.lua", "messages.proto", "messages.rs" } do
+  local is_kept = model.stock and facts.is_edited(found, found.target) -- the record of its lines stays too
+  for _, name in ipairs((is_kept or found.entries.schema) and {} or OPTIONAL_FILES) do
     local path = found.out .. "/" .. name
-    local is_named = lists.find(files, function(file) return file.text:find(code.quote(name), 1, true) end)
-    if not is_written[name] and not is_named and not facts.is_edited(found, path) then host.remove(path) end
+    if not is_written[name] and not facts.is_edited(found, path) then host.remove(path) end
   end
-  write_record(found, record)
+  if not is_kept then write_record(found, record) end
   return { names = lists.keys(is_written), sections = lists.join { described, measured }, subjects = subjects }
 end
 

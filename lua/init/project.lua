@@ -52,6 +52,7 @@ local SOURCES = lists.set {
 ---@field cluster table from host.cluster
 ---@field facts Facts
 ---@field step_seconds number? the processor time of one search
+---@field dropped integer? the status of a dropped HTTP call, if the replicas must see an error
 ---@field signings Signing[]? those that an earlier model has found
 ---@field stack Stack? its runs record the opened connections of this stack
 

@@ -3,7 +3,8 @@
 local lists = host.use "lists"
 local recording = {}
 
-local SEGMENT, NO_NODE = "=I8I4I2I2I2I2I2I2xxxxs4", 0xffff -- struct head of proxy/commands/init/streams.c
+local SEGMENT, NO_NODE = "=I8I4I2I2I2I2I2I2I4s4", 0xffff -- struct head of proxy/commands/init/streams.c
+local CLOSING_MAX = 0.1 -- seconds
 local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 
 ---@class Side one direction of a connection
@@ -12,6 +13,7 @@ local LINES_MAX, LINE_MAX = 40000, 4000 -- of one replica; bytes
 ---@field is_dialler boolean
 ---@field is_http boolean the bytes are frames of proxy/wire/http/call.h
 ---@field is_datagram boolean?
+---@field is_left_open boolean? its sender did not close it right after its last bytes
 ---@field bytes string
 ---@field pieces { last: integer, time: number }[] when the bytes up to `last` were written
 
@@ -44,10 +46,15 @@ end
 function recording.read_sides(segments, start_ns)
   local sides, by_key, dials, at = {}, {}, {}, 1
   while at <= #segments do
-    local time_ns, stream, from, to, is_dialler, is_http, port, is_datagram, bytes, after = SEGMENT:unpack(segments, at)
+    local time_ns, stream, from, to, is_dialler, is_http, port, is_datagram, is_end, bytes, after =
+      SEGMENT:unpack(segments, at)
     local key = 2 * stream + is_dialler
     from, to, at = from ~= NO_NODE and from or nil, to ~= NO_NODE and to or nil, after
-    if bytes == "" then
+    local time = (time_ns - start_ns) / 1e9
+    if is_end == 1 then
+      local side = by_key[key]
+      if side then side.is_left_open = time > side.pieces[#side.pieces].time + CLOSING_MAX end
+    elseif bytes == "" then
       dials[#dials + 1] = { from = from, to = to, port = port }
     elseif not by_key[key] then
       if is_dialler == 0 then
@@ -59,6 +66,7 @@ function recording.read_sides(segments, start_ns)
         is_dialler = is_dialler == 1,
         is_http = is_http == 1,
         is_datagram = is_datagram == 1,
+        is_left_open = true,
         pieces = {},
         size = 0,
       }
@@ -67,7 +75,7 @@ function recording.read_sides(segments, start_ns)
     if bytes ~= "" then
       local side = by_key[key]
       side.size = side.size + #bytes
-      side.pieces[#side.pieces + 1] = { bytes = bytes, last = side.size, time = (time_ns - start_ns) / 1e9 }
+      side.pieces[#side.pieces + 1] = { bytes = bytes, last = side.size, time = time }
     end
   end
   sides = lists.best(lists.group(sides, "is_datagram"), add_sizes) or {}

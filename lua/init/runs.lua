@@ -25,6 +25,8 @@ local WAIVED = {
   "performance",
 }
 
+local WITHOUT_MESSAGES = lists.set { "decided", "decides", "sparse", "loss", "settings", "home", "defaults" }
+
 local count = 0
 
 ---@class Setup how the cluster is run
@@ -89,7 +91,12 @@ end
 function runs.draft(setup, model, entries)
   local folder, found = facts.name_draft(), setup.facts
   if model and not model.stock then
-    facts.draft(found, folder, writer.write_protocol(sections.list(model, folder)))
+    facts.draft(
+      found,
+      folder,
+      writer.write_protocol(sections.list(model, folder)),
+      not model.wire and WITHOUT_MESSAGES or nil
+    )
     if model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
   elseif not model and not entries then
     draft_recorder(setup, folder)
@@ -97,7 +104,7 @@ function runs.draft(setup, model, entries)
   local is_recorded = not entries and not (model and (model.is_complete or model.stock))
   local identities = setup.stack and not model and not entries and setup.stack.identities
   local schemas = not entries and facts.find_schemas(found)
-  local is_signed = model and (model.signing or model.stock or next(found.entries))
+  local is_signed = model and (model.signing or model.stock or (model.wire and facts.has_signing(found)))
   local base = lists.join {
     draft_base(setup, folder),
     entries or { not (model and model.stock) and 'protocol = "protocol.lua"' or nil },

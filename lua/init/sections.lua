@@ -94,7 +94,9 @@ end
 
 local function describe_messages(model, folder)
   if not is_decoded(model) then return questions.ask_messages(model) end
-  local frame = not model.wire.is_stated and frames.write(model.wire, model.schema and model.message_types) or nil
+  local frame = not model.wire.is_stated
+      and frames.write(model.wire, model.schema and model.message_types, model.project.dropped)
+    or nil
   local entries, typing = lists.join { { frame }, list_schema_entries(model, folder) }, model.typing
   entries[#entries + 1] = typing
     and (
@@ -272,7 +274,7 @@ end
 
 local function describe_decisions(model)
   local decided = model.decided
-  if model.project.facts.values.decided then return describe_stated(model, "decided", "decisions") end
+  if model.project.facts.entries.decided then return describe_stated(model, "decided", "decisions") end
   if not decided then return questions.ask_decisions(model) end
   if decided.reply then
     return {

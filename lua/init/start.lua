@@ -155,7 +155,10 @@ local function choose_base(setup, options, files)
   end
   local own = sheets.index(setup.facts.cluster, true)
   return function()
-    return lists.map(COMMAND_KEYS, function(key) return own[key] and key .. " = " .. own[key].value end)
+    return lists.map(
+      COMMAND_KEYS,
+      function(key) return own[key] and key .. " = " .. own[key].value:gsub(', home = %b"" }$', " }") end
+    )
   end
 end
 
@@ -170,9 +173,14 @@ function start.prepare(setup, options)
   local named = facts.evaluate(stated.extends or stated.compose)
   named = type(named) == "table" and named[1] or named
   named = type(named) == "string" and project.make_absolute(named, out) or nil
-  if named and (options.start or (files[1] and files[1] ~= named)) then
-    local place = facts.locate(found, { "extends", "compose" })
-    host.refuse(place .. " names another cluster, and is not overwritten. Name another directory with --out")
+  local is_other = options.start or (files[1] and files[1] ~= named)
+  if is_other and (named or stated.n or (options.start and (stated.start or stated.address or stated.load))) then
+    local place = facts.locate(found, lists.join { { "extends", "compose" }, COMMAND_KEYS })
+    host.refuse(
+      place
+        .. " says how the cluster starts, and is not overwritten. To go on with it, "
+        .. "run 'turncoat init' without arguments. Or name another directory with --out"
+    )
   end
   local first = files[1] or named
   setup.facts, setup.folder = found, first and project.folder_of(first) or host.stat(".")

@@ -21,13 +21,6 @@ local function list_row_keys(found, kinds)
   return lists.map(lists.keys(rows), function(key) return kinds[rows[key].made or ""] and "says." .. key or nil end)
 end
 
----@param found Facts
----@return boolean
-function stated.has_signing(found)
-  local rows = facts.list_rows(found)
-  return (found.values.sign or lists.find(lists.keys(rows), function(key) return rows[key].sign end)) ~= nil
-end
-
 ---Holds `type` and the fields of the stated rows against the recorded messages.
 ---@param model Model
 function stated.check_fields(model)
@@ -65,7 +58,7 @@ local function contradict_misfit(model, misfit)
   local steps = list_row_keys(found, { propose = true, vote = true })
   local keys = { misfit.key }
   if misfit.key == "says" then keys = steps end
-  if misfit.key == "sign" and stated.has_signing(found) then keys = lists.join { keys, steps } end
+  if misfit.key == "sign" and facts.has_signing(found) then keys = lists.join { keys, steps } end
   if misfit.rule == "leader" then keys = { "leader", "rules" } end
   local text = misfit.finding
       and "in a run without faults, " .. misfit.text .. ". If the entry is right, your program has a bug"
@@ -127,7 +120,7 @@ function stated.check_second(model, run)
   local lacks_signing = not model.report.signs and model.proposal and model.proposal.signature
   if run.report.is_accepted then
     model.tested.second = "the second proposal got a vote"
-  elseif not run.is_overdue and not lacks_signing then
+  elseif (why or run.report.is_sent) and not run.is_overdue and not lacks_signing then
     contradict_misfit(model, { key = "second", text = why or "no replica voted for the changed proposal" })
   end
 end

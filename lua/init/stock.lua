@@ -4,11 +4,10 @@ local learn, lists, project, recording = host.use "learn", host.use "lists", hos
 local misfits, runs, wires, writer = host.use "misfits", host.use "runs", host.use "wires", host.use "writer"
 local stock = {}
 
-local NATIVE = { "pbft", "hotstuff", "chained-hotstuff", "tendermint" } -- they have no file
 -- The protocols whose links only the keys in a home open, each with a file that such a home has.
 local WITH_HOMES = {
-  ["secret-connection"] = { name = "cometbft", file = "/config/node_key%.json$" },
-  tls = { name = "fabric", file = "/tls/server%.key$" },
+  ["secret-connection"] = { protocol = "cometbft", file = "/config/node_key%.json$" },
+  tls = { protocol = "fabric", file = "/tls/server%.key$" },
 }
 local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate reads; bytes of a file of settings
 
@@ -60,7 +59,7 @@ local function list_readers(model)
   end
   table.sort(names)
   local sides = frames.choose_sides(lists.filter(model.runs[1].sides, recording.is_between_replicas))
-  return lists.map(lists.join { names, NATIVE }, function(name)
+  return lists.map(lists.join { names, host.protocols() }, function(name)
     local file = find_library_file(name)
     local wanted = file and host.read(file):match('"([%w_]+%.proto)"')
     local schema = lists.find(model.project.schemas, function(path) return path:match("[^/]*$") == wanted end)
@@ -105,16 +104,16 @@ end
 
 local function list_with_homes(setup, model, known)
   local found = model.project
-  local as_it_is = project.read_cluster(runs.draft(setup, nil, { "protocol = " .. code.quote(known.name) }))
-  if as_it_is and as_it_is[1].home then return { make_stock(known.name, {}) } end
+  local as_it_is = project.read_cluster(runs.draft(setup, nil, { "protocol = " .. code.quote(known.protocol) }))
+  if as_it_is and as_it_is[1].home then return { make_stock(known.protocol, {}) } end
   local files = lists.map(found.files, function(file) return file.path:find(known.file) and { name = file.path } end)
   return lists.map(identities.list_sets(files, found.cluster, "home", { "orderer" }), function(homes)
     for id, file in pairs(homes) do
       homes[id] = file:gsub(known.file, "")
     end
-    local more = known.name ~= "fabric" and {} or list_fabric_entries(found, homes)
+    local more = known.protocol ~= "fabric" and {} or list_fabric_entries(found, homes)
     local function name_homes(folder) return (writer.write_paths("home", homes, model.n, folder)) end
-    return more and make_stock(known.name, lists.join { { name_homes }, more })
+    return more and make_stock(known.protocol, lists.join { { name_homes }, more })
   end)
 end
 
@@ -126,7 +125,11 @@ local function try_stock(setup, base, candidate)
   model.stock, model.runs = candidate, base.runs
   local run = misfits.watch_with_keys(setup, model)
   local misfit = lists.find(misfits.list { run }, function(item) return item.key ~= "sign" or not model.lacks_keys end)
+  misfit = misfit or lists.find(runs.list_findings { run }, function(finding) return finding.oracle ~= "crashes" end)
   if misfit then return model, misfit.text, run end
+  if candidate.name:find("/") and run.report.misled > run.report.proposals / 2 then
+    return model, "most proposals came from another replica than `leader` names", run
+  end
   model.report, model.is_judged, setup.pace = run.report, true, run.report.pace
   candidate.evidence = ("it read %d decisions, and verified %d signatures"):format(
     run.report.decisions,
@@ -165,7 +168,7 @@ function stock.test_stated(setup)
   if run.error then host.refuse(run.error, run.exit) end
   local side = lists.find(runs.read(run, model.n).sides, recording.is_between_replicas)
   facts.contradict(setup.facts, { "protocol" }, why, { side and side.bytes })
-  host.refuse(("%s does not fit: %s"):format(project.show(setup.facts.whole), why))
+  error { place = project.show(setup.facts.whole) .. ":1", key = "protocol", reason = why, samples = {} }
 end
 
 return stock

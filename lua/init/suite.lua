@@ -25,20 +25,20 @@ local CASES = {
   { "equivocate-half", "roles", "changes", "second", tests = "traitors" },
   { "silent-leader", "roles", "wide_load" },
   { "partition-and-heal", tests = "partitions" },
-  { "reorder-and-duplicate", "fields" },
+  { "reorder-and-duplicate", "roles" },
   { "perturb-node", "spare", tests = "crashes" },
   { "crash-restart", "spare", "disk" },
   { "twins", "decisions", "punishes", tests = "twins" },
   { "one-field", "fields", "changes", tests = "changed fields" },
   "",
   "-- Incidents of operation. 'turncoat help operations' explains them.",
-  { "power-loss", "virtual", "disk", tests = "lost power" },
-  { "lost-fsync", "virtual", "disk" },
-  { "blackout", "virtual", "disk" },
+  { "power-loss", "virtual", "disk", "roles", "changes", "second" },
+  { "lost-fsync", "virtual", "disk", "roles", "changes", "second" },
+  { "blackout", "virtual", "disk", "decisions", tests = "lost power" },
   { "damaged-disk", "disk", "catch_up" },
   { "late-join", "catch_up" },
   { "rolling-upgrade", "upgrade", "decisions" },
-  { "mixed-versions", "upgrade", "decisions" },
+  { "mixed-versions", "upgrade", "roles" },
   { "planned-upgrade", "upgrade", "decisions" },
   { "long-outage", "virtual", "decisions" },
   { "request-burst", "requests" },
@@ -79,7 +79,6 @@ local function list_abilities(setup, model)
     spare = model.n >= 4,
     punishes = not (
         model.stock
-        and model.stock.name == "cometbft"
         and table.concat(cluster[1].command):find("kvstore")
       ),
     second = model.stock or model.second or stated.second,

@@ -7,6 +7,7 @@ local survey = {}
 local PIECES_ENOUGH = 3000 -- of traffic, from which a longer run would show nothing new
 local CALM_SECONDS, CALM_SECONDS_MAX, SLOTS_ENOUGH, PORTS_MAX = 4, 120, 12, 3
 local COSTLY_SHARE = 1 / 16 -- of the budget: if the first run takes more, only the most useful experiments follow
+local HANDSHAKE_MAX = 8192 -- bytes that a link may carry before its first message
 local STEP_SHARE = 1 / 6 -- of the budget, for one search
 local ADAPTER_USES = { "schema = adapter {}", "link = adapter {}" }
 
@@ -73,6 +74,25 @@ local function check_adapter(setup, calm)
   if failure then facts.contradict(setup.facts, { "adapter" }, failure) end
 end
 
+-- A stated link records only what it can read, so a wrong one looks like a silent cluster.
+local function check_link(setup, calm, n)
+  if not wires.name_link(setup.facts) or calm.sides.size > 0 then return end
+  local order =
+    { name = "calm", cluster = runs.draft(setup, nil, { 'protocol = "tcp"', "key = false" }), seconds = calm.seconds }
+  local side = lists.best(
+    runs.read(runs.make(setup, { order })[1], n).sides,
+    function(item) return item.from and item.to and item.size end
+  )
+  if side and (side.size > HANDSHAKE_MAX or calm.seconds > CALM_SECONDS) then
+    facts.contradict(
+      setup.facts,
+      { "link", "adapter" },
+      "it reads no message in what the replicas send",
+      { side.bytes }
+    )
+  end
+end
+
 -- Runs the cluster, longer each time, until enough was seen.
 local function observe(setup, found)
   local cluster, seconds, model = runs.draft(setup), CALM_SECONDS, nil
@@ -80,6 +100,7 @@ local function observe(setup, found)
     local calm =
       runs.read(runs.make(setup, { { name = "calm", cluster = cluster, seconds = seconds } })[1], #found.cluster)
     check_adapter(setup, calm)
+    check_link(setup, calm, #found.cluster)
     setup.is_costly = setup.is_costly or calm.is_overdue or calm.cost > COSTLY_SHARE * setup.budget
     if not setup.model.decided then setup.keep(learn.read_log(found, { calm })) end
     model = learn.outline(found, { calm })

@@ -4,7 +4,7 @@ local misfits, rules, runs = host.use "misfits", host.use "rules", host.use "run
 local stated = host.use "stated"
 local trials = {}
 
-local EXIT_USAGE = 64
+local EXIT_USAGE, UNAVAILABLE = 64, 503
 local ROUNDS_MAX, REVISIONS_MAX = 3, 10
 local LOG_SLACK = 8192 -- bytes that the disk may count beyond those of a log
 local TOPICS = { "votes", "decided", "value", "sequence", "proposal", "type" }
@@ -85,6 +85,13 @@ function trials.disturb(setup, outline)
   local cluster = runs.draft(setup, outline)
   local made = trials.make(setup, cluster, { "silent", not setup.is_costly and "restart" or nil }, false)
   read_reaction(setup, made[1])
+  if not setup.timer and outline.wire.link == "http" and not outline.wire.is_stated then
+    outline.project.dropped = UNAVAILABLE -- replicas may suspect the leader only when a call to it fails
+    local again = trials.make(setup, runs.draft(setup, outline), { "silent" }, false)[1]
+    read_reaction(setup, again)
+    made[1], outline.project.dropped = setup.timer and again or made[1], setup.timer and UNAVAILABLE
+    cluster = runs.draft(setup, outline)
+  end
   made = lists.join { made, trials.make(setup, cluster, list_faults(setup), false) }
   for _, run in ipairs(made) do
     runs.read(run, outline.n)
@@ -110,9 +117,10 @@ function trials.disturb(setup, outline)
 end
 
 local function test_signing(setup, model)
+  if #setup.idle > #lists.filter(model.project.cluster, "is_follower") then return end -- c.quorum would count them
   local has_secrets = lists.all(lists.keys(model.keys or {}), function(id) return model.keys[id].is_secret end)
   local is_stated = model.report.signs and model.report.verified > 0 and not model.signing
-  if not is_stated and not (has_secrets and lists.find(model.votes, "signing")) then return end
+  if not is_stated and not (has_secrets and lists.find(model.votes or {}, "signing")) then return end
   local made = trials.make(setup, runs.draft(setup, model), { "resign" }, false)
   local report = made[1].report
   note_errors(model, made)
@@ -313,7 +321,7 @@ end
 ---@param model Model
 ---@return Model
 function trials.test(setup, model)
-  if stated.has_signing(setup.facts) and not model.signing and not setup.has_keys then
+  if facts.has_signing(setup.facts) and not model.signing and not setup.has_keys then
     misfits.watch_with_keys(setup, model)
   end
   local score = choose_description(setup, model)

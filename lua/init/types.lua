@@ -49,9 +49,11 @@ local function write_variant(messages, model, parent)
   return ("for name in pairs(%s) do if %s then return name end end"):format(parent, table.concat(conditions, " and "))
 end
 
--- The bodies that name a message by a member, of itself or of an object in it. Outer members name the other messages.
-local function list_variants(messages, model)
-  local bodies, guards = { m = write_variant(messages, model, "m") .. ' return "other"' }, {}
+-- The bodies that name a message by a member, of itself or of an object in it. The other messages are named by
+-- the expression `outer`, or else by their outer members.
+local function list_variants(messages, model, outer)
+  local bodies, guards =
+    { m = outer and "return " .. outer or write_variant(messages, model, "m") .. ' return "other"' }, {}
   local inner = lists.map(fields.list_common(messages, 0.3), function(field)
     local having = lists.filter(messages, function(message) return message.kinds[field] == "object" end)
     local parent = having[1] and having[1].parents[field]
@@ -61,7 +63,7 @@ local function list_variants(messages, model)
     bodies[field] = ("if %s then %s end\n%s"):format(guards[field], own, bodies[parent])
     return is_like_type(having, function(message) return code.run(own, message) end) and { body = bodies[field] } or nil
   end)
-  local is_outer = is_like_type(messages, function(message) return code.run(bodies.m, message) end)
+  local is_outer = not outer and is_like_type(messages, function(message) return code.run(bodies.m, message) end)
   return lists.join { { is_outer and { body = bodies.m } or nil }, inner }
 end
 
@@ -112,9 +114,11 @@ function types.list(messages, model)
   local asked = lists.filter(messages, function(message) return not message.c.is_answer end)
   if #asked == 0 then return {} end
   local has_paths = model.wire.link ~= "websocket" and is_like_type(asked, function(message) return message.c.path end)
-  local by_field, by_member = lists.map(list_type_fields(asked), make_typing), list_variants(asked, model)
+  local by_field = lists.map(list_type_fields(asked), make_typing)
   local field = by_field[1] and by_field[1].field
-  local is_evident = field and (names.suggests(code.leaf(field), "type") or code.depth(field) == 1)
+  local named = field and names.suggests(code.leaf(field), "type") and field
+  local by_member = list_variants(asked, model, has_paths and "c.path" or named)
+  local is_evident = field and (named or code.depth(field) == 1)
   local ordered = lists.distinct(lists.join {
     { has_paths and make_typing("c.path") or nil },
     { is_evident and by_field[1] or nil },

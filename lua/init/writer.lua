@@ -150,7 +150,7 @@ local function describe_timers(model)
     summary = ("%s s, at most %s s"):format(round(model.timeout), longest),
     evidence = "replicas waited this long for a silent leader"
       .. (model.timeout_max and ", at first and after backing off" or ", but the maximum was not seen"),
-    entries = { ("view_timeout = %s, view_timeout_max = %s"):format(round(model.timeout), longest) },
+    entries = { "view_timeout = " .. round(model.timeout), "view_timeout_max = " .. longest },
   }
 end
 
@@ -180,6 +180,18 @@ local function describe_links(model)
   }
 end
 
+-- A table has one `load`. If both the base and the section have one, that of the base gets the other's settings.
+local function join_loads(base, section)
+  local function read_settings(entry) return entry:match("^load = { (.*) }$") end
+  local added = lists.map(section.entries, read_settings)[1]
+  if not added or not lists.find(base, read_settings) then return base end
+  section.entries = lists.filter(section.entries, function(entry) return not read_settings(entry) end)
+  return lists.map(
+    base,
+    function(entry) return read_settings(entry) and "load = " .. code.table { read_settings(entry), added } or entry end
+  )
+end
+
 ---The text of a cluster file, and its sections.
 ---@param base string[] the entries that say how the cluster is started
 ---@param model Model?
@@ -191,6 +203,7 @@ function writer.write_cluster(base, model, folder)
       and { describe_stock, describe_keys, describe_identities, describe_links, describe_timers, describe_start }
     or {}
   local sections = lists.map(parts, function(describe) return describe(model, folder) end)
+  if model and model.stock then base = join_loads(base, sections[1]) end
   local lines = lists.map(base, function(entry) return "  " .. entry .. ",\n" end)
   return write_file("return cluster {\n" .. table.concat(lines), sections), sections
 end

@@ -21,7 +21,7 @@ local function make_run(how)
   local function broadcast(from, time, kind, members)
     for to = 0, 3 do
       local side = not how.closes and links[4 * from + to]
-        or { from = from, to = to, is_dialler = true, is_http = false, pieces = {} }
+        or { from = from, to = to, is_dialler = true, is_http = false, is_left_open = how.lingers, pieces = {} }
       if not side.bytes and to ~= from then run.sides[#run.sides + 1] = side end
       side.bytes = (side.bytes or how.preamble or "") .. how.frame(how.wrap(kind, members), kind)
       side.size, side.pieces[#side.pieces + 1], links[4 * from + to] =
@@ -108,6 +108,7 @@ function cases.frames()
   expect({ frame = function(payload) return payload end }, "values {}", VOTE)
   expect({ frame = function(payload, kind) return kind:sub(1, 1) .. payload end }, "values {\n    before = 1", VOTE)
   expect({ frame = function(payload) return payload end, closes = true }, "connection {}", VOTE)
+  expect({ frame = function(payload) return payload end, closes = true, lingers = true }, "values {}", VOTE)
   expect({ frame = function(payload) return "\22\3\1" .. sha256(payload) end }, "Not known: the messages inside TLS")
 end
 

@@ -55,12 +55,13 @@ static int write_options(const struct tc_arguments *a, uint64_t n, char **option
     tc_shell_add(quoted, sizeof quoted, out);
     if (tc_new_suite_text(tc_command_lua_dir(a), path, "cluster.lua", "ci", &suite, err) != 0)
         return err->code;
-    json_t *root = json_pack(
-        "{s:[] s:s s:s s:s s:s s:s* s:s* s:s* s:s* s:i s:b s:b s:f}", "files", "out", out, "quoted_out", quoted,
-        "suite", suite, "world", world->name, "note", why.code ? why.text : NULL, "start",
-        tc_arguments_text(a, TC_OPTION_START, NULL), "load", tc_arguments_text(a, TC_OPTION_LOAD, NULL), "address",
-        tc_arguments_text(a, TC_OPTION_ADDRESS, NULL), "n", (int)n, "check", tc_arguments_has(a, TC_OPTION_CHECK),
-        "verbose", tc_arguments_has(a, TC_OPTION_VERBOSE), "budget", (double)budget_ns / 1e9);
+    json_t *root =
+        json_pack("{s:[] s:s s:s s:s s:s s:s* s:s* s:s* s:s* s:i s:b s:b s:f s:b}", "files", "out", out, "quoted_out",
+                  quoted, "suite", suite, "world", world->name, "note", why.code ? why.text : NULL, "start",
+                  tc_arguments_text(a, TC_OPTION_START, NULL), "load", tc_arguments_text(a, TC_OPTION_LOAD, NULL),
+                  "address", tc_arguments_text(a, TC_OPTION_ADDRESS, NULL), "n", (int)n, "check",
+                  tc_arguments_has(a, TC_OPTION_CHECK), "verbose", tc_arguments_has(a, TC_OPTION_VERBOSE), "budget",
+                  (double)budget_ns / 1e9, "has_world", tc_arguments_has(a, TC_OPTION_WORLD));
     bool is_complete = root != NULL;
     for (size_t i = 0; is_complete && i < a->operand_count; i++)
         is_complete = json_array_append_new(json_object_get(root, "files"), json_string(a->operands[i])) == 0;

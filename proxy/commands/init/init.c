@@ -186,7 +186,7 @@ static int open_host(struct tc_init_host *host, struct tc_error *err)
         host->directory[0] = '\0';
         return tc_error_set(err, TC_EIO, "cannot make a directory in %s; set TMPDIR to another one", temporary);
     }
-    snprintf(path, sizeof path, "%s/protocols/tcp.lua", host->request->lua_dir);
+    snprintf(path, sizeof path, "%s/init/sandbox.lua", host->request->lua_dir);
     const int rc = tc_protocol_file_open(host->request->lua_dir, path, "", &host->file, err);
     const struct tc_jobs_options jobs = {.job_size = sizeof(lua_Integer), .grace_ns = GRACE_NS};
     return rc != 0 ? rc : tc_jobs_open(&jobs, &host->pool, err);

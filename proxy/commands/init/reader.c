@@ -49,6 +49,26 @@ static int open_file(struct tc_init_host *host, const char *path, const char *sc
     return 0;
 }
 
+/* NULL: the open protocol has no file. */
+static struct tc_described *find_described(const struct tc_init_reader *reader)
+{
+    struct tc_described *latest = reader->file_count > 0 ? reader->files[reader->file_count - 1]->protocol : NULL;
+    return latest && &latest->base == reader->protocol ? latest : NULL;
+}
+
+static int list_protocols(lua_State *L)
+{
+    lua_newtable(L);
+    for (size_t i = 0; tc_registry_at(i); i++) {
+        const struct tc_protocol *protocol = tc_registry_at(i)->protocol;
+        if (protocol->transport || tc_protocol_file_path(protocol)[0])
+            continue;
+        lua_pushstring(L, protocol->name);
+        lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+    }
+    return 1;
+}
+
 static int open_reader(lua_State *L)
 {
     struct tc_init_host *host = tc_init_host_of(L);
@@ -66,7 +86,7 @@ static int open_reader(lua_State *L)
         return tc_lua_refuse(L, "there is no such protocol");
     if (reader->protocol->bind)
         reader->protocol->bind(reader->protocol, &(struct tc_binding){.env = &reader->env});
-    const struct tc_described *described = tc_described_of(reader->protocol);
+    const struct tc_described *described = find_described(reader);
     tc_init_push_schema(L, described ? described->description->codec : NULL,
                         described ? described->description->schema : NULL, reader->file_count);
     return 1;
@@ -161,7 +181,7 @@ static void push_opened(lua_State *L, struct tc_described *p, struct tc_slice fr
 static int open_frame(lua_State *L)
 {
     const struct tc_protocol *protocol = check_protocol(L);
-    struct tc_described *described = tc_described_of(protocol);
+    struct tc_described *described = find_described(&tc_init_host_of(L)->reader);
     struct tc_arena *arena = tc_init_host_of(L)->file->arena;
     struct tc_slice frame = tc_arena_copy(arena, check_bytes(L)), *frames = NULL;
     size_t count = 0;
@@ -191,6 +211,10 @@ static int name_kind(lua_State *L)
     return 1;
 }
 
-const luaL_Reg tc_init_readers[] = {{"reader", open_reader},  {"preamble", measure_preamble},
-                                    {"frame", measure_frame}, {"open", open_frame},
-                                    {"kind", name_kind},      {NULL, NULL}};
+const luaL_Reg tc_init_readers[] = {{"reader", open_reader},
+                                    {"protocols", list_protocols},
+                                    {"preamble", measure_preamble},
+                                    {"frame", measure_frame},
+                                    {"open", open_frame},
+                                    {"kind", name_kind},
+                                    {NULL, NULL}};

@@ -24,7 +24,8 @@ struct head {
     uint16_t is_http; /* the bytes are frames of proxy/wire/http/call.h */
     uint16_t port;    /* that was dialled; 0 in the listener's leg of a trace */
     uint16_t is_datagram;
-    uint32_t unused, len;
+    uint32_t is_end; /* the dialler has closed the connection */
+    uint32_t len;
 };
 
 struct stream {
@@ -125,7 +126,12 @@ static int take_segment(void *self, const struct tc_capture_segment *segment)
     if (segment->begins)
         begin_stream(c, segment, stream);
     stream->is_link &= !segment->gap;
-    if (segment->begins && stream->is_near && c->result->len <= BYTES_MAX) /* without bytes, it stands for the dial */
+    stream->head.time_ns = c->counts.first_ns + segment->time_ns;
+    stream->head.is_from_dialler = segment->from_client;
+    stream->head.is_end = segment->closed && segment->from_client;
+    stream->head.len = 0;
+    const bool is_event = (segment->begins && stream->is_near) || (stream->head.is_end && stream->is_link);
+    if (is_event && c->result->len <= BYTES_MAX) /* a head without bytes stands for the dial, or for the end */
         return tc_bytes_append(c->result, (struct tc_slice){(const uint8_t *)&stream->head, sizeof stream->head});
     if (!stream->is_link || bytes.len == 0 || c->result->len > BYTES_MAX)
         return 0;
@@ -139,8 +145,6 @@ static int take_segment(void *self, const struct tc_capture_segment *segment)
     }
     if (bytes.len == 0 || (!c->running && segment->from_client != stream->is_near)) /* turncoat wrote these */
         return 0;
-    stream->head.time_ns = c->counts.first_ns + segment->time_ns;
-    stream->head.is_from_dialler = segment->from_client;
     stream->head.is_http = stream->calls != NULL;
     stream->head.len = (uint32_t)bytes.len;
     const int rc = tc_bytes_append(c->result, (struct tc_slice){(const uint8_t *)&stream->head, sizeof stream->head});
