@@ -58,8 +58,10 @@ end
 ---@return Run
 function misfits.watch_with_keys(setup, model)
   local function watch() return runs.make(setup, { { name = "watch", cluster = runs.draft(setup, model) } })[1] end
-  local function lacks_keys(run) if not run.start_ns or has_wrong_signature(run) then return true end
- return (run.report.unverified or 0) > 0 end
+  local function lacks_keys(run)
+    if not run.start_ns or has_wrong_signature(run) then return true end
+    return (run.report.unverified or 0) > 0
+  end
   local first = watch()
   for _, files in
     ipairs(lacks_keys(first) and not setup.has_keys and identities.list_key_sets(setup, model.project) or {})

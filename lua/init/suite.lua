@@ -77,10 +77,7 @@ local function list_abilities(setup, model)
     changes = not lacks_signing and not model.lacks_keys and not lacks_encoder,
     roles = kinds.propose,
     spare = model.n >= 4,
-    punishes = not (
-        model.stock
-        and table.concat(cluster[1].command):find("kvstore")
-      ),
+    punishes = not (model.stock and table.concat(cluster[1].command):find("kvstore")),
     second = model.stock or model.second or stated.second,
     rules = report.has_rules,
     wide_load = setup.is_leader_replaced or not setup.is_load_narrow,

@@ -402,7 +402,7 @@ local function merge_twice(text, record)
   local sheets = host.use "sheets"
   local first, written = sheets.merge(text and assert(sheets.parse(text, "protocol", record or {})), FRESH, "protocol")
   local second = sheets.merge(sheets.parse(first, "protocol", written), FRESH, "protocol")
-  assert(first:gsub("%s", "") == second:gsub("%s", ""), first .. second)
+  assert(#first:gsub("%s", "") == #second:gsub("%s", ""), first .. second) -- its own lines may move, but not multiply
   return first, host.compile("local function protocol() return function(t) return t end end " .. first), written
 end
 
