@@ -23,7 +23,7 @@ end
 
 local function get_port(replica) return tonumber(replica.address:match("%d+$")) end
 
--- The other ports to which replicas connected. Each candidate has a port for each replica. A replica that nobody
+-- The other ports to which replicas connected. Each candidate has a port for each replica. A replica that no peer
 -- dialled is taken to have its port at the same distance from its address as the others.
 local function list_other_ports(model)
   local cluster, by_distance = model.project.cluster, {}

@@ -237,7 +237,7 @@ local function revise(setup, best, names, topics)
   return best, weighed
 end
 
--- Takes out of a description what a run without faults has refuted, so that its gate accuses nobody wrongly.
+-- Takes out of a description what a run without faults has refuted, so that its gate reports no false violation.
 local function withdraw(score, weighed)
   local model, refutations = score.model, score.model.refutations or {}
   local misfit = lists.best(score.misfits, function(item) return COSTS[item.key] end)
