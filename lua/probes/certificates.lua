@@ -1,5 +1,6 @@
 -- Which certificates does a replica believe, where votes go to a leader that passes them on?
 local offer, premises, proofs, trial = probe.use "offer", probe.use "premises", probe.use "proofs", probe.use "trial"
+local shape = probe.use "shape"
 local scene, traffic = probe.use "scene", probe.use "traffic"
 
 -- By question, where more differs than the certificate. An empty one may no longer be read as a certificate at all.
@@ -85,7 +86,7 @@ end
 -- Without a chain of blocks, only the messages show whether replicas learn of a quorum from a certificate.
 local function ask(c, q)
   if not c.rules.blocks then scene.study(c, function() return traffic.habit(q.of) end) end
-  if not scene.has_kind(c, "certificate") and not c:carries("propose", "vote") then
+  if not shape.has_kind(c, "certificate") and not c:carries("propose", "vote") then
     return "skipped", "no message holds a certificate"
   end
   local habit = not c.rules.blocks and traffic.habit(q.of)

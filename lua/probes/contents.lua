@@ -2,6 +2,7 @@
 -- protocol's types, and from what each kind of message carries. They use the scenes of the other probes, and leave out
 -- what those ask.
 local change, endurance, entry, heard = probe.use "change", probe.use "endurance", probe.use "entry", probe.use "heard"
+local shape = probe.use "shape"
 local lag, lead, members, names = probe.use "lag", probe.use "lead", probe.use "members", probe.use "names"
 local offer, premises, scene, seals = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "seals"
 local tally, traffic, trial = probe.use "tally", probe.use "traffic", probe.use "trial"
@@ -181,7 +182,7 @@ end
 local function carries_votes(c, kind) return c:carries(kind, "certificate") or c:carries(kind, "vote") end
 
 local function list_view_proofs(c, list)
-  local rules, opening = c.rules, scene.has_kind(c, "new_view") and "new_view" or "propose"
+  local rules, opening = c.rules, shape.has_kind(c, "new_view") and "new_view" or "propose"
   if c:carries(opening, "view_change") and not premises.find(rules.enter, "proposal") then
     list_proof(
       c,

@@ -1,5 +1,6 @@
 -- Which proposals does a replica vote for?
 local offer, premises, scene, trial = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "trial"
+local shape = probe.use "shape"
 local experiment, names, traffic = probe.use "experiment", probe.use "names", probe.use "traffic"
 local mesh = probe.use "mesh"
 
@@ -23,7 +24,7 @@ local function move(c, o, key, number)
 end
 
 local function for_later_view(c, o)
-  if premises.find(c.rules.enter, "proposal") and not scene.has_kind(c, "new_view") then
+  if premises.find(c.rules.enter, "proposal") and not shape.has_kind(c, "new_view") then
     return nil, "a proposal begins its view"
   end
   for view = o.s.view + 1, o.s.view + 2 * c.n do

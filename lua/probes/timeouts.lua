@@ -1,6 +1,7 @@
 -- Where blocks form a chain: which timeouts does the next leader count, which timeout certificates does a replica
 -- believe, and does it keep its timeouts and its votes apart?
 local ballots, change, lead, premises = probe.use "ballots", probe.use "change", probe.use "lead", probe.use "premises"
+local shape = probe.use "shape"
 local exclusion, experiment, expiry = probe.use "exclusion", probe.use "experiment", probe.use "expiry"
 local proofs, scene = probe.use "proofs", probe.use "scene"
 
@@ -95,13 +96,13 @@ end
 
 local function list_questions(c)
   local list = {}
-  if not c.rules.blocks or not scene.has_kind(c, "view_change") then return list end
+  if not c.rules.blocks or not shape.has_kind(c, "view_change") then return list end
   local function add(series, name, text, q)
     q.name, q.text, q.series, q.limit = series .. "-" .. name, text, series, 600 * c.slowness
     list[#list + 1] = q
   end
   list_counting(c, add)
-  if scene.has_kind(c, "new_view") then
+  if shape.has_kind(c, "new_view") then
     list_certificates(c, add, "new_view", "timeout-certificate", "a timeout certificate")
   end
   if c:carries("propose", "view_change") or c:carries("propose", "new_view") then

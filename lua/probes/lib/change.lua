@@ -1,5 +1,6 @@
 -- A scene that ends its view: the slot is never decided, so the replicas ask for the next view.
 local scene, traffic, trial = probe.use "scene", probe.use "traffic", probe.use "trial"
+local shape = probe.use "shape"
 
 local change = {}
 
@@ -71,7 +72,7 @@ end
 ---@param m Message
 ---@return boolean
 function change.is_opening(s, m)
-  local may_propose = s.c.rules.blocks or not scene.has_kind(s.c, "new_view")
+  local may_propose = s.c.rules.blocks or not shape.has_kind(s.c, "new_view")
   if m.kind ~= "new_view" and not (m.kind == "propose" and may_propose) then return false end
   return s:concerns(m) and scene.author(m) == s.next_leader
 end

@@ -21,7 +21,7 @@ function relays.is_flooding(c) return c.gossips and not c.tracks_peers end
 -- Whether the protocol file says that the message holds no votes: by a row, or by `ignore` of its rules.
 local function is_declared(c, m)
   local name = m:unread()
-  for _, ignored in ipairs(name and c.rules.ignore or {}) do
+  for _, ignored in ipairs(name and c.rules and c.rules.ignore or {}) do
     if ignored == name then return true end
   end
   return m.decoded and m.type ~= "other" and not m:certificates()[1]

@@ -9,6 +9,7 @@
 -- The search for a slot gives up after 64 + 16n proposals, or after 16 decisions without a proposal. If members
 -- change, a question is inconclusive when the traitor is not a member at its slot, or has a third of the power.
 local experiment, relays, traffic = probe.use "experiment", probe.use "relays", probe.use "traffic"
+local shape = probe.use "shape"
 
 local scene = {
   -- the subject does not get messages of the kind other either, since one of them may bring a decision
@@ -66,17 +67,6 @@ Scene.__index = Scene
 
 scene.author, scene.phase, scene.is_proposal, scene.compare =
   traffic.author, traffic.phase, traffic.is_proposal, traffic.compare
-
----Whether the protocol has messages of this kind.
----@param c table
----@param kind string
----@return boolean
-function scene.has_kind(c, kind)
-  for _, row in ipairs(c.types) do
-    if row.kind == kind then return true end
-  end
-  return false
-end
 
 local function is_between_replicas(c, m) return m.from < c.n and m.to < c.n end
 
@@ -256,7 +246,7 @@ function Scene:choose(...)
   for _, node in ipairs { ... } do
     unfit[node] = true
   end
-  if c.rules.blocks then unfit[c:leader(self.view + 1)] = true end -- its vote may never cross the wire
+  if shape.of(c).blocks then unfit[c:leader(self.view + 1)] = true end -- its vote may never cross the wire
   for node = c.n - 1, 0, -1 do
     local is_fit = not unfit[node]
       and not c:is_traitor(node)
@@ -323,7 +313,8 @@ local function route_by_default(s, m)
     return "pass"
   end
   local is_change = m.kind == "view_change" or m.kind == "new_view"
-  if order == 0 and is_change and s.c.rules.blocks and s.c.rules.enter then return "pass" end -- it ends the view before
+  local ends_view_before = order == 0 and is_change and shape.of(s.c).blocks and shape.of(s.c).enter
+  if ends_view_before then return "pass" end
   return order and order < 0 and (m.kind ~= "sync" or s.c.tracks_peers and m:has("view")) and "pass" or "keep"
 end
 

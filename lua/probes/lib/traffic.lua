@@ -4,7 +4,7 @@
 -- The habits are whether votes go to all replicas or to a collector, whether the leader votes, whether it does so
 -- before or after its proposal, and whether votes are the responses of calls. Votes without a view are recognised by
 -- their value.
-local names = probe.use "names"
+local names, shape = probe.use "names", probe.use "shape"
 
 local traffic = {
   count = 0, -- of the proposals that were newer than all before
@@ -54,14 +54,14 @@ function traffic.is_relayed(c, m) return c.gossips and traffic.author(m) ~= m.fr
 ---@param c table
 ---@param m Message
 ---@return string
-function traffic.phase(c, m) return m.phase ~= "" and m.phase or c.rules.phases[1] end
+function traffic.phase(c, m) return m.phase ~= "" and m.phase or shape.of(c).phases[1] end
 
 ---Whether it proposes a value; a leader's messages of later phases do not.
 ---@param c table
 ---@param m Message
 ---@return boolean
 function traffic.is_proposal(c, m)
-  return m.kind == "propose" and traffic.phase(c, m) == c.rules.phases[1] and m:has("slot") and m:has("value")
+  return m.kind == "propose" and traffic.phase(c, m) == shape.of(c).phases[1] and m:has("slot") and m:has("value")
 end
 
 ---Whether the message tells its view. Scripts see view 0 in a vote that has only a sequence number, also in later
@@ -82,12 +82,12 @@ function traffic.compare(c, m, place)
   local view = traffic.has_view(m, place) and m.view - place.view or nil
   local sequence = m:has("sequence") and m.sequence - place.sequence or nil
   local first, second = view, sequence
-  if c.rules.epochs and view and place.epoch and m.epoch ~= place.epoch then return m.epoch - place.epoch end
-  if c.rules.blocks then return view end
-  if c.rules.rounds then
+  if shape.of(c).epochs and view and place.epoch and m.epoch ~= place.epoch then return m.epoch - place.epoch end
+  if shape.of(c).blocks then return view end
+  if shape.of(c).rounds then
     first, second = sequence, view
   end
-  if first == nil then return second ~= 0 and not c.rules.rounds and second or nil end
+  if first == nil then return second ~= 0 and not shape.of(c).rounds and second or nil end
   return first ~= 0 and first or second
 end
 
@@ -96,7 +96,7 @@ end
 ---@param entries string
 ---@return string
 function traffic.spell_variant(c, entries)
-  return ("rules = %s{ %s }"):format(c.rules.preset and c.rules.preset .. " " or "", entries)
+  return ("rules = %s{ %s }"):format(shape.of(c).preset and shape.of(c).preset .. " " or "", entries)
 end
 
 local function get_place(m)
@@ -136,8 +136,8 @@ local function note_misfit(c, m, order)
   if
     order
     and order < 0
-    and not c.rules.rounds
-    and not c.rules.blocks
+    and not shape.of(c).rounds
+    and not shape.of(c).blocks
     and sequence
     and sequence > newest.sequence + 1
     and m.view == 0
@@ -160,10 +160,14 @@ local function note_proposal(c, m)
   local order = newest and traffic.compare(c, m, newest)
   note_misfit(c, m, order)
   if newest and (order or 0) <= 0 then return nil end
-  local is_next = c.rules.rounds and newest and m:has("sequence") and m.sequence == newest.sequence + 1 and m.view == 0
+  local is_next = shape.of(c).rounds
+    and newest
+    and m:has("sequence")
+    and m.sequence == newest.sequence + 1
+    and m.view == 0
   traffic.has_shifted = traffic.has_shifted or is_next and newest.successor ~= traffic.author(m)
   newest = get_place(m)
-  newest.successor = c.rules.rounds and c:leader(0, math.max(newest.sequence + 1, 0))
+  newest.successor = shape.of(c).rounds and c:leader(0, math.max(newest.sequence + 1, 0))
   newest.author, newest.value = traffic.author(m), m.value
   local early, later, is_fresh = {}, {}, true
   for _, vote in ipairs(ahead) do
