@@ -3,7 +3,7 @@
 local ballots, change, lead, premises = probe.use "ballots", probe.use "change", probe.use "lead", probe.use "premises"
 local shape = probe.use "shape"
 local exclusion, experiment, expiry = probe.use "exclusion", probe.use "experiment", probe.use "expiry"
-local proofs, scene = probe.use "proofs", probe.use "scene"
+local proofs = probe.use "proofs"
 
 local NO_RULE = 'the next leader does not wait for a quorum of timeouts; if it must, add enter = any { previous "%s", '
   .. 'quorum "view_change" } to the rules'
