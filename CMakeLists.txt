@@ -201,7 +201,7 @@ tc_folder(proxy/run/monitor USES proxy/run/session proxy/base/net injectors/proc
 tc_folder(proxy/run USES proxy/nodes/diagnose proxy/run/monitor proxy/worlds/virtual reports/index)
 tc_folder(proxy/commands/hunt USES proxy/run proxy/commands/jobs reports/hunt LIBS PkgConfig::JANSSON)
 tc_folder(proxy/commands/gate USES lua/host/config proxy/nodes/start proxy/commands/jobs reports/record reports/gate reports/compare reports/probe reports/hunt LIBS PkgConfig::JANSSON)
-tc_folder(proxy/commands/probe USES proxy/run proxy/commands/gate)
+tc_folder(proxy/commands/probe USES proxy/run proxy/commands/gate LIBS PkgConfig::SODIUM)
 tc_folder(proxy/commands/init USES proxy/nodes/attach proxy/commands/discover proxy/commands/jobs)
 tc_folder(proxy/commands/interchange USES reports/document LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
 tc_folder(proxy/commands/sweep USES proxy/run proxy/commands/gate reports/sweep)

@@ -144,6 +144,13 @@ struct tc_unsent {
 /* Identifies the message by its key, link and occurrence, so that a replay releases the same one. */
 void tc_held_id(const struct tc_held_message *held, uint8_t id[static TC_HELD_ID_SIZE]);
 
+/* What has happened to the replicas since the run began, without turncoat's order. */
+struct tc_mishaps {
+    uint32_t crashes[TC_REPLICAS_MAX];     /* exits, panics and halts */
+    uint32_t disconnects[TC_REPLICAS_MAX]; /* closed connections to other replicas, whichever end closed them */
+    char crash[200];                       /* the first line that the latest crash of any replica gave; may be "" */
+};
+
 /* The arguments of a call. Borrowed for the call. */
 struct tc_call {
     enum tc_call_kind kind;
@@ -170,6 +177,7 @@ struct tc_call {
     uint64_t token;                           /* TIMER */
     enum tc_run_phase phase;                  /* PHASE */
     const struct tc_nodeset *upgraded;        /* whose latest process has the second program; NULL: none */
+    const struct tc_mishaps *mishaps;         /* NULL: there were none */
     const char *const *cannot;                /* as of tc_engine_set_limits; NULL: the world has no processes */
 };
 

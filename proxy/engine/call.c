@@ -182,6 +182,7 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                  .leaders = &e->leaders,
                                  .linked = &e->linked,
                                  .upgraded = &e->upgraded,
+                                 .mishaps = &e->mishaps,
                                  .is_connected = is_link_connected,
                                  .get_held = tc_engine_get_held,
                                  .is_answer = tc_engine_is_answer,

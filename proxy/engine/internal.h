@@ -278,6 +278,7 @@ struct tc_engine {
     struct tc_nodeset paused, exited, killed; /* killed: by turncoat, and not running since */
     struct tc_joins joins;
     struct tc_nodeset exit_asked;
+    struct tc_mishaps mishaps;
     struct tc_nodeset ending, upgraded; /* asked to exit for another program; last started with the second one */
     struct tc_nodeset restarting;       /* a restart was ordered, and the new process is not reported yet */
     struct tc_nodeset byzantine;        /* beside the ledger: twinned, or an unsigned message was replaced */

@@ -1,6 +1,7 @@
 /* Handles events about processes, log lines and signatures. */
 #include "internal.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define NO_TEXT ""
@@ -54,6 +55,14 @@ void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation,
     tc_engine_resolve_node_ops(e, TC_WAIT_UP, node, true);
 }
 
+static void count_crash(struct tc_engine *e, const struct tc_observation *o)
+{
+    if (o->node >= TC_REPLICAS_MAX || (o->kind != TC_OBS_HALTED && o->exit.asked))
+        return;
+    e->mishaps.crashes[o->node]++;
+    snprintf(e->mishaps.crash, sizeof e->mishaps.crash, "%.*s", (int)strcspn(o->text, "\n"), o->text);
+}
+
 void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
 {
     const uint16_t node = event->node;
@@ -67,6 +76,7 @@ void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
     /* Of processes that turncoat did not start, only the exits that it caused are reported. It may have found a process
      * again before its node accepted a connection, and counted as up. */
     o->exit.asked = e->ended || e->config.nodes_untold || tc_nodeset_has(&e->exit_asked, node);
+    count_crash(e, o);
     tc_nodeset_remove(&e->exit_asked, node);
     tc_nodeset_remove(&e->paused, node);
     tc_nodeset_remove(&e->ending, node);
@@ -118,6 +128,8 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
         o->kind = TC_OBS_PANICKED;
     if (o->kind == TC_OBS_PANICKED)
         o->exit.asked = e->ended || tc_nodeset_has(&e->exit_asked, o->node);
+    if (o->kind == TC_OBS_PANICKED || o->kind == TC_OBS_HALTED)
+        count_crash(e, o);
     if (o->kind == TC_OBS_EXECUTED) {
         copy_operations(e, o);
         tc_engine_advance_join(e, o->node, o->executed.sequence);

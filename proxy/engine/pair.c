@@ -373,6 +373,10 @@ void tc_engine_pair_down(struct tc_engine *e, uint32_t conn, bool close_near, bo
         }
     }
     pair->open = false;
+    if (pair->up && pair->from < TC_REPLICAS_MAX && pair->to < TC_REPLICAS_MAX) {
+        e->mishaps.disconnects[pair->from]++;
+        e->mishaps.disconnects[pair->to]++;
+    }
     if (pair->up && pair->lanes[0].shows != TC_SHOWS_SENT)
         tc_engine_observe(e, TC_OBS_LINK_DOWN, pair->from, pair->to);
 }

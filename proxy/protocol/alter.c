@@ -379,6 +379,18 @@ static int copy(struct tc_edit *e, const struct step *at, const struct tc_altera
     return rc;
 }
 
+static int append(struct tc_edit *e, const struct step *at)
+{
+    const size_t count = at->is_list ? tc_fields_length(at->holder, at->name) : TC_ALTER_LIST_MAX;
+    const struct step element = {.holder = at->holder, .name = at->name, .element = count};
+    struct tc_field_value value = {.type = at->value.type, .message.descriptor = at->value.message.descriptor};
+    if (value.message.descriptor)
+        value.message.base = tc_fields_make(value.message.descriptor, e->arena);
+    if (count >= TC_ALTER_LIST_MAX || (value.type == TC_FIELD_MESSAGE && !value.message.base))
+        return TC_EUSAGE;
+    return store(e, &element, value);
+}
+
 static int apply(struct tc_edit *e, const struct step *at, const struct tc_alteration *how)
 {
     switch (how->kind) {
@@ -391,6 +403,8 @@ static int apply(struct tc_edit *e, const struct step *at, const struct tc_alter
         return !at->is_list && tc_fields_repeated(at->holder, at->name)
                    ? tc_fields_remove(at->holder, at->name, at->element)
                    : tc_fields_clear(at->holder, at->name);
+    case TC_ALTER_APPEND:
+        return append(e, at);
     case TC_ALTER_COPY:
         return copy(e, at, how);
     default:

@@ -105,20 +105,20 @@ static void read_value(lua_State *L, struct tc_field_value *value)
 /* Reads the table at 3. What the result points to stays on the stack. */
 static struct tc_alteration read_alteration(lua_State *L, const char *path)
 {
-    static const char *const keys[] = {"value", "add", "size", "times", "absent", "like"}; /* as the kinds */
+    static const char *const keys[] = {"value", "add", "size", "times", "absent", "like", "append"}; /* as the kinds */
     struct tc_alteration how = {0};
     struct tc_lua_message *handle;
     size_t kind = 0;
     while (lua_getfield(L, 3, keys[kind]) == LUA_TNIL)
         if (++kind == sizeof keys / sizeof *keys)
-            luaL_error(L, "alter: expected a table with value, add, size, times, absent or like");
+            luaL_error(L, "alter: expected a table with value, add, size, times, absent, like or append");
     how.kind = (enum tc_alteration_kind)kind;
     if (how.kind == TC_ALTER_VALUE) {
         read_value(L, &how.value);
     } else if (how.kind == TC_ALTER_COPY) {
         how.source = tc_lua_message_neutral(L, lua_gettop(L), &handle);
         how.source_path = lua_getfield(L, 3, "path") == LUA_TSTRING ? lua_tostring(L, -1) : path;
-    } else if (how.kind != TC_ALTER_ABSENT) {
+    } else if (how.kind != TC_ALTER_ABSENT && how.kind != TC_ALTER_APPEND) {
         if (!lua_isinteger(L, -1))
             luaL_error(L, "alter: expected a whole number as %s, found %s", keys[kind], tc_lua_found(L, -1));
         how.number = lua_tointeger(L, -1);
@@ -178,9 +178,8 @@ static void renew_carried(struct tc_ledger *ledger, struct tc_edit *e, const str
     }
 }
 
-void tc_lua_sign_again(lua_State *L, struct tc_edit *e, const struct tc_message *before)
+static void sign_again(lua_State *L, struct tc_ledger *ledger, struct tc_edit *e, const struct tc_message *before)
 {
-    struct tc_ledger *ledger = tc_script_of(L)->ledger;
     const struct tc_editor *editor = e->protocol->editor;
     struct tc_error err = {0};
     struct tc_message made;
@@ -211,6 +210,11 @@ void tc_lua_sign_again(lua_State *L, struct tc_edit *e, const struct tc_message 
                tc_forge_sign(e->protocol, e->env, ledger, &e->m, s->signer, e->arena, &made, &err) == 0) {
         e->m.frame = made.frame;
     }
+}
+
+void tc_lua_sign_again(lua_State *L, struct tc_edit *e, const struct tc_message *before)
+{
+    sign_again(L, tc_script_of(L)->ledger, e, before);
 }
 
 /* Begins an edit of the message at 1, which the traitor `by` sends (TC_NODE_NONE: its sender). `before` stays as it is.
@@ -253,6 +257,23 @@ static int close_lie(lua_State *L, struct tc_edit *e, const struct tc_message *b
     return 1;
 }
 
+/* Signs the changed message again, and puts the replicas whose keys that needs into `keys` of the table at 3. */
+static void sign_and_list_keys(lua_State *L, struct tc_edit *e, const struct tc_message *before)
+{
+    struct tc_ledger *ledger = tc_script_of(L)->ledger, own = *ledger;
+    own.signed_for = (struct tc_nodeset){0};
+    tc_nodeset_add(&own.signed_for, before->from);
+    sign_again(L, &own, e, before);
+    tc_nodeset_union(&ledger->signed_for, &own.signed_for);
+    const bool has_keys = lua_getfield(L, 3, "keys") == LUA_TTABLE;
+    for (uint32_t node = 0; has_keys && node < TC_REPLICAS_MAX; node++) {
+        if (!tc_nodeset_has(&own.signed_for, node))
+            continue;
+        lua_pushboolean(L, true);
+        lua_seti(L, -2, node);
+    }
+}
+
 /* m:alter(path, { value = … }) */
 static int message_alter(lua_State *L)
 {
@@ -270,7 +291,7 @@ static int message_alter(lua_State *L)
         rc = e.protocol->encode(e.protocol, &e.m, e.arena, &frame);
     if (rc == 0 && (rc = check_lie(&e, frame, &before, how.source)) == 0 && !is_same(frame, before.frame)) {
         tc_sandbox_charge(L, frame.len / 8);
-        tc_lua_sign_again(L, &e, &before);
+        sign_and_list_keys(L, &e, &before);
     }
     return close_lie(L, &e, &before, rc);
 }

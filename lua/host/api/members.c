@@ -162,6 +162,25 @@ static int context_is_upgraded(lua_State *L)
     return 1;
 }
 
+/* c:crashes(replica) */
+static int context_crashes(lua_State *L)
+{
+    const struct tc_mishaps *mishaps = tc_script_running(L)->call->mishaps;
+    const uint16_t node = read_replica(L, 2);
+    lua_pushinteger(L, mishaps ? mishaps->crashes[node] : 0);
+    lua_pushstring(L, mishaps ? mishaps->crash : "");
+    return 2;
+}
+
+/* c:disconnects(replica) */
+static int context_disconnects(lua_State *L)
+{
+    const struct tc_mishaps *mishaps = tc_script_running(L)->call->mishaps;
+    const uint16_t node = read_replica(L, 2);
+    lua_pushinteger(L, mishaps ? mishaps->disconnects[node] : 0);
+    return 1;
+}
+
 /* c:view_of(replica) */
 static int context_view_of(lua_State *L)
 {
@@ -198,9 +217,16 @@ static int context_betray(lua_State *L)
 
 void tc_api_member_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {
-        {"power", context_power},         {"carries", context_carries},         {"quorum_of", context_quorum_of},
-        {"is_quorum", context_is_quorum}, {"decided", context_decided},         {"view_of", context_view_of},
-        {"betray", context_betray},       {"is_upgraded", context_is_upgraded}, {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"power", context_power},
+                                       {"carries", context_carries},
+                                       {"quorum_of", context_quorum_of},
+                                       {"is_quorum", context_is_quorum},
+                                       {"decided", context_decided},
+                                       {"view_of", context_view_of},
+                                       {"betray", context_betray},
+                                       {"is_upgraded", context_is_upgraded},
+                                       {"crashes", context_crashes},
+                                       {"disconnects", context_disconnects},
+                                       {NULL, NULL}};
     tc_lua_register(L, methods);
 }

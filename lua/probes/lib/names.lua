@@ -41,6 +41,16 @@ end
 
 local function get_leaf(path) return path:match("[^.]*$") end
 
+---Whether the field is called as if it named a replica.
+---@param path string
+---@return boolean
+function names.is_name(path) return has_word(get_leaf(path), NAME_WORDS) and not has_word(get_leaf(path), { "proposal" }) end
+
+---Whether the field is called as if it held a signature.
+---@param path string
+---@return boolean
+function names.is_signature(path) return has_word(get_leaf(path), SIGNATURE_WORDS) or has_word(path, { "seal$" }) end
+
 -- The numbers, texts and bytes of the message, by their paths.
 local function read_fields(m)
   local fields = {}

@@ -3,6 +3,7 @@
 #include "proxy/commands/probe/probe.h"
 #include "command.h"
 #include "lua/host/config/compose_output.h"
+#include "probe_map.h"
 
 #include "proxy/base/net/loop.h"
 #include "proxy/base/virtual.h"
@@ -25,8 +26,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SCENARIO "correct" /* its cluster and load are used; the probes take the place of its attack and phases */
-#define DURING   "86400s"  /* the frame ends the attack */
+#define SCENARIO  "correct" /* its cluster and load are used; the probes take the place of its attack and phases */
+#define DURING    "86400s"  /* the frame ends the attack */
+#define MAP_NEEDS "the map of reactions needs replicas that turncoat starts in virtual time, or the simulation"
 
 /* Everything that the command needs, too large for the stack. */
 struct parts {
@@ -34,6 +36,7 @@ struct parts {
     struct tc_scenario scenario;
     struct tc_probe_plan plan;
     struct tc_probe_request request;
+    struct tc_probe_map map;
     const struct tc_world *world;
     uint64_t seed;
     char scenario_name[TC_NAME_MAX], program[512], dir[TC_PATH_MAX];
@@ -155,6 +158,7 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
                                   .waived = tc_arguments_text(a, TC_OPTION_WAIVE, ""),
                                   .can_renew = tc_command_can_renew(a, &p->scenario.cluster),
                                   .keeps_runs = tc_arguments_has(a, TC_OPTION_VERBOSE),
+                                  .shows_findings = !tc_arguments_has(a, TC_OPTION_QUIET),
                                   .shows_progress = isatty(STDOUT_FILENO) && !tc_arguments_has(a, TC_OPTION_QUIET)};
     int status = tc_command_seed(a, &p->seed, err);
     if (status == 0)
@@ -166,6 +170,11 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
     if (status < 0)
         return status;
     p->request.can_repeat = p->world->can_repeat && p->request.can_renew;
+    if (p->map.is_demanded && !p->request.can_repeat)
+        return tc_error_set(err, TC_EUSAGE, MAP_NEEDS);
+    if (p->map.is_wanted && !p->request.can_repeat)
+        tc_probe_note(&p->plan.notes, "%s was not checked: " MAP_NEEDS, p->map.file);
+    p->map.is_wanted &= p->request.can_repeat;
     return write_commands(a, p, err);
 }
 
@@ -240,7 +249,8 @@ static int report_probes(const struct tc_arguments *a, const struct parts *p, js
     struct tc_buf table = {0};
     const int code = tc_probe_judge(result, ended);
     const bool has_answers =
-        tc_probe_count(result, TC_ANSWER_NOT_ASKED) + tc_probe_count(result, TC_ANSWER_SKIPPED) < p->plan.item_count;
+        tc_probe_count(result, TC_ANSWER_NOT_ASKED) + tc_probe_count(result, TC_ANSWER_SKIPPED) < p->plan.item_count ||
+        (p->map.is_wanted && (code == 130 || !ended));
     int status = tc_json_save(p->dir, "result.json", result, err);
     if (status == 0)
         status = tc_probe_render(result, p->dir, a->values[TC_OPTION_JUNIT], err);
@@ -279,12 +289,21 @@ static int ask_questions(const struct tc_arguments *a, struct parts *p, struct t
         printf("cluster   %s\n", tc_json_string(result, "subject"));
         tc_cluster_print_names(&p->scenario.cluster);
         tc_compose_print_notes(&p->scenario.cluster);
-        printf("probe     %u question%s · %s, %u run%s at a time\nseed      %s\n", p->plan.item_count,
-               p->plan.item_count == 1 ? "" : "s", p->world->label, p->request.jobs, p->request.jobs == 1 ? "" : "s",
-               p->seed_text);
+        printf("probe     %s", p->map.is_wanted ? "the map of reactions" : "");
+        if (p->plan.item_count > 0 || !p->map.is_wanted)
+            printf("%s%u question%s", p->map.is_wanted ? " and " : "", p->plan.item_count,
+                   p->plan.item_count == 1 ? "" : "s");
+        printf(" · %s, %u run%s at a time\nseed      %s\n", p->world->label, p->request.jobs,
+               p->request.jobs == 1 ? "" : "s", p->seed_text);
     }
     (void)fflush(stdout);
-    const int ended = tc_probe_ask(&p->request, &p->plan, result);
+    const struct tc_map_request map = {.probe = &p->request, .seed = p->seed, .n = p->scenario.cluster.cluster.n};
+    int ended = p->map.is_wanted ? tc_probe_map_ask(a, &p->map, map, result) : 0;
+    ended = tc_probe_ask(&p->request, &p->plan, ended, result);
+    if (!ended && tc_probe_map_write(a, &p->map, &p->scenario.cluster, result, err) < 0) {
+        tc_json_set(result, "error", tc_json_text(err->text));
+        ended = tc_error_exit(err->code);
+    }
     tc_json_set(result, "seconds", json_real((double)(tc_loop_clock_ns() - began_ns) / 1e9));
     status = report_probes(a, p, result, ended, err);
     json_decref(result);
@@ -312,12 +331,16 @@ int tc_command_probe(const struct tc_arguments *a, struct tc_error *err)
     parts.arguments = *a;
     int status = load_cluster(lua_dir, &parts, err);
     if (status == 0)
-        status = tc_probe_plan(lua_dir, &parts.scenario, a->operands, a->operand_count,
+        status = tc_probe_map_open(a, &parts.scenario.cluster, &parts.map, err);
+    parts.plan.has_map = parts.map.is_wanted;
+    if (status == 0 && (a->operand_count == 0 || parts.map.probe_count > 0))
+        status = tc_probe_plan(lua_dir, &parts.scenario, parts.map.probes, parts.map.probe_count,
                                tc_arguments_text(a, TC_OPTION_ASK, ""), &parts.plan, err);
     if (status == 0 && tc_arguments_has(a, TC_OPTION_LIST))
         print_questions(&parts.plan);
     else if (status == 0)
         status = ask_questions(a, &parts, err);
+    json_decref(parts.map.base);
     tc_probe_plan_free(&parts.plan);
     return status;
 }

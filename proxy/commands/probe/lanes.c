@@ -198,6 +198,48 @@ static void start_runs(struct asking *a)
 
 /* ---- answers ---- */
 
+void tc_probe_show_found(const struct tc_probe_request *request, const json_t *result, const json_t *item)
+{
+    struct tc_buf headline = {0};
+    if (!request->shows_findings)
+        return;
+    tc_probe_add_headline(result, item, &headline);
+    tc_screen_progress("");
+    printf("found     %s\n", tc_buf_get(&headline));
+    (void)fflush(stdout);
+    tc_buf_free(&headline);
+}
+
+/* The item as a question of the result; released by the caller. */
+static json_t *describe_item(const struct tc_probe_plan *plan, const struct tc_probe_item *item)
+{
+    json_t *question = json_object();
+    tc_json_set(question, "probe", tc_json_text(plan->files[item->file].name));
+    tc_json_set(question, "name", tc_json_text(item->question.name));
+    tc_json_set(question, "text", tc_json_text(item->question.text));
+    json_object_update(question, item->answer);
+    return question;
+}
+
+static void show_answer(const struct asking *a, const struct tc_probe_item *item)
+{
+    json_t *question = describe_item(a->plan, item);
+    if (tc_answer_is_finding(tc_answer_of(question)))
+        tc_probe_show_found(a->request, a->result, question);
+    json_decref(question);
+}
+
+/* Adds an oracle's finding to the lane, and prints it unless a lane has the same. */
+static void add_finding(const struct asking *a, struct lane *lane, json_t *finding)
+{
+    uint32_t at = 0;
+    while (at < a->lane_count && !tc_probe_has_violation(a->lanes[at].findings, finding))
+        at++;
+    if (at == a->lane_count)
+        tc_probe_show_found(a->request, a->result, finding);
+    json_array_append(lane->findings, finding);
+}
+
 /* Sets `run`, and as `repeat` the line that asks the first `count` questions of the lane's run. */
 static void set_origin(const struct asking *a, const struct lane *lane, uint32_t count, json_t *to)
 {
@@ -250,6 +292,7 @@ static void take_answer(struct asking *a, struct lane *lane, uint32_t nth, json_
         item->first = json_incref(answer);
     else if (nth == 0 || word != TC_ANSWER_INCONCLUSIVE)
         item->answer = json_incref(item->first && !is_finding ? item->first : answer);
+    show_answer(a, item);
     if (ends_lane && nth == 0)
         leave_items(a, lane->first, lane->end, tc_reason_of(answer), "it would fail as the one before it did");
     if (is_hopeless(a->plan, lane, lane->asked[nth]))
@@ -314,7 +357,7 @@ static void detach_violation(const struct asking *a, struct lane *lane, json_t *
         set_origin(a, lane, lane->unconfirmed_nth + 1, finding);
         tc_json_set(finding, "unprovoked", json_false());
         tc_json_set(finding, "during", tc_json_text(a->plan->items[lane->asked[lane->unconfirmed_nth]].question.text));
-        json_array_append(lane->findings, finding);
+        add_finding(a, lane, finding);
     }
     json_decref(finding);
 }
@@ -352,7 +395,7 @@ static void take_outcome(struct asking *a, struct lane *lane, const struct tc_pr
         json_object_del(item, "begun");
         if (!tc_json_true(item, "unprovoked"))
             tc_json_set(item, "during", tc_json_text(a->plan->items[lane->asked[asked - 1]].question.text));
-        json_array_append(lane->findings, item);
+        add_finding(a, lane, item);
     }
     json_array_foreach(outcome->notes, i, item)
     {
@@ -439,12 +482,7 @@ static json_t *list_questions(const struct tc_probe_plan *plan)
 {
     json_t *list = json_array();
     for (uint32_t at = 0; at < plan->item_count; at++) {
-        const struct tc_probe_item *item = &plan->items[at];
-        json_t *question = json_object();
-        tc_json_set(question, "probe", tc_json_text(plan->files[item->file].name));
-        tc_json_set(question, "name", tc_json_text(item->question.name));
-        tc_json_set(question, "text", tc_json_text(item->question.text));
-        json_object_update(question, item->answer);
+        json_t *question = describe_item(plan, &plan->items[at]);
         const enum tc_answer answer = tc_answer_of(question);
         if ((answer == TC_ANSWER_INCONCLUSIVE || answer == TC_ANSWER_NOT_ASKED) && tc_reason_of(question) == TC_REASONS)
             tc_json_set(question, "reason", tc_json_text(tc_reason_name(TC_REASON_TURNCOAT)));
@@ -486,20 +524,21 @@ static void end_lanes(struct asking *a)
     tc_json_set(a->result, "notes", a->plan->notes ? json_incref(a->plan->notes) : json_array());
 }
 
-int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *plan, json_t *result)
+int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *plan, int ended, json_t *result)
 {
-    struct asking a = {.request = request, .plan = plan, .result = result};
+    struct asking a = {.request = request, .plan = plan, .result = result, .ended = ended};
     assert(request->jobs > 0 && request->run_word_count <= TC_PROBE_WORDS_MAX);
     a.lanes = calloc(plan->item_count + 1, sizeof *a.lanes);
     if (a.lanes) {
         leave_out(&a);
         form_lanes(&a);
-        make_runs(&a);
+        if (!ended)
+            make_runs(&a);
     } else {
         end_early(&a, 70, "out of memory");
     }
     leave_items(&a, 0, plan->item_count, TC_REASON_TURNCOAT, "");
-    tc_json_set(result, "runs", json_integer(a.runs));
+    tc_json_set(result, "runs", json_integer(tc_json_integer(result, "runs") + a.runs));
     tc_json_set(result, "questions", list_questions(plan));
     tc_json_set(result, "findings", list_findings(&a, json_object_get(result, "questions")));
     end_lanes(&a);

@@ -63,28 +63,29 @@ void tc_probe_leave_open(json_t *answer, enum tc_reason reason, const char *deta
     tc_json_set(answer, "detail", tc_json_text(detail));
 }
 
-static bool is_word_of(const struct tc_probe_plan *plan, const struct tc_probe_item *item, const char *word, size_t len)
+bool tc_probe_has_word(const char *list, const char *word)
 {
-    char whole[2 * TC_NAME_MAX];
-    snprintf(whole, sizeof whole, "%s/%s", plan->files[item->file].name, item->question.name);
-    const char *name = memchr(word, '/', len) ? whole : item->question.name;
-    return strlen(name) == len && memcmp(name, word, len) == 0;
+    for (const char *at = list; *at; at += strcspn(at, ","), at += *at == ',')
+        if (strcspn(at, ",") == strlen(word) && strncmp(at, word, strlen(word)) == 0)
+            return true;
+    return false;
 }
 
 bool tc_probe_is_named(const struct tc_probe_plan *plan, const struct tc_probe_item *item, const char *list)
 {
-    for (const char *word = list; *word; word += strcspn(word, ","), word += *word == ',')
-        if (is_word_of(plan, item, word, strcspn(word, ",")))
-            return true;
-    return false;
+    char whole[2 * TC_NAME_MAX];
+    snprintf(whole, sizeof whole, "%s/%s", plan->files[item->file].name, item->question.name);
+    return tc_probe_has_word(list, whole) || tc_probe_has_word(list, item->question.name);
 }
 
 static int check_wanted(const struct planning *p)
 {
     for (const char *word = p->wanted; *word; word += strcspn(word, ","), word += *word == ',') {
         const size_t len = strcspn(word, ",");
+        char name[2 * TC_NAME_MAX + 1];
         uint32_t at = 0;
-        while (at < p->plan->item_count && !is_word_of(p->plan, &p->plan->items[at], word, len))
+        snprintf(name, sizeof name, "%.*s", (int)len, word);
+        while (at < p->plan->item_count && !tc_probe_is_named(p->plan, &p->plan->items[at], name))
             at++;
         if (at == p->plan->item_count)
             return tc_error_set(p->err, TC_EUSAGE,
@@ -211,10 +212,11 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
                                 lua_dir);
     for (size_t i = 0; p.status == 0 && i < name_count; i++)
         p.status = add_probe(&p, names[i]);
-    if (p.status == 0 && p.lacks_rules && (p.has_names || plan->file_count == 0))
+    if (p.status == 0 && p.lacks_rules && (p.has_names || (plan->file_count == 0 && !plan->has_map)))
         return tc_error_set(err, TC_EUSAGE,
                             "the library's questions follow from a protocol's rules, and %s has none: add `rules = "
-                            "pbft {}` (or ibft, hotstuff, tendermint) to %s; 'turncoat help rules' explains them",
+                            "pbft {}` (or ibft, hotstuff, tendermint) to %s; 'turncoat help rules' explains them. "
+                            "'turncoat probe reactions' needs none",
                             p.protocol->name,
                             p.protocol->files.path && !p.protocol->is_undecoded
                                 ? p.protocol->files.path

@@ -41,6 +41,7 @@ struct tc_probe_plan {
     struct tc_probe_item *items; /* in the order of the probes and of their lists */
     uint32_t file_count, item_count;
     json_t *notes; /* texts for the result; NULL: none */
+    bool has_map;  /* set before tc_probe_plan: the map of reactions is asked, too, so the protocol needs no rules */
 };
 
 /* ---- plan.c ---- */
@@ -53,6 +54,8 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
                   const char *wanted, struct tc_probe_plan *plan, struct tc_error *err);
 void tc_probe_plan_free(struct tc_probe_plan *plan);
 
+/* Whether the word is in a list with commas between its words. */
+bool tc_probe_has_word(const char *list, const char *word);
 /* Whether the list, as `wanted` above, names the item. */
 bool tc_probe_is_named(const struct tc_probe_plan *plan, const struct tc_probe_item *item, const char *list);
 /* Appends a text to *notes unless it is there already; makes the list if it is NULL. */
@@ -102,13 +105,16 @@ struct tc_probe_request {
     bool can_renew;          /* turncoat starts the cluster, so each run has a fresh one */
     bool can_repeat;         /* the seed repeats a run, so a finding gets a run without its doubtful message */
     bool keeps_runs;         /* also those without a finding */
+    bool shows_findings;     /* as they come */
     bool shows_progress;     /* as one line that changes */
 };
 
 /* Asks all questions of the plan, and sets `questions`, `findings`, `notes`, `runs` and `error` of the result. Runs
  * with a finding get their pages; those that the result does not name are deleted. Returns 0, or the exit code of what
- * ended it early: an interrupt, or a run that could ask nothing. */
-int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *plan, json_t *result);
+ * ended it early: an interrupt, or a run that could ask nothing. With such a code as `ended`, nothing is asked. */
+int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *plan, int ended, json_t *result);
+/* Prints the headline of a failed question, a changed cell or a finding at once, if the request wants that. */
+void tc_probe_show_found(const struct tc_probe_request *request, const json_t *result, const json_t *item);
 
 /* ---- runs.c: the directories of runs ---- */
 

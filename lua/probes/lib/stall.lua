@@ -1,0 +1,436 @@
+-- Drives a cluster into a state of states.lua, and stalls it at one type of message: no replica gets the messages of
+-- that type. The replicas that wait for them become subjects, one after the other.
+--
+--   local s = stall.open(c, "prepared", row)     -- nil if the cluster does not take part any more
+--   if s:collect() then
+--     s:watch(s.subjects[1])
+--     s:give(s.inbox[s.subject][1])
+--     local reaction = s:observe(0.01)
+--   end
+--   s:close()
+--
+-- Without proposals there are no slots. The cluster is then stalled at the next wave of such messages.
+local relays, scene, shape = probe.use "relays", probe.use "scene", probe.use "shape"
+local states, steps, traffic, variants = probe.use "states", probe.use "steps", probe.use "traffic", probe.use "variants"
+
+local stall = {}
+
+local TICK = 0.0001 -- seconds that end a call of the script, so that its messages are written
+local SLOTS_MAX = 12 -- for each replica, that pass until a wait is given up
+local FOLLOWERS_MAX = 64
+local HOLD = "stalled"
+
+---@class Stall
+---@field c table
+---@field type? string the messages that wait; nil: the scene is only watched
+---@field kind? string theirs
+---@field state? State nil if the protocol has no proposals
+---@field views integer how many views fail before these messages
+---@field values table<any, integer> the values that were prepared, with their views from the scene's on
+---@field inbox table<integer, Message[]> by receiver: one message of each sender. The first one is to be changed
+---@field followers table<integer, Message[]> by receiver: what it needs after such a message to show a step
+---@field waiting Message[] all that is delivered when the stall ends
+---@field is_answer? boolean the messages answer calls, so each subject reads only one of a sender
+---@field subjects integer[] the receivers that have the same role
+---@field subject? integer
+---@field said table<string, boolean> the statements so far, by steps.identify
+---@field seen table<string, boolean> the subject's steps since the last observation; false for a complaint
+---@field began number when the first of the messages came
+---@field is_frozen? boolean the subject gets only what it is given
+---@field is_silent? boolean not even heartbeats pass
+local Stall = {}
+Stall.__index = Stall
+
+local current, opening -- the stall; the function that begins it at a proposal
+local latest, earlier = {}, {} -- by type and sender: the latest message, and the latest before the present stall
+local led, first_slot = {}, 2 -- by replica: traffic.count when it last led; the count from which a slot may be used
+
+---The types of the messages at which the scenes so far could have stalled. True: in one scene only.
+---@type table<string, boolean>
+stall.types = {}
+
+---The time in which a replica handles a message that has arrived.
+---@param c table
+---@return number seconds
+function stall.get_gap(c) return math.min(0.004, c.view_timeout / 100) end
+
+---How long a step may take that a replica takes only at the next tick of a timer.
+---@param c table
+---@return number seconds
+function stall.get_tick(c) return math.min(0.12 * c.view_timeout, 0.25) + c.latency end
+
+---@param c table
+---@return integer count of all replicas, since the run began
+function stall.count_crashes(c)
+  local count = 0
+  for _, node in ipairs(c.replicas) do
+    count = count + c:crashes(node)
+  end
+  return count
+end
+
+-- ---- which messages wait ----
+
+local function is_for_lagging(s, m, slots)
+  local state = s.state
+  if m.kind == "propose" then return m.to == state.lagging and slots == state.missed and state.missed <= 1 end
+  if m.kind == "certificate" then return m.to == state.lagging and slots == 0 and state.missed == 1 end
+  return not steps.IS_STATEMENT[m.kind] and (m.to == state.lagging or m.from == state.lagging)
+end
+
+local function can_stall_at(s, m)
+  local c, state, kind = s.c, s.state, m.kind
+  if not m.decoded or kind == "reply" or steps.is_relay(c, m) then return false end
+  if not state then return true end
+  local views, slots = state:locate(m)
+  if state.missed then return is_for_lagging(s, m, slots) end
+  if not steps.IS_STATEMENT[kind] then return (views or s.views) == s.views and (slots or 0) >= 0 end
+  if (views or s.views) ~= s.views then return false end
+  local form = shape.of(c)
+  if form.rounds and (slots or 0) ~= 0 then return false end
+  if kind == "view_change" or kind == "new_view" then return s.views > 0 or form.blocks == true end
+  if s.views == 0 then return (slots or views) == 0 end
+  return traffic.is_proposal(c, m) and (form.rounds or form.blocks or not shape.has_kind(c, "new_view"))
+end
+
+-- The parts of a proposal, or the first proposal of a new view.
+local function is_follower(s, m)
+  if not s.state or not m.decoded then return false end
+  local views, slots = s.state:locate(m)
+  if s.kind == "propose" then
+    return s.c.tracks_peers and m.kind == "sync" and views == s.views and slots == (s.state.missed or 0)
+  end
+  return s.kind == "new_view" and m.kind == "propose" and views == s.views and not s.followers[m.to][1]
+end
+
+local function keep(s, m, list)
+  local copy = m:copy()
+  list[#list + 1] = copy
+  if s.c:is_answer(m) then
+    s.is_answer = true
+    return hold("answer", "the probe keeps a copy")
+  end
+  s.waiting[#s.waiting + 1] = copy
+  return drop("the probe keeps a copy")
+end
+
+local function take(s, m)
+  for _, other in ipairs(s.inbox[m.to]) do
+    if other.from == m.from then return hold(HOLD) end
+  end
+  s.began, s.count = s.began or s.c.now, s.count + 1
+  return keep(s, m, s.inbox[m.to])
+end
+
+-- Acknowledgements, heartbeats and the announcements of gossip keep the links working.
+local function may_pass_frozen(s, m)
+  if m.kind ~= "other" or m.type == s.type then return false end
+  if s.c:is_answer(m) then return true end
+  if not s.state then return m:unread() ~= nil end
+  return s.c.gossips or not s.is_silent and steps.IS_STATEMENT[s.kind] and not s.state.missed
+end
+
+local function is_ahead(s, m)
+  if not s.state or s.state.missed or not steps.IS_STATEMENT[s.kind] or not traffic.is_proposal(s.c, m) then return false end
+  local _, slots = s.state:locate(m)
+  return slots ~= nil and slots > (shape.of(s.c).blocks and s.views or 0) and s.views == 0
+end
+
+local function note_step(s, m)
+  if steps.IS_STATEMENT[m.kind] then
+    local statement = steps.identify(m)
+    if s.said[statement] then return end
+    s.said[statement] = true
+    local views = s.state and traffic.is_proposal(s.c, m) and s.state:locate(m)
+    local plan = views and s.state.plans[views + 1]
+    if plan and plan.prepares then s.values[m.value] = s.values[m.value] or views end
+  end
+  if m.from ~= s.subject then return end
+  local name, is_complaint = steps.name(s, m)
+  if name then s.seen[name] = not is_complaint end
+  if name and not is_complaint then s.seen_at = s.seen_at or s.c.now end
+end
+
+local function route(s, m)
+  if m.decoded then note_step(s, m) end
+  local is_lost = s.state and s.state:loses(m)
+  if s.is_frozen then
+    if is_lost then return drop("the scene loses it") end
+    return not may_pass_frozen(s, m) and hold(HOLD) or nil
+  end
+  if (m.type == s.type or stall.types[m.type] == nil) and can_stall_at(s, m) then
+    if not m:unread() or m:paths()[1] then stall.types[m.type] = not steps.IS_STATEMENT[m.kind] end
+    if m.type == s.type then return take(s, m) end
+  end
+  if is_lost then return drop("the scene loses it") end
+  if is_follower(s, m) and #s.followers[m.to] < FOLLOWERS_MAX then return keep(s, m, s.followers[m.to]) end
+  if is_ahead(s, m) then return hold(HOLD) end
+end
+
+local function remember(c, m, type)
+  if steps.IS_STATEMENT[m.kind] then variants.study(c, m) end
+  if m.type ~= type or current and current.is_frozen then return end
+  latest[type] = latest[type] or {}
+  latest[type][m.from] = m:copy()
+end
+
+local function listen(c, type)
+  scene.listen(c, function(m, is_fresh, early)
+    local is_relay = m.decoded and steps.is_relay(c, m)
+    if is_relay and relays.is_flooding(c) and (m.signer == m.to or m.signer >= c.n or c:is_connected(m.signer, m.to)) then
+      return drop("its signer sends it, too")
+    end
+    if is_fresh then led[traffic.author(m)] = traffic.count end
+    if is_fresh and opening then opening(m, early) end
+    if m.decoded and not is_relay then remember(c, m, type) end
+    return current and route(current, m)
+  end)
+end
+
+-- ---- opening ----
+
+local function begin(c, row, state)
+  local s = { c = c, type = row.name, kind = row.kind, state = state, views = state and #state.plans or 0, count = 0 }
+  s.values, s.inbox, s.followers, s.waiting, s.said, s.seen = {}, {}, {}, {}, {}, {}
+  for _, node in ipairs(c.replicas) do
+    s.inbox[node], s.followers[node] = {}, {}
+  end
+  earlier = {}
+  for node, m in pairs(latest[row.name or ""] or {}) do
+    earlier[node] = m
+  end
+  current, opening = setmetatable(s, Stall), nil
+end
+
+local function has_everyone(c)
+  for _, node in ipairs(scene.members(c)) do
+    local last = math.max(traffic.voted[node] or -1, led[node] or -1)
+    if last < traffic.count - 1 and shape.has_kind(c, "vote") then return false end
+  end
+  return true
+end
+
+-- Waits for the condition, but not beyond a crash, or while many slots pass.
+local function await(c, condition, seconds)
+  local last, crashes = traffic.count + SLOTS_MAX * c.n, stall.count_crashes(c)
+  local deadline = c.now + seconds
+  local function is_over() return condition() or traffic.count > last end
+  while not is_over() and c.now < deadline and stall.count_crashes(c) == crashes do
+    c:await(is_over, c.view_timeout / 4)
+  end
+  return condition()
+end
+
+-- The first wave may have begun already, so it is only gathered and let go.
+local function open_without_slots(c, row)
+  begin(c, row)
+  if not row.name then return current end
+  local has_wave = await(c, function() return current.began end, 4 * c.view_timeout + 4 * c.pace)
+  c:await(stall.get_tick(c) / 4 + 2 * c.latency)
+  current:close()
+  begin(c, row)
+  return has_wave and current or nil
+end
+
+---Waits until all members take part, and begins the scene at the next proposal.
+---@param c table
+---@param name string of a state
+---@param row { name: string?, kind: string? } the type of message that is to wait
+---@return Stall?
+function stall.open(c, name, row)
+  listen(c, row.name)
+  if not shape.has_kind(c, "propose") then return name == "steady" and open_without_slots(c, row) or nil end
+  function opening(m, early)
+    local slot = traffic.get_place(m)
+    if traffic.count < first_slot or not has_everyone(c) or shape.of(c).rounds and slot.view > 0 then return end
+    slot.value, slot.leader, slot.early = m.value, traffic.author(m), early
+    local state = states.begin(c, name, slot, row.kind == "view_change")
+    if state then begin(c, row, state) end
+  end
+  await(c, function() return current end, 6 * c.view_timeout + 4 * c.pace + c.start_time)
+  opening = nil
+  return current
+end
+
+---Kills a replica, starts it again, and waits until it has its connections or has crashed.
+---@param node integer
+function Stall:restart(node)
+  local c, peers = self.c, {}
+  for _, peer in ipairs(c.replicas) do
+    peers[#peers + 1] = peer ~= node and c:is_connected(peer, node) and peer or nil
+  end
+  local function is_linked()
+    for _, peer in ipairs(peers) do
+      if not c:is_connected(peer, node) then return false end
+    end
+    return peers[1] ~= nil
+  end
+  c:kill(node)
+  c:partition { { node } } -- nothing is written to it, so its peers would not notice that it is gone
+  c:await(stall.get_gap(c))
+  c:heal()
+  c:restart(node)
+  c:await(stall.get_gap(c))
+  await(c, is_linked, (peers[1] and 4 or 0.25) * c.view_timeout + c.start_time)
+end
+
+-- ---- subjects ----
+
+local function get_leader(s)
+  if not s.state then return 0 end
+  return s.views == 0 and s.state.slot.leader or s.c:leader(s.state.slot.view + s.views, s.state.slot.sequence)
+end
+
+-- The message that is changed comes from the replica that has prepared, or else from a backup.
+local function rank_sender(s, node)
+  local plan = s.state and s.state.plans[s.views]
+  if s.state and node == s.state.holder then return -1 end
+  if plan and node == plan.mute then return 2 * s.c.n end
+  return (node - s.leader - 1) % s.c.n
+end
+
+-- Lower is better. A view change is for the next leader, unless the replicas then send it another type of view change.
+local function rank_subject(s, node)
+  local state, c = s.state, s.c
+  if not state then return -#s.inbox[node] end
+  if node == state.lagging then return 0 end
+  if node == s.leader then return s.kind == "view_change" and not s.is_for_backups and 1 or 4 end
+  local plan = state.plans[s.views]
+  local is_next = shape.of(c).blocks and node == c:leader(state.slot.view + s.views + 1)
+  local is_odd = is_next or c:power(node) == 0 or node == state.holder or plan and node == state.slot.leader
+  return is_odd and 3 or 2
+end
+
+---Chooses the subjects among the receivers.
+---@param is_for_backups? boolean also if the messages are view changes
+function Stall:choose(is_for_backups)
+  local c, best = self.c, math.huge
+  self.leader, self.is_for_backups = get_leader(self), is_for_backups
+  for step = 1, c.n do
+    local node = (self.leader + step) % c.n
+    local rank = self.inbox[node][1] and rank_subject(self, node)
+    table.sort(self.inbox[node], function(a, b) return rank_sender(self, a.from) < rank_sender(self, b.from) end)
+    if rank and rank < best then
+      best, self.subjects = rank, {}
+    end
+    if rank == best then table.insert(self.subjects, node) end
+  end
+end
+
+local function get_reach(s) return (1 + (2 << s.views) + (s.state and s.state.lagging and 2 or 0)) * s.c.view_timeout + 6 * s.c.pace end
+
+---Waits for the messages, and then freezes the cluster.
+---@param expected? integer how many came the last time, on all links
+---@return boolean has_come
+function Stall:collect(expected)
+  local c = self.c
+  if self.state and self.state.restarts then self:restart(self.state.lagging) end
+  if not await(c, function() return self.began end, get_reach(self)) then return false end
+  local is_broadcast = self.kind == "propose" or self.kind == "new_view"
+  expected = expected or (is_broadcast and 1 or c.n) * (c.n - 1)
+  local patience = stall.get_tick(c) + (self.kind == "view_change" and c.view_timeout / 2 or 0)
+  c:await(function() return self.count >= expected end, patience)
+  if self.kind == "new_view" or self.kind == "propose" and c.tracks_peers then c:await(stall.get_tick(c)) end
+  c:await(stall.get_gap(c))
+  self.is_frozen = true
+  c:await(c.tracks_peers and stall.get_tick(c) or c.latency + stall.get_gap(c))
+  return true
+end
+
+---Lets the scene take its course, so that stall.types gets its messages.
+function Stall:survey()
+  local c, state = self.c, self.state
+  local count = traffic.count + self.views + (state and state.missed or 0) + 2
+  if state and state.restarts then self:restart(state.lagging) end
+  await(c, function() return not state or traffic.count > count and has_everyone(c) end, get_reach(self))
+  if self.views == 0 then await(c, function() end, c.view_timeout + 2 * c.pace) end
+end
+
+---Makes this replica the subject, and forgets what it has done so far.
+---@param node integer
+function Stall:watch(node)
+  local c = self.c
+  self.subject, self.seen, self.seen_at, self.watched_at = node, {}, nil, c.now
+  self.decided, self.crashes, self.disconnects, self.lost = c:decided(node), c:crashes(node), c:disconnects(node), c:unsent(node)
+end
+
+---What can be made of the subject's first message.
+---@return Menu
+---@return boolean has_earlier there is an earlier message of the type
+function Stall:list_variants()
+  local c, genuine, second = self.c, table.unpack(self.inbox[self.subject])
+  local roles = { sender = genuine.from, subject = self.subject, leader = self.leader, peer = second and second.from }
+  for step = 1, c.n do
+    local node = (self.leader + step) % c.n
+    if not roles.peer and (node ~= roles.sender and node ~= roles.subject or step == c.n) then roles.peer = node end
+  end
+  local old = earlier[genuine.from] or select(2, next(earlier))
+  return variants.list(c, genuine, roles, old), old ~= nil
+end
+
+---Sends the subject a genuine message, or a variant in place of its first one.
+---@param m Message
+---@param is_variant? boolean
+function Stall:give(m, is_variant)
+  local c = self.c
+  for at = #self.waiting, 1, -1 do
+    if self.waiting[at] == m then table.remove(self.waiting, at) end
+  end
+  if is_variant and m.decoded and self.state then
+    if relays.is_flooding(c) and traffic.author(m) == self.subject then relays.note_doubt(m, self.subject) end
+    local _, slots = self.state:locate(m)
+    if slots == (shape.of(c).blocks and self.views or 0) + 1 then self.spoils_next = true end -- the subject may store it
+  end
+  c:send(m, { from = is_variant and self.inbox[self.subject][1].from or m.from, to = self.subject })
+  c:await(TICK)
+end
+
+---@class Reaction
+---@field steps? string the subject's steps, sorted; nil if it took none
+---@field latency? number seconds until the first one
+---@field has_crashed boolean
+---@field has_disconnected boolean
+---@field has_complained boolean
+---@field is_lost boolean a message could not be written to it
+
+---Gives the subject the followers, and tells what it has done since the last observation.
+---@param seconds number the longest wait for a step
+---@return Reaction
+function Stall:observe(seconds)
+  local c, node, began = self.c, self.subject, self.c.now
+  for _, m in ipairs(self.followers[node]) do
+    c:send(m, { from = m.from, to = node })
+  end
+  local function has_acted() return self.seen_at or c:decided(node) ~= self.decided or c:crashes(node) > self.crashes end
+  local latency = c:await(has_acted, seconds) and c.now - began
+  if latency then c:await(stall.get_gap(c)) end
+  local names, has_complained = {}, false
+  for name, is_step in pairs(self.seen) do
+    names[#names + 1], has_complained = is_step and name or nil, has_complained or not is_step
+  end
+  -- What follows a decision depends on which replica leads next. In a chain, a decision is a side effect.
+  if c:decided(node) ~= self.decided and not (names[1] and (shape.of(c).blocks or self.views > 0)) then names = { "decide" } end
+  local reaction = {
+    steps = names[1] and table.concat(names, " "),
+    latency = latency,
+    has_crashed = c:crashes(node) > self.crashes,
+    has_disconnected = c:disconnects(node) > self.disconnects,
+    has_complained = has_complained,
+    is_lost = c:unsent(node) > self.lost,
+  }
+  self:watch(node)
+  return reaction
+end
+
+---Ends the scene, and delivers what has waited.
+function Stall:close()
+  local c = self.c
+  current, first_slot = nil, traffic.count + (self.spoils_next and 2 or 1)
+  for at, m in ipairs(self.waiting) do
+    c:send(m)
+    if at % 200 == 0 then c:await(TICK) end
+  end
+  c:release()
+end
+
+return stall

@@ -1,0 +1,66 @@
+-- Names what a replica does in a stalled scene, in words that are the same in each run: "commit", "decide", or
+-- "propose(prepared)". Views and slots are counted from those of the scene.
+local shape, traffic = probe.use "shape", probe.use "traffic"
+
+local steps = {}
+
+local IS_STATEMENT = { propose = true, vote = true, certificate = true, view_change = true, new_view = true }
+local VALUE_NAMES = { [0] = "prepared", "prepared-later" }
+
+steps.IS_STATEMENT = IS_STATEMENT
+
+local function get(m, name) return m:has(name) and m[name] or nil end
+
+---A text that is the same for the copies and repetitions of a statement.
+---@param m Message
+---@return string
+function steps.identify(m)
+  return ("%d %s %s %s %s"):format(m.from, m.type, get(m, "view"), get(m, "sequence"), get(m, "value"))
+end
+
+---Whether the sender of the message only passes it on.
+---@param c table
+---@param m Message
+---@return boolean
+function steps.is_relay(c, m) return IS_STATEMENT[m.kind] and traffic.is_relayed(c, m) or false end
+
+-- Which of the values that the scene has prepared the message supports.
+local function name_value(stall, m)
+  if get(m, "value") == NIL then return m.kind == "vote" and "nil" or nil end
+  if m.kind ~= "new_view" then return VALUE_NAMES[stall.values[get(m, "value") or ""] or -1] end
+  for _, part in ipairs(m.statements) do
+    local views = part.kind == "propose" and get(part, "view") == get(m, "view") and stall.values[get(part, "value") or ""]
+    if views then return VALUE_NAMES[views] end
+  end
+end
+
+-- What a replica sends when its timer expires, or when it gives up a leader. It does so only once for a view, so this
+-- depends on its history.
+local function is_complaint(stall, m, views)
+  if m.kind == "vote" then return get(m, "value") == NIL end
+  return m.kind == "view_change" and (stall.kind ~= "view_change" or views ~= stall.views)
+end
+
+---@param stall Stall
+---@param m Message one that the subject sends
+---@return string? name nil if the message shows nothing
+---@return boolean? is_complaint
+function steps.name(stall, m)
+  local c = stall.c
+  if not stall.state then return not m:unread() and m.type or nil end
+  if m.kind == "sync" then return not c.tracks_peers and m.type or nil, IS_STATEMENT[stall.kind] end
+  if not IS_STATEMENT[m.kind] or steps.is_relay(c, m) then return nil end
+  local views, slots = stall.state:locate(m)
+  local is_chain, is_change = shape.of(c).blocks, m.kind == "view_change" or m.kind == "new_view"
+  local is_next = slots and slots > 0 and not is_chain and stall.kind ~= "propose" and stall.kind ~= "new_view"
+  if not is_change and (is_next and get(m, "value") ~= NIL or slots and slots < 0) then return nil end
+  local marks = {}
+  if views and views ~= stall.views and not stall.state.missed then
+    marks[1] = views > stall.views and "later-view" or "earlier-view"
+  end
+  marks[#marks + 1] = name_value(stall, m)
+  local name = marks[1] and ("%s(%s)"):format(m.type, table.concat(marks, ",")) or m.type
+  return name, is_complaint(stall, m, views)
+end
+
+return steps

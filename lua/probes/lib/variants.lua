@@ -1,0 +1,310 @@
+-- The variants of a message: each has one changed field, and is signed again.
+--
+-- A variant's key, such as "proofs[].signature\twrong", must mean the same in each run. So one element of each list is
+-- changed, which is chosen by the role of its signer, and a field that names a replica gets the names of roles.
+local names, trial = probe.use "names", probe.use "trial"
+
+local variants = {}
+
+local LARGE_BYTES, LARGE_LIST, GROWN_BYTES = 16384, 200, 32
+
+---@class Roles the replicas around a message
+---@field sender integer
+---@field subject integer
+---@field peer integer a third one; if the subject counts such messages, it has counted this one's
+---@field leader integer
+
+---@class Change
+---@field part table the field, from m:paths
+---@field how table for m:alter
+
+---@class Menu what can be made of one genuine message
+---@field genuine Message
+---@field keys string[] in the order of the fields
+---@field changes table<string, Change> by key
+---@field fields table<string, table> the parts, by their names in keys
+
+-- What a message has after the change; %s is the field's name.
+local PHRASES = {
+  ["+1"] = "its %s one too high",
+  ["-1"] = "its %s one too low",
+  ["true"] = "its %s set to true",
+  ["false"] = "its %s set to false",
+  absent = "no %s",
+  doubled = "its %s doubled",
+  earlier = "the %s of an earlier message",
+  empty = "an empty %s",
+  grown = "more in its %s",
+  large = "a very large %s",
+  peer = "another replica as its %s",
+  receiver = "the receiver as its %s",
+  repeated = "one of its %s twice",
+  shortened = "its %s cut short",
+  wrong = "a wrong %s",
+  zero = "zero as its %s",
+}
+
+local identities, is_studied = {}, {} -- by a field's last name: what it holds for each replica; by type
+
+local function get_leaf(path) return (path:gsub("%[%d*%]$", ""):match "[^.]*$") end
+local function get_content(part) return part.value or part.bytes or part.absent and part.type == "number" and 0 or nil end
+
+---@param key string
+---@return string field
+---@return string variant
+function variants.split(key) return key:match "^(.*)\t([^\t]*)$" end
+
+---Learns which fields of such messages name their signer.
+---@param c table
+---@param m Message
+function variants.study(c, m)
+  if is_studied[m.type] then return end
+  is_studied[m.type] = true
+  local fields = {}
+  for _, node in ipairs(c.replicas) do
+    local renamed = trial.make(m.with, m, { signer = node })
+    if not renamed then return end
+    fields[node] = names.read_fields(renamed)
+  end
+  for path, content in pairs(fields[0]) do
+    if content ~= fields[c.n - 1][path] and not identities[get_leaf(path)] then
+      local values = {}
+      for node, own in pairs(fields) do
+        values[node] = own[path]
+      end
+      identities[get_leaf(path)] = values
+    end
+  end
+end
+
+-- ---- listing ----
+
+-- A replica may skip the checks of its own statement, and a traitor can sign only its own.
+local function rank_owner(c, roles, part)
+  for node, content in pairs(identities[get_leaf(part.path)] or {}) do
+    if content == get_content(part) then
+      if node == roles.sender then return -1 end
+      return node == roles.subject and c.n or (node - roles.leader) % c.n
+    end
+  end
+end
+
+-- By the path of each list: the index of the element that is changed.
+local function choose_elements(c, roles, parts)
+  local chosen, best, is_ranked = {}, {}, {}
+  for _, part in ipairs(parts) do
+    if part.type == "list" then chosen[part.path] = part.size end
+    local rank = rank_owner(c, roles, part)
+    local element, list, index = (rank and part.path or ""):match "^((.*)%[(%d+)%])"
+    if element and not is_ranked[element] then
+      is_ranked[element] = true
+      if rank < (best[list] or math.huge) then
+        chosen[list], best[list] = tonumber(index), rank
+      end
+    end
+  end
+  return chosen
+end
+
+local function is_chosen(chosen, path)
+  for at, index in path:gmatch "()%[(%d+)%]" do
+    if chosen[path:sub(1, at - 1)] ~= tonumber(index) then return false end
+  end
+  return true
+end
+
+-- Indexes are left out, and so are the keys of maps, which are numbers or digests.
+local function name_field(path)
+  local function name_step(step) return (step:find "^%.%d+$" or #step > 16 and step:find "^%.[%xx]+$") and ".*" or nil end
+  local name = path:gsub("%[%d+%]", "[]"):gsub("%.[^.[]+", name_step)
+  return utf8.len(name) and name ~= "-" and name ~= "" and name or nil
+end
+
+-- Swaps two bytes in the middle, which keeps hexadecimal, base64 and DER well-formed.
+local function garble(part)
+  local bytes = part.bytes or ""
+  for at = #bytes * 3 // 4, #bytes >= 16 and #bytes - 3 or -1 do
+    local a, b = bytes:sub(at, at), bytes:sub(at + 1, at + 1)
+    if a:lower() ~= b:lower() then return { value = bytes:sub(1, at - 1) .. b .. a .. bytes:sub(at + 2) } end
+  end
+  return { add = 1 }
+end
+
+local LISTERS = {}
+
+function LISTERS.boolean(add)
+  add("true", { value = true })
+  add("false", { value = false })
+end
+
+function LISTERS.number(add, part)
+  add("large", { value = math.maxinteger })
+  if part.is_name then return end -- which replica a changed number names would depend on the sender
+  add("+1", { add = 1 })
+  add("-1", { add = -1 })
+  add("zero", { value = 0 })
+end
+
+function LISTERS.bytes(add, part)
+  if part.size == 0 then return add("grown", { size = GROWN_BYTES }) end
+  add("empty", { size = 0 })
+  add("shortened", { size = -1 })
+  if part.has_fields then return end
+  if part.size >= 16 or not part.is_name then add("wrong", garble(part)) end
+  add("doubled", { times = 2 })
+  add("large", { size = math.max(LARGE_BYTES, 4 * part.size) })
+end
+
+function LISTERS.message(add) add("empty", { size = 0 }) end
+
+function LISTERS.list(add, part)
+  add("grown", { append = true })
+  if part.size == 0 then return end
+  add("empty", { size = 0 })
+  add("shortened", { absent = true, element = part.chosen })
+  add("doubled", { times = 2 })
+  if not part.has_fields then add("large", { size = LARGE_LIST }) end
+end
+
+local function list_changes(menu, field, part, roles, earlier)
+  local function add(variant, how)
+    local key = field .. "\t" .. variant
+    menu.keys[#menu.keys + 1], menu.changes[key] = key, { part = part, how = how }
+  end
+  local values = identities[get_leaf(part.path)]
+  local is_scalar = part.type == "number" or part.type == "bytes" and not part.has_fields
+  part.is_name = is_scalar and (values ~= nil or names.is_name(part.path))
+  LISTERS[part.type](add, part)
+  if values and part.is_name then
+    add("peer", { value = values[roles.peer] })
+    add("receiver", { value = values[roles.subject] })
+  end
+  if part.type == "list" and part.size > 1 then
+    local other = ("%s[%d]"):format(part.path, part.chosen == 1 and 2 or 1)
+    add("repeated", { like = menu.genuine, path = other, element = part.chosen })
+  end
+  if part.absent or part.is_name and part.type == "number" then return end
+  if not part.path:find "%]$" then add("absent", { absent = true }) end
+  if part.type ~= "number" and part.type ~= "boolean" and not part.is_name then add("earlier", { like = earlier }) end
+end
+
+---@param c table
+---@param m Message
+---@param roles Roles
+---@param earlier? Message an earlier one of the same type
+---@return Menu
+function variants.list(c, m, roles, earlier)
+  local menu, parts = { genuine = m, keys = {}, changes = {}, fields = {} }, m:paths()
+  local chosen = choose_elements(c, roles, parts)
+  for at, part in ipairs(parts) do
+    local field = is_chosen(chosen, part.path) and name_field(part.path)
+    if field and not menu.fields[field] and LISTERS[part.type] then
+      local inside = parts[at + (part.type == "list" and 2 or 1)]
+      local prefix = part.path .. (part.type == "list" and "[1]." or ".")
+      part.has_fields = inside and inside.path:sub(1, #prefix) == prefix
+      part.chosen, menu.fields[field] = chosen[part.path], part
+      list_changes(menu, field, part, roles, earlier or m)
+    end
+  end
+  return menu
+end
+
+-- ---- pairs ----
+
+-- The path of the message that the signature in this field protects; nil if the field is no signature.
+local function find_scope(field)
+  local scope, leaf = field:match "^(.-)([^.]*)$"
+  if names.is_signature(leaf) then return scope end
+  local outer, holder = scope:match "^(.-)([^.]*)%.$"
+  return holder and names.is_signature(holder) and leaf:lower():find "^value$" and outer or nil
+end
+
+---The fields of the nearest signatures around a field.
+---@param menu Menu
+---@param field string
+---@return table<string, string> by the names that they have in the keys of pairs
+function variants.find_guards(menu, field)
+  if not menu.scopes then
+    menu.scopes = {}
+    for other in pairs(menu.fields) do
+      menu.scopes[other] = menu.changes[other .. "\twrong"] and find_scope(other)
+    end
+  end
+  local guards, longest = {}, 0
+  for guard, scope in pairs(menu.scopes) do
+    if field:sub(1, #scope) == scope and guard:sub(1, #field) ~= field and #scope >= longest then
+      if #scope > longest then guards = {} end
+      guards[(guard:sub(#scope + 1):gsub("[^%w._]", ""))], longest = guard, #scope
+    end
+  end
+  return guards
+end
+
+-- ---- building ----
+
+local function find_part(m, path)
+  for _, part in ipairs(m:paths()) do
+    if part.path == path then return part end
+  end
+end
+
+local function apply(m, change, keys)
+  local how, path = change.how, change.part.path
+  how.keys = keys
+  if how.element then path = ("%s[%d]"):format(path, how.element) end
+  local changed = trial.make(m.alter, m, path, how)
+  if changed or how.value ~= math.maxinteger then return changed end
+  return (trial.make(m.alter, m, path, { value = 0x7fffffff, keys = keys })) -- the field has 32 bits
+end
+
+---Makes a variant, or with a key such as "round\t+1&signature" one that also has a wrong signature.
+---@param menu Menu
+---@param key string
+---@param keys table<integer, boolean> gets the replicas whose keys were needed
+---@param base? Message the message to change; the genuine one if not given
+---@return Message? variant nil if the message or the description does not allow it
+function variants.build(menu, key, keys, base)
+  local field, variant = variants.split(key)
+  local first, guard = variant:match "^(.-)&(.*)$"
+  local change = menu.changes[first and field .. "\t" .. first or key]
+  local m = change and apply(base or menu.genuine, change, keys)
+  if not m or not guard then return m end
+  local signature = menu.fields[variants.find_guards(menu, field)[guard] or ""]
+  signature = signature and find_part(m, signature.path)
+  return signature and apply(m, { part = signature, how = garble(signature) }, keys)
+end
+
+---Whether the variant is worth a cell. Signing may write the changed field again, and protobuf has one encoding for
+---absent, empty and zero.
+---@param menu Menu
+---@param key string
+---@param m Message the variant
+---@return boolean
+function variants.is_distinct(menu, key, m)
+  local change = menu.changes[key]
+  local part = change and not change.how.element and find_part(m, change.part.path)
+  if not part then return true end
+  if change.how.absent then return part.type == "message" and part.absent == true end
+  return not get_content(part) or get_content(part) ~= get_content(change.part)
+end
+
+-- ---- words ----
+
+local function spell(name) return (name:gsub("%[%]", ""):gsub("(%l)(%u)", "%1 %2"):gsub("[_-]", " "):lower()) end
+
+---Describes a cell's message: "a round change whose prepared certificate has a wrong signature".
+---@param type string
+---@param key string
+---@return string
+function variants.describe(type, key)
+  local field, variant = variants.split(key)
+  local text = (spell(type):find "^[aeiou]" and "an " or "a ") .. spell(type)
+  if field == "-" then return text end
+  local holder, leaf = field:match "([^.]*)%.([^.]*)$"
+  local first, guard = variant:match "^(.-)&(.*)$"
+  local phrase = (PHRASES[first or variant] or "a changed %s"):format(spell(leaf or field))
+  text = text .. (holder and (" whose %s has "):format(spell(holder)) or " that has ") .. phrase
+  return guard and ("%s, and also a wrong %s"):format(text, spell(guard)) or text
+end
+
+return variants

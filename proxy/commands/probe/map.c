@@ -1,0 +1,322 @@
+/* Takes the tracks of the map through their stages, and gathers the result. */
+#include "map.h"
+
+#include "reports/screen.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#define INTERRUPTED   130
+#define IDLE_RUNS_MAX 3    /* in a row, until a job or the attack of a finding is given up */
+#define RUNS_MAX      9000 /* of a track */
+#define ROUNDS        2    /* the runs of the first round may show further types */
+#define SHOWN_MAX     3    /* changes of a scene that are printed when they are confirmed */
+
+/* Those of lua/probes/lib/states.lua. A type that one scene suffices for goes to the first that has it. */
+static const char *const scenes[] = {"steady", "catch-up", "prepared", "lost", "behind", "twice", "restarted"};
+#define SCENE_COUNT (sizeof scenes / sizeof *scenes)
+
+struct mapping {
+    const struct tc_map_request *request;
+    json_t *result;
+    json_t *shown; /* the findings that were printed */
+    struct tc_map_track tracks[SCENE_COUNT];
+    struct tc_jobs *pool;
+    int ended; /* exit code of what ends the command early; 0: nothing */
+};
+
+struct track_job {
+    struct tc_map_track *track;
+};
+
+static void end_early(struct mapping *m, int exit_code, const char *why)
+{
+    if (m->ended && exit_code != INTERRUPTED)
+        return;
+    if (m->pool)
+        tc_jobs_stop(m->pool);
+    m->ended = exit_code;
+    tc_json_set(m->result, "error", tc_json_text(why));
+}
+
+static void list_cells(const struct tc_map_track *track, json_t *list)
+{
+    const char *type, *key;
+    json_t *cells, *cell;
+    json_object_foreach(track->cells, type, cells)
+    {
+        json_object_foreach(cells, key, cell)
+        {
+            json_array_append(list, cell);
+        }
+    }
+}
+
+/* ---- stages ---- */
+
+static void take_finding(struct mapping *m, struct tc_map_track *track, json_t *finding)
+{
+    tc_map_add_finding(track->found, finding);
+    if (!tc_json_true(finding, "waived") && tc_json_true(finding, "tolerated") && tc_map_add_finding(m->shown, finding))
+        tc_probe_show_found(m->request->probe, m->result, finding);
+}
+
+/* Prints the confirmed changes, and makes a job of each finding whose attack must show that it repeats it. */
+static void conclude_cells(struct mapping *m, struct tc_map_track *track)
+{
+    json_t *cells = json_array(), *findings = json_array(), *item;
+    struct tc_error err = {0};
+    size_t i, shown = 0;
+    list_cells(track, cells);
+    json_array_foreach(cells, i, item)
+    {
+        if (tc_json_has(item, "finding"))
+            tc_map_add_finding(findings, item);
+        json_object_del(item, "finding");
+        if (strcmp(tc_json_string(item, "status"), "changed") != 0 || tc_json_has(item, "attack"))
+            continue;
+        (void)tc_map_write_attack(m->request, track, item, &err);
+        if (shown++ < SHOWN_MAX)
+            tc_probe_show_found(m->request->probe, m->result, item);
+    }
+    json_array_foreach(findings, i, item)
+    {
+        const bool is_waived = tc_probe_has_word(m->request->probe->waived, tc_json_string(item, "name"));
+        tc_json_set(item, "waived", json_boolean(is_waived));
+        if (!is_waived && !tc_json_true(item, "known"))
+            json_array_append(track->jobs, item);
+        else if (tc_map_write_attack(m->request, track, item, &err) == 0)
+            take_finding(m, track, item);
+    }
+    if (err.code)
+        end_early(m, tc_error_exit(err.code), err.text);
+    json_decref(cells);
+    json_decref(findings);
+}
+
+/* Goes on to the next stage that has something to do. */
+static void advance(struct mapping *m, struct tc_map_track *track)
+{
+    while (track->stage != TC_MAP_IDLE && json_array_size(track->jobs) == 0) {
+        if (track->stage == TC_MAP_SURVEY || track->stage == TC_MAP_FINDINGS) {
+            track->stage = TC_MAP_IDLE;
+            return;
+        }
+        tc_map_settle_stage(track);
+        json_object_clear(track->reports);
+        track->stage++;
+        if (track->stage < TC_MAP_FINDINGS)
+            tc_map_plan_stage(track);
+        else if (!m->request->is_base)
+            conclude_cells(m, track);
+    }
+}
+
+static bool is_mapped(const struct mapping *m, const char *type)
+{
+    for (size_t i = 0; i < SCENE_COUNT; i++)
+        if (json_object_get(m->tracks[i].cells, type))
+            return true;
+    return false;
+}
+
+static void begin_round(struct mapping *m)
+{
+    const char *type;
+    const json_t *is_once;
+    for (struct tc_map_track *track = m->tracks; track < m->tracks + SCENE_COUNT; track++) {
+        json_t *types = json_object_get(track->survey, "types");
+        json_object_foreach(types, type, is_once)
+        {
+            if (!json_is_true(is_once) || !is_mapped(m, type))
+                tc_map_cell(track, type, TC_MAP_COUNT_KEY);
+        }
+        if (json_object_size(track->cells) == 0)
+            json_object_update_new(tc_map_cell(track, "-", TC_MAP_COUNT_KEY),
+                                   json_pack("{s:s, s:s}", "answer", "unreached", "status", "new"));
+        track->stage = TC_MAP_FIRST;
+        tc_map_plan_stage(track);
+        advance(m, track);
+    }
+}
+
+/* ---- runs ---- */
+
+static void remove_run(const struct mapping *m, const char *run)
+{
+    char plan[32];
+    snprintf(plan, sizeof plan, "%s.lua", run);
+    if (m->request->probe->keeps_runs)
+        return;
+    tc_probe_remove_run(m->request->probe->dir, run);
+    tc_probe_remove_run(m->request->probe->dir, plan);
+}
+
+/* A finding that two runs have shown among other variants stands, also if its attack does not repeat it. */
+static void end_attack(struct mapping *m, struct tc_map_track *track, const char *run, bool is_repeated)
+{
+    json_t *finding = json_array_get(track->jobs, 0);
+    if (is_repeated)
+        tc_json_set(finding, "run", tc_json_text(run));
+    else
+        remove_run(m, run);
+    if (!is_repeated && ++track->idle_runs < IDLE_RUNS_MAX)
+        return;
+    if (!is_repeated) {
+        json_object_del(finding, "attack");
+        json_object_set(finding, "repeat", json_object_get(m->result, "command"));
+    }
+    take_finding(m, track, finding);
+    json_array_remove(track->jobs, 0);
+    track->idle_runs = 0;
+}
+
+static void fail_run(struct mapping *m, const char *run, const struct tc_jobs_end *end)
+{
+    struct tc_probe_outcome outcome;
+    char dir[TC_SUBPATH_MAX];
+    snprintf(dir, sizeof dir, "%s/%s", m->request->probe->dir, run);
+    tc_probe_read_outcome(dir, end->exit_code, end->error, &outcome);
+    tc_json_set(m->result, "run", tc_json_text(run));
+    end_early(m, end->exit_code > 3 ? end->exit_code : 3, outcome.error);
+    tc_probe_outcome_free(&outcome);
+}
+
+static void end_asking(struct mapping *m, struct tc_map_track *track, const char *run, const struct tc_jobs_end *end)
+{
+    const struct tc_map_progress progress = tc_map_read_run(m->request, track);
+    if (!progress.has_finished && !progress.has_news && !m->ended) {
+        fail_run(m, run, end);
+        return;
+    }
+    remove_run(m, run);
+    track->idle_runs = progress.has_news || track->stage == TC_MAP_SURVEY ? 0 : track->idle_runs + 1;
+    if (track->idle_runs == IDLE_RUNS_MAX || track->runs >= RUNS_MAX) {
+        json_array_remove(track->jobs, 0);
+        track->idle_runs = 0;
+    }
+}
+
+static void end_run(struct mapping *m, const struct tc_jobs_end *end)
+{
+    struct tc_map_track *track = ((const struct track_job *)end->job)->track;
+    char run[24];
+    assert(track->is_running);
+    track->is_running = false;
+    tc_map_name_run(m->request, track, run);
+    if (track->stage == TC_MAP_FINDINGS)
+        end_attack(m, track, run, end->exit_code == 1);
+    else
+        end_asking(m, track, run, end);
+    if (!m->ended)
+        advance(m, track);
+}
+
+static void start_runs(struct mapping *m)
+{
+    struct tc_error err = {0};
+    for (struct tc_map_track *track = m->tracks; track < m->tracks + SCENE_COUNT; track++) {
+        struct track_job *job = tc_jobs_take(m->pool, m->request->probe->jobs);
+        if (!job || track->is_running || track->stage == TC_MAP_IDLE)
+            continue;
+        job->track = track;
+        track->is_running = tc_map_start_run(m->request, track, m->pool, job, &err) == 0;
+        if (!track->is_running)
+            end_early(m, tc_error_exit(err.code), err.text);
+    }
+}
+
+static void show_progress(const struct mapping *m)
+{
+    char line[96];
+    uint32_t left = 0, runs = 0;
+    for (size_t i = 0; i < SCENE_COUNT; i++) {
+        left += m->tracks[i].stage != TC_MAP_IDLE;
+        runs += m->tracks[i].runs;
+    }
+    snprintf(line, sizeof line, "the map of reactions: run %u, and %u of %zu scenes are left", runs, left, SCENE_COUNT);
+    tc_screen_progress(line);
+}
+
+static void make_runs(struct mapping *m)
+{
+    for (start_runs(m); tc_jobs_busy(m->pool) > 0; start_runs(m)) {
+        struct tc_jobs_end end;
+        if (m->request->probe->shows_progress)
+            show_progress(m);
+        const bool has_ended = tc_jobs_wait(m->pool, TC_NEVER_NS, &end);
+        if (tc_jobs_is_interrupted(m->pool))
+            end_early(m, INTERRUPTED, "interrupted");
+        if (has_ended)
+            end_run(m, &end);
+    }
+}
+
+/* ---- the result ---- */
+
+static void begin_track(struct mapping *m, uint32_t index)
+{
+    struct tc_map_track *track = &m->tracks[index];
+    *track = (struct tc_map_track){.scene = scenes[index],
+                                   .index = index,
+                                   .cells = json_object(),
+                                   .jobs = json_array(),
+                                   .reports = json_object(),
+                                   .survey = json_object(),
+                                   .found = json_array()};
+    tc_map_load_base(track, m->request);
+    if (m->request->updates || json_object_size(track->cells) == 0)
+        track->stage = TC_MAP_SURVEY;
+}
+
+/* An interrupted track keeps the answers that agree with the map, and the findings that two runs have shown. */
+static void end_track(struct mapping *m, struct tc_map_track *track, json_t *reactions)
+{
+    json_t *finding;
+    size_t i;
+    if (track->stage == TC_MAP_FINDINGS)
+        json_array_extend(track->found, track->jobs);
+    tc_map_close_cells(track);
+    list_cells(track, json_object_get(reactions, "cells"));
+    json_array_foreach(track->found, i, finding)
+    {
+        tc_map_add_finding(json_object_get(reactions, "findings"), finding);
+    }
+    json_object_set(tc_map_branch(reactions, "scenes"), track->scene, json_object_get(track->survey, "text"));
+    tc_json_set(m->result, "runs", json_integer(tc_json_integer(m->result, "runs") + track->runs));
+    json_decref(track->cells);
+    json_decref(track->jobs);
+    json_decref(track->reports);
+    json_decref(track->survey);
+    json_decref(track->found);
+}
+
+int tc_map_ask(const struct tc_map_request *request, json_t *result)
+{
+    const struct tc_jobs_options options = {.job_size = sizeof(struct track_job)};
+    struct mapping m = {.request = request, .result = result, .shown = json_array()};
+    struct tc_error err = {0};
+    json_t *reactions = tc_map_branch(result, "reactions");
+    for (uint32_t i = 0; i < SCENE_COUNT; i++)
+        begin_track(&m, i);
+    if (tc_jobs_open(&options, &m.pool, &err) < 0)
+        end_early(&m, tc_error_exit(err.code), err.text);
+    else
+        make_runs(&m);
+    for (int round = 0; round < ROUNDS && !m.ended; round++) {
+        begin_round(&m);
+        make_runs(&m);
+    }
+    const bool is_interrupted = tc_jobs_close(m.pool);
+    m.pool = NULL;
+    if (is_interrupted)
+        end_early(&m, INTERRUPTED, "interrupted");
+    tc_screen_progress("");
+    tc_json_set(reactions, "cells", json_array());
+    tc_json_set(reactions, "findings", json_array());
+    for (size_t i = 0; i < SCENE_COUNT; i++)
+        end_track(&m, &m.tracks[i], reactions);
+    json_decref(m.shown);
+    return m.ended;
+}

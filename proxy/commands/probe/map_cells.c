@@ -1,0 +1,306 @@
+/* Compares answers with the map, and decides what must be asked again.
+ *
+ * An answer can depend on what the cluster has been through, or on the order in which a program takes its messages. So
+ * a new cell must get the same answer twice, or it is marked `varies`. A changed cell must differ from the map in four
+ * runs with different seeds, both among the other variants and alone. */
+#include "map.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static bool says(const json_t *object, const char *name, const char *text)
+{
+    return strcmp(tc_json_string(object, name), text) == 0;
+}
+
+static bool is_same(const json_t *a, const json_t *b, const char *name)
+{
+    return says(a, name, tc_json_string(b, name));
+}
+
+json_t *tc_map_branch(json_t *object, const char *name)
+{
+    if (!json_object_get(object, name))
+        tc_json_set(object, name, json_object());
+    return json_object_get(object, name);
+}
+
+json_t *tc_map_cell(struct tc_map_track *track, const char *type, const char *key)
+{
+    json_t *cell = tc_map_branch(tc_map_branch(track->cells, type), key);
+    const char *tab = strrchr(key, '\t');
+    if (json_object_size(cell) > 0)
+        return cell;
+    tc_json_set(cell, "scene", tc_json_text(track->scene));
+    tc_json_set(cell, "type", tc_json_text(type));
+    tc_json_set(cell, "field", json_stringn(key, tab ? (size_t)(tab - key) : 0));
+    tc_json_set(cell, "variant", tc_json_text(tab ? tab + 1 : key));
+    return cell;
+}
+
+static void add_key(const json_t *cell, struct tc_buf *out)
+{
+    tc_buf_format(out, "%s\t%s", tc_json_string(cell, "field"), tc_json_string(cell, "variant"));
+}
+
+static void forget_report(json_t *cell)
+{
+    static const char *const names[] = {"answer", "text", "replica", "detail", "traitors", "tolerated", "finding"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        json_object_del(cell, names[i]);
+}
+
+static void set_status(json_t *cell, const char *status)
+{
+    tc_json_set(cell, "status", tc_json_text(status));
+}
+
+/* Settles the cell without a report. `answer` may be NULL. */
+static void settle_as(json_t *cell, const char *status, const char *answer)
+{
+    forget_report(cell);
+    set_status(cell, status);
+    if (answer)
+        tc_json_set(cell, "answer", tc_json_text(answer));
+}
+
+void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *request)
+{
+    const json_t *old;
+    size_t i;
+    json_array_foreach(request->base, i, old)
+    {
+        const bool is_void = says(old, "answer", "varies") || says(old, "answer", "unreached");
+        if (!says(old, "scene", track->scene) || (request->updates && says(old, "answer", "unreached")))
+            continue;
+        struct tc_buf key = {0};
+        add_key(old, &key);
+        json_t *cell = tc_map_cell(track, tc_json_string(old, "type"), tc_buf_get(&key));
+        json_object_set(cell, "before", json_object_get(old, "answer"));
+        json_object_set(cell, "line", json_object_get(old, "line"));
+        if (is_void)
+            settle_as(cell, "same", tc_json_string(old, "answer"));
+        tc_buf_free(&key);
+    }
+}
+
+/* ---- jobs ---- */
+
+static bool is_unsettled(const json_t *cell)
+{
+    return !tc_json_has(cell, "status");
+}
+
+static bool has_unsettled(json_t *cells, bool must_be_old)
+{
+    const char *key;
+    const json_t *cell;
+    json_object_foreach(cells, key, cell)
+    {
+        if (is_unsettled(cell) && (!must_be_old || tc_json_has(cell, "before")))
+            return true;
+    }
+    return false;
+}
+
+static json_t *make_job(const char *type, bool is_closed, bool is_alone)
+{
+    return json_pack("{s:s, s:b, s:b, s:{}}", "type", type, "is_closed", is_closed, "is_alone", is_alone, "expected");
+}
+
+static bool is_alone(enum tc_map_stage stage)
+{
+    return stage == TC_MAP_ALONE || stage == TC_MAP_ALONE_AGAIN;
+}
+
+static json_t *plan_type(enum tc_map_stage stage, const char *type, json_t *cells)
+{
+    json_t *job = make_job(type, stage != TC_MAP_FIRST, is_alone(stage)), *cell;
+    const bool is_whole = stage == TC_MAP_FIRST || (stage == TC_MAP_AGAIN && has_unsettled(cells, true));
+    const char *key;
+    json_object_foreach(cells, key, cell)
+    {
+        const bool is_old = tc_json_has(cell, "before");
+        if (is_whole || (is_unsettled(cell) && is_old == is_alone(stage)))
+            json_object_set(json_object_get(job, "expected"), key, json_object_get(cell, is_old ? "before" : "answer"));
+    }
+    return job;
+}
+
+void tc_map_plan_stage(struct tc_map_track *track)
+{
+    const char *type;
+    json_t *cells;
+    json_object_foreach(track->cells, type, cells)
+    {
+        if (has_unsettled(cells, is_alone(track->stage)))
+            json_array_append_new(track->jobs, plan_type(track->stage, type, cells));
+    }
+}
+
+json_t *tc_map_plan_cell(const json_t *cell)
+{
+    struct tc_buf key = {0};
+    json_t *job = make_job(tc_json_string(cell, "type"), true, true);
+    add_key(cell, &key);
+    json_object_set(json_object_get(job, "expected"), tc_buf_get(&key), json_object_get(cell, "answer"));
+    tc_buf_free(&key);
+    return job;
+}
+
+/* ---- answers ---- */
+
+static void take_report(json_t *cell, json_t *report)
+{
+    forget_report(cell);
+    json_object_update(cell, report);
+    json_object_del(cell, "key");
+}
+
+/* `report` is NULL if the stage gave no answer, and has the answer "" if the variant could not be made. */
+static void settle_old(enum tc_map_stage stage, json_t *cell, json_t *report)
+{
+    if (report && says(report, "answer", "")) {
+        settle_as(cell, "gone", NULL);
+        json_object_set(cell, "has_field", json_object_get(report, "has_field"));
+    } else if (report) {
+        take_report(cell, report);
+        if (says(cell, "before", tc_json_string(report, "answer")))
+            set_status(cell, "same");
+        else if (stage == TC_MAP_ALONE_AGAIN)
+            set_status(cell, "changed");
+    } else if (stage == TC_MAP_ALONE_AGAIN) {
+        settle_as(cell, "open", NULL);
+    }
+}
+
+static void settle_new(enum tc_map_stage stage, json_t *cell, json_t *report)
+{
+    if (stage == TC_MAP_FIRST && *tc_json_string(report, "answer"))
+        take_report(cell, report);
+    else if (stage == TC_MAP_AGAIN && report && is_same(cell, report, "answer"))
+        set_status(cell, "new");
+    else if (!is_alone(stage))
+        settle_as(cell, "new", "varies");
+}
+
+/* A variant's answer means nothing without a firm answer for the genuine messages. */
+static void drop_variants(json_t *cells)
+{
+    json_t *count = json_object_get(cells, TC_MAP_COUNT_KEY), *cell;
+    const bool varies =
+        says(count, "answer", "varies") || says(json_object_get(cells, "-\tgenuine"), "answer", "varies");
+    const bool is_gone = says(count, "status", "gone") || (!is_unsettled(count) && says(count, "answer", "unreached"));
+    const char *key;
+    void *next;
+    json_object_foreach_safe(cells, next, key, cell)
+    {
+        if (is_gone && (is_unsettled(cell) || says(cell, "status", "open")))
+            settle_as(cell, "gone", NULL);
+        else if (varies && cell == count && !tc_json_has(cell, "before"))
+            settle_as(cell, "new", "varies");
+        else if (varies && !tc_json_has(cell, "before") && !says(cell, "answer", "crashes"))
+            json_object_del(cells, key);
+    }
+}
+
+void tc_map_settle_stage(struct tc_map_track *track)
+{
+    const char *type, *key;
+    json_t *cells, *item;
+    json_object_foreach(track->cells, type, cells)
+    {
+        json_t *reports = json_object_get(track->reports, type);
+        json_object_foreach(reports, key, item)
+        {
+            if (track->stage == TC_MAP_FIRST && *tc_json_string(item, "answer"))
+                tc_map_cell(track, type, key);
+        }
+        json_object_foreach(cells, key, item)
+        {
+            if (is_unsettled(item))
+                (tc_json_has(item, "before") ? settle_old : settle_new)(track->stage, item,
+                                                                        json_object_get(reports, key));
+        }
+        drop_variants(cells);
+    }
+}
+
+void tc_map_close_cells(struct tc_map_track *track)
+{
+    const char *type, *key;
+    json_t *cells, *cell;
+    json_object_foreach(track->cells, type, cells)
+    {
+        json_object_foreach(cells, key, cell)
+        {
+            if (is_unsettled(cell) && tc_json_has(cell, "before"))
+                settle_old(TC_MAP_FIRST, cell, json_object_get(json_object_get(track->reports, type), key));
+            if (is_unsettled(cell))
+                settle_as(cell, "open", NULL);
+        }
+    }
+}
+
+json_t *tc_map_list_kept(const json_t *cells)
+{
+    json_t *kept = json_array(), *cell;
+    size_t i;
+    json_array_foreach(cells, i, cell)
+    {
+        json_t *copy = json_copy(cell);
+        if (says(cell, "status", "open") || tc_json_true(cell, "has_field"))
+            json_object_set(copy, "answer", json_object_get(cell, "before"));
+        if (tc_json_has(copy, "answer"))
+            json_array_append(kept, copy);
+        json_decref(copy);
+    }
+    return kept;
+}
+
+/* ---- findings ---- */
+
+static json_t *make_finding(const json_t *item)
+{
+    json_t *finding = json_deep_copy(item);
+    char name[2 * TC_NAME_MAX];
+    if (tc_json_has(item, "kind"))
+        return finding;
+    snprintf(name, sizeof name, "%.48s-%s", tc_json_string(item, "type"), tc_json_string(item, "finding"));
+    for (char *at = name; *at; at++)
+        if (!strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._", *at))
+            *at = '-';
+    tc_json_set(finding, "name", tc_json_text(name));
+    tc_json_set(finding, "kind", tc_json_text(tc_json_string(item, "finding")));
+    tc_json_set(finding, "known", json_boolean(says(item, "status", "same")));
+    tc_json_set(finding, "count", json_integer(1));
+    static const char *const of_cell[] = {"finding", "status", "before", "line"};
+    for (size_t i = 0; i < sizeof of_cell / sizeof *of_cell; i++)
+        json_object_del(finding, of_cell[i]);
+    return finding;
+}
+
+/* Of the cells with one cause, the one that f traitors could make stands for all, and of those a new one. */
+static int weigh_finding(const json_t *finding)
+{
+    return 2 * tc_json_true(finding, "tolerated") + !tc_json_true(finding, "known");
+}
+
+bool tc_map_add_finding(json_t *findings, const json_t *item)
+{
+    json_t *finding = make_finding(item), *old;
+    size_t i;
+    json_array_foreach(findings, i, old)
+    {
+        if (!is_same(old, finding, "name"))
+            continue;
+        const int64_t count = tc_json_integer(old, "count") + tc_json_integer(finding, "count");
+        if (weigh_finding(finding) > weigh_finding(old))
+            json_array_set(findings, i, finding);
+        tc_json_set(json_array_get(findings, i), "count", json_integer(count));
+        json_decref(finding);
+        return false;
+    }
+    json_array_append_new(findings, finding);
+    return true;
+}
