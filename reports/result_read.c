@@ -146,6 +146,10 @@ static bool is_checked(const char *parent, const char *key)
         return strcmp(parent, "violations") == 0;
     if (strcmp(key, "confirmed") == 0) /* true in the questions of a probe */
         return strcmp(parent, "questions") != 0;
+    if (strcmp(key, "compared") == 0) /* true or false in a map of reactions */
+        return strcmp(parent, "reactions") != 0;
+    if (strcmp(key, "before") == 0) /* an answer in its cells and findings */
+        return strcmp(parent, "cells") != 0 && strcmp(parent, "findings") != 0;
     /* The "values" and "measures" of a sweep have names that its user chose. */
     return strcmp(key, "values") != 0 && strcmp(key, "measures") != 0;
 }

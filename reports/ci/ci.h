@@ -19,8 +19,9 @@ enum tc_ci_system tc_ci_system(void);
 struct tc_ci {
     /* Objects with texts, which may be missing: `name`, `protocol`, `world`, `verdict`, `finding` (an oracle or metric:
      * equal ones share an annotation), `text` (the same in a sentence), `headline` (shorter), `because`, `first_bad`,
-     * `repeat` (a command line), `dir` (run directory), `file` (of the scenario), `time` (how long it took). And
-     * TC_NAMES_KEY, and `weight`, see below. */
+     * `repeat` (a command line), `dir` (run directory), `file` (of the scenario or map), `time` (how long it took),
+     * `changed` and `intended` (as in a summary). And the number `line` in that file, TC_NAMES_KEY, and `weight`, see
+     * below. */
     json_t *cases;
     /* Objects with `kind`, `text` and perhaps `cases`, or NULL; and the verdict of a gate, which is static, or NULL. */
     json_t *remarks;

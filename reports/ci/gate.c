@@ -58,6 +58,21 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
     return all;
 }
 
+/* A map that is not committed is recorded anew in each job, and never compared. */
+static void warn_of_recorded_maps(struct tc_ci *ci)
+{
+    for (size_t i = 0; i < json_array_size(ci->remarks); i++) {
+        const json_t *remark = json_array_get(ci->remarks, i);
+        const bool is_recorded = strcmp(tc_json_string(remark, "kind"), TC_GATE_RECORDED) == 0;
+        json_t *item = is_recorded ? tc_ci_add(ci, TC_CI_UNSURE) : NULL;
+        if (!item)
+            continue;
+        set_text(item, "name", tc_json_string(remark, "cases"));
+        set_text(item, "verdict", "map recorded");
+        set_text(item, "text", tc_json_string(remark, "text"));
+    }
+}
+
 /* `are_questions`: the cases have no time of their own, and none is in quarantine: such a case was skipped. */
 static void show_cases(const struct tc_gate_result *gate, const struct tc_summary *summary, bool are_questions)
 {
@@ -91,7 +106,12 @@ static void show_cases(const struct tc_gate_result *gate, const struct tc_summar
         set_text(item, "first_bad", run->first_bad);
         set_text(item, "repeat", run->repeat);
         set_text(item, "dir", run->dir);
+        set_text(item, "changed", tc_buf_get(&run->summary.changed));
+        set_text(item, "intended", tc_buf_get(&run->summary.intended));
+        set_text(item, "file", run->map);
+        tc_json_set(item, "line", json_integer(run->map_line));
     }
+    warn_of_recorded_maps(&ci);
     json_t *item = tc_gate_why(gate) ? tc_ci_add(&ci, TC_CI_UNSURE) : NULL;
     if (item) {
         set_text(item, "name", gate->name);

@@ -10,7 +10,7 @@
 
 #define NAMES_MAX 5 /* cases that an annotation names */
 
-/* Cases with the same verdict and finding. */
+/* Cases with the same verdict and finding, and the same line of a map. */
 struct group {
     const json_t *first;
     enum tc_ci_weight weight;
@@ -61,8 +61,8 @@ void tc_ci_annotate(struct tc_buf *out, enum tc_ci_weight weight, const char *ti
 
 static void add_group(struct tc_buf *out, const struct group *g)
 {
-    static const char *const members[] = {"repeat", "dir"};
-    static const char *const labels[] = {"repeat: ", "results: "};
+    static const char *const members[] = {"changed", "intended", "repeat", "dir"};
+    static const char *const labels[] = {"what changed: ", "if intended: ", "repeat: ", "results: "};
     struct tc_buf title = {0}, text = {0};
     const char *finding = tc_json_string(g->first, "finding"), *said = tc_json_string(g->first, "text");
     const char *verdict = tc_summary_translate(tc_json_string(g->first, "verdict"));
@@ -77,7 +77,8 @@ static void add_group(struct tc_buf *out, const struct group *g)
         if (*value)
             tc_buf_format(&text, "\n%s%s", labels[i], value);
     }
-    tc_ci_annotate(out, g->weight, tc_buf_get(&title), tc_json_string(g->first, "file"), 0, tc_buf_get(&text));
+    tc_ci_annotate(out, g->weight, tc_buf_get(&title), tc_json_string(g->first, "file"),
+                   (unsigned)tc_json_integer(g->first, "line"), tc_buf_get(&text));
     tc_buf_free(&title);
     tc_buf_free(&text);
 }
@@ -85,7 +86,8 @@ static void add_group(struct tc_buf *out, const struct group *g)
 static bool is_same(const json_t *a, const json_t *b)
 {
     return strcmp(tc_json_string(a, "verdict"), tc_json_string(b, "verdict")) == 0 &&
-           strcmp(tc_json_string(a, "finding"), tc_json_string(b, "finding")) == 0;
+           strcmp(tc_json_string(a, "finding"), tc_json_string(b, "finding")) == 0 &&
+           strcmp(tc_json_string(a, "changed"), tc_json_string(b, "changed")) == 0;
 }
 
 /* Groups the cases of one weight, and returns how many found no room. */

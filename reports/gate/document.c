@@ -89,6 +89,9 @@ static void add_finding(struct tc_doc *pairs, const struct tc_gate_run *run, con
     tc_doc_pair_as(pairs, run->finding ? run->finding : "", NULL, run->text);
     if (!has_story && (run != worst || !tc_gate_fails(run->verdict)))
         tc_doc_pair_as(pairs, NULL, "What happened", has_summary ? tc_buf_get(&run->summary.happened) : run->text);
+    tc_doc_pair_as(pairs, "where", run == worst ? NULL : "What changed", tc_buf_get(&run->summary.changed));
+    tc_doc_add(tc_doc_pair_as(pairs, "to accept", run == worst ? NULL : "If intended", NULL), TC_DOC_CODE,
+               tc_buf_get(&run->summary.intended));
     tc_doc_pair_as(pairs, "because", "Because", run->because)->formats = formats;
     tc_doc_pair_as(pairs, "first bad", "First bad fault", run->first_bad)->formats = formats;
     if (has_summary && strcmp(check, tc_buf_get(&worst->summary.check)) != 0)
@@ -194,7 +197,8 @@ static void add_cases(struct tc_doc *root, const struct tc_gate_result *r)
     for (enum tc_gate_verdict verdict = TC_GATE_VERDICTS - 1; verdict > TC_GATE_UNTESTED; verdict--) {
         if (verdict == TC_GATE_NOT_RUN)
             add_names(root, r, verdict, r->missing);
-        for (uint32_t i = 0; i < r->case_count; i++) {
+        for (uint32_t nth = 0; nth < r->case_count; nth++) {
+            const uint32_t i = tc_gate_nth(r, nth);
             if (r->cases[i].verdict != verdict)
                 continue;
             unsigned formats = verdict == TC_GATE_NOT_RUN ? 0 : TC_TERMINAL;

@@ -14,8 +14,8 @@
 
 static void free_texts(struct tc_gate_run *run)
 {
-    char *const texts[] = {run->dir,      run->finding,   run->text,   run->because,
-                           run->evidence, run->first_bad, run->repeat, run->unjudged};
+    char *const texts[] = {run->dir,       run->finding, run->text,     run->because, run->evidence,
+                           run->first_bad, run->repeat,  run->unjudged, run->map};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         free(texts[i]);
     tc_summary_free(&run->summary);
@@ -76,6 +76,18 @@ void tc_gate_note(struct tc_gate_result *r, const char *format, ...)
 
 /* ---- verdicts ---- */
 
+bool tc_gate_is_change(const struct tc_gate_run *run)
+{
+    return run && run->verdict == TC_GATE_VIOLATED && run->summary.changed.len > 0;
+}
+
+/* A change outranks every verdict, so that a known failure cannot hide it. */
+static int rank_case(const struct tc_gate_result *r, uint32_t at)
+{
+    const enum tc_gate_verdict verdict = r->cases[at].verdict;
+    return verdict == TC_GATE_VIOLATED && tc_gate_is_change(tc_gate_decisive(r, at)) ? TC_GATE_VERDICTS : (int)verdict;
+}
+
 void tc_gate_judge(struct tc_gate_result *r)
 {
     for (uint32_t i = 0; i < r->case_count; i++)
@@ -88,9 +100,9 @@ void tc_gate_judge(struct tc_gate_result *r)
     uint32_t placed = 0;
     free(r->order);
     r->order = calloc(r->case_count + 1, sizeof *r->order);
-    for (int verdict = TC_GATE_VERDICTS - 1; r->order && verdict >= 0; verdict--)
+    for (int rank = TC_GATE_VERDICTS; r->order && rank >= 0; rank--)
         for (uint32_t i = 0; i < r->case_count; i++)
-            if ((int)r->cases[i].verdict == verdict)
+            if (rank_case(r, i) == rank)
                 r->order[placed++] = i;
     tc_gate_collect_remarks(r);
 }
@@ -169,10 +181,16 @@ bool tc_gate_fails(enum tc_gate_verdict verdict)
 
 const struct tc_gate_run *tc_gate_decisive(const struct tc_gate_result *r, uint32_t at)
 {
-    for (uint32_t i = 0; i < r->run_count; i++)
-        if (r->runs[i].at == at && !r->runs[i].is_repeated && r->runs[i].verdict == r->cases[at].verdict)
-            return &r->runs[i];
-    return NULL;
+    const struct tc_gate_run *first = NULL;
+    for (uint32_t i = 0; i < r->run_count; i++) {
+        const struct tc_gate_run *run = &r->runs[i];
+        if (run->at != at || run->is_repeated || run->verdict != r->cases[at].verdict)
+            continue;
+        if (run->verdict != TC_GATE_VIOLATED || tc_gate_is_change(run))
+            return run;
+        first = first ? first : run;
+    }
+    return first;
 }
 
 /* ---- files ---- */

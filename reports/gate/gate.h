@@ -44,6 +44,8 @@ struct tc_gate_run {
     char *evidence;            /* file of the run directory */
     char *first_bad;           /* the fault that began the violation */
     char *repeat;              /* command line */
+    char *map;                 /* the map of reactions that it differs from */
+    uint32_t map_line;         /* of the first difference, from 1; 0: not known */
     json_t *names;             /* of its replicas, see reports/replica_names.h; NULL: they have none */
     json_t *claims;            /* as in its result.json; NULL: it has none */
     json_t *remarks;           /* see tc_gate_remark; NULL: none */
@@ -106,6 +108,8 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
 #define TC_GATE_UNJUDGED   "not judged"     /* a threshold */
 #define TC_GATE_UNSTEADY   "may not repeat" /* a run in a world that repeats others */
 #define TC_GATE_GAP        "not tested"     /* a kind of bug, a question, or a named part of a run */
+#define TC_GATE_RECORDED   "recorded"       /* a map of reactions, which must be committed */
+#define TC_GATE_MAP        "map"            /* what a map shows that fails nothing */
 #define TC_GATE_NOTE       "note"           /* of a run */
 #define TC_GATE_REPLICAS   "replicas"       /* which ones ran */
 #define TC_GATE_JUDGED     "judged"         /* how many oracles */
@@ -125,7 +129,7 @@ void tc_gate_collect_remarks(struct tc_gate_result *result);
 /* Gives each case the heaviest verdict of its runs, and their remarks. Call it when the runs have ended, before a
  * report is made. */
 void tc_gate_judge(struct tc_gate_result *result);
-/* The index of the nth case in reports: the worst first, equal ones in the suite's order. */
+/* The index of the nth case in reports: changed reactions first, then the worst, equal ones in the suite's order. */
 uint32_t tc_gate_nth(const struct tc_gate_result *result, uint32_t nth);
 /* How many cases have this verdict. */
 uint32_t tc_gate_count(const struct tc_gate_result *result, enum tc_gate_verdict verdict);
@@ -140,6 +144,8 @@ const char *tc_gate_why(const struct tc_gate_result *result);
 const char *tc_gate_verdict_name(enum tc_gate_verdict verdict);
 /* Whether the verdict fails the gate. */
 bool tc_gate_fails(enum tc_gate_verdict verdict);
+/* Whether the run failed because a replica's reaction has changed. */
+bool tc_gate_is_change(const struct tc_gate_run *run);
 /* The run that gave the case its verdict; NULL if it has none. */
 const struct tc_gate_run *tc_gate_decisive(const struct tc_gate_result *result, uint32_t at);
 

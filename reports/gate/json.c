@@ -37,6 +37,8 @@ static json_t *make_run(const struct tc_gate_run *run)
     set_text(o, "file", run->evidence);
     set_text(o, "first_bad", run->first_bad);
     set_text(o, "repeat", run->repeat);
+    set_text(o, "changed", tc_buf_get(&run->summary.changed));
+    set_text(o, "update", tc_buf_get(&run->summary.intended));
     if (run->claims)
         json_object_set(o, "claims", run->claims);
     if (run->oracles > 0) {

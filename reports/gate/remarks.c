@@ -8,6 +8,8 @@
  *   may not repeat   a virtual run that was influenced by real time, with its seed and the cause
  *   repeated         an earlier try, with its seed, the premise that it missed, and its directory
  *   not compared     why the case, or one of its values, was not compared with the baseline
+ *   recorded         a map of reactions that the case wrote, and that must be committed
+ *   map              what a map shows that fails nothing, such as new fields
  *   replicas         which replicas ran: turncoat's own replicas, or the replicas of a cluster file
  *   judged           how many oracles were tested, and which were not, in the run that tested the fewest oracles
  *   note             a note from a run, or something that a hunt did not test */
@@ -197,6 +199,8 @@ static void add_groups(const struct tc_gate_result *r, const char *kind, size_t 
 json_t *tc_gate_group_remarks(const struct tc_gate_result *r)
 {
     json_t *groups = json_array();
+    add_groups(r, TC_GATE_RECORDED, SIZE_MAX, groups);
+    add_groups(r, TC_GATE_MAP, SIZE_MAX, groups);
     add_groups(r, TC_GATE_SET_ASIDE, SIZE_MAX, groups);
     add_groups(r, TC_GATE_WAIVED, SIZE_MAX, groups);
     add_groups(r, TC_GATE_GAP, SIZE_MAX, groups);

@@ -80,7 +80,9 @@ static const char *get_headline(const struct tc_gate_run *run)
 static void add_key(const struct tc_gate_run *run, struct tc_buf *key)
 {
     tc_buf_format(key, "%d %s ", (int)run->verdict, run->finding ? run->finding : "");
-    if (tc_gate_has_summary(run) && run->verdict == TC_GATE_VIOLATED)
+    if (tc_gate_is_change(run))
+        tc_buf_add(key, tc_buf_get(&run->summary.changed));
+    else if (tc_gate_has_summary(run) && run->verdict == TC_GATE_VIOLATED)
         tc_buf_add(key, tc_buf_get(&run->summary.check));
     else
         tc_buf_add(key, run->verdict == TC_GATE_ERROR && run->text ? run->text : get_headline(run));
@@ -121,6 +123,12 @@ static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const
         tc_buf_format(&s->happened, ", %s", run->finding);
     tc_buf_add(&s->happened, happened && *happened ? ": " : ".");
     tc_names_apply(run->names, happened ? happened : "", &s->happened);
+    if (tc_gate_is_change(run)) {
+        tc_buf_add(&s->changed, tc_buf_get(&run->summary.changed));
+        tc_buf_add(&s->intended, tc_buf_get(&run->summary.intended));
+        if (run->map && run->summary.happened.len == 0 && json_object_size(names) == 0)
+            tc_buf_free(&s->happened); /* the map's name says which case it is */
+    }
     tc_buf_add(&s->means, has_summary ? tc_buf_get(&run->summary.means) : "");
     tc_buf_add(&s->check, has_summary ? tc_buf_get(&run->summary.check) : verdicts[run->verdict].check);
     if (run->repeat && run->verdict != TC_GATE_NOT_RUN)
@@ -275,6 +283,18 @@ static void add_noted_cases(struct tc_summary *s, const struct tc_gate_result *r
     json_decref(names);
 }
 
+/* Copies the remarks of a kind that `out` does not have yet. */
+static void add_remarks(const struct tc_gate_result *r, const char *kind, struct tc_buf *out)
+{
+    for (uint32_t at = 0; at < r->case_count; at++)
+        for (size_t i = 0; i < json_array_size(r->cases[at].remarks); i++) {
+            const json_t *remark = json_array_get(r->cases[at].remarks, i);
+            const char *text = tc_json_string(remark, "text");
+            if (strcmp(tc_json_string(remark, "kind"), kind) == 0 && !strstr(tc_buf_get(out), text))
+                tc_buf_add(tc_summary_entry(out), text);
+        }
+}
+
 void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
 {
     s->outcome = tc_summary_outcome(tc_gate_exit_code(r));
@@ -286,6 +306,7 @@ void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
     } else {
         add_findings(s, r);
     }
+    add_remarks(r, TC_GATE_RECORDED, s->outcome == TC_SUMMARY_PASSED ? &s->check : &s->notes);
     if (r->missing[0] && tc_gate_count(r, TC_GATE_NOT_RUN) == 0 && s->outcome != TC_SUMMARY_PASSED &&
         s->outcome != TC_SUMMARY_INTERRUPTED)
         tc_buf_format(tc_summary_entry(&s->notes), "Runs may be missing, because %s.", r->missing);
@@ -299,6 +320,7 @@ void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
         const struct tc_gate_run *worst = tc_gate_decisive(r, tc_gate_nth(r, 0));
         add_entries_of(worst, &worst->summary.notes, &s->notes);
     }
+    add_remarks(r, TC_GATE_MAP, &s->notes);
     for (uint32_t i = 0; i < r->note_count; i++)
         if (!strstr(tc_buf_get(&s->notes), r->notes[i]))
             tc_buf_add(tc_summary_entry(&s->notes), r->notes[i]);

@@ -21,6 +21,8 @@ static void add_run(struct tc_doc *test, const struct tc_gate_run *run)
 {
     tc_doc_case_line(test, "", run->finding);
     tc_doc_case_line(test, "", run->text);
+    tc_doc_case_line(test, "what changed: ", tc_buf_get(&run->summary.changed));
+    tc_doc_case_line(test, "if intended: ", tc_buf_get(&run->summary.intended));
     tc_doc_case_line(test, "because ", run->because);
     tc_doc_case_line(test, "evidence: ", run->evidence);
     tc_doc_case_line(test, "first bad fault ", run->first_bad);
@@ -60,7 +62,8 @@ static void add_remarks(struct tc_doc *suite, struct tc_doc *test, const struct 
         char name[512];
         tc_doc_addf(output, TC_DOC_LISTING, "%s: %s", kind, text);
         if (strcmp(kind, TC_GATE_WAIVED) != 0 && strcmp(kind, TC_GATE_SET_ASIDE) != 0 &&
-            strcmp(kind, TC_GATE_UNCOMPARED) != 0 && strcmp(kind, TC_GATE_UNJUDGED) != 0)
+            strcmp(kind, TC_GATE_UNCOMPARED) != 0 && strcmp(kind, TC_GATE_UNJUDGED) != 0 &&
+            strcmp(kind, TC_GATE_RECORDED) != 0)
             continue;
         snprintf(name, sizeof name, "%s: %s %s", c->name, tc_json_string(remark, "name"), kind);
         tc_doc_outcome(tc_doc_case(suite, &(struct tc_case){.name = name}), TC_CASE_SKIPPED, NULL, text);

@@ -70,7 +70,8 @@ const char *tc_summary_translate(const char *status)
 void tc_summary_free(struct tc_summary *summary)
 {
     struct tc_buf *const texts[] = {&summary->headline, &summary->happened, &summary->means, &summary->check,
-                                    &summary->also,     &summary->untested, &summary->notes, &summary->repeat};
+                                    &summary->also,     &summary->untested, &summary->notes, &summary->repeat,
+                                    &summary->changed,  &summary->intended};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         tc_buf_free(texts[i]);
 }
@@ -206,6 +207,7 @@ void tc_summary_terminal(struct tc_doc *parent, const struct tc_summary *summary
     const bool is_open = summary->outcome == TC_SUMMARY_INCONCLUSIVE;
     struct part parts[] = {
         {.source = &summary->headline},
+        {.source = &summary->changed, .label = "what changed"},
         {.source = &summary->happened, .label = "what happened"},
         {.source = &summary->check, .label = has_failed ? "what to check" : "what to do"},
         {.source = &summary->also, .label = is_open ? "also open" : "also failed"},
@@ -216,7 +218,7 @@ void tc_summary_terminal(struct tc_doc *parent, const struct tc_summary *summary
     struct tc_doc *terminal = tc_doc_only(parent, TC_TERMINAL);
     struct tc_doc *texts = tc_doc_add(terminal, TC_DOC_GROUP, NULL);
     struct tc_doc *commands = tc_doc_pairs(terminal, TC_SUMMARY_LABEL_WIDTH);
-    unsigned used = 0;
+    unsigned used = summary->intended.len > 0;
     for (const char *at = read_text(parent, &summary->repeat); *at; at = skip_entry(at), used++)
         tc_doc_addf(tc_doc_pair(commands, "repeat", NULL), TC_DOC_COMMAND, "%.*s", (int)strcspn(at, "\n"), at);
     for (size_t i = 0; i < count; i++) {
@@ -228,6 +230,9 @@ void tc_summary_terminal(struct tc_doc *parent, const struct tc_summary *summary
     for (size_t i = 0; i < count; i++) {
         add_part(texts, &parts[i], summary->outcome);
         tc_buf_free(&parts[i].text);
+        if (parts[i].source == &summary->changed)
+            tc_doc_add(tc_doc_pair(tc_doc_pairs(texts, TC_SUMMARY_LABEL_WIDTH), "if intended", NULL), TC_DOC_COMMAND,
+                       read_text(parent, &summary->intended));
     }
     tc_doc_name_replicas(terminal, NULL); /* the wrapped lines must not change any more */
 }
@@ -261,6 +266,8 @@ void tc_summary_details(struct tc_doc *parent, const struct tc_summary *summary)
     const bool is_open = summary->outcome == TC_SUMMARY_INCONCLUSIVE;
     struct tc_doc *details = tc_doc_only(parent, TC_PAGE | TC_MARKDOWN);
     struct tc_doc *pairs = tc_doc_pairs(details, 0);
+    add_entries(pairs, "What changed", &summary->changed);
+    tc_doc_add(tc_doc_pair(pairs, "If intended", NULL), TC_DOC_CODE, read_text(parent, &summary->intended));
     add_entries(pairs, "What happened", &summary->happened);
     add_entries(pairs, "What this means", &summary->means);
     add_entries(pairs, has_failed ? "What to check" : "What to do", &summary->check);

@@ -33,6 +33,8 @@ struct tc_summary {
     enum tc_summary_outcome outcome;
     const json_t *names;    /* of the replicas, as in reports/replica_names.h; borrowed; may be NULL */
     struct tc_buf headline; /* what follows "Failed: ", without a full stop */
+    struct tc_buf changed;  /* where a map of reactions has the earlier answer; empty unless the headline is a change */
+    struct tc_buf intended; /* the command line that accepts this change */
     struct tc_buf happened; /* sentences */
     struct tc_buf means;    /* sentences; a terminal leaves them out */
     struct tc_buf check;    /* sentences: "what to check" after a failure, else "what to do" */

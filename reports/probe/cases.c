@@ -1,6 +1,7 @@
-/* The questions as the cases of a gate, from which junit.xml and the annotations of CI are made. */
+/* The questions and the map as the cases of a gate, from which junit.xml and the annotations of CI are made. */
 #include "probe.h"
 
+#include "reactions.h"
 #include "reports/ci/ci.h"
 #include "reports/gate/document.h"
 
@@ -8,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CASE_NAME_MAX (2 * TC_NAME_MAX + 32)
+#define CASE_NAME_MAX 512
+#define CELLS_MAX     100u /* that become cases */
 
 struct cases {
     struct tc_gate_result gate;
@@ -47,15 +49,35 @@ static void set_evidence(const json_t *item, struct tc_gate_run *run)
     tc_buf_free(&text);
 }
 
-/* Adds a case with one run, for a question or a finding. False: out of memory. */
+/* Adds a case with one run, and returns that. The caller fills in the name. NULL: out of memory. */
+static struct tc_gate_run *begin_case(struct cases *c, const json_t *result)
+{
+    struct tc_gate_run *run = tc_gate_add_run(&c->gate);
+    if (!run)
+        return NULL;
+    const uint32_t at = c->gate.case_count++;
+    c->gate.cases[at] = (struct tc_gate_case){.name = c->names[at], .world = tc_json_string(result, "world")};
+    snprintf(c->gate.cases[at].protocol, sizeof c->gate.cases[at].protocol, "%s", tc_json_string(result, "protocol"));
+    run->at = at;
+    run->names = json_incref(tc_names_of(result));
+    return run;
+}
+
+static void set_dir(const char *dir, const json_t *item, struct tc_gate_run *run)
+{
+    char path[TC_SUBPATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", dir, tc_json_string(item, "run"));
+    tc_gate_set_text(&run->dir, run->verdict == TC_GATE_VIOLATED && tc_json_has(item, "run") ? path : NULL);
+}
+
+/* Adds a case for a question or a finding. False: out of memory. */
 static bool add_case(struct cases *c, const json_t *result, const char *dir, const json_t *item)
 {
     const bool is_question = tc_json_has(item, "answer");
     const bool has_rule = *tc_json_string(item, "rule");
     const uint32_t at = c->gate.case_count;
-    struct tc_gate_run *run = tc_gate_add_run(&c->gate);
+    struct tc_gate_run *run = begin_case(c, result);
     struct tc_buf text = {0};
-    char path[TC_SUBPATH_MAX];
     if (!run)
         return false;
     if (is_question)
@@ -63,11 +85,6 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     else
         snprintf(c->names[at], CASE_NAME_MAX, "oracle %s%s%s", tc_json_string(item, "oracle"), has_rule ? ", " : "",
                  has_rule ? tc_json_string(item, "because") : "");
-    c->gate.cases[at] = (struct tc_gate_case){.name = c->names[at], .world = tc_json_string(result, "world")};
-    snprintf(c->gate.cases[at].protocol, sizeof c->gate.cases[at].protocol, "%s", tc_json_string(result, "protocol"));
-    c->gate.case_count++;
-    run->at = at;
-    run->names = json_incref(tc_names_of(result));
     run->verdict = is_question ? choose_verdict(result, tc_answer_of(item)) : TC_GATE_VIOLATED;
     if (is_question)
         tc_probe_add_sentence(item, &text);
@@ -79,9 +96,93 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     tc_gate_set_text(&run->because, tc_json_string(item, "because"));
     tc_gate_set_text(&run->repeat, tc_json_string(item, "repeat"));
     set_evidence(item, run);
-    snprintf(path, sizeof path, "%s/%s", dir, tc_json_string(item, "run"));
-    tc_gate_set_text(&run->dir, run->verdict == TC_GATE_VIOLATED && tc_json_has(item, "run") ? path : NULL);
+    set_dir(dir, item, run);
     return true;
+}
+
+void tc_reactions_describe_run(const json_t *result, const json_t *item, struct tc_gate_run *run)
+{
+    const json_t *map = tc_reactions_of(result);
+    struct tc_summary s = {0};
+    tc_reactions_explain(result, item, &s);
+    tc_buf_format(&s.headline, ".%s%s", s.happened.len > 0 ? " " : "", tc_buf_get(&s.happened));
+    tc_gate_set_text(&run->text, tc_buf_get(&s.headline));
+    tc_gate_set_text(&run->finding, tc_json_string(item, tc_reactions_is_finding(item) ? "name" : "status"));
+    if (tc_json_has(item, "repeat"))
+        tc_gate_set_text(&run->repeat, tc_json_string(item, "repeat"));
+    if (s.changed.len > 0 && !tc_json_has(map, "against")) {
+        tc_gate_set_text(&run->map, tc_json_string(map, "file"));
+        run->map_line = (uint32_t)tc_json_integer(item, "line");
+    }
+    tc_summary_free(&s);
+}
+
+/* Adds a case for a cell or a finding of the map. False: out of memory. */
+static bool add_map_item(struct cases *c, const json_t *result, const char *dir, const json_t *item)
+{
+    static const enum tc_gate_verdict verdicts[] = {[TC_SUMMARY_PASSED] = TC_GATE_QUARANTINED,
+                                                    [TC_SUMMARY_FAILED] = TC_GATE_VIOLATED,
+                                                    [TC_SUMMARY_INCONCLUSIVE] = TC_GATE_INCONCLUSIVE};
+    struct tc_gate_run *run = begin_case(c, result);
+    struct tc_buf name = {0};
+    if (!run)
+        return false;
+    tc_reactions_add_name(item, &name);
+    snprintf(c->names[run->at], CASE_NAME_MAX, "reactions/%s", tc_buf_get(&name));
+    tc_buf_free(&name);
+    run->verdict = verdicts[tc_reactions_judge(result, item)];
+    tc_reactions_explain(result, item, &run->summary);
+    tc_reactions_describe_run(result, item, run);
+    set_dir(dir, item, run);
+    return true;
+}
+
+/* The cells that did not pass are cases. If there are none, one case stands for the map. False: out of memory. */
+static bool add_map(struct cases *c, const json_t *result, const char *dir)
+{
+    const json_t *findings = tc_reactions_findings(result);
+    json_t *items = json_array();
+    size_t cells = 0;
+    bool is_whole = items != NULL;
+    tc_reactions_list(result, TC_SUMMARY_FAILED, items);
+    tc_reactions_list(result, TC_SUMMARY_INCONCLUSIVE, items);
+    for (size_t i = 0; is_whole && i < json_array_size(items); i++)
+        if (tc_reactions_is_cell(json_array_get(items, i)) && cells++ < CELLS_MAX)
+            is_whole = add_map_item(c, result, dir, json_array_get(items, i));
+    json_decref(items);
+    if (cells > CELLS_MAX)
+        tc_gate_note(&c->gate, "%zu more cells are changed or open; the report has them", cells - CELLS_MAX);
+    for (size_t i = 0; is_whole && i < json_array_size(findings); i++)
+        is_whole = add_map_item(c, result, dir, json_array_get(findings, i));
+    if (!is_whole || cells > 0)
+        return is_whole;
+    struct tc_gate_run *run = begin_case(c, result);
+    if (!run)
+        return false;
+    snprintf(c->names[run->at], CASE_NAME_MAX, "reactions");
+    run->verdict = tc_reactions_count_variants(result) > 0 ? TC_GATE_PASSED : TC_GATE_QUARANTINED;
+    if (*tc_json_string(result, "error"))
+        run->verdict = TC_GATE_NOT_RUN;
+    tc_gate_set_text(&run->text, tc_json_string(result, "sentence"));
+    tc_reactions_add_remarks(result, run);
+    return true;
+}
+
+void tc_reactions_add_remarks(const json_t *result, struct tc_gate_run *run)
+{
+    struct tc_buf text = {0};
+    tc_reactions_add_reminder(result, &text);
+    if (text.len > 0)
+        tc_gate_remark(&run->remarks, TC_GATE_RECORDED, "map", "%s", tc_buf_get(&text));
+    tc_buf_free(&text);
+    tc_reactions_add_unreached(result, &text);
+    if (text.len > 0)
+        tc_gate_remark(&run->remarks, TC_GATE_GAP, tc_buf_get(&text), "%s", tc_buf_get(&text));
+    tc_buf_free(&text);
+    tc_reactions_add_notes(result, &text);
+    for (char *rest = text.data; rest;)
+        tc_gate_remark(&run->remarks, TC_GATE_MAP, NULL, "%s", strsep(&rest, "\n"));
+    tc_buf_free(&text);
 }
 
 static void free_cases(struct cases *c)
@@ -94,13 +195,16 @@ static void free_cases(struct cases *c)
 static bool make_cases(const json_t *result, const char *dir, struct cases *c)
 {
     const json_t *const lists[] = {json_object_get(result, "questions"), json_object_get(result, "findings")};
-    const size_t count = json_array_size(lists[0]) + json_array_size(lists[1]);
+    const size_t count = json_array_size(lists[0]) + json_array_size(lists[1]) +
+                         json_array_size(tc_reactions_findings(result)) + CELLS_MAX;
     const json_t *item;
     size_t i;
     memset(c, 0, sizeof *c);
     c->gate.cases = calloc(count + 1, sizeof *c->gate.cases);
     c->names = calloc(count + 1, sizeof *c->names);
     bool is_whole = c->gate.cases && c->names;
+    if (is_whole && tc_reactions_of(result))
+        is_whole = add_map(c, result, dir);
     for (size_t k = 0; k < 2; k++)
         for (i = 0; is_whole && i < json_array_size(lists[k]); i++)
             is_whole = add_case(c, result, dir, json_array_get(lists[k], i));

@@ -3,6 +3,7 @@
 #include "probe.h"
 
 #include "proxy/base/worlds.h"
+#include "reactions.h"
 #include "reports/document/idioms.h"
 #include "reports/document/names.h"
 #include "reports/gate/untested.h"
@@ -37,6 +38,11 @@ static enum tc_tone choose_tone(enum tc_answer answer)
     return answer >= TC_ANSWER_ERROR ? TC_TONE_BAD : TC_TONE_WARN;
 }
 
+static bool has_only_map(const json_t *result)
+{
+    return tc_reactions_of(result) && json_array_size(json_object_get(result, "questions")) == 0;
+}
+
 /* Returns as tc_probe_summarise does. */
 static bool add_head(struct tc_doc *root, const json_t *result, const char *dir)
 {
@@ -51,7 +57,8 @@ static bool add_head(struct tc_doc *root, const json_t *result, const char *dir)
     struct tc_summary summary = {0};
     const bool has_worst = tc_probe_summarise(result, &summary);
     const bool has_gaps = json_array_size(json_object_get(result, "untested")) > 0;
-    tc_untested_add_head(root, &summary, detail, has_gaps ? "untested" : "questions");
+    const char *listing = has_only_map(result) ? "map" : "questions";
+    tc_untested_add_head(root, &summary, detail, has_gaps ? "untested" : listing);
     tc_summary_free(&summary);
     return has_worst;
 }
@@ -140,10 +147,10 @@ static void add_details(struct tc_doc *terminal, const json_t *item, enum tc_ans
 }
 
 /* The section of a page about the same. `is_in_head`: the head of the page explains this item. */
-static void add_finding(struct tc_doc *root, const json_t *item, bool is_in_head, const char *dir)
+static void add_finding(struct tc_doc *root, const json_t *result, const json_t *item, bool is_in_head, const char *dir)
 {
     struct tc_summary s = {0};
-    tc_probe_explain(item, &s);
+    tc_probe_explain(result, item, &s);
     const bool has_failed = s.outcome == TC_SUMMARY_FAILED;
     struct tc_doc *section = tc_doc_section(root, NULL, is_in_head ? "Details" : tc_buf_get(&s.headline));
     struct tc_doc *pairs = tc_doc_pairs(section, 0);
@@ -298,11 +305,17 @@ static void describe_probe(struct tc_document *document, const json_t *result, c
     tc_doc_style(root, style);
     const bool has_worst = add_head(root, result, dir);
     json_t *items = tc_probe_list_worst(result);
-    for (size_t i = 0; i < json_array_size(items); i++)
-        add_finding(root, json_array_get(items, i), i == 0 && has_worst, dir);
-    json_decref(items);
     tc_doc_add(root, TC_DOC_GAP, NULL);
-    add_questions(root, json_object_get(result, "questions"), dir);
+    tc_reactions_add_changes(root, result, dir);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        if (!tc_reactions_is_cell(item) && !tc_reactions_is_finding(item))
+            add_finding(root, result, item, i == 0 && has_worst, dir);
+    }
+    json_decref(items);
+    tc_reactions_add_map(root, result);
+    if (!has_only_map(result))
+        add_questions(root, json_object_get(result, "questions"), dir);
     tc_untested_add_section(root, json_object_get(result, "untested"));
     add_setup(root, result);
     add_remarks(tc_doc_only(root, TC_TERMINAL), result, dir);

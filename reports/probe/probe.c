@@ -1,6 +1,8 @@
 /* The verdict of `turncoat probe`. */
 #include "probe.h"
 
+#include "reactions.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -60,7 +62,12 @@ bool tc_probe_has_findings(const json_t *result)
     size_t findings = json_array_size(json_object_get(result, "findings"));
     for (int answer = TC_ANSWER_VIOLATED; answer < TC_ANSWERS; answer++)
         findings += tc_probe_count(result, (enum tc_answer)answer);
-    return findings > 0;
+    return findings + tc_reactions_count(result, TC_SUMMARY_FAILED) > 0;
+}
+
+bool tc_probe_has_answers(const json_t *result)
+{
+    return tc_probe_count(result, TC_ANSWER_REFUSED) + tc_reactions_count_variants(result) > 0;
 }
 
 static int choose_exit(const json_t *result, int ended)
@@ -69,7 +76,9 @@ static int choose_exit(const json_t *result, int ended)
         return ended == INTERRUPTED ? ended : 1;
     if (ended || tc_probe_count(result, TC_ANSWER_ERROR) > 0)
         return ended ? ended : 70;
-    return tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) > 0 || tc_probe_count(result, TC_ANSWER_REFUSED) == 0 ? 3 : 0;
+    const size_t open =
+        tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) + tc_reactions_count(result, TC_SUMMARY_INCONCLUSIVE);
+    return open > 0 || !tc_probe_has_answers(result) ? 3 : 0;
 }
 
 /* "41 questions: 1 accepted, 38 refused, 2 skipped" */
@@ -78,7 +87,10 @@ static void add_sums(const json_t *result, struct tc_buf *out)
     const size_t all = json_array_size(json_object_get(result, "questions"));
     const size_t others = json_array_size(json_object_get(result, "findings"));
     const char *before = ": ";
-    tc_buf_format(out, "%zu question%s", all, all == 1 ? "" : "s");
+    if (tc_reactions_of(result))
+        tc_reactions_add_sums(result, out);
+    if (all > 0 || !tc_reactions_of(result))
+        tc_buf_format(out, "%s%zu question%s", tc_reactions_of(result) ? "; " : "", all, all == 1 ? "" : "s");
     for (int answer = TC_ANSWERS - 1; answer >= 0; answer--) {
         const size_t count = tc_probe_count(result, (enum tc_answer)answer);
         if (count == 0)
@@ -91,7 +103,8 @@ static void add_sums(const json_t *result, struct tc_buf *out)
                       tc_probe_count(result, TC_ANSWER_ACCEPTED) + tc_probe_count(result, TC_ANSWER_STUCK) > 0 ? " more"
                                                                                                                : "",
                       others == 1 ? "" : "s");
-    if (tc_probe_count(result, TC_ANSWER_SKIPPED) + tc_probe_count(result, TC_ANSWER_NOT_ASKED) == all)
+    if (tc_probe_count(result, TC_ANSWER_SKIPPED) + tc_probe_count(result, TC_ANSWER_NOT_ASKED) == all &&
+        !tc_reactions_of(result))
         tc_buf_add(out, "; nothing was asked");
 }
 

@@ -10,6 +10,7 @@
  *   findings                  violations that no question shows, once for each rule. Each has oracle, rule,
  *                             violation, because, during or unprovoked, run and repeat. A rule that the cluster
  *                             breaks without any attack is listed too.
+ *   reactions                 the map, if one was asked: see reactions.h
  *   untested                  the kinds of bug that no question could reach
  *   assumed                   what turncoat assumed about a Compose project
  *   protocol, subject, world, seed, runs, seconds, notes   what was asked, and how */
@@ -55,27 +56,34 @@ static inline bool tc_answer_is_finding(enum tc_answer answer)
 bool tc_probe_is_result(const json_t *result);
 /* How many questions have this answer. */
 size_t tc_probe_count(const json_t *result, enum tc_answer answer);
-/* Whether a question has failed, or an oracle has found a violation. */
+/* Whether a question has failed, an oracle has found a violation, or the map has a change or finding that fails. */
 bool tc_probe_has_findings(const json_t *result);
+/* Whether a question has passed, or a variant of the map has an answer. */
+bool tc_probe_has_answers(const json_t *result);
 
 /* Sets `exit`, `verdict` and `sentence` from the questions and findings, and returns the exit code. `ended`: 0, or the
  * exit code of what ended the command early. An interrupt outweighs a finding, that an error, that an open question. */
 int tc_probe_judge(json_t *result, int ended);
 
+/* Adds "replica 2", or "a replica" if the question or cell names none. */
+void tc_probe_add_replica(const json_t *question, struct tc_buf *out);
+/* Adds the headline of a failed question, an oracle's finding, a changed cell or a finding of the map, with the names
+ * of the result's replicas. It is one line without a full stop, and escaped for a terminal. */
+void tc_probe_add_headline(const json_t *result, const json_t *item, struct tc_buf *out);
 /* Adds "replica 2, sequence 14: DETAIL" of a question, as far as it has these parts. Not escaped. */
 void tc_probe_add_place(const json_t *question, struct tc_buf *out);
 /* Adds the question's text, and behind it what tc_probe_add_place adds, its reason and its variant. Not escaped. */
 void tc_probe_add_sentence(const json_t *question, struct tc_buf *out);
 
-/* The findings, and the questions that failed, ended in an error or are open, the worst first. Released by the caller.
- */
+/* The findings, and the questions and cells that failed, ended in an error or are open: changes first, and then the
+ * worst. Released by the caller. */
 json_t *tc_probe_list_worst(const json_t *result);
 /* Fills outcome, headline, happened, means and check of an empty summary for a member of that list. */
-void tc_probe_explain(const json_t *item, struct tc_summary *summary);
+void tc_probe_explain(const json_t *result, const json_t *item, struct tc_summary *summary);
 /* Fills an empty summary, which the caller frees. Returns whether it explains the first member of that list. */
 bool tc_probe_summarise(const json_t *result, struct tc_summary *summary);
 
-/* Adds a suite with a test for each question and each further finding. False: out of memory. */
+/* Adds a suite with a test for each question, change and further finding. False: out of memory. */
 bool tc_probe_add_tests(struct tc_doc *root, const json_t *result, const char *dir);
 
 /* Adds what a terminal shows by default: the summary, and the line with PASS or FAIL. */

@@ -1,6 +1,7 @@
 /* The summary of `turncoat probe`: its worst answer in full, a line for each other one, and what was not asked. */
 #include "probe.h"
 
+#include "reactions.h"
 #include "reports/gate/untested.h"
 #include "reports/replica_names.h"
 
@@ -50,7 +51,7 @@ const char *tc_answer_word(enum tc_answer answer)
 
 /* ---- one question or finding ---- */
 
-static void add_replica(const json_t *question, struct tc_buf *out)
+void tc_probe_add_replica(const json_t *question, struct tc_buf *out)
 {
     if (tc_json_has(question, "replica"))
         tc_buf_format(out, "replica %lld", (long long)tc_json_integer(question, "replica"));
@@ -63,7 +64,7 @@ static void add_course(const json_t *question, struct tc_buf *out)
     static const char *const parts[] = {"view", "sequence"};
     const char *before = " at ";
     tc_buf_add(out, "turncoat tested ");
-    add_replica(question, out);
+    tc_probe_add_replica(question, out);
     tc_buf_format(out, " with \"%s\"", tc_json_string(question, "text"));
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (!tc_json_has(question, parts[i]))
@@ -85,7 +86,7 @@ static void explain_accepted(const json_t *question, struct tc_summary *s)
 {
     const struct advice *advice = find_advice(question);
     const char *own = tc_json_string(question, "advice");
-    add_replica(question, &s->headline);
+    tc_probe_add_replica(question, &s->headline);
     tc_buf_format(&s->headline, " %s", advice->deed);
     tc_buf_add(&s->means, "The replica took a step that the protocol's rules do not allow. Either its code lacks a "
                           "check, or the protocol file does not describe your protocol correctly.");
@@ -97,7 +98,7 @@ static void explain_accepted(const json_t *question, struct tc_summary *s)
 
 static void explain_stuck(const json_t *question, struct tc_summary *s)
 {
-    add_replica(question, &s->headline);
+    tc_probe_add_replica(question, &s->headline);
     tc_buf_add(&s->headline, " stopped working");
     tc_buf_add(&s->means, "A replica must drop an invalid message and carry on. Otherwise one traitor can stop it.");
     tc_buf_add(&s->check, "Read the end of the replica's log in the report. Look for an unhandled error, or for state "
@@ -136,8 +137,12 @@ static void explain_violation(const json_t *item, struct tc_summary *s)
         tc_buf_format(&s->happened, " turncoat was testing \"%s\".", tc_json_string(item, "during"));
 }
 
-void tc_probe_explain(const json_t *item, struct tc_summary *s)
+void tc_probe_explain(const json_t *result, const json_t *item, struct tc_summary *s)
 {
+    if (tc_reactions_is_cell(item) || tc_reactions_is_finding(item)) {
+        tc_reactions_explain(result, item, s);
+        return;
+    }
     s->outcome = TC_SUMMARY_FAILED;
     if (!tc_json_has(item, "answer")) {
         explain_violation(item, s);
@@ -164,12 +169,24 @@ void tc_probe_explain(const json_t *item, struct tc_summary *s)
                       tc_json_string(item, "variant"));
 }
 
+void tc_probe_add_headline(const json_t *result, const json_t *item, struct tc_buf *out)
+{
+    struct tc_summary summary = {0};
+    struct tc_buf named = {0};
+    tc_probe_explain(result, item, &summary);
+    tc_names_apply(tc_names_of(result), tc_buf_get(&summary.headline), &named);
+    tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&named));
+    tc_buf_free(&named);
+    tc_summary_free(&summary);
+}
+
 /* ---- the whole result ---- */
 
 json_t *tc_probe_list_worst(const json_t *result)
 {
     const json_t *questions = json_object_get(result, "questions");
     json_t *list = json_array();
+    tc_reactions_list(result, TC_SUMMARY_FAILED, list);
     for (enum tc_answer answer = TC_ANSWERS - 1; answer >= TC_ANSWER_INCONCLUSIVE; answer--) {
         if (answer == TC_ANSWER_VIOLATED)
             json_array_extend(list, json_object_get(result, "findings"));
@@ -177,11 +194,19 @@ json_t *tc_probe_list_worst(const json_t *result)
             if (tc_answer_of(json_array_get(questions, i)) == answer)
                 json_array_append(list, json_array_get(questions, i));
     }
+    if (tc_summary_outcome(tc_json_integer(result, "exit")) != TC_SUMMARY_INTERRUPTED)
+        tc_reactions_list(result, TC_SUMMARY_INCONCLUSIVE, list);
     return list;
 }
 
-/* The items after the first that have its outcome. Open questions with the first one's cause are only counted. */
-static void add_further(const json_t *items, struct tc_summary *s)
+static bool has_headline(const struct tc_summary *s, const char *headline)
+{
+    return strcmp(tc_buf_get(&s->headline), headline) == 0 || strstr(tc_buf_get(&s->also), headline);
+}
+
+/* The items after the first that have its outcome. Open questions with the first one's cause are only counted, and so
+ * is the same change in another scene. */
+static void add_further(const json_t *result, const json_t *items, struct tc_summary *s)
 {
     const char *cause = tc_json_string(json_array_get(items, 0), "detail");
     size_t shown = 0, counted = 0;
@@ -189,11 +214,13 @@ static void add_further(const json_t *items, struct tc_summary *s)
         const json_t *item = json_array_get(items, i);
         const char *detail = tc_json_string(item, "detail");
         struct tc_summary other = {0};
-        tc_probe_explain(item, &other);
+        tc_probe_explain(result, item, &other);
         const bool has_failed = other.outcome == TC_SUMMARY_FAILED;
-        if (other.outcome != s->outcome || (!has_failed && strcmp(detail, cause) == 0) || shown++ >= FURTHER_SHOWN)
+        const bool is_repeated = has_failed ? has_headline(s, tc_buf_get(&other.headline)) && tc_reactions_is_cell(item)
+                                            : strcmp(detail, cause) == 0;
+        if (other.outcome != s->outcome || is_repeated || shown++ >= FURTHER_SHOWN)
             counted += other.outcome == s->outcome;
-        else if (has_failed)
+        else if (has_failed || tc_reactions_is_cell(item))
             tc_buf_add(tc_summary_entry(&s->also), tc_buf_get(&other.headline));
         else
             tc_buf_format(tc_summary_entry(&s->also), "%s: %s", tc_json_string(item, "name"), detail);
@@ -221,9 +248,16 @@ static void add_plain_verdict(const json_t *result, struct tc_summary *s)
     } else if (*tc_json_string(result, "error")) {
         tc_buf_add(&s->headline, "the probe ended before it had asked all questions");
         tc_buf_add(&s->happened, tc_json_string(result, "error"));
-    } else if (passed > 0) {
-        tc_buf_add(&s->headline, "the replicas refused every invalid message that turncoat sent");
-        tc_buf_format(&s->happened, "%zu question%s passed.", passed, passed == 1 ? "" : "s");
+    } else if (tc_probe_has_answers(result)) {
+        if (passed > 0)
+            tc_buf_format(&s->happened, "%zu question%s passed.", passed, passed == 1 ? "" : "s");
+        if (tc_reactions_count_variants(result) > 0)
+            tc_reactions_explain_pass(result, s);
+        else
+            tc_buf_add(&s->headline, "the replicas refused every invalid message that turncoat sent");
+    } else if (tc_reactions_of(result)) {
+        tc_buf_add(&s->headline, "no variant of any message could be tested on this cluster");
+        tc_buf_add(&s->check, "Check that the cluster has load, and that turncoat can decode and sign its messages.");
     } else {
         tc_buf_add(&s->headline, "no question could be asked of this cluster");
         tc_buf_add(&s->happened, find_detail(result, TC_ANSWER_SKIPPED));
@@ -238,7 +272,10 @@ static void add_caveats(const json_t *result, struct tc_summary *s)
     const size_t untested = unasked + tc_probe_count(result, TC_ANSWER_SKIPPED);
     if (untested > 0)
         tc_buf_format(&s->untested, "%zu question%s (--verbose says why)", untested, untested == 1 ? "" : "s");
+    tc_reactions_add_unreached(result, &s->untested);
     tc_untested_summarise(json_object_get(result, "untested"), s);
+    tc_reactions_add_reminder(result, s->outcome == TC_SUMMARY_PASSED ? &s->check : &s->notes);
+    tc_reactions_add_notes(result, &s->notes);
     if (s->outcome == TC_SUMMARY_FAILED && *tc_json_string(result, "error"))
         tc_buf_format(tc_summary_entry(&s->notes), "The probe ended early: %s", tc_json_string(result, "error"));
     if (s->outcome == TC_SUMMARY_PASSED && unasked > 0)
@@ -257,9 +294,9 @@ bool tc_probe_summarise(const json_t *result, struct tc_summary *s)
     s->outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
     s->names = tc_names_of(result);
     if (has_worst) {
-        tc_probe_explain(worst, s);
+        tc_probe_explain(result, worst, s);
         tc_buf_add(&s->repeat, tc_json_string(worst, "repeat"));
-        add_further(items, s);
+        add_further(result, items, s);
     } else {
         add_plain_verdict(result, s);
     }

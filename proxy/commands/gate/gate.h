@@ -102,8 +102,8 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
 
 /* ---- questions.c ---- */
 
-/* Takes from the result of `turncoat probe` which replicas ran, and the questions that fail the case. Returns the exit
- * code that counts: 0 if `is_partial` and only gaps of the description keep questions open. */
+/* Takes from the result of `turncoat probe` which replicas ran, and the questions and reactions that fail the case.
+ * Returns the exit code that counts: 0 if `is_partial` and only gaps of the description keep questions open. */
 int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run);
 
 /* ---- hunts.c ---- */

@@ -150,7 +150,7 @@ static void judge_exit(const char *text, struct tc_gate_run *run)
                    : run->exit_code == 3   ? TC_GATE_INCONCLUSIVE
                    : run->exit_code == 130 ? TC_GATE_NOT_RUN
                                            : TC_GATE_ERROR;
-    if (run->verdict != TC_GATE_PASSED)
+    if (run->verdict != TC_GATE_PASSED && !run->text)
         tc_gate_set_text(&run->text, text);
 }
 

@@ -3,6 +3,7 @@
 
 #include "reports/gate/untested.h"
 #include "reports/probe/probe.h"
+#include "reports/probe/reactions.h"
 
 #include <stdio.h>
 
@@ -48,13 +49,30 @@ static bool is_in_gap(const json_t *result, const json_t *question)
 static void summarise_questions(const json_t *result, bool is_partial, struct tc_gate_run *run)
 {
     json_t *copy = json_deep_copy(result), *questions = json_object_get(copy, "questions");
-    const bool excuses = is_partial && tc_probe_count(result, TC_ANSWER_REFUSED) > 0;
+    const bool excuses = is_partial && tc_probe_has_answers(result);
     for (size_t i = json_array_size(questions); excuses && i-- > 0;)
         if (is_in_gap(result, json_array_get(questions, i)))
             json_array_remove(questions, i);
     tc_probe_summarise(copy, &run->summary);
     run->summary.names = run->names; /* the copy's names are freed with it */
     json_decref(copy);
+}
+
+/* Adds the map's items that have this outcome as remarks of this kind, and returns the first of them or NULL. */
+static const json_t *add_map_items(const json_t *result, enum tc_summary_outcome outcome, const char *kind,
+                                   struct tc_gate_run *run)
+{
+    json_t *items = json_array();
+    tc_reactions_list(result, outcome, items);
+    for (size_t i = 0; i < json_array_size(items) && i < REMARKS_MAX / 2; i++) {
+        struct tc_summary summary = {0};
+        tc_reactions_explain(result, json_array_get(items, i), &summary);
+        tc_gate_remark(&run->remarks, kind, NULL, "%s", tc_buf_get(&summary.headline));
+        tc_summary_free(&summary);
+    }
+    const json_t *first = json_array_get(items, 0); /* the result keeps it alive */
+    json_decref(items);
+    return first;
 }
 
 int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run)
@@ -64,6 +82,8 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
     size_t i, excused = 0;
     snprintf(what->whose, sizeof what->whose, "%s", tc_json_string(result, "subject"));
     what->world = tc_world_of(tc_json_string(result, "world"))->name;
+    const json_t *of_map = add_map_items(result, TC_SUMMARY_FAILED, TC_GATE_BROKEN, run);
+    tc_reactions_add_remarks(result, run);
     for (int answer = TC_ANSWERS - 1; answer >= 0; answer--)
         json_array_foreach(questions, i, item)
         {
@@ -93,11 +113,14 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "assumed"));
     add_skipped(questions, run);
     summarise_questions(result, is_partial, run);
-    if (first) {
+    add_map_items(result, TC_SUMMARY_INCONCLUSIVE, TC_GATE_OPEN, run);
+    if (of_map) {
+        tc_reactions_describe_run(result, of_map, run);
+    } else if (first) {
         tc_gate_set_text(&run->finding, "probe");
         tc_gate_set_text(&run->repeat, tc_json_string(first, "repeat"));
     }
-    const bool has_passed =
-        excused == tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) && tc_probe_count(result, TC_ANSWER_REFUSED) > 0;
+    const bool has_passed = excused == tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) && tc_probe_has_answers(result) &&
+                            tc_reactions_count(result, TC_SUMMARY_INCONCLUSIVE) == 0;
     return run->exit_code == 3 && has_passed ? 0 : run->exit_code;
 }
