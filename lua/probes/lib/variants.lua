@@ -113,6 +113,9 @@ local function is_chosen(chosen, path)
   return true
 end
 
+-- A changed length or type around the body makes other bytes of it, and not a variant.
+local function is_framing(path) return path:find "^envelope%." and not names.is_name(path) and not names.is_signature(path) end
+
 -- Indexes are left out, and so are the keys of maps, which are numbers or digests.
 local function name_field(path)
   local function name_step(step) return (step:find "^%.%d+$" or #step > 16 and step:find "^%.[%xx]+$") and ".*" or nil end
@@ -197,7 +200,7 @@ function variants.list(c, m, roles, earlier)
   local menu, parts = { genuine = m, keys = {}, changes = {}, fields = {} }, m:paths()
   local chosen = choose_elements(c, roles, parts)
   for at, part in ipairs(parts) do
-    local field = is_chosen(chosen, part.path) and name_field(part.path)
+    local field = is_chosen(chosen, part.path) and not is_framing(part.path) and name_field(part.path)
     if field and not menu.fields[field] and LISTERS[part.type] then
       local inside = parts[at + (part.type == "list" and 2 or 1)]
       local prefix = part.path .. (part.type == "list" and "[1]." or ".")
