@@ -9,7 +9,7 @@
 -- catch up. The time limits of questions grow (`slowness`) with a view timer above 2 s, or a time to start above
 -- 10 s.
 
-local mesh = probe.use "mesh"
+local mesh, traffic = probe.use "mesh", probe.use "traffic"
 
 local QUESTIONS_MAX, EVIDENCE_MAX, TEXT_MAX = 1000, 32, 1000
 local LIMIT_MAX = 86400 -- seconds
@@ -239,7 +239,7 @@ local function ask_question(where, probe, c, q)
       tostring(details.reason)
     )
   end
-  c:intercept(nil)
+  if not traffic.is_calm then c:intercept(nil) end -- otherwise lib/scene.lua goes on following the slots
   c:release()
   details.alone = details.alone or q.alone and answer ~= "skipped"
   if answer == "refused" and not details.alone then details.alone = mesh.is_traitor_banned(c) end

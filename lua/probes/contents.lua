@@ -34,8 +34,9 @@ local function add_question(c, list, stage, ending, q)
   local series = stage.series:gsub("[^%w.-]", "-"):sub(-NAME_BYTES)
   q = merge({ name = series .. "-" .. ending:sub(-24), group = series, limit = 3600 * c.slowness }, stage, q)
   if q.attempt == entry.attempt then
-    q.make, q.doubt = q.doubt, nil
-  end -- that scene has no twin
+    q.make, q.doubt = q.doubt, nil -- that scene has no twin
+    q.alone = not c.rules.rounds and not q.is_last -- a stable leader's turn comes again only after n view changes
+  end
   for _, other in ipairs(list) do
     if other.name == q.name then return other end -- two types may have signatures of one name
   end
@@ -46,7 +47,7 @@ end
 -- ---- the scenes ----
 
 local LEAD = { ask = change.ask, attempt = lead.attempt }
-local ENTRY = { ask = change.ask, attempt = entry.attempt, leads = true, alone = true, wait = 1 / 2 }
+local ENTRY = { ask = change.ask, attempt = entry.attempt, leads = true, wait = 1 / 2 }
 local OFFER = { attempt = offer.attempt, by_leader = true, reads_once = true }
 
 local function stage_endurance(c, kind)
@@ -213,8 +214,7 @@ local function list_view_proofs(c, list)
         noun = "a repeated proposal",
         is_prepared = true,
         is_unasked = true,
-        alone = false,
-        is_last = true,
+        is_last = not rules.rounds,
       })
     )
   end

@@ -83,8 +83,8 @@ local function list_questions(c)
   local is_carried = premises.find(rules.enter, "carried", "view_change")
   if not premises.has_view_changes(rules) then return list end
   local function add(name, text, q)
-    q.name, q.text, q.series, q.limit, q.wait, q.alone =
-      "new-view-" .. name, text, name, 600 * c.slowness, 1 / 2, q.leads
+    q.name, q.text, q.limit, q.wait = "new-view-" .. name, text, 600 * c.slowness, 1 / 2
+    q.series, q.alone = q.attempt and name or "entry", q.leads and not rules.rounds
     list[#list + 1] = q
   end
   add("non-leader", "a new view of a replica that does not lead", {

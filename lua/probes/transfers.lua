@@ -19,6 +19,7 @@ end
 -- inbox. Other answers are lost, so that peers which first send single blocks go on to a whole state.
 local function fall_behind(c, s)
   local types, missed = find_types(c), nil
+  s.needs_slots = true
   function s.concerns(_, m)
     return types[m.type] and m:has("sequence") and m:has("value") and m.sequence > (c:decided(s.subject) or -1)
   end

@@ -23,12 +23,10 @@ local function list_series(c, list, phase, step)
       and not is_allowed
       and not ballots.is_vouched_for(rules, phase, doubt)
     then
-      -- Where blocks carry evidence, a traitor that is caught loses its vote.
-      add(
-        doubt.name,
-        doubt.text,
-        { doubt = doubt.make, differs = doubt.differs, needs = doubt.needs, is_last = doubt.conflicts and rules.rounds }
-      )
+      -- Where blocks carry evidence, as in Tendermint, a traitor that is caught loses its vote.
+      local is_last = doubt.conflicts and rules.rounds and not premises.has_view_changes(rules)
+      local q = { doubt = doubt.make, differs = doubt.differs, needs = doubt.needs, is_last = is_last }
+      add(doubt.name, doubt.text, q)
     end
   end
   if rules.rounds then add("by-heads", "%ss of most replicas, with too little power", { by_heads = true }) end

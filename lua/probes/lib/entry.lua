@@ -48,6 +48,12 @@ local function is_proposal_after(opening)
   return function(m) return m.kind == "propose" and m ~= opening end
 end
 
+-- Waits for something to vote for. A round that begins with a proposal has no other.
+local function await_proposal(c, s, opening)
+  if c.rules.rounds and opening.kind == "propose" then return nil end
+  return s:await(is_proposal_after(opening), c.view_timeout / 4)
+end
+
 -- Ends the view, and returns the message that begins the next one. The subject gets the view changes, unless
 -- q.is_unasked.
 local function await_opening(c, s, q)
@@ -86,7 +92,7 @@ local function shows_step(c)
   local genuine = s and await_opening(c, s, {})
   if genuine then
     s:give(genuine)
-    s:await(is_proposal_after(genuine), c.view_timeout / 4)
+    await_proposal(c, s, genuine)
     s:give_all(is_proposal_after(genuine))
     c:await(s.has_stepped, c.view_timeout)
   end
@@ -132,11 +138,11 @@ function entry.attempt(c, q)
   local doubtful, why = trial.make(q.make, c, o)
   if not doubtful then return "skipped", s, why end
   local is_genuine = doubtful == genuine -- it is doubtful only if it brings no view changes, and the subject has none
-  local proposal = s:await(is_proposal_after(genuine), c.view_timeout / 4) -- something to vote for
+  local proposal = await_proposal(c, s, genuine)
   local differs = is_genuine and { "moment" } or proofs.choose_respects(c, q, genuine)
   s:give_doubtful(doubtful, is_genuine and s.next_leader or traitor, genuine, differs)
   experiment.wait(c, s.has_stepped, c.view_timeout / 64) -- the proposal takes another link, and must not overtake it
-  proposal = proposal or s:await(is_proposal_after(genuine), c.view_timeout / 4)
+  proposal = proposal or await_proposal(c, s, genuine)
   if proposal then s:give(proposal) end
   local outcome = trial.observe(s, q, function()
     s:give_all(function(m) return m.kind == "view_change" end)
@@ -144,6 +150,7 @@ function entry.attempt(c, q)
     s:discard(genuine)
     s:give(remade or genuine, s.next_leader)
     if not proposal then return end -- a vote for a later one could be the doubtful message's doing
+    c:await(s.has_stepped, c.view_timeout / 64) -- a replica may drop a proposal while it checks the new view
     s:give(proposal)
     s:give_all(is_proposal_after(genuine))
   end)
@@ -154,6 +161,7 @@ function entry.attempt(c, q)
     return "prompt", s
   end
   if outcome ~= "never" then return outcome, s end
+  s.is_last = true -- it may ignore the traitor from now on
   s:close()
   if s.has_moved_on and s:recover() == "recovered" and shows_step(c) then return "prompt", s end
   return "unasked",

@@ -66,6 +66,7 @@ end
 -- if it does not ask without them.
 local function await_proof(c, s, q)
   local missed
+  s.needs_slots = true
   function s.concerns(_, m) return #find_proofs(s, q, m) > 0 end
   s:isolate(function(m)
     if m.to ~= s.subject or m.kind == "request" or m.kind == "other" then return end

@@ -37,7 +37,7 @@ function mesh.await(c)
   if c.gossips then return end
   local count, before, all = count_links(c), c.n - 2, c.n * (c.n - 1) // 2
   while count > before and count < all do
-    c:await(c.view_timeout)
+    c:await(function() return count_links(c) == all end, c.view_timeout)
     count, before = count_links(c), count
   end
   mesh.is_complete = count == all

@@ -22,6 +22,8 @@ local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100
 -- an answer of the kind other up to this size only acknowledges its call
 local ACK_BYTES = 200
 local SLOTS_MAX = 16 -- that pass before a wait for the present one is given up
+local FAST_SLOTS = 4 -- that pass beside a scene within one THROTTLE, where the load is worth slowing down
+local THROTTLE = 1 / 8 -- view timers by which a client's messages are then delayed
 local TICK = 0.0001
 
 ---@alias Message table
@@ -60,6 +62,8 @@ local TICK = 0.0001
 ---@field misses_slot? boolean the subject gets nothing of a slot that is prepared, so only a proof can tell it of that
 ---@field is_urgent? boolean the others wait for the subject's step, so a control without one is given up within the
 ---  view
+---@field needs_slots? boolean the others must get far ahead, so the load is not slowed down
+---@field is_last? boolean as that of a question
 ---@field on_close? fun(): Message[] gives further messages to deliver in the end
 ---@field step? Message|string what shows that the subject took the step in question
 local Scene = {}
@@ -73,8 +77,12 @@ local function is_between_replicas(c, m) return m.from < c.n and m.to < c.n end
 ---Calls the function with each message between replicas, in place of the one before.
 ---@param c table
 ---@param handle? fun(m: Message, is_fresh: boolean, early?: Message[]): table? gives a verdict
-function scene.listen(c, handle)
+---@param is_throttled? fun(): boolean whether the messages of clients are delayed now
+function scene.listen(c, handle, is_throttled)
   c:intercept(function(_, m)
+    if is_throttled and m.from >= c.n and is_throttled() then
+      return delay(THROTTLE * c.view_timeout, "the probe slows the load down")
+    end
     if not is_between_replicas(c, m) then return end
     if relays.is_echo(m) then return drop("it passes the invalid message on") end
     if scene.on_message then scene.on_message(m) end
@@ -160,18 +168,25 @@ local function await_slots(c, condition, slots, timeout)
   return condition()
 end
 
+---Whether a slot was seen from its proposal to its end. The first one may have begun before the probe.
+---@param c table
+---@return boolean
+function scene.has_seen_slot(c)
+  if traffic.count ~= 2 or shape.of(c).blocks then return traffic.count > 2 end
+  return find_front(c) == traffic.newest().sequence
+end
+
 ---Waits until a few slots of the run have shown the program's habits.
 ---@param c table
 ---@param condition? fun(): any something more that they should show
 ---@return boolean has_shown
 function scene.study(c, condition)
   scene.listen(c)
-  return await_slots(
-    c,
-    function() return traffic.count >= 3 and (not condition or condition()) end,
-    SLOTS_MAX,
-    scene.patience(c)
-  ) and true or false
+  local function has_shown() return scene.has_seen_slot(c) and (not condition or condition()) end
+  if has_shown() then return true end
+  local is_shown = await_slots(c, has_shown, SLOTS_MAX, scene.patience(c)) and true or false
+  traffic.is_calm = is_shown
+  return is_shown
 end
 
 -- Takes the handler's message off its link, and returns a copy and the verdict. Where votes are answers, they and the
@@ -204,8 +219,11 @@ end
 ---@param see? fun(m: Message, is_fresh: boolean): table? is called with each message until then, and may give a verdict
 ---@return Scene? s nil if no slot did
 function scene.open(c, suits, see)
-  local first, opened = traffic.count + 2, nil -- the first proposal may have passed another link already
-  traffic.voted = {}
+  local first, opened = traffic.count + 1, nil
+  if not traffic.is_calm then
+    first, traffic.voted = first + 1, {} -- the first proposal may have passed another link already
+  end
+  traffic.is_calm = false
   scene.listen(c, function(m, is_fresh, early)
     local verdict = see and see(m, is_fresh)
     if verdict or not is_fresh or traffic.count < first or opened then return verdict end
@@ -361,6 +379,18 @@ local function note_given(s, m)
   s.given[#s.given + 1] = m:copy()
 end
 
+-- A question waits for a share of the view timer, in which a fast cluster would decide hundreds of slots for nothing.
+local function make_throttle(s)
+  local count, since, is_fast = traffic.count, s.c.now, false
+  return function()
+    if s.c.now > since + THROTTLE * s.c.view_timeout then
+      count, since = traffic.count, s.c.now
+    end
+    is_fast = is_fast or traffic.count > count + FAST_SLOTS
+    return is_fast and not s.needs_slots
+  end
+end
+
 ---From now on the subject receives only what is about earlier slots, and what the probe gives it.
 ---@param route? fun(m: Message): Route is asked first, about the messages on all links; nil leaves it to the scene
 function Scene:isolate(route)
@@ -377,7 +407,7 @@ function Scene:isolate(route)
     if way == "drop" then return drop("the probe withholds it") end
     note_given(self, m)
   end
-  scene.listen(self.c, handle)
+  scene.listen(self.c, handle, make_throttle(self))
   if self.is_isolated then return end
   self.is_isolated = true
   experiment.forget_losses(self.c)

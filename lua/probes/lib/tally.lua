@@ -245,7 +245,7 @@ end
 local function stage(c, q, b)
   scene.study(c, function() return traffic.habit(q.phase) end)
   local habit, s = traffic.habit(q.phase), nil
-  if not habit and (traffic.count < 3 or traffic.lacks_votes()) then
+  if not habit and (not scene.has_seen_slot(c) or traffic.lacks_votes()) then
     return nil, "unasked", "no slot came that suits the question"
   end
   if not habit then

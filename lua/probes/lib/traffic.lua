@@ -12,6 +12,7 @@ local traffic = {
   has_calls = false, -- messages are answered
   has_answers = false, -- votes come as the answers of calls
   has_shifted = false, -- a replica has led a slot for which c:leader had foretold another
+  is_calm = false, -- no message was missed and no scene has left a trace, so the very next slot can be a scene
 }
 
 local AHEAD_MAX = 64

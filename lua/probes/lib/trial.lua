@@ -8,8 +8,9 @@
 -- If the twin gets no step, it is played again without counting the replica's own vote. At a collector that calls
 -- the other replicas for their votes, it is first played again with the other answers dropped.
 --
--- The first wait before the control is a sixteenth of view_timeout, or half of view_timeout for new views. The wait
--- grows to three times what a control took. If a control is slower than the wait, the question is repeated.
+-- The first wait before the control is a sixteenth of view_timeout, or half of view_timeout for new views. Later
+-- waits are three times what a control took, and at least that sixteenth. If a control is slower than the wait, the
+-- question is repeated.
 --
 -- A replica is stuck if it recovered after the twin, but now does not decide, vote, propose or ask for a view while
 -- the other replicas continue. That must last for half of the recovery bound, and at least 5 s. Where votes have an
@@ -19,6 +20,7 @@ local experiment, scene, traffic = probe.use "experiment", probe.use "scene", pr
 local trial = {}
 
 local TRIES = 4
+local WAIT = 1 / 16 -- view timers: the least wait before a control
 local GIVEN_SHOWN = 28 -- messages in the evidence, which has room for 32 lines
 local UNFAIR =
   { reason = "turncoat", text = "the members have changed: the traitor is none, or has a third of the power" }
@@ -66,7 +68,7 @@ end
 ---@param c table
 ---@param q Question
 ---@return number seconds
-function trial.wait(c, q) return waits[q.series] or c.view_timeout * (q.wait or 1 / 16) end
+function trial.wait(c, q) return waits[q.series] or c.view_timeout * (q.wait or WAIT) end
 
 ---Waits, calls `control`, and tells when the subject took its step.
 ---@param s Scene
@@ -84,7 +86,7 @@ function trial.observe(s, q, control, has_stepped)
     return "never"
   end
   experiment.note_able()
-  waits[q.series] = math.max(wait, 3 * (c.now - arrives))
+  waits[q.series] = math.max(waits[q.series] or WAIT * c.view_timeout, 3 * (c.now - arrives))
   return c.now - arrives > wait and "slow" or "prompt"
 end
 
@@ -178,11 +180,19 @@ local function explain_silence(c, q, s, doubt)
   }
 end
 
+-- Whether the scene may affect the next slot: by a message that is meant for it, or by links that are yet to return.
+local function has_left_trace(c, q, s, outcome)
+  local respect = s.doubtful and q.differs and q.differs[1]
+  if respect == "sequence" or respect == "view" or s.restarted or c.tracks_peers then return true end
+  return outcome ~= "prompt" and outcome ~= "skipped"
+end
+
 -- The answer of a scene that was played to its end and closed.
 local function judge(c, q, s, outcome, doubt, details)
   local count = traffic.count
   local state = s:recover()
-  details.alone = q.is_last or state ~= "recovered" and doubt ~= nil
+  details.alone = q.is_last or s.is_last or state ~= "recovered" and (doubt or q.make) ~= nil
+  traffic.is_calm = state == "recovered" and not has_left_trace(c, q, s, outcome)
   if outcome == "skipped" then
     return outcome, { text = s.why, alone = details.alone, has_recovered = state == "recovered" }
   end

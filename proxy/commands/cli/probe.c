@@ -112,8 +112,10 @@ static void add_shared_option(struct parts *p, enum tc_option_id id, const char 
 /* Writes the command of the runs, and the options of the line that repeats a question. */
 static int write_commands(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
-    const char *phase = p->world->has_processes ? "0.5s" : "0.1s";
-    const double before_s = (double)p->scenario.cluster.cluster.view_timeout_ns / 4e9;
+    /* Each decision outside the questions costs processor time. Only the real clock needs a margin. */
+    const char *phase = !p->world->has_virtual_time ? "0.5s" : p->world->has_processes ? "0.1s" : "0.01s";
+    const double timer_s = (double)p->scenario.cluster.cluster.view_timeout_ns / 1e9;
+    const double before_s = timer_s / (p->world->has_virtual_time ? 10 : 4);
     snprintf(p->before, sizeof p->before, "%gs", before_s);
     int64_t date_s = tc_virtual_default_date(time(NULL));
     if (tc_arguments_has(a, TC_OPTION_DATE) && tc_virtual_parse_date(a->values[TC_OPTION_DATE], &date_s, err) < 0)

@@ -1,6 +1,6 @@
 /* Asks the questions: forms lanes, starts their runs, and takes their answers.
  *
- * Starting clusters takes most of the time, so up to twelve questions share a run. After any answer except refused
+ * Starting clusters takes most of the time, so up to 18 questions share a run. After any answer except refused
  * and skipped, the next question gets a fresh cluster. A repeat line asks the questions of its run up to the
  * finding. A question that is stuck or inconclusive after other questions is asked again as the first of a run. If
  * the replica is not stuck there, the first answer stands. A question is not asked if the cluster cannot be renewed,

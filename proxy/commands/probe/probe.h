@@ -16,7 +16,7 @@
 #include "reports/probe/probe.h"
 
 #define TC_PROBE_FILES_MAX 256
-#define TC_PROBE_LANE_MAX  12 /* questions */
+#define TC_PROBE_LANE_MAX  18 /* questions */
 #define TC_PROBE_WORDS_MAX 48 /* of tc_probe_request.run_words */
 #define TC_PROBE_NONE      UINT32_MAX
 
