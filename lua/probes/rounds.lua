@@ -1,6 +1,6 @@
 -- Where rounds end by votes, as in Tendermint: when does a replica enter the next round, and what does its lock forbid?
 local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
-local experiment = probe.use "experiment"
+local experiment, states = probe.use "experiment", probe.use "states"
 
 local TRIES = 4 -- heights, until the proposals of two rounds differ
 
@@ -9,8 +9,10 @@ local TRIES = 4 -- heights, until the proposals of two rounds differ
 ---@field parts Message[]
 ---@field votes table<string, table<integer, Message>> by phase and signer
 
--- Records the rounds of the scene's height from all links, and lets `route` treat their proposals and votes.
-local function follow(c, s, route)
+-- Records the rounds of the scene's height from all links, and lets `route` treat the proposals and votes that the
+-- plans do not lose.
+local function follow(c, s, plans, route)
+  local state = states.make(c, s, { plans = plans })
   local rounds = setmetatable({}, {
     __index = function(all, view)
       all[view] = { parts = {}, votes = {} }
@@ -33,7 +35,8 @@ local function follow(c, s, route)
     elseif m.kind == "vote" and round.votes[m.phase] then
       round.votes[m.phase][author] = round.votes[m.phase][author] or m:copy()
     end
-    return route(m, round)
+    local way = route(m, round)
+    return state:loses(m) and "drop" or way
   end)
   return rounds
 end
@@ -72,8 +75,7 @@ local function attempt_entry(c, q)
     return s.subject and (c:view_of(s.subject) or 0) == 0
   end)
   if not s then return "unasked", nil, "no height came that suits the question" end
-  local rounds = follow(c, s, function(m)
-    if m.kind == "propose" and m.view == 0 then return "drop" end
+  local rounds = follow(c, s, { {} }, function(m)
     if m.to == s.subject and m.view == 0 and m.phase == c.rules.phases[1] then return "pass" end
   end)
   local others, votes = all_but(c, s.subject), rounds[q.round].votes[q.phase]
@@ -101,34 +103,13 @@ local function attempt_entry(c, q)
     s
 end
 
--- For a round whose proposal gets a quorum of first votes that no replica sees, or the subject alone: one replica does
--- not vote for it, and each of the others sees so many votes that this one completes a quorum. So they time out.
+-- The round's proposal gets a quorum of first votes. The subject sees it if it "locks", and no replica does otherwise.
+-- A value that "overtakes" the subject's lock lacks the subject's vote.
 local function plan_round(c, s, view, kind)
-  local function is_quorum(nodes) return c:is_quorum(nodes, c.rules.phases[1], s.sequence) end
   for _, absent in ipairs(kind == "overtakes" and { s.subject } or all_but(c, s.subject, c:leader(view, s.sequence))) do
-    local voters, sees = all_but(c, absent), {}
-    for _, node in ipairs(c.replicas) do
-      local counted = node == absent and {} or { node }
-      if view == 0 and s.early[1] then counted[#counted + 1] = s.leader end -- its vote came before its proposal
-      local short = ballots.fall_short(c, is_quorum, counted, all_but(c, absent, node), absent)
-      if not short or not is_quorum(voters) then break end
-      sees[node] = {}
-      for _, voter in ipairs(short) do
-        sees[node][voter] = true
-      end
-      if node == c.n - 1 then return { absent = absent, sees = sees, locks = kind == "locks" } end
-    end
+    local plan = states.plan_prepared(c, s, view, kind == "locks" and s.subject or nil, absent)
+    if plan then return plan end
   end
-end
-
-local function route_planned(c, s, plan, m, round)
-  if m.kind == "propose" then return m.to == plan.absent and m.to ~= s.subject and "drop" or "pass" end
-  if m.kind ~= "vote" or m.phase ~= c.rules.phases[1] or m.value == NIL then return "pass" end
-  if round.proposal and m.value ~= round.proposal.value then return "pass" end
-  if not round.proposal and scene.author(m) ~= c:leader(m.view, s.sequence) then return "pass" end
-  -- votes that are sent again would restore a lost lock
-  local is_locking = plan.locks and m.to == s.subject and not s.restarted
-  return (plan.sees[m.to][scene.author(m)] or is_locking) and "pass" or "drop"
 end
 
 -- Opens a height, and plays the rounds of q.rounds. Of the round after them the subject gets nothing yet.
@@ -138,11 +119,9 @@ local function open_rounds(c, q)
     local traitor = c:leader(last, s.sequence)
     s.subject = last == 3 and c:leader(2, s.sequence) or s:choose(c:leader(1, s.sequence), traitor) or s.leader
     for view = 0, last - 1 do
-      plans[view] = plan_round(c, s, view, q.rounds[view + 1])
-    end
-    for view = 0, last - 1 do
+      plans[view + 1] = plan_round(c, s, view, q.rounds[view + 1])
       local leads = c:leader(view, s.sequence) == s.subject
-      if not plans[view] or view == 1 and leads then return false end
+      if not plans[view + 1] or view == 1 and leads then return false end
     end
     return s.view == 0
       and s.subject ~= traitor
@@ -151,14 +130,15 @@ local function open_rounds(c, q)
   end)
   if not s then return nil end
   local rounds
-  rounds = follow(c, s, function(m, round)
+  rounds = follow(c, s, plans, function(m, round)
+    if s.restarted then plans[1].prepares = {} end -- votes that are sent again would restore a lost lock
     if m.view == 2 and last == 3 and not round.is_proved then -- the subject proposes its locked block again
       round.is_proved = true
       for _, vote in pairs(rounds[0].votes[c.rules.phases[1]]) do
         c:send(vote, { from = s.subject, to = all_but(c, s.subject, scene.author(vote)) })
       end
     end
-    if plans[m.view] then return route_planned(c, s, plans[m.view], m, round) end
+    if m.view < last then return "pass" end
     if m.kind == "propose" and q.proof then return "drop" end
   end)
   return s, rounds

@@ -19,18 +19,14 @@ end
 -- inbox. Other answers are lost, so that peers which first send single blocks go on to a whole state.
 local function fall_behind(c, s)
   local types, missed = find_types(c), nil
-  s.needs_slots = true
   function s.concerns(_, m)
     return types[m.type] and m:has("sequence") and m:has("value") and m.sequence > (c:decided(s.subject) or -1)
   end
-  s:isolate(function(m)
-    if m.to ~= s.subject or m.kind == "request" then return end
+  missed = lag.fall_behind(c, s, function(m)
     if not missed then return "drop" end
     if m.kind == "sync" then return s:concerns(m) and "keep" or "drop" end
     return m:has("sequence") and m.sequence <= missed and m.kind ~= "view_change" and "drop" or "pass"
   end)
-  c:await(function() return lag.find_front(c, s) >= s.sequence + lag.MISSED end, scene.patience(c))
-  missed = lag.find_front(c, s)
   return missed
 end
 

@@ -1,6 +1,6 @@
 -- A scene that ends its view: the slot is never decided, so the replicas ask for the next view.
 local scene, traffic, trial = probe.use "scene", probe.use "traffic", probe.use "trial"
-local shape = probe.use "shape"
+local shape, states = probe.use "shape", probe.use "states"
 
 local change = {}
 
@@ -44,25 +44,18 @@ end
 ---@param route? fun(m: Message): Route for the messages of later views
 function change.provoke(s, prepares, route)
   local c, withheld = s.c, {}
-  local function withhold(m)
-    if is_absent and #withheld < WITHHELD_MAX then withheld[#withheld + 1] = m:copy() end
-    return "drop"
-  end
+  local state = states.make(c, s, { plans = { { prepares = prepares } }, lagging = s.misses_slot and s.subject or nil })
   is_absent = true
   function s.on_close() return is_absent and withheld or {} end -- the view goes on, then
   s:isolate(function(m)
     is_absent = is_absent and m.kind ~= "view_change"
-    local order = (m.kind == "propose" or m.kind == "vote")
-      and m:has("view")
-      and m.view == s.view
-      and scene.compare(c, m, s)
-    if m.kind == "vote" and not traffic.has_view(m, { view = s.next_view }) then
-      order = not s:concerns(m) and m:has("value") and m.value == s.value and 0
+    if state:loses(m) and not s:concerns(m) then
+      if is_absent and #withheld < WITHHELD_MAX then withheld[#withheld + 1] = m:copy() end
+      return "drop"
     end
-    if not order then return route and route(m) end
-    if order < 0 then return end
-    if not prepares or order > 0 or s.misses_slot and m.to == s.subject then return withhold(m) end
-    return (m.kind == "propose" or scene.phase(c, m) == c.rules.phases[1] and prepares[m.to]) and "pass" or withhold(m)
+    local is_old_step = (m.kind == "propose" or m.kind == "vote") and state:locate(m) == 0 and not s:concerns(m)
+    if is_old_step then return not state.has_changed and "pass" or nil end
+    return route and route(m)
   end)
 end
 

@@ -1,10 +1,10 @@
 -- The scene for doubtful proofs of a decision: the subject misses a slot, and the traitor sends it a message to catch
 -- up with.
-local scene, trial = probe.use "scene", probe.use "trial"
+local scene, states, trial = probe.use "scene", probe.use "states", probe.use "trial"
 
-local lag = {
-  MISSED = 4, -- decisions that the subject misses
-}
+local lag = {}
+
+local MISSED = 4 -- decisions that the subject misses
 
 ---The transfer as the traitor would send it.
 ---@param m Message
@@ -38,6 +38,25 @@ function lag.choose_subject(s)
   return s.subject
 end
 
+---Isolates the subject, which misses some slots for good, and waits until the others have decided these or the inbox
+---has a message.
+---@param c table
+---@param s Scene
+---@param route fun(m: Message): Route for the subject's messages that are not lost
+---@return integer sequence the highest that is decided
+function lag.fall_behind(c, s, route)
+  local state = states.make(c, s, { plans = {}, lagging = s.subject, missed = math.maxinteger })
+  s.needs_slots = true
+  s:isolate(function(m)
+    if m.to ~= s.subject or m.kind == "request" then return end
+    return not s:concerns(m) and state:loses(m) and "drop" or route(m)
+  end)
+  c:await(function() return s.inbox[1] or lag.find_front(c, s) >= s.sequence + MISSED end, scene.patience(c))
+  local front = lag.find_front(c, s)
+  state.missed = front - s.sequence + 1
+  return front
+end
+
 -- A replica may read a transfer only as the answer to its request. The traitor's answer then waits on hold, so that its
 -- stream stays open for the doubtful one, and the answers of the others are lost.
 local reads_answers_only = false
@@ -65,18 +84,14 @@ end
 -- The subject misses the scene's slot, and this returns a transfer that proves it. Later slots reach the subject only
 -- if it does not ask without them.
 local function await_proof(c, s, q)
-  local missed
-  s.needs_slots = true
   function s.concerns(_, m) return #find_proofs(s, q, m) > 0 end
-  s:isolate(function(m)
-    if m.to ~= s.subject or m.kind == "request" or m.kind == "other" then return end
+  lag.fall_behind(c, s, function(m)
+    if m.kind == "other" then return end
     if reads_answers_only and s:concerns(m) then return route_answer(c, s, q, m) end
     if m.kind == "sync" or m.kind == q.carrier then return s:concerns(m) and "keep" or nil end
     if (m.kind ~= "vote" and m.kind ~= "propose") or not m:has("sequence") then return "keep" end
-    return (m.sequence < s.sequence or missed and not s.inbox[1] and m.sequence > missed) and "pass" or "drop"
+    return s.inbox[1] and m.sequence >= s.sequence and "drop" or "pass"
   end)
-  c:await(function() return s.inbox[1] or lag.find_front(c, s) >= s.sequence + lag.MISSED end, scene.patience(c))
-  missed = lag.find_front(c, s)
   return s:await(function() return true end)
 end
 
