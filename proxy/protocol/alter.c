@@ -383,7 +383,9 @@ static int append(struct tc_edit *e, const struct step *at)
 {
     const size_t count = at->is_list ? tc_fields_length(at->holder, at->name) : TC_ALTER_LIST_MAX;
     const struct step element = {.holder = at->holder, .name = at->name, .element = count};
-    struct tc_field_value value = {.type = at->value.type, .message.descriptor = at->value.message.descriptor};
+    struct tc_field_value value = {.type = at->value.type};
+    if (value.type == TC_FIELD_MESSAGE)
+        value.message.descriptor = tc_fields_find(at->holder, at->name)->descriptor;
     if (value.message.descriptor)
         value.message.base = tc_fields_make(value.message.descriptor, e->arena);
     if (count >= TC_ALTER_LIST_MAX || (value.type == TC_FIELD_MESSAGE && !value.message.base))

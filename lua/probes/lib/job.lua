@@ -7,6 +7,7 @@ local job = {}
 local PARTS = 4 -- into which a group is divided
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
+local IS_REMOVAL = { empty = true, absent = true, shortened = true }
 local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes = true }
 
 ---@class Job
@@ -16,9 +17,8 @@ local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes 
 ---@field answers table<string, string> by key; "" for a variant that cannot be made
 ---@field is_closed? boolean only the expected cells are asked
 ---@field is_alone? boolean each variant has a stall of its own
----@field is_brief? boolean another scene asks all variants of this type, so a few suffice here
----@field memory table<"session"|"stall"|"doubted", table<string, integer>> by key: how many variants may share its
----  session or its stall; whether its group had an unexpected outcome
+---@field memory table<"session"|"stall"|"group", table<string, integer>> by key: how many variants may share its
+---  session, its stall or its test
 ---@field keys string[] the variants to ask
 ---@field cells table[] the answers that are not reported yet
 ---@field count? integer the genuine messages that make a subject act; nil if they do not
@@ -30,18 +30,33 @@ Job.__index = Job
 
 ---@param c table
 ---@param planned table an entry of a plan's `jobs`
+---@param is_thorough? boolean all known crashes are asked again
 ---@return Job
-function job.new(c, planned)
+function job.new(c, planned, is_thorough)
   local self = setmetatable(planned, Job)
   self.c, self.keys, self.is_listed, self.cells, self.fields = c, {}, {}, {}, {}
   self.expected, self.answers, self.memory = self.expected or {}, self.answers or {}, self.memory or {}
-  for _, name in ipairs { "session", "stall", "doubted" } do
+  for _, name in ipairs { "session", "stall", "group" } do
     self.memory[name] = self.memory[name] or {}
   end
   for key in pairs(self.expected) do
     self.fields[(variants.split(key))] = true
   end
+  self.guesses, self.is_unneeded = {}, {}
+  for key, answer in pairs(self.answers) do
+    self:note_outcome(key, answer)
+  end
+  if self.memory.calibration then self:calibrate(self.memory.calibration) end
+  self.is_thorough, self.has_learned = is_thorough, false
   return self
+end
+
+---@param calibration table the fields of a job from `count` on
+function Job:calibrate(calibration)
+  self.memory.calibration, self.has_learned = calibration, true
+  for name, value in pairs(calibration) do
+    self[name] = value
+  end
 end
 
 ---Whether the cell is still to be asked.
@@ -64,10 +79,11 @@ end
 
 ---Lists the variants of the first message: those that the map has, and those of new fields.
 ---@param menu Menu
-function Job:list(menu)
+---@param extent "all"|"few"|"none" which variants of a new field are asked
+function Job:list(menu, extent)
   self.menu = menu
   for _, key in ipairs(menu.keys) do
-    local is_new = not self.fields[(variants.split(key))] and (not self.is_brief or is_brief(menu, key))
+    local is_new = not self.fields[(variants.split(key))] and (extent == "all" or extent == "few" and is_brief(menu, key))
     if is_new or self.expected[key] then add_key(self, key) end
   end
   for key in pairs(self.expected) do
@@ -95,19 +111,41 @@ function Job:get_limit(key, scope)
   return self.memory[scope][key] or math.huge
 end
 
+---Records an outcome, from which those of similar variants are guessed.
+---@param key string
+---@param answer string
+function Job:note_outcome(key, answer)
+  local field, variant = variants.split(key)
+  if answer == "" or variant:find "&" then return end
+  self.guesses[field] = self.guesses[field] ~= "accepted" and answer or self.guesses[field]
+  if answer == "accepted" and IS_REMOVAL[variant] then self.is_unneeded[field] = true end
+end
+
+-- A guess only chooses the group. If a replica does not need a part, it probably accepts each change inside it.
+local function guess(self, key)
+  local field, variant = variants.split(key)
+  if self.expected[key] or variant:find "&" then return self.expected[key] or "refused" end
+  for at in field:gmatch "()[.[]" do
+    if self.is_unneeded[field:sub(1, at - 1)] then return self.guesses[field] or "accepted" end
+  end
+  local answer = self.guesses[field]
+  return (answer == "accepted" or self.wait > self.c.view_timeout / 50) and answer or nil
+end
+
 ---@param key string
 ---@return "batch"|"combined"|nil mode how it is tested together with others
 function Job:get_mode(key)
-  if self.memory.doubted[key] or self.is_alone or self.memory.session[key] then return nil end
-  if IS_QUIET[self.expected[key] or ""] then return "batch" end
-  local change = self.menu.changes[key]
-  return self.expected[key] == "accepted" and change and not change.how.element and "combined" or nil
+  if self:get_limit(key, "group") == 1 or self:get_limit(key, "session") == 1 then return nil end
+  local answer = guess(self, key)
+  if IS_QUIET[answer or ""] then return not self.is_fetched and "batch" or nil end
+  return answer == "accepted" and self.menu.changes[key] and not self.is_stateless and "combined" or nil
 end
 
 -- The variants that leave the subject usable come first. One that ends the cluster's life comes last.
 local function rank(self, key)
-  local expected = self.expected[key]
-  if self:get_mode(key) == "batch" then return 1 end
+  local expected, mode = self.expected[key], self:get_mode(key)
+  if mode == "batch" then return expected and 1 or 2.5 end
+  if mode then return 3 end
   if not expected or IS_QUIET[expected] or expected == "disconnects" then return 2 end
   return expected == "crashes" and 4 or 3
 end
@@ -134,6 +172,15 @@ function Job:list_pending(s, quiet)
   return pending
 end
 
+-- A crash or a ban costs a new cluster or a restart. One known crash shows that the finding stands, and one ban that
+-- the field is checked.
+local function is_too_costly(self, key, other)
+  if self.answers[key] == "crashes" then
+    return self.expected[key] == "crashes" and self.expected[other] == "crashes" and not self.is_thorough
+  end
+  return self.memory.bans and not self.expected[other] and variants.split(other) == variants.split(key)
+end
+
 ---@param key string
 ---@param answer string
 ---@param subject? integer
@@ -141,9 +188,13 @@ end
 function Job:answer(key, answer, subject, sent)
   local cell = { key = key, answer = answer, replica = subject }
   if answer == "crashes" then cell.detail = select(2, self.c:crashes(subject)):gsub("[^ -~]", "?") end
+  self:note_outcome(key, answer)
   offences.judge(self.c, self, cell, sent)
   if cell.finding or self.is_alone or answer ~= self.expected[key] then cell.text = variants.describe(self.type, key) end
   self.answers[key], self.cells[#self.cells + 1] = answer, cell
+  for _, other in ipairs((answer == "crashes" or answer == "disconnects") and self.keys or {}) do
+    if not self.answers[other] and is_too_costly(self, key, other) then self:skip(other) end
+  end
 end
 
 ---Gives up a variant that cannot be made.
@@ -153,15 +204,7 @@ function Job:skip(key)
   self.answers[key], self.cells[#self.cells + 1] = "", { key = key, answer = "", has_field = has_field }
 end
 
----The variants of this group are to be asked one after the other.
----@param group Sent[]
-function Job:doubt(group)
-  for _, sent in ipairs(group) do
-    self.memory.doubted[sent.key], self.has_learned = 1, true
-  end
-end
-
----One of these variants has harmed the subject or the cluster. They are to be asked again in smaller groups.
+---One of these variants has spoilt the test, the subject or the cluster. They are to be asked again in smaller groups.
 ---@param group Sent[]
 ---@param scope "session"|"stall"
 function Job:divide(group, scope)

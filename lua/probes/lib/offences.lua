@@ -32,7 +32,9 @@ end
 local function find_rule(c, job, key, genuine, m)
   local field, variant = variants.split(key)
   if not c.rules or not m.decoded or m.type ~= genuine.type then return nil end
-  local is_own_signature = names.is_signature(field) and not field:find "%[" and IS_SIGNED_STEP[m.kind]
+  -- A message may carry a certificate, which speaks for itself. So only the step that needs its signer counts.
+  local needs_signer = m.kind == "propose" and job.steps ~= "decide" or m.kind ~= "propose" and job.count > 1
+  local is_own_signature = names.is_signature(field) and not field:find "%[" and IS_SIGNED_STEP[m.kind] and needs_signer
   if variant == "wrong" and is_own_signature and not c.authenticated and genuine:verify() and not m:verify() then
     return "a message without a valid signature must not count"
   end

@@ -12,8 +12,11 @@ local shape, stall, states, steps = probe.use "shape", probe.use "stall", probe.
 
 local COUNT, GENUINE = "-\tcount", "-\tgenuine"
 local CELLS_MAX = 200 -- in one report
-local IDLE_MAX = 3 -- stalls in a row that bring nothing new
-local HAS_ALL_VARIANTS = { steady = true, prepared = true }
+local IDLE_MAX = 4 -- stalls in a row that bring nothing new
+-- The other scenes have the same proposals and view changes, with less in them. There a few variants suffice.
+local EXTENTS = { steady = "all", prepared = "all", twice = "none" }
+local EVENTS = { "silence", "restart" }
+local HAS_EVENTS = { steady = true, prepared = true, lost = true }
 
 ---@class Life
 ---@field c table
@@ -50,7 +53,7 @@ end
 
 local function is_complete(j)
   if j.is_unreached then return true end
-  if not j.wait then return false end
+  if not j.events then return false end
   if not j:list_pending()[1] then j:list_pairs() end
   return not j:list_pending()[1] and not j.events[1]
 end
@@ -76,45 +79,86 @@ local function answer_once(j, key, answer, subject)
   if j:wants(key) then j:answer(key, answer, subject) end
 end
 
-local function calibrate(life, s, j)
-  local c = life.c
-  local count, reaction = session.calibrate(s)
-  if not count and s.kind == "view_change" and s.subject == s.leader and not j.is_for_backups then
+-- Returns whether the genuine messages, which had no effect, are to be tried in another way.
+local function try_otherwise(s, j)
+  if s.kind == "view_change" and s.subject == s.leader and not j.is_for_backups then
     j.is_for_backups = true
     s:choose(true)
-    if s.subjects[1] ~= s.leader then return end
+    return s.subjects[1] ~= s.leader
   end
-  local has_acted = reaction.steps and not reaction.has_crashed
-  j.count, j.steps, j.arrivals = has_acted and count or nil, reaction.steps, s.count
-  j.disconnects, j.is_unreached, s.is_explained = reaction.has_disconnected, reaction.has_crashed, reaction.has_crashed
-  local own_time = (reaction.latency or c.latency) - c.latency
+  local may_be_fetched = s.kind == "sync" and s.state and s.subject == s.state.lagging and not s.c.tracks_peers
+  if may_be_fetched and j.is_fetched ~= false then
+    j.is_fetched = not j.is_fetched
+    return true
+  end
+end
+
+-- What the genuine messages have shown. It is kept for the job's further runs.
+local function make_calibration(s, j, count, reaction)
+  local c, has_acted = s.c, reaction.steps and not reaction.has_crashed
+  local own_time = math.max((reaction.latency or 0) - c.latency, 0)
   local is_on_tick = own_time > 4 * stall.get_gap(c) or c.tracks_peers and has_acted
-  j.wait = is_on_tick and stall.get_tick(c) or c.latency + stall.get_gap(c) + 2 * math.max(own_time, 0)
+  local made = {
+    count = has_acted and count or nil,
+    steps = reaction.steps,
+    wait = is_on_tick and math.max(stall.get_tick(c), c.latency + 2 * own_time) or c.latency + stall.get_gap(c) + 2 * own_time,
+    arrivals = s.count,
+    reach = s.reach,
+    disconnects = reaction.has_disconnected or j.is_fetched,
+    is_for_backups = j.is_for_backups,
+    is_fetched = j.is_fetched,
+  }
+  if (count or 1) == 1 and not steps.IS_STATEMENT[s.kind] and not s.is_answer and not j.is_fetched then
+    s:give(s.inbox[s.subject][1])
+    local again = s:observe(made.wait)
+    made.is_stateless, made.disconnects = count and again.steps == made.steps, made.disconnects or again.has_disconnected
+  end
+  return made
+end
+
+local function calibrate(s, j)
+  local count, reaction = session.calibrate(s)
+  if not count and try_otherwise(s, j) then return end
+  j:calibrate(make_calibration(s, j, count, reaction))
+  j.is_unreached, s.is_explained = reaction.has_crashed, reaction.has_crashed
   answer_once(j, COUNT, tostring(j.count or "none"), s.subject)
-  answer_once(j, GENUINE, reaction.has_crashed and "crashes" or has_acted and "does " .. j.steps or "nothing", s.subject)
-  j:list((s:list_variants()))
+  answer_once(j, GENUINE, reaction.has_crashed and "crashes" or j.count and "does " .. j.steps or "nothing", s.subject)
+end
+
+local function list_cells(life, s, j)
+  local has_other_scene = s.kind == "propose" or s.kind == "view_change" or s.kind == "new_view"
+  j:list(s:list_variants(), has_other_scene and (EXTENTS[life.plan.scene] or "few") or j.is_fetched and "few" or "all")
   j.events = {}
-  for _, event in ipairs(j.count and not (s.state and s.state.missed) and { "restart", "silence" } or {}) do
-    local is_possible = event == "silence" or c:can "restart"
+  for _, event in ipairs(j.count and not j.is_stateless and HAS_EVENTS[life.plan.scene] and EVENTS or {}) do
+    local is_possible = event == "silence" or life.c:can "restart"
     j.events[#j.events + 1] = is_possible and j:wants("-\t" .. event) and event or nil
   end
 end
 
+local function take_event(s, j)
+  local event = table.remove(j.events, 1)
+  j:answer("-\t" .. event, session.ask_after(s, j, event), s.subject)
+end
+
 -- A restart or a silence takes so long that no variant can be asked after it.
 local function ask_event(s, j)
-  local answer = not s.sent[1] and session.prepare(s, j) and session.ask_after(s, j, j.events[1])
-  if answer then j:answer("-\t" .. table.remove(j.events, 1), answer, s.subject) end
+  if s.sent[1] or not j.events[1] or not session.prepare(s, j) then return end
+  s:give(s.inbox[s.subject][1])
+  if s:observe(2 * j.wait).steps then take_event(s, j) end
 end
 
 local function ask_subjects(life, s, j)
   local c, crashes = life.c, stall.count_crashes(life.c)
-  s.frozen_at = c.now
   s:choose(j.is_for_backups)
   while s.subjects[1] and stall.count_crashes(c) == crashes and not is_complete(j) and session.has_time(s) do
     s:watch(table.remove(s.subjects, 1))
-    if not j.wait then
-      calibrate(life, s, j)
-      if c.now > s.frozen_at + c.view_timeout / 4 and j.wait then return end
+    s.ignores_disconnects = not j.wait or j.disconnects
+    local is_calibrated = j.wait
+    if not is_calibrated then calibrate(s, j) end
+    if j.wait and not j.events then list_cells(life, s, j) end
+    if not is_calibrated then
+      if j.wait and j.events[1] and not s.subjects[1] then return take_event(s, j) end
+      if j.wait and c.now > s.began + c.view_timeout / 2 then return end
     elseif not j:list_pending()[1] then
       return ask_event(s, j)
     elseif j:list_pending(s, 0)[1] and session.prepare(s, j) then
@@ -146,14 +190,14 @@ end
 -- Returns whether the cluster can be used further.
 local function do_job(life, j)
   local c, row, idle = life.c, find_row(life.c, j.type), 0
-  j.is_brief = steps.IS_STATEMENT[row.kind] and not HAS_ALL_VARIANTS[life.plan.scene]
   while not is_complete(j) and idle < IDLE_MAX do
     local s = stall.open(c, life.plan.scene, row)
+    if s then s.is_fetched = j.is_fetched end
     if life.last and not settle(life) then return false end
-    if not s or not s:collect(j.arrivals) then return give_up(life, j, row.is_removed) end
+    if not s or not s:collect(j.arrivals, j.reach) then return give_up(life, j, row.is_removed) end
     s.sent, s.is_sent, s.limit = {}, {}, math.huge
     ask_subjects(life, s, j)
-    s:close()
+    s:close(j.wait)
     life.last, life.is_used = { job = j, stall = s }, true
     idle = (j.cells[1] or j.has_learned) and 0 or idle + 1
     if s.is_explained then return false end
@@ -176,9 +220,9 @@ local function run(life)
   end
   mesh.await(c)
   for _, planned in ipairs(plan.jobs) do
-    if not do_job(life, job.new(c, planned)) then break end
+    if not do_job(life, job.new(c, planned, plan.is_thorough)) then break end
   end
-  if life.last and life.last.stall.sent[1] and not life.last.stall.is_explained then stall.open(c, "steady", {}) end
+  if life.last and life.last.stall.sent[1] and not life.last.stall.is_explained then stall.open(c, "steady", { is_aside = true }) end
   settle(life)
   local s = not plan.jobs[1] and stall.open(c, plan.scene, {})
   if s then s:survey() end

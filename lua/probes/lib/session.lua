@@ -8,7 +8,7 @@ local stall, variants = probe.use "stall", probe.use "variants"
 
 local session = {}
 
-local WINDOW = 0.4 -- view timers for which a stall is used; later, the replicas' timers would decide
+local WINDOW = 0.7 -- view timers for which a stall is used; later, the replicas' timers would decide
 
 ---@class Sent a variant that a subject got
 ---@field key string
@@ -20,7 +20,7 @@ local WINDOW = 0.4 -- view timers for which a stall is used; later, the replicas
 ---Whether the stall may be used for a further variant.
 ---@param s Stall
 ---@return boolean
-function session.has_time(s) return not s.sent[1] or s.c.now < s.frozen_at + WINDOW * s.c.view_timeout end
+function session.has_time(s) return not s.sent[1] or s.c.now < s.began + WINDOW * s.c.view_timeout end
 
 ---Finds out how many genuine messages the subject needs, what it then does, and how fast.
 ---@param s Stall
@@ -43,6 +43,9 @@ end
 function session.prepare(s, job)
   local inbox = s.inbox[s.subject]
   if #inbox < (job.count or 1) then return false end
+  for at = 1, s.banning[1] and (job.count or 1) or 0 do
+    if not s.c:is_connected(inbox[at].from, s.subject) then return false end
+  end
   for at = 2, job.count or 1 do
     s:give(inbox[at])
   end
@@ -69,8 +72,9 @@ local function send_group(s, job, menu, pending, room)
   local mode, group, fields, combined = job:get_mode(pending[1]), {}, {}, nil
   for _, key in ipairs(mode and pending or { pending[1] }) do
     local field = variants.split(key)
-    local fits = job:get_mode(key) == mode and #group < room and not (mode == "combined" and overlaps(fields, field))
+    local fits = job:get_mode(key) == mode and #group < math.min(room, job:get_limit(key, "group")) and not (mode == "combined" and overlaps(fields, field))
     local sent = fits and build(s, job, menu, key)
+    if sent then room = math.min(room, job:get_limit(key, "group")) end
     if sent and mode == "combined" then
       local wider = not combined and sent.m or variants.build(menu, key, {}, combined)
       if wider then
@@ -97,14 +101,15 @@ end
 
 local function await_link(s, job)
   local c, from = s.c, s.inbox[s.subject][1].from
-  for _ = 1, 8 do
+  for doubling = 0, 6 do
     if c:is_connected(from, s.subject) then
       c:await(stall.get_gap(c) + 2 * c.latency)
       s:watch(s.subject)
       return true
     end
-    c:await(job.wait)
+    c:await(stall.get_gap(c) * (1 << doubling))
   end
+  s.banning[#s.banning + 1], job.memory.bans = s.subject, true
   return false
 end
 
@@ -114,10 +119,11 @@ local function settle_quiet(s, job, quiet, is_able)
   for _, sent in ipairs(quiet) do
     job:answer(sent.key, not job.count and "survives" or is_able and "refused" or "blocks", s.subject, sent)
   end
+  table.move({}, 1, #quiet, 1, quiet)
 end
 
 local function give_control(s, job, quiet)
-  if not job.count or s.is_answer then return settle_quiet(s, job, quiet, true) end
+  if not job.count or s.is_answer or s.is_fetched then return settle_quiet(s, job, quiet, true) end
   s:give(s.inbox[s.subject][1])
   local reaction = s:observe(2 * job.wait)
   if reaction.has_crashed or reaction.is_lost then return job:divide(quiet, "session") end
@@ -130,8 +136,9 @@ local function settle_group(s, job, group, mode, reaction, quiet)
   if not answer and reaction.is_lost then return false end
   local is_clear = #group == 1 or answer == (mode == "combined" and "accepted" or nil)
   if not is_clear then
-    job:doubt(group)
+    job:divide(group, "group")
     s.is_explained = reaction.has_crashed
+    if reaction.steps and not reaction.has_crashed then settle_quiet(s, job, quiet, true) end
     return false
   end
   for _, sent in ipairs(group) do
@@ -139,11 +146,14 @@ local function settle_group(s, job, group, mode, reaction, quiet)
       job:answer(sent.key, answer, s.subject, sent)
     else
       quiet[#quiet + 1] = sent
+      job:note_outcome(sent.key, "refused")
     end
   end
   s.is_explained = reaction.has_crashed
   if reaction.steps and not reaction.has_crashed then settle_quiet(s, job, quiet, true) end
-  return not answer or answer == "disconnects" and await_link(s, job)
+  if s.is_fetched then settle_quiet(s, job, quiet, true) end
+  if answer == "disconnects" then return await_link(s, job) end
+  return not answer or answer == "accepted" and job.is_stateless
 end
 
 ---Asks the subject pending variants, until one has an effect or the time is over.
@@ -160,32 +170,36 @@ function session.ask(s, job, menu)
     if group[1] then
       local reaction = s:observe(job.is_alone and math.max(job.wait, stall.get_tick(s.c)) or job.wait)
       if not settle_group(s, job, group, mode, reaction, quiet) then return end
-      if reaction.has_complained or s.is_answer then break end
+      if reaction.has_complained and not s.is_fetched or s.is_answer then break end
     end
   end
   if quiet[1] then give_control(s, job, quiet) end
 end
 
+local function has_statement(s)
+  for name in pairs(s.seen) do
+    if not s.is_sync[name] then return true end
+  end
+end
+
 local function list_seen(s, with_complaints)
   local names = {}
   for name, is_step in pairs(s.seen) do
-    names[#names + 1] = (is_step or with_complaints) and name or nil
+    names[#names + 1] = (is_step or with_complaints and not s.is_sync[name]) and name or nil
   end
   if s.c:crashes(s.subject) > s.crashes then return "crashes" end
   return names[1] and "does " .. table.concat(names, " ") or "nothing"
 end
 
----Lets the subject take its step, and tells what it sends first if it then hears nothing, or what it sends again after
+---For a subject that has just taken its step: what it sends first if it now hears nothing, or what it sends again after
 ---a restart.
 ---@param s Stall
 ---@param job Job
 ---@param event "silence"|"restart"
----@return string? answer nil if it did not take its step
+---@return string answer
 function session.ask_after(s, job, event)
   local c = s.c
-  s:give(s.inbox[s.subject][1])
-  if not s:observe(2 * job.wait).steps then return nil end
-  c:await(job.wait)
+  c:await(math.max(job.wait, stall.get_tick(c)))
   s:watch(s.subject)
   if event == "restart" then
     s.said = {}
@@ -193,7 +207,7 @@ function session.ask_after(s, job, event)
     c:await(2 * stall.get_tick(c))
   else
     s.is_silent = true
-    c:await(function() return next(s.seen) end, (2 + (1 << s.views)) * c.view_timeout)
+    c:await(function() return has_statement(s) end, 1.5 * (1 + s.views) * c.view_timeout)
     c:await(stall.get_gap(c))
   end
   s.is_explained = c:crashes(s.subject) > s.crashes

@@ -43,6 +43,10 @@ Stall.__index = Stall
 
 local current, opening -- the stall; the function that begins it at a proposal
 local latest, earlier = {}, {} -- by type and sender: the latest message, and the latest before the present stall
+local needs_links = false -- a replica has banned a peer
+local ahead = {} -- votes that wait for their proposal
+local is_known = {} -- the types that were looked at for stall.types
+local decided = {} -- by replica: its latest decision when a stall ended that had disturbed the cluster
 local led, first_slot = {}, 2 -- by replica: traffic.count when it last led; the count from which a slot may be used
 
 ---The types of the messages at which the scenes so far could have stalled. True: in one scene only.
@@ -103,10 +107,10 @@ local function is_follower(s, m)
   return s.kind == "new_view" and m.kind == "propose" and views == s.views and not s.followers[m.to][1]
 end
 
-local function keep(s, m, list)
+local function keep(s, m, list, is_answer)
   local copy = m:copy()
   list[#list + 1] = copy
-  if s.c:is_answer(m) then
+  if is_answer then
     s.is_answer = true
     return hold("answer", "the probe keeps a copy")
   end
@@ -114,19 +118,19 @@ local function keep(s, m, list)
   return drop("the probe keeps a copy")
 end
 
-local function take(s, m)
+local function take(s, m, is_answer)
   for _, other in ipairs(s.inbox[m.to]) do
     if other.from == m.from then return hold(HOLD) end
   end
-  s.began, s.count = s.began or s.c.now, s.count + 1
-  return keep(s, m, s.inbox[m.to])
+  s.began, s.count, s.is_frozen = s.began or s.c.now, s.count + 1, s.is_fetched
+  return keep(s, m, s.inbox[m.to], is_answer)
 end
 
 -- Acknowledgements, heartbeats and the announcements of gossip keep the links working.
 local function may_pass_frozen(s, m)
-  if m.kind ~= "other" or m.type == s.type then return false end
+  if m.kind ~= "other" or steps.get_type(m) == s.type then return false end
   if s.c:is_answer(m) then return true end
-  if not s.state then return m:unread() ~= nil end
+  if not s.state then return not m.decoded end
   return s.c.gossips or not s.is_silent and steps.IS_STATEMENT[s.kind] and not s.state.missed
 end
 
@@ -147,20 +151,38 @@ local function note_step(s, m)
   end
   if m.from ~= s.subject then return end
   local name, is_complaint = steps.name(s, m)
-  if name then s.seen[name] = not is_complaint end
+  -- Timers send such messages, too, so one counts only if it comes at once.
+  local is_late = s.c.now > (s.given_at or 0) + s.c.latency + 4 * stall.get_gap(s.c)
+  is_complaint = is_complaint or (is_late or s.is_fetched) and m.kind == "sync"
+  if name then s.seen[name], s.is_sync[name] = not is_complaint, m.kind == "sync" end
   if name and not is_complaint then s.seen_at = s.seen_at or s.c.now end
+end
+
+-- The subject reads such a message only on the connection on which it has asked. So its requests wait until there is
+-- something to give, which then takes the place of the next answer.
+local function route_fetched(s, m)
+  local substitute = s.substitute
+  if m.type ~= s.type then return not substitute and hold(HOLD) or nil end
+  if not substitute or m.to ~= s.subject then return drop("the probe withholds it") end
+  s.substitute = nil
+  return replace(substitute, "the probe gives this in its place")
 end
 
 local function route(s, m)
   if m.decoded then note_step(s, m) end
   local is_lost = s.state and s.state:loses(m)
+  if s.is_frozen and s.is_fetched and m.kind == "sync" then return route_fetched(s, m) end
   if s.is_frozen then
     if is_lost then return drop("the scene loses it") end
     return not may_pass_frozen(s, m) and hold(HOLD) or nil
   end
-  if (m.type == s.type or stall.types[m.type] == nil) and can_stall_at(s, m) then
-    if not m:unread() or m:paths()[1] then stall.types[m.type] = not steps.IS_STATEMENT[m.kind] end
-    if m.type == s.type then return take(s, m) end
+  local type = steps.get_type(m)
+  if (type == s.type or not is_known[type]) and can_stall_at(s, m) then
+    if not s.is_aside and not is_known[type] and utf8.len(type) and variants.has_fields(m) then
+      stall.types[type] = not steps.IS_STATEMENT[m.kind]
+    end
+    is_known[type] = true
+    if type == s.type then return take(s, m, s.c:is_answer(m)) end
   end
   if is_lost then return drop("the scene loses it") end
   if is_follower(s, m) and #s.followers[m.to] < FOLLOWERS_MAX then return keep(s, m, s.followers[m.to]) end
@@ -169,9 +191,27 @@ end
 
 local function remember(c, m, type)
   if steps.IS_STATEMENT[m.kind] then variants.study(c, m) end
-  if m.type ~= type or current and current.is_frozen then return end
+  if steps.get_type(m) ~= type or current and current.is_frozen then return end
   latest[type] = latest[type] or {}
   latest[type][m.from] = m:copy()
+end
+
+-- A leader's vote may overtake its proposal, and would then escape the stall.
+local function is_before_proposal(c, m)
+  if m.kind ~= "vote" or not m:has "value" or m.value == NIL or not traffic.newest() then return false end
+  return #ahead < FOLLOWERS_MAX and (traffic.compare(c, m, traffic.newest()) or 0) > 0
+end
+
+local function pass_ahead(c)
+  for _, m in ipairs(ahead) do
+    if current and can_stall_at(current, m) then
+      note_step(current, m)
+      take(current, m, false)
+    else
+      c:send(m)
+    end
+  end
+  ahead = {}
 end
 
 local function listen(c, type)
@@ -182,6 +222,11 @@ local function listen(c, type)
     end
     if is_fresh then led[traffic.author(m)] = traffic.count end
     if is_fresh and opening then opening(m, early) end
+    if m.kind == "propose" then pass_ahead(c) end
+    if opening and m.type == type and is_before_proposal(c, m) then
+      ahead[#ahead + 1] = m:copy()
+      return drop("the probe keeps a copy")
+    end
     if m.decoded and not is_relay then remember(c, m, type) end
     return current and route(current, m)
   end)
@@ -190,8 +235,8 @@ end
 -- ---- opening ----
 
 local function begin(c, row, state)
-  local s = { c = c, type = row.name, kind = row.kind, state = state, views = state and #state.plans or 0, count = 0 }
-  s.values, s.inbox, s.followers, s.waiting, s.said, s.seen = {}, {}, {}, {}, {}, {}
+  local s = { c = c, type = row.name, kind = row.kind, is_aside = row.is_aside, state = state, views = state and #state.plans or 0, count = 0 }
+  s.values, s.inbox, s.followers, s.waiting, s.said, s.seen, s.is_sync, s.banning = {}, {}, {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
     s.inbox[node], s.followers[node] = {}, {}
   end
@@ -202,8 +247,17 @@ local function begin(c, row, state)
   current, opening = setmetatable(s, Stall), nil
 end
 
+local function has_links(c, node)
+  for _, peer in ipairs(c.replicas) do
+    if peer ~= node and not c:is_connected(node, peer) then return false end
+  end
+  return true
+end
+
 local function has_everyone(c)
   for _, node in ipairs(scene.members(c)) do
+    if needs_links and not has_links(c, node) then return false end
+    if decided[node] and c:decided(node) == decided[node] then return false end
     local last = math.max(traffic.voted[node] or -1, led[node] or -1)
     if last < traffic.count - 1 and shape.has_kind(c, "vote") then return false end
   end
@@ -247,31 +301,28 @@ function stall.open(c, name, row)
     local state = states.begin(c, name, slot, row.kind == "view_change")
     if state then begin(c, row, state) end
   end
-  await(c, function() return current end, 6 * c.view_timeout + 4 * c.pace + c.start_time)
+  await(c, function() return current end, (first_slot > 2 and 3 or 6) * c.view_timeout + 4 * c.pace + c.start_time)
   opening = nil
   return current
 end
 
----Kills a replica, starts it again, and waits until it has its connections or has crashed.
+---Kills a replica, starts it again, and waits until it has a connection or has crashed.
 ---@param node integer
 function Stall:restart(node)
-  local c, peers = self.c, {}
-  for _, peer in ipairs(c.replicas) do
-    peers[#peers + 1] = peer ~= node and c:is_connected(peer, node) and peer or nil
-  end
+  local c = self.c
   local function is_linked()
-    for _, peer in ipairs(peers) do
-      if not c:is_connected(peer, node) then return false end
+    for _, peer in ipairs(c.replicas) do
+      if peer ~= node and c:is_connected(node, peer) then return true end
     end
-    return peers[1] ~= nil
   end
+  self.is_disturbed = true
   c:kill(node)
   c:partition { { node } } -- nothing is written to it, so its peers would not notice that it is gone
   c:await(stall.get_gap(c))
   c:heal()
   c:restart(node)
   c:await(stall.get_gap(c))
-  await(c, is_linked, (peers[1] and 4 or 0.25) * c.view_timeout + c.start_time)
+  await(c, is_linked, c.view_timeout / 4 + 2 * c.start_time)
 end
 
 -- ---- subjects ----
@@ -319,18 +370,31 @@ end
 
 local function get_reach(s) return (1 + (2 << s.views) + (s.state and s.state.lagging and 2 or 0)) * s.c.view_timeout + 6 * s.c.pace end
 
+-- Its proposal is on the way by then.
+local function restart_lagging(s)
+  if not (s.state and s.state.restarts) then return end
+  s.c:await(stall.get_tick(s.c))
+  s:restart(s.state.lagging)
+end
+
 ---Waits for the messages, and then freezes the cluster.
 ---@param expected? integer how many came the last time, on all links
+---@param reach? number how many seconds the first one took then
 ---@return boolean has_come
-function Stall:collect(expected)
+function Stall:collect(expected, reach)
   local c = self.c
-  if self.state and self.state.restarts then self:restart(self.state.lagging) end
-  if not await(c, function() return self.began end, get_reach(self)) then return false end
+  local opened = c.now
+  restart_lagging(self)
+  if not await(c, function() return self.began end, reach and 2 * reach + c.view_timeout or get_reach(self)) then return false end
+  self.reach = self.began - opened
   local is_broadcast = self.kind == "propose" or self.kind == "new_view"
   expected = expected or (is_broadcast and 1 or c.n) * (c.n - 1)
   local patience = stall.get_tick(c) + (self.kind == "view_change" and c.view_timeout / 2 or 0)
-  c:await(function() return self.count >= expected end, patience)
-  if self.kind == "new_view" or self.kind == "propose" and c.tracks_peers then c:await(stall.get_tick(c)) end
+  local is_urgent = self.state and not steps.IS_STATEMENT[self.kind] -- a replica does not wait long for an answer
+  c:await(function() return self.count >= expected end, is_urgent and stall.get_gap(c) or patience)
+  if self.kind == "new_view" or self.kind == "propose" and c.tracks_peers then
+    c:await(function() return self.kind == "new_view" and #self.waiting >= 2 * self.count end, stall.get_tick(c))
+  end
   c:await(stall.get_gap(c))
   self.is_frozen = true
   c:await(c.tracks_peers and stall.get_tick(c) or c.latency + stall.get_gap(c))
@@ -341,16 +405,16 @@ end
 function Stall:survey()
   local c, state = self.c, self.state
   local count = traffic.count + self.views + (state and state.missed or 0) + 2
-  if state and state.restarts then self:restart(state.lagging) end
+  restart_lagging(self)
   await(c, function() return not state or traffic.count > count and has_everyone(c) end, get_reach(self))
-  if self.views == 0 then await(c, function() end, c.view_timeout + 2 * c.pace) end
+  if self.views == 0 and not (state and state.lagging) then await(c, function() end, c.view_timeout + 2 * c.pace) end
 end
 
 ---Makes this replica the subject, and forgets what it has done so far.
 ---@param node integer
 function Stall:watch(node)
   local c = self.c
-  self.subject, self.seen, self.seen_at, self.watched_at = node, {}, nil, c.now
+  self.subject, self.seen, self.seen_at = node, {}, nil
   self.decided, self.crashes, self.disconnects, self.lost = c:decided(node), c:crashes(node), c:disconnects(node), c:unsent(node)
 end
 
@@ -381,7 +445,14 @@ function Stall:give(m, is_variant)
     local _, slots = self.state:locate(m)
     if slots == (shape.of(c).blocks and self.views or 0) + 1 then self.spoils_next = true end -- the subject may store it
   end
-  c:send(m, { from = is_variant and self.inbox[self.subject][1].from or m.from, to = self.subject })
+  if self.is_fetched then
+    self.substitute = m
+    c:release(HOLD, { kind = "sync" })
+    c:await(function() return not self.substitute end, stall.get_tick(c))
+  else
+    c:send(m, { from = is_variant and self.inbox[self.subject][1].from or m.from, to = self.subject })
+  end
+  self.given_at = c.now
   c:await(TICK)
 end
 
@@ -402,7 +473,11 @@ function Stall:observe(seconds)
     c:send(m, { from = m.from, to = node })
   end
   local function has_acted() return self.seen_at or c:decided(node) ~= self.decided or c:crashes(node) > self.crashes end
-  local latency = c:await(has_acted, seconds) and c.now - began
+  -- A closed connection is no event that would end the wait.
+  local first = math.min(seconds, c.latency + stall.get_gap(c))
+  c:await(has_acted, first)
+  if self.ignores_disconnects or c:disconnects(node) == self.disconnects then c:await(has_acted, seconds - first) end
+  local latency = has_acted() and c.now - began or nil
   if latency then c:await(stall.get_gap(c)) end
   local names, has_complained = {}, false
   for name, is_step in pairs(self.seen) do
@@ -416,19 +491,28 @@ function Stall:observe(seconds)
     has_crashed = c:crashes(node) > self.crashes,
     has_disconnected = c:disconnects(node) > self.disconnects,
     has_complained = has_complained,
-    is_lost = c:unsent(node) > self.lost,
+    is_lost = c:unsent(node) > self.lost or self.substitute ~= nil,
   }
   self:watch(node)
   return reaction
 end
 
 ---Ends the scene, and delivers what has waited.
-function Stall:close()
+---@param wait? number seconds that replicas get for the stalled messages, before those that came later
+function Stall:close(wait)
   local c = self.c
-  current, first_slot = nil, traffic.count + (self.spoils_next and 2 or 1)
   for at, m in ipairs(self.waiting) do
     c:send(m)
     if at % 200 == 0 then c:await(TICK) end
+  end
+  for _, node in ipairs(c:can "restart" and self.banning or {}) do
+    self:restart(node) -- it then forgets the ban
+  end
+  if wait and self.kind == "new_view" then c:await(wait) end
+  needs_links = self.banning[1] ~= nil
+  current, first_slot = nil, traffic.count + (self.spoils_next and 2 or 1)
+  for _, node in ipairs(c.replicas) do
+    decided[node] = (self.views > 0 or self.is_silent or self.is_disturbed) and c:decided(node) or nil
   end
   c:release()
 end

@@ -11,6 +11,11 @@ steps.IS_STATEMENT = IS_STATEMENT
 
 local function get(m, name) return m:has(name) and m[name] or nil end
 
+---The type of a message, also of one that the description does not list.
+---@param m Message
+---@return string
+function steps.get_type(m) return m.kind == "other" and m:unread() or m.type end
+
 ---A text that is the same for the copies and repetitions of a statement.
 ---@param m Message
 ---@return string
@@ -47,7 +52,7 @@ end
 ---@return boolean? is_complaint
 function steps.name(stall, m)
   local c = stall.c
-  if not stall.state then return not m:unread() and m.type or nil end
+  if not stall.state then return not c:is_answer(m) and steps.get_type(m) or nil end
   if m.kind == "sync" then return not c.tracks_peers and m.type or nil, IS_STATEMENT[stall.kind] end
   if not IS_STATEMENT[m.kind] or steps.is_relay(c, m) then return nil end
   local views, slots = stall.state:locate(m)

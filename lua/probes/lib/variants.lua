@@ -116,6 +116,16 @@ end
 -- A changed length or type around the body makes other bytes of it, and not a variant.
 local function is_framing(path) return path:find "^envelope%." and not names.is_name(path) and not names.is_signature(path) end
 
+---Whether the message has a field that can be changed.
+---@param m Message
+---@return boolean
+function variants.has_fields(m)
+  for _, part in ipairs(m:paths()) do
+    if not part.path:find "^envelope%." then return true end
+  end
+  return false
+end
+
 -- Indexes are left out, and so are the keys of maps, which are numbers or digests.
 local function name_field(path)
   local function name_step(step) return (step:find "^%.%d+$" or #step > 16 and step:find "^%.[%xx]+$") and ".*" or nil end
@@ -141,19 +151,20 @@ function LISTERS.boolean(add)
 end
 
 function LISTERS.number(add, part)
+  if not part.is_name then -- which replica such a number names would depend on the sender
+    add("+1", { add = 1 })
+    add("-1", { add = -1 })
+    add("zero", { value = 0 })
+  end
   add("large", { value = math.maxinteger })
-  if part.is_name then return end -- which replica a changed number names would depend on the sender
-  add("+1", { add = 1 })
-  add("-1", { add = -1 })
-  add("zero", { value = 0 })
 end
 
 function LISTERS.bytes(add, part)
   if part.size == 0 then return add("grown", { size = GROWN_BYTES }) end
+  if not part.has_fields and (part.size >= 16 or not part.is_name) then add("wrong", garble(part)) end
   add("empty", { size = 0 })
   add("shortened", { size = -1 })
   if part.has_fields then return end
-  if part.size >= 16 or not part.is_name then add("wrong", garble(part)) end
   add("doubled", { times = 2 })
   add("large", { size = math.max(LARGE_BYTES, 4 * part.size) })
 end
@@ -161,9 +172,9 @@ end
 function LISTERS.message(add) add("empty", { size = 0 }) end
 
 function LISTERS.list(add, part)
+  if part.size > 0 then add("empty", { size = 0 }) end
   add("grown", { append = true })
   if part.size == 0 then return end
-  add("empty", { size = 0 })
   add("shortened", { absent = true, element = part.chosen })
   add("doubled", { times = 2 })
   if not part.has_fields then add("large", { size = LARGE_LIST }) end

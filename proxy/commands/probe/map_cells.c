@@ -161,8 +161,8 @@ static void take_report(json_t *cell, json_t *report)
 static void settle_old(enum tc_map_stage stage, json_t *cell, json_t *report)
 {
     if (report && says(report, "answer", "")) {
-        settle_as(cell, "gone", NULL);
-        json_object_set(cell, "has_field", json_object_get(report, "has_field"));
+        /* A later stage may lack what the variant needs, such as a view above 0. */
+        settle_as(cell, tc_json_true(report, "has_field") || stage != TC_MAP_FIRST ? "skipped" : "gone", NULL);
     } else if (report) {
         take_report(cell, report);
         if (says(cell, "before", tc_json_string(report, "answer")))
@@ -249,7 +249,7 @@ json_t *tc_map_list_kept(const json_t *cells)
     json_array_foreach(cells, i, cell)
     {
         json_t *copy = json_copy(cell);
-        if (says(cell, "status", "open") || tc_json_true(cell, "has_field"))
+        if (says(cell, "status", "open") || says(cell, "status", "skipped"))
             json_object_set(copy, "answer", json_object_get(cell, "before"));
         if (tc_json_has(copy, "answer"))
             json_array_append(kept, copy);

@@ -78,7 +78,7 @@ static int write_plan(const char *dir, const char *name, json_t *plan, struct tc
     return status;
 }
 
-static json_t *make_plan(const struct tc_map_track *track)
+static json_t *make_plan(const struct tc_map_request *request, const struct tc_map_track *track)
 {
     json_t *jobs = json_array(), *job;
     size_t i, cells = 0;
@@ -88,7 +88,7 @@ static json_t *make_plan(const struct tc_map_track *track)
         if (i == 0 || cells <= CELLS_MAX)
             json_array_append(jobs, job);
     }
-    return json_pack("{s:s, s:o}", "scene", track->scene, "jobs", jobs);
+    return json_pack("{s:s, s:b, s:o}", "scene", track->scene, "is_thorough", request->updates || track->stage != TC_MAP_FIRST, "jobs", jobs);
 }
 
 /* ---- the command ---- */
@@ -174,7 +174,7 @@ int tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *
     snprintf(plan, sizeof plan, "%s.lua", run);
     snprintf(dir, sizeof dir, "%s/%s", request->probe->dir, run);
     const int status = finding ? tc_map_write_attack(request, track, finding, err)
-                               : write_plan(request->probe->dir, plan, make_plan(track), err);
+                               : write_plan(request->probe->dir, plan, make_plan(request, track), err);
     make_command(request, track, finding ? tc_json_string(finding, "attack") : plan, &command);
     add_option(&command, "--run-dir", dir);
     add_option(&command, "--quiet", NULL);
