@@ -124,7 +124,7 @@ static void add_count_change(const json_t *cell, const char *message, struct tc_
 static const char *find_occasion(const json_t *cell)
 {
     if (tc_cell_is_of_type(cell) && tc_item_has(cell, "variant", "silence"))
-        return "when it waits in vain for";
+        return "when it hears nothing more after";
     if (tc_cell_is_of_type(cell) && tc_item_has(cell, "variant", "restart"))
         return "when it is restarted after";
     return NULL;
@@ -135,6 +135,8 @@ static void add_answer_change(const json_t *cell, const char *message, struct tc
     const char *answer = tc_json_string(cell, "answer"), *before = tc_json_string(cell, "before");
     const char *occasion = find_occasion(cell);
     const struct verb *now = find_verb(answer), *earlier = find_verb(before);
+    if (strcmp(answer, "accepted") == 0 && strcmp(before, "blocks") == 0)
+        earlier = find_verb("refused"); /* the kind of refusal does not matter here */
     tc_probe_add_replica(cell, out);
     if (occasion && !now)
         tc_buf_format(out, " now reacts with %s %s %s", get_steps(answer), occasion, message);
@@ -204,7 +206,7 @@ static void explain_change(const json_t *result, const json_t *cell, const char 
     if (!tc_json_has(map, "against") && !tc_json_true(map, "written"))
         tc_buf_add(&s->intended, tc_json_string(map, "update"));
     add_traitors(cell, &s->happened);
-    add_detail(cell, "turncoat saw: ", &s->happened);
+    add_detail(cell, tc_item_has(cell, "answer", "accepted") ? "The rule: " : "turncoat saw: ", &s->happened);
     tc_buf_add(&s->means, "This build reacts differently than the earlier one. Unless that was intended, look for a "
                           "check that was lost or changed.");
 }
@@ -351,7 +353,8 @@ void tc_reactions_add_notes(const json_t *result, struct tc_buf *out)
 {
     const json_t *map = tc_reactions_of(result), *findings = tc_reactions_findings(result);
     if (tc_json_true(map, "compared")) {
-        add_name_entry("New, and not compared: ", list_fields(tc_reactions_cells(result), TC_CELL_NEW), out);
+        add_name_entry(
+            "Not compared, because the variants are new: ", list_fields(tc_reactions_cells(result), TC_CELL_NEW), out);
         add_name_entry("No longer in the messages: ", list_fields(tc_reactions_cells(result), TC_CELL_GONE), out);
     } else if (tc_json_has(map, "file") && !tc_json_true(map, "written")) {
         tc_buf_format(tc_summary_entry(out), "%s was not written. The first whole probe without findings records it.",

@@ -85,6 +85,12 @@ static void a_suite_holds_hunts(void **state)
     assert_string_equal(cases[0].name, "hunt-pbft");
     forget();
     refused(1, "return suite \"a\" { scenarios = { { \"correct\", runs = 5 } } }", "only for the entry \"hunt\"");
+    refused(1, "return suite 'a' { scenarios = { { 'hunt', map = 'm' } } }", "only for the entry \"probe\"");
+    refused(1, "return suite 'a' { map = 'm', scenarios = { 'probe' } }", "only in the entry \"probe\"");
+    refused(1, "return suite 'a' { scenarios = { { 'probe', map = '' } } }", "map: expected");
+    refused(1, "return suite 'a' { scenarios = { { 'probe', map = 'nowhere/m' } } }", "nowhere/: No such");
+    refused(1, "return suite 'a' { scenarios = { { 'probe', map = 'm', protocols = { 'pbft', 'hotstuff' } } } }",
+            "one protocol");
     refused(1, "return suite \"a\" { runs = 5, scenarios = { \"hunt\" } }", "only in the entry \"hunt\"");
     refused(1, "return suite \"a\" { scenarios = { { \"hunt\", attacks = \"none\" } } }", "no meaning for the entry");
     refused(1, "return suite \"a\" { scenarios = { { \"hunt\", runs = 0 } } }", "runs");

@@ -272,7 +272,7 @@ bool tc_suite_is_hunt_name(const char *scenario)
 static void check_entry_kind(struct tc_reader *r, int entry, const struct tc_suite_entry *e)
 {
     static const char *const run_keys[] = {"attacks", "args", "thresholds", "require", "max_wait", "phases", NULL};
-    static const char *const probe_keys[] = {"probes", NULL};
+    static const char *const probe_keys[] = {"probes", "map", NULL};
     const bool is_probe = strcmp(e->scenario, TC_SUITE_PROBE) == 0, is_hunt = strcmp(e->scenario, TC_SUITE_HUNT) == 0;
     if (is_probe || is_hunt)
         refuse_keys(r, entry, run_keys, "no meaning for", e->scenario);
@@ -291,6 +291,23 @@ static void read_hunt(struct tc_reader *r, int entry, const char *suite, struct 
     tc_read_string(r, entry, "", "strategy", hunt->strategy, sizeof hunt->strategy);
     tc_read_integer(r, entry, "", "runs", 1, RUNS_MAX, &hunt->runs);
     hunt->budget.is_given = tc_read_seconds(r, entry, "", "budget", 1, BUDGET_MAX_S, &hunt->budget.ns);
+}
+
+/* The file may be missing, since the first gate records it. Its directory must exist. */
+static void read_map(struct tc_reader *r, int entry, const char *suite, struct tc_suite_entry *e)
+{
+    char folder[TC_PATH_MAX];
+    if (!tc_read_string(r, entry, "", "map", e->map, sizeof e->map) || strcmp(e->map, TC_SUITE_NO_MAP) == 0)
+        return;
+    if (!e->map[0])
+        tc_read_fail(r, "map", "map: expected a file such as \"reactions.tsv\", or \"" TC_SUITE_NO_MAP "\"");
+    else if (e->protocol_count > 1 && !e->cluster[0])
+        tc_read_fail(r, "map", "map: a map is for one protocol; give each protocol an entry with its own map");
+    const char *slash = strrchr(e->map, '/');
+    snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - e->map) + 1 : 0, e->map);
+    if (slash)
+        resolve_path(r, suite, "map", folder);
+    join_path(r, suite, "map", e->map);
 }
 
 static void check_probes_used(struct tc_reader *r, const struct tc_suite *s, const struct tc_suite_entry *common)
@@ -330,6 +347,7 @@ static void read_entry(struct tc_reader *r, struct tc_suite *s)
         check_entry_kind(r, entry, e);
         read_common(r, entry, s->path, e);
         read_hunt(r, entry, s->path, &e->hunt);
+        read_map(r, entry, s->path, e);
     }
     r->line = suite_line;
     lua_settop(L, entry);
@@ -363,6 +381,7 @@ static void check_suite_keys(struct tc_reader *r)
     const size_t common = tc_api_names(TC_API_ENTRY, known + own, 64 - own);
     tc_read_keys(r, 1, "", "a suite", known, own + common);
     refuse_keys(r, 1, hunt_keys + 1, "a meaning only in", TC_SUITE_HUNT);
+    refuse_keys(r, 1, (const char *const[]){"map", NULL}, "a meaning only in", TC_SUITE_PROBE);
 }
 
 /* Arguments: the table, the job. */

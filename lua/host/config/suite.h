@@ -28,6 +28,9 @@
 #define TC_SUITE_PROBE "probe" /* the entry that stands for `turncoat probe`, and for no scenario */
 #define TC_SUITE_HUNT  "hunt"  /* likewise, for `turncoat hunt` */
 
+#define TC_SUITE_REACTIONS "reactions" /* among `probes`: the map of reactions, which is no file of the library */
+#define TC_SUITE_NO_MAP    "none"      /* as `map` */
+
 /* A time that replaces the scenario's own if it is given. */
 struct tc_suite_time {
     bool is_given;
@@ -52,6 +55,7 @@ struct tc_suite_entry {
     uint32_t attack_count;                          /* 0: the scenario's own */
     char probes[TC_SUITE_ATTACKS_MAX][TC_PATH_MAX]; /* of the entry TC_SUITE_PROBE */
     uint32_t probe_count;                           /* 0: all of the library */
+    char map[TC_PATH_MAX];              /* of that entry: a path from the current directory, TC_SUITE_NO_MAP, or "" */
     char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value, sorted by name; values of one name are alternatives */
     uint32_t arg_count;
     uint32_t seed_count;

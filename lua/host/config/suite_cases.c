@@ -195,7 +195,8 @@ static int add_probes(struct list *l, const struct tc_suite_entry *e, struct tc_
     const uint32_t protocols = e->cluster[0] ? 0 : e->protocol_count;
     int rc = 0;
     for (uint32_t i = 0; rc == 0 && i < e->probe_count; i++)
-        rc = check_probe(l, e->probes[i], err);
+        if (strcmp(e->probes[i], TC_SUITE_REACTIONS) != 0)
+            rc = check_probe(l, e->probes[i], err);
     for (uint32_t i = 0; rc == 0 && i < (protocols ? protocols : 1); i++) {
         c = (struct tc_suite_case){.entry = e, .is_probe = true};
         snprintf(c.protocol, sizeof c.protocol, "%s", protocols ? e->protocols[i] : "");

@@ -4,6 +4,7 @@
 #include "proxy/commands/gate/compare.h"
 
 #include "proxy/base/virtual.h"
+#include "proxy/commands/probe/map_file.h"
 #include "proxy/run/run.h"
 #include "reference/replica/bugs.h"
 #include "reports/ci/ci.h"
@@ -185,6 +186,26 @@ static int add_comparisons(const struct tc_arguments *a, struct parts *p, const 
     return status < 0 ? status : tc_gate_add_compared(request, lua_dir, runs, &p->cases, err);
 }
 
+/* A damaged map ends the gate before its first run. A missing one is recorded by its case. */
+static int check_maps(const struct tc_gate_request *request, struct tc_error *err)
+{
+    for (uint32_t i = 0; i < request->first_compared; i++) {
+        const struct tc_suite_case *c = &request->cases[i];
+        const char *map = tc_gate_get_map(c);
+        struct tc_error why = {0};
+        const struct tc_scenario *scenario = map ? tc_gate_load_scenario(request, c, &why) : NULL;
+        if (!scenario) /* the run reports a mistake in the cluster file */
+            continue;
+        json_t *cells;
+        const char *protocol = c->protocol[0] ? c->protocol : scenario->cluster.protocol;
+        const int status = tc_map_read(map, protocol, scenario->cluster.cluster.n, &cells, &why);
+        json_decref(cells);
+        if (status < 0 && status != TC_ENOT_FOUND)
+            return tc_error_set(err, status, "%s", why.text);
+    }
+    return 0;
+}
+
 static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
     const char *lua_dir = tc_command_lua_dir(a);
@@ -210,7 +231,8 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
     request->cases = p->cases;
     snprintf(p->result.name, sizeof p->result.name, "%s", p->suite.name);
     p->result.command = a->line;
-    if ((status = tc_gate_check(request, err)) < 0 || (status = make_gate_dir(request, &p->result, err)) < 0)
+    if ((status = tc_gate_check(request, err)) < 0 || (status = check_maps(request, err)) < 0 ||
+        (status = make_gate_dir(request, &p->result, err)) < 0)
         return status;
     if (!tc_arguments_has(a, TC_OPTION_QUIET))
         print_gate_head(p);

@@ -50,7 +50,7 @@ static int choose_runs(struct tc_gate_request *request, uint64_t runs, struct tc
     if (count == 0)
         return tc_error_set(err, TC_EUSAGE,
                             "--against compares cases without an attack, and this suite has none: add one, such as "
-                            "'correct'");
+                            "'correct', or a probe with a map");
     if (runs > TC_SAMPLE_MAX || (runs > 0 && runs < needed))
         return tc_error_set(err, TC_EUSAGE,
                             "--runs %" PRIu64
@@ -80,9 +80,14 @@ int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, u
 {
     char name[TC_SUITE_CASE_MAX];
     int status = 0;
+    bool has_reactions = false;
     request->first_compared = request->case_count;
     for (uint32_t i = 0; request->against && status == 0 && i < request->first_compared; i++) {
         bool is_identical = false;
+        if (tc_gate_has_reactions(&(*cases)[i])) {
+            has_reactions = true;
+            status = tc_gate_check_against(request, &(*cases)[i], &is_identical, err);
+        }
         if ((*cases)[i].is_probe || (*cases)[i].is_hunt || has_attack(&(*cases)[i], lua_dir))
             continue;
         if (request->case_count - request->first_compared == TC_GATE_COMPARED_MAX)
@@ -96,7 +101,7 @@ int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, u
         if (status == 0)
             status = add_copy(request, cases, i, name, err);
     }
-    if (status == 0 && request->against)
+    if (status == 0 && request->against && (!has_reactions || request->case_count > request->first_compared))
         status = choose_runs(request, runs, err);
     if (status == 0 && request->baseline)
         status = check_baseline(request, err);

@@ -58,6 +58,17 @@ json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cl
 /* Adds the gaps of a case to result->untested. In a partial suite, sets `need` and `may_need_sign` of the case. */
 void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result);
 
+/* ---- maps.c ---- */
+
+/* The file with the case's map of reactions, which may not exist yet. NULL: the case has none, or cannot check it in
+ * its world. Borrowed. */
+const char *tc_gate_get_map(const struct tc_suite_case *c);
+/* Whether the case asks for the replicas' reactions, with or without a file. */
+bool tc_gate_has_reactions(const struct tc_suite_case *c);
+/* Adds a remark to `c` if there is a map that the case does not check. */
+void tc_gate_remark_map(const struct tc_gate_request *request, const struct tc_suite_case *what,
+                        struct tc_gate_case *c);
+
 /* ---- replicas.c ---- */
 
 /* The scenario and cluster as the case's runs will read them. NULL after an error; else valid until the next call. */

@@ -50,6 +50,7 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
         if (tc_gate_prepare_images(request, c, &images_note, err) < 0)
             return err->code;
         tc_gate_find_untested(request, i, result);
+        tc_gate_remark_map(request, c, &result->cases[i]);
         const bool has_jobs = c->is_probe || c->is_hunt;
         result->cases[i].is_exclusive = has_jobs || tc_gate_is_exclusive(request, c);
         result->cases[i].file = tc_script_is_path(c->entry->scenario) ? c->entry->scenario : NULL;
