@@ -28,7 +28,7 @@ local function await_message(c, s, q, traitor)
 end
 
 local function play(c, q)
-  local wanted = c:leader(c.view + (q.ends_view and 1 or 0))
+  local wanted = scene.foresee_leader(c, q.ends_view and 1 or 0)
   local traitor = scene.betray(c, { wanted, c:traitor(wanted) })
   if not traitor then return "skipped", "no replica in this role may be a traitor" end
   local s

@@ -11,7 +11,7 @@ local entry = {}
 ---@return Scene?
 ---@return integer? traitor
 function entry.open(c, q)
-  local leader = c:leader(c.view + 1)
+  local leader = scene.foresee_leader(c, 1)
   local traitor = q.leads and scene.betray(c, { leader, c:traitor(leader) })
     or scene.betray(c, { c:leader(), c:traitor(c:leader()) })
   for _ = 1, c.rules.rounds and 0 or c.n do

@@ -49,6 +49,7 @@ end
 ---@param node integer
 function mesh.await_peers(c, node)
   c:await(function() return not mesh.is_complete or count_peers(c, node) == c.n - 1 end, c.view_timeout)
+  has_lost_link = false -- the restart was no ban
 end
 
 ---Whether the traitor has lost a connection that does not come back to stay. It waits only if one was lost.

@@ -88,7 +88,8 @@ function offer.open(c, q, suits, see)
   local habit = rank > 1 and not c.rules.blocks and traffic.habit(c.rules.phases[rank - 1])
   -- it sends the certificates, in the leader's place
   local collector = habit and habit.has_other_collector and habit.collector or nil
-  local o = { traitor = scene.betray(c, leads and { collector or c:leader(), c:traitor(c:leader()) } or c:backups()) }
+  local leader = scene.foresee_leader(c, 0)
+  local o = { traitor = scene.betray(c, leads and { collector or leader, c:traitor(leader) } or c:backups()) }
   if not o.traitor then return nil, "skipped", "no replica in this role may be a traitor" end
   local last, voters = nil, {}
   o.s = scene.open(c, function(s)

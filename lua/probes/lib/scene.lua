@@ -22,7 +22,7 @@ local KEPT_MAX, INBOX_MAX, BATCH = 20000, 200, 100
 -- an answer of the kind other up to this size only acknowledges its call
 local ACK_BYTES = 200
 local SLOTS_MAX = 16 -- that pass before a wait for the present one is given up
-local FAST_SLOTS = 4 -- that pass beside a scene within one THROTTLE, where the load is worth slowing down
+local FAST_SLOTS = 4 -- a cluster is fast if it begins more within one THROTTLE
 local THROTTLE = 1 / 8 -- view timers by which a client's messages are then delayed
 local TICK = 0.0001
 
@@ -74,13 +74,26 @@ scene.author, scene.phase, scene.is_proposal, scene.compare =
 
 local function is_between_replicas(c, m) return m.from < c.n and m.to < c.n end
 
+-- Returns a function that tells whether the cluster has been fast since this call.
+local function watch_pace(c)
+  local count, since, is_fast = traffic.count, c.now, false
+  return function()
+    if c.now > since + THROTTLE * c.view_timeout then
+      count, since = traffic.count, c.now
+    end
+    is_fast = is_fast or traffic.count > count + FAST_SLOTS
+    return is_fast
+  end
+end
+
 ---Calls the function with each message between replicas, in place of the one before.
 ---@param c table
 ---@param handle? fun(m: Message, is_fresh: boolean, early?: Message[]): table? gives a verdict
----@param is_throttled? fun(): boolean whether the messages of clients are delayed now
-function scene.listen(c, handle, is_throttled)
+---@param throttles? boolean slows the load of a fast cluster down, which would decide hundreds of slots during a wait
+function scene.listen(c, handle, throttles)
+  local is_fast = throttles and watch_pace(c)
   c:intercept(function(_, m)
-    if is_throttled and m.from >= c.n and is_throttled() then
+    if is_fast and m.from >= c.n and is_fast() then
       return delay(THROTTLE * c.view_timeout, "the probe slows the load down")
     end
     if not is_between_replicas(c, m) then return end
@@ -151,6 +164,15 @@ local function find_front(c)
     sequence = math.max(sequence, c:decided(node) or -1)
   end
   return sequence
+end
+
+---The likely leader of the next scene. Where leaders take turns, another traitor would have to wait for its turn.
+---@param c table
+---@param views integer how many views after the scene's
+---@return integer
+function scene.foresee_leader(c, views)
+  if not shape.of(c).rounds then return c:leader(c.view + views) end
+  return c:leader(views, find_front(c) + (traffic.is_calm and 1 or 2))
 end
 
 -- Waits for the condition, but not for long once the cluster has gone on by so many slots. Those may also show only in
@@ -379,18 +401,6 @@ local function note_given(s, m)
   s.given[#s.given + 1] = m:copy()
 end
 
--- A question waits for a share of the view timer, in which a fast cluster would decide hundreds of slots for nothing.
-local function make_throttle(s)
-  local count, since, is_fast = traffic.count, s.c.now, false
-  return function()
-    if s.c.now > since + THROTTLE * s.c.view_timeout then
-      count, since = traffic.count, s.c.now
-    end
-    is_fast = is_fast or traffic.count > count + FAST_SLOTS
-    return is_fast and not s.needs_slots
-  end
-end
-
 ---From now on the subject receives only what is about earlier slots, and what the probe gives it.
 ---@param route? fun(m: Message): Route is asked first, about the messages on all links; nil leaves it to the scene
 function Scene:isolate(route)
@@ -407,7 +417,7 @@ function Scene:isolate(route)
     if way == "drop" then return drop("the probe withholds it") end
     note_given(self, m)
   end
-  scene.listen(self.c, handle, make_throttle(self))
+  scene.listen(self.c, handle, not self.needs_slots)
   if self.is_isolated then return end
   self.is_isolated = true
   experiment.forget_losses(self.c)

@@ -227,7 +227,7 @@ end
 -- The replicas that may be the traitor. Of those that answer a collector's calls, the best is the one that completes
 -- its quorum.
 local function list_candidates(c, q, b, habit)
-  if q.by_leader then return { c:leader() } end
+  if q.by_leader then return { scene.foresee_leader(c, 0) } end
   local candidates, voters = {}, { habit.collector }
   local order = #habit.voters > #habit.order and habit.voters or habit.order -- one of them is of a whole slot
   for _, node in ipairs(b.is_collected and traffic.has_answers and order or {}) do
