@@ -15,7 +15,7 @@ bool tc_item_has(const json_t *item, const char *key, const char *text)
 
 const char *tc_cell_status_name(enum tc_cell_status status)
 {
-    static const char *const names[TC_CELL_STATUSES] = {"changed", "open", "new", "gone", "same"};
+    static const char *const names[TC_CELL_STATUSES] = {"changed", "open", "new", "gone", "skipped", "same"};
     assert(status < TC_CELL_STATUSES);
     return names[status];
 }

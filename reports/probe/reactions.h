@@ -9,7 +9,15 @@
 bool tc_item_has(const json_t *item, const char *key, const char *text);
 
 /* In the order of reports. */
-enum tc_cell_status { TC_CELL_CHANGED, TC_CELL_OPEN, TC_CELL_NEW, TC_CELL_GONE, TC_CELL_SAME, TC_CELL_STATUSES };
+enum tc_cell_status {
+    TC_CELL_CHANGED,
+    TC_CELL_OPEN,
+    TC_CELL_NEW,
+    TC_CELL_GONE,
+    TC_CELL_SKIPPED,
+    TC_CELL_SAME,
+    TC_CELL_STATUSES
+};
 
 /* "changed", "open", … Static. */
 const char *tc_cell_status_name(enum tc_cell_status status);

@@ -21,6 +21,7 @@ static const struct mark {
     {"changed", "mark changed", "changed", true},
     {"open", "mark open", "no answer", true},
     {"gone", "mark gone", "no longer there", true},
+    {"skipped", "mark varies", "not asked this time", true},
     {"refused", "mark refused", "refused", false},
     {"blocks", "mark blocks", "refused, and the genuine message too", false},
     {"disconnects", "mark disconnects", "closes the connection", false},

@@ -5,6 +5,7 @@ local offences, variants = probe.use "offences", probe.use "variants"
 local job = {}
 
 local PARTS = 4 -- into which a group is divided
+local BLOCKS_IN_A_ROW = 3 -- after so many, the next variant is expected to block, too
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
 local IS_REMOVAL = { empty = true, absent = true, shortened = true }
@@ -42,7 +43,7 @@ function job.new(c, planned, is_thorough)
   for key in pairs(self.expected) do
     self.fields[(variants.split(key))] = true
   end
-  self.guesses, self.is_unneeded = {}, {}
+  self.guesses, self.is_unneeded, self.blocks = {}, {}, 0
   for key, answer in pairs(self.answers) do
     self:note_outcome(key, answer)
   end
@@ -107,7 +108,8 @@ end
 ---@param scope "session"|"stall"
 ---@return number
 function Job:get_limit(key, scope)
-  if self.is_alone or scope == "session" and self.expected[key] == "blocks" then return 1 end
+  local may_block = self.expected[key] == "blocks" or not self.expected[key] and self.blocks >= BLOCKS_IN_A_ROW
+  if self.is_alone or scope == "session" and may_block then return 1 end
   return self.memory[scope][key] or math.huge
 end
 
@@ -189,6 +191,7 @@ function Job:answer(key, answer, subject, sent)
   local cell = { key = key, answer = answer, replica = subject }
   if answer == "crashes" then cell.detail = select(2, self.c:crashes(subject)):gsub("[^ -~]", "?") end
   self:note_outcome(key, answer)
+  self.blocks = answer == "blocks" and self.blocks + 1 or 0
   offences.judge(self.c, self, cell, sent)
   if cell.finding or self.is_alone or answer ~= self.expected[key] then cell.text = variants.describe(self.type, key) end
   self.answers[key], self.cells[#self.cells + 1] = answer, cell

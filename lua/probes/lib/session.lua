@@ -43,7 +43,10 @@ end
 function session.prepare(s, job)
   local inbox = s.inbox[s.subject]
   if #inbox < (job.count or 1) then return false end
-  for at = 1, s.banning[1] and (job.count or 1) or 0 do
+  while s.has_ban and #inbox > (job.count or 1) and not s.c:is_connected(inbox[1].from, s.subject) do
+    inbox[1] = table.remove(inbox) -- a sender that it has neither counted nor banned
+  end
+  for at = 1, s.has_ban and (job.count or 1) or 0 do
     if not s.c:is_connected(inbox[at].from, s.subject) then return false end
   end
   for at = 2, job.count or 1 do
@@ -101,7 +104,7 @@ end
 
 local function await_link(s, job)
   local c, from = s.c, s.inbox[s.subject][1].from
-  for doubling = 0, 6 do
+  for doubling = 0, job.memory.bans and 0 or 6 do
     if c:is_connected(from, s.subject) then
       c:await(stall.get_gap(c) + 2 * c.latency)
       s:watch(s.subject)
@@ -109,7 +112,8 @@ local function await_link(s, job)
     end
     c:await(stall.get_gap(c) * (1 << doubling))
   end
-  s.banning[#s.banning + 1], job.memory.bans = s.subject, true
+  s.has_ban, job.memory.bans = true, true
+  if #s.inbox[s.subject] > (job.count or 1) then table.insert(s.subjects, s.subject) end
   return false
 end
 
@@ -137,10 +141,12 @@ local function settle_group(s, job, group, mode, reaction, quiet)
   local is_clear = #group == 1 or answer == (mode == "combined" and "accepted" or nil)
   if not is_clear then
     job:divide(group, "group")
+    if answer == "disconnects" then await_link(s, job) end
     s.is_explained = reaction.has_crashed
     if reaction.steps and not reaction.has_crashed then settle_quiet(s, job, quiet, true) end
     return false
   end
+  local is_linked = answer ~= "disconnects" or await_link(s, job)
   for _, sent in ipairs(group) do
     if answer then
       job:answer(sent.key, answer, s.subject, sent)
@@ -152,7 +158,7 @@ local function settle_group(s, job, group, mode, reaction, quiet)
   s.is_explained = reaction.has_crashed
   if reaction.steps and not reaction.has_crashed then settle_quiet(s, job, quiet, true) end
   if s.is_fetched then settle_quiet(s, job, quiet, true) end
-  if answer == "disconnects" then return await_link(s, job) end
+  if answer == "disconnects" then return is_linked end
   return not answer or answer == "accepted" and job.is_stateless
 end
 
@@ -204,7 +210,8 @@ function session.ask_after(s, job, event)
   if event == "restart" then
     s.said = {}
     s:restart(s.subject)
-    c:await(2 * stall.get_tick(c))
+    c:await(function() return s.seen_at end, (c.tracks_peers and 1 or 1 / 4) * c.view_timeout)
+    c:await(stall.get_tick(c))
   else
     s.is_silent = true
     c:await(function() return has_statement(s) end, 1.5 * (1 + s.views) * c.view_timeout)

@@ -17,7 +17,8 @@ local stall = {}
 
 local TICK = 0.0001 -- seconds that end a call of the script, so that its messages are written
 local SLOTS_MAX = 12 -- for each replica, that pass until a wait is given up
-local FOLLOWERS_MAX = 64
+local LAG_SLOTS_MAX = 600 -- the same while a replica lags: it may wait for a checkpoint
+local AHEAD_MAX = 64
 local HOLD = "stalled"
 
 ---@class Stall
@@ -43,7 +44,6 @@ Stall.__index = Stall
 
 local current, opening -- the stall; the function that begins it at a proposal
 local latest, earlier = {}, {} -- by type and sender: the latest message, and the latest before the present stall
-local needs_links = false -- a replica has banned a peer
 local ahead = {} -- votes that wait for their proposal
 local is_known = {} -- the types that were looked at for stall.types
 local decided = {} -- by replica: its latest decision when a stall ended that had disturbed the cluster
@@ -61,7 +61,7 @@ function stall.get_gap(c) return math.min(0.004, c.view_timeout / 100) end
 ---How long a step may take that a replica takes only at the next tick of a timer.
 ---@param c table
 ---@return number seconds
-function stall.get_tick(c) return math.min(0.12 * c.view_timeout, 0.25) + c.latency end
+function stall.get_tick(c) return math.min(0.12 * c.view_timeout, c.tracks_peers and 0.42 or 0.25) + c.latency end
 
 ---@param c table
 ---@return integer count of all replicas, since the run began
@@ -97,37 +97,44 @@ local function can_stall_at(s, m)
   return traffic.is_proposal(c, m) and (form.rounds or form.blocks or not shape.has_kind(c, "new_view"))
 end
 
--- The parts of a proposal, or the first proposal of a new view.
+-- A replica shows that it has entered a new view by voting for its first proposal.
 local function is_follower(s, m)
-  if not s.state or not m.decoded then return false end
-  local views, slots = s.state:locate(m)
-  if s.kind == "propose" then
-    return s.c.tracks_peers and m.kind == "sync" and views == s.views and slots == (s.state.missed or 0)
-  end
-  return s.kind == "new_view" and m.kind == "propose" and views == s.views and not s.followers[m.to][1]
+  return s.kind == "new_view" and m.kind == "propose" and s.state:locate(m) == s.views and not s.followers[m.to]
 end
 
-local function keep(s, m, list, is_answer)
+-- Takes the handler's message off its link, and returns a copy and the verdict. A call stays open for its answer.
+local function keep(s, m)
   local copy = m:copy()
-  list[#list + 1] = copy
-  if is_answer then
+  if s.c:is_answer(m) then
     s.is_answer = true
-    return hold("answer", "the probe keeps a copy")
+    return copy, hold("answer", "the probe keeps a copy")
   end
   s.waiting[#s.waiting + 1] = copy
-  return drop("the probe keeps a copy")
+  return copy, drop("the probe keeps a copy")
 end
 
-local function take(s, m, is_answer)
+local function has_sender(s, m)
   for _, other in ipairs(s.inbox[m.to]) do
-    if other.from == m.from then return hold(HOLD) end
+    if other.from == m.from then return true end
   end
+  return false
+end
+
+local function add_to_inbox(s, m)
   s.began, s.count, s.is_frozen = s.began or s.c.now, s.count + 1, s.is_fetched
-  return keep(s, m, s.inbox[m.to], is_answer)
+  table.insert(s.inbox[m.to], m)
+end
+
+local function take(s, m)
+  if has_sender(s, m) then return hold(HOLD) end
+  local copy, verdict = keep(s, m)
+  add_to_inbox(s, copy)
+  return verdict
 end
 
 -- Acknowledgements, heartbeats and the announcements of gossip keep the links working.
 local function may_pass_frozen(s, m)
+  if m.kind == "sync" and s.is_disturbed then return steps.IS_STATEMENT[s.kind] end -- a start may wait for them
   if m.kind ~= "other" or steps.get_type(m) == s.type then return false end
   if s.c:is_answer(m) then return true end
   if not s.state then return not m.decoded end
@@ -182,10 +189,14 @@ local function route(s, m)
       stall.types[type] = not steps.IS_STATEMENT[m.kind]
     end
     is_known[type] = true
-    if type == s.type then return take(s, m, s.c:is_answer(m)) end
+    if type == s.type then return take(s, m) end
   end
   if is_lost then return drop("the scene loses it") end
-  if is_follower(s, m) and #s.followers[m.to] < FOLLOWERS_MAX then return keep(s, m, s.followers[m.to]) end
+  if is_follower(s, m) then
+    local copy, verdict = keep(s, m)
+    s.followers[m.to] = copy
+    return verdict
+  end
   if is_ahead(s, m) then return hold(HOLD) end
 end
 
@@ -199,14 +210,15 @@ end
 -- A leader's vote may overtake its proposal, and would then escape the stall.
 local function is_before_proposal(c, m)
   if m.kind ~= "vote" or not m:has "value" or m.value == NIL or not traffic.newest() then return false end
-  return #ahead < FOLLOWERS_MAX and (traffic.compare(c, m, traffic.newest()) or 0) > 0
+  return #ahead < AHEAD_MAX and (traffic.compare(c, m, traffic.newest()) or 0) > 0
 end
 
 local function pass_ahead(c)
   for _, m in ipairs(ahead) do
-    if current and can_stall_at(current, m) then
+    if current and can_stall_at(current, m) and not has_sender(current, m) then
       note_step(current, m)
-      take(current, m, false)
+      add_to_inbox(current, m)
+      current.waiting[#current.waiting + 1] = m
     else
       c:send(m)
     end
@@ -236,9 +248,9 @@ end
 
 local function begin(c, row, state)
   local s = { c = c, type = row.name, kind = row.kind, is_aside = row.is_aside, state = state, views = state and #state.plans or 0, count = 0 }
-  s.values, s.inbox, s.followers, s.waiting, s.said, s.seen, s.is_sync, s.banning = {}, {}, {}, {}, {}, {}, {}, {}
+  s.values, s.inbox, s.followers, s.waiting, s.said, s.seen, s.is_sync = {}, {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
-    s.inbox[node], s.followers[node] = {}, {}
+    s.inbox[node] = {}
   end
   earlier = {}
   for node, m in pairs(latest[row.name or ""] or {}) do
@@ -247,16 +259,8 @@ local function begin(c, row, state)
   current, opening = setmetatable(s, Stall), nil
 end
 
-local function has_links(c, node)
-  for _, peer in ipairs(c.replicas) do
-    if peer ~= node and not c:is_connected(node, peer) then return false end
-  end
-  return true
-end
-
 local function has_everyone(c)
   for _, node in ipairs(scene.members(c)) do
-    if needs_links and not has_links(c, node) then return false end
     if decided[node] and c:decided(node) == decided[node] then return false end
     local last = math.max(traffic.voted[node] or -1, led[node] or -1)
     if last < traffic.count - 1 and shape.has_kind(c, "vote") then return false end
@@ -266,7 +270,8 @@ end
 
 -- Waits for the condition, but not beyond a crash, or while many slots pass.
 local function await(c, condition, seconds)
-  local last, crashes = traffic.count + SLOTS_MAX * c.n, stall.count_crashes(c)
+  local is_lagging = current and current.state and current.state.lagging
+  local last, crashes = traffic.count + (is_lagging and LAG_SLOTS_MAX or SLOTS_MAX * c.n), stall.count_crashes(c)
   local deadline = c.now + seconds
   local function is_over() return condition() or traffic.count > last end
   while not is_over() and c.now < deadline and stall.count_crashes(c) == crashes do
@@ -392,12 +397,12 @@ function Stall:collect(expected, reach)
   local patience = stall.get_tick(c) + (self.kind == "view_change" and c.view_timeout / 2 or 0)
   local is_urgent = self.state and not steps.IS_STATEMENT[self.kind] -- a replica does not wait long for an answer
   c:await(function() return self.count >= expected end, is_urgent and stall.get_gap(c) or patience)
-  if self.kind == "new_view" or self.kind == "propose" and c.tracks_peers then
-    c:await(function() return self.kind == "new_view" and #self.waiting >= 2 * self.count end, stall.get_tick(c))
+  if self.kind == "new_view" then
+    c:await(function() return #self.waiting >= 2 * self.count end, stall.get_tick(c))
   end
   c:await(stall.get_gap(c))
   self.is_frozen = true
-  c:await(c.tracks_peers and stall.get_tick(c) or c.latency + stall.get_gap(c))
+  c:await(c.tracks_peers and self.kind == "vote" and stall.get_tick(c) / 2 or c.latency + stall.get_gap(c))
   return true
 end
 
@@ -406,7 +411,8 @@ function Stall:survey()
   local c, state = self.c, self.state
   local count = traffic.count + self.views + (state and state.missed or 0) + 2
   restart_lagging(self)
-  await(c, function() return not state or traffic.count > count and has_everyone(c) end, get_reach(self))
+  local function has_caught_up() return not state.lagging or (c:decided(state.lagging) or math.huge) > state.slot.sequence end
+  await(c, function() return not state or traffic.count > count and has_everyone(c) and has_caught_up() end, get_reach(self))
   if self.views == 0 and not (state and state.lagging) then await(c, function() end, c.view_timeout + 2 * c.pace) end
 end
 
@@ -469,9 +475,7 @@ end
 ---@return Reaction
 function Stall:observe(seconds)
   local c, node, began = self.c, self.subject, self.c.now
-  for _, m in ipairs(self.followers[node]) do
-    c:send(m, { from = m.from, to = node })
-  end
+  if self.followers[node] then c:send(self.followers[node]) end
   local function has_acted() return self.seen_at or c:decided(node) ~= self.decided or c:crashes(node) > self.crashes end
   -- A closed connection is no event that would end the wait.
   local first = math.min(seconds, c.latency + stall.get_gap(c))
@@ -505,11 +509,7 @@ function Stall:close(wait)
     c:send(m)
     if at % 200 == 0 then c:await(TICK) end
   end
-  for _, node in ipairs(c:can "restart" and self.banning or {}) do
-    self:restart(node) -- it then forgets the ban
-  end
   if wait and self.kind == "new_view" then c:await(wait) end
-  needs_links = self.banning[1] ~= nil
   current, first_slot = nil, traffic.count + (self.spoils_next and 2 or 1)
   for _, node in ipairs(c.replicas) do
     decided[node] = (self.views > 0 or self.is_silent or self.is_disturbed) and c:decided(node) or nil

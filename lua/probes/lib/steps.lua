@@ -59,6 +59,7 @@ function steps.name(stall, m)
   local is_chain, is_change = shape.of(c).blocks, m.kind == "view_change" or m.kind == "new_view"
   local is_next = slots and slots > 0 and not is_chain and stall.kind ~= "propose" and stall.kind ~= "new_view"
   if not is_change and (is_next and get(m, "value") ~= NIL or slots and slots < 0) then return nil end
+  if is_change and views and views <= 0 then return nil end -- it repeats how the scene's own view began
   local marks = {}
   if views and views ~= stall.views and not stall.state.missed then
     marks[1] = views > stall.views and "later-view" or "earlier-view"

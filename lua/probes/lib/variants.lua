@@ -36,6 +36,7 @@ local PHRASES = {
   empty = "an empty %s",
   grown = "more in its %s",
   large = "a very large %s",
+  negative = "-1 as its %s",
   peer = "another replica as its %s",
   receiver = "the receiver as its %s",
   repeated = "one of its %s twice",
@@ -153,8 +154,10 @@ end
 function LISTERS.number(add, part)
   if not part.is_name then -- which replica such a number names would depend on the sender
     add("+1", { add = 1 })
-    add("-1", { add = -1 })
-    add("zero", { value = 0 })
+    local value = get_content(part) or 0
+    if value ~= 0 then add("-1", { add = -1 }) end
+    if value ~= 0 then add("zero", { value = 0 }) end
+    add("negative", { value = -1, is_spare = value ~= 0 }) -- an unsigned 0 wraps around, which is another test
   end
   add("large", { value = math.maxinteger })
 end
@@ -183,7 +186,8 @@ end
 local function list_changes(menu, field, part, roles, earlier)
   local function add(variant, how)
     local key = field .. "\t" .. variant
-    menu.keys[#menu.keys + 1], menu.changes[key] = key, { part = part, how = how }
+    menu.changes[key] = { part = part, how = how }
+    if not how.is_spare then menu.keys[#menu.keys + 1] = key end
   end
   local values = identities[get_leaf(part.path)]
   local is_scalar = part.type == "number" or part.type == "bytes" and not part.has_fields
@@ -230,7 +234,8 @@ local function find_scope(field)
   local scope, leaf = field:match "^(.-)([^.]*)$"
   if names.is_signature(leaf) then return scope end
   local outer, holder = scope:match "^(.-)([^.]*)%.$"
-  return holder and names.is_signature(holder) and leaf:lower():find "^value$" and outer or nil
+  if not holder or not names.is_signature(holder) or leaf:lower() ~= "value" then return nil end
+  return holder:find "%]$" and scope or outer
 end
 
 ---The fields of the nearest signatures around a field.

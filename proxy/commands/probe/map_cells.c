@@ -180,6 +180,8 @@ static void settle_new(enum tc_map_stage stage, json_t *cell, json_t *report)
         take_report(cell, report);
     else if (stage == TC_MAP_AGAIN && report && is_same(cell, report, "answer"))
         set_status(cell, "new");
+    else if (report && says(report, "answer", ""))
+        settle_as(cell, "skipped", NULL);
     else if (!is_alone(stage))
         settle_as(cell, "new", "varies");
 }

@@ -78,6 +78,8 @@ static int write_plan(const char *dir, const char *name, json_t *plan, struct tc
     return status;
 }
 
+/* After the first stage, each job begins with a fresh cluster. A cell is so confirmed with the history that it was
+ * learned with. */
 static json_t *make_plan(const struct tc_map_request *request, const struct tc_map_track *track)
 {
     json_t *jobs = json_array(), *job;
@@ -85,7 +87,7 @@ static json_t *make_plan(const struct tc_map_request *request, const struct tc_m
     json_array_foreach(track->jobs, i, job)
     {
         cells += json_object_size(json_object_get(job, "expected"));
-        if (i == 0 || cells <= CELLS_MAX)
+        if (i == 0 || (cells <= CELLS_MAX && track->stage == TC_MAP_FIRST))
             json_array_append(jobs, job);
     }
     return json_pack("{s:s, s:b, s:o}", "scene", track->scene, "is_thorough", request->updates || track->stage != TC_MAP_FIRST, "jobs", jobs);
