@@ -5,7 +5,7 @@
 --   if state:loses(m) then return drop() end           -- for each message between replicas, the proposal included
 --
 -- A state has a plan for each view that must fail. Nothing here names a protocol or needs its rules.
-local shape = probe.use "shape"
+local shape, traffic = probe.use "shape", probe.use "traffic"
 
 local states = {}
 
@@ -216,8 +216,11 @@ end
 
 local function is_first_phase(c, m) return m.phase == "" or m.phase == shape.of(c).phases[1] end
 
--- Whether the leader collects the votes of each phase, and passes them on.
+-- Whether the leader collects the votes of each phase, and passes them on. The kinds tell that only where no vote was
+-- seen to go to all replicas, since a certificate may also be a part of another message.
 local function has_collector(c)
+  local habit = traffic.habit(shape.of(c).phases[1])
+  if habit and habit.is_broadcast then return false end
   if shape.of(c).blocks or shape.of(c).rounds then return false end
   for _, row in ipairs(c.types) do
     if row.kind == "certificate" or row.kind == "propose" and not is_first_phase(c, row) then return true end
