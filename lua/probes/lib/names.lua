@@ -238,12 +238,15 @@ local function is_members_name(column, value)
 end
 
 -- Adds the fields in which each entry of the genuine message has its signer's number, as when too few votes were seen
--- to compare.
-local function add_entry_columns(columns, genuine, signers)
-  local by_path = {}
-  for path, value in pairs(read_fields(genuine)) do
+-- to compare. Only a list that was changed in `m` holds the entries: another one may count 1, 2, 3 by chance.
+local function add_entry_columns(columns, m, genuine, signers)
+  local by_path, is_changed, fields = {}, {}, read_fields(genuine)
+  for path, value in pairs(read_fields(m)) do
+    if fields[path] ~= value then is_changed[path:match("^[^%[]*")] = true end
+  end
+  for path, value in pairs(fields) do
     local list, place, inner = path:match("^([^%[]*)%[(%d+)%]%.([^%[]*)$")
-    local signer = list and math.type(value) == "integer" and signers[tonumber(place)]
+    local signer = is_changed[list] and math.type(value) == "integer" and signers[tonumber(place)]
     if signer and (value == signer or value == signer + 1) then -- replicas are numbered from 0 or from 1
       local column = by_path[list .. inner] or { path = inner, of = {}, offset = value - signer, count = 0 }
       by_path[list .. inner], column.of[signer] = column, value
@@ -265,7 +268,7 @@ end
 function names.rename_entry(m, genuine, signers, node, traitor)
   local entries, renamed = {}, nil -- by the path of an element of a list: its fields that name a replica
   local columns = classify_fields()
-  add_entry_columns(columns, genuine, signers)
+  add_entry_columns(columns, m, genuine, signers)
   for path, value in pairs(read_fields(m)) do
     local place, inner = path:match("^(.*%])%.(.*)$")
     for _, column in ipairs(place and columns or {}) do
