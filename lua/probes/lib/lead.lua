@@ -19,8 +19,12 @@ local function open(c, q)
       and s.subject ~= s.leader
       and (q.prepared ~= "leader" and not q.proves_slot or s.leader ~= traitor)
   end, q.prepared)
-  -- In a chain the old leader has a longer timer, and would follow the others without a timeout of its own.
-  local function route(m) return c.rules.blocks and m.to == s.leader and s:concerns(m) and "hold" or nil end
+  -- A replica that hears a quorum before its timer expires may follow without a view change of its own. In a chain
+  -- that is the old leader, and with rounds any replica that began the slot late.
+  local function route(m)
+    local is_subjects = c.rules.rounds and m.kind == "view_change" and scene.author(m) == s.subject
+    return (is_subjects or c.rules.blocks and m.to == s.leader) and s:concerns(m) and "hold" or nil
+  end
   if s then change.provoke(s, q.prepared and { [q.prepared == "leader" and s.leader or traitor] = true }, route) end
   return s, traitor
 end
