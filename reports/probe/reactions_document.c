@@ -206,7 +206,7 @@ static void add_type_line(struct tc_doc *section, const char *scene, const char 
 /* Returns the scene's fold, which is open if the scene has a change. */
 static struct tc_doc *add_scene(struct tc_doc *section, const json_t *result, const char *scene, const json_t *cells)
 {
-    static const enum tc_tone tones[] = {TC_TONE_BAD, TC_TONE_WARN, TC_TONE_INFO, TC_TONE_MUTE};
+    static const enum tc_tone tones[] = {TC_TONE_BAD, TC_TONE_WARN, TC_TONE_INFO, TC_TONE_MUTE, TC_TONE_MUTE};
     json_t *by_type = group_cells(section, cells, "type"), *by_status = group_cells(section, cells, "status");
     struct tc_doc *fold = tc_doc_add(tc_doc_only(section, TC_PAGE), TC_DOC_FOLD, NULL), *title = tc_doc_title(fold);
     const bool is_unreached = tc_item_has(json_array_get(json_object_get(by_type, "-"), 0), "answer", "unreached");

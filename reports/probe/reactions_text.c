@@ -32,8 +32,7 @@ static const struct kind {
     {"forbidden", "accepts", ", although the rules forbid that",
      "Either the replica lacks a check, or the protocol file does not describe your protocol correctly.",
      "Look at the code that validates this field. If your protocol allows the message, correct the protocol file."},
-    {"unchecked", "accepts", ", even with a wrong signature",
-     "With this change to the message, the replica skips the check of a signature.",
+    {"unchecked", "accepts", "", "With this change to the message, the replica skips the check of a signature.",
      "Look for an early return or an empty loop in the code that verifies the signatures of this type of message."},
     {NULL, "mishandles", "", "", "Look at the code that validates this type of message."},
 };

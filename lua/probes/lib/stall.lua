@@ -306,7 +306,7 @@ function stall.open(c, name, row)
     local state = states.begin(c, name, slot, row.kind == "view_change")
     if state then begin(c, row, state) end
   end
-  await(c, function() return current end, (first_slot > 2 and 3 or 6) * c.view_timeout + 4 * c.pace + c.start_time)
+  await(c, function() return current end, (first_slot > 2 and 2 or 6) * c.view_timeout + 4 * c.pace + c.start_time)
   opening = nil
   return current
 end
