@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import json
 import os
 import re
@@ -13,9 +14,10 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple
+
+from mutants_findings import Result, add_known, count_runs, list_findings, list_new, name_violation
 
 TOP = Path(__file__).resolve().parents[2]
 ROOT = Path(os.environ.get("TC_BUILD_ROOT", TOP / "build-tests")).resolve()
@@ -23,31 +25,26 @@ TURNCOAT = os.environ.get("TURNCOAT", str(ROOT / "gcc/turncoat"))
 PROGRAMS = ROOT / "mutants/programs"
 # Replicas get copies of their directory and of temporary directories. A named pipe elsewhere is the one that we read.
 PIPES = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "turncoat"
+PIPE_BYTES = 1 << 20
 INTERRUPTED = threading.Event()
 VERDICTS = (0, 1, 3, 130)
 LOOK_SECONDS = 0.5
 IDLE_SECONDS_MAX = 120  # real time in which a command uses no CPU
 STOP_SECONDS_MAX = 60  # real time from the interrupt to the end of a command
 DRAWING_CPU_SECONDS = 10
-CIRCUMSTANCES = re.compile(r"-?(replica-down|after-restart)| < .*")  # " < " begins the callers of a crash's place
+PROBE_SHARE = 2 / 3  # of the limit, for a build without a map
+WHOLE_PROBE_CPU_SECONDS = 900  # only ends a probe of the unchanged program that would never end
+CONTROL_RUNS = 3
+HUNT = ["hunt", "--find-only", "--budget", "1000m"]
 
 
 class Limits(NamedTuple):
     cpu_seconds: float
-    only: str | None
-    seed: str
+    seed: int
 
 
-@dataclass
-class Result:
-    error: str = ""  # why the mutant could not be tried
-    found_by: str = ""  # "probe", "hunt", or "" for a miss
-    cpu_seconds: float = 0  # until the find, or all that was used
-    hunted_runs: int = 0
-    marks: str = ""  # from the replicas: s started, r reached the site, c the mutation changed its outcome
-    findings: list[str] = field(default_factory=list)
-    new: list[str] = field(default_factory=list)  # the findings that the unchanged program lacks
-    passed: list[str] = field(default_factory=list)  # the probe's questions that were asked and did not fail
+class TrialError(Exception):
+    """turncoat ended without a verdict."""
 
 
 def read_tree_cpu_seconds(root: int) -> float:
@@ -72,6 +69,7 @@ def run_turncoat(directory: Path, arguments: list[str], cpu_seconds: float,
     Returns the exit code and the CPU seconds until then. The code is negative if turncoat hung and was killed."""
     command = [TURNCOAT, *arguments, "--cluster", str(directory / "cluster/cluster.lua"), "--world", "virtual",
                "--run-dir", str(directory / arguments[0])]
+    shutil.rmtree(directory / arguments[0], ignore_errors=True)
     used, busy_at = 0.0, time.monotonic()
     with (directory / f"{arguments[0]}.log").open("w") as log, \
             subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log) as process:
@@ -93,7 +91,7 @@ def run_turncoat(directory: Path, arguments: list[str], cpu_seconds: float,
 
 
 @contextlib.contextmanager
-def switch_on(program: str, name: str, directory: Path) -> Iterator[Callable[[], str]]:
+def switch_on(program: str, name: str, directory: Path) -> Iterator[Callable[[], set[str]]]:
     """Makes DIRECTORY/cluster, whose replicas all run the mutant. Yields a function that returns their marks so far."""
     if INTERRUPTED.is_set():
         sys.exit(130)
@@ -109,9 +107,11 @@ def switch_on(program: str, name: str, directory: Path) -> Iterator[Callable[[],
         (directory / "cluster/mutant").write_text(f"{name}\n{folder}/marks\n")
         marks: set[str] = set()
         with open(os.open(f"{folder}/marks", os.O_RDWR | os.O_NONBLOCK), "rb", buffering=0) as pipe:
-            def read_marks() -> str:
-                marks.update((pipe.read(1 << 16) or b"").decode())
-                return "".join(mark for mark in "src" if mark in marks)
+            fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
+
+            def read_marks() -> set[str]:
+                marks.update((pipe.read(PIPE_BYTES) or b"").decode().split())
+                return marks
             yield read_marks
 
 
@@ -128,60 +128,117 @@ def read_json(path: Path) -> Any:
         return {}
 
 
-def name_violation(item: Any) -> str:
-    """The oracle and its rule or the place of the crash, without the circumstances. Older probes name the rule only in `because`."""
-    explained = re.match(r"rule ([\w-]+)", item.get("because", ""))
-    rule = item.get("rule") or (explained[1] if explained else "")
-    return f"oracle {item['oracle']} {CIRCUMSTANCES.sub('', rule)}".strip()
+def search(directory: Path, arguments: list[str], seed: int, cpu_seconds: float,
+           is_enough: Callable[[], bool] = lambda: False) -> tuple[Any, float]:
+    """Runs a probe or a hunt with one job. Returns its result.json and its CPU seconds, or raises TrialError."""
+    command = arguments[0]
+    code, used = run_turncoat(directory, [*arguments, "--jobs", "1", "--seed", str(seed)], cpu_seconds, is_enough)
+    if code not in VERDICTS:
+        raise TrialError(f"turncoat {command} ended with exit code {code}: see {directory / command}.log")
+    return read_json(directory / command / "result.json"), used
 
 
-def read_findings(report: Any, result: Result) -> None:
-    """Adds what the result.json of a probe or a hunt has."""
-    questions = report.get("questions", [])
-    found = {name_violation(item) for item in questions + report.get("findings", []) + report.get("violations", []) if item.get("oracle")}
-    for question in questions:
-        name = f"question {question['probe']}/{question['name']}"
-        if question["answer"] in ("accepted", "stuck"):
-            found.add(name)
-        elif question["answer"] in ("refused", "inconclusive"):
-            result.passed.append(name)
-    result.findings = sorted(found.union(result.findings))
-    result.hunted_runs = report.get("total", {}).get("runs", 0)
+def read_announced(directory: Path) -> set[str]:
+    """The findings that the probe has printed so far, without times and other numbers."""
+    log = (directory / "probe.log").read_text(errors="replace")
+    return {re.sub(r"\d+", "", line) for line in re.findall(r"^found +(.*)\n", log, re.MULTILINE)}
 
 
-def is_new(finding: str, stock: Result) -> bool:
-    """A question that the unchanged program was not asked proves nothing. A finding without a rule matches any of its oracle."""
-    if finding.startswith("question "):
-        return finding in stock.passed
-    return not any(f"{known} ".startswith(f"{finding} ") for known in stock.findings)
+def choose_map(program: str, out: Path) -> Path | None:
+    """The path of the program's map, or None if this build of turncoat has no maps."""
+    usage = subprocess.run([TURNCOAT, "probe", "--help"], capture_output=True, check=True).stdout
+    return out / f"{program}-reactions.tsv" if b"--update" in usage else None
 
 
-def try_mutant(program: str, name: str, directory: Path, limits: Limits, stock: Result | None) -> Result:
-    """Without `stock`, this measures the unchanged program: nothing ends it early, and its hunt gets twice the limit."""
-    result = Result()
+def try_unchanged(program: str, directory: Path, limits: Limits) -> Result:
+    """Learns the map unless it is there. Then takes the census and the known findings from a whole probe and a long hunt."""
+    stock, probe = Result(), ["probe"]
+    with switch_on(program, "census", directory) as read_marks:
+        def keep_marks() -> bool:
+            stock.marks = sorted(read_marks())  # also keeps the pipe from filling up
+            return False
+
+        def run(arguments: list[str], seed: int, cpu_seconds: float) -> None:
+            report, used = search(directory, arguments, seed, cpu_seconds, keep_marks)
+            add_known(stock, report)
+            stock.cpu_seconds += used
+
+        if baseline := choose_map(program, directory.parent):
+            probe += ["--baseline", str(baseline)]
+            if not baseline.exists():  # with another seed than the checks, as a user's map is
+                run([*probe, "reactions", "--update"], limits.seed + 1, WHOLE_PROBE_CPU_SECONDS)
+            if not baseline.exists():
+                raise TrialError(f"turncoat probe wrote no map: see {directory}/probe.log")
+        run(probe, limits.seed, WHOLE_PROBE_CPU_SECONDS)
+        stock.announced = sorted(read_announced(directory))
+        run(HUNT, limits.seed, 2 * limits.cpu_seconds)
+        keep_marks()
+    return stock
+
+
+class Trial(NamedTuple):
+    program: str
+    directory: Path
+    limits: Limits
+    stock: Result
+    read_marks: Callable[[], set[str]]
+
+    def judge(self, report: Any) -> set[str]:
+        """Until the mutation has changed an outcome, the program has behaved as released, and nothing is new."""
+        return list_new(report, self.stock) if "c" in self.read_marks() else set()
+
+    def probe(self) -> Result:
+        arguments, seconds = ["probe"], self.limits.cpu_seconds
+        if baseline := choose_map(self.program, self.directory.parent):
+            arguments += ["--baseline", str(baseline)]
+        else:
+            seconds *= PROBE_SHARE
+
+        def has_news() -> bool:
+            return "c" in self.read_marks() and not read_announced(self.directory).issubset(self.stock.announced)
+
+        report, used = search(self.directory, arguments, self.limits.seed, seconds, has_news)
+        if has_news() and not self.judge(report):  # a known finding in other words has ended the probe
+            report, used = search(self.directory, arguments, self.limits.seed, seconds)
+        return Result(cpu_seconds=used, findings=sorted(self.judge(report)))
+
+    def run_control(self, faults: str) -> set[str]:
+        """Returns the findings of the unchanged program under these lines of a schedule."""
+        directory = self.directory / "control"
+        with switch_on(self.program, "", directory):
+            attack = directory / "attack.lua"
+            attack.write_text(f'return schedule "control" {{ summary = "The faults of a finding.", brief = true,\n{faults}}}\n')
+            arguments = [*HUNT, "--strategy", "script", "--attack", str(attack), "--runs", str(CONTROL_RUNS)]
+            return list_findings(search(directory, arguments, self.limits.seed, self.limits.cpu_seconds)[0])
+
+    def hunt(self, seconds: float) -> Result:
+        """Starts again, free of charge, if it has ended for a violation that a control then shows in the unchanged program."""
+        known: set[str] = set()
+
+        def has_news() -> bool:
+            return bool(self.judge(read_json(self.directory / "hunt/result.json")) - known)
+
+        while True:
+            report, used = search(self.directory, HUNT, self.limits.seed, seconds, has_news)
+            new = self.judge(report) - known
+            for item in report.get("violations", []):
+                if name_violation(item) in new and item["faults"]:
+                    known |= self.run_control(item["faults"])
+            if not new or new - known:
+                return Result(cpu_seconds=used, findings=sorted(new - known), hunted_runs=count_runs(report))
+
+
+def try_mutant(program: str, name: str, directory: Path, limits: Limits, stock: Result) -> Result:
     with switch_on(program, name, directory) as read_marks:
-        def is_found(command: str) -> bool:
-            read_findings(read_json(directory / command / "result.json"), result)
-            result.marks = read_marks()
-            # If the mutation has changed nothing, the unchanged program has the finding too.
-            if stock and result.marks not in ("s", "sr"):
-                result.new = [finding for finding in result.findings if is_new(finding, stock)]
-            return bool(result.new)
-
-        for command in [limits.only] if limits.only else ["probe", "hunt"]:
-            arguments = [command, "--jobs", "1", "--seed", limits.seed]
-            if command == "probe":
-                code, used = run_turncoat(directory, arguments, limits.cpu_seconds / (1 if limits.only else 2))
-            else:
-                seconds = limits.cpu_seconds - result.cpu_seconds if stock else 2 * limits.cpu_seconds
-                code, used = run_turncoat(directory, [*arguments, "--find-only", "--budget", "1000m"], seconds, lambda: is_found("hunt"))
-            result.cpu_seconds += used
-            if is_found(command):
-                result.found_by, result.error = command, ""
-                break
-            if code not in VERDICTS and not result.error:
-                log = directory / f"{command}.log"
-                said = [line for line in log.read_text(errors="replace").splitlines() if line.startswith("turncoat:")]
-                result.error = f"turncoat {command} ended with exit code {code}: {said[0] if said else f'see {log}'}"
-    result.passed = sorted(set(result.passed))
+        trial = Trial(program, directory, limits, stock, read_marks)
+        result = trial.probe()
+        if result.findings:
+            result.found_by = "probe"
+        elif (probed := result.cpu_seconds) < limits.cpu_seconds:
+            result = trial.hunt(limits.cpu_seconds - probed)
+            result.cpu_seconds += probed
+            result.found_by = "hunt" if result.findings else ""
+        result.marks = sorted(read_marks())
+    if not result.marks:
+        raise TrialError(f"no replica has reported its start: {PIPES} must not be in a temporary directory")
     return result
