@@ -81,6 +81,12 @@ end
 
 -- Returns whether the genuine messages, which had no effect, are to be tried in another way.
 local function try_otherwise(s, j)
+  local may_build = s.subject == s.leader and s.kind == "view_change" or s.kind == "vote" -- a block takes its time
+  local late = may_build and not j.patience and s:observe(s.c.view_timeout / 3)
+  if late and late.steps then
+    j.patience, s.subjects = late.latency + (#s.inbox[s.subject] + 1) * stall.get_tick(s.c), {}
+    return true
+  end
   if s.kind == "view_change" and s.subject == s.leader and not j.is_for_backups then
     j.is_for_backups = true
     s:choose(true)
@@ -101,7 +107,7 @@ local function make_calibration(s, j, count, reaction)
   local made = {
     count = has_acted and count or nil,
     steps = reaction.steps,
-    wait = is_on_tick and math.max(stall.get_tick(c), c.latency + 2 * own_time) or c.latency + stall.get_gap(c) + 2 * own_time,
+    wait = is_on_tick and math.max(stall.get_tick(c), c.latency + 1.25 * own_time) or c.latency + stall.get_gap(c) + 2 * own_time,
     arrivals = s.count,
     reach = s.reach,
     disconnects = reaction.has_disconnected or j.is_fetched,
@@ -117,7 +123,7 @@ local function make_calibration(s, j, count, reaction)
 end
 
 local function calibrate(s, j)
-  local count, reaction = session.calibrate(s)
+  local count, reaction = session.calibrate(s, j.patience)
   if not count and try_otherwise(s, j) then return end
   j:calibrate(make_calibration(s, j, count, reaction))
   j.is_unreached, s.is_explained = reaction.has_crashed, reaction.has_crashed

@@ -24,13 +24,15 @@ function session.has_time(s) return not s.sent[1] or s.c.now < s.began + WINDOW 
 
 ---Finds out how many genuine messages the subject needs, what it then does, and how fast.
 ---@param s Stall
+---@param patience? number seconds for each message, if the step was seen to take longer than a tick
 ---@return integer? count nil if all of them lead to no step
 ---@return Reaction reaction the last one
-function session.calibrate(s)
+function session.calibrate(s, patience)
   local reaction
+  if patience and s:observe(patience).steps then return nil, {} end -- a timer causes the step
   for count, m in ipairs(s.inbox[s.subject]) do
     s:give(m)
-    reaction = s:observe(stall.get_tick(s.c))
+    reaction = s:observe(patience or stall.get_tick(s.c))
     if reaction.steps or reaction.has_crashed then return count, reaction end
   end
   return nil, reaction

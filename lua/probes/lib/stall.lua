@@ -18,6 +18,7 @@ local stall = {}
 local TICK = 0.0001 -- seconds that end a call of the script, so that its messages are written
 local SLOTS_MAX = 12 -- for each replica, that pass until a wait is given up
 local LAG_SLOTS_MAX = 600 -- the same while a replica lags: it may wait for a checkpoint
+local TIMER_MIN = 2 -- seconds
 local AHEAD_MAX = 64
 local HOLD = "stalled"
 
@@ -302,11 +303,12 @@ function stall.open(c, name, row)
   function opening(m, early)
     local slot = traffic.get_place(m)
     if traffic.count < first_slot or not has_everyone(c) or shape.of(c).rounds and slot.view > 0 then return end
+    if slot.view >> 62 ~= 0 or slot.sequence >> 62 ~= 0 then return end -- the cluster has followed a variant there
     slot.value, slot.leader, slot.early = m.value, traffic.author(m), early
     local state = states.begin(c, name, slot, row.kind == "view_change")
     if state then begin(c, row, state) end
   end
-  await(c, function() return current end, (first_slot > 2 and 2 or 6) * c.view_timeout + 4 * c.pace + c.start_time)
+  await(c, function() return current end, (first_slot > 2 and 2 or 6) * math.max(c.view_timeout, TIMER_MIN) + 4 * c.pace + c.start_time)
   opening = nil
   return current
 end
@@ -373,7 +375,12 @@ function Stall:choose(is_for_backups)
   end
 end
 
-local function get_reach(s) return (1 + (2 << s.views) + (s.state and s.state.lagging and 2 or 0)) * s.c.view_timeout + 6 * s.c.pace end
+-- How long the first message may take. Timers double with each view, and a cluster file may understate them.
+local function get_reach(s)
+  local is_calm = s.views == 0 and not (s.state and s.state.lagging)
+  local timer = is_calm and s.c.view_timeout or math.max(s.c.view_timeout, TIMER_MIN)
+  return (1 + (2 << s.views)) * timer + 6 * s.c.pace
+end
 
 -- Its proposal is on the way by then.
 local function restart_lagging(s)
@@ -447,7 +454,7 @@ function Stall:give(m, is_variant)
     if self.waiting[at] == m then table.remove(self.waiting, at) end
   end
   if is_variant and m.decoded and self.state then
-    if relays.is_flooding(c) and traffic.author(m) == self.subject then relays.note_doubt(m, self.subject) end
+    if relays.is_flooding(c) then relays.note_doubt(m, self.subject) end
     local _, slots = self.state:locate(m)
     if slots == (shape.of(c).blocks and self.views or 0) + 1 then self.spoils_next = true end -- the subject may store it
   end

@@ -179,14 +179,14 @@ static void fail_run(struct mapping *m, const char *run, const struct tc_jobs_en
     snprintf(dir, sizeof dir, "%s/%s", m->request->probe->dir, run);
     tc_probe_read_outcome(dir, end->exit_code, end->error, &outcome);
     tc_json_set(m->result, "run", tc_json_text(run));
-    end_early(m, end->exit_code > 3 ? end->exit_code : 3, outcome.error);
+    end_early(m, end->exit_code > 3 ? end->exit_code : end->error[0] ? 70 : 3, outcome.error);
     tc_probe_outcome_free(&outcome);
 }
 
 static void end_asking(struct mapping *m, struct tc_map_track *track, const char *run, const struct tc_jobs_end *end)
 {
     const struct tc_map_progress progress = tc_map_read_run(m->request, track);
-    if (!progress.has_finished && !progress.has_news && !m->ended) {
+    if (!progress.has_finished && (!progress.has_news || end->error[0]) && !m->ended) {
         fail_run(m, run, end);
         return;
     }
