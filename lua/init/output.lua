@@ -102,8 +102,14 @@ function output.write(setup, model, template, least)
   local described = model.stock and {} or add_protocol(found, model, add)
   local is_usable = can_load(found, model)
   local measured = add_cluster(setup, model, add, is_usable and "protocol.lua" or "tcp")
-  local fresh, subjects = suite.write(template, setup, is_usable and model or learn.begin(model.project))
-  add(found.out .. "/suite.lua", suite.merge(host.read(found.out .. "/suite.lua"), fresh, found.record))
+  local function add_suite(kind)
+    local path = found.out .. "/" .. kind.file
+    local fresh, subjects = suite.write(kind, template, setup, is_usable and model or learn.begin(model.project))
+    add(path, suite.merge(kind, host.read(path), fresh, found.record))
+    return subjects
+  end
+  local subjects = add_suite(suite.SHORT)
+  add_suite(suite.NIGHTLY)
   -- Whenever init is killed, the record has all of its lines.
   write_record(found, lists.set(lists.join { lists.keys(record), lists.keys(found.record) }))
   for _, file in ipairs(files) do

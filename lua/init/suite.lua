@@ -1,4 +1,5 @@
--- Writes the suite. It has each case that can run with what is known, and the others as comments with their reasons.
+-- Writes two suites: a short one for each commit, and a long one for nights. They have each case that can run with
+-- what is known, and the others as comments with their reasons.
 local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "lists", host.use "sheets"
 local suite = {}
 
@@ -19,35 +20,39 @@ local REASONS = {
   requests = "it needs `load` in the cluster file, and a `request` in `says`",
   wide_load = "the client reaches only one replica, so the others have no reason to replace it",
 }
--- Comments, and cases with what they need. `tests` is for the sentence on the terminal.
+local PROBE_WITH_MAP =
+  { "probe", "virtual", "fields", "changes", entry = '{ "probe", map = "reactions.tsv", waive = {} }' }
+-- Comments, and cases with what they need. `tests` is for the sentence on the terminal. A case is replaced by its
+-- `better` form if that can run.
 local CASES = {
   { "correct" },
   { "equivocate-half", "roles", "changes", "second", tests = "traitors" },
   { "silent-leader", "roles", "wide_load" },
   { "partition-and-heal", tests = "partitions" },
-  { "reorder-and-duplicate", "roles" },
+  { "reorder-and-duplicate", "roles", is_nightly = true },
   { "perturb-node", "spare", tests = "crashes" },
-  { "crash-restart", "spare", "disk" },
+  { "crash-restart", "spare", "disk", is_nightly = true },
   { "twins", "decisions", "punishes", tests = "twins" },
   { "one-field", "fields", "changes", tests = "changed fields" },
   "",
   "-- Incidents of operation. 'turncoat help operations' explains them.",
   { "power-loss", "virtual", "disk", "roles", "changes", "second" },
-  { "lost-fsync", "virtual", "disk", "roles", "changes", "second" },
+  { "lost-fsync", "virtual", "disk", "roles", "changes", "second", is_nightly = true },
   { "blackout", "virtual", "disk", "decisions", tests = "lost power" },
-  { "damaged-disk", "disk", "catch_up" },
-  { "late-join", "catch_up" },
-  { "rolling-upgrade", "upgrade", "decisions" },
-  { "mixed-versions", "upgrade", "roles" },
-  { "planned-upgrade", "upgrade", "decisions" },
-  { "long-outage", "virtual", "decisions" },
-  { "request-burst", "requests" },
-  { "flood", "roles" },
-  { "wrong-time", "virtual", "time" },
+  { "damaged-disk", "disk", "catch_up", is_nightly = true },
+  { "late-join", "catch_up", is_nightly = true },
+  { "rolling-upgrade", "upgrade", "decisions", is_nightly = true },
+  { "mixed-versions", "upgrade", "roles", is_nightly = true },
+  { "planned-upgrade", "upgrade", "decisions", is_nightly = true },
+  { "long-outage", "virtual", "decisions", is_nightly = true },
+  { "request-burst", "requests", is_nightly = true },
+  { "flood", "roles", is_nightly = true },
+  { "wrong-time", "virtual", "time", is_nightly = true },
   "",
   "-- The probe sends invalid messages. The hunt tries random faults in so many runs, however fast the machine is.",
   "-- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.",
-  { "probe", "roles", "rules", "changes", entry = '{ "probe", waive = {} }' },
+  "-- The first gate records the probe's `map` of reactions. Commit that file, because later gates compare with it.",
+  { "probe", "roles", "rules", "changes", entry = '{ "probe", waive = {} }', better = PROBE_WITH_MAP },
   { "hunt", "decisions", "fields", entry = '{ "hunt", runs = RUNS, waive = {} }' },
 }
 local OF_VOTES = {
@@ -58,7 +63,38 @@ local OF_VOTES = {
   "accountability",
   "justification",
 }
-local HUNT_RUNS, HUNT_RUNS_SLOW = 200, 24 -- a run of a whole blockchain node takes many seconds
+
+---@class SuiteKind
+---@field file string
+---@field is_nightly boolean?
+---@field runs integer of the hunt
+---@field slow_runs integer the same if a run takes many seconds, as that of a whole blockchain node does
+---@field salt string for fingerprints, so that a line counts as a person's if it was copied from the other suite
+---@field edits string[][] patterns in the template, and their replacements
+
+---@type SuiteKind
+suite.SHORT = {
+  file = "suite.lua",
+  runs = 32,
+  slow_runs = 12,
+  salt = "",
+  edits = { { "a short hunt%.\n", "a short hunt. nightly.lua has more cases.\n" } },
+}
+---@type SuiteKind
+suite.NIGHTLY = {
+  file = "nightly.lua",
+  is_nightly = true,
+  runs = 1000,
+  slow_runs = 72,
+  salt = "nightly",
+  edits = {
+    { "What CI runs", "What a scheduled CI job runs" },
+    { "a short hunt", "a long hunt" },
+    { "suite%.lua('? +runs)", "nightly.lua%1" },
+    { 'suite "ci"', 'suite "nightly"' },
+    { "budget = %d+", "budget = 4800" },
+  },
+}
 
 local function list_abilities(setup, model)
   local report, stated, cluster = model.report or {}, setup.facts.values, model.project.cluster
@@ -101,22 +137,32 @@ local function write_waivers(model, has)
   return ("  waive = %s,%s\n"):format(code.list(names), reasons[1] and " -- " .. table.concat(reasons, "; ") or "")
 end
 
+local function find_lack(case, has)
+  return lists.find({ table.unpack(case, 2) }, function(need) return not has[need] end)
+end
+
+---@param kind SuiteKind
 ---@param template string from lua/templates/turncoat-suite.lua
 ---@param setup Setup
 ---@param model Model
 ---@return string text
 ---@return string[] subjects what it tests, for people
-function suite.write(template, setup, model)
+function suite.write(kind, template, setup, model)
   local has, subjects = list_abilities(setup, model), {}
-  local hunt_runs = (model.stock or setup.is_costly) and HUNT_RUNS_SLOW or HUNT_RUNS
+  local hunt_runs = (model.stock or setup.is_costly) and kind.slow_runs or kind.runs
   local lines = lists.map(CASES, function(case)
     if type(case) == "string" then return case == "" and "\n" or "    " .. case .. "\n" end
-    local lack = lists.find({ table.unpack(case, 2) }, function(need) return not has[need] end)
+    if case.is_nightly and not kind.is_nightly then return "" end
+    if case.better and not find_lack(case.better, has) then case = case.better end
+    local lack = find_lack(case, has)
     local entry = (case.entry or code.quote(case[1])):gsub("RUNS", hunt_runs) .. ","
     if lack then return ("    -- %-18s -- %s\n"):format(entry, REASONS[lack]) end
     subjects[#subjects + 1] = case.tests
     return "    " .. entry .. "\n"
   end)
+  for _, edit in ipairs(kind.edits) do
+    template = template:gsub(edit[1], edit[2])
+  end
   local before, opening, after = template:match("^(.-partial[^\n]*\n)(.-scenarios = {\n).-\n(  },\n.*)")
   if not has.virtual then
     before = before:gsub('(world%s*= )"virtual",[^\n]*', "%1" .. code.quote(setup.world) .. ",")
@@ -129,17 +175,18 @@ local function name_line(line)
 end
 
 ---Replaces each line that init wrote for a case by its new line. Cases that a person has changed or removed stay so.
+---@param kind SuiteKind
 ---@param old string? the present file
 ---@param fresh string from `write`
 ---@param record table<string, true>
 ---@return string
 ---@return table<string, true> record of the result
-function suite.merge(old, fresh, record)
+function suite.merge(kind, old, fresh, record)
   local _, by_name = lists.group(code.list_lines(fresh), name_line)
   local written = {}
   local merged = (old or fresh):gsub("[^\r\n]+", function(line)
-    local new = (not old or record[sheets.fingerprint(line)]) and by_name[name_line(line) or ""]
-    if new then written[sheets.fingerprint(new[1])] = true end
+    local new = (not old or record[sheets.fingerprint(kind.salt .. line)]) and by_name[name_line(line) or ""]
+    if new then written[sheets.fingerprint(kind.salt .. new[1])] = true end
     return new and new[1]
   end)
   return merged, written

@@ -1,6 +1,10 @@
 # Gates your cluster with turncoat-suite.lua. Commit this file as .github/workflows/turncoat.yml; 'turncoat help ci' explains it.
 name: turncoat
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  schedule: # runs the nightly.lua beside the suite, if there is one
+    - cron: "17 2 * * *"
 permissions:
   contents: read
 env:
@@ -9,7 +13,7 @@ env:
   TURNCOAT_SOURCE: third_party/turncoat # where its sources are fetched to, or where you keep them as a submodule or a copy
   REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
   REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
-  REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare its timings with the base branch
+  REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare it with the base branch
 jobs:
   turncoat:
     runs-on: ubuntu-24.04

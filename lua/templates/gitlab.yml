@@ -1,6 +1,7 @@
 # Gates your cluster with turncoat-suite.lua. Commit this file as .gitlab-ci.yml, or include it there; 'turncoat help ci' explains it.
 # Each replica gets a network of its own, so the container must be privileged. The hosted runners of GitLab.com are; a runner
 # of yours needs privileged = true under [runners.docker].
+# A scheduled pipeline runs the nightly.lua beside the suite, if there is one.
 turncoat:
   image: debian:12
   timeout: 90m
@@ -10,7 +11,7 @@ turncoat:
     TURNCOAT_SOURCE: third_party/turncoat # where its sources are fetched to, or where you keep them as a submodule or a copy
     REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
     REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
-    REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare its timings with the base branch
+    REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare it with the base branch
     GIT_SUBMODULE_STRATEGY: recursive
     DEBIAN_FRONTEND: noninteractive
   cache:
