@@ -131,7 +131,7 @@ local function guess(self, key)
     if self.is_unneeded[field:sub(1, at - 1)] then return self.guesses[field] or "accepted" end
   end
   local answer = self.guesses[field]
-  return (answer == "accepted" or self.wait > self.c.view_timeout / 50) and answer or nil
+  return (answer == "accepted" or self.wait > self.c.view_timeout / 50 and not self.memory.bans) and answer or nil
 end
 
 ---@param key string
@@ -175,12 +175,13 @@ function Job:list_pending(s, quiet)
 end
 
 -- A crash or a ban costs a new cluster or a restart. One known crash shows that the finding stands, and one ban that
--- the field is checked.
+-- the field is checked. Of the other fields, only a few variants are then asked.
 local function is_too_costly(self, key, other)
   if self.answers[key] == "crashes" then
     return self.expected[key] == "crashes" and self.expected[other] == "crashes" and not self.is_thorough
   end
-  return self.memory.bans and not self.expected[other] and variants.split(other) == variants.split(key)
+  if not self.memory.bans or self.expected[other] then return false end
+  return not self.count or variants.split(other) == variants.split(key) or not is_brief(self.menu, other)
 end
 
 ---@param key string

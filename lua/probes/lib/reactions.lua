@@ -113,6 +113,8 @@ local function make_calibration(s, j, count, reaction)
     disconnects = reaction.has_disconnected or j.is_fetched,
     is_for_backups = j.is_for_backups,
     is_fetched = j.is_fetched,
+    acts_anyway = s.acts_anyway,
+    noise = s.noise,
   }
   if (count or 1) == 1 and not steps.IS_STATEMENT[s.kind] and not s.is_answer and not j.is_fetched then
     s:give(s.inbox[s.subject][1])
@@ -133,9 +135,10 @@ end
 
 local function list_cells(life, s, j)
   local has_other_scene = s.kind == "propose" or s.kind == "view_change" or s.kind == "new_view"
-  j:list(s:list_variants(), has_other_scene and (EXTENTS[life.plan.scene] or "few") or j.is_fetched and "few" or "all")
+  local extent = has_other_scene and (EXTENTS[life.plan.scene] or "few") or "all"
+  j:list(s:list_variants(), j.is_fetched and "few" or extent)
   j.events = {}
-  for _, event in ipairs(j.count and not j.is_stateless and HAS_EVENTS[life.plan.scene] and EVENTS or {}) do
+  for _, event in ipairs(j.count and not j.is_stateless and HAS_EVENTS[life.plan.scene] and (steps.IS_STATEMENT[s.kind] or not s.state) and EVENTS or {}) do
     local is_possible = event == "silence" or life.c:can "restart"
     j.events[#j.events + 1] = is_possible and j:wants("-\t" .. event) and event or nil
   end
@@ -164,7 +167,7 @@ local function ask_subjects(life, s, j)
     if j.wait and not j.events then list_cells(life, s, j) end
     if not is_calibrated then
       if j.wait and j.events[1] and not s.subjects[1] then return take_event(s, j) end
-      if j.wait and c.now > s.began + c.view_timeout / 2 then return end
+      if j.wait and c.now + 4 * j.wait > s.deadline then return end
     elseif not j:list_pending()[1] then
       return ask_event(s, j)
     elseif j:list_pending(s, 0)[1] and session.prepare(s, j) then
@@ -198,7 +201,7 @@ local function do_job(life, j)
   local c, row, idle = life.c, find_row(life.c, j.type), 0
   while not is_complete(j) and idle < IDLE_MAX do
     local s = stall.open(c, life.plan.scene, row)
-    if s then s.is_fetched = j.is_fetched end
+    if s then s.is_fetched, s.acts_anyway, s.noise = j.is_fetched, j.acts_anyway, j.noise or {} end
     if life.last and not settle(life) then return false end
     if not s or not s:collect(j.arrivals, j.reach) then return give_up(life, j, row.is_removed) end
     s.sent, s.is_sent, s.limit = {}, {}, math.huge

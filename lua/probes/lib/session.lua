@@ -8,8 +8,6 @@ local stall, variants = probe.use "stall", probe.use "variants"
 
 local session = {}
 
-local WINDOW = 0.7 -- view timers for which a stall is used; later, the replicas' timers would decide
-
 ---@class Sent a variant that a subject got
 ---@field key string
 ---@field m Message
@@ -20,16 +18,20 @@ local WINDOW = 0.7 -- view timers for which a stall is used; later, the replicas
 ---Whether the stall may be used for a further variant.
 ---@param s Stall
 ---@return boolean
-function session.has_time(s) return not s.sent[1] or s.c.now < s.began + WINDOW * s.c.view_timeout end
+function session.has_time(s) return not s.sent[1] or s.c.now < s.deadline end
 
----Finds out how many genuine messages the subject needs, what it then does, and how fast.
+---Finds out how many genuine messages the subject needs, what it then does, and how fast. First it gets
+---none of them, so that a step that it takes anyway is not taken for theirs.
 ---@param s Stall
 ---@param patience? number seconds for each message, if the step was seen to take longer than a tick
 ---@return integer? count nil if all of them lead to no step
 ---@return Reaction reaction the last one
 function session.calibrate(s, patience)
   local reaction
-  if patience and s:observe(patience).steps then return nil, {} end -- a timer causes the step
+  s.is_idle = not s.state -- without roles, the types that timers send must be learned first
+  local idle = not s.is_fetched and s:observe(patience or s.is_idle and s.c.view_timeout * 0.55 or stall.get_tick(s.c))
+  s.is_idle, s.acts_anyway = false, idle and idle.steps ~= nil
+  if s.acts_anyway and patience then return nil, {} end
   for count, m in ipairs(s.inbox[s.subject]) do
     s:give(m)
     reaction = s:observe(patience or stall.get_tick(s.c))
@@ -51,6 +53,7 @@ function session.prepare(s, job)
   for at = 1, s.has_ban and (job.count or 1) or 0 do
     if not s.c:is_connected(inbox[at].from, s.subject) then return false end
   end
+  if job.acts_anyway then s:observe(stall.get_tick(s.c)) end
   for at = 2, job.count or 1 do
     s:give(inbox[at])
   end

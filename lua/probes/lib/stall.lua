@@ -19,6 +19,7 @@ local TICK = 0.0001 -- seconds that end a call of the script, so that its messag
 local SLOTS_MAX = 12 -- for each replica, that pass until a wait is given up
 local LAG_SLOTS_MAX = 600 -- the same while a replica lags: it may wait for a checkpoint
 local TIMER_MIN = 2 -- seconds
+local WINDOW = 0.7 -- view timers for which a stall is used; later, the replicas' timers would decide
 local AHEAD_MAX = 64
 local HOLD = "stalled"
 
@@ -62,7 +63,7 @@ function stall.get_gap(c) return math.min(0.004, c.view_timeout / 100) end
 ---How long a step may take that a replica takes only at the next tick of a timer.
 ---@param c table
 ---@return number seconds
-function stall.get_tick(c) return math.min(0.12 * c.view_timeout, c.tracks_peers and 0.42 or 0.25) + c.latency end
+function stall.get_tick(c) return math.min(0.12 * c.view_timeout, c.tracks_peers and 0.3 or 0.25) + c.latency end
 
 ---@param c table
 ---@return integer count of all replicas, since the run began
@@ -86,7 +87,7 @@ end
 local function can_stall_at(s, m)
   local c, state, kind = s.c, s.state, m.kind
   if not m.decoded or kind == "reply" or steps.is_relay(c, m) then return false end
-  if not state then return true end
+  if not state then return not (s.first_wave and s.first_wave[steps.identify(m)]) end
   local views, slots = state:locate(m)
   if state.missed then return is_for_lagging(s, m, slots) end
   if not steps.IS_STATEMENT[kind] then return (views or s.views) == s.views and (slots or 0) >= 0 end
@@ -149,6 +150,7 @@ local function is_ahead(s, m)
 end
 
 local function note_step(s, m)
+  if s.is_idle then s.noise[steps.get_type(m)] = true end
   if steps.IS_STATEMENT[m.kind] then
     local statement = steps.identify(m)
     if s.said[statement] then return end
@@ -176,6 +178,14 @@ local function route_fetched(s, m)
   return replace(substitute, "the probe gives this in its place")
 end
 
+-- Whether the scene brings such messages each time. Variants and stalls provoke further ones.
+local function is_typical(s, m)
+  if s.is_aside then return false end
+  if steps.IS_STATEMENT[m.kind] then return true end
+  if s.type or m.kind == "request" and s.views > 0 then return false end
+  return m.kind ~= "sync" or not s.state or s.state.lagging ~= nil or s.c.tracks_peers
+end
+
 local function route(s, m)
   if m.decoded then note_step(s, m) end
   local is_lost = s.state and s.state:loses(m)
@@ -186,7 +196,7 @@ local function route(s, m)
   end
   local type = steps.get_type(m)
   if (type == s.type or not is_known[type]) and can_stall_at(s, m) then
-    if not s.is_aside and not is_known[type] and utf8.len(type) and variants.has_fields(m) then
+    if not is_known[type] and is_typical(s, m) and utf8.len(type) and variants.has_fields(m) then
       stall.types[type] = not steps.IS_STATEMENT[m.kind]
     end
     is_known[type] = true
@@ -249,7 +259,7 @@ end
 
 local function begin(c, row, state)
   local s = { c = c, type = row.name, kind = row.kind, is_aside = row.is_aside, state = state, views = state and #state.plans or 0, count = 0 }
-  s.values, s.inbox, s.followers, s.waiting, s.said, s.seen, s.is_sync = {}, {}, {}, {}, {}, {}, {}
+  s.values, s.inbox, s.followers, s.waiting, s.said, s.seen, s.is_sync, s.noise = {}, {}, {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
     s.inbox[node] = {}
   end
@@ -286,9 +296,14 @@ local function open_without_slots(c, row)
   begin(c, row)
   if not row.name then return current end
   local has_wave = await(c, function() return current.began end, 4 * c.view_timeout + 4 * c.pace)
-  c:await(stall.get_tick(c) / 4 + 2 * c.latency)
+  c:await(stall.get_tick(c) + c.latency)
+  local first_wave = {}
+  for _, m in ipairs(c:heard { kind = "other", limit = 256 }) do
+    if m.decoded and steps.get_type(m) == row.name then first_wave[steps.identify(m)] = true end
+  end
   current:close()
   begin(c, row)
+  current.first_wave = first_wave
   return has_wave and current or nil
 end
 
@@ -409,6 +424,7 @@ function Stall:collect(expected, reach)
   end
   c:await(stall.get_gap(c))
   self.is_frozen = true
+  self.deadline = math.max(self.began + WINDOW * c.view_timeout, c.now + WINDOW / 2 * c.view_timeout)
   c:await(c.tracks_peers and self.kind == "vote" and stall.get_tick(c) / 2 or c.latency + stall.get_gap(c))
   return true
 end
@@ -482,8 +498,10 @@ end
 ---@return Reaction
 function Stall:observe(seconds)
   local c, node, began = self.c, self.subject, self.c.now
-  if self.followers[node] then c:send(self.followers[node]) end
-  local function has_acted() return self.seen_at or c:decided(node) ~= self.decided or c:crashes(node) > self.crashes end
+  if self.followers[node] and not self.acts_anyway then c:send(self.followers[node]) end
+  local shows_decision = steps.IS_STATEMENT[self.kind] or not c.tracks_peers or node == self.state.lagging
+  local function has_decided() return shows_decision and c:decided(node) ~= self.decided end
+  local function has_acted() return self.seen_at or has_decided() or c:crashes(node) > self.crashes end
   -- A closed connection is no event that would end the wait.
   local first = math.min(seconds, c.latency + stall.get_gap(c))
   c:await(has_acted, first)
@@ -495,7 +513,7 @@ function Stall:observe(seconds)
     names[#names + 1], has_complained = is_step and name or nil, has_complained or not is_step
   end
   -- What follows a decision depends on which replica leads next. In a chain, a decision is a side effect.
-  if c:decided(node) ~= self.decided and not (names[1] and (shape.of(c).blocks or self.views > 0)) then names = { "decide" } end
+  if has_decided() and not (names[1] and (shape.of(c).blocks or self.views > 0)) then names = { "decide" } end
   local reaction = {
     steps = names[1] and table.concat(names, " "),
     latency = latency,

@@ -1,6 +1,6 @@
 -- Names what a replica does in a stalled scene, in words that are the same in each run: "commit", "decide", or
 -- "propose(prepared)". Views and slots are counted from those of the scene.
-local shape, traffic = probe.use "shape", probe.use "traffic"
+local names, shape, traffic = probe.use "names", probe.use "shape", probe.use "traffic"
 
 local steps = {}
 
@@ -20,7 +20,8 @@ function steps.get_type(m) return m.kind == "other" and m:unread() or m.type end
 ---@param m Message
 ---@return string
 function steps.identify(m)
-  return ("%d %s %s %s %s"):format(m.from, m.type, get(m, "view"), get(m, "sequence"), get(m, "value"))
+  if not IS_STATEMENT[m.kind] then return m.from .. names.hash_fields(m) end
+  return ("%d %d %s %s %s %s"):format(m.from, traffic.author(m), m.type, get(m, "view"), get(m, "sequence"), get(m, "value"))
 end
 
 ---Whether the sender of the message only passes it on.
@@ -52,9 +53,14 @@ end
 ---@return boolean? is_complaint
 function steps.name(stall, m)
   local c = stall.c
-  if not stall.state then return not c:is_answer(m) and steps.get_type(m) or nil end
+  if not stall.state then
+    local type = steps.get_type(m)
+    return not c:is_answer(m) and not stall.noise[type] and type or nil
+  end
+  -- What such a replica sends depends on what its peers have announced, so only a statement can show a step.
+  if c.tracks_peers and not IS_STATEMENT[stall.kind] then return nil end
   if m.kind == "sync" then return not c.tracks_peers and m.type or nil, IS_STATEMENT[stall.kind] end
-  if not IS_STATEMENT[m.kind] or steps.is_relay(c, m) then return nil end
+  if not IS_STATEMENT[m.kind] or m.kind ~= "certificate" and traffic.author(m) ~= m.from then return nil end
   local views, slots = stall.state:locate(m)
   local is_chain, is_change = shape.of(c).blocks, m.kind == "view_change" or m.kind == "new_view"
   local is_next = slots and slots > 0 and not is_chain and stall.kind ~= "propose" and stall.kind ~= "new_view"

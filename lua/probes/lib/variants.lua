@@ -90,14 +90,15 @@ local function rank_owner(c, roles, part)
   end
 end
 
--- By the path of each list: the index of the element that is changed.
-local function choose_elements(c, roles, parts)
+-- By the path of each list: the index of the element that is changed. Without signers this is the last one, since a
+-- loop may end early. Of a list of decisions it is the first, which is the one that the subject's step shows.
+local function choose_elements(c, roles, m, parts)
   local chosen, best, is_ranked = {}, {}, {}
   for _, part in ipairs(parts) do
-    if part.type == "list" then chosen[part.path] = part.size end
+    if part.type == "list" then chosen[part.path] = m.kind == "sync" and not part.path:find "%[" and 1 or part.size end
     local rank = rank_owner(c, roles, part)
     local element, list, index = (rank and part.path or ""):match "^((.*)%[(%d+)%])"
-    if element and not is_ranked[element] then
+    if element and not is_ranked[element] and (m.kind ~= "sync" or list:find "%[" or names.is_signature(list)) then
       is_ranked[element] = true
       if rank < (best[list] or math.huge) then
         chosen[list], best[list] = tonumber(index), rank
@@ -213,7 +214,7 @@ end
 ---@return Menu
 function variants.list(c, m, roles, earlier)
   local menu, parts = { genuine = m, keys = {}, changes = {}, fields = {} }, m:paths()
-  local chosen = choose_elements(c, roles, parts)
+  local chosen = choose_elements(c, roles, m, parts)
   for at, part in ipairs(parts) do
     local field = is_chosen(chosen, part.path) and not is_framing(part.path) and name_field(part.path)
     if field and not menu.fields[field] and LISTERS[part.type] then

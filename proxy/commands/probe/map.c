@@ -266,7 +266,8 @@ static void begin_track(struct mapping *m, uint32_t index)
                                    .survey = json_object(),
                                    .found = json_array()};
     tc_map_load_base(track, m->request);
-    if (m->request->updates || json_object_size(track->cells) == 0)
+    /* Only a survey lists new types that are no steps, and most of those come in the first scene. */
+    if (index == 0 || m->request->updates || json_object_size(track->cells) == 0)
         track->stage = TC_MAP_SURVEY;
 }
 
