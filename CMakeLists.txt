@@ -191,7 +191,7 @@ tc_folder(proxy/worlds/capture USES proxy/engine proxy/wire/http LIBS ${PCAP_LIB
 tc_folder(proxy/wire/tls USES proxy/wire/keys LIBS PkgConfig::SSL)
 tc_folder(proxy/worlds/live USES proxy/worlds/capture proxy/base/net proxy/wire/tls injectors/process reference/node)
 tc_folder(proxy/nodes/driver USES lua/host/config injectors/process proxy/nodes/sockets)
-tc_folder(proxy/nodes/cometbft/driver USES proxy/nodes/driver proxy/nodes/cometbft)
+tc_folder(proxy/nodes/cometbft/driver USES proxy/nodes/driver proxy/nodes/cometbft LIBS PkgConfig::JANSSON)
 tc_folder(proxy/nodes/images USES proxy/nodes/driver LIBS PkgConfig::ARCHIVE PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::SSL)
 tc_folder(proxy/nodes/start USES reports proxy/nodes/images proxy/worlds/capture proxy/nodes/cometbft/driver LIBS PkgConfig::CURL PkgConfig::JANSSON)
 tc_folder(proxy/commands/discover USES proxy/nodes/start reports)

@@ -15,6 +15,7 @@ local IDLE_MIN, IDLE_MAX = 4, 8
 ---@field recovered integer the decisions after which the cluster has recovered from the latest fault
 ---@field sequence integer? of the latest decision
 ---@field batch_ends number the time until which further units of a DAG count as the same decision
+---@field subject integer? of the latest scene
 ---@field survey table?
 ---@field is_brief boolean?
 ---@field is_dag boolean
@@ -23,10 +24,17 @@ local IDLE_MIN, IDLE_MAX = 4, 8
 
 -- ---- messages and events ----
 
-local function make_set(c, value)
+local function find_node(c, run, name)
+  if name == "leader" then return c:leader() end
+  if name == "subject" and run.subject then return run.subject end
+  if name == "next" or name == "subject" then return c:leader(c.view + 1) end
+  return name
+end
+
+local function make_set(c, run, value)
   local set = {}
   for _, element in ipairs(form.as_list(value)) do
-    set[element == "leader" and c:leader() or element == "next" and c:leader(c.view + 1) or element] = true
+    set[find_node(c, run, element)] = true
   end
   return set
 end
@@ -60,7 +68,7 @@ local function is_on_link(run, f, from, to)
 end
 
 local function is_affected(run, f, m)
-  if f.state.kind.clients then return m.from >= run.n end
+  if f.state.kind.clients then return m.from >= run.n or f.state.kind.clients == "too" end
   if not is_on_link(run, f, m.from, m.to) then return false end
   if f.kind and not form.has(f.kind, m.kind) then return false end
   if f.phase and not form.has(f.phase, m.phase) then return false end
@@ -100,7 +108,9 @@ local function prolong(c, run)
     if f.state.stage ~= "over" then needed = math.max(needed, run.recovered) end
     if f.state.due then ends = math.max(ends, f.state.due) end
     local at = f.state.stage == "waiting" and f.at
-    if at and at ~= "restart" then needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + 1 or at) end
+    if at and type(at) ~= "string" then
+      needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + 1 or at)
+    end
   end
   if run.decisions < needed then ends = math.max(ends, c.now + math.max(c.view_timeout, 4 * c.pace)) end
   c:prolong(math.min(ends - c.now, 3600))
@@ -125,14 +135,15 @@ local function begin_fault(c, run, f)
   f.state.stage, f.state.due = "over", nil
   if f.by and not c:is_traitor(f.by) and not c:betray(f.by) then return end
   f.state.stage = "active"
-  f.state.due = f.lasts and c.now + f.lasts
+  local lasts = f.lasts or f.state.kind.patience and math.min(f.state.kind.patience(c), 3600)
+  f.state.due = lasts and c.now + lasts
   f.state.left = f.count
   f.state.begun = run.decisions
   for _, key in ipairs(form.NODE_KEYS) do
-    f.state[key] = f[key] and make_set(c, f[key])
+    f.state[key] = f[key] and make_set(c, run, f[key])
   end
   if f.state.kind.begin then f.state.kind.begin(c, f) end
-  if f.lasts then c:after(f.lasts, function(c) end_fault(c, run, f) end) end
+  if lasts then c:after(lasts, f.state.stop) end
   run.recovered = run.decisions + RECOVERED
   prolong(c, run)
 end
@@ -208,7 +219,17 @@ function course.handle_decision(c, run, e)
   run.sequence = e.sequence
   if run.is_dag and c.now < run.batch_ends then return end -- a DAG orders many units at once
   run.decisions, run.batch_ends = run.decisions + 1, c.now + c.pace / 4
+  for _, f in ipairs(run.faults) do
+    if f.state.stage == "active" and f.state.kind.decide then f.state.kind.decide(c, f) end
+  end
   if not count_decisions(c, run) and not (run.is_brief and is_flooded(run)) then c:finish() end
+end
+
+local function is_alone(faults, f)
+  for _, other in ipairs(faults) do
+    if other ~= f and not form.find_kind(other[1]).is_setup then return false end
+  end
+  return true
 end
 
 ---@param c table
@@ -229,18 +250,27 @@ function course.begin(c, declared, faults, survey)
     survey = survey,
     is_flooding = c.gossips and not c.tracks_peers,
   }
+  local function announce(c, subject)
+    run.subject = subject
+    trigger(c, run, function(event) return event == "scene" end)
+  end
   for i, f in ipairs(faults) do
     reset_state(f, i, form.find_kind(f[1]), run.is_flooding)
     f.state.handler = make_handler(c, run, f)
+    f.state.stop = function(c) end_fault(c, run, f) end
+    f.state.announce, f.state.is_alone = announce, is_alone(faults, f)
     run.has_message_events = run.has_message_events or type(f.at) == "table" or type(f.ends) == "table"
   end
   count_decisions(c, run)
   return run
 end
 
+---@param c table
 ---@param run PartRun
-function course.finish(run)
+function course.finish(c, run)
   for _, f in ipairs(run.faults) do
+    local kind = f.state.kind
+    if f.state.stage == "active" and kind.patience and kind.finish then kind.finish(c, f) end -- it has own timers
     local is_choosing = f.memory.chooser and not f.field -- with another seed, it might find a change to make
     if f.state.random.state == f.seed and not is_choosing then f.seed = nil end -- nothing was drawn from it
     f.state.stage = "over" -- its timers may expire in the next part

@@ -63,6 +63,7 @@ end
 ---@field cast Cast
 ---@field faults table[]
 ---@field surveyed SentType[] all that the hunt's surveys saw
+---@field has_clients boolean? the first survey saw their messages
 ---@field life Life in which the run takes place
 ---@field able table<string, boolean> the kinds of fault that the cluster can have
 local Draft = { kinds = kinds }
@@ -87,7 +88,8 @@ function Draft:inherit(parent)
     for key, value in pairs(f) do
       copy[key] = value
     end
-    if self.able[f[1]] and not f.late and #self.faults < FAULTS_MAX then table.insert(self.faults, copy) end
+    local is_of_start = f.late or kinds[f[1]].is_setup
+    if self.able[f[1]] and not is_of_start and #self.faults < FAULTS_MAX then table.insert(self.faults, copy) end
     cast.traitor = f.by or cast.traitor
     cast.decision = math.type(f.at) == "integer" and f.at or type(f.at) == "table" and f.at.decisions or cast.decision
   end

@@ -10,6 +10,9 @@ local new_random = schedule.use "random"
 ---@field random Random seeded by the fault's `seed`
 ---@field sees_copies boolean replicas flood their messages, so the fault also meets relayed copies
 ---@field handler function? gives the action for a message
+---@field stop fun(c: table) ends the fault
+---@field announce fun(c: table, subject: integer?) makes the event "scene" happen
+---@field is_alone boolean its part has no other fault, apart from the setup
 ---@field has_acted boolean? it had an effect
 ---@field due number? the time at which it begins or ends, in seconds
 ---@field left integer? how many messages it may still affect

@@ -8,15 +8,19 @@
 --   message(c, f, m)            Returns the action for a message that the fault matches, or true if it has acted and
 --                               lets it pass.
 --   see(c, f, m)                Receives every message until the fault is over.
+--   decide(c, f)                Is called for each decision while the fault is active.
+--   patience(c)                 The default of `lasts`, for a fault that ends itself by f.state.stop.
+--   find_mistake(f)             Returns what is wrong with the kind's own keys, if anything is.
 --   can(c)                      Returns true, or nil and the reason why the cluster cannot have this fault.
 --   needs, keys                 The required keys with their types, and the optional keys.
 --   weight                      How often the kind is drawn.
 --   lies                        The fault needs a traitor, `by`.
 --   of_dag                      Only runs in which a DAG's traitor forks draw it.
 --   is_planned                  It has runs of its own, and is not drawn among other faults.
+--   is_setup                    It takes effect before the cluster starts (setups.lua).
 --   is_final                    It leaves the cluster changed, so no run of a hunt follows it in the same life.
 --   lasting                     It is drawn without `lasts`.
---   clients                     It affects the clients' messages.
+--   clients                     It affects the clients' messages; with "too", all others as well.
 --   actions                     What it does to processes.
 --   restarts                    Its end counts as the event "restart".
 --
@@ -237,6 +241,10 @@ faults.split_locks = {
   finish = function(c, f) schedule.use "locks".finish(c, f.memory.split) end,
 }
 
+faults.scene = schedule.use "scenes"
+
+faults.cluster = schedule.use "setups".kind
+
 faults.pause = {
   weight = 1.5,
   needs = { node = "nodes" },
@@ -291,6 +299,42 @@ faults.burst = {
   draw = function() return {} end,
   message = faults.hold.message,
   finish = faults.hold.finish,
+}
+
+faults.throttle = {
+  clients = true,
+  is_planned = true,
+  needs = { seconds = "number", lasts = "number" },
+  draw = function(_, r, cast) return { seconds = cast.time(r, { 0.3, 0.7, 1.2 }), at = 0, lasts = cast.time(r, { 4 }) } end,
+  message = function(c, f, m)
+    local link = m.from .. " " .. m.to
+    local due = math.min(math.max(f.memory[link] or 0, c.now), f.state.due)
+    f.memory[link] = due + f.seconds
+    return due > c.now and delay(due - c.now) or nil
+  end,
+}
+
+local lone = schedule.use "lone"
+
+faults.lone_request = {
+  clients = "too",
+  is_planned = true,
+  lasting = true,
+  keys = { "forwards" },
+  can = faults.scene.can,
+  patience = lone.patience,
+  draw = function() return {} end,
+  begin = function(c, f)
+    f.memory.lone = lone.begin(c, f.forwards, function(_, s)
+      c:note(s.outcome)
+      -- another fault may be why the request is lost
+      if s.verdict ~= nil and f.state.is_alone then c:check(lone.CHECK, s.verdict, s.outcome) end
+      f.state.stop(c)
+    end)
+  end,
+  message = function(c, f, m) return lone.handle_message(c, f.memory.lone, m) end,
+  decide = function(c, f) lone.handle_decision(c, f.memory.lone) end,
+  finish = function(c, f) lone.finish(c, f.memory.lone) end,
 }
 
 faults.contact = {

@@ -70,7 +70,7 @@ end
 local function is_nodes(value, n, has_clients)
   for _, id in ipairs(form.as_list(value)) do
     local is_number = math.type(id) == "integer" and id >= 0 and (id < n or has_clients and id >= 128 and id < 256)
-    if not is_number and id ~= "leader" and id ~= "next" then return false end
+    if not is_number and id ~= "leader" and id ~= "next" and id ~= "subject" then return false end
   end
   return value ~= nil
 end
@@ -99,7 +99,7 @@ local function find_filter_mistake(filter, known, n)
   end
   for _, key in ipairs(form.NODE_KEYS) do
     if filter[key] ~= nil and not is_nodes(filter[key], n, key ~= "node") then
-      return key .. ': expected replicas of this cluster, "leader" or "next"'
+      return key .. ': expected replicas of this cluster, "leader", "next" or "subject"'
     end
   end
   for _, key in ipairs { "count", "slots", "seed", "decisions", "truth" } do
@@ -109,8 +109,8 @@ end
 
 local function find_event_mistake(event, n)
   if type(event) == "table" then return find_filter_mistake(event, make_key_set(form.FILTERS, { "decisions" }), n) end
-  if event == nil or event == "restart" or math.type(event) == "integer" then return nil end
-  return 'at, ends: expected a number of decisions, "restart" or { kind = … }'
+  if event == nil or event == "restart" or event == "scene" or math.type(event) == "integer" then return nil end
+  return 'at, ends: expected a number of decisions, "restart", "scene" or { kind = … }'
 end
 
 ---What is wrong with a fault in a cluster of n replicas; nil if nothing is.
@@ -133,6 +133,7 @@ function form.find_mistake(f, n)
     local is_given = wanted == "nodes" and is_nodes(f[key], n, key ~= "node") or type(f[key]) == wanted
     mistake = mistake or not is_given and "expected " .. key .. " = " .. wanted
   end
+  mistake = mistake or kind.find_mistake and kind.find_mistake(f)
   if mistake then return mistake end
   if (kind.lies or f.by) and not (math.type(f.by) == "integer" and is_nodes(f.by, n)) then
     return "expected the traitor as by = ID"

@@ -6,7 +6,7 @@
 -- remaining runs to the next life (proxy/commands/hunt/schedule_queue.h).
 
 local strategies, operations, kinds = schedule.use "strategies", schedule.use "operations", schedule.use "draft".kinds
-local roles = schedule.use "roles"
+local roles, write = schedule.use "roles", schedule.use "text"
 
 local RUNS_MAX = 20 -- a finding that needs its whole life is shrunk from all of them
 local TEXT_MAX = 16000 -- bytes of faults after which no further run is drawn
@@ -18,6 +18,8 @@ local TEXT_MAX = 16000 -- bytes of faults after which no further run is drawn
 ---@field run integer its number among those of its strategy
 ---@field is_alone boolean it needs a life of its own
 ---@field has_processes boolean false in the simulation
+---@field has_clients boolean? the first survey saw their messages
+---@field setup table[]? the faults with which its cluster must start (setups.lua)
 ---@field parent table[]? faults to vary
 
 ---@class Draw
@@ -26,6 +28,7 @@ local TEXT_MAX = 16000 -- bytes of faults after which no further run is drawn
 ---@field had integer[]? see pairs.lua
 ---@field sent SentType[]?
 ---@field setting integer? of a survey
+---@field fixed_powers string? for the first survey: why turncoat cannot set the voting powers
 
 ---@class Life
 ---@field draw Draw
@@ -117,7 +120,7 @@ end
 
 function Life:take(place, d)
   self.is_done[place], self.count, self.traitor = true, self.count + 1, self.traitor or find_traitor(d.faults)
-  self.bytes = self.bytes + #schedule.use "text"(d.faults)
+  self.bytes = self.bytes + #write(d.faults)
   self.is_over = self.count == RUNS_MAX
     or self.bytes > TEXT_MAX
     or is_final(d.faults)
@@ -166,6 +169,7 @@ function Life:go_on(c)
       local d = is_open
         and not is_alone(offered)
         and cuts_power(offered) == self.cuts_power
+        and write(offered.setup) == write(self.draw.runs[1].setup)
         and strategies.draw(c, self, offered)
       if d then self.ranks[place] = rank(d.faults) end
       if d and self.ranks[place] == wanted and self:fits(c, d) then return self:take(place, d), place end

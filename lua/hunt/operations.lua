@@ -24,7 +24,7 @@ local TURNS = {
 }
 local LATE_TURN = 3 -- in which the replica that joins has not started with the others
 -- One of every eight runs of swarm has an incident. The cheap ones, and those that any replica must bear, come more
--- often.
+-- often. Each kind has a turn within 200 runs.
 local SWARM_PERIOD, SWARM_FIRST = 8, 10
 -- "late" is a join of a replica that has not started with the others, and "pair" a loss of power at an event of
 -- pairs.lua.
@@ -51,7 +51,7 @@ local SWARM_TURNS = {
   "damage",
   "power_off",
   "pair",
-  "upgrade",
+  "exhaust",
   "outage",
   "power_off",
   "pair",
@@ -60,7 +60,7 @@ local SWARM_TURNS = {
   "pair",
   "join",
   "restore",
-  "exhaust",
+  "upgrade",
 }
 local SWARM_KINDS = { late = "join", pair = "power_off" }
 local SUBSTITUTES = { "damage", "restore", "join", "upgrade" } -- which need nothing before the start

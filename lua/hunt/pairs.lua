@@ -20,7 +20,7 @@ local KINDS = { "propose", "certificate", "checkpoint", "view_change", "new_view
 ---@field count integer
 
 local function name_event(at)
-  if type(at) ~= "table" then return at == "restart" and at or "decision" end
+  if type(at) ~= "table" then return type(at) == "string" and at or "decision" end
   return at.kind == "vote" and "vote " .. (at.phase or "") or at.kind
 end
 

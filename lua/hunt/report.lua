@@ -10,6 +10,17 @@
 ---@field sent SentType[]?
 ---@field unlisted integer?
 ---@field pairs_of integer?
+---@field has_clients boolean?
+---@field setups table[][]? see setups.lua
+
+---Adds what cannot be varied to the limits of swarm.
+local function list_setups(c, plan)
+  local setups, lacks = schedule.use "setups".list(c, plan.survey.fixed_powers, plan.survey.has_clients)
+  local limit = plan.limits.swarm or {}
+  lacks[#lacks + 1] = limit.lacks
+  limit.lacks, plan.limits.swarm = table.concat(lacks, "; "), limit
+  return setups
+end
 
 ---Draws the next run of a life, too.
 ---@return Handed data encoded
@@ -21,6 +32,7 @@ local function collect_data(c, run, plan)
   if plan.survey then
     data.sent, data.unlisted = schedule.use "survey".list(c, plan.survey)
     data.pairs_of = plan.survey.pairs_of
+    data.has_clients, data.setups = plan.survey.has_clients, list_setups(c, plan)
   elseif plan.life then
     data.pairs = schedule.use "pairs".identify(schedule.use "pairs".list(plan.draft), data.effective)
     data.adapted = plan.at > 1 and plan.life:adapt(data.effective) or nil

@@ -86,7 +86,7 @@ return function(name, declared, where)
     end,
     on_message = function(c, m) return course.handle_message(c, run, m) end,
     on_end = function(c)
-      course.finish(run)
+      course.finish(c, run)
       schedule.use "report"(c, run, plan)
       if plan.parts[plan.at + 1] then c:again() end
     end,

@@ -144,7 +144,7 @@ local function describe_limits(strategy, able, reasons)
 end
 
 local function count_awaited(f)
-  return type(f.at) == "table" and (f.at.decisions or 0) or f.at ~= "restart" and (f.at or 0) or nil
+  return type(f.at) == "table" and (f.at.decisions or 0) or type(f.at) ~= "string" and (f.at or 0) or nil
 end
 
 ---Decisions before the first fault test nothing, unless a fault collects their messages or must miss them.
@@ -206,6 +206,7 @@ function hunt.draw(c, life, offered)
   local strategy = assert(strategies[offered.strategy], "unknown strategy")
   local d = Draft.new(c, new_random(offered.seed), life.able, life.traitor)
   d.surveyed, d.life = life.draw.sent or {}, life
+  d.has_clients = offered.has_clients
   d.cast.sent = field_scan.select_usual(d.surveyed)
   local incident = strategies.operations.foresee(offered)
   local is_planned = incident and strategies.operations.add(d, incident)
@@ -225,6 +226,9 @@ function hunt.draw(c, life, offered)
     if f.lasts and not (f.ends or kind.oracle or strategy.is_measured) then f.ends = DECISIONS_MAX end
     -- A quarter stay faults of single links: relayed copies then race with a lie, and liveness is judged meanwhile.
     if is_flooding and (f.by or f.from) and kind.message and f.seed and f.seed % 4 ~= 0 then f.by_signer = true end
+  end
+  for place, f in ipairs(offered.setup or {}) do
+    table.insert(d.faults, place, { f[1], set = f.set })
   end
   return d
 end

@@ -80,6 +80,7 @@ function surveys.begin(d, draw)
   local faults = draw.setting and surveys.SETTINGS[draw.setting](d.c, d.cast) or {}
   return {
     setting = draw.setting,
+    fixed_powers = draw.fixed_powers,
     rows = {},
     looks = {},
     known = list_known(draw.sent),
@@ -107,6 +108,7 @@ end
 ---@param survey table
 ---@param m Message that the setting lets pass
 function surveys.see(c, survey, m)
+  survey.has_clients = survey.has_clients or m.from >= c.n
   if m.from >= c.n or m.to >= c.n or c.gossips and not c.tracks_peers and m.decoded and m.origin == "relayed" then
     return
   end

@@ -1,13 +1,15 @@
 -- The strategy swarm. Each run has one of a few forms, and its own subset of the kinds of fault.
+-- A shape is a form with the choices that matter most. The first 200 runs have each shape, whatever the seed.
 -- With --corpus DIR, half of the drawn runs vary a schedule of the corpus.
 
 local Draft, field_scan = schedule.use "draft", schedule.use "field_scan"
 
 -- alone in the first runs, which then need no shrinking
 local FIRST_KINDS = { "equivocate", "down", "kill", "equivocate", "cut" }
--- the runs that split locks, which belong neither to the field scan nor to an incident
-local SPLIT_RUN, SPLIT_PERIOD = 8, 64
+-- the runs that go through the shapes, which belong neither to the field scan nor to an incident
+local SHAPE_RUN, SHAPE_PERIOD = 8, 4
 local PAIR_RUN, PAIR_PERIOD = 3, 8 -- likewise for the runs of pairs.lua
+local DEALT = 4 -- kinds of fault in a shape that makes sure that each is used
 local SETTLED = 6 -- decisions after which the oracles know that the cluster works with a changed load
 
 local benign, lying = {}, {}
@@ -92,7 +94,39 @@ local function add_setback(d, lag)
   end
 end
 
+local function add_scene(d, name, is_for_leader)
+  return d:add("scene", { how = name, for_leader = is_for_leader or nil, at = d.cast.decision })
+end
+
+-- A form adds no fault if the cluster cannot have it.
 local forms = {}
+
+-- A replica restarts inside the view change of a scene, or while it catches up.
+function forms.restart_in_scene(d, name)
+  local r, cast = d.r, d.cast
+  if not (d.able.kill and add_scene(d, name, r:chance(0.5))) then return end
+  local node = r:weighted { subject = 3, next = 1 }
+  if name == "restarted" then node = "leader" end
+  -- Without the leader's answer the view change stays open until the replica has taken part, and is killed.
+  local wait = cast.time(r, { 0.01, 0.05 })
+  d:add("hold", { kind = cast.has.new_view and "new_view" or "propose", at = "scene", lasts = 2 * wait })
+  d:add("kill", { node = node, at = "scene", wait = wait, lasts = cast.time(r, { 0.02, 0.3, 1.2 }) })
+end
+
+-- The recovery from a scene loses its leader, or some of its messages.
+function forms.setback_in_scene(d, name)
+  local r = d.r
+  if not add_scene(d, name, r:chance(0.5)) then return end
+  local failure = r:chance(0.7) and add_failure(d)
+  if failure then failure.at = "scene" end
+  if not failure or r:chance(0.5) then add_setback(d, { to = "subject" }) end
+end
+
+function forms.split_locks(d, at) d:add("split_locks", { at = at or d.r:int(0, d.c.n - 1) }) end
+
+function forms.lone_request(d)
+  if d.has_clients then d:add("lone_request", { at = 0 }) end
+end
 
 -- Most of a protocol's code runs only when replicas that differ change the view or catch up.
 function forms.recovery(d)
@@ -107,29 +141,15 @@ end
 
 -- A replica that is one decision behind has two ways to catch up: the view change, and fetching. One is held up until
 -- the other, which is slow, has begun.
-function forms.race(d)
+function forms.race(d, held)
   local r, cast = d.r, d.cast
   local steps = { cast.has.new_view and "new_view" or "view_change", "sync" }
-  if not (cast.has[steps[1]] and cast.has.sync and cast.has.propose and cast.has.vote) then return forms.recovery(d) end
-  local node, held = r:pick(d.c:backups()), r:pick { 1, 1, 2 }
+  if not (cast.has[steps[1]] and cast.has.sync and add_scene(d, "behind", r:chance(0.3))) then return end
   local first, second = steps[held], steps[3 - held]
-  d:add("drop", {
-    kind = "vote",
-    phase = cast.phases[#cast.phases],
-    to = node,
-    slots = 1,
-    lasts = cast.time(r, { 1.5 }),
-    at = { kind = "propose", decisions = cast.decision > 0 and cast.decision or nil },
-  })
-  local failure = add_failure(d)
-  if failure then failure.at = cast.decision + 1 end
-  d:add(
-    "hold",
-    { kind = first, to = node, at = { kind = first }, lasts = cast.time(r, { 2.5 }), ends = { kind = second } }
-  )
+  d:add("hold", { kind = first, to = "subject", at = "scene", lasts = cast.time(r, { 2.5 }), ends = { kind = second } })
   d:add("delay", {
     kind = second,
-    to = node,
+    to = "subject",
     seconds = cast.time(r, { 0.02, 0.1 }),
     at = { kind = second },
     lasts = cast.time(r, { 1 }),
@@ -144,9 +164,7 @@ function forms.bare_quorum(d)
   while #down < d.c.f do
     table.insert(down, table.remove(backups, r:int(1, #backups)))
   end
-  if d.c.f == 0 or not d:add("down", { node = down[2] and down or "leader", at = cast.decision }) then
-    return forms.recovery(d)
-  end
+  if d.c.f == 0 or not d:add("down", { node = down[2] and down or "leader", at = cast.decision }) then return end
   local kind = r:weighted { view_change = 4, new_view = 1, propose = 1, vote = 1 }
   local f =
     { kind = cast.has[kind] and kind or nil, at = cast.decision, lasts = cast.time(r, { 2.5, 4.5, 5.5 }), ends = 2 }
@@ -154,34 +172,27 @@ function forms.bare_quorum(d)
   d:add("drop", f)
 end
 
--- More than f replicas go down and come back: all at once, or some while another restarts.
-function forms.many_down(d)
+-- More than f replicas go down and come back, and another may restart meanwhile.
+function forms.many_down(d, size, how, has_restart)
   local r, cast, rest = d.r, d.cast, table.move(d.c.replicas, 1, d.c.n, 1, {})
-  local nodes, at =
-    {}, r:chance(0.6) and cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or cast.decision
-  for _ = 1, r:pick { d.c.f + 1, d.c.f + 1, d.c.n } do
+  local nodes, sizes = {}, { ["f + 1"] = d.c.f + 1, ["n - 1"] = d.c.n - 1, n = d.c.n }
+  local at = r:chance(0.6) and cast.phases[1] and { kind = "vote", phase = r:pick(cast.phases) } or cast.decision
+  for _ = 1, sizes[size] do
     nodes[#nodes + 1] = table.remove(rest, r:int(1, #rest))
   end
-  if r:chance(0.4) then add_lag(d) end
-  local down = d:add(
-    r:pick { "kill", "kill", "kill", "pause", "cut" },
-    { node = nodes, at = at, lasts = cast.time(r, { 0.1, 1.5, 3 }) }
-  )
-  if down and rest[1] and r:chance(0.7) then
-    d:add("kill", {
-      node = r:pick(rest),
-      at = at,
-      wait = r:pick { cast.time(r, { 0.05, 1 }), false } or nil,
-      lasts = cast.time(r, { 0.1 }),
-    })
+  local lasts = cast.time(r, has_restart and { 2, 3 } or { 0.1, 1.5, 3 })
+  if not d:add(how, { node = nodes, at = at, lasts = lasts }) then return end
+  if has_restart and rest[1] then
+    d:add("kill", { node = r:pick(rest), at = at, wait = cast.time(r, { 0.05, 1 }), lasts = cast.time(r, { 0.1 }) })
   end
+  if r:chance(0.4) then add_lag(d) end
   if r:chance(0.3) then d:add(r:pick { "down", "cut" }, { node = cast.target(r), at = "restart" }) end
 end
 
 -- One replica misses more than the others keep for it, or no replica hears another while their timers back off.
-function forms.long_outage(d)
+function forms.long_outage(d, whose)
   local r, cast = d.r, d.cast
-  if r:chance(0.5) then
+  if whose == "one" then
     d:add(
       r:pick { "kill", "cut", "pause" },
       { node = cast.target(r), at = 0, lasts = cast.time(r, { 12 }), ends = r:pick { 12, 25 } }
@@ -207,6 +218,7 @@ end
 -- restart among them.
 function forms.fork(d)
   local r, cast = d.r, d.cast
+  if cast.has.vote or not cast.has.propose then return end
   if r:chance(0.4) then add_lag(d) end
   d:add_some({ "equivocate", "parents" }, r:pick { 1, 1, 2 })
   if r:chance(0.5) then
@@ -217,9 +229,36 @@ function forms.fork(d)
   if r:chance(0.3) then d:add("kill", { node = cast.target(r), at = cast.decision + r:int(2, 6) }) end
 end
 
+-- The clients reach only one replica, and the other faults wait until the cluster has worked in that way.
+local function add_contact(d, given)
+  local contact = d.has_clients and d:add("contact", given)
+  if not contact then return false end
+  contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED
+  return true
+end
+
+function forms.contact(d)
+  if add_contact(d) then forms.recovery(d) end
+end
+
+-- With few requests, timers expire between two decisions, and no later proposal shows a replica that it is behind.
+function forms.slow_load(d)
+  if d.has_clients and d:add "throttle" then forms.recovery(d) end
+end
+
+-- A replica fails and comes back while the cluster is idle.
+function forms.paused_load(d)
+  local r, cast = d.r, d.cast
+  if not d.has_clients then return end
+  d:add("burst", { at = 0, lasts = cast.time(r, { 4 }) })
+  local f = { node = cast.target(r), at = 0, wait = cast.time(r, { 0.02, 0.5 }), lasts = cast.time(r, { 0.3, 1.5 }) }
+  d:add(r:pick { "kill", "cut" }, f)
+end
+
 -- Only the leader knows that requests wait, so the others must notice by themselves that one of its decisions has
 -- failed.
 function forms.unaware(d)
+  if not (d.cast.has.view_change and d.cast.has.propose and add_contact(d, { node = "leader" })) then return end
   local kind = d.cast.has.vote and d.r:pick { "propose", "vote" } or "propose"
   d:add("drop", {
     kind = kind,
@@ -235,39 +274,86 @@ function forms.fields(d)
   d:add_some({ "set", "splice" }, d.r:int(4, 7))
 end
 
+function forms.dealt(d, ...)
+  for _, name in ipairs { ... } do
+    d:add(name)
+  end
+end
+
+-- A form and its arguments. Rare ones come first, since a hunt on a slow program has only some twenty runs.
+local SHAPES = {
+  { "split_locks", 0, weight = 0 },
+  { "many_down", "n - 1", "kill", true, weight = 0.2 },
+  { "restart_in_scene", "prepared", weight = 0.3 },
+  { "lone_request", weight = 0.05 },
+  { "setback_in_scene", "behind", weight = 0.3 },
+  { "bare_quorum", weight = 0.7 },
+  { "unaware", weight = 0.5 },
+  { "race", 1, weight = 0.4 },
+  { "slow_load", weight = 0.4 },
+  { "setback_in_scene", "twice", weight = 0.2 },
+  { "paused_load", weight = 0.2 },
+  { "setback_in_scene", "catch-up", weight = 0.2 },
+  { "restart_in_scene", "lost", weight = 0.1 },
+  { "many_down", "n", "kill", weight = 0.2 },
+  { "setback_in_scene", "prepared", weight = 0.3 },
+  { "restart_in_scene", "behind", weight = 0.1 },
+  { "race", 2, weight = 0.2 },
+  { "many_down", "f + 1", "kill", true, weight = 0.2 },
+  { "restart_in_scene", "twice", weight = 0.1 },
+  { "long_outage", "one", weight = 0.15 },
+  { "setback_in_scene", "restarted", weight = 0.1 },
+  { "restart_in_scene", "catch-up", weight = 0.1 },
+  { "many_down", "f + 1", "cut", true, weight = 0.15 },
+  { "setback_in_scene", "lost", weight = 0.1 },
+  { "long_outage", "all", weight = 0.15 },
+  { "restart_in_scene", "restarted", weight = 0.1 },
+  { "many_down", "f + 1", "pause", true, weight = 0.1 },
+  { "many_down", "f + 1", "kill", weight = 0.1 },
+  { "many_down", "n", "pause", weight = 0.05 },
+  { "contact", weight = 0.7 },
+  { "recovery", weight = 6 },
+  { "fork", weight = 7 },
+  { "benign", weight = 1.2 },
+  { "traitor", weight = 1.5 },
+  { "fields", weight = 0.6 },
+  { "split_locks", weight = 0.4 },
+}
+for _, names in ipairs { benign, lying } do
+  for first = 1, #names, DEALT do
+    table.insert(SHAPES, { "dealt", weight = 0, table.unpack(names, first, math.min(first + DEALT - 1, #names)) })
+  end
+end
+
+local function add_shape(d, shape)
+  forms[shape[1]](d, table.unpack(shape, 2))
+  return #d.faults > 0
+end
+
 return {
+  shapes = SHAPES,
+  forms = forms,
   needs = benign,
-  uses = { "contact", table.unpack(lying) },
+  uses = { "contact", "scene", table.unpack(lying) },
   plan = function(d, run)
     local later = run - #FIRST_KINDS
-    if run % SPLIT_PERIOD == SPLIT_RUN and d:add("split_locks", { at = run // SPLIT_PERIOD % d.c.n }) then
-      return true
-    end
+    local shape = run % SHAPE_PERIOD == 0 and SHAPES[(run - SHAPE_RUN) // SHAPE_PERIOD + 1]
+    if shape then return add_shape(d, shape) end
     if later >= 0 and run % PAIR_PERIOD == PAIR_RUN then return schedule.use "pairs".draw(d, run // PAIR_PERIOD) end
     if later >= 0 then return field_scan.draw(d, later) end
     d.cast.traitor, d.cast.is_leading = d.cast.leader, true
     return d:add(FIRST_KINDS[run + 1]) ~= nil
   end,
   draw = function(d)
-    local contact = d.r:chance(0.12) and d:add "contact"
-    if contact then
-      contact.at, contact.wait, d.cast.decision = nil, nil, d.cast.decision + SETTLED
+    local weights = {}
+    for place, shape in ipairs(SHAPES) do
+      weights[place] = shape.weight
     end
-    local fork = d.cast.has.propose and not d.cast.has.vote and 6 or nil
-    local unaware = contact and contact.node == "leader" and d.cast.has.propose and 10 or nil
-    forms[d.r:weighted {
-      recovery = 5,
-      race = 0.6,
-      bare_quorum = 0.7,
-      many_down = 0.9,
-      long_outage = 0.3,
-      benign = 1.2,
-      traitor = 1.5,
-      fields = 0.6,
-      fork = fork,
-      unaware = unaware,
-    }](d)
-    if #d.faults == 0 then forms.benign(d) end
+    while next(weights) do
+      local place = d.r:weighted(weights)
+      if add_shape(d, SHAPES[place]) then return end
+      weights[place] = nil
+    end
   end,
   vary = function(d)
     local how = d.r:weighted { change = #d.faults, fail = 1, setback = 2, benign = 1, lie = 0.5 }

@@ -26,10 +26,12 @@ static int read_overrides(lua_State *L)
         if (strcmp(key, "n") == 0 && lua_tointeger(L, -1) != job->spec->cluster.n)
             tc_read_fail(r, key, "n: the directory has %u nodes; give --set n=%u", job->spec->cluster.n,
                          job->spec->cluster.n);
-        else if (strcmp(key, "n") != 0 && strcmp(key, "links") != 0)
-            tc_read_fail(r, key, "%s: of a directory only links.* can be set; other keys need a cluster file", key);
+        else if (strcmp(key, "n") != 0 && strcmp(key, "links") != 0 && strcmp(key, "powers") != 0)
+            tc_read_fail(r, key,
+                         "%s: of a directory only links.* and powers can be set; other keys need a cluster file", key);
     }
     tc_links_read(r, 1, job->spec);
+    tc_powers_read(r, 1, job->spec);
     return 0;
 }
 

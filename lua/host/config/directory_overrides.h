@@ -4,8 +4,8 @@
 
 #include "scenario.h"
 
-/* Applies links.* to the cluster that was read from the directory `path`. TC_EUSAGE: a wrong value, an n that is not
- * the directory's, or another key of a cluster. Other errors as tc_sandbox_open. */
+/* Applies links.* and powers to the cluster that was read from the directory `path`. TC_EUSAGE: a wrong value, an n
+ * that is not the directory's, or another key of a cluster. Other errors as tc_sandbox_open. */
 int tc_directory_overrides_apply(const char *lua_dir, const char *path, struct tc_cluster_spec *spec,
                                  struct tc_error *err);
 

@@ -269,6 +269,7 @@ struct tc_cluster_spec {
     char rpc_ca[TC_PATH_MAX];         /* certificates for checking https answers; "" = the system's */
     bool id_given;                    /* cluster.id is set in the file */
     bool idles_given;                 /* likewise: cluster.waits_for_work is set in the file */
+    bool sets_powers;                 /* cluster.powers were a text, so the replicas are to get them */
     bool checkpoints_given;           /* cluster.checkpoint_interval is set in the file */
     bool view_timeout_given;          /* set in the file, so the value that nodes report is ignored */
     uint64_t recovery_bound_ns;       /* if the scenario has none; 0 = the protocol's */

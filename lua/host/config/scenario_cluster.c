@@ -537,7 +537,7 @@ void tc_cluster_read(struct tc_reader *r, int table, struct tc_cluster_spec *spe
     tc_read_string(r, table, "", "application", spec->application, sizeof spec->application);
     read_u32(r, table, "vote_extensions", 1, 1000000, &spec->vote_extensions);
     tc_read_string(r, table, "", "rpc_ca", spec->rpc_ca, sizeof spec->rpc_ca);
-    tc_powers_read(r, table, &spec->cluster);
+    tc_powers_read(r, table, spec);
     read_idles(r, table, spec);
     tc_settings_read(r, table, spec->cluster.settings);
     read_tunables(r, table, spec);

@@ -87,7 +87,7 @@ void tc_votes_read(struct tc_reader *r, int table, const char *path, struct tc_c
 /* Sets the cluster's follower_count once all nodes are read, and fails unless the followers come last. */
 void tc_followers_count(struct tc_reader *r, struct tc_cluster_spec *spec);
 /* Reads `powers`: one for each node, one for each that votes, or no list. */
-void tc_powers_read(struct tc_reader *r, int table, struct tc_cluster *cluster);
+void tc_powers_read(struct tc_reader *r, int table, struct tc_cluster_spec *spec);
 /* Reads the list of a replica's other ports. */
 void tc_ports_read(struct tc_reader *r, int table, const char *path, uint16_t ports[static TC_PORTS_MAX]);
 /* Reads the network; checks that all replicas have a command, or none. */

@@ -1,6 +1,8 @@
 /* Reads which nodes of a cluster vote, and with what power. */
 #include "scenario_read.h"
 
+#include <string.h>
+
 void tc_votes_read(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node)
 {
     if (lua_getfield(r->L, table, "follower") != LUA_TNIL && !lua_isboolean(r->L, -1))
@@ -25,9 +27,30 @@ void tc_followers_count(struct tc_reader *r, struct tc_cluster_spec *spec)
         tc_read_fail(r, "follower", "follower: only cluster { … } has followers");
 }
 
-void tc_powers_read(struct tc_reader *r, int table, struct tc_cluster *cluster)
+/* If `powers` is a text like "2,1,1,1", pushes the list of its parts. */
+static bool push_parts(lua_State *L, int table)
 {
-    if (!tc_read_table(r, table, "", "powers", "a list like { 40, 20, 20, 20 }"))
+    if (lua_getfield(L, table, "powers") != LUA_TSTRING) {
+        lua_pop(L, 1);
+        return false;
+    }
+    const char *text = lua_tostring(L, -1);
+    lua_newtable(L);
+    for (int place = 1; text && place <= TC_REPLICAS_MAX + 1; place++) {
+        const size_t len = strcspn(text, ",");
+        lua_pushlstring(L, text, len);
+        lua_rawseti(L, -2, place);
+        text = text[len] ? text + len + 1 : NULL;
+    }
+    lua_remove(L, -2);
+    return true;
+}
+
+void tc_powers_read(struct tc_reader *r, int table, struct tc_cluster_spec *spec)
+{
+    struct tc_cluster *cluster = &spec->cluster;
+    spec->sets_powers = push_parts(r->L, table);
+    if (!spec->sets_powers && !tc_read_table(r, table, "", "powers", "a list like { 40, 20, 20, 20 }"))
         return;
     const size_t count = lua_rawlen(r->L, -1);
     uint64_t sum = 0;

@@ -98,6 +98,10 @@ int tc_command_choose_world(const struct tc_arguments *arguments, const struct t
 int tc_command_hunt_schedules(const struct tc_arguments *arguments, struct tc_hunt_request *request,
                               struct tc_error *err);
 
+/* If the attack of a run or hunt is the file of a schedule, adds its faults "cluster" to the options --set. TC_EUSAGE:
+ * these are too many. */
+int tc_command_add_setup(struct tc_arguments *arguments, struct tc_error *err);
+
 /* Makes request->prepared, which the caller frees in every case. TC_EMEMORY, and the errors of tc_command_apply. */
 int tc_command_hunt_prepare(const struct tc_arguments *arguments, struct tc_hunt_request *request,
                             struct tc_error *err);

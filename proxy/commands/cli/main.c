@@ -122,6 +122,8 @@ int main(int argc, char **argv)
         return 0;
     }
     if (result == 0)
+        result = tc_command_add_setup(&arguments, &err);
+    if (result == 0)
         result = tc_command_set(&arguments, &err);
     if (result == 0)
         result = tc_junit_prepare(arguments.values[TC_OPTION_JUNIT], &err);

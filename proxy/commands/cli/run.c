@@ -5,6 +5,7 @@
 #include "lua/host/config/compose_output.h"
 #include "proxy/nodes/images/images.h"
 #include "proxy/nodes/start/open.h"
+#include "proxy/nodes/start/powers.h"
 #include "proxy/nodes/start/program.h"
 #include "proxy/run/tally.h"
 #include "sweep.h"
@@ -189,6 +190,8 @@ int tc_command_apply_with(const struct tc_arguments *a, const char *lua_dir, con
                           struct tc_scenario *scenario, struct tc_error *err)
 {
     int result = apply_cluster(a, lua_dir, scenario, err);
+    if (result == 0 && scenario->cluster.sets_powers && tc_cluster_check_powers(&scenario->cluster, err) < 0)
+        return tc_error_wrap(err, "cannot set the voting powers");
     attack = tc_overrides_take("attack", attack);
     if (result == 0)
         result = tc_command_apply_attack(a, attack && strcmp(attack, "none") == 0 ? "" : attack, scenario, err);

@@ -24,6 +24,23 @@ uint32_t tc_schedule_count(const json_t *faults)
     return (uint32_t)json_array_size(faults);
 }
 
+void tc_schedule_get_setup(const json_t *faults, struct tc_schedule_setup *out)
+{
+    static const struct {
+        const char *prefix;
+        size_t place;
+    } names[] = {{"powers=", 0}, {"load.transactions=", 1}, {"load.burst=", 1}};
+    memset(out, 0, sizeof *out);
+    for (size_t i = 0; i < json_array_size(faults); i++) {
+        const char *set = json_string_value(json_object_get(json_array_get(faults, i), "set"));
+        for (size_t k = 0; set && strlen(set) < sizeof *out->sets && k < sizeof names / sizeof *names; k++) {
+            const size_t len = strlen(names[k].prefix);
+            if (strncmp(set, names[k].prefix, len) == 0 && !set[len + strspn(set + len, "0123456789,.")])
+                memcpy(out->sets[names[k].place], set, strlen(set) + 1);
+        }
+    }
+}
+
 /* The copy shares the faults with the original. */
 static json_t *copy_list(const json_t *faults)
 {

@@ -39,6 +39,17 @@ json_t *tc_schedule_without_parts(const json_t *faults, uint32_t first, uint32_t
 /* Appends { "heal" } and the faults of `part` to a list that is not yet shared. False: there is no memory. */
 bool tc_schedule_add_part(json_t *faults, const json_t *part);
 
+/* ---- schedule.c: the faults { "cluster", set = "NAME=VALUE" }, which take effect before the cluster starts ---- */
+
+#define TC_SETUP_SETS 2
+
+struct tc_schedule_setup {
+    char sets[TC_SETUP_SETS][128]; /* as for --set: the voting powers, and the load; "": as the cluster has it */
+};
+
+/* A schedule may not change commands or paths, so other names, and values that are not numbers, are left out. */
+void tc_schedule_get_setup(const json_t *faults, struct tc_schedule_setup *out);
+
 /* ---- schedule.c: limits, and the way to another process ---- */
 
 #define TC_PACKED_SIZE 65536 /* bytes */
@@ -85,5 +96,8 @@ void tc_schedule_reader_free(struct tc_schedule_reader *reader);
  * only the names of values. *out is NULL after an error. Errors of tc_sandbox_call and tc_schedule_check. */
 int tc_schedule_read(struct tc_schedule_reader *reader, const struct tc_buf *text, json_t **out, struct tc_error *err);
 int tc_schedule_read_lines(struct tc_schedule_reader *reader, const char *lines, json_t **out, struct tc_error *err);
+
+/* The setup of the schedule in a regular file. It is empty if tc_schedule_read cannot read one there. */
+void tc_schedule_read_setup(const char *lua_dir, const char *path, struct tc_schedule_setup *out);
 
 #endif

@@ -123,12 +123,14 @@ static int request_run(const struct tc_job_work *w, const char *dir, const struc
 {
     char path[sizeof w->job->dir + 16];
     snprintf(path, sizeof path, "%s/attack.lua", dir);
-    const struct tc_hunt_order order = {.world = w->job->kind == TC_JOB_LIVE ? TC_WORLD(live) : w->request->run->world,
-                                        .seed = get_seed(w),
-                                        .attack = has_schedules(w->request) ? path : NULL,
-                                        .name = file->name,
-                                        .summary = file->summary,
-                                        .before_ns = file->has_before ? file->before_ds * DECISECOND_NS : TC_NEVER_NS};
+    struct tc_hunt_order order = {.world = w->job->kind == TC_JOB_LIVE ? TC_WORLD(live) : w->request->run->world,
+                                  .seed = get_seed(w),
+                                  .attack = has_schedules(w->request) ? path : NULL,
+                                  .name = file->name,
+                                  .summary = file->summary,
+                                  .before_ns = file->has_before ? file->before_ds * DECISECOND_NS : TC_NEVER_NS};
+    const json_t *first_run = json_array_get(json_object_get(file->draw, "runs"), 0);
+    tc_schedule_get_setup(first_run ? json_object_get(first_run, "setup") : file->faults, &order.setup);
     return tc_hunt_run_request(w->request->prepared, &order, out, &w->job->error);
 }
 
@@ -160,7 +162,8 @@ static json_t *make_draw(const struct tc_job_work *w)
                          tc_packed_get(&job->sent));
     if (job->setting > 0)
         return json_pack("{s:i, s:o}", "setting", (int)job->setting, "sent", tc_packed_get(&job->sent));
-    return json_object();
+    const struct tc_error *fixed = &w->request->prepared->fixed_powers;
+    return json_pack("{s:s*}", "fixed_powers", fixed->code ? fixed->text : NULL);
 }
 
 static void draw_run(struct tc_job_work *w)

@@ -61,6 +61,12 @@ int tc_hunt_run_request(struct tc_hunt_run *run, const struct tc_hunt_order *ord
 {
     assert(run->request.scenario == &run->scenario);
     assert(order->world->can_attack);
+    if (run->_is_stale || memcmp(&run->setup, &order->setup, sizeof run->setup) != 0) {
+        run->setup = order->setup;
+        run->_is_stale = run->load(run, err) < 0;
+        if (run->_is_stale)
+            return err->code;
+    }
     run->_header = run->header;
     *out = run->request;
     out->world = order->world;

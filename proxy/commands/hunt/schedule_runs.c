@@ -14,6 +14,8 @@
 
 #define SLOW_MIN    1.5                  /* times slower: less is not listed */
 #define PARENTS_MAX (TC_PACKED_SIZE / 2) /* bytes of schedules to vary, beyond which an offer ends */
+/* A bit for each run of a block that has a setup. Swarm has planned no faults for these. */
+#define SETUP_RUNS (1U << 14 | 1U << 22 | 1U << 30)
 
 /* Copies a text that is only shown. If it is too long, it ends with an ellipsis after a whole character. */
 void tc_search_abridge(char *to, size_t size, const char *text)
@@ -58,15 +60,33 @@ static const json_t *pick_parent(const struct tc_search *s, uint64_t index)
     return s->request->has_feedback && is_swarm && seed % 2 ? tc_corpus_pick(s->corpus, index, seed) : NULL;
 }
 
+static const json_t *get_surveyed(const struct tc_search *s, const char *key)
+{
+    return s->surveys[0] ? json_object_get(s->surveys[0]->handed, key) : NULL;
+}
+
+/* The faults that give run `index` other voting powers or another load; NULL: none. The survey has listed them, and
+ * each block takes the next. */
+static const json_t *pick_setup(const struct tc_search *s, uint64_t index)
+{
+    const json_t *setups = get_surveyed(s, "setups");
+    const uint64_t run = index / s->request->strategy_count;
+    const bool is_swarm = s->request->strategies[tc_hunt_strategy(s->request, index)] == &tc_hunt_swarm;
+    if (!is_swarm || json_array_size(setups) == 0 || !(SETUP_RUNS >> run % TC_QUEUE_BLOCK_MAX & 1))
+        return NULL;
+    return json_array_get(setups, run / TC_QUEUE_BLOCK_MAX % json_array_size(setups));
+}
+
 /* An element of `runs` in the argument of lua/hunt/life.lua; NULL if there is no memory. */
 static json_t *describe_run(const struct tc_search *s, uint64_t index)
 {
     const struct tc_adversary_class *strategy = s->request->strategies[tc_hunt_strategy(s->request, index)];
     const bool is_alone = !tc_schedule_shares_life(s->request, &s->examiner.start, index);
-    return json_pack("{s:s, s:I, s:I, s:b, s:b, s:O*}", "strategy", strategy->name, "seed",
+    return json_pack("{s:s, s:I, s:I, s:b, s:b, s:O*, s:O*, s:O*}", "strategy", strategy->name, "seed",
                      (json_int_t)tc_hunt_seed(s->request->seed, index), "run",
                      (json_int_t)(index / s->request->strategy_count), "is_alone", is_alone, "has_processes",
-                     s->request->run->world->has_processes, "parent", pick_parent(s, index));
+                     s->request->run->world->has_processes, "parent", pick_parent(s, index), "setup",
+                     pick_setup(s, index), "has_clients", get_surveyed(s, "has_clients"));
 }
 
 static int pack_runs(const struct tc_search *s, struct tc_schedule_job *job, struct tc_error *err)

@@ -36,6 +36,9 @@ struct tc_homes_class {
      * TC_EUSAGE with file and reason; TC_EIO, TC_EMEMORY. */
     int (*write_settings)(const struct tc_cluster_spec *spec, uint32_t node, const struct tc_trust *trust,
                           const char *path, struct tc_error *err);
+    /* Copies the chain's genesis file to `path`, with the voting powers of `spec`. Without a path, it only checks that
+     * the nodes would take other powers from there. TC_EUSAGE with the reason; TC_EIO, TC_EMEMORY. */
+    int (*write_powers)(const struct tc_cluster_spec *spec, const char *path, struct tc_error *err);
     /* The file below its home without which a node does not start after a wipe, and its text for a new node. */
     const char *fresh_file, *fresh_text;
 };

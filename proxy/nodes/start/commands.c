@@ -4,6 +4,7 @@
 #include "driver.h"
 #include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"
+#include "powers.h"
 #include "program.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/pattern.h"
@@ -56,6 +57,8 @@ int tc_commands_prepare(const struct tc_cluster_spec *spec, struct tc_commands *
     c->spec = spec;
     c->files = TC_PROCESS_FILES_NONE;
     int status = tc_views_make(c, err);
+    if (status == 0)
+        status = tc_commands_write_powers(c, err);
     for (uint16_t node = 0; status == 0 && node < spec->cluster.n; node++)
         status = list_starts(c, node, err);
     if (status < 0) {
@@ -138,7 +141,7 @@ struct mount_list {
     char paths[TC_PROCESS_MOUNTS_MAX][TC_PATH_MAX];
     size_t count;
 };
-_Static_assert(TC_VIEW_SHARED_MAX + TC_VIEW_COPIES_MAX + TC_VIEW_BINDS_MAX + 6 <= TC_PROCESS_MOUNTS_MAX,
+_Static_assert(TC_VIEW_SHARED_MAX + TC_VIEW_COPIES_MAX + TC_VIEW_BINDS_MAX + 7 <= TC_PROCESS_MOUNTS_MAX,
                "the supervisor takes all mounts");
 
 /* Adds a mount before those from `first` on that it would hide. */
@@ -201,7 +204,7 @@ static void list_home_file(const struct tc_commands *c, uint16_t node, enum tc_p
     list->items[list->count++] = (struct tc_process_mount){kind, at, by, NULL};
 }
 
-/* The files that an operator puts into the home of a replica that joins. */
+/* The files that an operator puts into the home of a replica that joins, or that gets other voting powers. */
 static void list_home_files(const struct tc_commands *c, uint16_t node, const struct tc_view *view,
                             struct mount_list *list)
 {
@@ -211,6 +214,8 @@ static void list_home_files(const struct tc_commands *c, uint16_t node, const st
         return;
     if (view->wiped[0] && tc_nodeset_has(&c->joiners, node))
         list_home_file(c, node, TC_MOUNT_DEFAULT, driver->homes->fresh_file, driver->homes->fresh_text, list);
+    if (c->genesis[0])
+        list_home_file(c, node, TC_MOUNT_CONTENT, driver->rpc->first_members_file, c->genesis, list);
     if (c->settings[node][0])
         list_home_file(c, node, TC_MOUNT_CONTENT, driver->settings->file, c->settings[node], list);
 }

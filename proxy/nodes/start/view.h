@@ -46,6 +46,7 @@ struct tc_commands {
     const struct tc_cluster_spec *spec;
     char scratch[TC_PATH_MAX];
     char settings[TC_REPLICAS_MAX][TC_PATH_MAX]; /* the file that replaces those in a home; "": none */
+    char genesis[TC_PATH_MAX];                   /* likewise for the genesis file, in all homes */
     struct tc_view *views[TC_VIEWS_MAX];         /* NULL: there is no such process */
     /* Shared by all processes. If a mount has a source elsewhere, the last is the root, which only binds show. */
     struct tc_view_copy temporary[TC_VIEW_SHARED_MAX];

@@ -24,6 +24,7 @@ static const struct tc_homes_class homes = {
     .settings = tc_cometbft_homes_settings,
     .process_settings = tc_cometbft_process_settings,
     .write_settings = tc_cometbft_write_settings,
+    .write_powers = tc_cometbft_write_powers,
     .fresh_file = TC_COMETBFT_STATE_FILE,
     .fresh_text = TC_COMETBFT_FRESH_STATE,
 };

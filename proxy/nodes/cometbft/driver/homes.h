@@ -47,6 +47,9 @@ int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node
 int tc_cometbft_write_settings(const struct tc_cluster_spec *spec, uint32_t node, const struct tc_trust *trust,
                                const char *path, struct tc_error *err);
 
+/* As tc_homes_class.write_powers. */
+int tc_cometbft_write_powers(const struct tc_cluster_spec *spec, const char *path, struct tc_error *err);
+
 /* True if a node of this machine runs with this home: it locks its databases. */
 bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node);
 

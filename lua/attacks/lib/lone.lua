@@ -1,0 +1,231 @@
+-- Gives a request to one backup alone, for the attack lone-request and the fault lone_request.
+--
+-- All other messages of the clients are held until the cluster is idle. A decision then shows that the request was
+-- served, so requests need not be described. A first request shows whether backups forward. With a second one, the view
+-- changes just before the backup would forward it.
+--
+-- A program may leave it to its clients to repeat a request. So a backup is accused only if it forwarded the first
+-- request, never forwards the second, and the second is decided once all replicas get it.
+local shape = schedule.use "shape"
+
+local lone = { CHECK = "lone-request" }
+
+local OTHERS, VIEW_CHANGES = "other requests", "view changes" -- names of holds
+local IDLE_TRIES = 4 -- waits for the cluster to stop deciding
+local FORWARD_TIMEOUTS = 2 -- view timeouts within which a backup forwards, if it does so at all
+local CHANGE_TIMEOUTS = 3 -- likewise, for the others to give up a silent leader, and to replace it
+local HEAD_START = 0.9 -- share of its usual wait for which the backup has the request before the view changes
+
+---@class Lone
+---@field must_forward boolean? the user has stated that each request of a correct backup is served
+---@field on_end fun(c: table, s: Lone)
+---@field stage function? runs when the present wait is over; nil at the end
+---@field waits integer counts them, so that the timer of an earlier one does nothing
+---@field ends_at_decision boolean? of the present wait
+---@field has_decided boolean? during the present wait
+---@field held table<integer, Message> by replica: the latest message of a client
+---@field backup integer?
+---@field request Message? the latest that the backup got
+---@field given_at number? its time
+---@field forwarded_after number? seconds; nil: the backup has not forwarded it
+---@field silent integer? the leader, while only the backup hears it
+---@field is_postponed boolean? the messages of the view change are held
+---@field is_open boolean? the clients reach the other replicas, so that these wait for the leader
+---@field changed_at number? the time of the latest message of a view change
+---@field verdict boolean? nil: the program has promised nothing, or turncoat cannot tell
+---@field outcome string
+
+local function wait(c, s, seconds, stage, ends_at_decision)
+  local number = s.waits + 1
+  s.waits, s.stage, s.ends_at_decision, s.has_decided = number, stage, ends_at_decision, false
+  c:after(seconds, function()
+    if s.stage and s.waits == number then stage(c, s) end
+  end)
+end
+
+---Delivers what is held.
+---@param c table the context
+---@param s Lone
+function lone.finish(c, s)
+  s.stage = nil
+  c:release(VIEW_CHANGES)
+  c:release(OTHERS)
+end
+
+local function conclude(c, s, verdict, format, ...)
+  s.verdict, s.outcome = verdict, format:format(...)
+  lone.finish(c, s)
+  s.on_end(c, s)
+end
+
+local function get_idle_time(c) return math.max(c.view_timeout / 2, 3 * c.pace) end
+local function get_forward_time(c) return FORWARD_TIMEOUTS * c.view_timeout + 2 * c.pace end
+
+-- Messages that were held before are not used later: they may be copies of this one.
+local function give_request(c, s)
+  s.request, s.held = s.held[s.backup], {}
+  s.given_at, s.forwarded_after = c.now, nil
+  c:release(OTHERS, s.request)
+end
+
+-- The request may be invalid, so the backup is accused only if the others serve it.
+local function accuse(c, s, what)
+  for _, id in ipairs(c.replicas) do
+    if id ~= s.backup then c:send(s.request, { to = id }) end
+  end
+  wait(c, s, get_forward_time(c), function()
+    if not s.has_decided then
+      return conclude(c, s, nil, "the request of replica %d may have been invalid", s.backup)
+    end
+    conclude(c, s, false, "a request that only replica %d had %s, until the others got it too", s.backup, what)
+  end, true)
+end
+
+-- ---- the second request, from the last stage to the first ----
+
+local function judge_second(c, s)
+  if s.is_open then
+    return conclude(c, s, nil, "replica %d forwards requests; the view changed only under the whole load", s.backup)
+  end
+  if s.has_decided then
+    return conclude(c, s, true, "requests that only replica %d had were served, also across a view change", s.backup)
+  end
+  if s.forwarded_after and not s.must_forward then
+    return conclude(
+      c,
+      s,
+      nil,
+      "replica %d forwarded a request in a view change, and its client must repeat it",
+      s.backup
+    )
+  end
+  if c.now - s.changed_at < c.recovery_bound then return wait(c, s, c.view_timeout, judge_second, true) end
+  accuse(c, s, "was not served after a view change")
+end
+
+local function restore_leader(c, s)
+  s.silent = nil
+  judge_second(c, s)
+end
+
+local function reveal_change(c, s)
+  s.is_postponed = false
+  c:release(VIEW_CHANGES)
+  if s.has_decided then return conclude(c, s, nil, "the old leader served the request of replica %d", s.backup) end
+  wait(c, s, get_forward_time(c), restore_leader, true)
+end
+
+local function give_second(c, s)
+  if not s.changed_at or not s.held[s.backup] then
+    local missing = s.changed_at and "no client sent it another" or "the view did not change"
+    return conclude(c, s, nil, "replica %d forwarded a request, but %s", s.backup, missing)
+  end
+  wait(c, s, HEAD_START * (s.forwarded_after or 0), reveal_change)
+  give_request(c, s)
+end
+
+-- Without heartbeats, replicas give up a leader only while requests wait.
+local function open_load(c, s)
+  s.is_open = true
+  wait(c, s, 2 * CHANGE_TIMEOUTS * c.view_timeout, give_second)
+end
+
+local function silence_leader(c, s)
+  s.silent, s.is_postponed, s.changed_at = c:leader(), true, nil
+  wait(c, s, CHANGE_TIMEOUTS * c.view_timeout, open_load)
+end
+
+-- ---- the first request ----
+
+local function judge_first(c, s)
+  if not s.has_decided and s.must_forward then return accuse(c, s, "was not served") end
+  if not s.has_decided then
+    return conclude(
+      c,
+      s,
+      nil,
+      "a request that only replica %d had was not served, so clients must reach the leader",
+      s.backup
+    )
+  end
+  if not shape.has_kind(c, "view_change") or not (s.forwarded_after or s.must_forward) then
+    return conclude(c, s, true, "a request that only replica %d had was served", s.backup)
+  end
+  s.held = {}
+  wait(c, s, get_idle_time(c), silence_leader)
+end
+
+-- The next leader would propose the request itself.
+local function choose_backup(c, s)
+  for ahead = c.n - 1, 2, -1 do
+    local id = c:leader(c.view + ahead)
+    if s.held[id] and id ~= c:leader() and not c:is_traitor(id) then return id end
+  end
+end
+
+local function give_first(c, s)
+  s.backup = not s.has_decided and s.waits > 1 and choose_backup(c, s) or nil
+  if s.backup then
+    give_request(c, s)
+    return wait(c, s, s.must_forward and c.recovery_bound or get_forward_time(c), judge_first, true)
+  end
+  if s.waits <= IDLE_TRIES then return wait(c, s, s.waits * get_idle_time(c), give_first) end
+  conclude(
+    c,
+    s,
+    nil,
+    s.has_decided and "the cluster decides without requests" or "no client sent a request to a backup"
+  )
+end
+
+-- ---- events ----
+
+---@param c table the context
+---@return number seconds after which the caller gives up
+function lone.patience(c) return 2 * c.recovery_bound + 48 * get_idle_time(c) end
+
+---@param c table the context
+---@param must_forward boolean?
+---@param on_end fun(c: table, s: Lone) gets the outcome
+---@return Lone
+function lone.begin(c, must_forward, on_end)
+  local s = { must_forward = must_forward, on_end = on_end, waits = 0, held = {} }
+  wait(c, s, get_idle_time(c), give_first)
+  return s
+end
+
+local function handle_request(s, m)
+  if s.is_open and m.to ~= s.backup then return nil end
+  s.held[m.to] = m:copy()
+  return hold(OTHERS)
+end
+
+local function handle_view_change(c, s, m)
+  if s.is_postponed and not s.changed_at then wait(c, s, 0, give_second) end
+  s.changed_at = c.now
+  if s.is_postponed then return hold(VIEW_CHANGES) end
+end
+
+---@param c table the context
+---@param s Lone
+---@param m Message
+---@return table? action
+function lone.handle_message(c, s, m)
+  if not s.stage or m.to >= c.n then return nil end
+  if m.from >= c.n then return handle_request(s, m) end
+  if m.kind == "view_change" or m.kind == "new_view" then return handle_view_change(c, s, m) end
+  if m.from == s.backup and (m.kind == "request" or m.type == s.request.type) then
+    s.forwarded_after = s.forwarded_after or c.now - s.given_at
+  end
+  if m.from == s.silent and m.to ~= s.backup then return drop() end
+end
+
+---Call it for each new decision.
+---@param c table the context
+---@param s Lone
+function lone.handle_decision(c, s)
+  s.has_decided = true
+  if s.stage and s.ends_at_decision then s.stage(c, s) end
+end
+
+return lone

@@ -1,0 +1,86 @@
+-- The fault "scene": it drives the cluster into a state of probes/lib/states.lua. Reaching it is the event "scene", and
+-- the replica that lags or holds the prepared value is the "subject" of the faults that begin then.
+
+local states, shape = schedule.use "states", schedule.use "shape"
+
+local PATIENCE = 12 -- view timeouts: for a slot that suits, and for two views with their back-off
+local SLOTS_MAX = 8 -- that are tried
+local IS_STEP = { propose = true, vote = true, view_change = true, new_view = true }
+
+local scene = {
+  needs = { how = "string" },
+  keys = { "for_leader" },
+  words = {},
+  is_planned = true,
+  lasting = true,
+}
+
+for _, entry in ipairs(states.list) do
+  if entry.name ~= "steady" then table.insert(scene.words, entry.name) end
+end
+
+function scene.can(c)
+  if not (shape.has_kind(c, "propose") and shape.has_kind(c, "vote")) then
+    return nil, "it needs proposals and votes"
+  end
+  if #c.groups > 1 then return nil, "the replicas form several groups" end
+  return true
+end
+
+function scene.draw(_, r) return { how = r:pick(scene.words), for_leader = r:chance(0.5) or nil } end
+
+function scene.patience(c) return PATIENCE * (c.view_timeout + c.pace) end
+
+local function get(m, name) return m:has(name) and m[name] or nil end
+
+-- Only the first copy of a proposal can begin a state. The proposal that is seen first may be a later copy.
+function scene.see(_, f, m)
+  local memory = f.memory
+  memory.slot = nil
+  if m.kind ~= "propose" or not m.decoded then return end
+  local view, last = get(m, "view") or 0, memory.last
+  local sequence = get(m, "sequence") or view
+  if last and (sequence < last.sequence or sequence == last.sequence and view <= last.view) then return end
+  memory.last = { view = view, sequence = sequence, value = get(m, "value"), leader = get(m, "signer") or m.from }
+  if last then memory.slot = memory.last end
+end
+
+local function begin_state(c, f)
+  local memory = f.memory
+  memory.tries = (memory.tries or 0) + 1
+  memory.state = scene.can(c) and states.begin(c, f.how, memory.slot, f.for_leader) or nil
+  if not memory.state and memory.tries == SLOTS_MAX then f.state.stop(c) end
+end
+
+local function is_reached(c, state, m)
+  if not IS_STEP[m.kind] or not m.decoded then return false end
+  local views, slots = state:locate(m)
+  if state.missed then return slots ~= nil and slots >= state.missed end
+  if shape.of(c).rounds and slots ~= 0 then return false end
+  return views ~= nil and views >= #state.plans
+end
+
+-- The losses go on for one view timeout, so that late copies do not undo the state.
+local function enter_state(c, f, state)
+  f.memory.is_reached = true
+  if state.restarts and c:can "restart" then
+    c:restart(state.lagging)
+    f.state.has_acted = true
+  end
+  c:note(("the scene %s is reached"):format(f.how))
+  f.state.announce(c, state.lagging or state.holder)
+  c:after(state.missed and 0 or c.view_timeout, f.state.stop)
+end
+
+function scene.message(c, f, m)
+  local memory = f.memory
+  if not memory.state and memory.slot then begin_state(c, f) end
+  local state = memory.state
+  if not state then return nil end
+  if not memory.is_reached and is_reached(c, state, m) then enter_state(c, f, state) end
+  if state:loses(m) then return drop() end
+  local has_gone_on = memory.last.sequence > state.slot.sequence + (memory.is_reached and 2 or SLOTS_MAX)
+  if state.has_changed or has_gone_on then f.state.stop(c) end
+end
+
+return scene
