@@ -73,12 +73,12 @@ static bool has_no_effect(const char *attack)
 
 /* Attacks that were written for reads, groups, elected leaders or timers that learn: the step families runs them.
  * The step suspects runs those that were written for detectors, and the step init the one for messages without roles.
- */
+ * The step shapes runs lone-request, which cannot judge the built-in protocols. */
 static bool is_of_family(const char *attack)
 {
     static const char *const names[] = {"stale-read",      "starve-reader", "lagging-replica", "collude",
                                         "isolate-by-view", "leaders-down",  "train-timer",     "late-votes",
-                                        "missing-votes",   "unequal-votes", "one-field"};
+                                        "missing-votes",   "unequal-votes", "one-field",       "lone-request"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(names[i], attack) == 0)
             return true;
