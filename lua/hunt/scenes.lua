@@ -1,7 +1,7 @@
 -- The fault "scene": it drives the cluster into a state of probes/lib/states.lua. Reaching it is the event "scene", and
 -- the replica that lags or holds the prepared value is the "subject" of the faults that begin then.
 
-local states, shape = schedule.use "states", schedule.use "shape"
+local states, shape, traffic = schedule.use "states", schedule.use "shape", schedule.use "traffic"
 
 local PATIENCE = 12 -- view timeouts: for a slot that suits, and for two views with their back-off
 local SLOTS_MAX = 8 -- that are tried
@@ -31,24 +31,21 @@ function scene.draw(_, r) return { how = r:pick(scene.words), for_leader = r:cha
 
 function scene.patience(c) return PATIENCE * (c.view_timeout + c.pace) end
 
-local function get(m, name) return m:has(name) and m[name] or nil end
-
 -- Only the first copy of a proposal can begin a state. The proposal that is seen first may be a later copy.
-function scene.see(_, f, m)
+function scene.see(c, f, m)
   local memory = f.memory
+  local early = m.decoded and m.from < c.n and m.to < c.n and scene.can(c) and traffic.note(c, m)
   memory.slot = nil
-  if m.kind ~= "propose" or not m.decoded then return end
-  local view, last = get(m, "view") or 0, memory.last
-  local sequence = get(m, "sequence") or view
-  if last and (sequence < last.sequence or sequence == last.sequence and view <= last.view) then return end
-  memory.last = { view = view, sequence = sequence, value = get(m, "value"), leader = get(m, "signer") or m.from }
-  if last then memory.slot = memory.last end
+  if not early then return end
+  local slot = traffic.get_place(m)
+  slot.value, slot.leader, slot.early = m.value, traffic.author(m), early
+  memory.slot, memory.last = memory.last and slot, slot
 end
 
 local function begin_state(c, f)
   local memory = f.memory
   memory.tries = (memory.tries or 0) + 1
-  memory.state = scene.can(c) and states.begin(c, f.how, memory.slot, f.for_leader) or nil
+  memory.state = states.begin(c, f.how, memory.slot, f.for_leader)
   if not memory.state and memory.tries == SLOTS_MAX then f.state.stop(c) end
 end
 

@@ -2,7 +2,7 @@
 local strategies, swarm, kinds = schedule.use "strategies", schedule.use "swarm", schedule.use "draft".kinds
 local form, write = schedule.use "form", schedule.use "text"
 
-local RUNS, SLOW_RUNS = 200, 24 -- as in the suites of `turncoat init`
+local RUNS, SLOW_RUNS = 200, 24 -- as reference/manual/hunt.md promises
 
 -- A cluster with the messages of PBFT, which allows every action.
 local function imagine(real, n)
