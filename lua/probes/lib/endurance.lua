@@ -14,7 +14,7 @@ local function await_message(c, s, q, traitor)
   local function route(m)
     if genuine and m.to == s.subject then return "hold" end -- it would move on, and read no further version
     local is_fit = m.from == traitor and scene.author(m) == traitor and q.fits(m)
-    if genuine or not is_fit or c:is_answer(m) then return "pass" end
+    if genuine or not is_fit or m ~= s.proposal and c:is_answer(m) then return "pass" end
     genuine, s.subject = m:copy(), m.to
     return "drop"
   end
