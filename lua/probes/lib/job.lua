@@ -218,6 +218,14 @@ function Job:divide(group, scope)
   self.has_learned = self.has_learned or #group > 1
 end
 
+---Each of these variants is to have a session of its own.
+---@param group Sent[]
+function Job:isolate(group)
+  for _, sent in ipairs(group) do
+    self.memory.session[sent.key], self.has_learned = 1, true
+  end
+end
+
 ---Takes back the answers of variants that are not reported yet.
 function Job:retract()
   for at = #self.cells, 1, -1 do

@@ -209,7 +209,7 @@ local function do_job(life, j)
     s:close(j.wait)
     life.last, life.is_used = { job = j, stall = s }, true
     idle = (j.cells[1] or j.has_learned) and 0 or idle + 1
-    if s.is_explained or s.has_ban then return false end
+    if s.is_explained or s.is_last then return false end
   end
   return idle < IDLE_MAX
 end
@@ -232,7 +232,7 @@ local function run(life)
     if not do_job(life, job.new(c, planned, plan.is_thorough)) then break end
   end
   local last = life.last and life.last.stall
-  if last and last.sent[1] and not last.is_explained and not last.has_ban then stall.open(c, "steady", { is_aside = true }) end
+  if last and last.sent[1] and not last.is_explained and not last.is_last then stall.open(c, "steady", { is_aside = true }) end
   settle(life)
   local s = not plan.jobs[1] and stall.open(c, plan.scene, {})
   if s then s:survey() end

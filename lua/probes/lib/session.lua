@@ -60,9 +60,16 @@ function session.prepare(s, job)
   return (job.count or 1) == 1 or not s:observe(job.wait).steps
 end
 
+-- A replica may keep the highest view change of each sender, and so ignore that sender for the rest of its life.
+local function is_far_ahead(sent)
+  local has_view = sent.m.decoded and sent.m:has "view" and sent.genuine:has "view"
+  return has_view and sent.genuine.kind == "view_change" and math.ult(sent.genuine.view + 1, sent.m.view)
+end
+
 local function build(s, job, menu, key)
   local sent = { key = key, genuine = menu.genuine, keys = {}, subject = s.subject }
   sent.m = variants.build(menu, key, sent.keys)
+  sent.is_far_ahead = sent.m and is_far_ahead(sent)
   if sent.m and (job.expected[key] or variants.is_distinct(menu, key, sent.m)) then return sent end
   job:skip(key)
   s.c:await(0.0001) -- a call of the script may build only so many
@@ -117,13 +124,19 @@ local function await_link(s, job)
     end
     c:await(stall.get_gap(c) * (1 << doubling))
   end
-  s.has_ban, job.memory.bans = true, true
+  s.has_ban, s.is_last, job.memory.bans = true, true, true
   if #s.inbox[s.subject] > (job.count or 1) then table.insert(s.subjects, s.subject) end
   return false
 end
 
 -- Settles the variants that had no effect, by whether the subject was still able to act after them.
 local function settle_quiet(s, job, quiet, is_able)
+  local far = {}
+  for _, sent in ipairs(is_able and {} or quiet) do
+    far[#far + 1] = sent.is_far_ahead and sent or nil
+  end
+  s.is_last = s.is_last or far[1] ~= nil
+  if far[1] and #quiet > 1 then return job:isolate(far) end
   if not is_able and #quiet > 1 then return job:divide(quiet, "session") end
   for _, sent in ipairs(quiet) do
     job:answer(sent.key, not job.count and "survives" or is_able and "refused" or "blocks", s.subject, sent)

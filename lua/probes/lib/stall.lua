@@ -21,7 +21,7 @@ local LAG_SLOTS_MAX = 600 -- the same while a replica lags: it may wait for a ch
 local TIMER_MIN = 2 -- seconds
 local WINDOW = 0.7 -- view timers for which a stall is used; later, the replicas' timers would decide
 local AHEAD_MAX = 64
-local HOLD = "stalled"
+local HOLD, LATE = "stalled", "late"
 
 ---@class Stall
 ---@field c table
@@ -202,6 +202,8 @@ local function route(s, m)
     is_known[type] = true
     if type == s.type then return take(s, m) end
   end
+  -- Where a proposal only names the votes that justify it, its receivers get them in the end.
+  if is_lost and m.kind == "vote" and s.views > 0 and states.ends_by_votes(s.c) then return hold(LATE) end
   if is_lost then return drop("the scene loses it") end
   if is_follower(s, m) then
     local copy, verdict = keep(s, m)
@@ -422,6 +424,7 @@ function Stall:collect(expected, reach)
   if self.kind == "new_view" then
     c:await(function() return #self.waiting >= 2 * self.count end, stall.get_tick(c))
   end
+  c:release(LATE)
   c:await(stall.get_gap(c))
   self.is_frozen = true
   self.deadline = math.max(self.began + WINDOW * c.view_timeout, c.now + WINDOW / 2 * c.view_timeout)
