@@ -84,7 +84,8 @@ end
 function Job:list(menu, extent)
   self.menu = menu
   for _, key in ipairs(menu.keys) do
-    local is_new = not self.fields[(variants.split(key))] and (extent == "all" or extent == "few" and is_brief(menu, key))
+    local is_new = not self.fields[(variants.split(key))]
+      and (extent == "all" or extent == "few" and is_brief(menu, key))
     if is_new or self.expected[key] then add_key(self, key) end
   end
   for key in pairs(self.expected) do
@@ -194,7 +195,9 @@ function Job:answer(key, answer, subject, sent)
   self:note_outcome(key, answer)
   self.blocks = answer == "blocks" and self.blocks + 1 or 0
   offences.judge(self.c, self, cell, sent)
-  if cell.finding or self.is_alone or answer ~= self.expected[key] then cell.text = variants.describe(self.type, key) end
+  if cell.finding or self.is_alone or answer ~= self.expected[key] then
+    cell.text = variants.describe(self.type, key)
+  end
   self.answers[key], self.cells[#self.cells + 1] = answer, cell
   for _, other in ipairs((answer == "crashes" or answer == "disconnects") and self.keys or {}) do
     if not self.answers[other] and is_too_costly(self, key, other) then self:skip(other) end

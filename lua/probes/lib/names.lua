@@ -44,7 +44,9 @@ local function get_leaf(path) return path:match("[^.]*$") end
 ---Whether the field is called as if it named a replica.
 ---@param path string
 ---@return boolean
-function names.is_name(path) return has_word(get_leaf(path), NAME_WORDS) and not has_word(get_leaf(path), { "proposal" }) end
+function names.is_name(path)
+  return has_word(get_leaf(path), NAME_WORDS) and not has_word(get_leaf(path), { "proposal" })
+end
 
 ---Whether the field is called as if it held a signature.
 ---@param path string

@@ -35,7 +35,14 @@ local function find_rule(c, job, key, genuine, m)
   -- A message may carry a certificate, which speaks for itself. So only the step that needs its signer counts.
   local needs_signer = m.kind == "propose" and job.steps ~= "decide" or m.kind ~= "propose" and job.count > 1
   local is_own_signature = names.is_signature(field) and not field:find "%[" and IS_SIGNED_STEP[m.kind] and needs_signer
-  if variant == "wrong" and is_own_signature and not c.authenticated and not c.rules.lazy and genuine:verify() and not m:verify() then
+  if
+    variant == "wrong"
+    and is_own_signature
+    and not c.authenticated
+    and not c.rules.lazy
+    and genuine:verify()
+    and not m:verify()
+  then
     return "a message without a valid signature must not count"
   end
   if m.kind == "vote" and IS_PLAIN[variant] and job.count < c.quorum then return find_other_slot(c, genuine, m) end

@@ -107,7 +107,8 @@ local function make_calibration(s, j, count, reaction)
   local made = {
     count = has_acted and count or nil,
     steps = reaction.steps,
-    wait = is_on_tick and math.max(stall.get_tick(c), c.latency + 1.25 * own_time) or c.latency + stall.get_gap(c) + 2 * own_time,
+    wait = is_on_tick and math.max(stall.get_tick(c), c.latency + 1.25 * own_time)
+      or c.latency + stall.get_gap(c) + 2 * own_time,
     arrivals = s.count,
     reach = s.reach,
     disconnects = reaction.has_disconnected or j.is_fetched,
@@ -119,7 +120,8 @@ local function make_calibration(s, j, count, reaction)
   if (count or 1) == 1 and not steps.IS_STATEMENT[s.kind] and not s.is_answer and not j.is_fetched then
     s:give(s.inbox[s.subject][1])
     local again = s:observe(made.wait)
-    made.is_stateless, made.disconnects = count and again.steps == made.steps, made.disconnects or again.has_disconnected
+    made.is_stateless, made.disconnects =
+      count and again.steps == made.steps, made.disconnects or again.has_disconnected
   end
   return made
 end
@@ -138,7 +140,16 @@ local function list_cells(life, s, j)
   local extent = has_other_scene and (EXTENTS[life.plan.scene] or "few") or "all"
   j:list(s:list_variants(), j.is_fetched and "few" or extent)
   j.events = {}
-  for _, event in ipairs(j.count and not j.is_stateless and HAS_EVENTS[life.plan.scene] and (steps.IS_STATEMENT[s.kind] or not s.state) and EVENTS or {}) do
+  for _, event in
+    ipairs(
+      j.count
+          and not j.is_stateless
+          and HAS_EVENTS[life.plan.scene]
+          and (steps.IS_STATEMENT[s.kind] or not s.state)
+          and EVENTS
+        or {}
+    )
+  do
     local is_possible = event == "silence" or life.c:can "restart"
     j.events[#j.events + 1] = is_possible and j:wants("-\t" .. event) and event or nil
   end
@@ -201,7 +212,9 @@ local function do_job(life, j)
   local c, row, idle = life.c, find_row(life.c, j.type), 0
   while not is_complete(j) and idle < IDLE_MAX do
     local s = stall.open(c, life.plan.scene, row)
-    if s then s.is_fetched, s.acts_anyway, s.noise = j.is_fetched, j.acts_anyway, j.noise or {} end
+    if s then
+      s.is_fetched, s.acts_anyway, s.noise = j.is_fetched, j.acts_anyway, j.noise or {}
+    end
     if life.last and not settle(life) then return false end
     if not s or not s:collect(j.arrivals, j.reach) then return give_up(life, j, row.is_removed) end
     s.sent, s.is_sent, s.limit = {}, {}, math.huge
@@ -232,7 +245,9 @@ local function run(life)
     if not do_job(life, job.new(c, planned, plan.is_thorough)) then break end
   end
   local last = life.last and life.last.stall
-  if last and last.sent[1] and not last.is_explained and not last.is_last then stall.open(c, "steady", { is_aside = true }) end
+  if last and last.sent[1] and not last.is_explained and not last.is_last then
+    stall.open(c, "steady", { is_aside = true })
+  end
   settle(life)
   local s = not plan.jobs[1] and stall.open(c, plan.scene, {})
   if s then s:survey() end

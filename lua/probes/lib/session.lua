@@ -87,7 +87,9 @@ local function send_group(s, job, menu, pending, room)
   local mode, group, fields, combined = job:get_mode(pending[1]), {}, {}, nil
   for _, key in ipairs(mode and pending or { pending[1] }) do
     local field = variants.split(key)
-    local fits = job:get_mode(key) == mode and #group < math.min(room, job:get_limit(key, "group")) and not (mode == "combined" and overlaps(fields, field))
+    local fits = job:get_mode(key) == mode
+      and #group < math.min(room, job:get_limit(key, "group"))
+      and not (mode == "combined" and overlaps(fields, field))
     local sent = fits and build(s, job, menu, key)
     if sent then room = math.min(room, job:get_limit(key, "group")) end
     if sent and mode == "combined" then
@@ -189,7 +191,8 @@ function session.ask(s, job, menu)
   while session.has_time(s) and #quiet < limit do
     local pending = job:list_pending(s, #quiet)
     if not pending[1] then break end
-    limit, s.limit = math.min(limit, job:get_limit(pending[1], "session")), math.min(s.limit, job:get_limit(pending[1], "stall"))
+    limit, s.limit =
+      math.min(limit, job:get_limit(pending[1], "session")), math.min(s.limit, job:get_limit(pending[1], "stall"))
     local group, mode = send_group(s, job, menu, pending, math.min(limit - #quiet, s.limit - #s.sent))
     if group[1] then
       local reaction = s:observe(job.is_alone and math.max(job.wait, stall.get_tick(s.c)) or job.wait)

@@ -11,7 +11,8 @@
 --
 -- Without proposals there are no slots. The cluster is then stalled at the next wave of such messages.
 local relays, scene, shape = probe.use "relays", probe.use "scene", probe.use "shape"
-local states, steps, traffic, variants = probe.use "states", probe.use "steps", probe.use "traffic", probe.use "variants"
+local states, steps, traffic, variants =
+  probe.use "states", probe.use "steps", probe.use "traffic", probe.use "variants"
 
 local stall = {}
 
@@ -144,7 +145,9 @@ local function may_pass_frozen(s, m)
 end
 
 local function is_ahead(s, m)
-  if not s.state or s.state.missed or not steps.IS_STATEMENT[s.kind] or not traffic.is_proposal(s.c, m) then return false end
+  if not s.state or s.state.missed or not steps.IS_STATEMENT[s.kind] or not traffic.is_proposal(s.c, m) then
+    return false
+  end
   local _, slots = s.state:locate(m)
   return slots ~= nil and slots > (shape.of(s.c).blocks and s.views or 0) and s.views == 0
 end
@@ -164,7 +167,9 @@ local function note_step(s, m)
   -- Timers send such messages, too, so one counts only if it comes at once.
   local is_late = s.c.now > (s.given_at or 0) + s.c.latency + 4 * stall.get_gap(s.c)
   is_complaint = is_complaint or (is_late or s.is_fetched) and m.kind == "sync"
-  if name then s.seen[name], s.is_sync[name] = not is_complaint, m.kind == "sync" end
+  if name then
+    s.seen[name], s.is_sync[name] = not is_complaint, m.kind == "sync"
+  end
   if name and not is_complaint then s.seen_at = s.seen_at or s.c.now end
 end
 
@@ -242,7 +247,11 @@ end
 local function listen(c, type)
   scene.listen(c, function(m, is_fresh, early)
     local is_relay = m.decoded and steps.is_relay(c, m)
-    if is_relay and relays.is_flooding(c) and (m.signer == m.to or m.signer >= c.n or c:is_connected(m.signer, m.to)) then
+    if
+      is_relay
+      and relays.is_flooding(c)
+      and (m.signer == m.to or m.signer >= c.n or c:is_connected(m.signer, m.to))
+    then
       return drop("its signer sends it, too")
     end
     if is_fresh then led[traffic.author(m)] = traffic.count end
@@ -260,7 +269,15 @@ end
 -- ---- opening ----
 
 local function begin(c, row, state)
-  local s = { c = c, type = row.name, kind = row.kind, is_aside = row.is_aside, state = state, views = state and #state.plans or 0, count = 0 }
+  local s = {
+    c = c,
+    type = row.name,
+    kind = row.kind,
+    is_aside = row.is_aside,
+    state = state,
+    views = state and #state.plans or 0,
+    count = 0,
+  }
   s.values, s.inbox, s.followers, s.waiting, s.said, s.seen, s.is_sync, s.noise = {}, {}, {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
     s.inbox[node] = {}
@@ -325,7 +342,11 @@ function stall.open(c, name, row)
     local state = states.begin(c, name, slot, row.kind == "view_change")
     if state then begin(c, row, state) end
   end
-  await(c, function() return current end, (first_slot > 2 and 2 or 6) * math.max(c.view_timeout, TIMER_MIN) + 4 * c.pace + c.start_time)
+  await(
+    c,
+    function() return current end,
+    (first_slot > 2 and 2 or 6) * math.max(c.view_timeout, TIMER_MIN) + 4 * c.pace + c.start_time
+  )
   opening = nil
   return current
 end
@@ -414,16 +435,16 @@ function Stall:collect(expected, reach)
   local c = self.c
   local opened = c.now
   restart_lagging(self)
-  if not await(c, function() return self.began end, reach and 2 * reach + c.view_timeout or get_reach(self)) then return false end
+  if not await(c, function() return self.began end, reach and 2 * reach + c.view_timeout or get_reach(self)) then
+    return false
+  end
   self.reach = self.began - opened
   local is_broadcast = self.kind == "propose" or self.kind == "new_view"
   expected = expected or (is_broadcast and 1 or c.n) * (c.n - 1)
   local patience = stall.get_tick(c) + (self.kind == "view_change" and c.view_timeout / 2 or 0)
   local is_urgent = self.state and not steps.IS_STATEMENT[self.kind] -- a replica does not wait long for an answer
   c:await(function() return self.count >= expected end, is_urgent and stall.get_gap(c) or patience)
-  if self.kind == "new_view" then
-    c:await(function() return #self.waiting >= 2 * self.count end, stall.get_tick(c))
-  end
+  if self.kind == "new_view" then c:await(function() return #self.waiting >= 2 * self.count end, stall.get_tick(c)) end
   c:release(LATE)
   c:await(stall.get_gap(c))
   self.is_frozen = true
@@ -437,8 +458,14 @@ function Stall:survey()
   local c, state = self.c, self.state
   local count = traffic.count + self.views + (state and state.missed or 0) + 2
   restart_lagging(self)
-  local function has_caught_up() return not state.lagging or (c:decided(state.lagging) or math.huge) > state.slot.sequence end
-  await(c, function() return not state or traffic.count > count and has_everyone(c) and has_caught_up() end, get_reach(self))
+  local function has_caught_up()
+    return not state.lagging or (c:decided(state.lagging) or math.huge) > state.slot.sequence
+  end
+  await(
+    c,
+    function() return not state or traffic.count > count and has_everyone(c) and has_caught_up() end,
+    get_reach(self)
+  )
   if self.views == 0 and not (state and state.lagging) then await(c, function() end, c.view_timeout + 2 * c.pace) end
 end
 
@@ -447,7 +474,8 @@ end
 function Stall:watch(node)
   local c = self.c
   self.subject, self.seen, self.seen_at = node, {}, nil
-  self.decided, self.crashes, self.disconnects, self.lost = c:decided(node), c:crashes(node), c:disconnects(node), c:unsent(node)
+  self.decided, self.crashes, self.disconnects, self.lost =
+    c:decided(node), c:crashes(node), c:disconnects(node), c:unsent(node)
 end
 
 ---What can be made of the subject's first message.

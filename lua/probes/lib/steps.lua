@@ -21,7 +21,14 @@ function steps.get_type(m) return m.kind == "other" and m:unread() or m.type end
 ---@return string
 function steps.identify(m)
   if not IS_STATEMENT[m.kind] then return m.from .. names.hash_fields(m) end
-  return ("%d %d %s %s %s %s"):format(m.from, traffic.author(m), m.type, get(m, "view"), get(m, "sequence"), get(m, "value"))
+  return ("%d %d %s %s %s %s"):format(
+    m.from,
+    traffic.author(m),
+    m.type,
+    get(m, "view"),
+    get(m, "sequence"),
+    get(m, "value")
+  )
 end
 
 ---Whether the sender of the message only passes it on.
@@ -35,7 +42,9 @@ local function name_value(stall, m)
   if get(m, "value") == NIL then return m.kind == "vote" and "nil" or nil end
   if m.kind ~= "new_view" then return VALUE_NAMES[stall.values[get(m, "value") or ""] or -1] end
   for _, part in ipairs(m.statements) do
-    local views = part.kind == "propose" and get(part, "view") == get(m, "view") and stall.values[get(part, "value") or ""]
+    local views = part.kind == "propose"
+      and get(part, "view") == get(m, "view")
+      and stall.values[get(part, "value") or ""]
     if views then return VALUE_NAMES[views] end
   end
 end

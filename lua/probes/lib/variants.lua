@@ -116,7 +116,9 @@ local function is_chosen(chosen, path)
 end
 
 -- A changed length or type around the body makes other bytes of it, and not a variant.
-local function is_framing(path) return path:find "^envelope%." and not names.is_name(path) and not names.is_signature(path) end
+local function is_framing(path)
+  return path:find "^envelope%." and not names.is_name(path) and not names.is_signature(path)
+end
 
 ---Whether the message has a field that can be changed.
 ---@param m Message
