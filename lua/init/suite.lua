@@ -76,7 +76,7 @@ local OF_VOTES = {
 suite.SHORT = {
   file = "suite.lua",
   runs = 32,
-  slow_runs = 12,
+  slow_runs = 24,
   salt = "",
   edits = { { "a short hunt%.\n", "a short hunt. nightly.lua has more cases.\n" } },
 }
@@ -85,7 +85,7 @@ suite.NIGHTLY = {
   file = "nightly.lua",
   is_nightly = true,
   runs = 1000,
-  slow_runs = 72,
+  slow_runs = 200,
   salt = "nightly",
   edits = {
     { "What CI runs", "What a scheduled CI job runs" },

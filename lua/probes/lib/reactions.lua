@@ -3,12 +3,14 @@
 --
 --   return probe.use "reactions" { scene = "lost", jobs = { { type = "NewView", expected = { … } } } }
 --
--- The run reports the tables "map.cells" (answers, and a job's memory), "map.done" (a job is complete) and "map.scene"
--- (the types that the scene has shown). It ends when the cluster no longer takes part.
+-- The run reports the tables "map.cells" (answers), "map.memory", "map.done" (a job is complete) and "map.scene" (the
+-- types that the scene has shown). It ends when the cluster no longer takes part.
 --
 -- All members are traitors, so that carried statements can be signed again. The oracles therefore judge nothing.
-local job, mesh, scene, session = probe.use "job", probe.use "mesh", probe.use "scene", probe.use "session"
-local shape, stall, states, steps = probe.use "shape", probe.use "stall", probe.use "states", probe.use "steps"
+local mesh, scene, shape, states = probe.use "mesh", probe.use "scene", probe.use "shape", probe.use "states"
+local habits, job, routes = probe.use "map-habits", probe.use "map-job", probe.use "map-routes"
+local session, stall = probe.use "map-session", probe.use "map-stall"
+local steps, subjects = probe.use "map-steps", probe.use "map-subject"
 
 local COUNT, GENUINE = "-\tcount", "-\tgenuine"
 local CELLS_MAX = 200 -- in one report
@@ -18,26 +20,41 @@ local EXTENTS = { steady = "all", prepared = "all", twice = "none" }
 local EVENTS = { "silence", "restart" }
 local HAS_EVENTS = { steady = true, prepared = true, lost = true }
 
+---@class MapPlan
+---@field scene string
+---@field jobs table[] none: the scene is only surveyed
+---@field updates? boolean variants are asked although the genuine messages have another effect than before
+---@field repeats? boolean an expected answer fails the run
+
 ---@class Life
 ---@field c table
----@field plan { scene: string, jobs: table[], repeats: boolean? } with `repeats`, an expected answer fails the run
+---@field plan MapPlan
 ---@field crashes table<integer, integer> by replica: those that are dealt with
----@field last? { job: Job, stall: Stall } the latest stall, whose answers wait until the cluster has recovered
+---@field last? Turn that of the latest stall, whose answers wait until the cluster has recovered
 ---@field is_used? boolean there was a stall
 
+-- ---- reporting ----
+
+local function is_complete(j)
+  if j.is_dropped then return true end
+  if not j.events then return false end
+  if not j:has_pending() then j:list_pairs() end
+  return not j:has_pending() and not j.events[1]
+end
+
 local function report(life, j)
-  local c = life.c
-  for first = 1, math.max(#j.cells, j.has_learned and 1 or 0), CELLS_MAX do
-    local cells = table.move(j.cells, first, math.min(first + CELLS_MAX - 1, #j.cells), 1, {})
-    c:report("map.cells", { type = j.type, cells = cells, memory = j.has_learned and j.memory or nil })
-    j.has_learned = false
-    c:await(0.0001)
+  local c, memory = life.c, j:take_memory()
+  if memory then c:report("map.memory", { type = j.type, memory = memory }) end
+  for first = 1, #j.cells, CELLS_MAX do
+    c:report("map.cells", { type = j.type, cells = table.move(j.cells, first, first + CELLS_MAX - 1, 1, {}) })
+    c:await(stall.PAUSE)
   end
   for _, cell in ipairs(life.plan.repeats and j.cells or {}) do
     local text = ("%s: %s%s"):format(cell.text, cell.answer, cell.detail and "; " .. cell.detail or "")
     if cell.answer ~= "" then c:check("reaction", cell.answer ~= j.expected[cell.key], text) end
   end
   j.cells = {}
+  if is_complete(j) then c:report("map.done", { type = j.type }) end
 end
 
 -- Returns a replica that has crashed since the last call.
@@ -45,184 +62,130 @@ local function take_crash(life)
   local crashed
   for _, node in ipairs(life.c.replicas) do
     local count = life.c:crashes(node)
-    crashed = crashed or count > (life.crashes[node] or 0) and node or nil
+    if count > (life.crashes[node] or 0) then crashed = crashed or node end
     life.crashes[node] = count
   end
   return crashed
 end
 
-local function is_complete(j)
-  if j.is_unreached then return true end
-  if not j.events then return false end
-  if not j:list_pending()[1] then j:list_pairs() end
-  return not j:list_pending()[1] and not j.events[1]
-end
-
 -- Reports the answers of the latest stall. A crash since then may be the late effect of any of its variants. Returns
 -- whether there was none.
 local function settle(life)
-  local last, crashed = life.last, take_crash(life)
+  local turn, crashed = life.last, take_crash(life)
+  local j, sent = turn.job, turn.sent
   life.last = nil
-  if not last then return not crashed end
-  local j, sent = last.job, last.stall.sent
-  if crashed and not last.stall.is_explained and sent[1] then
+  if crashed and not turn.is_explained and sent[1] then
     j:retract()
     j:divide(sent, "stall")
     if #sent == 1 then j:answer(sent[1].key, "crashes", crashed, sent[1]) end
   end
   report(life, j)
-  if is_complete(j) then life.c:report("map.done", { type = j.type }) end
   return not crashed
 end
 
-local function answer_once(j, key, answer, subject)
-  if j:wants(key) then j:answer(key, answer, subject) end
+-- ---- asking ----
+
+local function answer_once(j, key, answer, node)
+  if j:wants(key) then j:answer(key, answer, node) end
 end
 
--- Returns whether the genuine messages, which had no effect, are to be tried in another way.
-local function try_otherwise(s, j)
-  local may_build = s.subject == s.leader and s.kind == "view_change" or s.kind == "vote" -- a block takes its time
-  local late = may_build and not j.patience and s:observe(s.c.view_timeout / 3)
-  if late and late.steps then
-    j.patience, s.subjects = late.latency + (#s.inbox[s.subject] + 1) * stall.get_tick(s.c), {}
-    return true
-  end
-  if s.kind == "view_change" and s.subject == s.leader and not j.is_for_backups then
-    j.is_for_backups = true
-    s:choose(true)
-    return s.subjects[1] ~= s.leader
-  end
-  local may_be_fetched = s.kind == "sync" and s.state and s.subject == s.state.lagging and not s.c.tracks_peers
-  if may_be_fetched and j.is_fetched ~= false then
-    j.is_fetched = not j.is_fetched
-    return true
-  end
+local function choose_extent(life, s)
+  if s.habits.is_fetched then return "few" end
+  if s.kind ~= "propose" and s.kind ~= "view_change" and s.kind ~= "new_view" then return "all" end
+  local extent = EXTENTS[life.plan.scene] or "few"
+  local is_like_steady = s.views > 0 and states.ends_by_votes(life.c) -- its proposal carries no proof
+  return extent == "all" and is_like_steady and "few" or extent
 end
 
--- What the genuine messages have shown. It is kept for the job's further runs.
-local function make_calibration(s, j, count, reaction)
-  local c, has_acted = s.c, reaction.steps and not reaction.has_crashed
-  local own_time = math.max((reaction.latency or 0) - c.latency, 0)
-  local is_on_tick = own_time > 4 * stall.get_gap(c) or c.tracks_peers and has_acted
-  local made = {
-    count = has_acted and count or nil,
-    steps = reaction.steps,
-    wait = is_on_tick and math.max(stall.get_tick(c), c.latency + 1.25 * own_time)
-      or c.latency + stall.get_gap(c) + 2 * own_time,
-    arrivals = s.count,
-    reach = s.reach,
-    disconnects = reaction.has_disconnected or j.is_fetched,
-    is_for_backups = j.is_for_backups,
-    is_fetched = j.is_fetched,
-    acts_anyway = s.acts_anyway,
-    noise = s.noise,
-  }
-  if (count or 1) == 1 and not steps.IS_STATEMENT[s.kind] and not s.is_answer and not j.is_fetched then
-    s:give(s.inbox[s.subject][1])
-    local again = s:observe(made.wait)
-    made.is_stateless, made.disconnects =
-      count and again.steps == made.steps, made.disconnects or again.has_disconnected
-  end
-  return made
-end
-
-local function calibrate(s, j)
-  local count, reaction = session.calibrate(s, j.patience)
-  if not count and try_otherwise(s, j) then return end
-  j:calibrate(make_calibration(s, j, count, reaction))
-  j.is_unreached, s.is_explained = reaction.has_crashed, reaction.has_crashed
-  answer_once(j, COUNT, tostring(j.count or "none"), s.subject)
-  answer_once(j, GENUINE, reaction.has_crashed and "crashes" or j.count and "does " .. j.steps or "nothing", s.subject)
-end
-
-local function list_cells(life, s, j)
-  local has_other_scene = s.kind == "propose" or s.kind == "view_change" or s.kind == "new_view"
-  local extent = has_other_scene and (EXTENTS[life.plan.scene] or "few") or "all"
-  j:list(s:list_variants(), j.is_fetched and "few" or extent)
+local function list_cells(life, subject, j)
+  local s = subject.stall
+  j:list(subject:list_variants(), choose_extent(life, s))
   j.events = {}
-  for _, event in
-    ipairs(
-      j.count
-          and not j.is_stateless
-          and HAS_EVENTS[life.plan.scene]
-          and (steps.IS_STATEMENT[s.kind] or not s.state)
-          and EVENTS
-        or {}
-    )
-  do
-    local is_possible = event == "silence" or life.c:can "restart"
-    j.events[#j.events + 1] = is_possible and j:wants("-\t" .. event) and event or nil
+  local is_step = j.habits.count and not j.habits.is_stateless and (steps.IS_STATEMENT[s.kind] or not s.state)
+  for _, event in ipairs(is_step and HAS_EVENTS[life.plan.scene] and EVENTS or {}) do
+    if j:wants("-\t" .. event) then j.events[#j.events + 1] = event end
   end
 end
 
-local function take_event(s, j)
-  local event = table.remove(j.events, 1)
-  j:answer("-\t" .. event, session.ask_after(s, j, event), s.subject)
+-- The subject has just taken its step. A restart or a silence takes so long that the stall ends with it.
+local function ask_event(subject, turn)
+  local event = table.remove(turn.job.events, 1)
+  local answer = subject:ask_after(event)
+  turn.job:answer("-\t" .. event, answer, subject.node)
+  turn.is_explained, subject.stall.subjects = answer == "crashes", {}
 end
 
--- A restart or a silence takes so long that no variant can be asked after it.
-local function ask_event(s, j)
-  if s.sent[1] or not j.events[1] or not session.prepare(s, j) then return end
-  s:give(s.inbox[s.subject][1])
-  if s:observe(2 * j.wait).steps then take_event(s, j) end
+-- Unusual habits may come from what the cluster has been through, so they are first learned again in a fresh one.
+local function take_habits(life, subject, turn)
+  local j, s = turn.job, subject.stall
+  local count, genuine = habits.describe(j.habits)
+  local is_unusual = count ~= (j.usual.count or count) or genuine ~= (j.usual.genuine or genuine)
+  j.has_learned, turn.is_explained = true, j.habits.has_crashed
+  if is_unusual and not j.memory.has_retried then
+    j.memory.has_retried, turn.is_last, s.subjects = true, true, {}
+    return
+  end
+  j.memory.habits = j.habits
+  j.is_dropped = j.habits.has_crashed or is_unusual and not life.plan.updates
+  answer_once(j, COUNT, count, subject.node)
+  answer_once(j, GENUINE, genuine, subject.node)
+  if j.is_dropped then return end
+  list_cells(life, subject, j)
+  if life.c.now + 4 * j.habits.wait > s.deadline then s.subjects = {} end
+  if j.events[1] and not (s.subjects[1] and j:has_pending()) then ask_event(subject, turn) end
 end
 
-local function ask_subjects(life, s, j)
-  local c, crashes = life.c, stall.count_crashes(life.c)
-  s:choose(j.is_for_backups)
-  while s.subjects[1] and stall.count_crashes(c) == crashes and not is_complete(j) and session.has_time(s) do
-    s:watch(table.remove(s.subjects, 1))
-    s.ignores_disconnects = not j.wait or j.disconnects
-    local is_calibrated = j.wait
-    if not is_calibrated then calibrate(s, j) end
-    if j.wait and not j.events then list_cells(life, s, j) end
-    if not is_calibrated then
-      if j.wait and j.events[1] and not s.subjects[1] then return take_event(s, j) end
-      if j.wait and c.now + 4 * j.wait > s.deadline then return end
-    elseif not j:list_pending()[1] then
-      return ask_event(s, j)
-    elseif j:list_pending(s, 0)[1] and session.prepare(s, j) then
-      local menu, has_earlier = s:list_variants()
-      s.lacks_earlier = not has_earlier
-      session.ask(s, j, menu)
-    end
+local function ask_subject(life, subject, turn)
+  local j = turn.job
+  if not j.habits.wait then return habits.learn(subject) and take_habits(life, subject, turn) end
+  if not j.events then list_cells(life, subject, j) end
+  if j:has_pending() then
+    if j:list_pending(turn, 0)[1] and session.prepare(subject, turn) then session.ask(subject, turn) end
+  elseif j.events[1] and not turn.sent[1] and session.prepare(subject, turn) then
+    subject:give(1)
+    if subject:observe(2 * j.habits.wait).steps then ask_event(subject, turn) end
   end
 end
 
--- Only a fresh cluster shows that a type cannot be reached, or that the scene alone makes a replica crash.
-local function give_up(life, j, is_removed)
-  local crashed = take_crash(life)
-  if life.is_used or j.answers[COUNT] then return end
-  if is_removed then j:skip(COUNT) end
-  answer_once(j, COUNT, "unreached")
-  if crashed then answer_once(j, GENUINE, "crashes", crashed) end
-  report(life, j)
-  life.c:report("map.done", { type = j.type })
+local function use_stall(life, s, j)
+  local turn = { job = j, sent = {}, is_sent = {}, limit = math.huge, has_earlier = next(s.earlier) ~= nil }
+  local crashes = stall.count_crashes(life.c)
+  s:choose()
+  while s.subjects[1] and stall.count_crashes(life.c) == crashes and not is_complete(j) and session.has_time(s, turn) do
+    ask_subject(life, subjects.new(s, table.remove(s.subjects, 1)), turn)
+  end
+  s:close()
+  turn.is_last = turn.is_last or turn.is_explained
+  life.last, life.is_used = turn, true
 end
 
 local function find_row(c, type)
   for _, row in ipairs(c.types) do
     if row.name == type then return row end
   end
-  return { name = type, kind = "other", is_removed = true }
+end
+
+-- Only a fresh cluster shows that a type cannot be reached, or that the scene alone makes a replica crash.
+local function give_up(life, j)
+  local crashed = take_crash(life)
+  if life.is_used or j.memory.habits then return end
+  if not find_row(life.c, j.type) then j:skip(COUNT) end
+  answer_once(j, COUNT, "unreached")
+  if crashed then answer_once(j, GENUINE, "crashes", crashed) end
+  j.is_dropped = true
+  report(life, j)
 end
 
 -- Returns whether the cluster can be used further.
 local function do_job(life, j)
-  local c, row, idle = life.c, find_row(life.c, j.type), 0
+  local row, idle = find_row(life.c, j.type) or { name = j.type, kind = "other" }, 0
   while not is_complete(j) and idle < IDLE_MAX do
-    local s = stall.open(c, life.plan.scene, row)
-    if s then
-      s.is_fetched, s.acts_anyway, s.noise = j.is_fetched, j.acts_anyway, j.noise or {}
-    end
+    local s = stall.open(life.c, life.plan.scene, row, j.habits)
     if life.last and not settle(life) then return false end
-    if not s or not s:collect(j.arrivals, j.reach) then return give_up(life, j, row.is_removed) end
-    s.sent, s.is_sent, s.limit = {}, {}, math.huge
-    ask_subjects(life, s, j)
-    s:close(j.wait)
-    life.last, life.is_used = { job = j, stall = s }, true
+    if not s or not s:collect() then return give_up(life, j) end
+    use_stall(life, s, j)
+    if life.last.is_last then return false end
     idle = (j.cells[1] or j.has_learned) and 0 or idle + 1
-    if s.is_explained or s.is_last then return false end
   end
   return idle < IDLE_MAX
 end
@@ -230,7 +193,7 @@ end
 local function report_scene(life)
   for _, entry in ipairs(states.list) do
     local text = shape.of(life.c).blocks and entry.in_chain or entry.text
-    if entry.name == life.plan.scene then life.c:report("map.scene", { text = text, types = stall.types }) end
+    if entry.name == life.plan.scene then life.c:report("map.scene", { text = text, types = routes.types }) end
   end
 end
 
@@ -242,20 +205,17 @@ local function run(life)
   end
   mesh.await(c)
   for _, planned in ipairs(plan.jobs) do
-    if not do_job(life, job.new(c, planned, plan.is_thorough)) then break end
+    if not do_job(life, job.new(c, planned)) then break end
   end
-  local last = life.last and life.last.stall
-  if last and last.sent[1] and not last.is_explained and not last.is_last then
-    stall.open(c, "steady", { is_aside = true })
-  end
-  settle(life)
-  local s = not plan.jobs[1] and stall.open(c, plan.scene, {})
+  if life.last and life.last.sent[1] and not life.last.is_last then stall.await_recovery(c) end
+  if life.last then settle(life) end
+  local s = not plan.jobs[1] and stall.open(c, plan.scene, {}, {})
   if s then s:survey() end
   report_scene(life)
   c:finish()
 end
 
----@param plan table
+---@param plan MapPlan
 ---@return table attack
 return function(plan)
   return attack "reactions" {

@@ -8,6 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#define GENUINE_KEY "-\tgenuine"
+#define ALONE_MAX 4 /* changed cells of a type that a stage asks alone */
+
 static bool says(const json_t *object, const char *name, const char *text)
 {
     return strcmp(tc_json_string(object, name), text) == 0;
@@ -113,18 +116,36 @@ static bool is_alone(enum tc_map_stage stage)
     return stage == TC_MAP_ALONE || stage == TC_MAP_ALONE_AGAIN;
 }
 
+static json_t *get_expected(const json_t *cell)
+{
+    return json_object_get(cell, tc_json_has(cell, "before") ? "before" : "answer");
+}
+
+/* Whether the stage asks this cell again for its own sake. */
+static bool is_due(enum tc_map_stage stage, const json_t *cell)
+{
+    return is_unsettled(cell) && (!is_alone(stage) || (tc_json_has(cell, "before") && tc_json_has(cell, "answer")));
+}
+
+/* NULL: the stage has nothing to ask. */
 static json_t *plan_type(enum tc_map_stage stage, const char *type, json_t *cells)
 {
     json_t *job = make_job(type, stage != TC_MAP_FIRST, is_alone(stage)), *cell;
+    json_t *expected = json_object_get(job, "expected"), *usual = tc_map_branch(job, "usual");
     const bool is_whole = stage == TC_MAP_FIRST || (stage == TC_MAP_AGAIN && has_unsettled(cells, true));
     const char *key;
     json_object_foreach(cells, key, cell)
     {
-        const bool is_old = tc_json_has(cell, "before");
-        if (is_whole || (is_unsettled(cell) && is_old == is_alone(stage)))
-            json_object_set(json_object_get(job, "expected"), key, json_object_get(cell, is_old ? "before" : "answer"));
+        const bool has_room = !is_alone(stage) || json_object_size(expected) < ALONE_MAX;
+        if (is_whole || (is_due(stage, cell) && has_room))
+            json_object_set(expected, key, get_expected(cell));
     }
-    return job;
+    json_object_set(usual, "count", get_expected(json_object_get(cells, TC_MAP_COUNT_KEY)));
+    json_object_set(usual, "genuine", get_expected(json_object_get(cells, GENUINE_KEY)));
+    if (is_whole || json_object_size(expected) > 0)
+        return job;
+    json_decref(job);
+    return NULL;
 }
 
 void tc_map_plan_stage(struct tc_map_track *track)
@@ -169,8 +190,26 @@ static void settle_old(enum tc_map_stage stage, json_t *cell, json_t *report)
             set_status(cell, "same");
         else if (stage == TC_MAP_ALONE_AGAIN)
             set_status(cell, "changed");
-    } else if (stage == TC_MAP_ALONE_AGAIN) {
-        settle_as(cell, "open", NULL);
+    }
+}
+
+/* Settles the cells of a type that the last stage has not asked. After a confirmed change, two runs suffice for further
+ * ones, and cells that depend on the changed one were left out. */
+static void settle_rest(json_t *cells)
+{
+    bool has_change = false;
+    const char *key;
+    json_t *cell;
+    json_object_foreach(cells, key, cell)
+    {
+        has_change |= says(cell, "status", "changed");
+    }
+    json_object_foreach(cells, key, cell)
+    {
+        if (is_unsettled(cell) && has_change && tc_json_has(cell, "answer"))
+            set_status(cell, "changed");
+        else if (is_unsettled(cell))
+            settle_as(cell, has_change ? "skipped" : "open", NULL);
     }
 }
 
@@ -191,13 +230,13 @@ static void drop_variants(json_t *cells)
 {
     json_t *count = json_object_get(cells, TC_MAP_COUNT_KEY), *cell;
     const bool varies =
-        says(count, "answer", "varies") || says(json_object_get(cells, "-\tgenuine"), "answer", "varies");
+        says(count, "answer", "varies") || says(json_object_get(cells, GENUINE_KEY), "answer", "varies");
     const bool is_gone = says(count, "status", "gone") || (!is_unsettled(count) && says(count, "answer", "unreached"));
     const char *key;
     void *next;
     json_object_foreach_safe(cells, next, key, cell)
     {
-        if (is_gone && (is_unsettled(cell) || says(cell, "status", "open")))
+        if (is_gone && is_unsettled(cell))
             settle_as(cell, "gone", NULL);
         else if (varies && cell == count && !tc_json_has(cell, "before"))
             settle_as(cell, "new", "varies");
@@ -225,6 +264,8 @@ void tc_map_settle_stage(struct tc_map_track *track)
                                                                         json_object_get(reports, key));
         }
         drop_variants(cells);
+        if (track->stage == TC_MAP_ALONE_AGAIN)
+            settle_rest(cells);
     }
 }
 

@@ -86,11 +86,12 @@ static json_t *make_plan(const struct tc_map_request *request, const struct tc_m
     size_t i, cells = 0;
     json_array_foreach(track->jobs, i, job)
     {
+        tc_json_set(job, "is_thorough", json_boolean(request->updates || track->stage != TC_MAP_FIRST));
         cells += json_object_size(json_object_get(job, "expected"));
         if (i == 0 || (cells <= CELLS_MAX && track->stage == TC_MAP_FIRST))
             json_array_append(jobs, job);
     }
-    return json_pack("{s:s, s:b, s:o}", "scene", track->scene, "is_thorough", request->updates || track->stage != TC_MAP_FIRST, "jobs", jobs);
+    return json_pack("{s:s, s:b, s:o}", "scene", track->scene, "updates", request->updates, "jobs", jobs);
 }
 
 /* ---- the command ---- */

@@ -64,11 +64,11 @@ function steps.name(stall, m)
   local c = stall.c
   if not stall.state then
     local type = steps.get_type(m)
-    return not c:is_answer(m) and not stall.noise[type] and type or nil
+    return not c:is_answer(m) and not stall.habits.noise[type] and type or nil
   end
   -- What such a replica sends depends on what its peers have announced, so only a statement can show a step.
   if c.tracks_peers and not IS_STATEMENT[stall.kind] then return nil end
-  if m.kind == "sync" then return not c.tracks_peers and m.type or nil, IS_STATEMENT[stall.kind] end
+  if m.kind == "sync" then return not c.tracks_peers and m.type or nil end
   if not IS_STATEMENT[m.kind] or m.kind ~= "certificate" and traffic.author(m) ~= m.from then return nil end
   local views, slots = stall.state:locate(m)
   local is_chain, is_change = shape.of(c).blocks, m.kind == "view_change" or m.kind == "new_view"

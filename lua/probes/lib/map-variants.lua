@@ -20,6 +20,7 @@ local LARGE_BYTES, LARGE_LIST, GROWN_BYTES = 16384, 200, 32
 
 ---@class Menu what can be made of one genuine message
 ---@field genuine Message
+---@field is_unnamed boolean only its signature tells its signer, so m:alter does not sign it again
 ---@field keys string[] in the order of the fields
 ---@field changes table<string, Change> by key
 ---@field fields table<string, table> the parts, by their names in keys
@@ -48,7 +49,11 @@ local PHRASES = {
 local identities, is_studied = {}, {} -- by a field's last name: what it holds for each replica; by type
 
 local function get_leaf(path) return (path:gsub("%[%d*%]$", ""):match "[^.]*$") end
-local function get_content(part) return part.value or part.bytes or part.absent and part.type == "number" and 0 or nil end
+
+local function get_content(part)
+  if part.absent and part.type == "number" then return 0 end -- protobuf leaves 0 out
+  return part.value or part.bytes
+end
 
 ---@param key string
 ---@return string field
@@ -132,7 +137,10 @@ end
 
 -- Indexes are left out, and so are the keys of maps, which are numbers or digests.
 local function name_field(path)
-  local function name_step(step) return (step:find "^%.%d+$" or #step > 16 and step:find "^%.[%xx]+$") and ".*" or nil end
+  local function name_step(step)
+    local is_key = step:find "^%.%d+$" or #step > 16 and step:find "^%.[%xx]+$"
+    return is_key and ".*" or nil
+  end
   local name = path:gsub("%[%d+%]", "[]"):gsub("%.[^.[]+", name_step)
   return utf8.len(name) and name ~= "-" and name ~= "" and name or nil
 end
@@ -216,6 +224,7 @@ end
 ---@return Menu
 function variants.list(c, m, roles, earlier)
   local menu, parts = { genuine = m, keys = {}, changes = {}, fields = {} }, m:paths()
+  menu.is_unnamed = c.tracks_peers and m.kind == "propose"
   local chosen = choose_elements(c, roles, m, parts)
   for at, part in ipairs(parts) do
     local field = is_chosen(chosen, part.path) and not is_framing(part.path) and name_field(part.path)
@@ -290,6 +299,7 @@ function variants.build(menu, key, keys, base)
   local first, guard = variant:match "^(.-)&(.*)$"
   local change = menu.changes[first and field .. "\t" .. first or key]
   local m = change and apply(base or menu.genuine, change, keys)
+  if m and menu.is_unnamed and not names.is_signature(field) then m = trial.make(m.sign, m, menu.genuine.from) end
   if not m or not guard then return m end
   local signature = menu.fields[variants.find_guards(menu, field)[guard] or ""]
   signature = signature and find_part(m, signature.path)

@@ -1,11 +1,13 @@
 -- A job is the part of the map for one type of message in one scene: which of its cells are answered, and which may be
 -- tested together. `turncoat probe` passes its answers and its memory from one run to the next.
-local offences, variants = probe.use "offences", probe.use "variants"
+local offences, variants = probe.use "map-offences", probe.use "map-variants"
 
 local job = {}
 
 local PARTS = 4 -- into which a group is divided
 local BLOCKS_IN_A_ROW = 3 -- after so many, the next variant is expected to block, too
+local KEYS_MAX = 1200 -- a message with more variants gets only a few for each field
+local SCOPES = { "group", "session", "stall" }
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
 local IS_REMOVAL = { empty = true, absent = true, shortened = true }
@@ -16,48 +18,68 @@ local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes 
 ---@field type string
 ---@field expected table<string, string> by key: the answer that the map has
 ---@field answers table<string, string> by key; "" for a variant that cannot be made
+---@field usual { count: string?, genuine: string? } the answers that these two cells had so far
 ---@field is_closed? boolean only the expected cells are asked
 ---@field is_alone? boolean each variant has a stall of its own
----@field memory table<"session"|"stall"|"group", table<string, integer>> by key: how many variants may share its
----  session, its stall or its test
+---@field is_thorough? boolean all known crashes are asked again
+---@field memory Memory
+---@field has_learned boolean the memory has changed since it was reported
+---@field habits Habits
+---@field menu? Menu that of the first subject
 ---@field keys string[] the variants to ask
+---@field is_listed table<string, boolean> the same as a set
+---@field events? string[] the other cells to ask; nil until the cells are listed
+---@field is_dropped? boolean nothing more is asked
 ---@field cells table[] the answers that are not reported yet
----@field count? integer the genuine messages that make a subject act; nil if they do not
----@field steps? string what it then does
----@field wait number seconds that it gets for a variant
----@field disconnects? boolean connections also close after genuine messages
+---@field fields table<string, boolean> those that the map has
+---@field guesses table<string, string> by field: the likely answer
+---@field is_unneeded table<string, boolean> by field: the subject has acted without it
+---@field blocks integer how many of the latest answers in a row were "blocks"
+---@field has_disconnected? boolean a variant had that answer
 local Job = {}
 Job.__index = Job
 
+---@class Memory what a job keeps for its further runs
+---@field group table<string, integer> by key: how many variants may share its test
+---@field session table<string, integer> the same for its session
+---@field stall table<string, integer> the same for its stall
+---@field habits? Habits once they are complete
+---@field has_retried? boolean unusual habits were discarded once
+---@field bans? boolean a subject has closed a connection for good
+
 ---@param c table
 ---@param planned table an entry of a plan's `jobs`
----@param is_thorough? boolean all known crashes are asked again
 ---@return Job
-function job.new(c, planned, is_thorough)
+function job.new(c, planned)
   local self = setmetatable(planned, Job)
-  self.c, self.keys, self.is_listed, self.cells, self.fields = c, {}, {}, {}, {}
-  self.expected, self.answers, self.memory = self.expected or {}, self.answers or {}, self.memory or {}
-  for _, name in ipairs { "session", "stall", "group" } do
-    self.memory[name] = self.memory[name] or {}
+  for _, name in ipairs { "expected", "answers", "usual", "memory" } do
+    self[name] = self[name] or {}
   end
+  for _, scope in ipairs(SCOPES) do
+    self.memory[scope] = self.memory[scope] or {}
+  end
+  self.c, self.habits, self.has_learned, self.blocks = c, self.memory.habits or {}, false, 0
+  self.keys, self.is_listed, self.cells, self.fields, self.guesses, self.is_unneeded = {}, {}, {}, {}, {}, {}
   for key in pairs(self.expected) do
     self.fields[(variants.split(key))] = true
   end
-  self.guesses, self.is_unneeded, self.blocks = {}, {}, 0
   for key, answer in pairs(self.answers) do
     self:note_outcome(key, answer)
   end
-  if self.memory.calibration then self:calibrate(self.memory.calibration) end
-  self.is_thorough, self.has_learned = is_thorough, false
   return self
 end
 
----@param calibration table the fields of a job from `count` on
-function Job:calibrate(calibration)
-  self.memory.calibration, self.has_learned = calibration, true
-  for name, value in pairs(calibration) do
-    self[name] = value
+---The memory without what concerns answered variants, if it has changed since the last call.
+---@return Memory?
+function Job:take_memory()
+  if not self.has_learned then return nil end
+  for _, scope in ipairs(SCOPES) do
+    for key in pairs(self.answers) do
+      self.memory[scope][key] = nil
+    end
   end
+  self.has_learned = false
+  return self.memory
 end
 
 ---Whether the cell is still to be asked.
@@ -83,6 +105,7 @@ end
 ---@param extent "all"|"few"|"none" which variants of a new field are asked
 function Job:list(menu, extent)
   self.menu = menu
+  if extent == "all" and #menu.keys > KEYS_MAX then extent = "few" end
   for _, key in ipairs(menu.keys) do
     local is_new = not self.fields[(variants.split(key))]
       and (extent == "all" or extent == "few" and is_brief(menu, key))
@@ -106,7 +129,7 @@ end
 
 ---How many variants may share a session or a stall with this one, itself included.
 ---@param key string
----@param scope "session"|"stall"
+---@param scope "group"|"session"|"stall"
 ---@return number
 function Job:get_limit(key, scope)
   local may_block = self.expected[key] == "blocks" or not self.expected[key] and self.blocks >= BLOCKS_IN_A_ROW
@@ -120,6 +143,7 @@ end
 function Job:note_outcome(key, answer)
   local field, variant = variants.split(key)
   if answer == "" or variant:find "&" then return end
+  self.has_disconnected = self.has_disconnected or answer == "disconnects"
   self.guesses[field] = self.guesses[field] ~= "accepted" and answer or self.guesses[field]
   if answer == "accepted" and IS_REMOVAL[variant] then self.is_unneeded[field] = true end
 end
@@ -132,7 +156,7 @@ local function guess(self, key)
     if self.is_unneeded[field:sub(1, at - 1)] then return self.guesses[field] or "accepted" end
   end
   local answer = self.guesses[field]
-  return (answer == "accepted" or self.wait > self.c.view_timeout / 50 and not self.memory.bans) and answer or nil
+  return (answer == "accepted" or self.habits.wait > self.c.view_timeout / 50 and not self.has_disconnected) and answer or nil
 end
 
 ---@param key string
@@ -140,32 +164,42 @@ end
 function Job:get_mode(key)
   if self:get_limit(key, "group") == 1 or self:get_limit(key, "session") == 1 then return nil end
   local answer = guess(self, key)
-  if IS_QUIET[answer or ""] then return not self.is_fetched and "batch" or nil end
-  return answer == "accepted" and self.menu.changes[key] and not self.is_stateless and "combined" or nil
+  if IS_QUIET[answer or ""] then return not self.habits.is_fetched and "batch" or nil end
+  return answer == "accepted" and self.menu.changes[key] and not self.habits.is_stateless and "combined" or nil
 end
 
 -- The variants that leave the subject usable come first. One that ends the cluster's life comes last.
 local function rank(self, key)
   local expected, mode = self.expected[key], self:get_mode(key)
-  if mode == "batch" then return expected and 1 or 2.5 end
-  if mode then return 3 end
+  if mode == "batch" then return expected and 1 or 3 end
+  if mode then return 4 end
   if not expected or IS_QUIET[expected] or expected == "disconnects" then return 2 end
-  return expected == "crashes" and 4 or 3
+  return expected == "crashes" and 5 or 4
+end
+
+local function fits(self, key, turn, quiet)
+  if turn.is_sent[key] or not turn.has_earlier and key:find "\tearlier" then return false end
+  if quiet > 0 and self.expected[key] == "crashes" then return false end
+  return quiet < self:get_limit(key, "session") and #turn.sent < math.min(turn.limit, self:get_limit(key, "stall"))
+end
+
+---Whether a variant lacks its answer.
+---@return boolean
+function Job:has_pending()
+  for _, key in ipairs(self.keys) do
+    if not self.answers[key] then return true end
+  end
+  return false
 end
 
 ---The variants that may be sent next.
----@param s? Stall nil: all that lack an answer
----@param quiet? integer how many variants of this session await their control
+---@param turn Turn
+---@param quiet integer how many variants of this session await their control
 ---@return string[]
-function Job:list_pending(s, quiet)
+function Job:list_pending(turn, quiet)
   local pending, best = {}, math.huge
   for _, key in ipairs(self.keys) do
-    local is_free = not self.answers[key] and not (s and s.is_sent[key])
-    if is_free and s then
-      is_free = quiet < self:get_limit(key, "session") and #s.sent < math.min(s.limit, self:get_limit(key, "stall"))
-      is_free = is_free and not (s.lacks_earlier and key:find "\tearlier")
-      is_free = is_free and not (quiet > 0 and self.expected[key] == "crashes")
-    end
+    local is_free = not self.answers[key] and fits(self, key, turn, quiet)
     local own = is_free and rank(self, key)
     if own and own < best then
       pending, best = {}, own
@@ -182,7 +216,7 @@ local function is_too_costly(self, key, other)
     return self.expected[key] == "crashes" and self.expected[other] == "crashes" and not self.is_thorough
   end
   if not self.memory.bans or self.expected[other] then return false end
-  return not self.count or variants.split(other) == variants.split(key) or not is_brief(self.menu, other)
+  return not self.habits.count or variants.split(other) == variants.split(key) or not is_brief(self.menu, other)
 end
 
 ---@param key string
@@ -213,7 +247,7 @@ end
 
 ---One of these variants has spoilt the test, the subject or the cluster. They are to be asked again in smaller groups.
 ---@param group Sent[]
----@param scope "session"|"stall"
+---@param scope "group"|"session"|"stall"
 function Job:divide(group, scope)
   for _, sent in ipairs(group) do
     self.memory[scope][sent.key] = math.max(1, #group // PARTS)
