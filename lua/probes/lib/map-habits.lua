@@ -24,7 +24,8 @@ local NOISE_TIMERS = 0.55 -- view timers in which each periodic message is expec
 local function observe_idle(subject, known)
   local c = subject.c
   known.noise, subject.is_idle = known.noise or {}, not subject.stall.state
-  local reaction = subject:observe(known.patience or subject.is_idle and NOISE_TIMERS * c.view_timeout or stall.get_tick(c))
+  local reaction =
+    subject:observe(known.patience or subject.is_idle and NOISE_TIMERS * c.view_timeout or stall.get_tick(c))
   known.acts_anyway, subject.is_idle = reaction.steps ~= nil, false
 end
 

@@ -156,7 +156,8 @@ local function guess(self, key)
     if self.is_unneeded[field:sub(1, at - 1)] then return self.guesses[field] or "accepted" end
   end
   local answer = self.guesses[field]
-  return (answer == "accepted" or self.habits.wait > self.c.view_timeout / 50 and not self.has_disconnected) and answer or nil
+  return (answer == "accepted" or self.habits.wait > self.c.view_timeout / 50 and not self.has_disconnected) and answer
+    or nil
 end
 
 ---@param key string

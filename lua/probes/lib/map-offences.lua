@@ -33,7 +33,8 @@ local function find_rule(c, job, key, genuine, m)
   local field, variant = variants.split(key)
   if not c.rules or not m.decoded or m.type ~= genuine.type then return nil end
   -- A message may carry a certificate, which speaks for itself. So only the step that needs its signer counts.
-  local needs_signer = m.kind == "propose" and job.habits.steps ~= "decide" or m.kind ~= "propose" and job.habits.count > 1
+  local needs_signer = m.kind == "propose" and job.habits.steps ~= "decide"
+    or m.kind ~= "propose" and job.habits.count > 1
   local is_own_signature = names.is_signature(field) and not field:find "%[" and IS_SIGNED_STEP[m.kind] and needs_signer
   if
     variant == "wrong"
@@ -45,7 +46,9 @@ local function find_rule(c, job, key, genuine, m)
   then
     return "a message without a valid signature must not count"
   end
-  if m.kind == "vote" and IS_PLAIN[variant] and job.habits.count < c.quorum then return find_other_slot(c, genuine, m) end
+  if m.kind == "vote" and IS_PLAIN[variant] and job.habits.count < c.quorum then
+    return find_other_slot(c, genuine, m)
+  end
   local is_proof = (m.kind == "certificate" or m.kind == "sync") and job.habits.count == 1
   if is_proof and IS_SHORTER[variant] and count_quorums(c, genuine) > 0 and count_quorums(c, m) == 0 then
     return "a certificate without a quorum of signers proves nothing"

@@ -28,6 +28,9 @@ local function can_stall_at(s, m)
   if not m.decoded or kind == "reply" or steps.is_relay(c, m) then return false end
   if not state then return not (s.first_wave and s.first_wave[steps.identify(m)]) end
   local views, slots = state:locate(m)
+  if state.missed and c.tracks_peers and kind == "sync" and slots then
+    return s.has_gone_on and slots == 0 and m.to == state.lagging
+  end
   if state.missed then return concerns_lagging(state, m, slots) end
   if (views or s.views) ~= s.views then return false end
   if not IS_STATEMENT[kind] then return (slots or 0) >= 0 end
@@ -43,12 +46,15 @@ end
 local function is_typical(s, m)
   if IS_STATEMENT[m.kind] then return true end
   if s.type or m.kind == "request" and s.views > 0 then return false end
+  if m.kind == "other" and s.state and s.state.restarts then return false end -- a handshake cannot wait
   return m.kind ~= "sync" or not s.state or s.state.lagging ~= nil or s.c.tracks_peers
 end
 
 local function note_type(s, m, type)
   is_known[type] = true
-  if is_typical(s, m) and utf8.len(type) and variants.has_fields(m) then routes.types[type] = not IS_STATEMENT[m.kind] end
+  if not (is_typical(s, m) and utf8.len(type) and variants.has_fields(m)) then return end
+  local is_for_catching_up = m.kind == "sync" and s.state and (s.state.missed or 0) > 1
+  routes.types[type] = not IS_STATEMENT[m.kind] and not is_for_catching_up
 end
 
 -- Takes the handler's message off its link, and returns a copy and the verdict. A call stays open for its answer.
@@ -145,7 +151,10 @@ end
 function routes.route(s, m)
   local is_new = m.decoded and (not IS_STATEMENT[m.kind] or note_statement(s, m))
   if is_new and s.subject then s.subject:note(m) end
-  local is_lost = s.state and s.state:loses(m)
+  local is_lost = s.state and s.state:loses(m) and not s.has_gone_on
+  if s.c.tracks_peers and s.state.missed and m.kind == "propose" then -- peers send the same votes to catch up with
+    s.has_gone_on = s.has_gone_on or select(2, s.state:locate(m)) >= s.state.missed
+  end
   if not s.is_frozen then return route_gathering(s, m, is_lost) end
   if s.habits.is_fetched and m.kind == "sync" then return route_fetched(s, m) end
   if is_lost then return drop("the scene loses it") end

@@ -39,6 +39,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field reach? number how many seconds that took
 ---@field deadline? number until when subjects may be asked
 ---@field is_answer? boolean the messages answer calls, so each subject reads only one of a sender
+---@field has_gone_on? boolean the other replicas have left the slots that the lagging one misses
 ---@field is_frozen? boolean
 ---@field is_silent? boolean not even heartbeats pass
 ---@field has_restart? boolean
@@ -52,6 +53,7 @@ Stall.__index = Stall
 local current, on_proposal -- the stall; the function that gets fresh proposals while one is awaited
 local latest = {} -- by type and sender
 local early = {} -- votes that wait for their proposal
+local is_carrying = {} -- by link: a statement was seen on it
 local led = {} -- by replica: traffic.count when it last led
 local decided = {} -- by replica: its latest decision when a stall ended that had disturbed the cluster
 local first_slot -- the traffic.count from which a slot may be used; nil before the first stall
@@ -108,7 +110,10 @@ local function is_needless_relay(c, m)
 end
 
 local function remember(c, m, type)
-  if steps.IS_STATEMENT[m.kind] then variants.study(c, m) end
+  if steps.IS_STATEMENT[m.kind] then
+    is_carrying[m.from * c.n + m.to] = true
+    variants.study(c, m)
+  end
   if steps.get_type(m) ~= type or current and current.is_frozen then return end
   latest[type] = latest[type] or {}
   latest[type][m.from] = m:copy()
@@ -152,9 +157,25 @@ local function has_everyone(c)
   return true
 end
 
+-- A cluster decides before all its links work, and a connection may still be in a handshake that fails.
+local function has_mesh(c)
+  local habit = traffic.habit(shape.of(c).phases[1] or "")
+  if c.gossips or not (habit and habit.is_broadcast) then return true end
+  local members = scene.members(c)
+  for _, from in ipairs(members) do
+    for _, to in ipairs(members) do
+      if from ~= to and not is_carrying[from * c.n + to] then return false end
+    end
+  end
+  return true
+end
+
 -- Offers each slot in which all members take part to `take`, until that returns true.
 local function await_slot(c, take)
+  local began = c.now
+  local mesh_until = first_slot and 0 or traffic.count + SLOTS_MAX * c.n // 2
   function on_proposal(m, leaders_votes)
+    if traffic.count < mesh_until and c.now < began + 3 * c.view_timeout and not has_mesh(c) then return end
     local slot = traffic.get_place(m)
     if traffic.count < (first_slot or 2) or not has_everyone(c) or shape.of(c).rounds and slot.view > 0 then return end
     if slot.view >> 62 ~= 0 or slot.sequence >> 62 ~= 0 then return end -- the cluster has followed a variant there

@@ -90,6 +90,8 @@ local function answer_once(j, key, answer, node)
 end
 
 local function choose_extent(life, s)
+  if steps.IS_STATEMENT[s.kind] and not s.habits.count and life.plan.scene == "lost" then return "none" end
+  if s.has_gone_on and s.state.missed > 0 then return "none" end -- each stall would take many heights
   if s.habits.is_fetched then return "few" end
   if s.kind ~= "propose" and s.kind ~= "view_change" and s.kind ~= "new_view" then return "all" end
   local extent = EXTENTS[life.plan.scene] or "few"
