@@ -45,6 +45,7 @@ Job.__index = Job
 ---@field stall table<string, integer> the same for its stall
 ---@field habits? Habits once they are complete
 ---@field has_retried? boolean unusual habits were discarded once
+---@field keeps_view? boolean the cluster did not get over a view change
 ---@field bans? boolean a subject has closed a connection for good
 
 ---@param c table

@@ -95,7 +95,7 @@ end
 local function route_gathering(s, m, is_lost)
   local type = steps.get_type(m)
   local can_stall = (type == s.type or not is_known[type]) and can_stall_at(s, m)
-  if can_stall and not is_known[type] then note_type(s, m, type) end
+  if can_stall and not is_known[type] and not s.is_aside then note_type(s, m, type) end
   if can_stall and type == s.type then
     if has_sender(s, m) then return hold(routes.HOLD) end
     local copy, verdict = keep(s, m)

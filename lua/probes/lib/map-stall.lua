@@ -40,6 +40,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field deadline? number until when subjects may be asked
 ---@field is_answer? boolean the messages answer calls, so each subject reads only one of a sender
 ---@field has_gone_on? boolean the other replicas have left the slots that the lagging one misses
+---@field is_aside? boolean its types do not belong to the run's scene
 ---@field is_frozen? boolean
 ---@field is_silent? boolean not even heartbeats pass
 ---@field has_restart? boolean
@@ -183,8 +184,9 @@ local function await_slot(c, take)
     if take(slot) then on_proposal = nil end
   end
   local patience = (first_slot and 2 or 6) * math.max(c.view_timeout, TIMER_MIN) + 4 * c.pace + c.start_time
-  await(c, function() return not on_proposal end, patience)
+  local is_taken = await(c, function() return not on_proposal end, patience)
   on_proposal = nil
+  return is_taken
 end
 
 -- The first wave may have begun already, so it is only gathered and let go.
@@ -315,6 +317,18 @@ function Stall:close()
     decided[node] = is_disturbed and c:decided(node) or nil
   end
   c:release()
+end
+
+---Lets one view fail.
+---@param c table
+---@return boolean has_recovered all members take part in a later view
+function stall.pass_view(c)
+  local s = stall.open(c, "lost", {}, {})
+  if not s then return false end
+  s.is_aside = true
+  await(c, function() return c.view > s.state.slot.view end, get_patience(s))
+  s:close()
+  return await_slot(c, function(slot) return slot.view > s.state.slot.view end)
 end
 
 -- ---- roles ----

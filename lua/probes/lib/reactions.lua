@@ -178,9 +178,24 @@ local function give_up(life, j)
   report(life, j)
 end
 
+-- In view 0 there is no earlier view that a variant could name. Returns whether the cluster has survived the change.
+local function leave_first_view(life, j, row)
+  local c, form = life.c, shape.of(life.c)
+  local has_stable_leader = not form.rounds and not form.blocks and shape.has_kind(c, "view_change")
+  local is_due = life.plan.scene == "steady" and steps.IS_STATEMENT[row.kind] and c.view == 0
+  if not has_stable_leader or not is_due or j.memory.keeps_view then return true end
+  if life.last then stall.await_recovery(c) end
+  if life.last and not settle(life) then return false end
+  if stall.pass_view(c) then return true end
+  j.memory.keeps_view, j.has_learned = true, true
+  report(life, j)
+  return false
+end
+
 -- Returns whether the cluster can be used further.
 local function do_job(life, j)
   local row, idle = find_row(life.c, j.type) or { name = j.type, kind = "other" }, 0
+  if not leave_first_view(life, j, row) then return false end
   while not is_complete(j) and idle < IDLE_MAX do
     local s = stall.open(life.c, life.plan.scene, row, j.habits)
     if life.last and not settle(life) then return false end

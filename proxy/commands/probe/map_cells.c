@@ -240,7 +240,7 @@ static void drop_variants(json_t *cells)
             settle_as(cell, "gone", NULL);
         else if (varies && cell == count && !tc_json_has(cell, "before"))
             settle_as(cell, "new", "varies");
-        else if (varies && !tc_json_has(cell, "before") && !says(cell, "answer", "crashes"))
+        else if (!tc_json_has(cell, "before") && (says(cell, "status", "skipped") || (varies && !says(cell, "answer", "crashes"))))
             json_object_del(cells, key);
     }
 }
