@@ -72,6 +72,7 @@ static void each_change_gives_its_message(void **state)
         {"'n', { add = -1 }", "{'t':'s','n':6,'h':'f9','l':[1,2],'o':{'b':true},'e':[]}"},
         {"'n', { value = math.maxinteger }",
          "{'t':'s','n':9223372036854775807,'h':'f9','l':[1,2],'o':{'b':true},'e':[]}"},
+        {"'l', { append = true }", "{'t':'s','n':7,'h':'f9','l':[1,2,0],'o':{'b':true},'e':[]}"},
         {"'n', { absent = true }", "{'t':'s','n':null,'h':'f9','l':[1,2],'o':{'b':true},'e':[]}"},
         {"'h', { add = 1 }", "{'t':'s','n':7,'h':'f0','l':[1,2],'o':{'b':true},'e':[]}"},
         {"'h', { size = 5 }", "{'t':'s','n':7,'h':'f9f9f','l':[1,2],'o':{'b':true},'e':[]}"},
@@ -211,6 +212,7 @@ static void the_traitors_signatures_are_made_again(void **state)
                 0,
                 "local own, other = to('votes[1].v', { add = 1 }), to('votes[2].v', { add = 1 })\n"
                 "assert(own:verify() and own.statements[2]:verify() and own.statements[2].view == 2)\n"
+                "local keys = {}; to('votes[2].v', { add = 1, keys = keys }); assert(keys[0] and not keys[2])\n"
                 "assert(other:verify() and other.fields.votes[2].mac == '02')\n"
                 "assert(not to('mac', { add = 1 }, own):verify() and to('by', { value = 9 }, own).fields.mac == "
                 "own.fields.mac)\n"

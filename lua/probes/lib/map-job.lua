@@ -98,6 +98,7 @@ end
 
 local function is_brief(menu, key)
   local variant = select(2, variants.split(key))
+  if not menu.changes[key] then return true end
   return IS_BRIEF[variant] and (variant ~= "shortened" or menu.changes[key].part.type == "list")
 end
 

@@ -45,7 +45,7 @@ end
 -- Whether the scene brings such messages each time. Variants and stalls provoke further ones.
 local function is_typical(s, m)
   if IS_STATEMENT[m.kind] then return true end
-  if s.type or m.kind == "request" and s.views > 0 then return false end
+  if s.type or (m.kind == "request" or m:unread()) and s.views > 0 then return false end
   if m.kind == "other" and s.state and s.state.restarts then return false end -- a handshake cannot wait
   return m.kind ~= "sync" or not s.state or s.state.lagging ~= nil or s.c.tracks_peers
 end

@@ -13,6 +13,7 @@ local REDIAL_DOUBLINGS = 6 -- a connection that takes longer to come back counts
 ---@class Sent a variant that a subject got
 ---@field key string
 ---@field m Message
+---@field from? integer its link, if that is not the genuine one
 ---@field genuine Message
 ---@field keys table<integer, boolean> the replicas whose keys it needs
 ---@field is_far_ahead? boolean
@@ -76,9 +77,9 @@ end
 
 local function build(self, key)
   local keys, genuine = {}, self.menu.genuine
-  local m = variants.build(self.menu, key, keys)
+  local m, from = variants.build(self.menu, key, keys)
   if m and (self.job.expected[key] or variants.is_distinct(self.menu, key, m)) then
-    return { key = key, m = m, genuine = genuine, keys = keys, is_far_ahead = is_far_ahead(m, genuine) }
+    return { key = key, m = m, from = from, genuine = genuine, keys = keys, is_far_ahead = is_far_ahead(m, genuine) }
   end
   self.job:skip(key)
   self.subject.c:await(stall.PAUSE) -- a call of the script may build only so many
@@ -110,7 +111,7 @@ local function send_group(self, pending, mode, room)
       combined = m
       self.subject.c:await(stall.PAUSE)
     elseif m then
-      self.subject:give_variant(m)
+      self.subject:give_variant(m, sent.from)
     end
   end
   if combined then self.subject:give_variant(combined) end

@@ -57,6 +57,7 @@ local early = {} -- votes that wait for their proposal
 local is_carrying = {} -- by link: a statement was seen on it
 local led = {} -- by replica: traffic.count when it last led
 local decided = {} -- by replica: its latest decision when a stall ended that had disturbed the cluster
+local pace, proposed_at = 0, nil -- the longest time between two proposals before the first stall; when the last came
 local first_slot -- the traffic.count from which a slot may be used; nil before the first stall
 
 ---The time in which a replica handles a message that has arrived.
@@ -77,6 +78,14 @@ function stall.count_crashes(c)
     count = count + c:crashes(node)
   end
   return count
+end
+
+-- The phase before the attack may be too short to show the pace.
+local function get_pace(c) return math.max(c.pace, pace) end
+
+local function note_proposal(c, m)
+  if not first_slot and not current and proposed_at then pace = math.max(pace, c.now - proposed_at) end
+  led[traffic.author(m)], proposed_at = traffic.count, c.now
 end
 
 -- Waits for the condition, but not beyond a crash, or while many slots pass.
@@ -124,7 +133,7 @@ local function listen(c, type)
   scene.listen(c, function(m, is_fresh, leaders_votes)
     local is_relay = m.decoded and steps.is_relay(c, m)
     if is_relay and is_needless_relay(c, m) then return drop("its signer sends it, too") end
-    if is_fresh then led[traffic.author(m)] = traffic.count end
+    if is_fresh then note_proposal(c, m) end
     if is_fresh and on_proposal then on_proposal(m, leaders_votes) end
     if m.kind == "propose" then pass_early(c) end
     if on_proposal and m.type == type and is_before_proposal(c, m) then
@@ -183,7 +192,8 @@ local function await_slot(c, take)
     slot.value, slot.leader, slot.early = m.value, traffic.author(m), leaders_votes
     if take(slot) then on_proposal = nil end
   end
-  local patience = (first_slot and 2 or 6) * math.max(c.view_timeout, TIMER_MIN) + 4 * c.pace + c.start_time
+  local patience = 2 * math.max(c.view_timeout, TIMER_MIN) + 4 * get_pace(c) + c.start_time
+  if not first_slot then patience = patience + 2 * scene.patience(c) end
   local is_taken = await(c, function() return not on_proposal end, patience)
   on_proposal = nil
   return is_taken
@@ -193,7 +203,7 @@ end
 local function open_without_slots(c, row, habits)
   local first = begin(c, row, habits)
   if not row.name then return first end
-  await(c, function() return first.began end, 4 * c.view_timeout + 4 * c.pace)
+  await(c, function() return first.began end, 4 * math.max(c.view_timeout, TIMER_MIN, c.pace))
   c:await(stall.get_tick(c) + c.latency)
   local wave = {}
   for _, m in ipairs(c:heard { kind = row.kind, limit = 256 }) do
@@ -224,7 +234,7 @@ end
 ---@param c table
 function stall.await_recovery(c)
   listen(c)
-  if not shape.has_kind(c, "propose") then return c:await(stall.get_tick(c) + c.pace) end
+  if not shape.has_kind(c, "propose") then return c:await(stall.get_tick(c) + get_pace(c)) end
   await_slot(c, function() return true end)
 end
 
@@ -249,13 +259,13 @@ end
 
 -- ---- the course of the scene ----
 
-local function is_calm(s) return s.views == 0 and not (s.state and s.state.lagging) end
+local function is_calm(s) return s.state and s.views == 0 and not s.state.lagging end
 
 -- How long the first message may take. Timers double with each view.
 local function get_patience(s)
   local timer = is_calm(s) and s.c.view_timeout or math.max(s.c.view_timeout, TIMER_MIN)
-  if s.habits.reach then return 2 * s.habits.reach + timer + s.c.pace end
-  return (1 + (2 << s.views)) * timer + 6 * s.c.pace
+  if s.habits.reach then return 2 * s.habits.reach + timer + get_pace(s.c) end
+  return (1 + (2 << s.views)) * timer + 6 * get_pace(s.c)
 end
 
 local function restart_lagging(s)
@@ -300,7 +310,8 @@ function Stall:survey()
   end
   restart_lagging(self)
   await(c, is_over, get_patience(self))
-  if is_calm(self) then await(c, function() return false end, c.view_timeout + (state and 0 or 2 * c.pace)) end
+  if is_calm(self) then await(c, function() return false end, c.view_timeout) end
+  if not state then c:await(math.max(c.view_timeout, TIMER_MIN, 2 * c.pace)) end
 end
 
 ---Ends the scene, and delivers what has waited.

@@ -115,14 +115,15 @@ end
 
 ---Sends it a variant of its first message.
 ---@param m Message
-function Subject:give_variant(m)
+---@param from? integer the link; that of the first message if not given
+function Subject:give_variant(m, from)
   local c, s = self.c, self.stall
   if m.decoded and s.state then
     if relays.is_flooding(c) then relays.note_doubt(m, self.node) end
     local next_slot = (shape.of(c).blocks and s.views or 0) + 1
     s.spoils_next = s.spoils_next or select(2, s.state:locate(m)) == next_slot
   end
-  send(self, m, self.inbox[1].from)
+  send(self, m, from or self.inbox[1].from)
 end
 
 ---Gives it its follower, and tells what it has done since the last observation.

@@ -20,6 +20,7 @@ local LARGE_BYTES, LARGE_LIST, GROWN_BYTES = 16384, 200, 32
 
 ---@class Menu what can be made of one genuine message
 ---@field genuine Message
+---@field roles Roles
 ---@field is_unnamed boolean only its signature tells its signer, so m:alter does not sign it again
 ---@field keys string[] in the order of the fields
 ---@field changes table<string, Change> by key
@@ -45,6 +46,30 @@ local PHRASES = {
   wrong = "a wrong %s",
   zero = "zero as its %s",
 }
+
+local function make_peers(m, roles) return (m:with { signer = roles.peer } or m):sign(roles.peer), roles.peer end
+
+local function make_other_value(m, roles)
+  local other = m:perturb()
+  return other and other:sign(roles.sender), roles.sender
+end
+
+-- The variants that no single field can make. `make` also returns their sender.
+local WHOLES = {
+  {
+    key = "(sender)\tpeer",
+    text = "from another replica",
+    kinds = { propose = true, new_view = true },
+    make = make_peers,
+  },
+  { key = "(value)\tother", text = "for another valid value", kinds = { propose = true }, make = make_other_value },
+}
+
+local function find_whole(key)
+  for _, whole in ipairs(WHOLES) do
+    if whole.key == key then return whole end
+  end
+end
 
 local identities, is_studied = {}, {} -- by a field's last name: what it holds for each replica; by type
 
@@ -223,7 +248,7 @@ end
 ---@param earlier? Message an earlier one of the same type
 ---@return Menu
 function variants.list(c, m, roles, earlier)
-  local menu, parts = { genuine = m, keys = {}, changes = {}, fields = {} }, m:paths()
+  local menu, parts = { genuine = m, roles = roles, keys = {}, changes = {}, fields = {} }, m:paths()
   menu.is_unnamed = c.tracks_peers and m.kind == "propose"
   local chosen = choose_elements(c, roles, m, parts)
   for at, part in ipairs(parts) do
@@ -234,6 +259,11 @@ function variants.list(c, m, roles, earlier)
       part.has_fields = inside and inside.path:sub(1, #prefix) == prefix
       part.chosen, menu.fields[field] = chosen[part.path], part
       list_changes(menu, field, part, roles, earlier or m)
+    end
+  end
+  for _, whole in ipairs(WHOLES) do
+    if whole.kinds[m.kind] then
+      menu.keys[#menu.keys + 1], menu.fields[(variants.split(whole.key))] = whole.key, {}
     end
   end
   return menu
@@ -294,7 +324,13 @@ end
 ---@param keys table<integer, boolean> gets the replicas whose keys were needed
 ---@param base? Message the message to change; the genuine one if not given
 ---@return Message? variant nil if the message or the description does not allow it
+---@return integer? sender if it is not that of the genuine message
 function variants.build(menu, key, keys, base)
+  if find_whole(key) then
+    local m, sender = trial.make(find_whole(key).make, menu.genuine, menu.roles)
+    if m then keys[sender] = true end
+    return m, m and sender
+  end
   local field, variant = variants.split(key)
   local first, guard = variant:match "^(.-)&(.*)$"
   local change = menu.changes[first and field .. "\t" .. first or key]
@@ -332,6 +368,7 @@ function variants.describe(type, key)
   local field, variant = variants.split(key)
   local text = (spell(type):find "^[aeiou]" and "an " or "a ") .. spell(type)
   if field == "-" then return text end
+  if find_whole(key) then return text .. " " .. find_whole(key).text end
   local holder, leaf = field:match "([^.]*)%.([^.]*)$"
   local first, guard = variant:match "^(.-)&(.*)$"
   local phrase = (PHRASES[first or variant] or "a changed %s"):format(spell(leaf or field))

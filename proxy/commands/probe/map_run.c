@@ -128,6 +128,7 @@ static void make_command(const struct tc_map_request *request, const struct tc_m
         add_option(command, "--program", request->program);
     add_option(command, "--seed", command->seed);
     add_option(command, "--set", command->traitors);
+    add_option(command, "--waive", "safety,progress,replicas,clients"); /* no replica is correct, to show them */
     add_option(command, "--attack", command->attack);
 }
 

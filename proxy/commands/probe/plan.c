@@ -20,7 +20,7 @@ struct planning {
     struct tc_cluster cluster;
     bool has_names;   /* the command names its probes */
     bool lacks_rules; /* a probe of the library was left out for that reason */
-    enum cost cost;   /* of the library's probes that are added now */
+    json_t *by_cost;  /* the names of the library's probes, in an array for each cost */
     int status;
     struct tc_error *err;
 };
@@ -185,11 +185,26 @@ static enum cost get_cost(const struct tc_script_info *info)
     return COST_USUAL;
 }
 
-static void add_library_probe(void *self, const struct tc_script_info *info)
+static void list_library_probe(void *self, const struct tc_script_info *info)
 {
-    struct planning *p = self;
-    if (p->status == 0 && get_cost(info) == p->cost)
-        p->status = add_probe(p, info->name);
+    const struct planning *p = self;
+    json_array_append_new(json_array_get(p->by_cost, get_cost(info)), tc_json_text(info->name));
+}
+
+static int add_library_probes(struct planning *p)
+{
+    int status = 0;
+    p->by_cost = json_pack("[[],[],[]]");
+    if (!p->by_cost || tc_script_each(p->lua_dir, "probes", list_library_probe, p) < 0)
+        status = tc_error_set(p->err, TC_EUSAGE, "cannot read %s/probes; --lua-dir must be the directory of the library",
+                              p->lua_dir);
+    for (size_t cost = 0; cost < COSTS; cost++) {
+        const json_t *names = json_array_get(p->by_cost, cost);
+        for (size_t i = 0; status == 0 && i < json_array_size(names); i++)
+            status = add_probe(p, json_string_value(json_array_get(names, i)));
+    }
+    json_decref(p->by_cost);
+    return status;
 }
 
 int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const char *const *names, size_t name_count,
@@ -206,10 +221,8 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
         return tc_error_set(err, TC_EUSAGE, "no protocol '%s'; 'turncoat list protocols' names them",
                             scenario->cluster.protocol);
     tc_cluster_defaults(&p.cluster);
-    for (p.cost = COST_QUICK; name_count == 0 && p.cost < COSTS; p.cost++)
-        if (tc_script_each(lua_dir, "probes", add_library_probe, &p) < 0)
-            return tc_error_set(err, TC_EUSAGE, "cannot read %s/probes; --lua-dir must be the directory of the library",
-                                lua_dir);
+    if (name_count == 0)
+        p.status = add_library_probes(&p);
     for (size_t i = 0; p.status == 0 && i < name_count; i++)
         p.status = add_probe(&p, names[i]);
     if (p.status == 0 && p.lacks_rules && (p.has_names || (plan->file_count == 0 && !plan->has_map)))

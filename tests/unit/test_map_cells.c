@@ -1,0 +1,88 @@
+/* When an answer that differs from the map counts as a change, and what a new map keeps. */
+#include "proxy/commands/probe/map.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define KEY "view\t+1"
+
+struct course {
+    const char *before;     /* NULL: the cell is new */
+    const char *answers[4]; /* of the stages from TC_MAP_FIRST on; NULL: the runs give none */
+    const char *status, *kept;
+};
+
+static json_t *make_cell(const char *field, const char *variant, const char *answer)
+{
+    return json_pack("{s:s, s:s, s:s, s:s, s:s}", "scene", "steady", "type", "vote", "field", field, "variant", variant,
+                     "answer", answer);
+}
+
+static void follow(const struct course *course)
+{
+    json_t *base = json_pack("[o]", make_cell("-", "count", "2"));
+    struct tc_map_track track = {.scene = "steady", .cells = json_object(), .reports = json_object()};
+    if (course->before)
+        json_array_append_new(base, make_cell("view", "+1", course->before));
+    tc_map_load_base(&track, &(struct tc_map_request){.base = base});
+    for (track.stage = TC_MAP_FIRST; track.stage < TC_MAP_FINDINGS; track.stage++) {
+        const char *answer = course->answers[track.stage - TC_MAP_FIRST];
+        json_t *reports = json_pack("{s:{s:s}}", TC_MAP_COUNT_KEY, "answer", "2");
+        if (answer)
+            json_object_set_new(reports, KEY, json_pack("{s:s}", "answer", answer));
+        json_object_set_new(track.reports, "vote", reports);
+        tc_map_settle_stage(&track);
+    }
+    json_t *cells = json_pack("[O]", tc_map_cell(&track, "vote", KEY)), *kept = tc_map_list_kept(cells);
+    assert_string_equal(tc_json_string(json_array_get(cells, 0), "status"), course->status);
+    assert_string_equal(tc_json_string(json_array_get(kept, 0), "answer"), course->kept);
+    json_decref(kept);
+    json_decref(cells);
+    json_decref(track.cells);
+    json_decref(track.reports);
+    json_decref(base);
+}
+
+static void a_change_needs_every_run(void **state)
+{
+    static const struct course courses[] = {
+        {"refused", {"refused"}, "same", "refused"},
+        {"refused", {"accepted", "accepted", "accepted", "accepted"}, "changed", "accepted"},
+        {"accepted", {"refused", "refused", "refused", "refused"}, "changed", "refused"},
+        {"refused", {"accepted", "refused"}, "same", "refused"},
+        {"refused", {"accepted", "accepted", "refused"}, "same", "refused"},
+        {"refused", {"accepted", "accepted", "accepted", "refused"}, "same", "refused"},
+        {"refused", {"accepted"}, "open", "refused"},
+        {"refused", {NULL}, "open", "refused"},
+        {"refused", {""}, "gone", ""},
+        {"varies", {"accepted"}, "same", "varies"},
+        {NULL, {"refused", NULL, "refused"}, "new", "refused"},
+        {NULL, {"refused", NULL, "accepted"}, "new", "varies"},
+    };
+    for (size_t i = 0; i < sizeof courses / sizeof *courses; i++)
+        follow(&courses[i]);
+}
+
+static void a_finding_that_f_traitors_can_cause_stands_for_its_kind(void **state)
+{
+    json_t *findings = json_array();
+    for (int i = 0; i < 3; i++) {
+        json_t *cell = json_pack("{s:s, s:s, s:b}", "type", "new view", "finding", "crash", "tolerated", i == 1);
+        assert_int_equal(tc_map_add_finding(findings, cell), i == 0);
+        json_decref(cell);
+    }
+    assert_string_equal(tc_json_string(json_array_get(findings, 0), "name"), "new-view-crash");
+    assert_true(tc_json_true(json_array_get(findings, 0), "tolerated"));
+    assert_int_equal(tc_json_integer(json_array_get(findings, 0), "count"), 3);
+    json_decref(findings);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_change_needs_every_run),
+                                       cmocka_unit_test(a_finding_that_f_traitors_can_cause_stands_for_its_kind)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
