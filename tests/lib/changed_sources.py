@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""changed_sources.py FILE…: prints the C files that differ from the latest release, or whose own header does.
+"""changed_sources.py FILE…: prints the C files that differ from the commit in tests/tidy/analysed, or whose own header does.
 
-That release has passed the analysers, which take most of an hour for all files. A file counts as unchanged if it was only moved.
+That commit has passed the analysers, which take most of an hour for all files. A file counts as unchanged if it was only moved.
 With --all, without the history, and after a change of the analysers' rules, every file is printed.
 """
 import io
@@ -22,8 +22,8 @@ def normalise(text: bytes) -> bytes:
     return b" ".join(sorted(INCLUDE.findall(text)) + COMMENT.sub(rb"\1", INCLUDE.sub(b"", text)).split())
 
 
-def read_release() -> set[bytes]:
-    commit = Path("tests/golden/released/commits").read_text().split()[-1]
+def read_analysed() -> set[bytes]:
+    commit = Path("tests/tidy/analysed").read_text().split()[-1]
     if os.environ.get("TC_ALL") == "1" or subprocess.run(["git", "diff", "--quiet", commit, "--", *RULES]).returncode != 0:
         return set()
     with tarfile.open(fileobj=io.BytesIO(subprocess.check_output(["git", "archive", commit, "*.c", "*.h"]))) as archive:
@@ -31,7 +31,7 @@ def read_release() -> set[bytes]:
 
 
 if __name__ == "__main__":
-    released = read_release()
+    analysed = read_analysed()
     for path in map(Path, sys.argv[1:]):
-        if any(file.exists() and normalise(file.read_bytes()) not in released for file in (path, path.with_suffix(".h"))):
+        if any(file.exists() and normalise(file.read_bytes()) not in analysed for file in (path, path.with_suffix(".h"))):
             print(path)
