@@ -213,7 +213,7 @@ static json_t *ask(const char *letters, uint32_t jobs, bool can_renew)
                                              .can_renew = can_renew,
                                              .can_repeat = can_renew};
     json_t *result = json_object();
-    assert_int_equal(tc_probe_ask(&request, &plan, result), 0);
+    assert_int_equal(tc_probe_ask(&request, &plan, 0, result), 0);
     tc_probe_plan_free(&plan);
     tc_probe_remove_run(dir, "runs");
     return result;
