@@ -384,6 +384,8 @@ static int append(struct tc_edit *e, const struct step *at)
     const size_t count = at->is_list ? tc_fields_length(at->holder, at->name) : TC_ALTER_LIST_MAX;
     const struct step element = {.holder = at->holder, .name = at->name, .element = count};
     struct tc_field_value value = {.type = at->value.type};
+    if (is_bytes(value.type)) /* also a value of JSON, as the elements of its empty lists must be */
+        value.bytes = (struct tc_slice){(const uint8_t *)"0", 1};
     if (value.type == TC_FIELD_MESSAGE)
         value.message.descriptor = tc_fields_find(at->holder, at->name)->descriptor;
     if (value.message.descriptor)
@@ -405,6 +407,10 @@ static int apply(struct tc_edit *e, const struct step *at, const struct tc_alter
         return !at->is_list && tc_fields_repeated(at->holder, at->name)
                    ? tc_fields_remove(at->holder, at->name, at->element)
                    : tc_fields_clear(at->holder, at->name);
+    case TC_ALTER_OMIT:
+        return e->protocol->editor && e->protocol->editor->omit
+                   ? e->protocol->editor->omit(at->holder, at->name, e->arena)
+                   : TC_EUSAGE;
     case TC_ALTER_APPEND:
         return append(e, at);
     case TC_ALTER_COPY:

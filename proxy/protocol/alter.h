@@ -33,7 +33,8 @@ struct tc_alteration {
         TC_ALTER_TIMES,  /* they are repeated `number` times */
         TC_ALTER_ABSENT, /* the field or the element is removed */
         TC_ALTER_COPY,   /* it becomes what `source` has at `source_path` */
-        TC_ALTER_APPEND  /* a list gets one more element: zero, empty, or a message without fields */
+        TC_ALTER_OMIT,   /* in JSON and MessagePack, the key is removed too */
+        TC_ALTER_APPEND  /* a list gets one more element: 0, "0", or a message without fields */
     } kind;
     struct tc_field_value value;
     int64_t number;

@@ -108,6 +108,8 @@ struct tc_editor {
                   struct tc_fields *out);
     int (*pack)(const struct tc_protocol *self, struct tc_fields fields, struct tc_slice original,
                 struct tc_arena *arena, struct tc_slice *bytes);
+    /* Removes a member together with its key, where the encoding has keys. May be NULL. */
+    int (*omit)(struct tc_fields fields, const char *name, struct tc_arena *arena);
 };
 
 /* Decodes the frame, which must outlive the edit, into e->m; the link of e->m stays. */

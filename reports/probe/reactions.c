@@ -6,7 +6,16 @@
 #include <string.h>
 
 /* A lost check often changes other cells as well, so the cells that point to it come first. */
-enum rank { RANK_FEWER_MESSAGES, RANK_CRASH, RANK_ACCEPTED, RANK_OTHER_CELL, RANK_FINDING, RANK_KNOWN_FINDING, RANKS };
+enum rank {
+    RANK_FEWER_MESSAGES,
+    RANK_CRASH,
+    RANK_WRONG,
+    RANK_ACCEPTED,
+    RANK_OTHER_CELL,
+    RANK_FINDING,
+    RANK_KNOWN_FINDING,
+    RANKS
+};
 
 bool tc_item_has(const json_t *item, const char *key, const char *text)
 {
@@ -91,6 +100,8 @@ static enum rank rank_item(const json_t *item)
         return RANK_FEWER_MESSAGES;
     if (tc_item_has(item, "answer", "crashes"))
         return RANK_CRASH;
+    if (tc_item_has(item, "answer", "accepted") && tc_item_has(item, "variant", "wrong"))
+        return RANK_WRONG;
     return tc_item_has(item, "answer", "accepted") ? RANK_ACCEPTED : RANK_OTHER_CELL;
 }
 

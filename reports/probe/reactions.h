@@ -63,7 +63,7 @@ void tc_reactions_add_sums(const json_t *result, struct tc_buf *out);
 void tc_reactions_add_reminder(const json_t *result, struct tc_buf *out);
 /* Adds entries about what does not count for the verdict, such as new fields and waived findings. */
 void tc_reactions_add_notes(const json_t *result, struct tc_buf *out);
-/* Adds an entry about the scenes that were not reached, if there are any. */
+/* Adds entries about the scenes that were not reached, and the types that led to no step. */
 void tc_reactions_add_unreached(const json_t *result, struct tc_buf *out);
 
 /* ---- cases.c ---- */

@@ -370,6 +370,23 @@ void tc_reactions_add_notes(const json_t *result, struct tc_buf *out)
     add_name_entry("Found, but only with more traitors than the cluster must tolerate: ", beyond, out);
 }
 
+/* The types whose count is a number in no scene, as the keys of a new object. */
+static json_t *list_silent_types(const json_t *cells)
+{
+    json_t *names = json_object();
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        const json_t *cell = json_array_get(cells, i);
+        if (tc_item_has(cell, "variant", "count") && tc_json_has(cell, "answer") && !tc_item_has(cell, "type", "-"))
+            json_object_set_new(names, tc_json_string(cell, "type"), json_null());
+    }
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        const json_t *cell = json_array_get(cells, i);
+        if (strspn(tc_json_string(cell, "answer"), "0123456789") > 0)
+            json_object_del(names, tc_json_string(cell, "type"));
+    }
+    return names;
+}
+
 void tc_reactions_add_unreached(const json_t *result, struct tc_buf *out)
 {
     const json_t *cells = tc_reactions_cells(result);
@@ -380,4 +397,5 @@ void tc_reactions_add_unreached(const json_t *result, struct tc_buf *out)
             json_object_set_new(names, tc_json_string(cell, "scene"), json_null());
     }
     add_name_entry("scenes that the cluster did not reach: ", names, out);
+    add_name_entry("which variants count, in types that led to no repeatable step: ", list_silent_types(cells), out);
 }

@@ -105,20 +105,21 @@ static void read_value(lua_State *L, struct tc_field_value *value)
 /* Reads the table at 3. What the result points to stays on the stack. */
 static struct tc_alteration read_alteration(lua_State *L, const char *path)
 {
-    static const char *const keys[] = {"value", "add", "size", "times", "absent", "like", "append"}; /* as the kinds */
+    static const char *const keys[] = {"value",  "add",  "size", "times",
+                                       "absent", "like", "omit", "append"}; /* as the kinds */
     struct tc_alteration how = {0};
     struct tc_lua_message *handle;
     size_t kind = 0;
     while (lua_getfield(L, 3, keys[kind]) == LUA_TNIL)
         if (++kind == sizeof keys / sizeof *keys)
-            luaL_error(L, "alter: expected a table with value, add, size, times, absent, like or append");
+            luaL_error(L, "alter: expected a table with value, add, size, times, absent, like, omit or append");
     how.kind = (enum tc_alteration_kind)kind;
     if (how.kind == TC_ALTER_VALUE) {
         read_value(L, &how.value);
     } else if (how.kind == TC_ALTER_COPY) {
         how.source = tc_lua_message_neutral(L, lua_gettop(L), &handle);
         how.source_path = lua_getfield(L, 3, "path") == LUA_TSTRING ? lua_tostring(L, -1) : path;
-    } else if (how.kind != TC_ALTER_ABSENT && how.kind != TC_ALTER_APPEND) {
+    } else if (how.kind == TC_ALTER_ADD || how.kind == TC_ALTER_SIZE || how.kind == TC_ALTER_TIMES) {
         if (!lua_isinteger(L, -1))
             luaL_error(L, "alter: expected a whole number as %s, found %s", keys[kind], tc_lua_found(L, -1));
         how.number = lua_tointeger(L, -1);

@@ -32,10 +32,14 @@ end
 local function count_messages(subject, known)
   if not known.is_fetched then observe_idle(subject, known) end
   if known.acts_anyway and known.patience then return nil, {} end -- a timer causes the slow step
-  local reaction
+  local c, s, reaction = subject.c, subject.stall, nil
+  local pause = stall.get_tick(c) -- a slow step must not be taken for the effect of the next message
+  if s.kind == "vote" or s.kind == "view_change" or not s.state then
+    pause = math.max(pause, c.view_timeout / 5 + c.latency)
+  end
   for count = 1, #subject.inbox do
     subject:give(count)
-    reaction = subject:observe(known.patience or stall.get_tick(subject.c))
+    reaction = subject:observe(known.patience or count < #subject.inbox and pause or stall.get_tick(c))
     if reaction.steps or reaction.has_crashed then return count, reaction end
   end
   return nil, reaction
@@ -45,8 +49,9 @@ end
 local function try_otherwise(subject, known)
   local c, s = subject.c, subject.stall
   local is_next_leader = s.kind == "view_change" and subject.node == s.leader
-  local may_build_block = (is_next_leader or s.kind == "vote") and not known.patience
-  local late = may_build_block and subject:observe(c.view_timeout / 3)
+  -- A replica may build or execute a block before it acts.
+  local may_be_slow = not s.state or steps.IS_STATEMENT[s.kind] and not s.state.missed and not known.acts_anyway
+  local late = may_be_slow and not known.patience and subject:observe(c.view_timeout / 3)
   if late and late.steps then
     known.patience, s.subjects = late.latency + (#subject.inbox + 1) * stall.get_tick(c), {}
     return true

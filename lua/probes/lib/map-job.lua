@@ -7,6 +7,7 @@ local job = {}
 local PARTS = 4 -- into which a group is divided
 local BLOCKS_IN_A_ROW = 3 -- after so many, the next variant is expected to block, too
 local KEYS_MAX = 1200 -- a message with more variants gets only a few for each field
+local MISSES_MAX = 3
 local SCOPES = { "group", "session", "stall" }
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
@@ -21,7 +22,7 @@ local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes 
 ---@field usual { count: string?, genuine: string? } the answers that these two cells had so far
 ---@field is_closed? boolean only the expected cells are asked
 ---@field is_alone? boolean each variant has a stall of its own
----@field is_thorough? boolean all known crashes are asked again
+---@field is_thorough? boolean all known crashes are asked again, and variants that a known field lacks
 ---@field memory Memory
 ---@field has_learned boolean the memory has changed since it was reported
 ---@field habits Habits
@@ -46,6 +47,7 @@ Job.__index = Job
 ---@field habits? Habits once they are complete
 ---@field has_retried? boolean unusual habits were discarded once
 ---@field keeps_view? boolean the cluster did not get over a view change
+---@field misses? integer stalls in a row whose message lacked a field that is to be asked
 ---@field bans? boolean a subject has closed a connection for good
 
 ---@param c table
@@ -109,7 +111,7 @@ function Job:list(menu, extent)
   self.menu = menu
   if extent == "all" and #menu.keys > KEYS_MAX then extent = "few" end
   for _, key in ipairs(menu.keys) do
-    local is_new = not self.fields[(variants.split(key))]
+    local is_new = (self.is_thorough or not self.fields[(variants.split(key))])
       and (extent == "all" or extent == "few" and is_brief(menu, key))
     if is_new or self.expected[key] then add_key(self, key) end
   end
@@ -184,6 +186,21 @@ local function fits(self, key, turn, quiet)
   if turn.is_sent[key] or not turn.has_earlier and key:find "\tearlier" then return false end
   if quiet > 0 and self.expected[key] == "crashes" then return false end
   return quiet < self:get_limit(key, "session") and #turn.sent < math.min(turn.limit, self:get_limit(key, "stall"))
+end
+
+---Whether the message has all fields that are still to be asked. One that lacks some shows that the scene has gone
+---another way, unless that happens again and again.
+---@param menu Menu
+---@return boolean
+function Job:is_typical(menu)
+  for _, key in ipairs(self.keys) do
+    if not self.answers[key] and not menu.fields[(variants.split(key))] and (self.memory.misses or 0) < MISSES_MAX then
+      self.memory.misses, self.has_learned = (self.memory.misses or 0) + 1, true
+      return false
+    end
+  end
+  if self.memory.misses ~= MISSES_MAX then self.memory.misses = nil end
+  return true
 end
 
 ---Whether a variant lacks its answer.

@@ -20,7 +20,7 @@ local function concerns_lagging(state, m, slots)
   if not IS_STATEMENT[m.kind] then return m.to == state.lagging or m.from == state.lagging end
   if m.to ~= state.lagging then return false end
   if m.kind == "propose" then return slots == state.missed and state.missed <= 1 end
-  return m.kind == "certificate" and slots == 0 and state.missed == 1
+  return m.kind == "certificate" and slots == 0 and state.missed > 0
 end
 
 local function can_stall_at(s, m)
@@ -53,8 +53,11 @@ end
 local function note_type(s, m, type)
   is_known[type] = true
   if not (is_typical(s, m) and utf8.len(type) and variants.has_fields(m)) then return end
-  local is_for_catching_up = m.kind == "sync" and s.state and (s.state.missed or 0) > 1
-  routes.types[type] = not IS_STATEMENT[m.kind] and not is_for_catching_up
+  if s.state and (s.state.missed or 0) > 1 then
+    routes.types[type] = m.kind ~= "sync"
+  else
+    routes.types[type] = not IS_STATEMENT[m.kind]
+  end
 end
 
 -- Takes the handler's message off its link, and returns a copy and the verdict. A call stays open for its answer.

@@ -195,6 +195,10 @@ end
 function session.ask(subject, turn)
   local job, s = turn.job, subject.stall
   local self = { subject = subject, turn = turn, job = job, menu = subject:list_variants(), quiet = {} }
+  if not job:is_typical(self.menu) then
+    s.subjects = {}
+    return
+  end
   local limit = s.is_answer and 1 or math.huge
   local wait = job.is_alone and math.max(job.habits.wait, stall.get_tick(s.c)) or job.habits.wait
   while session.has_time(s, turn) and #self.quiet < limit do

@@ -1,6 +1,7 @@
 -- Names what a replica does in a stalled scene, in words that are the same in each run: "commit", "decide", or
 -- "propose(prepared)". Views and slots are counted from those of the scene.
 local names, shape, traffic = probe.use "names", probe.use "shape", probe.use "traffic"
+local states = probe.use "states"
 
 local steps = {}
 
@@ -39,7 +40,7 @@ function steps.is_relay(c, m) return IS_STATEMENT[m.kind] and traffic.is_relayed
 
 -- Which of the values that the scene has prepared the message supports.
 local function name_value(stall, m)
-  if get(m, "value") == NIL then return m.kind == "vote" and "nil" or nil end
+  if get(m, "value") == NIL then return m.kind == "vote" and states.ends_by_votes(stall.c) and "nil" or nil end
   if m.kind ~= "new_view" then return VALUE_NAMES[stall.values[get(m, "value") or ""] or -1] end
   for _, part in ipairs(m.statements) do
     local views = part.kind == "propose"
@@ -52,7 +53,7 @@ end
 -- What a replica sends when its timer expires, or when it gives up a leader. It does so only once for a view, so this
 -- depends on its history.
 local function is_complaint(stall, m, views)
-  if m.kind == "vote" then return get(m, "value") == NIL end
+  if m.kind == "vote" then return get(m, "value") == NIL and states.ends_by_votes(stall.c) end
   return m.kind == "view_change" and (stall.kind ~= "view_change" or views ~= stall.views)
 end
 

@@ -82,6 +82,7 @@ end
 function Subject:list_variants()
   local c, s, genuine, second = self.c, self.stall, table.unpack(self.inbox)
   local roles = { sender = genuine.from, subject = self.node, leader = s.leader, peer = second and second.from }
+  roles.holder = s.state and s.state.holder
   for step = 1, c.n do
     local node = (s.leader + step) % c.n
     local is_third = node ~= roles.sender and node ~= roles.subject

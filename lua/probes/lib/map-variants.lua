@@ -13,6 +13,7 @@ local LARGE_BYTES, LARGE_LIST, GROWN_BYTES = 16384, 200, 32
 ---@field subject integer
 ---@field peer integer a third one; if the subject counts such messages, it has counted this one's
 ---@field leader integer
+---@field holder? integer the one that has prepared, whose statement has the most fields
 
 ---@class Change
 ---@field part table the field, from m:paths
@@ -39,6 +40,7 @@ local PHRASES = {
   grown = "more in its %s",
   large = "a very large %s",
   negative = "-1 as its %s",
+  null = "null as its %s",
   peer = "another replica as its %s",
   receiver = "the receiver as its %s",
   repeated = "one of its %s twice",
@@ -114,6 +116,7 @@ end
 local function rank_owner(c, roles, part)
   for node, content in pairs(identities[get_leaf(part.path)] or {}) do
     if content == get_content(part) then
+      if node == roles.holder then return -2 end
       if node == roles.sender then return -1 end
       return node == roles.subject and c.n or (node - roles.leader) % c.n
     end
@@ -238,7 +241,10 @@ local function list_changes(menu, field, part, roles, earlier)
     add("repeated", { like = menu.genuine, path = other, element = part.chosen })
   end
   if part.absent or part.is_name and part.type == "number" then return end
-  if not part.path:find "%]$" then add("absent", { absent = true }) end
+  if not part.path:find "%]$" then
+    add("absent", { absent = true, is_omitted = true })
+    if part.type ~= "list" then add("null", { absent = true, is_null = true }) end
+  end
   if part.type ~= "number" and part.type ~= "boolean" and not part.is_name then add("earlier", { like = earlier }) end
 end
 
@@ -313,6 +319,10 @@ local function apply(m, change, keys)
   local how, path = change.how, change.part.path
   how.keys = keys
   if how.element then path = ("%s[%d]"):format(path, how.element) end
+  if how.is_omitted or how.is_null then -- only encodings with keys tell the two apart
+    local omitted = trial.make(m.alter, m, path, { omit = true, keys = keys })
+    if how.is_omitted and omitted or how.is_null and not omitted then return omitted end
+  end
   local changed = trial.make(m.alter, m, path, how)
   if changed or how.value ~= math.maxinteger then return changed end
   return (trial.make(m.alter, m, path, { value = 0x7fffffff, keys = keys })) -- the field has 32 bits
@@ -350,7 +360,7 @@ end
 ---@return boolean
 function variants.is_distinct(menu, key, m)
   local change = menu.changes[key]
-  local part = change and not change.how.element and find_part(m, change.part.path)
+  local part = change and not change.how.element and not change.how.is_null and find_part(m, change.part.path)
   if not part then return true end
   if change.how.absent then return part.type == "message" and part.absent == true end
   return not get_content(part) or get_content(part) ~= get_content(change.part)
@@ -359,6 +369,8 @@ end
 -- ---- words ----
 
 local function spell(name) return (name:gsub("%[%]", ""):gsub("(%l)(%u)", "%1 %2"):gsub("[_-]", " "):lower()) end
+
+local function spell_field(name) return (name:find "%]$" and "entry of " or "") .. spell(name) end
 
 ---Describes a cell's message: "a round change whose prepared certificate has a wrong signature".
 ---@param type string
@@ -371,8 +383,8 @@ function variants.describe(type, key)
   if find_whole(key) then return text .. " " .. find_whole(key).text end
   local holder, leaf = field:match "([^.]*)%.([^.]*)$"
   local first, guard = variant:match "^(.-)&(.*)$"
-  local phrase = (PHRASES[first or variant] or "a changed %s"):format(spell(leaf or field))
-  text = text .. (holder and (" whose %s has "):format(spell(holder)) or " that has ") .. phrase
+  local phrase = (PHRASES[first or variant] or "a changed %s"):format(spell_field(leaf or field))
+  text = text .. (holder and (" whose %s has "):format(spell_field(holder)) or " that has ") .. phrase
   return guard and ("%s, and also a wrong %s"):format(text, spell(guard)) or text
 end
 

@@ -104,8 +104,13 @@ local function list_cells(life, subject, j)
   j:list(subject:list_variants(), choose_extent(life, s))
   j.events = {}
   local is_step = j.habits.count and not j.habits.is_stateless and (steps.IS_STATEMENT[s.kind] or not s.state)
-  for _, event in ipairs(is_step and HAS_EVENTS[life.plan.scene] and EVENTS or {}) do
-    if j:wants("-\t" .. event) then j.events[#j.events + 1] = event end
+  for _, event in ipairs(EVENTS) do
+    local key = "-\t" .. event
+    if j:wants(key) and is_step and HAS_EVENTS[life.plan.scene] then
+      j.events[#j.events + 1] = event
+    elseif j:wants(key) and j.expected[key] then
+      j:skip(key)
+    end
   end
 end
 

@@ -1,7 +1,10 @@
 #include "probe_map.h"
 
+#include "lua/host/config/gaps.h"
 #include "proxy/base/shell.h"
+#include "proxy/commands/gate/gate.h"
 #include "proxy/commands/probe/map_file.h"
+#include "reports/gate/untested.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,6 +41,22 @@ static int choose_file(const struct tc_arguments *a, struct tc_probe_map *map, s
     return 0;
 }
 
+/* Without keys, every variant would be refused for its signature alone. */
+static int check_needs(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    json_t *gaps = tc_gate_list_gaps(protocol, spec);
+    const bool lacks_keys = tc_untested_has(gaps, TC_GAP_KEY);
+    json_decref(gaps);
+    if (protocol->is_undecoded)
+        return tc_error_set(
+            err, TC_EUSAGE,
+            "the map of reactions needs the fields of messages; 'turncoat init' writes a protocol file");
+    if (lacks_keys)
+        return tc_error_set(err, TC_EUSAGE,
+                            "the map of reactions signs its variants, so it needs `key` in the cluster file");
+    return 0;
+}
+
 int tc_probe_map_open(const struct tc_arguments *a, const struct tc_cluster_spec *spec, struct tc_probe_map *map,
                       struct tc_error *err)
 {
@@ -56,11 +75,7 @@ int tc_probe_map_open(const struct tc_arguments *a, const struct tc_cluster_spec
         return status;
     *err = (struct tc_error){0};
     map->is_wanted = map->is_demanded || map->base;
-    if (map->is_wanted && protocol && protocol->is_undecoded)
-        return tc_error_set(
-            err, TC_EUSAGE,
-            "the map of reactions needs the fields of messages; 'turncoat init' writes a protocol file");
-    return 0;
+    return map->is_wanted && protocol ? check_needs(protocol, spec, err) : 0;
 }
 
 static void set_update_command(const struct tc_arguments *a, const struct tc_probe_map *map, json_t *reactions)

@@ -17,7 +17,7 @@ struct tc_probe_map {
 };
 
 /* Reads the options, and the map's file. TC_EUSAGE: options contradict each other, the file is damaged, or the
- * protocol's messages have no fields; TC_EMEMORY. */
+ * protocol's messages have no fields or cannot be signed; TC_EMEMORY. */
 int tc_probe_map_open(const struct tc_arguments *a, const struct tc_cluster_spec *spec, struct tc_probe_map *map,
                       struct tc_error *err);
 

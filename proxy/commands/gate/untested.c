@@ -49,6 +49,8 @@ static const struct tc_script_info *describe_attack(const char *library, const c
 static const char *find_need(const struct tc_suite_case *what, const struct tc_protocol *protocol,
                              const struct tc_script_info *attack, const json_t *gaps)
 {
+    if (tc_gate_has_reactions(what) && !protocol->is_undecoded && tc_untested_has(gaps, TC_GAP_KEY))
+        return "`key` in the cluster file";
     if (tc_gate_has_reactions(what))
         return protocol->is_undecoded ? "a protocol file that decodes the messages" : NULL;
     if (what->is_probe && what->entry->probe_count == 0 && tc_untested_has(gaps, TC_GAP_RULES))

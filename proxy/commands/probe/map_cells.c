@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define GENUINE_KEY "-\tgenuine"
-#define ALONE_MAX 4 /* changed cells of a type that a stage asks alone */
+#define ALONE_MAX   4 /* changed cells of a type that a stage asks alone */
 
 static bool says(const json_t *object, const char *name, const char *text)
 {
@@ -74,7 +74,7 @@ void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *r
     json_array_foreach(request->base, i, old)
     {
         const bool is_void = says(old, "answer", "varies") || says(old, "answer", "unreached");
-        if (!says(old, "scene", track->scene) || (request->updates && says(old, "answer", "unreached")))
+        if (!says(old, "scene", track->scene) || (request->updates && is_void && says(old, "variant", "count")))
             continue;
         struct tc_buf key = {0};
         add_key(old, &key);
@@ -240,7 +240,8 @@ static void drop_variants(json_t *cells)
             settle_as(cell, "gone", NULL);
         else if (varies && cell == count && !tc_json_has(cell, "before"))
             settle_as(cell, "new", "varies");
-        else if (!tc_json_has(cell, "before") && (says(cell, "status", "skipped") || (varies && !says(cell, "answer", "crashes"))))
+        else if (!tc_json_has(cell, "before") &&
+                 (says(cell, "status", "skipped") || (varies && !says(cell, "answer", "crashes"))))
             json_object_del(cells, key);
     }
 }

@@ -6,6 +6,7 @@
 #include "names.h"
 #include "proxy/protocol/base.h"
 #include "proxy/wire/schema/layout.h"
+#include "proxy/wire/schema/rewrite.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -454,4 +455,5 @@ const struct tc_editor tc_described_editor = {
     .type_at = get_type,
     .unpack = unpack,
     .pack = pack,
+    .omit = tc_rewrite_omit,
 };

@@ -1,4 +1,5 @@
 #include "rewrite.h"
+#include "json.h"
 #include "tree.h"
 
 #include <assert.h>
@@ -182,6 +183,21 @@ int tc_rewrite_text(const struct tc_syntax *syntax, struct tc_slice text, const 
         tc_output_fail(&w.out, s.rc);
     tc_arena_free(&w.scratch);
     return tc_output_finish(&w.out, out);
+}
+
+int tc_rewrite_omit(struct tc_fields fields, const char *name, struct tc_arena *arena)
+{
+    const struct tc_rewrite how = {.paths = {{name, TC_REWRITE_WITHOUT}}, .path_count = 1};
+    struct tc_slice source = tc_json_source(fields);
+    if (source.len == 0 || tc_tree_is_bare(fields.descriptor))
+        return TC_EUSAGE;
+    const int rc = tc_rewrite_text(tc_tree_syntax(fields.descriptor), source, &how, arena, &source);
+    if (rc != 0)
+        return rc;
+    ProtobufCMessageUnknownField *kept = ((ProtobufCMessage *)fields.base)->unknown_fields;
+    kept->data = (uint8_t *)source.data;
+    kept->len = source.len;
+    return tc_fields_clear(fields, name);
 }
 
 /* ---- messages of a schema ---- */

@@ -24,6 +24,10 @@ struct tc_rewrite {
 int tc_rewrite_text(const struct tc_syntax *syntax, struct tc_slice text, const struct tc_rewrite *how,
                     struct tc_arena *arena, struct tc_slice *out);
 
+/* Removes a member with its key from a decoded object of JSON or MessagePack, in place. tc_fields_clear would leave a
+ * null. TC_EUSAGE: the message is no such object; errors of tc_rewrite_text and tc_fields_clear. */
+int tc_rewrite_omit(struct tc_fields fields, const char *name, struct tc_arena *arena);
+
 /* Applies one path to a message of a schema, in place. `omits_zero`: the encoding leaves out a plain field that is
  * empty. TC_ENOT_FOUND: the schema has no such field; TC_EUSAGE: the field cannot be absent; TC_ELIMIT. */
 int tc_rewrite_fields(struct tc_fields fields, struct tc_rewrite_path path, bool omits_zero, struct tc_arena *arena);
