@@ -7,8 +7,9 @@ local job = {}
 local PARTS = 4 -- into which a group is divided
 local BLOCKS_IN_A_ROW = 3 -- after so many, the next variant is expected to block, too
 local KEYS_MAX = 1200 -- a message with more variants gets only a few for each field
+local TRIES, LOOSE_TRIES = 2, 4 -- stalls
 local MISSES_MAX = 3
-local SCOPES = { "group", "session", "stall" }
+local SCOPES = { "group", "session", "stall", "tries" }
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
 local IS_REMOVAL = { empty = true, absent = true, shortened = true }
@@ -22,6 +23,7 @@ local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes 
 ---@field usual { count: string?, genuine: string? } the answers that these two cells had so far
 ---@field is_closed? boolean only the expected cells are asked
 ---@field is_alone? boolean each variant has a stall of its own
+---@field is_learning? boolean the expected answers are new, and are to be confirmed
 ---@field is_thorough? boolean all known crashes are asked again, and variants that a known field lacks
 ---@field memory Memory
 ---@field has_learned boolean the memory has changed since it was reported
@@ -44,6 +46,7 @@ Job.__index = Job
 ---@field group table<string, integer> by key: how many variants may share its test
 ---@field session table<string, integer> the same for its session
 ---@field stall table<string, integer> the same for its stall
+---@field tries table<string, integer> by key: in how many stalls it has been asked, with the next one
 ---@field habits? Habits once they are complete
 ---@field has_retried? boolean unusual habits were discarded once
 ---@field keeps_view? boolean the cluster did not get over a view change
@@ -229,6 +232,19 @@ function Job:list_pending(turn, quiet)
   return pending
 end
 
+-- An answer may depend on what the genuine message happens to hold, above all if it is no part of a step. So a change
+-- must show in several stalls, and so must a new answer to such a message.
+local function needs_another_try(self, key, answer)
+  local tries, is_expected = self.memory.tries[key] or 1, answer == self.expected[key]
+  local is_loose = not self.habits.count and not self.memory.bans
+  local wanted = 1
+  if self.is_alone and not is_expected then wanted = is_loose and LOOSE_TRIES or TRIES end
+  if self.is_learning and is_expected and is_loose then wanted = LOOSE_TRIES end
+  if tries >= wanted or answer == "crashes" then return false end
+  self.memory.tries[key], self.has_learned = tries + 1, true
+  return true
+end
+
 -- A crash or a ban costs a new cluster or a restart. One known crash shows that the finding stands, and one ban that
 -- the field is checked. Of the other fields, only a few variants are then asked.
 local function is_too_costly(self, key, other)
@@ -244,6 +260,7 @@ end
 ---@param subject? integer
 ---@param sent? Sent
 function Job:answer(key, answer, subject, sent)
+  if sent and needs_another_try(self, key, answer) then return end
   local cell = { key = key, answer = answer, replica = subject }
   if answer == "crashes" then cell.detail = select(2, self.c:crashes(subject)):gsub("[^ -~]", "?") end
   self:note_outcome(key, answer)

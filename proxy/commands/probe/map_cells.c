@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define GENUINE_KEY "-\tgenuine"
-#define ALONE_MAX   4 /* changed cells of a type that a stage asks alone */
+#define ALONE_MAX   3 /* changed cells of a type that a stage asks alone */
 
 static bool says(const json_t *object, const char *name, const char *text)
 {
@@ -140,6 +140,7 @@ static json_t *plan_type(enum tc_map_stage stage, const char *type, json_t *cell
         if (is_whole || (is_due(stage, cell) && has_room))
             json_object_set(expected, key, get_expected(cell));
     }
+    tc_json_set(job, "is_learning", json_boolean(stage == TC_MAP_AGAIN && !is_whole));
     json_object_set(usual, "count", get_expected(json_object_get(cells, TC_MAP_COUNT_KEY)));
     json_object_set(usual, "genuine", get_expected(json_object_get(cells, GENUINE_KEY)));
     if (is_whole || json_object_size(expected) > 0)
