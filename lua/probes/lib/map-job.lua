@@ -37,6 +37,7 @@ local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes 
 ---@field fields table<string, boolean> those that the map has
 ---@field guesses table<string, string> by field: the likely answer
 ---@field is_unneeded table<string, boolean> by field: the subject has acted without it
+---@field losses table<string, integer> by key: how often the link did not carry the variant
 ---@field blocks integer how many of the latest answers in a row were "blocks"
 ---@field has_disconnected? boolean a variant had that answer
 local Job = {}
@@ -66,6 +67,7 @@ function job.new(c, planned)
   end
   self.c, self.habits, self.has_learned, self.blocks = c, self.memory.habits or {}, false, 0
   self.keys, self.is_listed, self.cells, self.fields, self.guesses, self.is_unneeded = {}, {}, {}, {}, {}, {}
+  self.losses = {}
   for key in pairs(self.expected) do
     self.fields[(variants.split(key))] = true
   end
@@ -290,6 +292,16 @@ function Job:divide(group, scope)
     self.memory[scope][sent.key] = math.max(1, #group // PARTS)
   end
   self.has_learned = self.has_learned or #group > 1
+end
+
+---The link did not carry one of these variants. A new one that this happens to again and again is left out, since it
+---may be too large for the link.
+---@param group Sent[]
+function Job:note_loss(group)
+  if #group > 1 then return self:divide(group, "group") end
+  local key = group[1].key
+  self.losses[key] = (self.losses[key] or 0) + 1
+  if self.losses[key] > 1 and not self.expected[key] then self:skip(key) end
 end
 
 ---Each of these variants is to have a session of its own.

@@ -169,7 +169,10 @@ end
 -- Takes the outcome of a group. Returns whether the subject can be asked further.
 local function settle_group(self, group, mode, reaction)
   local job, answer = self.job, name_answer(self.job.habits, reaction)
-  if not answer and reaction.is_lost then return false end
+  if not answer and reaction.is_lost then
+    if not job.habits.is_fetched then job:note_loss(group) end
+    return false
+  end
   local is_linked = answer == "disconnects" and recover_link(self)
   self.turn.is_explained = reaction.has_crashed
   if reaction.steps and not reaction.has_crashed then answer_quiet(self, "refused") end
