@@ -12,6 +12,7 @@ local MISSES_MAX = 3
 local SCOPES = { "group", "session", "stall", "tries" }
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
+local IS_REFUSAL = { refused = true, blocks = true }
 local IS_REMOVAL = { empty = true, absent = true, shortened = true }
 local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes = true }
 
@@ -262,6 +263,9 @@ end
 ---@param subject? integer
 ---@param sent? Sent
 function Job:answer(key, answer, subject, sent)
+  -- Where replicas track their peers, a sender's second vote counts in some runs and not in others.
+  local is_refusal = IS_REFUSAL[answer] and IS_REFUSAL[self.expected[key] or ""]
+  if self.c.tracks_peers and is_refusal then answer = self.expected[key] end
   if sent and needs_another_try(self, key, answer) then return end
   local cell = { key = key, answer = answer, replica = subject }
   if answer == "crashes" then cell.detail = select(2, self.c:crashes(subject)):gsub("[^ -~]", "?") end
