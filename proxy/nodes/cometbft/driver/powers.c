@@ -27,7 +27,7 @@ static bool find_file(const struct tc_cluster_spec *spec, uint32_t node, const c
 /* NULL: it is missing, too large, or no JSON. */
 static json_t *read_json(const struct tc_cluster_spec *spec, uint32_t node, const char *name)
 {
-    struct file file;
+    struct file file = {0};
     if (!find_file(spec, node, name, &file) || !S_ISREG(file.status.st_mode) || file.status.st_size > FILE_SIZE_MAX)
         return NULL;
     return json_load_file(file.path, 0, NULL);
