@@ -48,7 +48,7 @@ static int check_homes(const struct tc_cluster_spec *spec, const json_t *validat
 {
     size_t found = 0;
     for (uint32_t node = 0; node < spec->cluster.n; node++) {
-        struct file file;
+        struct file file = {0};
         if (!find_file(spec, node, tc_cometbft_rpc.first_members_file, &file))
             return tc_error_set(err, TC_EUSAGE, "replica %u has no home with a genesis.json", node);
         if (find_file(spec, node, TC_COMETBFT_CHAIN_FILE, &file))
