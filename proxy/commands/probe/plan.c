@@ -196,8 +196,8 @@ static int add_library_probes(struct planning *p)
     int status = 0;
     p->by_cost = json_pack("[[],[],[]]");
     if (!p->by_cost || tc_script_each(p->lua_dir, "probes", list_library_probe, p) < 0)
-        status = tc_error_set(p->err, TC_EUSAGE, "cannot read %s/probes; --lua-dir must be the directory of the library",
-                              p->lua_dir);
+        status = tc_error_set(p->err, TC_EUSAGE,
+                              "cannot read %s/probes; --lua-dir must be the directory of the library", p->lua_dir);
     for (size_t cost = 0; cost < COSTS; cost++) {
         const json_t *names = json_array_get(p->by_cost, cost);
         for (size_t i = 0; status == 0 && i < json_array_size(names); i++)
