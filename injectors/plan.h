@@ -69,7 +69,7 @@ struct tc_op {
      * offset, and the drift; STEP_CLOCK: added to the offset; SLOW_DOWN: added to each turn; SLOW_SYNC: of each sync.
      */
     int64_t amount_ns, drift_ppm;
-    enum tc_how how;                       /* POWER_OFF, DAMAGE, JOIN, BURST */
+    enum tc_how how;                       /* of a verb that has variants */
     uint32_t request_count, request_bytes; /* BURST; 0 bytes: as the load's other requests */
 };
 
@@ -115,6 +115,7 @@ enum tc_call_kind {
     TC_CALL_PHASE,
     TC_CALL_END,      /* the attack ends (end of `during`) */
     TC_CALL_TRANSFER, /* a replica took over a state of others */
+    TC_CALL_WRITE,    /* a watched replica stands at a crash point */
     TC_CALL_COUNT
 };
 
@@ -172,7 +173,7 @@ struct tc_call {
     const struct tc_nodeset *traitors;        /* empty before BEGIN is answered */
     const struct tc_nodeset *damaged;         /* the latest fault of their files has taken effect; may be NULL */
     const struct tc_message *message;         /* MESSAGE, HEAR */
-    const struct tc_observation *observation; /* DECIDE, VIEW, TRANSFER */
+    const struct tc_observation *observation; /* DECIDE, VIEW, TRANSFER, WRITE */
     bool first;                               /* DECIDE: no replica has executed this or a later sequence before */
     uint64_t token;                           /* TIMER */
     enum tc_run_phase phase;                  /* PHASE */

@@ -364,7 +364,7 @@ static void durability_observe(struct tc_oracle *o, const struct tc_observation 
         record_logged(o, observation);
     else if (observation->kind == TC_OBS_STABLE)
         o->replicas[observation->node].stable = observation->stable.sequence;
-    else if (observation->kind == TC_OBS_DISK)
+    else if (observation->kind == TC_OBS_DISK && !observation->disk.call)
         o->replicas[observation->node].has_lost_data |=
             observation->disk.verb == TC_POWER_OFF || observation->disk.verb == TC_FAIL_SYNC;
     else if (observation->kind == TC_OBS_NODE_UP)

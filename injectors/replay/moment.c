@@ -41,6 +41,10 @@ static struct tc_moment identify_call(const struct tc_call *call)
         m.from = call->observation->node;
         m.key = call->observation->view.view;
         break;
+    case TC_CALL_WRITE: /* not by its path, which may lead through a temporary directory */
+        m.from = call->observation->node;
+        m.key = (uint64_t)call->observation->disk.call << 8 | call->observation->disk.change;
+        break;
     case TC_CALL_TIMER:
         m.key = call->token;
         break;

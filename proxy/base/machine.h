@@ -20,6 +20,8 @@ struct tc_machine {
     uint64_t sync_ns; /* duration of fsync and its kin */
     bool sync_fails;  /* fsync and its kin return EIO */
     bool is_full;     /* writes to regular files return ENOSPC, except to standard output and standard error */
+    bool has_room;    /* with `is_full`: a part of the next write still fits */
+    bool is_watched;  /* no fault: the node stops at each crash point until the driver has seen it */
 };
 
 enum tc_machine_part { TC_MACHINE_CLOCK, TC_MACHINE_PROCESSOR, TC_MACHINE_DISK, TC_MACHINE_PARTS };
@@ -33,10 +35,16 @@ struct tc_machines {
     uint64_t (*count_effects)(uint16_t node, enum tc_machine_part part);
     /* From now on, a file that a running node creates is durable only after a sync of its directory. */
     void (*begin_attack)(void);
-    /* Kills the node's processes, and discards what they have not made durable. False: that was not tracked. */
-    bool (*power_off)(uint16_t node, enum tc_how how);
+    /* Kills the node's processes, and discards what they have not made durable. False: that was not tracked. `now_ns`
+     * is the time of the run. */
+    bool (*power_off)(uint16_t node, enum tc_how how, uint64_t now_ns);
     /* The next TC_OBS_DISK of those losses, with a text that is valid until the next call. False: there is none. */
     bool (*take_loss)(struct tc_observation *out);
+    /* Names an eventfd of the driver, which becomes readable when a watched node stands at a crash point. No node runs
+     * and no time passes until the driver has nothing more to do. */
+    void (*set_point_fd)(int fd);
+    /* That point as a TC_OBS_DISK without a verb. Its texts are valid until the driver waits again. */
+    void (*get_point)(struct tc_observation *out);
     /* The node is being killed so that its files can be changed from outside. They all count as durable. */
     void (*reset_disk)(uint16_t node);
     /* The state of outages (outage.h), which the driver may change in place. */

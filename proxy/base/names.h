@@ -11,6 +11,7 @@ const char *tc_phase_name(enum tc_phase phase); /* TC_PHASE_NONE is ""; see tc_p
 const char *tc_verb_name(enum tc_verb verb);
 const char *tc_how_name(enum tc_how how); /* TC_HOW_ANY is "" */
 const char *tc_observation_name(enum tc_observation_kind kind);
+const char *tc_disk_call_name(enum tc_disk_call call); /* TC_DISK_NO_CALL is "" */
 const char *tc_outage_event_name(enum tc_outage_event event);
 const char *tc_run_phase_name(enum tc_run_phase phase);
 const char *tc_execution_origin_name(enum tc_execution_origin origin);

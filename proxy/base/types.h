@@ -148,6 +148,10 @@ enum tc_how {
     TC_HOW_QUERIES,
     /* TC_OUTAGE */
     TC_HOW_EXACT,
+    /* TC_FILL_DISK: a part of the next write still fits. Older recordings lack it. */
+    TC_HOW_PARTLY,
+    /* TC_WATCH_WRITES */
+    TC_HOW_OFF,
     TC_HOW_COUNT
 };
 
@@ -278,7 +282,22 @@ enum tc_disk_change {
     TC_DISK_TRUNCATED,
     TC_DISK_FLIPPED,
     TC_DISK_RESTORED, /* it was put back to an earlier copy */
+    /* A crash point: the node stands just before or just after a call that changes or syncs the file. */
+    TC_DISK_BEFORE_CALL,
+    TC_DISK_AFTER_CALL,
     TC_DISK_CHANGE_COUNT
+};
+
+/* What such a call does. */
+enum tc_disk_call {
+    TC_DISK_NO_CALL = 0,
+    TC_DISK_WRITE,
+    TC_DISK_SYNC,
+    TC_DISK_CREATE,
+    TC_DISK_TRUNCATE, /* also to a greater size */
+    TC_DISK_RENAME,   /* the file is the new name */
+    TC_DISK_REMOVE,
+    TC_DISK_CALL_COUNT
 };
 
 /* The origin of an execution line. Lines that are not `executed` do not count as new executions. */
@@ -335,6 +354,10 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
             enum tc_verb verb; /* the fault that caused it */
             enum tc_disk_change change;
             uint64_t offset, bytes;
+            enum tc_disk_call call; /* of a crash point. Only scripts get the members after it. */
+            uint32_t unsynced;      /* changes of the node that a loss of power would undo now; up to 100 */
+            bool is_exclusive;      /* the call creates the file with O_EXCL, as libraries do for temporary names */
+            const char *program;    /* the name of the process */
         } disk;
         struct {                    /* of NODE_UP */
             enum tc_verb erased_by; /* what has changed its files since its last start; 0: nothing */

@@ -186,6 +186,9 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
     case TC_EV_EFFECT:
         tc_engine_machine_effect(e, event->node, event->part);
         break;
+    case TC_EV_POINT:
+        tc_engine_crash_point(e, event->observation);
+        break;
     case TC_EV_GAP:
         tc_engine_gap(e, event->conn, event->text);
         break;

@@ -47,6 +47,7 @@ enum tc_event_kind {
     TC_EV_DISK, /* observation, ok: the outcome of each TC_DAMAGE and TC_RESTORE, in their order, and of some TC_WIPE */
     TC_EV_EFFECT, /* node, part: since TC_ACT_MACHINE, a fault of this part has changed what the node did or saw. Once
                      for each such action, and before the events that follow from it */
+    TC_EV_POINT,  /* observation: a watched replica stands at this crash point */
     TC_EV_GAP     /* conn, of a capture: bytes are missing before the next ones; text: the reason */
 };
 

@@ -87,7 +87,7 @@ static int64_t clamp(int64_t value, int64_t least, int64_t most)
     return value < least ? least : value > most ? most : value;
 }
 
-/* Returns the part that the operation changes; TC_MACHINE_PARTS: all. */
+/* Returns the part that the operation changes; TC_MACHINE_PARTS: it causes no fault. */
 static enum tc_machine_part apply_op(const struct tc_op *op, struct tc_machine *m)
 {
     const int64_t most_ns = TC_MACHINE_OFFSET_MAX_NS, offset_ns = clamp(op->amount_ns, -most_ns, most_ns);
@@ -110,11 +110,15 @@ static enum tc_machine_part apply_op(const struct tc_op *op, struct tc_machine *
         m->sync_fails = true;
         return TC_MACHINE_DISK;
     case TC_FILL_DISK:
+        m->has_room = op->how == TC_HOW_PARTLY;
         m->is_full = true;
         return TC_MACHINE_DISK;
+    case TC_WATCH_WRITES:
+        m->is_watched = op->how != TC_HOW_OFF;
+        return TC_MACHINE_PARTS;
     default:
         assert(op->verb == TC_REPAIR);
-        *m = (struct tc_machine){0};
+        *m = (struct tc_machine){.is_watched = m->is_watched};
         return TC_MACHINE_PARTS;
     }
 }
@@ -156,6 +160,20 @@ void tc_engine_machine_effect(struct tc_engine *e, uint16_t node, enum tc_machin
         tc_engine_restart(e, node);
 }
 
+/* The point enters the record only if the script crashes the replica there. */
+void tc_engine_crash_point(struct tc_engine *e, const struct tc_observation *point)
+{
+    if (!tc_engine_wants(e, TC_CALL_WRITE) || !tc_engine_call(e, TC_CALL_WRITE, NULL, point, 0))
+        return;
+    struct tc_observation crash = *point;
+    crash.disk.program = NULL;
+    for (const struct tc_op *op = e->plan->ops; !crash.disk.verb && op < e->plan->ops + e->plan->op_count; op++)
+        if ((op->verb == TC_KILL || op->verb == TC_POWER_OFF) && op->node == point->node)
+            crash.disk.verb = op->verb;
+    if (crash.disk.verb)
+        tc_engine_observed(e, &crash);
+}
+
 /* Also a replica that still runs is restarted: it may have halted without a line that turncoat understands. */
 void tc_engine_machines_end(struct tc_engine *e)
 {
@@ -164,7 +182,7 @@ void tc_engine_machines_end(struct tc_engine *e)
         if ((m->state.sync_fails || m->state.sync_ns) && !(m->effect_parts & 1u << TC_MACHINE_DISK))
             tc_engine_note(e, TC_NOTE_NO_EFFECT, node, TC_NODE_NONE)->text =
                 "the replica whose fsync was to fail or to be slow did not call fsync during the attack";
-        if (find_faulty_parts(&e->machines[node].state))
+        if (find_faulty_parts(&m->state) || m->state.is_watched)
             replace_machine(e, node, &(struct tc_machine){0});
         if (tc_nodeset_has(&e->restart_due, node))
             tc_engine_restart(e, node);

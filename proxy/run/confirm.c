@@ -28,8 +28,7 @@ static bool is_distrusted(const char *dir)
     return is_found;
 }
 
-/* The label is followed by a text that may quote a replica. */
-static void print_line(const char *label, const char *text)
+void tc_run_print_line(const char *label, const char *text)
 {
     struct tc_buf line = {0}, named = {0};
     tc_names_apply(tc_names_current(), text, &named);
@@ -81,12 +80,12 @@ void tc_run_confirm_live(const struct tc_run_request *request, struct tc_run_res
     if (request->dir || request->is_lean || request->outcome || request->replay || request->is_repetition ||
         result->exit_code != tc_error_exit(TC_EPOINTLESS) || !is_distrusted(result->dir))
         return;
-    print_line("\nlive      ", "the scenario runs again in real time, to see whether this also happens there");
+    tc_run_print_line("\nlive      ", "the scenario runs again in real time, to see whether this also happens there");
     const int status = run_live(request, &outcome, &live, result->dir, &err);
     if (status == 0)
-        print_line("live run  ", live.dir);
+        tc_run_print_line("live run  ", live.dir);
     if (status == 0 && outcome.status == TC_VIOLATED && live.exit_code != INTERRUPTED) {
-        print_line("VIOLATED   live, too: ", outcome.findings[0].text);
+        tc_run_print_line("VIOLATED   live, too: ", outcome.findings[0].text);
         *result = live;
         return;
     }
@@ -94,7 +93,8 @@ void tc_run_confirm_live(const struct tc_run_request *request, struct tc_run_res
     if (status == TC_EINTERRUPTED || live.exit_code == INTERRUPTED)
         result->exit_code = INTERRUPTED;
     else if (status < 0 || outcome.doubt[0])
-        print_line("INCONCLUSIVE  the live run could not tell: ", status < 0 ? err.text : outcome.doubt);
+        tc_run_print_line("INCONCLUSIVE  the live run could not tell: ", status < 0 ? err.text : outcome.doubt);
     else
-        print_line("INCONCLUSIVE  ", "the live run had no such halt or crash, so virtual time may have caused it");
+        tc_run_print_line("INCONCLUSIVE  ",
+                          "the live run had no such halt or crash, so virtual time may have caused it");
 }

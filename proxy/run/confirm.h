@@ -9,4 +9,7 @@
  * probe, a gate or a sweep: those use all cores, and a live run on a loaded machine may halt by itself. */
 void tc_run_confirm_live(const struct tc_run_request *request, struct tc_run_result *result);
 
+/* Prints a line after a run's verdict. The label is followed by a text that may quote a replica. */
+void tc_run_print_line(const char *label, const char *text);
+
 #endif

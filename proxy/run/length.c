@@ -28,6 +28,8 @@ static uint64_t get_added_ns(const struct tc_run *run)
 /* Whether the script asks for more time by c:prolong. The judge's time counts from the end of that. */
 static bool is_prolonged(const struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
 {
+    if (run->request->prolonged_max_ns && now_ns >= run->request->prolonged_max_ns)
+        return false;
     return phase == TC_RUN_DURING && run->session.script && now_ns < tc_script_prolonged_ns(run->session.script) &&
            !run->scenario->is_during_given && run->added_ns[phase] < PROLONGED_MAX_NS;
 }

@@ -73,6 +73,7 @@ struct tc_run_request {
     const struct tc_decisions_header *header;
     /* Not 0: the run may end although its attack asks to begin again, and does so after this real time. */
     uint64_t attacks_real_ns;
+    uint64_t prolonged_max_ns; /* not 0: the time of the run from which c:prolong has no effect */
     /* Called with `job`, perhaps in a fork, when the run may take so much more real time, because of a flood or because
      * its attack begins again; or NULL. */
     void (*extend)(void *job, uint64_t added_ns);

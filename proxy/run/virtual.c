@@ -1,6 +1,7 @@
 /* The virtual world: the live world's functions, in a process under the scheduler of proxy/worlds/virtual. */
 #include "confirm.h"
 #include "internal.h"
+#include "losses.h"
 
 #include "lua/host/api/script.h"
 #include "lua/host/config/protocol_file.h"
@@ -194,9 +195,9 @@ static int run_host(void *request, struct tc_error *err)
 
 /* ---- in the caller ---- */
 
-static int contain(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+/* Leaves the run's result in `outcome`. */
+static int run_scheduled(const struct tc_run_request *request, const struct tc_warp_trial *trial, struct tc_error *err)
 {
-    const struct tc_cluster_spec *cluster = &request->scenario->cluster;
     struct tc_run_request copy = *request;
     const struct tc_warp_config config = {.seed = request->seed,
                                           .date_s = request->date_s,
@@ -206,25 +207,37 @@ static int contain(const struct tc_run_request *request, struct tc_run_result *r
                                           .result_size = sizeof outcome,
                                           .variables = request->variables,
                                           .resumes_all_waits = request->header && request->header->is_bound_exact,
-                                          .takes_all_turns = request->header && request->header->takes_all_turns};
+                                          .takes_all_turns = request->header && request->header->takes_all_turns,
+                                          .trial = trial};
+    tc_recorder_fix_date(time(NULL));
+    const int status = tc_warp_run(&config, err);
+    tc_recorder_fix_date(0);
+    return status;
+}
+
+static int contain(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+{
+    static struct tc_virtual record;
+    const struct tc_cluster_spec *cluster = &request->scenario->cluster;
     int status;
     outcome.result = (struct tc_run_result){.exit_code = -1};
-    tc_recorder_fix_date(time(NULL));
     if (request->intercept || !(cluster->start || cluster->commands))
         status = tc_error_set(err, TC_EUSAGE,
                               "--world virtual expects a cluster that turncoat starts, since it must own the clocks of "
                               "its processes: %s",
                               request->intercept ? "leave --intercept out" : "give the cluster file a 'start'");
     else
-        status = tc_warp_run(&config, err);
-    tc_recorder_fix_date(0);
+        status = run_scheduled(request, NULL, err);
     if (status < 0 && outcome.result.exit_code < 0) /* else the host has reported it */
         (void)tc_run_junit(request, NULL, err->text);
     *result = outcome.result;
-    result->end.virtual_record = &outcome.record;
-    if (status == 0 && !outcome.record.standstill.has_happened)
-        tc_run_confirm_live(request, result);
-    return status;
+    record = outcome.record;
+    result->end.virtual_record = &record;
+    if (status < 0 || record.standstill.has_happened)
+        return status;
+    tc_run_narrow_losses(request, result, run_scheduled);
+    tc_run_confirm_live(request, result);
+    return 0;
 }
 
 const struct tc_run_world tc_run_virtual_world = {.contain = contain};

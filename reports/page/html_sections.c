@@ -61,7 +61,7 @@ static void add_fault_row(struct tc_doc *table, const char *verb, const json_t *
     struct tc_doc *name = tc_doc_cell(row, verb);
     if (tc_json_true(fault, "repair")) {
         tc_doc_text(name, " ");
-        tc_doc_add(name, TC_DOC_SMALL, "ends a fault");
+        tc_doc_add(name, TC_DOC_SMALL, "no fault");
     }
     tc_page_cell_count(row, fault, "asked");
     tc_page_cell_count(row, fault, "bitten");
@@ -101,7 +101,7 @@ void tc_page_faults(struct tc_doc *root, const json_t *result)
         }
     tc_doc_styled(section, TC_DOC_PARAGRAPH, "fine",
                   "A fault took effect if it changed which messages a node received, or what a process did. "
-                  "Rows that end faults are not counted.");
+                  "Actions that are no faults, such as restarts, are not counted.");
 }
 
 /* A list of settings, whose names get the protocol's words. */

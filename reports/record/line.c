@@ -85,6 +85,8 @@ static void add_disk(struct tc_buf *t, const struct tc_observation *o)
     add_string_member(t, "change", tc_disk_change_name(o->disk.change));
     add_number_member(t, "offset", o->disk.offset);
     add_number_member(t, "bytes", o->disk.bytes);
+    if (o->disk.call)
+        add_string_member(t, "call", tc_disk_call_name(o->disk.call));
 }
 
 static void add_client(struct tc_buf *t, const struct tc_observation *o)

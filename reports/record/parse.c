@@ -225,6 +225,9 @@ static bool parse_disk(const json_t *line, struct tc_observation *o)
     while (o->disk.change < TC_DISK_CHANGE_COUNT &&
            strcmp(tc_disk_change_name(o->disk.change), tc_json_string(line, "change")) != 0)
         o->disk.change++;
+    for (enum tc_disk_call call = 0; call < TC_DISK_CALL_COUNT; call++)
+        if (strcmp(tc_disk_call_name(call), tc_json_string(line, "call")) == 0)
+            o->disk.call = call;
     return o->disk.verb != TC_FORWARD && o->disk.change < TC_DISK_CHANGE_COUNT;
 }
 

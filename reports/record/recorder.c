@@ -24,7 +24,8 @@ void tc_recorder_note_error(struct tc_recorder *r, const struct tc_error *err)
 
 bool tc_recorder_is_repair(int verb)
 {
-    return verb == TC_HEAL || verb == TC_RESUME || verb == TC_RESTART || verb == TC_REPAIR || verb == TC_BACK_UP;
+    return verb == TC_HEAL || verb == TC_RESUME || verb == TC_RESTART || verb == TC_REPAIR || verb == TC_BACK_UP ||
+           verb == TC_WATCH_WRITES;
 }
 
 static time_t fixed_date;
@@ -239,6 +240,10 @@ void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
     r->observation_count++;
     if (o->kind == TC_OBS_DISK)
         tc_disk_add(&r->disk, o, r->finding_count > 0);
+    if (o->kind == TC_OBS_NOTE && o->note.table && strcmp(o->note.name, TC_RECORDER_WALK) == 0) {
+        json_decref(r->walk);
+        r->walk = json_loads(o->note.table, 0, NULL);
+    }
     r->overflow_count += o->kind == TC_OBS_OVERFLOW;
     r->spliced_count += o->kind == TC_OBS_SPLICED;
     r->complaint_count += o->kind == TC_OBS_COMPLAINT;
@@ -484,6 +489,7 @@ void tc_recorder_free(struct tc_recorder *r)
     tc_standing_free(r->standing);
     json_decref(r->halt);
     json_decref(r->disk);
+    json_decref(r->walk);
     tc_members_seen_free(r->members);
     for (size_t i = 0; i < TC_VERB_COUNT; i++)
         free(r->delays[i]);

@@ -12,6 +12,9 @@
 
 #include <jansson.h>
 
+/* The table in which an attack lists the crash points that it has tried, and the member of result.json that has it. */
+#define TC_RECORDER_WALK "crash_points"
+
 /* Delays of one verb: requested, measured, and how much later than requested. */
 struct tc_recorder_delays {
     struct tc_histogram asked, measured, late;
@@ -35,6 +38,7 @@ struct tc_recorder {
     uint64_t halt_order, halt_check_ns; /* tc_finding.order of that; when to look for one again */
     bool is_halt_violation;
     json_t *disk;                                     /* of tc_disk_add; NULL: no file was changed */
+    json_t *walk;                                     /* the latest table TC_RECORDER_WALK; NULL: none */
     uint64_t finding_count;                           /* as of the last tc_recorder_mark */
     struct tc_recorder_delays *delays[TC_VERB_COUNT]; /* NULL until one was measured */
     uint64_t decision_count, observation_count, overflow_count, spliced_count, complaint_count;
@@ -48,7 +52,7 @@ struct tc_recorder {
 /* Keeps the first write error of the run. */
 void tc_recorder_note_error(struct tc_recorder *r, const struct tc_error *err);
 
-/* Whether the verb ends a fault: such a decision is not counted as a fault. */
+/* Whether the verb only ends or prepares a fault: such a decision is not counted as a fault. */
 bool tc_recorder_is_repair(int verb);
 
 /* Builds result.json as a new reference, and writes the evidence files. NULL if out of memory. `r` may be NULL: then no
@@ -59,7 +63,8 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
  * noted for a halt that theory expects. */
 void tc_recorder_note_halt(struct tc_recorder *r, bool is_violation);
 
-/* Adds the members `halt`, `disk` and `story` to r->result. `lanes` is the content of timeline.json. */
+/* Adds the members `halt`, `disk`, TC_RECORDER_WALK and `story` to r->result. `lanes` is the content of timeline.json.
+ */
 void tc_recorder_add_story(struct tc_recorder *r, const json_t *lanes);
 
 /* Writes metrics.tsv and the tables of the plots. The first error is kept in r. */

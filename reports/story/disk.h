@@ -17,10 +17,17 @@ void tc_disk_add(json_t **list, const struct tc_observation *o, bool has_violati
  * each replica if the suspects have none. The caller owns the list. */
 json_t *tc_disk_select(const json_t *result);
 
+/* The same without crash points, and with changes of data before entries of directories. */
+json_t *tc_disk_select_changes(const json_t *result);
+
+/* The end of the path from its last two slashes on, which is the same in each run. It points into `path`. */
+const char *tc_disk_shorten_path(const char *path);
+
 /* Adds "replica 2 lost 67 unsynced bytes of /data/votes at offset 134". Not escaped. */
 void tc_disk_describe(const json_t *entry, struct tc_buf *out);
 
-/* Gives the result's first finding the members "disk", "lost_data" and "lost_entry", if such entries precede it. */
+/* Gives the result's first finding the members "disk", "lost_data" and "lost_entry", if such entries precede it. If
+ * the finding has the list "needs", they refer to the entries in that. */
 void tc_disk_explain(json_t *result);
 
 #endif

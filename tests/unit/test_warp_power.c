@@ -89,7 +89,7 @@ static struct tc_observation lose_power(const char *program, enum tc_how how)
     warp_sleep(2 * WARP_SECOND);
     tc_warp_machines.set(1, &(struct tc_machine){0});
     warp_join(node);
-    check(tc_warp_machines.power_off(1, how));
+    check(tc_warp_machines.power_off(1, how, 0));
     (void)tc_warp_machines.take_loss(&loss);
     return loss;
 }

@@ -14,7 +14,7 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
             "actions that on_message and on_hear return (the report shows the first 1000 bytes of the text `why`)",
         [TC_API_CONTEXT] = "the context c",
         [TC_API_MESSAGE] = "a message m (reading a missing field is an error, so check with m:has(name))",
-        [TC_API_EVENT] = "the event e that on_decide and on_view receive",
+        [TC_API_EVENT] = "the event e that on_decide, on_view and on_write receive",
         [TC_API_PROBE] = "a probe file, for 'turncoat probe': return probe \"name\" { … }",
         [TC_API_QUESTION] = "a question of a probe",
         [TC_API_SCENARIO] = "a scenario file: return scenario \"name\" { … }",

@@ -1,17 +1,23 @@
-/* The replicas' machines: skew, step_clock; slow_down; slow_sync, fail_sync, fill_disk; repair. */
+/* The replicas' machines: skew, step_clock; slow_down; slow_sync, fail_sync, fill_disk; repair; watch_writes. */
 #include "internal.h"
 
 #include "proxy/base/machine.h"
 
 #include <math.h>
 
-static int add_machine_op(lua_State *L, enum tc_verb verb, int64_t amount_ns, int64_t drift_ppm)
+static struct tc_op *add_replica_op(lua_State *L, enum tc_verb verb)
 {
     const uint16_t node = tc_lua_node(L, 2);
     if (node >= TC_CLIENT_FIRST)
-        return tc_lua_expected(L, 2, "a replica");
+        tc_lua_expected(L, 2, "a replica");
     struct tc_op *op = tc_plan_op(L, verb);
     op->node = node;
+    return op;
+}
+
+static int add_machine_op(lua_State *L, enum tc_verb verb, int64_t amount_ns, int64_t drift_ppm)
+{
+    struct tc_op *op = add_replica_op(L, verb);
     op->amount_ns = amount_ns;
     op->drift_ppm = drift_ppm;
     return 0;
@@ -68,7 +74,19 @@ static int context_fail_sync(lua_State *L)
 
 static int context_fill_disk(lua_State *L)
 {
-    return add_machine_op(L, TC_FILL_DISK, 0, 0);
+    add_replica_op(L, TC_FILL_DISK)->how = TC_HOW_PARTLY;
+    return 0;
+}
+
+static int context_watch_writes(lua_State *L)
+{
+    if (!lua_isnoneornil(L, 3) && !lua_isboolean(L, 3))
+        return tc_lua_expected(L, 3, "true or false");
+    if (!tc_script_running(L)->at_handler[TC_CALL_WRITE])
+        return luaL_error(L, "watch_writes: the attack has no handler on_write");
+    const bool is_off = lua_isboolean(L, 3) && !lua_toboolean(L, 3);
+    add_replica_op(L, TC_WATCH_WRITES)->how = is_off ? TC_HOW_OFF : TC_HOW_ANY;
+    return 0;
 }
 
 static int context_repair(lua_State *L)
@@ -78,9 +96,9 @@ static int context_repair(lua_State *L)
 
 void tc_api_machine_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {{"skew", context_skew},           {"step_clock", context_step_clock},
-                                       {"slow_down", context_slow_down}, {"slow_sync", context_slow_sync},
-                                       {"fail_sync", context_fail_sync}, {"fill_disk", context_fill_disk},
-                                       {"repair", context_repair},       {NULL, NULL}};
+    static const luaL_Reg methods[] = {
+        {"skew", context_skew},           {"step_clock", context_step_clock},     {"slow_down", context_slow_down},
+        {"slow_sync", context_slow_sync}, {"fail_sync", context_fail_sync},       {"fill_disk", context_fill_disk},
+        {"repair", context_repair},       {"watch_writes", context_watch_writes}, {NULL, NULL}};
     tc_lua_register(L, methods);
 }

@@ -70,11 +70,32 @@ static void set_integer(lua_State *L, const char *name, uint64_t value)
     lua_setfield(L, -2, name);
 }
 
+static void set_string(lua_State *L, const char *name, const char *value)
+{
+    lua_pushstring(L, value);
+    lua_setfield(L, -2, name);
+}
+
+static void set_crash_point(lua_State *L, const struct tc_observation *o)
+{
+    set_string(L, "call", tc_disk_call_name(o->disk.call));
+    set_string(L, "when", o->disk.change == TC_DISK_BEFORE_CALL ? "before" : "after");
+    set_string(L, "file", o->text);
+    set_string(L, "program", o->disk.program);
+    set_integer(L, "offset", o->disk.offset);
+    set_integer(L, "bytes", o->disk.bytes);
+    set_integer(L, "unsynced", o->disk.unsynced);
+    lua_pushboolean(L, o->disk.is_exclusive);
+    lua_setfield(L, -2, "exclusive");
+}
+
 void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool first)
 {
     lua_createtable(L, 0, 6);
     set_integer(L, "node", o->node);
-    if (o->kind == TC_OBS_VIEW) {
+    if (o->kind == TC_OBS_DISK) {
+        set_crash_point(L, o);
+    } else if (o->kind == TC_OBS_VIEW) {
         set_integer(L, "view", o->view.view);
         lua_pushboolean(L, o->view.active);
         lua_setfield(L, -2, "active");
@@ -186,6 +207,7 @@ static int push_other_arguments(lua_State *L, struct tc_script *script)
     case TC_CALL_DECIDE:
     case TC_CALL_VIEW:
     case TC_CALL_TRANSFER:
+    case TC_CALL_WRITE:
         tc_lua_push_observation(L, call->observation, call->first);
         return 1;
     case TC_CALL_PHASE:

@@ -11,8 +11,8 @@
 #define KEYS_MAX 32
 
 /* In the order of enum tc_call_kind. */
-static const char *const handlers[TC_CALL_COUNT] = {"on_start", "on_message", "on_hear", "on_decide",  "on_view",
-                                                    "on_timer", "on_phase",   "on_end",  "on_transfer"};
+static const char *const handlers[TC_CALL_COUNT] = {"on_start", "on_message", "on_hear", "on_decide",   "on_view",
+                                                    "on_timer", "on_phase",   "on_end",  "on_transfer", "on_write"};
 
 static int report_mistake(struct tc_script *script, struct tc_error *err, const char *key, const char *expected,
                           int found)

@@ -156,8 +156,9 @@ static void read_moment(struct tc_decisions_reader *r, const json_t *line, struc
     while (call && kind < TC_CALL_COUNT && strcmp(call, tc_decisions_call_name((enum tc_call_kind)kind)) != 0)
         kind++;
     if (kind == TC_CALL_COUNT)
-        tc_decisions_error(r, TC_EMALFORMED,
-                           "expected \"call\" to be begin, message, hear, decide, view, timer, phase or end");
+        tc_decisions_error(
+            r, TC_EMALFORMED,
+            "expected \"call\" to be begin, message, hear, decide, view, timer, phase, end, transfer or write");
     e->moment.call = (enum tc_call_kind)kind;
     e->moment.time_ns = tc_decisions_number(r, line, "t", 0);
     if (json_object_get(line, "role"))

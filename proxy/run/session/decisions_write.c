@@ -7,8 +7,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-static const char *const call_names[] = {"begin", "message", "hear", "decide",  "view",
-                                         "timer", "phase",   "end",  "transfer"};
+static const char *const call_names[] = {"begin", "message", "hear", "decide",   "view",
+                                         "timer", "phase",   "end",  "transfer", "write"};
 
 const char *tc_decisions_call_name(enum tc_call_kind call)
 {

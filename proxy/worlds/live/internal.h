@@ -257,7 +257,9 @@ struct tc_live {
     uint64_t damage_count;                   /* of TC_DAMAGE so far */
     struct tc_trace traces[TC_REPLICAS_MAX]; /* of the present processes */
     struct tc_live_source *sources;
-    struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch;
+    struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch, point_watch;
+    int point_fd; /* if has_point_fd: as of tc_machines.set_point_fd */
+    bool has_point_fd;
     int inotify_fd;
     int log_fds[TC_NODES_MAX]; /* copies of the nodes' output; -1: not open, -2: closed after an error */
     struct tc_live_copies copies;
@@ -527,6 +529,7 @@ void tc_live_twins_free(struct tc_live *live); /* keeps the rest of their output
 
 /* TC_ACT_MACHINE. If the world has no machines, it only adds a note. */
 void tc_live_machine_act(struct tc_live *live, const struct tc_action *action);
+void tc_live_machines_free(struct tc_live *live);
 /* Fills in the next TC_EV_EFFECT that is due, which the caller must send. False: there is none. */
 bool tc_live_next_effect(struct tc_live *live, struct tc_event *event);
 /* TC_ACT_NODE: does the machine's part of the action, and returns the verb for the node's process. */

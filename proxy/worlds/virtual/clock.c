@@ -71,6 +71,7 @@ void tc_warp_set_machine(struct tc_warp_node *node, const struct tc_machine *mac
     node->elapsed_ns = get_elapsed_ns(node);
     node->changed_ns = tc_warp.now_ns;
     node->machine = *machine;
+    node->has_used_room &= machine->is_full;
     if (machine->offset_ns == 0 && machine->drift_ppm == 0)
         node->corrected_ns = node->elapsed_ns - tc_warp.now_ns;
     node->turn_at_ns = NEVER; /* its next turn is charged anew */

@@ -28,6 +28,7 @@ struct tc_warp_file {
     bool is_removed;
     bool is_pinned;  /* none of its changes is undone; those of a directory's entries still are */
     bool is_marked;  /* during one pass over the journal */
+    bool is_spared;  /* by the present loss of power, which is a trial */
     bool has_failed; /* a sync of it has failed */
     uint8_t *image;  /* owned: its bytes as the journal knows them, if it was mapped for writing; else NULL */
     off_t image_bytes;
@@ -84,9 +85,15 @@ void tc_warp_power_off(uint16_t node, enum tc_how how);
 void tc_warp_trap_file_calls(void);
 /* The row of a system call's number; NULL: it has none, or no disk is tracked. */
 const struct tc_warp_file_call *tc_warp_find_file_call(long number);
-/* Just before the thread's `file_call` is executed or answered, and before anything else runs after that. */
+/* Fills in `call`, `path`, `offset`, `bytes` and `is_exclusive` for the thread's `file_call`, which is not begun by
+ * this. False: it would neither change nor sync a tracked file. */
+bool tc_warp_describe_file_call(const struct tc_warp_thread *t, struct tc_warp_point *point);
+
+enum tc_warp_call_outcome { CALL_FAILED, CALL_DONE, CALL_OWES_SYNC };
+/* Just before the thread's `file_call` is executed or answered, and before anything else runs after that. With
+ * `defers_sync`, a synchronous write ends as CALL_OWES_SYNC, and the caller makes it durable. */
 void tc_warp_begin_file_call(struct tc_warp_thread *t);
-void tc_warp_end_file_call(void);
+enum tc_warp_call_outcome tc_warp_end_file_call(bool defers_sync);
 
 /* ---- disk_files.c ---- */
 

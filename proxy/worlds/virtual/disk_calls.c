@@ -30,7 +30,9 @@ struct call {
     struct tc_warp_change change;   /* that it makes if it succeeds; neither `file` nor `folder`: none */
     struct tc_warp_change replaced; /* the removal that is part of a renaming */
     char path[PATH_MAX];            /* of the entry that it makes */
-    bool is_synchronous;
+    bool is_synchronous, is_exclusive;
+    bool is_rehearsal;                 /* it is only described, and must not make anything durable */
+    const struct tc_warp_file *synced; /* the last file that it syncs; NULL: none */
 };
 
 /* Arguments are numbered from 1 here, and 0 stands for none. */
@@ -199,17 +201,18 @@ static bool complete_data(struct call *call)
     tc_warp_add_change(call->disk, c);
     if (c->file->image)
         tc_warp_update_image(call->disk, c->file, c->offset, c->offset + c->length);
-    if (call->is_synchronous)
-        tc_warp_sync_file(call->disk, c->file, c->offset, c->offset + c->length);
     return true;
 }
 
 /* ---- syncs and mappings ---- */
 
 /* transfer.c has answered the call. */
-static void apply_sync(const struct call *call, struct tc_warp_file *file, off_t from, off_t to)
+static void apply_sync(struct call *call, struct tc_warp_file *file, off_t from, off_t to)
 {
-    if (file && call->thread->is_answered)
+    if (!file || !call->thread->is_answered)
+        return;
+    call->synced = file;
+    if (!call->is_rehearsal)
         (call->thread->result == 0 ? tc_warp_sync_file : tc_warp_fail_sync)(call->disk, file, from, to);
 }
 
@@ -224,7 +227,9 @@ static void begin_disk_sync(struct call *call)
 {
     const struct tc_warp_thread *t = call->thread;
     if (!call->row->fd || (t->is_answered && t->result == 0)) {
-        for (struct tc_warp_disk *disk = tc_warp_disks[call->disk->node]; disk; disk = disk->next)
+        call->synced = tc_warp_find_file(call->disk, "");
+        for (struct tc_warp_disk *disk = tc_warp_disks[call->disk->node]; disk && !call->is_rehearsal;
+             disk = disk->next)
             tc_warp_sync_disk(disk);
         return;
     }
@@ -267,6 +272,8 @@ static void begin_mapping(struct call *call)
 /* The call may have made anything durable. */
 static void begin_untracked(struct call *call)
 {
+    if (call->is_rehearsal)
+        return;
     tc_warp_note_untracked(
         call->disk,
         call->row->path ? "what was written before RENAME_EXCHANGE" : "what was written by or before io_submit", NULL);
@@ -303,6 +310,7 @@ static void begin_opening(struct call *call)
         return;
     if ((flags & O_TMPFILE) == O_TMPFILE)
         tc_warp_note_untracked(call->disk, "writes to files without a name", NULL);
+    call->is_exclusive = flags & O_EXCL;
     if (flags & O_CREAT)
         begin_creation(call);
     if (flags & O_TRUNC && !call->change.folder)
@@ -464,30 +472,78 @@ void tc_warp_trap_file_calls(void)
 
 static struct call current; /* without a `disk`: there is none */
 
-void tc_warp_begin_file_call(struct tc_warp_thread *t)
+/* False: the thread's call is not tracked. */
+static bool begin_call(const struct tc_warp_thread *t, bool is_rehearsal)
 {
-    const struct tc_warp_file_call *row = t->file_call;
     struct tc_warp_disk *disk = tc_warp_find_disk(t);
-    t->file_call = NULL;
-    if (!row || !disk || disk->root_fd < 0 || (t->is_answered && !(t->call && t->call->handle == tc_warp_on_sync)))
-        return;
-    current = (struct call){.row = row, .thread = t, .disk = disk};
-    row->begin(&current);
+    if (!t->file_call || !disk || disk->root_fd < 0 ||
+        (t->is_answered && !(t->call && t->call->handle == tc_warp_on_sync)))
+        return false;
+    current = (struct call){.row = t->file_call, .thread = t, .disk = disk, .is_rehearsal = is_rehearsal};
+    current.row->begin(&current);
+    return true;
 }
 
-void tc_warp_end_file_call(void)
+/* `is_kept`: the journal has taken the memory of its changes. */
+static void release_call(bool is_kept)
 {
-    const struct tc_warp_change *c = &current.change;
-    if (!current.disk)
-        return;
-    if (c->file && !c->folder && current.row->path) /* an overlay may have copied the file to a new inode */
-        (void)tc_warp_find_file(current.disk, c->file->path);
-    if (!(c->folder ? complete_entry(&current) : c->file && complete_data(&current))) {
-        free(c->name);
-        free(c->old);
+    if (!is_kept) {
+        free(current.change.name);
+        free(current.change.old);
         free(current.replaced.name);
         free(current.replaced.old);
     }
     tc_warp_free_unused_files(current.disk);
     current.disk = NULL;
+}
+
+static enum tc_disk_call classify_call(const struct call *call)
+{
+    static const enum tc_disk_call of_entries[] = {
+        [CHANGE_CREATE] = TC_DISK_CREATE, [CHANGE_REMOVE] = TC_DISK_REMOVE, [CHANGE_RENAME] = TC_DISK_RENAME};
+    const struct tc_warp_change *c = &call->change;
+    if (c->folder)
+        return of_entries[c->kind];
+    if (c->file)
+        return c->is_write ? TC_DISK_WRITE : TC_DISK_TRUNCATE;
+    return call->synced ? TC_DISK_SYNC : TC_DISK_NO_CALL;
+}
+
+bool tc_warp_describe_file_call(const struct tc_warp_thread *t, struct tc_warp_point *point)
+{
+    if (!begin_call(t, true))
+        return false;
+    const struct tc_warp_change *c = &current.change;
+    const struct tc_warp_file *file = c->file ? c->file : current.synced;
+    const char *path = !c->folder && file ? file->path : current.path;
+    point->call = classify_call(&current);
+    point->offset = c->folder ? 0 : (uint64_t)c->offset;
+    point->bytes = c->folder ? 0 : (uint64_t)c->length;
+    point->is_exclusive = point->call == TC_DISK_CREATE && current.is_exclusive;
+    snprintf(point->path, sizeof point->path, "%s", *path ? path : "/");
+    release_call(false);
+    return point->call != TC_DISK_NO_CALL;
+}
+
+void tc_warp_begin_file_call(struct tc_warp_thread *t)
+{
+    (void)begin_call(t, false);
+    t->file_call = NULL;
+}
+
+enum tc_warp_call_outcome tc_warp_end_file_call(bool defers_sync)
+{
+    const struct tc_warp_change *c = &current.change;
+    if (!current.disk)
+        return CALL_FAILED;
+    if (c->file && !c->folder && current.row->path) /* an overlay may have copied the file to a new inode */
+        (void)tc_warp_find_file(current.disk, c->file->path);
+    const bool has_changed = c->folder ? complete_entry(&current) : c->file && complete_data(&current);
+    const bool needs_sync = has_changed && current.is_synchronous, has_synced = current.synced != NULL;
+    if (needs_sync && !defers_sync)
+        tc_warp_sync_file(current.disk, c->file, c->offset, c->offset + c->length);
+    release_call(has_changed);
+    if (needs_sync && defers_sync)
+        return CALL_OWES_SYNC;
+    return has_changed || has_synced ? CALL_DONE : CALL_FAILED;
 }

@@ -192,22 +192,31 @@ static void undo_changes(struct tc_warp_disk *disk, enum tc_how how)
         if (c->file->is_pinned || (c->file->is_removed && c->kind != CHANGE_REMOVE))
             continue;
         if (i >= cut || c->is_dropped) {
-            is_undone = c->kind == CHANGE_DATA ? undo_data(disk, c, 0) : undo_entry(disk, c);
+            is_undone = c->file->is_spared || (c->kind == CHANGE_DATA ? undo_data(disk, c, 0) : undo_entry(disk, c));
         } else if (how == TC_HOW_TORN && c->kind == CHANGE_DATA && !c->file->is_marked) {
             c->file->is_marked = true;
-            is_undone = undo_data(disk, c, draw_tear(disk, c));
+            const off_t kept = draw_tear(disk, c); /* also for a spared file, so that the others tear as before */
+            is_undone = c->file->is_spared || undo_data(disk, c, kept);
         }
         if (!is_undone)
             tc_warp_note_untracked(disk, "changes that could not be undone", c->file->path);
     }
 }
 
+static bool is_spared(const char *path)
+{
+    const char *end = tc_warp.trial->file;
+    return !end || strlen(path) < strlen(end) || strcmp(path + strlen(path) - strlen(end), end) != 0;
+}
+
 static void lose_changes(struct tc_warp_disk *disk, enum tc_how how)
 {
     static const enum tc_how hows[] = {TC_HOW_ALL, TC_HOW_SUFFIX, TC_HOW_TORN};
     if (disk->root_fd >= 0) {
-        for (struct tc_warp_file *file = disk->files; file; file = file->next)
+        for (struct tc_warp_file *file = disk->files; file; file = file->next) {
             tc_warp_compare_image(disk, file, 0, DISK_END);
+            file->is_spared = tc_warp.shared->is_trial && is_spared(file->path);
+        }
         tc_warp_pin_logs(disk);
         undo_changes(disk, how == TC_HOW_ANY ? hows[tc_warp_draw(&disk->random) % COUNT(hows)] : how);
     } else if (disk->count > 0) {

@@ -3,9 +3,8 @@
 #ifndef TC_WARP_INTERNAL_H
 #define TC_WARP_INTERNAL_H
 
-#include "proxy/base/outage.h"
 #include "proxy/base/random.h"
-#include "warp.h"
+#include "shared.h"
 
 #include <limits.h>
 #include <poll.h>
@@ -25,50 +24,6 @@
 
 #define NODE_TOOLS TC_NODES_MAX       /* programs that the host runs for itself */
 #define NODE_HOST  (TC_NODES_MAX + 1) /* the host and its forks */
-
-#define LOSSES_MAX 32 /* that are listed for one loss of power */
-
-/* A change that a loss of power has undone, as in TC_OBS_DISK. */
-struct tc_warp_loss {
-    uint16_t node;
-    enum tc_verb verb;
-    enum tc_disk_change change;
-    uint64_t offset, bytes;
-    char path[256]; /* of a longer one, the end */
-};
-
-/* Memory of the caller, the scheduler and the host. */
-struct tc_warp_shared {
-    struct tc_virtual record;
-    volatile uint64_t signals;  /* from the caller, for the host: BIT(number) */
-    volatile bool is_suspended; /* the caller is */
-    struct tc_machine machine;  /* argument of COMMAND_SET_MACHINE */
-    uint64_t effects[TC_NODES_MAX][TC_MACHINE_PARTS];
-    bool tracks_disks, has_attack_begun;
-    enum tc_how how; /* argument of COMMAND_POWER_OFF */
-    struct tc_warp_loss losses[TC_REPLICAS_MAX * LOSSES_MAX];
-    uint32_t loss_count;
-    char untracked[1024]; /* of tc_warp_describe_untracked */
-    char scratch[PATH_MAX];
-    uint64_t turns, port_changes; /* so far: of all threads; calls that may have opened a port */
-    bool omits_files;             /* from the record */
-    bool has_returned;            /* the host has returned `status`, or the scheduler has failed with it */
-    int status;
-    struct tc_error error;
-    struct tc_outage outage;
-    char result[];
-};
-
-/* The host calls prctl(COMMAND_OPTION, command, node). */
-#define COMMAND_OPTION 0x74637770
-enum tc_warp_command {
-    COMMAND_START_NODE,
-    COMMAND_ENTER_SIDE, /* by a node's process, with the number of a side service in place of the node */
-    COMMAND_SET_MACHINE,
-    COMMAND_END_RECORD,
-    COMMAND_POWER_OFF,
-    COMMAND_RESET_DISK
-};
 
 /* What our vDSO reads. One page serves all processes, since one thread runs at a time. A reading is the clock plus
  * `reads` times `step_ns`; from `reads_max` on the vDSO makes the system call. */
@@ -101,6 +56,7 @@ struct tc_warp_node {
     int64_t active_ns;                              /* its last input or output */
     uint32_t handoffs;                              /* turns in a row that followed at once on another */
     enum { WORK_DONE, WORK_OWED, WORK_BEGUN } work; /* between its waking and its first write to the network */
+    bool has_used_room;                             /* of its full disk */
     uint64_t random, tickets, processes;
 };
 
@@ -185,6 +141,8 @@ struct tc_warp_thread {
     uint64_t args[6], registers[32];
     const struct tc_warp_file_call *file_call; /* NULL: it is no call of disk_calls.c, or has been examined */
     uint64_t file_args[6];
+    bool has_passed_point; /* the one before its `file_call` */
+    uint32_t turn_calls;   /* of its turn, while a crash point interrupts that */
     bool is_answered;
     long result;       /* if is_answered; while it waits: the result of a timeout */
     bool is_repeated;  /* the handler has seen this call before: `deadline` and `done` are its own */
@@ -246,6 +204,7 @@ extern struct tc_warp {
     bool has_io_signals;    /* a descriptor of a node has an owner, so any turn may have caused SIGIO */
     bool resumes_all_waits; /* as in struct tc_warp_config */
     bool is_recording;
+    const struct tc_warp_trial *trial; /* likewise */
 } tc_warp;
 
 static inline bool tc_warp_is_host(const struct tc_warp_thread *t)
@@ -314,7 +273,8 @@ void tc_warp_note_activity(struct tc_warp_thread *t);
 
 /* ---- turn.c: one turn of a thread ---- */
 
-/* Returns the number of trapped calls. */
+/* Returns the number of trapped calls. A crash point interrupts the turn (points.h), and the next call goes on with it.
+ */
 uint32_t tc_warp_take_turn(struct tc_warp_thread *t);
 
 /* ---- threads.c: births, deaths and signals ---- */

@@ -16,6 +16,7 @@
 #include "internal.h"
 #include "monitor.h"
 #include "outage.h"
+#include "points.h"
 
 #include <assert.h>
 #include <unistd.h>
@@ -230,7 +231,8 @@ static bool has_handed_off(const struct tc_warp_thread *t, const struct tc_warp_
     return false;
 }
 
-static void run_turn(struct tc_warp_thread *t)
+/* Returns whether the turn counts towards the node's sustained rate. */
+static bool begin_turn(struct tc_warp_thread *t)
 {
     struct tc_warp_node *node = t->process->node;
     const bool is_waking = node->handoffs == 0 && node->work != WORK_BEGUN, is_charged = is_waking && !is_poll(t);
@@ -241,7 +243,17 @@ static void run_turn(struct tc_warp_thread *t)
     if (node->machine.offset_ns || node->machine.drift_ppm)
         tc_warp_count_effect(node, TC_MACHINE_CLOCK);
     tc_warp.shared->turns++;
+    return is_charged;
+}
+
+/* Also the rest of a turn that a crash point has interrupted. */
+static void run_turn(struct tc_warp_thread *t, bool is_interrupted)
+{
+    struct tc_warp_node *node = t->process->node;
+    const bool is_charged = !is_interrupted && begin_turn(t);
     const uint32_t calls = tc_warp_take_turn(t);
+    if (tc_warp_is_at_point(t))
+        return;
     tc_warp.shared->record.turns += node->id < TC_NODES_MAX && tc_warp.is_recording;
     node->handoffs = node->handoffs < HANDOFFS_MAX && has_handed_off(t, node) ? node->handoffs + 1 : 0;
     node->turn_at_ns = node->handoffs ? tc_warp.now_ns + HANDOFF_NS + (int64_t)node->machine.turn_ns : NEVER;
@@ -249,6 +261,13 @@ static void run_turn(struct tc_warp_thread *t)
         node->turn_at_ns = draw_turn_end_ns(node, get_turn_ns());
     node->paid_until_ns = get_later_ns(node->paid_until_ns, tc_warp.now_ns) + (is_charged ? SUSTAINED_TURN_NS : 0) +
                           calls * SUSTAINED_CALL_NS;
+}
+
+static void pass_point(void)
+{
+    struct tc_warp_thread *t = tc_warp_advance_point();
+    if (t)
+        run_turn(t, true);
 }
 
 /* ---- the clock ---- */
@@ -315,11 +334,14 @@ void tc_warp_schedule(void)
             continue;
         }
         const struct choice c = choose(timers_ns);
-        is_stale = c.thread != NULL;
-        if (c.thread && tc_warp_is_host(c.thread))
+        const bool is_hosts_turn = c.thread && tc_warp_is_host(c.thread);
+        is_stale = c.thread || tc_warp_has_point();
+        if (is_hosts_turn)
             tc_warp.shared->record.real_ns = (uint64_t)(tc_warp_real_ns() - tc_warp.began_real_ns);
-        if (c.thread)
-            run_turn(c.thread);
+        if (!is_hosts_turn && tc_warp_has_point())
+            pass_point();
+        else if (c.thread)
+            run_turn(c.thread, false);
         else
             move_clock(&c, !is_settled);
     }

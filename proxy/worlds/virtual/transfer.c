@@ -240,9 +240,26 @@ static bool is_synchronous(const struct tc_warp_thread *t, int copy)
     return t->call->buffer != NO_BUFFER && (fcntl(copy, F_GETFL) & O_DSYNC || get_flags(t) & (RWF_DSYNC | RWF_SYNC));
 }
 
+/* Writes a part of the call's bytes to the file, as much as the seed chooses. Their number; 0: none could be written.
+ */
+static long write_part(struct tc_warp_thread *t, int copy)
+{
+    const struct buffers *b = t->call->buffer == NO_BUFFER ? NULL : read_buffers(t);
+    const ssize_t size =
+        b ? process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts, b->count, 0) : 0;
+    if (size < 2)
+        return 0;
+    const struct iovec part = {piece, 1 + tc_warp_draw(&t->process->node->random) % (size_t)(size - 1)};
+    const bool has_offset = t->call->handle == tc_warp_on_disk_write;
+    tc_warp_begin_file_call(t);
+    const ssize_t written = pwritev2(copy, &part, 1, has_offset ? (off_t)t->args[3] : -1, get_flags(t));
+    (void)tc_warp_end_file_call(false);
+    return written > 0 ? written : 0;
+}
+
 enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
 {
-    const struct tc_warp_node *node = t->process->node;
+    struct tc_warp_node *node = t->process->node;
     const int fd = (int)t->args[t->call->fd];
     struct stat file;
     if (!(node->machine.is_full || node->machine.sync_fails || node->machine.sync_ns) || fd == STDOUT_FILENO ||
@@ -250,11 +267,13 @@ enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
         return GO_ON;
     const int copy = tc_warp_borrow(t->process, fd);
     const bool is_file = fstat(copy, &file) == 0 && S_ISREG(file.st_mode), waits = is_file && is_synchronous(t, copy);
+    const long written = is_file && node->machine.has_room && !node->has_used_room ? write_part(t, copy) : 0;
     close(copy);
     if (!is_file || !node->machine.is_full)
         return waits ? wait_for_disk(t) : GO_ON;
+    node->has_used_room = true;
     tc_warp_count_effect(node, TC_MACHINE_DISK);
-    return tc_warp_answer(t, -ENOSPC);
+    return tc_warp_answer(t, written ? written : -ENOSPC);
 }
 
 /* False if the kernel would refuse the call. msync has an address, and the others have a descriptor. */
@@ -454,7 +473,7 @@ enum tc_warp_next tc_warp_on_splice(struct tc_warp_thread *t)
     const struct tc_warp_file_call *file_call = t->file_call;
     tc_warp_begin_file_call(t);
     const long result = splice_once(t, ends);
-    tc_warp_end_file_call();
+    (void)tc_warp_end_file_call(false);
     t->file_call = result == -EAGAIN ? file_call : NULL;
     const bool is_full = !is_ready(ends[1], POLLOUT);
     const int late = ends[is_full];

@@ -1,6 +1,7 @@
 /* One turn: a thread runs until it would wait. */
 #define _GNU_SOURCE
 #include "disk.h"
+#include "points.h"
 
 #include <errno.h>
 #include <string.h>
@@ -19,6 +20,7 @@ struct turn {
     struct tc_warp_thread *thread;
     enum tc_warp_alarm alarm;
     bool is_attempting, will_repeat;
+    bool stops_after_call; /* for a crash point */
     uint32_t calls;
     uint32_t ticks; /* of the watchdog, since the last call */
     int signal;     /* to deliver */
@@ -49,7 +51,7 @@ static bool run_to_stop(struct turn *turn, int *status)
     /* With an interrupt pending, a call either completes at once or comes back to be restarted. */
     if (turn->is_attempting)
         ptrace(PTRACE_INTERRUPT, t->tid, 0, 0);
-    ptrace(PTRACE_CONT, t->tid, 0, turn->signal);
+    ptrace(turn->stops_after_call ? PTRACE_SYSCALL : PTRACE_CONT, t->tid, 0, turn->signal);
     turn->signal = 0;
     turn->alarm = NO_ALARM;
     uint32_t asleep = 0;
@@ -81,14 +83,22 @@ static bool run_to_stop(struct turn *turn, int *status)
     return t->state != DEAD;
 }
 
-/* Lets the thread run to its next stop. False if it has ended. */
+/* Lets the thread run to its next stop. False if it has ended, or stands at a crash point. */
 static bool resume(struct turn *turn, int *status)
 {
     struct tc_warp_thread *t = turn->thread;
+    const bool has_point = !turn->is_attempting && tc_warp_find_point(t);
+    if (has_point && !t->has_passed_point) {
+        t->has_passed_point = true;
+        tc_warp_stop_before_call(t);
+        return false;
+    }
+    t->has_passed_point = false;
+    turn->stops_after_call = has_point;
     tc_warp_open_shortcuts(t, tc_warp_is_host(t) ? UINT32_MAX : turn->calls < CALLS_MAX ? CALLS_MAX - turn->calls : 0);
     tc_warp_begin_file_call(t);
     const bool has_stopped = run_to_stop(turn, status);
-    tc_warp_end_file_call();
+    const enum tc_warp_call_outcome outcome = tc_warp_end_file_call(has_point && has_stopped);
     const uint32_t calls = tc_warp_close_shortcuts();
     turn->calls += calls;
     if (calls > 0) { /* its next call is no repetition of the last one that was trapped */
@@ -98,7 +108,10 @@ static bool resume(struct turn *turn, int *status)
     }
     if (calls > 0 && turn->alarm != IS_BUSY) /* else the watchdog has measured from after those calls */
         t->began_cpu_ns = t->slices = 0;
-    return has_stopped;
+    if (!has_point || !has_stopped || outcome == CALL_FAILED)
+        return has_stopped;
+    tc_warp_stop_after_call(t, outcome == CALL_OWES_SYNC);
+    return false;
 }
 
 static void run_handler(struct turn *turn)
@@ -305,7 +318,7 @@ static void end_wait(struct turn *turn)
 
 uint32_t tc_warp_take_turn(struct tc_warp_thread *t)
 {
-    struct turn turn = {.thread = t};
+    struct turn turn = {.thread = t, .calls = t->turn_calls};
     struct tc_warp_node *node = t->process->node;
     int status = 0;
     set_ticks((t->has_looped && !t->loop_place) || t->was_preempted);
@@ -319,9 +332,10 @@ uint32_t tc_warp_take_turn(struct tc_warp_thread *t)
         if (t->state == RUNNING && tc_warp_is_frozen(t))
             tc_warp_make_ready(t);
     }
-    for (uint32_t i = 0; t->has_breakpoint && i < tc_warp.thread_count; i++) /* it has ended */
+    for (uint32_t i = 0; t->has_breakpoint && i < tc_warp.thread_count; i++) /* ended or interrupted */
         if (tc_warp.threads[i]->process == t->process)
             tc_warp_remove_breakpoint(t, tc_warp.threads[i]);
     tc_warp_hide_clocks(node);
+    t->turn_calls = tc_warp_is_at_point(t) ? turn.calls : 0;
     return turn.calls;
 }

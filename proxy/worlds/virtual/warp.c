@@ -159,9 +159,10 @@ static void begin_attack(void)
     tc_warp.shared->has_attack_begun = true;
 }
 
-static bool power_off(uint16_t node, enum tc_how how)
+static bool power_off(uint16_t node, enum tc_how how, uint64_t now_ns)
 {
     tc_warp.shared->how = how;
+    tc_warp.shared->is_trial = tc_warp.trial && now_ns >= tc_warp.trial->since_ns;
     command(COMMAND_POWER_OFF, node);
     return tc_warp.shared->tracks_disks;
 }
@@ -174,12 +175,34 @@ static bool take_loss(struct tc_observation *o)
         return false;
     loss = shared->losses[0];
     memmove(shared->losses, shared->losses + 1, --shared->loss_count * sizeof loss);
-    *o = (struct tc_observation){.kind = TC_OBS_DISK,
-                                 .node = loss.node,
-                                 .peer = TC_NODE_NONE,
-                                 .text = loss.path,
-                                 .disk = {loss.verb, loss.change, loss.offset, loss.bytes}};
+    *o = (struct tc_observation){
+        .kind = TC_OBS_DISK,
+        .node = loss.node,
+        .peer = TC_NODE_NONE,
+        .text = loss.path,
+        .disk = {.verb = loss.verb, .change = loss.change, .offset = loss.offset, .bytes = loss.bytes}};
     return true;
+}
+
+static void set_point_fd(int fd)
+{
+    tc_warp.shared->point_fd = fd;
+}
+
+static void get_point(struct tc_observation *o)
+{
+    const struct tc_warp_point *point = &tc_warp.shared->point;
+    *o = (struct tc_observation){.kind = TC_OBS_DISK,
+                                 .node = point->node,
+                                 .peer = TC_NODE_NONE,
+                                 .text = point->path,
+                                 .disk = {.change = point->is_after ? TC_DISK_AFTER_CALL : TC_DISK_BEFORE_CALL,
+                                          .offset = point->offset,
+                                          .bytes = point->bytes,
+                                          .call = point->call,
+                                          .unsynced = point->unsynced,
+                                          .is_exclusive = point->is_exclusive,
+                                          .program = point->program}};
 }
 
 static void reset_disk(uint16_t node)
@@ -193,8 +216,8 @@ static struct tc_outage *get_outage(void)
     return &tc_warp.shared->outage;
 }
 
-const struct tc_machines tc_warp_machines = {set_machine, count_effects, begin_attack, power_off,
-                                             take_loss,   reset_disk,    get_outage};
+const struct tc_machines tc_warp_machines = {set_machine,  count_effects, begin_attack, power_off, take_loss,
+                                             set_point_fd, get_point,     reset_disk,   get_outage};
 
 static int draw_bytes(unsigned char *bytes, int size)
 {
@@ -398,6 +421,8 @@ int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err)
     if (shared == MAP_FAILED)
         return tc_error_set(err, TC_EMEMORY, "no memory for virtual time");
     tc_warp.shared = shared;
+    tc_warp.trial = config->trial;
+    shared->point_fd = -1;
     memcpy(shared->result, config->result, config->result_size);
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);

@@ -8,6 +8,13 @@
 #include "proxy/base/machine.h"
 #include "proxy/base/virtual.h"
 
+/* Spares a part of what losses of power would take, to find out which part a finding needs. Up to that moment the run
+ * is the same as without it. */
+struct tc_warp_trial {
+    uint64_t since_ns; /* time of the run from which it applies */
+    const char *file;  /* only files whose paths end in this text lose changes; NULL: none does */
+};
+
 struct tc_warp_config {
     uint64_t seed;
     int64_t date_s; /* as in struct tc_virtual */
@@ -23,6 +30,7 @@ struct tc_warp_config {
     bool resumes_all_waits; /* a pause interrupts no call, unlike on Linux: older recordings repeat only so */
     /* Likewise: Go's monitor thread never rests, epoll ends on time, and more seeds give a node several processors. */
     bool takes_all_turns;
+    const struct tc_warp_trial *trial; /* borrowed; NULL: nothing is spared */
 };
 
 /* Runs the host and returns its result and error. The caller must have one thread. SIGINT, SIGTERM and SIGHUP are
