@@ -19,6 +19,7 @@ local IDLE_MIN, IDLE_MAX = 4, 8
 ---@field survey table?
 ---@field is_brief boolean?
 ---@field is_dag boolean
+---@field is_watching boolean a fault waits for a crash point
 ---@field is_flooding boolean
 ---@field has_message_events boolean? a fault begins or ends at a message
 
@@ -41,11 +42,37 @@ end
 
 local function is_event_message(run, event, m)
   if type(event) ~= "table" or run.decisions < (event.decisions or 0) or m.from >= run.n then return false end
+  if form.is_crash_point(event) then return false end
   if event.from and run.is_flooding and m.decoded and m.origin == "relayed" then return false end
   for _, key in ipairs(form.FILTERS) do
     if event[key] ~= nil and not form.has(event[key], m[key]) then return false end
   end
   return true
+end
+
+-- The point belongs to the fault's own replicas, unless the event names others.
+local function is_event_point(c, run, f, e)
+  local event = f.at
+  if run.decisions < (event.decisions or 0) or event.when ~= e.when or (event.call or e.call) ~= e.call then
+    return false
+  end
+  if not make_set(c, run, event.from or f.node or c.replicas)[e.node] then return false end
+  if event.file and not e.file:find(event.file, 1, true) then return false end
+  f.state.points = (f.state.points or 0) + 1
+  return f.state.points >= (event.nth or 1)
+end
+
+local function awaits_point(f) return f.state.stage == "waiting" and form.is_crash_point(f.at) end
+
+local function update_watches(c, run)
+  local is_needed = false
+  for _, f in ipairs(run.faults) do
+    is_needed = is_needed or awaits_point(f)
+  end
+  for _, id in ipairs(is_needed ~= run.is_watching and c.replicas or {}) do
+    c:watch_writes(id, is_needed)
+  end
+  run.is_watching = is_needed
 end
 
 -- Whether the message is one of the first `slots` sequence numbers that the fault meets.
@@ -109,7 +136,7 @@ local function prolong(c, run)
     if f.state.due then ends = math.max(ends, f.state.due) end
     local at = f.state.stage == "waiting" and f.at
     if at and type(at) ~= "string" then
-      needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + 1 or at)
+      needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + (at.nth or 0) + 1 or at)
     end
   end
   if run.decisions < needed then ends = math.max(ends, c.now + math.max(c.view_timeout, 4 * c.pace)) end
@@ -211,6 +238,18 @@ end
 
 ---@param c table
 ---@param run PartRun
+---@param e table the event of on_write
+function course.handle_point(c, run, e)
+  for _, f in ipairs(run.faults) do
+    if awaits_point(f) and is_event_point(c, run, f, e) then
+      trigger(c, run, function(event) return event == f.at end)
+    end
+  end
+  update_watches(c, run)
+end
+
+---@param c table
+---@param run PartRun
 ---@param e table the event of on_decide
 function course.handle_decision(c, run, e)
   -- a traitor may always be the first
@@ -247,6 +286,7 @@ function course.begin(c, declared, faults, survey)
     is_brief = declared.brief and not survey,
     is_dag = c.judged.dag ~= nil,
     batch_ends = 0,
+    is_watching = false,
     survey = survey,
     is_flooding = c.gossips and not c.tracks_peers,
   }
@@ -261,6 +301,7 @@ function course.begin(c, declared, faults, survey)
     f.state.announce, f.state.is_alone = announce, is_alone(faults, f)
     run.has_message_events = run.has_message_events or type(f.at) == "table" or type(f.ends) == "table"
   end
+  update_watches(c, run)
   count_decisions(c, run)
   return run
 end

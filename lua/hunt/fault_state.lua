@@ -18,6 +18,7 @@ local new_random = schedule.use "random"
 ---@field left integer? how many messages it may still affect
 ---@field begun integer? the decisions before it began
 ---@field busy integer? the decisions before it last affected a message
+---@field points integer? the crash points so far that fit its event
 ---@field first_slot integer? the first sequence number that it met
 ---@field is_spent boolean? its `slots` have passed
 ---@field node table<integer, true>? this and the next three: the fault's keys as sets, with the leaders of its

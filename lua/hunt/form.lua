@@ -16,6 +16,7 @@ local MESSAGE_KINDS = {
   sync = true,
   other = true,
 }
+local FILE_CALLS = { write = true, sync = true, create = true, truncate = true, rename = true, remove = true }
 local TIME_KEYS = { "share", "count", "slots", "seed", "at", "wait", "lasts", "ends" }
 
 form.KEYS = { "summary", "source", "tags", "verdict", "expect", "phases", "pace", "brief" } -- shared with attacks
@@ -102,12 +103,24 @@ local function find_filter_mistake(filter, known, n)
       return key .. ': expected replicas of this cluster, "leader", "next" or "subject"'
     end
   end
-  for _, key in ipairs { "count", "slots", "seed", "decisions", "truth" } do
+  for _, key in ipairs { "count", "slots", "seed", "decisions", "truth", "nth" } do
     if filter[key] ~= nil and math.type(filter[key]) ~= "integer" then return key .. ": expected a whole number" end
   end
 end
 
+---@param event any a value of `at` or `ends`
+---@return boolean
+function form.is_crash_point(event) return type(event) == "table" and event.when ~= nil end
+
+local function find_point_mistake(event, n)
+  if event.when ~= "before" and event.when ~= "after" then return 'when: expected "before" or "after"' end
+  if event.call and not FILE_CALLS[event.call] then return "call: expected " .. list_keys(FILE_CALLS) end
+  if event.file and type(event.file) ~= "string" then return "file: expected a part of a path" end
+  return find_filter_mistake(event, make_key_set { "when", "call", "file", "nth", "from", "decisions" }, n)
+end
+
 local function find_event_mistake(event, n)
+  if form.is_crash_point(event) then return find_point_mistake(event, n) end
   if type(event) == "table" then return find_filter_mistake(event, make_key_set(form.FILTERS, { "decisions" }), n) end
   if event == nil or event == "restart" or event == "scene" or math.type(event) == "integer" then return nil end
   return 'at, ends: expected a number of decisions, "restart", "scene" or { kind = … }'
@@ -152,6 +165,7 @@ function form.find_mistake(f, n)
   then
     return "wait, lasts, seconds: expected 0 to 3600 seconds" .. (is_outage and ", or an outage of at most a day" or "")
   end
+  if form.is_crash_point(f.ends) then return "ends: a crash point can only begin a fault" end
   return find_event_mistake(f.at, n) or find_event_mistake(f.ends, n)
 end
 

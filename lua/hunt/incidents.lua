@@ -33,6 +33,15 @@ local function for_nodes(act)
   end
 end
 
+---Only a write that has just been made can be torn.
+local function draw_point(r, cast, how)
+  local point = { when = "after", call = "write", nth = r:int(1, 6), from = cast.victim, decisions = cast.decision + 1 }
+  if how ~= "torn" then
+    point.when, point.call, point.nth = r:pick { "before", "after" }, nil, r:int(1, 12)
+  end
+  return point
+end
+
 incidents.power_off = {
   needs = { node = "nodes" },
   words = { "all", "suffix", "torn" },
@@ -45,7 +54,8 @@ incidents.power_off = {
       how = r:pick { "all", "all", "suffix", "torn" },
       lasts = cast.time(r, { 0.02, 0.05, 0.5 }),
     }
-    local kind = r:pick { "vote", "vote", "reply", "propose" }
+    local kind = r:pick { "vote", "write", "reply", "propose" }
+    if kind == "write" then f.at = draw_point(r, cast, f.how) end
     if not cast.has[kind] then return f end
     if kind == "propose" and f.node == cast.victim then f.node = "leader" end
     f.at = {

@@ -53,6 +53,7 @@ local function declare_faults(made, declared)
     for _, action in ipairs(not first and kind.actions or {}) do
       table.insert(actions, action)
     end
+    if not first and type(f) == "table" and form.is_crash_point(f.at) then table.insert(actions, "watch_writes") end
     if kind.oracle and not form.has(oracles, kind.oracle .. "?") then table.insert(oracles, kind.oracle .. "?") end
     if kind.is_incident and f.how == "snapshot" and not first then table.insert(actions, "snapshot") end
     if kind.is_incident and f.late and (not first or f.is_foreseen) then table.insert(late, f) end
@@ -91,6 +92,7 @@ return function(name, declared, where)
       if plan.parts[plan.at + 1] then c:again() end
     end,
     on_decide = function(c, e) course.handle_decision(c, run, e) end,
+    on_write = function(c, e) course.handle_point(c, run, e) end,
   }
   for _, key in ipairs(form.KEYS) do
     made[key] = declared[key] or made[key]

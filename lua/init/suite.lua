@@ -39,6 +39,7 @@ local CASES = {
   { "power-loss", "virtual", "disk", "roles", "changes", "second" },
   { "lost-fsync", "virtual", "disk", "roles", "changes", "second", is_nightly = true },
   { "blackout", "virtual", "disk", "decisions", tests = "lost power" },
+  { "crash-points", "virtual", "disk", "decisions" },
   { "damaged-disk", "disk", "catch_up", is_nightly = true },
   { "late-join", "catch_up", is_nightly = true },
   { "rolling-upgrade", "upgrade", "decisions", is_nightly = true },

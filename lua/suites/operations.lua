@@ -8,6 +8,7 @@ return suite "operations" {
     "power-loss",
     "lost-fsync",
     "blackout",
+    "crash-points",
     { "damaged-disk", args = { how = { "truncate", "flip", "wipe", "restore" } } },
     "late-join",
     { "late-join", args = { snapshot = true } },

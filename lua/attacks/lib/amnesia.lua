@@ -46,10 +46,15 @@ local function kill_proposer(c, m, a)
   return m.to ~= s.traitor and drop("only the traitor gets it") or nil
 end
 
+---@param c table the context
+---@return number seconds for which the view of the first proposal decides nothing
+function amnesia.get_round_time(c) return math.max(3, 1.5 * c.view_timeout, 2 * c.start_time) end
+
 ---@class amnesia.hooks They are in the attack's own file, from which turncoat reads what the attack needs.
 ---@field forge fun(m: table): table?, string? a second proposal, or why there is none
 ---@field sign fun(m: table, traitor: integer): table
 ---@field stop fun(c: table, victim: integer) may set c.state.gap to the reason why the premise stays open
+---@field is_busy? fun(c: table): boolean no further round may begin now
 ---@field may_fall_behind? boolean the victim may have to catch up before it can vote for the second proposal
 ---@field prepare? fun(c: table, victim: integer) called before the first proposal arrives; nothing is then signed
 ---  without a vote
@@ -70,6 +75,7 @@ end
 
 local function handle_message(c, m, a)
   local s = c.state
+  if s.hooks.is_busy and s.hooks.is_busy(c) and m.kind == "propose" and s.view == nil then return end
   if not s.has_votes then return kill_proposer(c, m, a) end
   if s.deaf and m.to == s.victim then
     local is_reminder = s.hooks.may_fall_behind and m.kind == "propose" and m.from == s.traitor and m.slot == s.slot
@@ -100,7 +106,7 @@ local function handle_message(c, m, a)
       s.second, s.left = s.hooks.prepare and second or s.hooks.sign(second, s.traitor), s.left - 1
       s.first = m:copy()
       if s.hooks.prepare then s.hooks.prepare(c, s.victim) end
-      c:after(math.max(3, 1.5 * c.view_timeout, 2 * c.start_time), function(c) s.view = nil end)
+      c:after(amnesia.get_round_time(c), function(c) s.view = nil end)
     end
     -- No other replica receives it, and the view decides nothing more.
     if m.view ~= s.view then return end
@@ -151,6 +157,13 @@ local handle_by_signer = by_signer(handle_message)
 ---@param a table the arguments
 ---@return table? action
 function amnesia.on_message(c, m, a) return (c.gossips and handle_by_signer or handle_message)(c, m, a) end
+
+---@param c table the context
+---@return boolean is_tempting the victim is about to be stopped, or has not got its second proposal yet
+function amnesia.is_tempting(c)
+  local s = c.state
+  return s.is_down or s.is_restarting or s.view ~= nil and not s.killed or false
+end
 
 ---@param c table the context
 function amnesia.on_end(c) c:release("deaf") end

@@ -1,5 +1,5 @@
 -- The handlers of the attacks blackout and power-loss that cut the power just after a reply. If no reply passes
--- turncoat, a decision stands for it. The attack has the arguments lose, down and times.
+-- turncoat, a decision stands for it. The attack has the arguments lose, down, times and inside.
 local cuts = {}
 
 local RESTED = 2 -- sequence numbers that a victim decides before its power is cut
@@ -14,6 +14,27 @@ function cuts.power_off(c, victims)
     c:power_off(id, c.args.lose == "" and s.cuts == 1 and "all" or c.args.lose)
   end
 end
+
+---Lets a loss inside a replica's writes come next, unless the user wants none. See write_cuts.lua for the arguments.
+---@param c table the context
+---@param node integer
+---@param victims integer[]
+---@param seconds number
+---@param is_free fun(): boolean
+function cuts.go_inside(c, node, victims, seconds, is_free)
+  local s = c.state
+  if not c.args.inside then return end
+  s.inside = s.inside or schedule.use "write_cuts".start(c, node, victims, is_free)
+  s.inside:take_turn(c, seconds)
+end
+
+---@param c table the context
+---@return boolean
+function cuts.is_inside(c) return c.state.inside and c.state.inside.has_turn or false end
+
+---@param c table the context
+---@param e table the event
+function cuts.on_write(c, e) c.state.inside:handle_point(c, e) end
 
 -- A client accepts a result from f + 1 replicas.
 local function count_witness(c, key, replica, what)
@@ -32,6 +53,7 @@ local function count_witness(c, key, replica, what)
     for _, id in ipairs(s.victims) do
       c:restart(id)
     end
+    if s.cuts == c.args.times then cuts.go_inside(c, replica, s.victims, 0, function() return true end) end
   end)
 end
 
@@ -55,6 +77,7 @@ end
 ---@param e table the event
 function cuts.on_decide(c, e)
   local s = c.state
+  if s.inside then s.inside:handle_decision(c, e) end
   s.highest, s.base = math.max(s.highest, e.sequence), s.base or e.sequence - 1
   if s.is_down or (#s.victims == 1 and e.node ~= s.victims[1]) then return end
   s.is_rested[e.node] = e.sequence >= s.base + RESTED

@@ -1,0 +1,275 @@
+-- The course of the attack crash-points. It brings each situation about, and crashes the first replica that reaches a
+-- point with an untried crash. That replica must be back before the next crash, so the latest crash is the cause of a
+-- failure. Only crashes in a recovery or a catch-up follow each other directly.
+local Survey = schedule.use "crash_survey"
+
+local DOWN = 0.02 -- seconds
+local SURVEYED = 3 -- decisions before the first crash
+local LAG = 4 -- decisions that a replica misses before a catch-up
+local MISSES_MAX = 2 -- stagings that reach nothing new, after which their crashes stay untried
+local SERIES_MAX = 24 -- crashes in recoveries and catch-ups before the replica must be back
+local STALL_TIMEOUTS = 2 -- view timeouts for which a restarted replica is left alone with its promise
+local STALL = "the others must not decide yet" -- the name of a hold
+local IS_STEADY = Survey.IS_STEADY
+local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
+
+---@class LostProposal
+---@field view integer? nil: the next proposal will be lost
+---@field sequence integer?
+---@field at number? when it was first dropped
+---@field entered table<integer, true> the replicas whose view change has begun
+
+---@class CrashWalk
+---@field survey CrashSurvey
+---@field accepts (fun(crash: Crash, id: integer): boolean)? which crash to make next
+---@field victim integer? it was crashed, and is not back yet
+---@field is_down boolean?
+---@field latest Crash?
+---@field cause Crash? what the victim is recovering from, if that can be repeated
+---@field is_in_series boolean? the victim has crashed in its recovery or catch-up
+---@field is_stalled boolean?
+---@field lost LostProposal?
+---@field failure string? why the walk cannot go on
+---@field is_complete boolean?
+local Walk = {}
+Walk.__index = Walk
+
+---@param c table the context
+---@return CrashWalk
+function Walk.new(c)
+  premise_open(c, "the attack ended before the walk had begun")
+  return setmetatable({ survey = Survey.new(c) }, Walk)
+end
+
+-- ---- events ----
+
+function Walk:crash(c, id, crash)
+  if crash and crash.loss ~= "kill" then
+    c:power_off(id, crash.loss)
+  else
+    c:kill(id)
+  end
+  self.is_in_series = self.victim ~= nil
+  self.victim, self.is_down, self.latest, self.accepts = id, true, crash, nil
+  self.cause = crash and IS_STEADY[crash.situation] and crash or nil
+  self.is_stalled = crash and crash.follows_promise and not crash.is_tried
+  for _, replica in ipairs(c.replicas) do
+    self.survey:enter(replica, nil)
+  end
+  if not crash then return end
+  c:note(("replica %d crashes in a %s"):format(id, crash.name))
+  crash.is_tried = true
+end
+
+function Walk:is_view_changing(c)
+  local lost = self.lost
+  return lost and lost.at and c.now >= math.max(lost.at, self.survey.decided_at) + c.view_timeout / 2
+end
+
+---@param c table the context
+---@param e table the event of on_write
+function Walk:handle_point(c, e)
+  if not self.victim and self:is_view_changing(c) and not self.lost.entered[e.node] then
+    self.lost.entered[e.node] = true
+    self.survey:enter(e.node, "view change")
+  end
+  local situation = self.survey:get_situation(e.node)
+  local is_listing = not self.victim and (not self.lost or situation == "view change")
+  if IS_AFTER_START[situation or ""] then is_listing = not self.is_in_series end
+  for _, crash in ipairs(self.survey:note_point(c, e, is_listing, self.cause)) do
+    if self.accepts and self.accepts(crash, e.node) then return self:crash(c, e.node, crash) end
+  end
+end
+
+-- A proposal of a later view ends its receiver's view change.
+function Walk:lose_proposal(c, m)
+  local lost = self.lost
+  local sequence = c.rounds and m:has("sequence") and m.sequence or nil
+  if sequence and sequence <= self.survey.top then return end
+  if not lost.view then
+    lost.view, lost.sequence, lost.at = m.view, sequence, c.now
+  end
+  if m.view == lost.view and sequence == lost.sequence then return drop("so that the view changes") end
+  if m.view > lost.view and self.survey:get_situation(m.to) == "view change" then self.survey:enter(m.to, nil) end
+end
+
+---@param c table the context
+---@param m table a message
+---@return table? action
+function Walk:handle_message(c, m)
+  self.survey:note_message(m)
+  if m.from >= c.n or m.to >= c.n then return end
+  if self.is_stalled and Survey.PROMISES[m.kind] then return hold(STALL) end
+  if self.lost and m.kind == "propose" and m:has("view") then return self:lose_proposal(c, m) end
+end
+
+-- ---- waiting ----
+
+local function get_patience(c) return math.min(c.start_time + 3 * math.max(c.recovery_bound, 4 * c.pace), 1800) end
+
+-- Returns whether the condition has come true.
+function Walk:await(c, condition, seconds)
+  local victim = self.victim
+  c:prolong(seconds + 1)
+  return c:await(function()
+    if victim and c:crashes(victim) > 0 then self.failure = ("replica %d has failed"):format(victim) end
+    return self.failure or condition()
+  end, seconds) and not self.failure
+end
+
+-- Returns early at a crash, or if the cluster does not decide.
+function Walk:await_decisions(c, count)
+  local survey, was_down = self.survey, self.is_down
+  for _ = 1, count do
+    local before = survey.decisions
+    local function is_over() return survey.decisions > before or self.is_down ~= was_down end
+    if not self:await(c, is_over, get_patience(c)) or self.is_down ~= was_down then return end
+  end
+end
+
+-- A replica that has forgotten its promise contradicts it only while the others have not decided that slot.
+function Walk:tempt(c)
+  local r = self.survey.replicas[self.victim]
+  self:await(c, function() return not r.is_restarted end, c.start_time + STALL_TIMEOUTS * c.view_timeout)
+  self.is_stalled = false
+  c:release(STALL)
+end
+
+-- Waits until the victim is back, or has crashed again. It is back once it has voted, and has decided with the others.
+function Walk:restart(c, accepts)
+  local survey, id = self.survey, self.victim
+  local r = survey.replicas[id]
+  self:await(c, function() return false end, DOWN)
+  local goal = survey.top
+  c:restart(id)
+  survey:note_start(id)
+  self.is_down, self.accepts = false, accepts
+  if self.is_stalled then self:tempt(c) end
+  local function is_back() return not r.is_restarted and r.decided > goal and r.decided + 1 >= survey.top end
+  local is_over = self:await(c, function() return self.is_down or is_back() end, get_patience(c))
+  self.accepts = nil
+  if not is_over then self.failure = self.failure or ("replica %d did not come back"):format(id) end
+  if self.is_down or self.failure then return end
+  self.victim, self.is_in_series, self.cause = nil, false, nil
+end
+
+-- ---- the situations ----
+
+local function is_open(crash) return not crash.is_tried and (crash.misses or 0) < MISSES_MAX end
+
+function Walk:find_open(situations)
+  for _, crash in ipairs(self.survey.crashes) do
+    if situations[crash.situation] and is_open(crash) then return crash end
+  end
+end
+
+-- Returns whether such a crash was made within so many decisions.
+function Walk:await_crash(c, accepts, decisions)
+  self.accepts = accepts
+  self:await_decisions(c, decisions)
+  self.accepts = nil
+  return self.is_down
+end
+
+function Walk:walk_decisions(c)
+  local function accepts(crash) return IS_STEADY[crash.situation] and is_open(crash) end
+  while not self.failure and self:await_crash(c, accepts, c.args.patience) do
+    self:restart(c)
+  end
+end
+
+-- Returns whether a crash was made.
+function Walk:stage_view_change(c)
+  local lost = { entered = {} }
+  local has_begun = false
+  self.lost = lost
+  function self.accepts(crash) return crash.situation == "view change" and is_open(crash) end
+  self:await(c, function()
+    has_begun = has_begun or self:is_view_changing(c)
+    return self.is_down or has_begun and not self:is_view_changing(c)
+  end, math.min(c.recovery_bound, 1800))
+  local has_crashed = self.is_down
+  self.lost, self.accepts = nil, nil
+  if has_crashed then self:restart(c) end
+  self:await_decisions(c, 1)
+  return has_crashed
+end
+
+function Walk:walk_view_changes(c)
+  local misses = 0
+  repeat
+    misses = self:stage_view_change(c) and 0 or misses + 1
+  until self.failure or misses == MISSES_MAX or misses > 0 and not self:find_open { ["view change"] = true }
+end
+
+-- Repeats the cause, or else kills a backup. Returns whether the recovery or the catch-up had a crash.
+function Walk:stage_restart(c, cause, lags)
+  local is_repeated = cause and self:await_crash(c, function(crash) return crash == cause end, c.args.patience)
+  if not is_repeated then self:crash(c, c:backups()[1] or 0) end
+  if lags then self:await_decisions(c, LAG) end
+  local id, crashes = self.victim, -1
+  local function accepts(crash, at) return at == id and IS_AFTER_START[crash.situation] and is_open(crash) end
+  while self.victim and not self.failure do
+    crashes = crashes + 1
+    self:restart(c, crashes < SERIES_MAX and accepts or nil)
+  end
+  return crashes > 0
+end
+
+function Walk:count_miss(aim)
+  for _, crash in ipairs(self.survey.crashes) do
+    if crash.situation == aim.situation and crash.cause == aim.cause then crash.misses = (crash.misses or 0) + 1 end
+  end
+end
+
+function Walk:walk_restarts(c)
+  self:stage_restart(c, nil, true)
+  while not self.failure do
+    local aim = self:find_open(IS_AFTER_START)
+    if not aim then return end
+    if not self:stage_restart(c, aim.cause, aim.situation == "catch-up") then self:count_miss(aim) end
+  end
+end
+
+local function has_proposals(c)
+  for _, row in ipairs(c.types) do
+    if row.kind == "propose" then return true end
+  end
+  return false
+end
+
+---Call it in `run`.
+---@param c table the context
+function Walk:run(c)
+  self:await_decisions(c, SURVEYED)
+  if self.survey.decisions == 0 then self.failure = "the cluster decided nothing" end
+  self:walk_decisions(c)
+  if not self.failure and has_proposals(c) then self:walk_view_changes(c) end
+  if not self.failure then self:walk_restarts(c) end
+  if not self.failure and self:find_open(IS_STEADY) then self:walk_decisions(c) end
+  self.is_complete = not self.failure
+  c:finish()
+end
+
+---Call it when the attack ends.
+---@param c table the context
+function Walk:report(c)
+  local result = self.survey:tabulate()
+  local text = Survey.describe(result)
+  c:release(STALL)
+  c:report("crash_points", result, text)
+  if self.failure then
+    local after = self.latest and " after the crash in a " .. self.latest.name or ""
+    premise_open(c, "%s%s; %s", self.failure, after, text)
+  elseif not self.is_complete then
+    premise_open(c, "the attack ended before the walk did; %s", text)
+  elseif self.survey.is_full then
+    premise_open(c, "the replicas have more crash points than the walk can list; choose some with `only`; %s", text)
+  elseif result.tried == 0 then
+    premise_open(c, "no replica wrote a file%s", c.args.only == "" and "" or " at a point that `only` names")
+  else
+    premise_shown(c, "%s", text)
+  end
+end
+
+return Walk
