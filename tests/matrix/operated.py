@@ -66,6 +66,8 @@ class Operated(Replica):
 
     def record(self, kind: str, view: int, digest: bytes) -> Message:
         message = Message(kind, self.me, view, self.seq, digest)
+        if kind == "history" and self.has("state-before-journal"):
+            os.truncate(f"state-{self.me}", self.seq)
         self.append(f"{kind} {view} {digest.hex()}")
         self.sync(self.journal.fileno())
         if len(self.lines) % REWRITE_EVERY == 0:
@@ -81,6 +83,8 @@ class Operated(Replica):
 
     def restore(self) -> None:
         self.sync_directory()
+        if self.has("trips-over-leftover") and os.path.exists(f"journal-{self.me}.new"):
+            sys.exit("error: another process is rewriting the journal")
         self.journal.seek(0)
         *lines, torn = self.journal.read().split(b"\n")
         if torn and self.has("refuses-torn-write"):
@@ -98,8 +102,16 @@ class Operated(Replica):
             self.lines.append(line + b"\n")
             self.apply(Message(kind, self.me, int(view), self.seq, bytes.fromhex(digest)))
             self.begin_at, self.restarted_at, self.timeout_s = self.now, self.now, VIEW_TIMEOUT_S
+        if self.has("state-before-journal"):
+            self.check_state()
         if self.log:
             self.print_decision(self.log[-1])
+
+    def check_state(self) -> None:
+        """The size of the file is the last sequence number that an application has executed."""
+        with open(f"state-{self.me}", "ab") as state:
+            if state.tell() > len(self.log):
+                sys.exit("error: the state is ahead of the journal")
 
     # ---- joining, upgrades and links ----
 

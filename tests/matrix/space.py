@@ -39,6 +39,8 @@ OPERATIONS = {
     "no-fsync": ("power-loss", "safety"),
     "no-directory-sync": ("blackout", "safety"),
     "refuses-torn-write": ("torn-write", "safety"),
+    "state-before-journal": ("crash-points", "safety"),
+    "trips-over-leftover": ("crash-points", "safety"),
     "ignores-eio": ("lost-fsync", "safety"),
     "hangs-on-damage": ("flipped-bit", "replicas"),
     "left-behind": ("wiped-disk", "replicas"),
