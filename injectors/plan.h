@@ -51,7 +51,7 @@ struct tc_op {
     uint16_t node;     /* of a verb with TC_ON_REPLICA */
     struct tc_slice
         frame; /* SEND: whole frames; RELEASE: only the messages with these ids (tc_held_id), sorted; empty = all */
-    const char *name; /* RELEASE: hold name; DAMAGE: pattern of files; NULL = all */
+    const char *name; /* RELEASE: hold name; DAMAGE: pattern of files; NULL = all. TC_ON_SIDE: the side service */
     /* PARTITION: nodes in different blocks cannot communicate: connections between them are reset and new ones refused,
      * until HEAL or the end of the attack. Replicas that are in no block form one more block; clients that are in no
      * block reach every node. SEVER does the same to the link from – to, in both directions (a connection has two).
@@ -120,6 +120,7 @@ enum tc_call_kind {
 
 struct tc_leaders; /* proxy/protocol/leaders.h */
 struct tc_links;   /* network.h */
+struct tc_sides;   /* proxy/base/sides.h */
 
 /* A message on hold. Borrowed for the call. */
 struct tc_held_message {
@@ -177,6 +178,8 @@ struct tc_call {
     uint64_t token;                           /* TIMER */
     enum tc_run_phase phase;                  /* PHASE */
     const struct tc_nodeset *upgraded;        /* whose latest process has the second program; NULL: none */
+    const struct tc_sides *sides;             /* by replica; NULL: none has a side service */
+    const struct tc_nodeset *recovered;       /* were seen to work after their latest TC_ON_SIDE or MOVE; may be NULL */
     const struct tc_mishaps *mishaps;         /* NULL: there were none */
     const char *const *cannot;                /* as of tc_engine_set_limits; NULL: the world has no processes */
 };

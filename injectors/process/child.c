@@ -131,6 +131,14 @@ bool tc_process_child_store(struct tc_process_child *child, const struct tc_proc
 
 /* ---- its view of the machine ---- */
 
+void tc_process_child_empty_memory(const struct tc_process_child *child)
+{
+    for (; child; child = child->next_side)
+        for (size_t i = 0; i < child->mount_count; i++)
+            if (child->mounts[i].kind == TC_MOUNT_MEMORY)
+                tc_process_remove_directory(child->mounts[i].by); /* the mount makes it again */
+}
+
 /* Writes to standard error, which is the node's log by now. */
 static _Noreturn void give_up(const char *what, const char *of, int reason)
 {
@@ -148,8 +156,11 @@ static void enter_namespaces(const struct tc_process_child *child, const struct 
     struct tc_error err = {0};
     if (files->user_fd >= 0 && setns(files->user_fd, CLONE_NEWUSER))
         give_up("enter the laboratory with", child->commands[0][0], errno);
-    if (child->mount_count > 0 &&
-        tc_mounts_enter(files, child->mounts, child->mount_count, child->disk.is_wiped, &child->identity, &err) < 0) {
+    if (child->has_groups_view)
+        (void)tc_mounts_join(child->group, &err);
+    else if (child->mount_count > 0)
+        (void)tc_mounts_enter(files, child->mounts, child->mount_count, child->disk.is_wiped, &child->identity, &err);
+    if (err.code) {
         dprintf(STDERR_FILENO, "turncoat: %s\n", err.text);
         _exit(127);
     }
@@ -199,7 +210,8 @@ bool tc_process_child_has_errors(const struct tc_process_child *child)
 _Noreturn void tc_process_child_execute(const struct tc_process_child *child, int output_fd, int errors_fd,
                                         pid_t supervisor_pid)
 {
-    setpgid(0, 0);
+    if (setpgid(0, child->group) && child->group) /* the node has ended meanwhile */
+        _exit(127);
     for (int number = 1; number < NSIG; number++)
         signal(number, SIG_DFL);
     sigset_t none;

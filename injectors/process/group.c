@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "group.h"
 
+#include "sides.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
@@ -24,7 +26,7 @@ static void note_stop(int number)
     is_stopping = 1;
 }
 
-static void report_failure(const char *const *arguments, int wait_status)
+static void report_failure(int fd, const char *const *arguments, int wait_status)
 {
     char name[SHOWN_MAX + 1] = "";
     const bool is_line = strcmp(arguments[0], "/bin/sh") == 0 && arguments[1] && strcmp(arguments[1], "-c") == 0;
@@ -33,7 +35,7 @@ static void report_failure(const char *const *arguments, int wait_status)
         len += (size_t)snprintf(name + len, sizeof name - len, "%s%s", len ? " " : "", *word);
     name[strcspn(name, "\r\n")] = '\0';
     const bool is_signal = WIFSIGNALED(wait_status);
-    dprintf(STDERR_FILENO, TC_PROCESS_BESIDE_FAILED "%s\" %s %d\n", name,
+    dprintf(fd, TC_PROCESS_BESIDE_FAILED "%s\" %s %d\n", name,
             is_signal ? "was ended by signal" : "ended with exit code",
             is_signal ? WTERMSIG(wait_status) : WEXITSTATUS(wait_status));
 }
@@ -74,7 +76,7 @@ const struct tc_process_child *tc_process_group_fork_sides(const struct tc_proce
                 _exit(127);
             return side;
         }
-        group->pids[group->count] = pid;
+        node->side_states[group->count].first_pid = group->pids[group->count] = pid;
         group->sockets[group->count++] = pair[0];
     }
     return node;
@@ -110,21 +112,28 @@ static bool is_missing(uint16_t port)
     return port && !has_listener("/proc/self/net/tcp", port) && !has_listener("/proc/self/net/tcp6", port);
 }
 
-static void handle_side_exit(const struct tc_process_side *side, int wait_status)
+bool tc_process_group_report_failure(int fd, const struct tc_process_child *side, int wait_status)
 {
-    if (wait_status == 0 || is_stopping)
-        return;
-    if (side->is_optional) {
-        dprintf(STDERR_FILENO, "turncoat: %s has failed, and the replica goes on without it\n", side->name);
-        return;
-    }
-    report_failure((const char *const[]){side->name, NULL}, wait_status);
-    exit_alike(wait_status);
+    const char *const name[] = {side->side.name, NULL};
+    if (side->side.is_optional)
+        dprintf(fd, "turncoat: %s has failed, and the replica goes on without it\n", side->side.name);
+    else
+        report_failure(fd, side->side.number > 0 ? name : (const char *const *)side->commands[0], wait_status);
+    return !side->side.is_optional;
+}
+
+static void handle_side_exit(const struct tc_process_child *node, const struct tc_process_child *side, int wait_status)
+{
+    if (tc_process_side_has_failed(&node->side_states[side->side.number - 1], wait_status) && !is_stopping &&
+        tc_process_group_report_failure(STDERR_FILENO, side, wait_status))
+        exit_alike(wait_status);
 }
 
 /* The run's ready_timeout ends this wait, and then shows the line that it prints. */
-static void start_side(const struct tc_process_side *side, pid_t pid, int socket_fd)
+static void start_side(const struct tc_process_child *node, const struct tc_process_child *child, pid_t pid,
+                       int socket_fd)
 {
+    const struct tc_process_side *side = &child->side;
     struct pollfd started = {.fd = socket_fd, .events = POLLIN};
     int status;
     (void)send(socket_fd, "", 1, MSG_NOSIGNAL);
@@ -138,7 +147,7 @@ static void start_side(const struct tc_process_side *side, pid_t pid, int socket
         if (poll(&started, 1, TICK_MS) == 1)
             started.fd = -1;
         if (waitpid(pid, &status, WNOHANG) == pid) {
-            handle_side_exit(side, status);
+            handle_side_exit(node, child, status);
             return;
         }
     }
@@ -159,11 +168,12 @@ static _Noreturn void await_commands(const struct tc_process_child *child, const
             exit_alike(status);
         for (const struct tc_process_child *side = child->next_side; side; side = side->next_side)
             if (pid == group->pids[side->side.number - 1])
-                handle_side_exit(&side->side, status);
+                handle_side_exit(child, side, status);
         for (size_t i = 1; i <= child->beside_count; i++) {
-            if (pid != pids[i] || status == 0 || is_stopping)
+            if (pid != pids[i] || !tc_process_side_has_failed(&child->side_states[group->count + i - 1], status) ||
+                is_stopping)
                 continue;
-            report_failure((const char *const *)child->commands[i], status);
+            report_failure(STDERR_FILENO, (const char *const *)child->commands[i], status);
             exit_alike(status);
         }
     }
@@ -180,11 +190,13 @@ char *const *tc_process_group_start(const struct tc_process_child *child, const 
     const pid_t leader = getpid();
     (void)signal(SIGTERM, note_stop);
     for (const struct tc_process_child *side = child->next_side; side; side = side->next_side)
-        start_side(&side->side, group->pids[side->side.number - 1], group->sockets[side->side.number - 1]);
+        start_side(child, side, group->pids[side->side.number - 1], group->sockets[side->side.number - 1]);
     for (size_t i = 0; i <= child->beside_count; i++) {
         pids[i] = fork();
         if (pids[i] < 0)
             fail_start(child->commands[i][0]);
+        if (pids[i] > 0 && i > 0)
+            child->side_states[group->count + i - 1].first_pid = pids[i];
         if (pids[i] > 0)
             continue;
         (void)signal(SIGTERM, SIG_DFL);

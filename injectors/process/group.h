@@ -19,6 +19,9 @@ const struct tc_process_child *tc_process_group_fork_sides(const struct tc_proce
 /* Closes all descriptors from `first` on, except the group's sockets. */
 void tc_process_group_close_others(const struct tc_process_group *group, int first);
 
+/* Writes to `fd` that the side service or command has failed with this status of wait. True: the node must end. */
+bool tc_process_group_report_failure(int fd, const struct tc_process_child *side, int wait_status);
+
 /* Call it once the process has its descriptors, namespaces and environment. For a side service or a node with one
  * process, it returns the command. Otherwise it starts the side services in turn, forks a process for each command, and
  * returns that command's arguments in it. The caller itself stays as their parent and leader of their process group. It

@@ -159,7 +159,7 @@ static int prepare_tree(const struct tc_process_mount *one, bool is_user, const 
                         struct tc_error *err)
 {
     char view[PATH_MAX];
-    if (one->kind == TC_MOUNT_BIND || one->kind == TC_MOUNT_READ_ONLY)
+    if (one->kind == TC_MOUNT_BIND || one->kind == TC_MOUNT_READ_ONLY || one->kind == TC_MOUNT_MEMORY)
         return clone_bound(one, owner, err);
     if (one->kind == TC_MOUNT_FILE || one->kind == TC_MOUNT_WIPED || one->kind == TC_MOUNT_CONTENT)
         return clone_tree(one->by, err);
@@ -271,4 +271,16 @@ int tc_mounts_enter(const struct tc_process_files *files, const struct tc_proces
             status = report_errno(err, "make", mounts[i].at);
     }
     return status < 0 ? status : drop_capabilities(err);
+}
+
+int tc_mounts_join(pid_t pid, struct tc_error *err)
+{
+    char path[48];
+    snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)pid);
+    const int space = open(path, O_RDONLY | O_CLOEXEC);
+    snprintf(path, sizeof path, "/proc/%d/root", (int)pid);
+    const int root = open(path, O_PATH | O_CLOEXEC);
+    if (space < 0 || root < 0 || setns(space, CLONE_NEWNS) || fchdir(root) || chroot("."))
+        return report_errno(err, "enter", "the replica's mount namespace");
+    return drop_capabilities(err);
 }

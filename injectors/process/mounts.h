@@ -8,6 +8,8 @@
 
 #include "process.h"
 
+#include <sys/types.h>
+
 /* The subdirectory of a mount's `by` at which its copy is mounted. */
 #define TC_OVERLAY_VIEW "view"
 
@@ -35,5 +37,8 @@ bool tc_mounts_is_kernels(const char *path);
  * 0; TC_EIO with the reason; TC_EMEMORY. After an error the machine's files may be writable: the process must exit. */
 int tc_mounts_enter(const struct tc_process_files *files, const struct tc_process_mount *mounts, size_t count,
                     bool is_wiped, const struct tc_process_identity *owner, struct tc_error *err);
+
+/* As tc_mounts_enter, for the view that the process `pid` has. 0, TC_EIO. */
+int tc_mounts_join(pid_t pid, struct tc_error *err);
 
 #endif

@@ -121,6 +121,8 @@ static int receive_event(struct tc_supervisor *supervisor, struct tc_process_eve
                                        .pid = report.pid,
                                        .stdout_fd = descriptors[0],
                                        .stderr_fd = descriptors[1],
+                                       .side_verb = report.side_verb,
+                                       .is_effective = report.is_effective,
                                        .disk = report.disk};
     return 1;
 }
@@ -323,6 +325,13 @@ int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_v
     if (verb == TC_WIPE)
         tc_nodeset_add(&supervisor->wiped, node);
     const struct tc_process_command command = {.op = TC_PROCESS_ACT, .node = node, .verb = verb};
+    return send_command(supervisor, &command, NULL, 0, err);
+}
+
+int tc_supervisor_act_on_side(struct tc_supervisor *supervisor, uint16_t node, uint16_t side, enum tc_verb verb,
+                              struct tc_error *err)
+{
+    const struct tc_process_command command = {.op = TC_PROCESS_ACT, .node = node, .target = side, .verb = verb};
     return send_command(supervisor, &command, NULL, 0, err);
 }
 

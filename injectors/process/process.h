@@ -11,15 +11,16 @@
 
 /* A directory or file that the process sees in place of the machine's. */
 enum tc_process_mount_kind {
-    TC_MOUNT_CHANGES,  /* the machine's directory `at`; what the process writes there goes to `by`/changes */
-    TC_MOUNT_SOCKETS,  /* the same, and the Unix sockets that are bound below `at` can be reached, but not replaced */
-    TC_MOUNT_SHARED,   /* as the last, but one copy for all processes, which tc_mounts_open has mounted */
-    TC_MOUNT_FILE,     /* the file or directory `by` in place of `at`, if there is one */
-    TC_MOUNT_WIPED,    /* the directory `by` in place of `at`, from the first wipe on; a missing `at` is made */
-    TC_MOUNT_CONTENT,  /* the file `by` is copied to `at` at each start, or mounted there if `at` is read-only */
-    TC_MOUNT_DEFAULT,  /* from the first wipe on, a missing file `at` is made with the text `by` */
-    TC_MOUNT_BIND,     /* the file or directory `by` at `at`; either is made if it is missing, `by` as a directory */
-    TC_MOUNT_READ_ONLY /* the same, and the process cannot write there */
+    TC_MOUNT_CHANGES,   /* the machine's directory `at`; what the process writes there goes to `by`/changes */
+    TC_MOUNT_SOCKETS,   /* the same, and the Unix sockets that are bound below `at` can be reached, but not replaced */
+    TC_MOUNT_SHARED,    /* as the last, but one copy for all processes, which tc_mounts_open has mounted */
+    TC_MOUNT_FILE,      /* the file or directory `by` in place of `at`, if there is one */
+    TC_MOUNT_WIPED,     /* the directory `by` in place of `at`, from the first wipe on; a missing `at` is made */
+    TC_MOUNT_CONTENT,   /* the file `by` is copied to `at` at each start, or mounted there if `at` is read-only */
+    TC_MOUNT_DEFAULT,   /* from the first wipe on, a missing file `at` is made with the text `by` */
+    TC_MOUNT_BIND,      /* the file or directory `by` at `at`; either is made if it is missing, `by` as a directory */
+    TC_MOUNT_READ_ONLY, /* the same, and the process cannot write there */
+    TC_MOUNT_MEMORY     /* as TC_MOUNT_BIND, and the directory `by` is emptied before each start */
 };
 struct tc_process_mount {
     enum tc_process_mount_kind kind;
@@ -89,12 +90,16 @@ struct tc_process_spec {
 
 struct tc_process_event {
     uint16_t node;
-    uint32_t incarnation;       /* 1, 2, … */
-    bool up;                    /* true: started; false: exited */
-    int status;                 /* exit code, or minus the signal */
-    int pid;                    /* if up */
-    int stdout_fd;              /* if up: read end of its standard output, non-blocking, owned by the caller; else -1 */
-    int stderr_fd;              /* the same of its standard error, if the spec has no stderr_path; else -1 */
+    uint32_t incarnation; /* 1, 2, … */
+    bool up;              /* true: started; false: exited */
+    int status;           /* exit code, or minus the signal */
+    int pid;              /* if up */
+    int stdout_fd;        /* if up: read end of its standard output, non-blocking, owned by the caller; else -1 */
+    int stderr_fd;        /* the same of its standard error, if the spec has no stderr_path; else -1 */
+    /* If it is not 0, the event is only the outcome of that action. `status` is then an errno or 0, and the descriptors
+     * are those of a side service that was started. */
+    enum tc_verb side_verb;
+    bool is_effective;
     struct tc_disk_effect disk; /* if its verb is not 0, the event is only the outcome of that action */
 };
 
@@ -106,6 +111,7 @@ struct tc_supervisor_observer {
     void (*scratch)(const char *path); /* a directory that is to be removed at the end has been made */
     void (*environment)(void);         /* gives the calling process the nodes' environment */
     void (*entering)(uint16_t side);   /* the calling process becomes this side service of its node */
+    void (*restarting)(uint16_t node); /* as `starting`, for a side service of a node that runs */
 };
 
 /* Applies to the supervisors that are started later. The observer is borrowed. */
@@ -116,6 +122,9 @@ void tc_process_take_environment(void);
 
 /* Tells the observer, if there is one, that the calling process becomes this side service. */
 void tc_process_report_side(uint16_t side);
+
+/* Tells the observer that the caller's next child is a side service of this running node. False: there is none. */
+bool tc_process_report_restart(uint16_t node);
 
 /* Tells the observer, if there is one, of such a directory. */
 void tc_process_report_scratch(const char *path);
@@ -147,6 +156,11 @@ int tc_supervisor_scratch(struct tc_supervisor *supervisor, const char *path, st
  * data_dir are those of tc_disk_act, and an event tells their outcome. TC_ENOT_FOUND if the node was never spawned.
  * TC_UPGRADE is TC_STOP, but the exit is reported only once each process of the group has ended by itself. */
 int tc_supervisor_act(struct tc_supervisor *supervisor, uint16_t node, enum tc_verb verb, struct tc_error *err);
+
+/* A verb with TC_ON_SIDE. `side` counts from 1: the node's side services, then its further commands. An event tells the
+ * outcome. TC_EIO. */
+int tc_supervisor_act_on_side(struct tc_supervisor *supervisor, uint16_t node, uint16_t side, enum tc_verb verb,
+                              struct tc_error *err);
 
 /* Names the node's files, before it is spawned. They are copied; later calls for the node are ignored. TC_EMEMORY,
  * TC_EIO. */

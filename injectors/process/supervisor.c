@@ -5,6 +5,7 @@
 #include "counters.h"
 #include "descendants.h"
 #include "pass.h"
+#include "sides.h"
 #include "terminal.h"
 
 #include <dirent.h>
@@ -52,6 +53,13 @@ void tc_process_report_side(uint16_t side)
 {
     if (observer)
         observer->entering(side);
+}
+
+bool tc_process_report_restart(uint16_t node)
+{
+    if (observer)
+        observer->restarting(node);
+    return observer != NULL;
 }
 
 void tc_process_report_scratch(const char *path)
@@ -206,10 +214,11 @@ static void start_child(struct supervisor *supervisor, uint16_t id)
     int output[2] = {-1, -1}, errors[2] = {-1, -1};
     const bool has_errors = tc_process_child_has_errors(node);
     node->start_again = false;
-    node->is_paused = node->is_read = false;
+    node->is_paused = node->is_read = node->is_stopping = node->has_lost_side = false;
     node->incarnation++;
     if (!node->is_client)
         tc_counters_count_start();
+    tc_process_child_empty_memory(node);
     pid_t pid = -1;
     if (observer)
         observer->starting(id);
@@ -312,8 +321,10 @@ static void end_group(struct supervisor *supervisor, pid_t group)
 static void handle_exit(struct supervisor *supervisor, uint16_t id, int wait_status)
 {
     struct tc_process_child *node = &supervisor->nodes[id];
+    wait_status = node->has_lost_side ? node->side_status : wait_status;
     const int status = WIFSIGNALED(wait_status) ? -WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
     end_group(supervisor, node->pid);
+    tc_process_sides_reset(node);
     node->pid = 0;
     node->is_draining = false;
     stop_listening(node);
@@ -339,6 +350,8 @@ static void reap_children(struct supervisor *supervisor)
         for (size_t i = 0; i < TC_NODES_MAX; i++)
             if (supervisor->nodes[i].is_draining ? has_drained(&supervisor->nodes[i]) : supervisor->nodes[i].pid == pid)
                 handle_exit(supervisor, (uint16_t)i, status);
+            else if (tc_process_sides_reap(&supervisor->nodes[i], pid, status))
+                kill_process_tree(supervisor->nodes[i].pid);
 }
 
 /* ---- commands ---- */
@@ -347,6 +360,7 @@ static void terminate_child(struct tc_process_child *node)
 {
     const pid_t own = getpid();
     node->start_again = false;
+    node->is_stopping = true;
     read_counters(node);
     if (node->pid > 0 && node->stop[0] && fork() == 0)
         tc_process_child_stop(node, own);
@@ -371,6 +385,7 @@ static void execute_verb(struct supervisor *supervisor, uint16_t id, enum tc_ver
         node->is_paused = verb == TC_PAUSE;
         if (node->pid > 0)
             kill(-node->pid, verb == TC_PAUSE ? SIGSTOP : SIGCONT);
+        tc_process_sides_keep_paused(node);
         return;
     case TC_KILL:
     case TC_RESTART:
@@ -381,6 +396,7 @@ static void execute_verb(struct supervisor *supervisor, uint16_t id, enum tc_ver
     }
     /* Until it is reaped the process counts as running: wipe and restart are done by handle_exit. */
     node->start_again = verb == TC_RESTART;
+    node->is_stopping = true;
     node->wipe = node->wipe || verb == TC_WIPE;
     read_counters(node);
     if (node->pid > 0)
@@ -416,12 +432,28 @@ static void back_up_data(struct supervisor *supervisor, uint16_t id)
     act_on_disk(supervisor, id, TC_BACK_UP, NULL);
     if (is_stopped)
         kill(-node->pid, SIGCONT);
+    tc_process_sides_keep_paused(node);
+}
+
+static void act_on_side(struct supervisor *supervisor, const struct tc_process_command *command)
+{
+    struct tc_process_child *node = &supervisor->nodes[command->node];
+    struct tc_process_report report = {
+        .node = command->node, .incarnation = node->incarnation, .side_verb = command->verb};
+    int outputs[2];
+    tc_process_side_act(node, command->target, &report, outputs);
+    const size_t count = (outputs[0] >= 0) + (outputs[1] >= 0);
+    send_report(supervisor, &report, outputs, count);
+    for (size_t i = 0; i < count; i++)
+        close(outputs[i]);
 }
 
 static void execute_action(struct supervisor *supervisor, const struct tc_process_command *command)
 {
     const enum tc_verb verb = command->verb;
-    if (verb == TC_BACK_UP) {
+    if (tc_action_has(verb, TC_ON_SIDE)) {
+        act_on_side(supervisor, command);
+    } else if (verb == TC_BACK_UP) {
         back_up_data(supervisor, command->node);
     } else if (verb == TC_DAMAGE || verb == TC_RESTORE) {
         execute_verb(supervisor, command->node, TC_KILL);
@@ -535,7 +567,7 @@ _Noreturn void tc_process_supervise(int control_fd)
         supervisor.nodes[i].listen_fd = supervisor.nodes[i].net_fd = -1;
         supervisor.nodes[i].files = TC_PROCESS_FILES_NONE;
     }
-    if (!prepare_supervisor(&supervisor, control_fd))
+    if (!prepare_supervisor(&supervisor, control_fd) || !tc_process_sides_open(supervisor.nodes))
         _exit(1);
     for (;;) {
         struct pollfd ready[2] = {{.fd = supervisor.control_fd, .events = POLLIN},

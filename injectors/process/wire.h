@@ -29,6 +29,7 @@ struct tc_process_command {
     enum tc_verb verb;
     uint16_t node;
     struct tc_process_side side;
+    uint16_t target; /* ACT with a verb of TC_ON_SIDE: the number of the side service */
     uint16_t argument_count, environment_count, mount_count;
     uint16_t beside_count,
         lengths[1 + TC_PROCESS_BESIDE_MAX]; /* arguments of each command; argument_count is their sum */
@@ -50,6 +51,8 @@ struct tc_process_report {
     uint32_t incarnation;
     int status;
     int pid;
+    enum tc_verb side_verb;
+    bool is_effective;
     struct tc_disk_effect disk;
     bool is_wiped; /* with `disk`: as in struct tc_disk_state */
 };

@@ -319,7 +319,8 @@ local function inherit_mounts(services, service)
     local other = services[text:match("^[^:]*")]
     if other then inherit_mounts(services, other) end
     for i, mount in ipairs(other and other.process.mounts or {}) do
-      if not (mount.source or mount.volume or mount.content) then mount.volume = other.name .. "." .. i end
+      local is_unnamed = not (mount.source or mount.volume or mount.content or mount.memory)
+      if is_unnamed then mount.volume = other.name .. "." .. i end
       if not is_taken[mount.target] then
         table.insert(mounts, nodes.copy(mount, { read_only = text:find(":ro$") and true }))
       end

@@ -142,10 +142,13 @@ local function read_volume(project, service, entry)
     if (nodes.text(options.o, "o") or ""):find("bind") then
       mount.source = forms.path(project.folder, nodes.required(options.device, "device", options.o))
     else
-      take(service, definition.driver_opts, "volumes.driver_opts", "")
+      mount.memory = nodes.text(options.type, "type") == "tmpfs" or nil
+      take(service, definition.driver_opts, "volumes.driver_opts", mount.memory and "type device" or "")
       mount.volume = read_name(definition.name, "name") or source
     end
-  elseif kind ~= "volume" and kind ~= "tmpfs" then
+  elseif kind == "tmpfs" then
+    mount.memory = true
+  elseif kind ~= "volume" then
     lack(service, entry, "a mount has the type %s; expected bind, volume or tmpfs", kind)
   end
   return mount
@@ -176,7 +179,7 @@ local function read_mounts(project, service, map, scope)
     mounts[i] = read_volume(project, service, entry)
   end
   for _, text in ipairs(nodes.texts(map.tmpfs, "tmpfs")) do
-    mounts[#mounts + 1] = { target = text:match("^[^:]*") }
+    mounts[#mounts + 1] = { target = text:match("^[^:]*"), memory = true }
   end
   for _, section in ipairs({ "secrets", "configs" }) do
     for _, entry in ipairs(nodes.list(map[section], section)) do

@@ -1,5 +1,5 @@
--- The kinds of fault that operators meet: of disks, joining, upgrades, outages, requests, resources and clocks. They
--- have the form of faults.lua, and operations.lua draws them. Three more keys:
+-- The kinds of fault that operators meet: of disks, joining, upgrades, outages, requests, resources, clocks, side
+-- services and addresses. They have the form of faults.lua; operations.lua and sides.lua draw them. Three more keys:
 --
 --   oracle       An optional oracle whose findings count in a schedule with this fault.
 --   cuts_power   It needs the unsynced data of the disks to be followed.
@@ -218,13 +218,65 @@ incidents.wrong_time = {
   finish = faults.skew.finish,
 }
 
+---The function that does `action` to the side services of a fault: all of each replica, or the one that `side` gives by
+---its name or its place.
+local function for_sides(action)
+  return function(c, f)
+    for id in pairs(f.state.node) do
+      for place, name in ipairs(c:sides(id)) do
+        if f.side == nil or f.side == place or f.side == name then
+          c[action](c, id, name)
+          f.state.has_acted = true
+        end
+      end
+    end
+  end
+end
+
+local function define_side_fault(action, ending)
+  return {
+    needs = { node = "nodes" },
+    keys = { "side" },
+    actions = { action, ending == "restart_side" and ending or nil },
+    can = can(action),
+    lasting = not ending,
+    find_mistake = function(f)
+      if f.side == nil or type(f.side) == "string" or math.type(f.side) == "integer" then return nil end
+      return "side: expected the name of a side service, or its place from 1"
+    end,
+    draw = function(c, r, cast)
+      local owners = {}
+      for _, id in ipairs(c.replicas) do
+        owners[#owners + 1] = c:sides(id)[1] and id or nil
+      end
+      local node = c:sides(cast.victim)[1] and cast.victim or r:pick(owners)
+      return { node = node, side = r:int(1, #c:sides(node)) }
+    end,
+    begin = for_sides(action),
+    finish = ending and for_sides(ending),
+  }
+end
+
+incidents.kill_side = define_side_fault("kill_side", "restart_side")
+incidents.pause_side = define_side_fault("pause_side", "resume_side")
+incidents.cut_side = define_side_fault("cut_side")
+
+incidents.move = {
+  needs = { node = "nodes" },
+  actions = { "move" },
+  can = can "move",
+  lasting = true,
+  draw = function(_, r, cast) return { node = cast.target(r) } end,
+  begin = for_nodes(function(c, id) c:move(id) end),
+}
+
 for _, kind in pairs(incidents) do
   kind.is_incident = true
 end
 for _, name in ipairs { "power_off", "fail_sync" } do
   incidents[name].cuts_power = true
 end
-for _, name in ipairs { "damage", "restore", "join", "upgrade" } do
+for _, name in ipairs { "damage", "restore", "join", "upgrade", "kill_side", "pause_side", "cut_side", "move" } do
   incidents[name].is_final = true
 end
 

@@ -209,7 +209,8 @@ function hunt.draw(c, life, offered)
   d.has_clients = offered.has_clients
   d.cast.sent = field_scan.select_usual(d.surveyed)
   local incident = strategies.operations.foresee(offered)
-  local is_planned = incident and strategies.operations.add(d, incident)
+  local is_planned = schedule.use "sides".add(d, offered)
+    or incident and strategies.operations.add(d, incident)
     or strategy.plan and strategy.plan(d, offered.run)
   if not is_planned and strategy.vary and d:inherit(offered.parent or {}) then
     for _ = 1, d.r:pick { 1, 1, 2 } do

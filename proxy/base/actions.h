@@ -40,6 +40,11 @@ enum tc_trait {
     TC_PREPARES_MESSAGES = 1 << 22, /* the engine passes messages to the script */
     TC_PREPARES_TRAITOR = 1 << 23,  /* c:traitor chooses a replica whose secret key is known */
 
+    /* Side services and host names. */
+    TC_ON_SIDE = 1 << 28,     /* it acts on one side service, and not on the replica's own process */
+    TC_NEEDS_SIDES = 1 << 29, /* a replica has a side service that turncoat has started */
+    TC_NEEDS_NAMES = 1 << 30, /* a laboratory in which each replica has a host name of its own */
+
     TC_ON_REPLICA = TC_ON_PROCESS | TC_ON_MACHINE,
 };
 

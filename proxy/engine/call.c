@@ -173,6 +173,11 @@ void tc_engine_set_limits(struct tc_engine *e, const char *const *cannot)
     e->cannot = cannot;
 }
 
+void tc_engine_set_sides(struct tc_engine *e, const struct tc_sides *sides)
+{
+    e->sides = sides;
+}
+
 bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc_message *m,
                     const struct tc_observation *observation, uint64_t token)
 {
@@ -201,6 +206,8 @@ bool tc_engine_call(struct tc_engine *e, enum tc_call_kind kind, const struct tc
                                      kind == TC_CALL_DECIDE && observation->executed.sequence >= e->leaders.decided,
                                  .token = token,
                                  .phase = e->phase,
+                                 .sides = e->sides,
+                                 .recovered = &e->recovered,
                                  .cannot = e->cannot};
     reset_plan(e);
     e->stats.script_calls++;

@@ -2,6 +2,7 @@
 #include "internal.h"
 #include "machine.h"
 #include "outage.h"
+#include "side.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -95,6 +96,7 @@ void tc_engine_free(struct tc_engine *e)
     free(e->unframed);
     free(e->machines);
     free(e->outage);
+    free(e->side_faults);
     free(e->twin_nodes);
     free(e->plan);
     free(e->acts.items);
@@ -186,6 +188,9 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
     case TC_EV_EFFECT:
         tc_engine_machine_effect(e, event->node, event->part);
         break;
+    case TC_EV_SIDE:
+        tc_engine_resolve_oldest_op(e, TC_WAIT_SIDE, event->node, event->ok);
+        break;
     case TC_EV_GAP:
         tc_engine_gap(e, event->conn, event->text);
         break;
@@ -207,6 +212,8 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
         tc_engine_deliver_due(e);
     if (!e->ended && e->outage)
         tc_engine_outage_turn(e);
+    if (!e->ended && e->side_faults)
+        tc_engine_sides_turn(e);
     if (!e->ended && e->now_ns >= e->sweep_ns)
         tc_engine_quiet_sweep(e);
     if (!e->ended && e->now_ns >= e->whole.due_ns)

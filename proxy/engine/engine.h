@@ -47,6 +47,7 @@ enum tc_event_kind {
     TC_EV_DISK, /* observation, ok: the outcome of each TC_DAMAGE and TC_RESTORE, in their order, and of some TC_WIPE */
     TC_EV_EFFECT, /* node, part: since TC_ACT_MACHINE, a fault of this part has changed what the node did or saw. Once
                      for each such action, and before the events that follow from it */
+    TC_EV_SIDE,   /* node, ok: the outcome of each TC_ACT_NODE with a verb of TC_ON_SIDE, in their order */
     TC_EV_GAP     /* conn, of a capture: bytes are missing before the next ones; text: the reason */
 };
 
@@ -108,7 +109,8 @@ enum tc_action_kind {
     TC_ACT_STOP_READ,   /* conn */
     TC_ACT_RESUME_READ, /* conn */
     TC_ACT_NODE,        /* node, verb: pause, resume, kill, restart, wipe; twin: `nodes` are connected to its second
-                           process from now on, which is started if it is new; `nodes` NULL: that process ends */
+                           process from now on, which is started if it is new; `nodes` NULL: that process ends.
+                           TC_ON_SIDE: token is the number of the side service */
     TC_ACT_MACHINE,     /* node, machine: replaces the node's machine; token: its faulty parts, a bit set of enum
                            tc_machine_part */
     TC_ACT_OBSERVE,     /* observation, for oracles and the recorder; follows the writes that it describes */
@@ -203,6 +205,9 @@ void tc_engine_free(struct tc_engine *e);
 /* Says what a world with processes cannot do to them: cannot[verb] is the reason, or NULL. The TC_ACTION_COUNT entries
  * are borrowed as long as the engine. Without this call there are no twins. */
 void tc_engine_set_limits(struct tc_engine *e, const char *const *cannot);
+
+/* Names the side services: an entry for each replica, borrowed as long as the engine. NULL: there are none. */
+void tc_engine_set_sides(struct tc_engine *e, const struct tc_sides *sides);
 
 /* Names the replicas that the world does not start with the others. Call it before the first step. */
 void tc_engine_set_late(struct tc_engine *e, const struct tc_nodeset *late);

@@ -13,6 +13,7 @@
 #include "injectors/reach.h"
 #include "internal.h"
 #include "machine.h"
+#include "side.h"
 
 /* True if the fault belongs to the signer, not to the link: the message was replaced, and turncoat signed for its
  * signer. Peers relay what a traitor signed, so this also holds on links between correct nodes. Messages that were only
@@ -146,6 +147,7 @@ static void compute_faults(struct tc_engine *e)
     const bool has_faulty_machine = tc_engine_machine_faults(e);
     uint32_t n = e->config.env.cluster ? e->config.env.cluster->n : 0;
     const bool is_starting = add_starting(e, n);
+    const bool lacks_side = e->side_faults && tc_engine_side_faults(e);
     add_unreachable(e, n);
     f->away = e->away_any;
     if (e->cut_any || e->lossy_any || e->away_any) {
@@ -160,7 +162,7 @@ static void compute_faults(struct tc_engine *e)
         tc_nodeset_add(&f->liveness, node);
     tc_engine_add_joining(e);
     if (e->cut_any || e->lossy_any || e->away_any || e->asynchronous || has_faulty_machine || is_starting ||
-        tc_nodeset_count(&f->down) > 0) {
+        lacks_side || tc_nodeset_count(&f->down) > 0) {
         f->healed_ns = TC_NEVER_NS;
     } else if (f->healed_ns == TC_NEVER_NS) {
         f->healed_ns = e->now_ns;

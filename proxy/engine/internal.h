@@ -121,6 +121,7 @@ enum tc_wait {
     TC_WAIT_EXIT,
     TC_WAIT_UP,
     TC_WAIT_FILES, /* TC_EV_DISK */
+    TC_WAIT_SIDE,  /* TC_EV_SIDE */
     TC_WAIT_CUT,
     TC_WAIT_HANDSHAKE,
     TC_WAIT_CLOCK, /* TC_EV_EFFECT of each part of a machine */
@@ -290,6 +291,9 @@ struct tc_engine {
     struct tc_nodeset *twin_nodes;      /* twin.c: by replica, the nodes connected to that; NULL until the first twin */
     const char *const *cannot;          /* tc_engine_set_limits; NULL: not called */
     struct tc_engine_machine *machines; /* machine.c: one for each replica; NULL until the attack changes one */
+    const struct tc_sides *sides;       /* tc_engine_set_sides */
+    struct tc_engine_side *side_faults; /* side.c: one for each replica; NULL until the attack needs one */
+    struct tc_nodeset recovered;        /* as in struct tc_call */
     struct tc_engine_outage *outage;    /* outage.c; NULL until the first outage */
     uint64_t settle_ns;                 /* when the next repaired machine stops counting as faulty; TC_NEVER_NS: none */
     struct tc_nodeset restart_due;      /* got a disk error, and no restart was ordered since its disk works again */
@@ -391,6 +395,8 @@ void tc_engine_count_delivery(struct tc_engine *e, uint32_t pending, bool delive
 void tc_engine_resolve_pending(struct tc_engine *e, uint32_t pending, bool effective); /* resolves it now */
 /* Resolves all decisions that wait for this event of this node. */
 void tc_engine_resolve_node_ops(struct tc_engine *e, enum tc_wait wait, uint16_t node, bool effective);
+/* The same for only the oldest of them. */
+void tc_engine_resolve_oldest_op(struct tc_engine *e, enum tc_wait wait, uint16_t node, bool effective);
 /* Resolves cuts that waited for the first refused connection. */
 void tc_engine_resolve_cuts(struct tc_engine *e, bool effective);
 void tc_engine_resolve_all_pending(struct tc_engine *e); /* at the end of the run */

@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "proxy/base/notes.h"
 #include "proxy/base/random.h"
+#include "side.h"
 #include "stream.h"
 
 #include <stdlib.h>
@@ -111,6 +112,8 @@ void tc_engine_observe_message(struct tc_engine *e, const struct tc_message *m, 
     if (!e->config.observe || m->from == TC_NODE_NONE || m->to == TC_NODE_NONE)
         return;
     const struct tc_observation *o = tc_engine_observe_frame(e, m, sent, delivered);
+    if (sent && e->side_faults)
+        tc_engine_side_message(e, m);
     if (sent && e->config.verify_all && !m->touched)
         request_verification(e, m, o);
     if (delivered && m->touched) {

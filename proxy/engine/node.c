@@ -1,5 +1,6 @@
 /* Handles events about processes, log lines and signatures. */
 #include "internal.h"
+#include "side.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,6 +40,7 @@ void tc_engine_node_up(struct tc_engine *e, uint16_t node, uint32_t incarnation,
         tc_nodeset_remove(&e->killed, node);
     tc_nodeset_remove(&e->paused, node);
     tc_nodeset_remove(&e->restarting, node);
+    tc_engine_side_up(e, node);
     if (!tc_nodeset_has(&e->restart_due, node)) /* else it was started before the repair */
         tc_nodeset_remove(&e->faults.disk_failed, node);
     e->faults_dirty = true;
@@ -69,6 +71,8 @@ void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
     if (node >= TC_NODES_MAX)
         return;
     e->incarnation[node] = event->incarnation;
+    if (tc_engine_side_exit(e, node, event->text))
+        tc_nodeset_add(&e->exit_asked, node);
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_NODE_EXIT, node, TC_NODE_NONE);
     o->exit.status = event->status;
     o->exit.is_endless = event->is_endless;
@@ -124,15 +128,18 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
     o->text = copy_observation_text(e, observation->text);
     if (o->kind == TC_OBS_CHECK)
         o->check.name = copy_observation_text(e, observation->check.name);
-    if (o->kind == TC_OBS_HALTED && tc_nodeset_has(&e->ending, o->node)) /* its application may have ended first */
-        o->kind = TC_OBS_PANICKED;
+    const bool may_stop = tc_engine_side_may_stop(e, o->node, o->text);
+    if (o->kind == TC_OBS_HALTED && (may_stop || tc_nodeset_has(&e->ending, o->node)))
+        o->kind = TC_OBS_PANICKED; /* its application may have ended first */
     if (o->kind == TC_OBS_PANICKED)
-        o->exit.asked = e->ended || tc_nodeset_has(&e->exit_asked, o->node);
+        o->exit.asked = e->ended || may_stop || tc_nodeset_has(&e->exit_asked, o->node);
     if (o->kind == TC_OBS_PANICKED || o->kind == TC_OBS_HALTED)
         count_crash(e, o);
     if (o->kind == TC_OBS_EXECUTED) {
         copy_operations(e, o);
         tc_engine_advance_join(e, o->node, o->executed.sequence);
+        if (e->side_faults && o->executed.origin == TC_EXEC_EXECUTED)
+            tc_engine_side_decision(e, o->node);
     } else if (o->kind == TC_OBS_REQUESTED || o->kind == TC_OBS_REPLIED) {
         o->client.operation = tc_arena_copy(&e->arena, o->client.operation);
         o->client.result = tc_arena_copy(&e->arena, o->client.result);
@@ -170,15 +177,7 @@ void tc_engine_disk_changed(struct tc_engine *e, const struct tc_event *event)
         return;
     if (event->ok)
         tc_engine_erase_disk(e, change->node, change->disk.verb);
-    uint32_t oldest = 0; /* its index plus one */
-    for (uint32_t i = 0; i < e->pending_size; i++) {
-        const struct tc_pending *p = &e->pending[i];
-        if (p->outstanding > 0 && p->wait == TC_WAIT_FILES && p->decision.node == change->node &&
-            (!oldest || p->decision.id < e->pending[oldest - 1].decision.id))
-            oldest = i + 1;
-    }
-    if (oldest)
-        tc_engine_resolve_pending(e, oldest, event->ok);
+    tc_engine_resolve_oldest_op(e, TC_WAIT_FILES, change->node, event->ok);
 }
 
 void tc_engine_verified(struct tc_engine *e, uint64_t token, bool ok)

@@ -3,6 +3,7 @@
 #include "machine.h"
 #include "note.h"
 #include "outage.h"
+#include "side.h"
 #include "stream.h"
 #include "twin.h"
 
@@ -203,7 +204,7 @@ static struct tc_action *act_on_node(struct tc_engine *e, uint16_t node, enum tc
     action->node = node;
     action->verb = verb;
     if (is_start(verb) && tc_engine_is_late(e, node)) {
-        action->verb = verb == TC_RESTART ? TC_JOIN : verb;
+        action->verb = verb == TC_RESTART || verb == TC_MOVE ? TC_JOIN : verb;
         tc_engine_order_join(e, node, TC_HOW_ANY);
     }
     e->faults_dirty = true;
@@ -317,6 +318,8 @@ static void run_node_op(struct tc_engine *e, const struct tc_op *op)
     }
     if (op->verb == TC_JOIN)
         tc_engine_order_join(e, op->node, op->how);
+    if (op->verb == TC_MOVE)
+        tc_engine_side_move(e, op->node);
     act_on_node(e, op->node, op->verb)->op = kept;
     if (op->verb == TC_BACK_UP || op->verb == TC_BURST) {
         d.effective = op->verb == TC_BURST && !tc_nodeset_has(&e->exited, op->node);
@@ -378,7 +381,9 @@ void tc_engine_run_ops(struct tc_engine *e)
             tc_engine_twin_op(e, op);
             break;
         default: /* verdicts are handled in verdict.c */
-            if (tc_action_has(op->verb, TC_ON_PROCESS))
+            if (tc_action_has(op->verb, TC_ON_SIDE))
+                tc_engine_side_op(e, op);
+            else if (tc_action_has(op->verb, TC_ON_PROCESS))
                 run_node_op(e, op);
             else if (tc_action_has(op->verb, TC_ON_MACHINE))
                 tc_engine_machine_op(e, op);
@@ -398,6 +403,7 @@ void tc_engine_heal_all(struct tc_engine *e)
     tc_engine_handshakes_end(e);
     tc_engine_machines_end(e);
     tc_engine_twins_end(e);
+    tc_engine_sides_end(e);
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
         if (tc_nodeset_has(&e->paused, node)) {
             tc_nodeset_remove(&e->paused, node);

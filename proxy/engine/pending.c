@@ -131,6 +131,18 @@ void tc_engine_resolve_node_ops(struct tc_engine *e, enum tc_wait wait, uint16_t
     }
 }
 
+void tc_engine_resolve_oldest_op(struct tc_engine *e, enum tc_wait wait, uint16_t node, bool effective)
+{
+    uint32_t oldest = 0; /* its index plus one */
+    for (uint32_t i = 0; i < e->pending_size; i++) {
+        const struct tc_pending *p = &e->pending[i];
+        if (p->outstanding > 0 && p->wait == wait && p->decision.node == node &&
+            (!oldest || p->decision.id < e->pending[oldest - 1].decision.id))
+            oldest = i + 1;
+    }
+    tc_engine_resolve_pending(e, oldest, effective);
+}
+
 void tc_engine_resolve_cuts(struct tc_engine *e, bool effective)
 {
     for (uint32_t i = 0; e->pending_waiting > 0 && i < e->pending_size; i++)

@@ -230,6 +230,7 @@ static void configure_processes(struct tc_run *run, struct tc_live_config *confi
 {
     config->node_self = &run->nodes;
     config->prepare_join = tc_run_prepare_join;
+    config->move = tc_run_lab_move;
     config->supervisor = run->nodes.supervisor;
     config->adopted = tc_run_adopted(&run->nodes);
     config->machines = run->nodes.machines;

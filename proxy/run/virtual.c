@@ -175,8 +175,8 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 
 static int run_host(void *request, struct tc_error *err)
 {
-    static const struct tc_supervisor_observer observer = {tc_warp_start_node, tc_warp_set_scratch,
-                                                           tc_warp_take_environment, tc_warp_enter_side};
+    static const struct tc_supervisor_observer observer = {
+        tc_warp_start_node, tc_warp_set_scratch, tc_warp_take_environment, tc_warp_enter_side, tc_warp_restart_side};
     struct tc_run_world world = tc_run_live_world;
     world.prepare = prepare;
     world.open = open_world;

@@ -7,7 +7,7 @@ import time
 
 from bodies import ENCODINGS, Message
 from links import LINKS
-from net import Connection, Net, Route
+from net import Connection, Net, Route, name_of
 
 PACE_S = 0.15  # between two requests of a client
 LIFE_S = 3.5  # of a load that ends or dies, from its first answer
@@ -46,6 +46,8 @@ class Client:
 
 def main(switches: dict[str, str]) -> int:
     net, end_at = Net(), float("inf")
+    if switches["attack"] == "new-address":
+        net.resolve = name_of
     clients = [Client(net, 128 + i, switches, time.monotonic() + i * PACE_S / 2) for i in range(2)]
     while True:
         now = time.monotonic()

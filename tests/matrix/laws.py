@@ -5,7 +5,7 @@ from typing import Sequence
 
 from links import STACKS
 from rig import Outcome
-from space import LYING, OPERATIONS, Case, is_fully_known
+from space import LYING, OPERATIONS, SERVICES, Case, is_fully_known
 
 PASS, VIOLATED, INCONCLUSIVE, REFUSED, UNREACHABLE, SKIPPED = 0, 1, 3, 64, 69, 77
 CONCLUSIVE_MIN = 0.95
@@ -16,7 +16,7 @@ TELLS_ALL = {"decisions", "votes", "requests"}
 
 # defect → the claim that it breaks, and what the description must tell for that: one of these.
 COVERS = {
-    **{defect: (claim, {"votes"}) for defect, (_, claim) in OPERATIONS.items()},
+    **{defect: (claim, {"votes"}) for defect, (_, claim) in (OPERATIONS | SERVICES).items()},
     "fork": ("safety", {"decisions"}),
     "short-quorum": ("safety", {"decisions"}),
     "double-vote": ("safety", {"votes"}),

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from laws import find_breach
 from links import STACKS
 from rig import Outcome
-from space import OPERATIONS, parse
+from space import OPERATIONS, SERVICES, parse
 
 
 class Named(NamedTuple):
@@ -116,6 +116,10 @@ for defect, (attack, claim) in OPERATIONS.items():
     switches, when = f"attack={attack}" + ",load=none" * (attack == "wrong-time"), "all" if attack == "flood" else "long"
     NAMED[f"operated-{attack}"] = Named(when, switches, 0, f"{claim} shown", "")
     NAMED[f"operated-{defect}"] = Named(when, f"{switches},defect={defect}", 1, f"{claim} broken", "")
+for defect, (attack, claim) in SERVICES.items():
+    NAMED[f"served-{attack}"] = Named("long", f"attack={attack}", 0, f"{claim} shown", "")
+    NAMED[f"served-{defect}"] = Named("long", f"attack={attack},defect={defect}", 1, f"{claim} broken", "")
+NAMED["served-exits-alone"] = Named("long", "attack=signer-killed,variant=exits-alone", 0, "replicas shown", "")
 
 ACCEPTED, REFUSED, OPEN = ("accepted",), ("refused",), ("inconclusive", "skipped")
 NAMED_PROBES = {

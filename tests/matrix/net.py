@@ -18,6 +18,10 @@ def host_of(replica: int) -> str:
     return f"10.1.0.{replica + 1}"
 
 
+def name_of(replica: int) -> str:
+    return f"replica-{replica}"
+
+
 class Connection:
     def __init__(self, selector: selectors.BaseSelector, sock: socket.socket, link: Link, handler: Handler) -> None:
         self.selector, self.socket, self.link, self.handler = selector, sock, link, handler
@@ -114,7 +118,7 @@ class Route:
             if self.link.is_single or (self.dials and self.is_down() and now >= self.dial_at):
                 self.dial_at, self.unanswered = now + REDIAL_S, 0
                 self.connection = Connection(self.net.selector, socket.socket(), self.link(True), self.on_body)
-                self.connection.socket.connect_ex((host_of(self.replica), PORT))
+                self.connection.socket.connect_ex((self.net.resolve(self.replica), PORT))
             kind = self.queue.pop(body)
             if self.connection:
                 self.connection.send(kind, body)
@@ -125,6 +129,7 @@ class Net:
     def __init__(self) -> None:
         self.selector = selectors.DefaultSelector()
         self.routes: list[Route] = []
+        self.resolve: Callable[[int], str] = host_of
 
     def listen(self, port: int, link: type[Link], handler: Handler) -> None:
         server = socket.create_server(("", port), backlog=1024)

@@ -16,7 +16,7 @@ import replica
 import signed
 from bodies import ENCODINGS, VOTES
 from links import LINKS, STACKS, identity_of
-from space import OPERATING, TURNS, Case
+from space import OPERATING, SERVING, TURNS, Case
 
 HERE = Path(__file__).resolve().parent
 HANG_S = 600
@@ -66,6 +66,9 @@ ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "flipped-bit": ["damaged-disk", "--arg", "how=flip"],
     "wiped-disk": ["damaged-disk", "--arg", "how=wipe"],
     "long-outage": ["long-outage", "--arg", "seconds=40"],
+    "signer-killed": ["side-service", "--arg", "how=kill", "--arg", "down=1"],
+    "signer-cut": ["side-service", "--arg", "how=cut", "--arg", "down=0"],
+    "signer-paused": ["side-service", "--arg", "how=pause", "--arg", "down=1"],
     "flood": ["flood", "--arg", "rate=500", "--arg", "vary=sequence"],
 }
 
@@ -140,7 +143,9 @@ def arrange(case: Case, script: str = "replica.py", more: Sequence[str] = ()) ->
         start = command(script, [str(i)], case) + " >decisions" * (case["output"] == "file" and i == replica.ODD_ONE)
         rpc = f'rpc = "{net.host_of(i)}:{net.ENDPOINT_PORT}", ' * (case["output"] == "endpoint")
         upgrade = f"upgrade = [[exec {start} version=2]], " * (script == "operated.py")
-        replicas += f'    {{ address = "{net.host_of(i)}:{net.PORT}", {rpc}{upgrade}start = [[exec {start}]] }},\n'
+        beside = f"beside = {{ [[exec {start} role=signer]] }}, " * case["attack"].startswith("signer-")
+        host = net.name_of(i) if case["attack"] == "new-address" else net.host_of(i)
+        replicas += f'    {{ address = "{host}:{net.PORT}", {rpc}{upgrade}{beside}start = [[exec {start}]] }},\n'
     entries = ['protocol = "protocol.lua"', f"view_timeout = {replica.VIEW_TIMEOUT_S}", f"view_timeout_max = {replica.VIEW_TIMEOUT_MAX_S}",
                f"replicas = {{\n{replicas}  }}", *more]
     if n > replica.VOTERS:
@@ -196,7 +201,8 @@ def name_attack(case: Case) -> list[str]:
 def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequence[str] = ()) -> Outcome:
     """Makes `directory`, and leaves in it cluster/, run/ and what turncoat has printed, `said`."""
     gossips = case["link"] in STACKS
-    script = "gossiping.py" if gossips else "operated.py" if case["attack"] in OPERATING else "replica.py"
+    scripts = dict.fromkeys(OPERATING, "operated.py") | dict.fromkeys(SERVING, "served.py")
+    script = "gossiping.py" if gossips else scripts.get(case["attack"], "replica.py")
     files = {"protocol.lua": describe(case), "cluster.lua": arrange(case, script, KEYS * gossips), **ENCODINGS[case["encoding"]].files}
     write_files(case, directory / "cluster", files)
     began = time.monotonic()

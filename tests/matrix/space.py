@@ -51,14 +51,23 @@ OPERATIONS = {
     "trusts-clock": ("wrong-time", "block-time"),
 }
 OPERATING = tuple(attack for attack, _ in OPERATIONS.values())
+# Likewise those of served.py.
+SERVICES = {
+    "keeps-dead-signer": ("signer-killed", "replicas"),
+    "signer-dials-once": ("signer-cut", "replicas"),
+    "drops-slow-signer": ("signer-paused", "replicas"),
+    "resolves-once": ("new-address", "replicas"),
+}
+SERVING = tuple(attack for attack, _ in SERVICES.values())
 # Values that only named cases have.
 RARE: dict[str, tuple[str, ...]] = {
     # It takes no history; it never decides; it only fetches decisions after a restart; it replaces a leader after twice the bound.
-    "defect": ("left-behind", "deaf", "only-follows", "late", *OPERATIONS),
+    "defect": ("left-behind", "deaf", "only-follows", "late", *OPERATIONS, *SERVICES),
     # Messages have a MAC that no description makes; it begins in view 2; it only fetches decisions for a second after a restart; its
-    # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error.
-    "variant": ("sealed", "third-view", "slow-start", "just-late"),
-    "attack": ("loss-then-pause", "lost-votes", "kill-node", "starve-replica", "unequal-votes", *OPERATING),
+    # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error; it exits when its
+    # signer is gone.
+    "variant": ("sealed", "third-view", "slow-start", "just-late", "exits-alone"),
+    "attack": ("loss-then-pause", "lost-votes", "kill-node", "starve-replica", "unequal-votes", *OPERATING, *SERVING),
     # Of gossiping.py: each replica has two peers; "everything" without `gossips`.
     "topology": ("ring",),
     "description": ("undeclared",),

@@ -551,6 +551,7 @@ void tc_api_context_open(lua_State *L)
     tc_lua_register(L, methods);
     tc_api_act_methods(L);
     tc_api_cluster_methods(L);
+    tc_api_side_methods(L);
     tc_api_machine_methods(L);
     tc_api_build_methods(L);
     tc_api_heard_methods(L);

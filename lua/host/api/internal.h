@@ -224,6 +224,7 @@ void tc_api_owned_open(lua_State *L);
 void tc_api_owned_methods(lua_State *L); /* adds to the method table on top */
 void tc_api_build_methods(lua_State *L);
 void tc_api_cluster_methods(lua_State *L);
+void tc_api_side_methods(lua_State *L);
 void tc_api_machine_methods(lua_State *L);
 void tc_api_act_methods(lua_State *L);
 void tc_api_heard_methods(lua_State *L);

@@ -57,6 +57,7 @@ struct tc_mount_spec {
     const char *source; /* relative to the cluster file */
     const char *volume, *content;
     bool is_read_only;
+    bool is_memory; /* it is empty at each start */
 };
 
 /* What a process has of a container. The pointers are those of tc_start_keep; NULL: not given. */

@@ -300,7 +300,7 @@ static void read_build(struct tc_reader *r, int table, const char *path, struct 
 /* The table at the top of the stack. */
 static void read_mount(struct tc_reader *r, const char *path, struct tc_mount_spec *mount)
 {
-    static const char *const keys[] = {"target", "source", "volume", "content", "read_only"};
+    static const char *const keys[] = {"target", "source", "volume", "content", "read_only", "memory"};
     const int table = lua_gettop(r->L);
     tc_read_keys(r, table, path, "a mount", keys, sizeof keys / sizeof *keys);
     mount->target = read_name(r, table, path, "target");
@@ -308,11 +308,14 @@ static void read_mount(struct tc_reader *r, const char *path, struct tc_mount_sp
     mount->volume = read_name(r, table, path, "volume");
     mount->content = read_text(r, table, path, "content");
     mount->is_read_only = read_flag(r, table, path, "read_only");
+    mount->is_memory = read_flag(r, table, path, "memory");
     if (!mount->target || mount->target[0] != '/')
         tc_read_fail(r, path, "mounts: expected an absolute path as target, found %s",
                      mount->target ? mount->target : "nothing");
     else if (!!mount->source + !!mount->volume + !!mount->content > 1)
         tc_read_fail(r, path, "mounts: %s: expected one of source, volume and content, found several", mount->target);
+    else if (mount->is_memory && (mount->source || mount->content))
+        tc_read_fail(r, path, "mounts: %s: expected no source and no content with memory = true", mount->target);
     else if (mount->volume && !is_plain_name(mount->volume, 200))
         tc_read_fail(r, path, "mounts: expected a volume's name of letters, digits and ._-, found %s", mount->volume);
 }

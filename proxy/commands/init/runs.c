@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "host.h"
 
+#include "proxy/base/net/listen.h"
 #include "proxy/nodes/images/images.h"
 #include "proxy/nodes/start/names.h"
 #include "proxy/nodes/start/open.h"
@@ -67,6 +68,19 @@ static void push_replica(lua_State *L, const struct tc_cluster_node *node)
     lua_setfield(L, -2, "mounts");
 }
 
+static void set_targets(lua_State *L, const struct tc_cluster_spec *spec)
+{
+    bool has_sides = false, has_names = spec->network == TC_NETWORK_LAB;
+    for (uint32_t i = 0; i < spec->cluster.n; i++) {
+        const struct tc_cluster_node *node = &spec->nodes[i];
+        struct tc_endpoint numeric;
+        has_sides |= node->start.side_count + node->start.beside_count > 0;
+        has_names &= node->address[0] && tc_endpoint_parse(node->address, &numeric, NULL) < 0;
+    }
+    set_flag(L, "has_sides", has_sides);
+    set_flag(L, "has_names", has_names);
+}
+
 static int read_cluster(lua_State *L)
 {
     const struct tc_init_host *host = tc_init_host_of(L);
@@ -85,6 +99,7 @@ static int read_cluster(lua_State *L)
     set_flag(L, "has_commands", spec->commands);
     set_flag(L, "has_load", tc_start_is_given(&spec->clients));
     set_flag(L, "has_upgrade", spec->nodes[0].others[TC_START_UPGRADE] != NULL);
+    set_targets(L, spec);
     set_flag(L, "has_adapter", spec->adapter.start[0] != '\0');
     set_flag(L, "has_links", spec->links.given);
     lua_pushnumber(L, spec->links.has_latency ? (double)tc_link_latency_most_ns(&spec->links.conditions) / 1e9 : 0);

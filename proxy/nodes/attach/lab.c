@@ -3,6 +3,7 @@
 #include "proxy/base/net/listen_link.h"
 #include "proxy/nodes/lab/names.h"
 #include "proxy/nodes/start/commands.h"
+#include "proxy/worlds/live/side.h"
 #include "twins.h"
 
 #include <stdio.h>
@@ -317,6 +318,46 @@ int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *addre
 {
     const struct tc_run_nodes *nodes = self;
     return tc_lab_socket(nodes->lab->lab, node, address);
+}
+
+/* ---- new addresses ---- */
+
+const char *tc_run_move_obstacle(const struct tc_run_nodes *nodes)
+{
+    if (!tc_run_lab_is_made(nodes->lab))
+        return "turncoat must start the replicas from a cluster file or a Compose file, in a laboratory";
+    const struct tc_run_lab *lab = nodes->lab;
+    for (uint32_t node = 0; node < lab->n; node++) {
+        if (!tc_lab_names_is_given(&lab->names, nodes->scenario->cluster.nodes[node].address))
+            return "the address of each replica must have a host name, as in address = \"validator-1:7000\"";
+        for (uint32_t other = node + 1; other <= lab->n; other++)
+            if (tc_endpoint_same_host(&lab->endpoints[node], &lab->endpoints[other]))
+                return "each replica must have a host name of its own";
+    }
+    return NULL;
+}
+
+/* turncoat itself goes on reaching the replica's RPC at its first address. */
+int tc_run_lab_move(void *self, uint16_t node, struct tc_error *err)
+{
+    struct tc_run_nodes *nodes = self;
+    struct tc_run_lab *lab = nodes->lab;
+    int status =
+        tc_lab_names_move(&lab->names, nodes->scenario->cluster.nodes[node].address, &lab->endpoints[node], err);
+    if (status == 0)
+        status = tc_lab_move(lab->lab, node, &lab->endpoints[node], err);
+    for (size_t i = 0; status == 0 && i < nodes->listener_count; i++) {
+        const struct tc_live_listener *listener = &nodes->listeners[i];
+        struct tc_endpoint address = lab->endpoints[node];
+        if (listener->to != node || !listener->fd) /* without one it is on this machine's loopback */
+            continue;
+        const int fd = tc_lab_listen(lab->lab, find_member(lab, listener->from), &address, err);
+        if (fd < 0)
+            return fd;
+        tc_live_listener_replace(nodes->live, i, fd);
+    }
+    tc_endpoint_text(&lab->endpoints[node], lab->addresses[node]);
+    return status < 0 ? status : tc_lab_names_write(&lab->names, tc_commands_scratch(lab->commands), err);
 }
 
 /* ---- processes ---- */

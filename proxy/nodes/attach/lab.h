@@ -53,6 +53,11 @@ void tc_run_lab_ports_close(void); /* tc_run_lab_close calls it */
  * at ::1. False: it does not. */
 bool tc_run_lab_find_link(uint16_t member, struct tc_endpoint *address);
 
+/* Why the replicas cannot get new addresses under their names; NULL: they can. Static. */
+const char *tc_run_move_obstacle(const struct tc_run_nodes *nodes);
+/* Callback of struct tc_live_config: `self` is a struct tc_run_nodes. TC_ELIMIT: it has moved too often; TC_EIO. */
+int tc_run_lab_move(void *self, uint16_t node, struct tc_error *err);
+
 /* Prints where on this machine's loopback the replicas can be reached. */
 void tc_run_lab_show(struct tc_run_nodes *nodes);
 

@@ -10,6 +10,7 @@
 #include "proxy/nodes/start/commands.h"
 #include "rpc.h"
 #include "settings.h"
+#include "sides.h"
 #include "twins.h"
 #include "upgrade.h"
 
@@ -146,6 +147,10 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, unsigned acti
         why = tc_run_upgrade_obstacle(nodes);
     if (!why && tc_action_has(action, TC_NEEDS_SNAPSHOT))
         why = tc_run_snapshot_obstacle(nodes);
+    if (!why && tc_action_has(action, TC_NEEDS_SIDES))
+        why = tc_run_sides_obstacle(nodes);
+    if (!why && tc_action_has(action, TC_NEEDS_NAMES))
+        why = tc_run_move_obstacle(nodes);
     if (why || !processes)
         return why;
     if (lacks_start(processes, action))
@@ -178,6 +183,7 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
     for (unsigned action = 0; action < TC_ACTION_COUNT; action++)
         cannot[action] = find_obstacle(nodes, action);
     tc_engine_set_limits(nodes->session->engine, cannot);
+    tc_engine_set_sides(nodes->session->engine, tc_run_list_sides(nodes));
     return result < 0 ? result : tc_run_joins_open(nodes, err);
 }
 

@@ -26,7 +26,7 @@ struct place {
 };
 
 struct helper {
-    const struct tc_lab_member *members;
+    struct tc_lab_member members[TC_LAB_MEMBERS_MAX];
     size_t count;
     struct place *places; /* of the members, then of their twins */
     int user_fd;          /* -1: turncoat's own */
@@ -188,6 +188,46 @@ static int make_all(struct helper *h, struct tc_error *err)
     return status < 0 ? status : 0;
 }
 
+/* ---- new addresses ---- */
+
+static int enter_namespace(int fd, struct tc_netlink **netlink, struct tc_error *err)
+{
+    tc_netlink_close(*netlink);
+    *netlink = NULL;
+    if (setns(fd, CLONE_NEWNET))
+        return tc_error_set(err, TC_EIO, "cannot enter a network namespace: %s", strerror(errno));
+    return tc_netlink_open(netlink, err);
+}
+
+/* The gates keep the old address. So a dial to it is refused at once, and does not wait for a timer of the kernel. */
+static int move_in_place(const struct helper *h, size_t index, size_t member, const struct tc_endpoint *address,
+                         struct tc_error *err)
+{
+    struct tc_netlink *netlink = NULL;
+    const bool is_own = index % h->count == member;
+    int status = enter_namespace(h->places[index].gate_fd, &netlink, err);
+    if (status == 0 && !is_own)
+        status = tc_netlink_add_address(netlink, CABLE, address, err);
+    if (status == 0 && is_own)
+        status = tc_netlink_add_route(netlink, CABLE, address, &h->members[h->count - 1].address, err);
+    if (status == 0 && is_own)
+        status = enter_namespace(h->places[index].own_fd, &netlink, err);
+    if (status == 0 && is_own)
+        status = tc_netlink_replace_address(netlink, CABLE, &h->members[member].address, address, err);
+    if (status == 0 && is_own)
+        status = tc_netlink_add_route(netlink, CABLE, NULL, address, err);
+    tc_netlink_close(netlink);
+    return status;
+}
+
+static void move_member(struct helper *h, size_t member, const struct tc_endpoint *address, struct tc_error *err)
+{
+    for (size_t i = 0; err->code == 0 && i < 2 * h->count; i++)
+        if (h->places[i].gate_fd > 0)
+            (void)move_in_place(h, i, member, address, err);
+    h->members[member].address = *address;
+}
+
 /* ---- members that run already ---- */
 
 static void for_each_joined(const struct helper *h, void (*act)(struct tc_joined *joined))
@@ -252,7 +292,7 @@ static void reply_sockets(const struct helper *h, const struct tc_lab_request *r
         close(sockets[--count]);
 }
 
-static void answer(const struct helper *h, const struct tc_lab_request *request)
+static void answer(struct helper *h, const struct tc_lab_request *request)
 {
     if (request->member >= 2 * h->count)
         _exit(1); /* only a programmer error sends such a packet */
@@ -265,8 +305,11 @@ static void answer(const struct helper *h, const struct tc_lab_request *request)
         return;
     }
     struct tc_lab_reply reply = {.reason = 0};
-    if (request->kind == TC_LAB_TWIN) {
-        (void)make_place(h, request->member, &reply.error);
+    if (request->kind == TC_LAB_TWIN || request->kind == TC_LAB_MOVE) {
+        if (request->kind == TC_LAB_TWIN)
+            (void)make_place(h, request->member, &reply.error);
+        else
+            move_member(h, request->member, &request->address, &reply.error);
         (void)tc_pass_send(CONTROL_FD, &reply, sizeof reply, NULL, 0, 0);
         return;
     }
@@ -277,11 +320,12 @@ static void answer(const struct helper *h, const struct tc_lab_request *request)
 _Noreturn void tc_lab_help(int control_fd, const struct tc_lab_member *members, size_t count)
 {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
-    struct helper helper = {.members = members, .count = count};
+    struct helper helper = {.count = count};
     struct tc_lab_reply reply = {.reason = 0};
     struct tc_lab_request request;
     int none;
     size_t no_count = 0;
+    memcpy(helper.members, members, count * sizeof *members);
     setsid();                           /* an interrupt from the terminal is turncoat's to handle */
     prctl(PR_SET_NAME, "turncoat-lab"); /* 'killall turncoat' must not end it: it cleans up */
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)

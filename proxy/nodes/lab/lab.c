@@ -174,6 +174,14 @@ int tc_lab_add_twin(struct tc_lab *lab, size_t member, struct tc_error *err)
     return status;
 }
 
+int tc_lab_move(struct tc_lab *lab, size_t member, const struct tc_endpoint *address, struct tc_error *err)
+{
+    assert(member < lab->count / 2);
+    lab->members[member].address = lab->members[lab->count / 2 + member].address = *address;
+    return order(lab, &(struct tc_lab_request){.kind = TC_LAB_MOVE, .member = (uint16_t)member, .address = *address},
+                 err);
+}
+
 int tc_lab_namespaces(struct tc_lab *lab, size_t member, int *user_fd, int *net_fd, struct tc_error *err)
 {
     assert(member < lab->count);

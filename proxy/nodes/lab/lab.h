@@ -57,6 +57,10 @@ void tc_lab_close(struct tc_lab *lab);
  * that runs already. The functions below take its number, but it has no failed dials. TC_EIO. */
 int tc_lab_add_twin(struct tc_lab *lab, size_t member, struct tc_error *err);
 
+/* Gives a member that turncoat has made, and its twin, another IPv4 address, which no member has had. The old one is
+ * no longer listed in its namespace, but turncoat can still reach it there. TC_EIO. */
+int tc_lab_move(struct tc_lab *lab, size_t member, const struct tc_endpoint *address, struct tc_error *err);
+
 /* Leads the members that run already to their gates, once turncoat listens there, when they dial the others of these
  * pairs. Before, they notice nothing. Errors as tc_lab_open. */
 int tc_lab_divert_pairs(struct tc_lab *lab, enum tc_lab_half pairs, struct tc_error *err);

@@ -1,10 +1,13 @@
 #include "names.h"
 
+#include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #define MACHINE_HOSTS "/etc/hosts"
 
@@ -14,20 +17,27 @@ static const char *skip_scheme(const char *text)
     return end ? end + 3 : text;
 }
 
-/* The number of a name, added if it is new; TC_LAB_NAMES_MAX if there is no room. */
-static size_t find_host(struct tc_lab_names *names, const char *host, size_t len)
+/* The number of a name; names->count if it is new. */
+static size_t look_up_host(const struct tc_lab_names *names, const char *host, size_t len)
 {
     size_t i = 0;
     while (i < names->count && (strncmp(names->hosts[i], host, len) != 0 || names->hosts[i][len] != '\0'))
         i++;
+    return i;
+}
+
+/* The number of a name, added if it is new; TC_LAB_NAMES_MAX if there is no room. */
+static size_t find_host(struct tc_lab_names *names, const char *host, size_t len)
+{
+    const size_t i = look_up_host(names, host, len);
     if (i == names->count && i < TC_LAB_NAMES_MAX)
         snprintf(names->hosts[names->count++], TC_LAB_HOST_MAX, "%.*s", (int)len, host);
     return i;
 }
 
-static void format_address(size_t number, char text[static 32])
+static void format_address(const struct tc_lab_names *names, size_t number, char text[static 32])
 {
-    snprintf(text, 32, "10.77.%zu.%zu", (number + 1) / 256, (number + 1) % 256);
+    snprintf(text, 32, "10.77.%zu.%zu", (number + 1) / 256 + (size_t)2 * names->moves[number], (number + 1) % 256);
 }
 
 int tc_lab_names_find(struct tc_lab_names *names, const char *text, struct tc_endpoint *out, struct tc_error *err)
@@ -48,9 +58,30 @@ int tc_lab_names_find(struct tc_lab_names *names, const char *text, struct tc_en
     const size_t number = find_host(names, plain, len);
     if (number == TC_LAB_NAMES_MAX)
         return tc_error_set(err, TC_ELIMIT, "'%s': expected at most %d host names", text, TC_LAB_NAMES_MAX);
-    format_address(number, address);
+    format_address(names, number, address);
     snprintf(numeric, sizeof numeric, "%s%s", address, colon);
     return tc_endpoint_parse(numeric, out, err);
+}
+
+static size_t look_up_text(const struct tc_lab_names *names, const char *text)
+{
+    const char *host = skip_scheme(text);
+    return look_up_host(names, host, strcspn(host, ":"));
+}
+
+bool tc_lab_names_is_given(const struct tc_lab_names *names, const char *text)
+{
+    return look_up_text(names, text) < names->count;
+}
+
+int tc_lab_names_move(struct tc_lab_names *names, const char *text, struct tc_endpoint *out, struct tc_error *err)
+{
+    const size_t number = look_up_text(names, text);
+    assert(number < names->count);
+    if (names->moves[number] == TC_LAB_MOVES_MAX)
+        return tc_error_set(err, TC_ELIMIT, "expected at most %d moves of one replica", TC_LAB_MOVES_MAX);
+    names->moves[number]++;
+    return tc_lab_names_find(names, text, out, err);
 }
 
 int tc_lab_names_alias(struct tc_lab_names *names, const char *name, const struct tc_endpoint *address,
@@ -100,9 +131,13 @@ static int close_file(FILE *file, const char *path, struct tc_error *err)
 static FILE *create_file(const char *directory, const char *name, char path[static 1024], struct tc_error *err)
 {
     snprintf(path, 1024, "%s/%s", directory, name);
-    FILE *file = fopen(path, "we");
+    /* Nodes may be reading it, so it is overwritten and never empty. It does not get shorter. */
+    const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
     if (!file)
         tc_error_set(err, TC_EIO, "%s: cannot write: %s", path, strerror(errno));
+    if (!file && fd >= 0)
+        close(fd);
     return file;
 }
 
@@ -115,7 +150,7 @@ int tc_lab_names_write(const struct tc_lab_names *names, const char *directory, 
     fputs("127.0.0.1 localhost\n::1 localhost\n", hosts);
     for (size_t i = 0; i < names->count; i++) {
         char address[32];
-        format_address(i, address);
+        format_address(names, i, address);
         fprintf(hosts, "%s %s\n", address, names->hosts[i]);
     }
     for (size_t i = 0; i < names->alias_count; i++)

@@ -163,6 +163,52 @@ int tc_netlink_add_address(struct tc_netlink *netlink, const char *interface, co
     return status < 0 ? fail(status, "add an address to", interface, err) : 0;
 }
 
+/* These two return 0, or an error of libnl. */
+static int remove_address(struct tc_netlink *netlink, const char *interface, struct nl_addr *address)
+{
+    struct rtnl_addr *entry = rtnl_addr_alloc();
+    int status = entry ? rtnl_addr_set_local(entry, address) : -NLE_NOMEM;
+    if (status == 0) {
+        rtnl_addr_set_ifindex(entry, (int)if_nametoindex(interface));
+        status = rtnl_addr_delete(netlink->socket, entry, 0);
+    }
+    rtnl_addr_put(entry);
+    return status;
+}
+
+static int add_local_route(struct tc_netlink *netlink, const char *interface, struct nl_addr *address)
+{
+    struct rtnl_route *route = rtnl_route_alloc();
+    struct rtnl_nexthop *hop = route ? rtnl_route_nh_alloc() : NULL;
+    int status = -NLE_NOMEM;
+    if (hop) {
+        rtnl_route_nh_set_ifindex(hop, (int)if_nametoindex(interface));
+        rtnl_route_add_nexthop(route, hop);
+        rtnl_route_set_scope(route, RT_SCOPE_HOST);
+        rtnl_route_set_table(route, RT_TABLE_LOCAL);
+        (void)rtnl_route_set_type(route, RTN_LOCAL);
+        status = rtnl_route_set_dst(route, address);
+    }
+    if (status == 0)
+        status = rtnl_route_add(netlink->socket, route, NLM_F_CREATE | NLM_F_REPLACE);
+    rtnl_route_put(route);
+    return status;
+}
+
+int tc_netlink_replace_address(struct tc_netlink *netlink, const char *interface, const struct tc_endpoint *old,
+                               const struct tc_endpoint *address, struct tc_error *err)
+{
+    const int added = tc_netlink_add_address(netlink, interface, address, err);
+    if (added < 0)
+        return added;
+    struct nl_addr *former = build_address(old);
+    int status = former ? remove_address(netlink, interface, former) : -NLE_NOMEM;
+    if (status == 0)
+        status = add_local_route(netlink, interface, former);
+    nl_addr_put(former);
+    return status < 0 ? fail(status, "replace the address of", interface, err) : 0;
+}
+
 int tc_netlink_add_route(struct tc_netlink *netlink, const char *interface, const struct tc_endpoint *to,
                          const struct tc_endpoint *from, struct tc_error *err)
 {

@@ -34,6 +34,11 @@ int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *n
 int tc_netlink_add_address(struct tc_netlink *netlink, const char *interface, const struct tc_endpoint *address,
                            struct tc_error *err);
 
+/* Gives an interface another IPv4 address, and removes the routes that come from the old one. That one is no longer
+ * listed, but packets for it are still taken. */
+int tc_netlink_replace_address(struct tc_netlink *netlink, const char *interface, const struct tc_endpoint *old,
+                               const struct tc_endpoint *address, struct tc_error *err);
+
 /* Sends what is for `to` (NULL: everything of `from`'s family that no other route takes) into the interface, from the
  * address `from`. */
 int tc_netlink_add_route(struct tc_netlink *netlink, const char *interface, const struct tc_endpoint *to,

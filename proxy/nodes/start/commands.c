@@ -174,9 +174,10 @@ static void list_mounts(const struct tc_commands *c, uint16_t node, const struct
         const struct tc_view_bind *bind = &view->binds[i];
         char *copy = list->paths[list->count];
         tc_commands_twin_path(c, twin ? twin->number : node, bind->by, copy);
-        insert_mount(list, first,
-                     (struct tc_process_mount){bind->is_read_only ? TC_MOUNT_READ_ONLY : TC_MOUNT_BIND, bind->at,
-                                               twin && *copy ? copy : bind->by, NULL});
+        const enum tc_process_mount_kind kind = bind->is_memory      ? TC_MOUNT_MEMORY
+                                                : bind->is_read_only ? TC_MOUNT_READ_ONLY
+                                                                     : TC_MOUNT_BIND;
+        insert_mount(list, first, (struct tc_process_mount){kind, bind->at, twin && *copy ? copy : bind->by, NULL});
     }
     if (view->data[0])
         insert_mount(list, first,

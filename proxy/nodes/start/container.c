@@ -298,8 +298,10 @@ static int add_mount(struct tc_commands *c, uint16_t node, const struct tc_mount
         return tc_error_set(err, TC_EUSAGE, "expected at most %d mounts and volumes", TC_VIEW_BINDS_MAX);
     make_writable(c, view, bind.at);
     snprintf(bind.by, sizeof bind.by, "%s" TC_VIEW_VOLUMES "/%u.%zu", c->scratch, node, view->bind_count);
+    bind.is_memory = mount->is_memory && !bind.is_read_only && (!mount->volume || count_uses(c, mount->volume) == 1);
     const int status = mount->source    ? bind_source(c, mount->source, &bind, err)
                        : mount->content ? write_content(bind.by, mount->content, err)
+                       : bind.is_memory ? 0
                                         : bind_volume(c, node, mount->volume, &bind, err);
     assert(view->binds);
     view->binds[view->bind_count++] = bind;

@@ -23,7 +23,7 @@ static struct tc_disk_folder *add_folder(struct tc_disk *disk, const char *at, c
 /* Adds the directory `at`, which the bind covers. A read-only bind may be the machine's own directory. */
 static void add_bound(struct tc_disk *disk, const struct tc_view_bind *bind, const char *at)
 {
-    if (!bind->is_read_only)
+    if (!bind->is_read_only && !bind->is_memory)
         add_folder(disk, at, bind->by, at + strlen(bind->at))->is_shared = bind->source[0] != '\0';
 }
 

@@ -25,6 +25,7 @@ struct tc_view_bind {
     char at[TC_PATH_MAX], by[TC_PATH_MAX];
     char source[TC_PATH_MAX]; /* on the machine; "": it is a volume */
     bool is_read_only;
+    bool is_memory; /* a volume that is emptied before each start */
 };
 
 /* How one process sees the machine. From the bottom: its root, the shared copies unless it has an image, its own

@@ -259,7 +259,8 @@ static void read_op(struct tc_decisions_reader *r, const json_t *line, enum tc_v
     item->kind = TC_TAPE_OP;
     item->op = op;
     op->verb = verb;
-    op->name = tc_decisions_copy(r, json_string_value(json_object_get(line, verb == TC_DAMAGE ? "files" : "hold")));
+    const char *key = tc_action_has(verb, TC_ON_SIDE) ? "side" : verb == TC_DAMAGE ? "files" : "hold";
+    op->name = tc_decisions_copy(r, json_string_value(json_object_get(line, key)));
     op->from = tc_decisions_node(r, line, "from");
     op->to = tc_decisions_node(r, line, "to");
     op->node = tc_decisions_node(r, line, "node");

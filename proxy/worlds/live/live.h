@@ -104,7 +104,9 @@ struct tc_live_config {
     /* Prepares the files of a replica that is about to join. TC_ENOT_FOUND with the reason: it cannot fetch a snapshot,
      * and joins without one. Other errors end the run. NULL: nothing is needed. */
     int (*prepare_join)(void *self, uint16_t node, enum tc_how how, struct tc_error *err);
-    void *node_self;                     /* of all four */
+    /* TC_MOVE, within a step: gives the replica a new address. An error ends the run. */
+    int (*move)(void *self, uint16_t node, struct tc_error *err);
+    void *node_self;                     /* of all five */
     struct tc_supervisor *supervisor;    /* NULL: turncoat did not start the nodes */
     struct tc_adopted *adopted;          /* then: their processes, as far as they are known; NULL: none is */
     const struct tc_machines *machines;  /* of the nodes; NULL: they cannot be changed */

@@ -1,6 +1,7 @@
 /* Processes: forwards events of the supervisor to the engine, and actions of the engine to the supervisor. */
 #include "internal.h"
 #include "proxy/base/names.h"
+#include "side.h"
 #include "upgrade.h"
 
 #include <errno.h>
@@ -45,7 +46,9 @@ static void read_supervisor(void *self, uint32_t events)
         if (got == 0)
             return;
         if (got == 1) {
-            if (event.disk.verb)
+            if (event.side_verb)
+                tc_live_side_event(live, &event);
+            else if (event.disk.verb)
                 tc_live_disk_event(live, &event);
             else if (!tc_live_twin_event(live, &event))
                 handle_process_event(live, &event);
@@ -103,6 +106,10 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
     struct tc_error err = {0};
     char name[8];
     int result;
+    if (verb == TC_MOVE) {
+        tc_live_move(live, node);
+        verb = TC_RESTART;
+    }
     if (tc_live_upgrade_act(live, node, verb))
         return;
     if (verb == TC_JOIN) {

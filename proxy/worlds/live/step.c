@@ -4,6 +4,7 @@
 #include "internal.h"
 #include "outage.h"
 #include "proxy/base/nodeset.h"
+#include "side.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -99,6 +100,8 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
     case TC_ACT_NODE:
         if (action->verb == TC_TWIN)
             tc_live_twin_act(live, action->node, action->nodes);
+        else if (tc_action_has(action->verb, TC_ON_SIDE))
+            tc_live_side_act(live, action);
         else
             tc_live_node_act(live, action->node, tc_live_machine_prepare(live, action), action->op);
         break;

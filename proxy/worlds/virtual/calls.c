@@ -192,6 +192,8 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
         tc_warp_start_disk(node->id);
         tc_warp_delay_start(node);
     }
+    if (t->args[1] == COMMAND_RESTART_SIDE)
+        t->child_node = node;
     if (t->args[1] == COMMAND_SET_MACHINE)
         tc_warp_set_machine(node, &tc_warp.shared->machine);
     for (uint32_t i = 0; t->args[1] == COMMAND_END_RECORD && i < tc_warp.thread_count; i++)

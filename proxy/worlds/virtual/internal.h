@@ -64,6 +64,7 @@ struct tc_warp_shared {
 enum tc_warp_command {
     COMMAND_START_NODE,
     COMMAND_ENTER_SIDE, /* by a node's process, with the number of a side service in place of the node */
+    COMMAND_RESTART_SIDE,
     COMMAND_SET_MACHINE,
     COMMAND_END_RECORD,
     COMMAND_POWER_OFF,

@@ -116,6 +116,11 @@ void tc_warp_start_node(uint16_t node)
     command(COMMAND_START_NODE, node);
 }
 
+void tc_warp_restart_side(uint16_t node)
+{
+    command(COMMAND_RESTART_SIDE, node);
+}
+
 void tc_warp_enter_side(uint16_t side)
 {
     command(COMMAND_ENTER_SIDE, side);

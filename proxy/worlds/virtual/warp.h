@@ -49,6 +49,9 @@ void tc_warp_record_file(const char *path, bool is_program);
  * the nodes' environment. */
 void tc_warp_start_node(uint16_t node);
 
+/* As tc_warp_start_node, for a side service of a node that keeps running. */
+void tc_warp_restart_side(uint16_t node);
+
 /* The calling process, which has not executed a program yet, becomes this side service of its node. */
 void tc_warp_enter_side(uint16_t side);
 

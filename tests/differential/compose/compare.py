@@ -28,6 +28,7 @@ def drop_empty(value: Any) -> Any:
 
 def convert_volume(project: Table, volume: Table) -> Table:
     mount = {"target": os.path.join("/", volume["target"]), "read_only": volume.get("read_only")}
+    mount["memory"] = volume["type"] == "tmpfs"
     if volume["type"] == "bind":
         mount["source"] = os.path.normpath(volume["source"])
     elif volume["type"] == "volume" and volume.get("source"):
@@ -35,13 +36,14 @@ def convert_volume(project: Table, volume: Table) -> Table:
         if "bind" in definition.get("driver_opts", {}).get("o", ""):
             mount["source"] = definition["driver_opts"]["device"]
         else:
+            mount["memory"] = definition.get("driver_opts", {}).get("type") == "tmpfs"
             mount["volume"] = definition.get("name", volume["source"]).removeprefix(project["name"] + "_")
     return mount
 
 
 def convert_mounts(project: Table, service: Table) -> list[Table]:
     mounts = [convert_volume(project, volume) for volume in service.get("volumes", [])]
-    mounts += [{"target": entry.split(":")[0]} for entry in service.get("tmpfs", [])]
+    mounts += [{"target": entry.split(":")[0], "memory": True} for entry in service.get("tmpfs", [])]
     for section, folder in ("secrets", "/run/secrets"), ("configs", "/"):
         for grant in service.get(section, []):
             definition = project[section][grant["source"]]
