@@ -1,8 +1,14 @@
 local CUT_PERIOD = 0.25 -- seconds between two cuts
 
----@type table<string, { actions: string[], strike: fun(c: table, victim: integer, side: string, seconds: number) }>
+---@class SideFault
+---@field done string what was done to the side service
+---@field actions string[]
+---@field strike fun(c: table, victim: integer, side: string, seconds: number)
+
+---@type table<string, SideFault>
 local FAULTS = {
   kill = {
+    done = "killed",
     actions = { "kill_side", "restart_side" },
     strike = function(c, victim, side, seconds)
       c:kill_side(victim, side)
@@ -11,10 +17,12 @@ local FAULTS = {
     end,
   },
   restart = {
+    done = "restarted",
     actions = { "restart_side" },
     strike = function(c, victim, side) c:restart_side(victim, side) end,
   },
   pause = {
+    done = "paused",
     actions = { "pause_side" },
     strike = function(c, victim, side, seconds)
       c:pause_side(victim, side)
@@ -23,6 +31,7 @@ local FAULTS = {
     end,
   },
   cut = {
+    done = "cut off",
     actions = { "cut_side" },
     strike = function(c, victim, side, seconds)
       c:cut_side(victim, side)
@@ -83,7 +92,7 @@ return attack "side-service" {
       FAULTS[a.how].strike(c, victim, side, a.down)
       -- The next fault might restart the replica, and so hide that it has not recovered from this one.
       if i == #sides or not schedule.use "recovery"(c, victim, a.down) then
-        premise_shown(c, "%s of replica %d: %s", table.concat(sides, ", ", 1, i), victim, a.how)
+        premise_shown(c, "replica %d had %s %s", victim, table.concat(sides, " and ", 1, i), FAULTS[a.how].done)
         break
       end
     end

@@ -1,6 +1,6 @@
 /* A replica counts as faulty for liveness while one of its side services is down or paused. Afterwards the two get the
- * time of quiet.c to connect again, and so do the peers of a replica with a new address. That time ends early once the
- * replica has decided twice and then voted. From then on the oracles demand of it what they demand of any replica.
+ * time of quiet.c to connect again, and so do the peers of a replica with a new address. The replica counts as correct
+ * again when that time is over, or once it has recovered: it has decided twice, and votes two seconds after the fault.
  *
  * Many programs exit when they lose their application or database, and leave the rest to a supervisor. Until that time
  * is over, the process that lost a side service may therefore end. It is started again with all its side services, as
@@ -8,6 +8,7 @@
  * not restarted, since no supervisor would notice. */
 #include "side.h"
 
+#include "internal.h"
 #include "note.h"
 #include "outage.h"
 #include "proxy/base/sides.h"
@@ -16,12 +17,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DECISIONS_MIN 2 /* the first may have been under way before the fault */
+#define DECISIONS_MIN 2                    /* the first may have been under way before the fault */
+#define NOTICE_NS     UINT64_C(2000000000) /* a replica may go on for a moment before it notices the loss */
 
 struct tc_engine_side {
     uint32_t killed, paused; /* bit sets of side services, by number minus 1 */
     uint64_t lost_ns;        /* when the first of them went down */
-    uint64_t due_ns;         /* the end of the time to connect again; 0: that time is not running */
+    uint64_t back_ns;        /* when the latest fault ended */
+    uint64_t due_ns;         /* the end of the time to connect again; 0: there was no fault */
     uint32_t decisions;      /* in that time */
     bool may_stop;           /* its present process has lost a side service */
     bool awaits_start;       /* that process has ended by itself */
@@ -49,6 +52,7 @@ static void await_recovery(struct tc_engine *e, struct tc_engine_side *state, ui
 {
     const uint64_t due_ns = e->now_ns + e->config.start_time_ns + tc_engine_redial_ns(e, e->now_ns - lost_ns);
     state->due_ns = due_ns > state->due_ns ? due_ns : state->due_ns;
+    state->back_ns = e->now_ns;
     state->decisions = 0;
     e->faults_dirty = true;
 }
@@ -101,6 +105,7 @@ void tc_engine_side_op(struct tc_engine *e, const struct tc_op *op)
     const uint16_t side = is_replica ? tc_sides_find(&e->sides[op->node], op->name) : 0;
     struct tc_engine_side *state = side ? make_state(e, op->node) : NULL;
     d.node = op->node;
+    d.type = side ? e->sides[op->node].names[side - 1] : "";
     if (state && state->awaits_start && (op->verb == TC_RESTART_SIDE || op->verb == TC_RESUME_SIDE)) {
         d.effective = apply_verb(e, op->node, side, op->verb);
     } else if (state && is_running(e, op->node) && apply_verb(e, op->node, side, op->verb)) {
@@ -149,7 +154,7 @@ void tc_engine_side_up(struct tc_engine *e, uint16_t node)
     if (state && is_down(state))
         await_recovery(e, state, e->now_ns);
     if (state)
-        *state = (struct tc_engine_side){.due_ns = state->due_ns};
+        *state = (struct tc_engine_side){.back_ns = e->now_ns, .due_ns = state->due_ns};
 }
 
 bool tc_engine_side_exit(struct tc_engine *e, uint16_t node, const char *text)
@@ -157,6 +162,7 @@ bool tc_engine_side_exit(struct tc_engine *e, uint16_t node, const char *text)
     if (e->ended || tc_nodeset_has(&e->exit_asked, node) || !tc_engine_side_may_stop(e, node, text))
         return false;
     find_state(e, node)->awaits_start = true;
+    tc_nodeset_remove(&e->recovered, node);
     tc_engine_note(e, TC_NOTE_NODE, node, TC_NODE_NONE)->text =
         "a replica has ended after a fault of its side service: it is started again, as a supervisor would do";
     return true;
@@ -187,10 +193,10 @@ static bool must_vote(const struct tc_engine *e, uint16_t node)
 
 static void end_recovery(struct tc_engine *e, uint16_t node)
 {
-    struct tc_engine_side *state = &e->side_faults[node];
-    if (is_down(state) || state->decisions < DECISIONS_MIN || !is_running(e, node))
+    const struct tc_engine_side *state = &e->side_faults[node];
+    if (tc_nodeset_has(&e->recovered, node) || is_down(state) || state->decisions < DECISIONS_MIN ||
+        e->now_ns < state->back_ns + NOTICE_NS || !is_running(e, node))
         return;
-    *state = (struct tc_engine_side){0};
     tc_nodeset_add(&e->recovered, node);
     e->faults_dirty = true;
 }
@@ -213,12 +219,25 @@ void tc_engine_side_decision(struct tc_engine *e, uint16_t node)
         end_recovery(e, node);
 }
 
+static bool is_recovering(const struct tc_engine *e, uint16_t node)
+{
+    return e->side_faults[node].due_ns > e->now_ns && !tc_nodeset_has(&e->recovered, node);
+}
+
+bool tc_engine_awaits_recovery(const struct tc_engine *e)
+{
+    for (uint16_t node = 0; find_state(e, node); node++)
+        if (is_recovering(e, node))
+            return true;
+    return false;
+}
+
 bool tc_engine_side_faults(struct tc_engine *e)
 {
     bool has_any = false;
     for (uint16_t node = 0; find_state(e, node); node++) {
         const struct tc_engine_side *state = find_state(e, node);
-        const bool is_due = state->due_ns > e->now_ns;
+        const bool is_due = is_recovering(e, node);
         if (is_due && state->due_ns < e->settle_ns)
             e->settle_ns = state->due_ns;
         if (is_due || is_down(state)) {

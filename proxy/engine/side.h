@@ -2,7 +2,13 @@
 #ifndef TC_ENGINE_SIDE_H
 #define TC_ENGINE_SIDE_H
 
-#include "internal.h"
+#include "engine.h"
+
+/* True while a replica has neither recovered from such a fault nor used up its time. Until then a run shows nothing
+ * about it: it may still be working with what it had before the fault. */
+bool tc_engine_awaits_recovery(const struct tc_engine *e);
+
+/* ---- for this folder ---- */
 
 /* A verb with TC_ON_SIDE. It has no effect unless the replica runs and has a side service of that name. */
 void tc_engine_side_op(struct tc_engine *e, const struct tc_op *op);

@@ -10,6 +10,7 @@
 #include "oracles/facts/pace.h"
 #include "oracles/facts/text.h"
 #include "proxy/engine/outage.h"
+#include "proxy/engine/side.h"
 #include "proxy/run/session/feed.h"
 #include "proxy/worlds/virtual/environment.h"
 
@@ -73,6 +74,12 @@ static uint64_t get_recorded_ns(const struct tc_run *run, enum tc_run_phase phas
     return !end ? 0 : turn < end->earlier.count ? end->earlier.added_ns[turn][phase] : end->added_ns[phase];
 }
 
+static bool awaits_recovery(const struct tc_run *run, enum tc_run_phase phase)
+{
+    return phase == TC_RUN_AFTER && tc_engine_awaits_recovery(run->session.engine) &&
+           !(run->session.judge && tc_judge_must_stop(run->session.judge));
+}
+
 static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
 {
     const struct tc_run_request *request = run->request;
@@ -85,7 +92,8 @@ static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now
     if (get_added_ns(run) >= run->max_wait_ns)
         return false;
     const uint64_t added_ns = run->added_ns[phase] - (phase == TC_RUN_DURING ? run->prolonged_ns : 0);
-    return tc_session_needs_time(&run->session, phase, now_ns, added_ns) || is_confirming(run, now_ns);
+    return tc_session_needs_time(&run->session, phase, now_ns, added_ns) || is_confirming(run, now_ns) ||
+           awaits_recovery(run, phase);
 }
 
 /* The attack lasts as long as its outage, and the phase after it as long as the engine waits for the cluster. Both

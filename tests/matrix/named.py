@@ -117,8 +117,9 @@ for defect, (attack, claim) in OPERATIONS.items():
     NAMED[f"operated-{attack}"] = Named(when, switches, 0, f"{claim} shown", "")
     NAMED[f"operated-{defect}"] = Named(when, f"{switches},defect={defect}", 1, f"{claim} broken", "")
 for defect, (attack, claim) in SERVICES.items():
-    NAMED[f"served-{attack}"] = Named("long", f"attack={attack}", 0, f"{claim} shown", "")
-    NAMED[f"served-{defect}"] = Named("long", f"attack={attack},defect={defect}", 1, f"{claim} broken", "")
+    when = "long" if attack in ("signer-killed", "new-address") else "all"
+    NAMED[f"served-{attack}"] = Named(when, f"attack={attack}", 0, f"{claim} shown", "")
+    NAMED[f"served-{defect}"] = Named(when, f"attack={attack},defect={defect}", 1, f"{claim} broken", "")
 NAMED["served-exits-alone"] = Named("long", "attack=signer-killed,variant=exits-alone", 0, "replicas shown", "")
 
 ACCEPTED, REFUSED, OPEN = ("accepted",), ("refused",), ("inconclusive", "skipped")

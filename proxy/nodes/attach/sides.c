@@ -9,8 +9,8 @@
 /* An option, a variable, or a program that runs another one. */
 static bool is_preamble(const char *word, const char *name)
 {
-    static const char *const runners[] = {"exec", "env",  "nice", "sh",   "bash", "python",
-                                          "node", "ruby", "perl", "java", "lua"};
+    static const char *const runners[] = {"exec",   "do",   "env",  "nice", "sh",   "bash",
+                                          "python", "node", "ruby", "perl", "java", "lua"};
     const size_t letters = strcspn(name, "0123456789.");
     const bool is_versioned = name[letters + strspn(name + letters, "0123456789.")] == '\0';
     const bool is_of_system = name == word || word[0] == '/';
@@ -18,6 +18,17 @@ static bool is_preamble(const char *word, const char *name)
         if (strlen(runners[i]) == letters && strncmp(name, runners[i], letters) == 0)
             return true;
     return word[0] == '-' || strchr(word, '=') || !isalnum((unsigned char)name[0]);
+}
+
+/* A command of the shell that only prepares for the next one. */
+static bool is_preparation(const char *word)
+{
+    static const char *const commands[] = {"cd",  "sleep", "mkdir", "rm",   "cp",   "export",
+                                           "set", "while", "until", "done", "test", "ulimit"};
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
+        if (strcmp(word, commands[i]) == 0)
+            return true;
+    return false;
 }
 
 static void name_command(const struct tc_beside_spec *beside, char name[static TC_NAME_MAX])
@@ -30,7 +41,9 @@ static void name_command(const struct tc_beside_spec *beside, char name[static T
             snprintf(word, sizeof word, "%.*s", (int)length, at);
             const char *last = strrchr(word, '/') ? strrchr(word, '/') + 1 : word;
             at += length;
-            if (is_preamble(word, last))
+            if (is_preparation(word))
+                at += strcspn(at, ";&|\n");
+            if (is_preparation(word) || is_preamble(word, last))
                 continue;
             snprintf(name, TC_NAME_MAX, "%.*s", TC_NAME_MAX - 1, last);
             return;

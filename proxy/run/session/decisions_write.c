@@ -214,8 +214,6 @@ static void add_op(struct tc_buf *out, const struct tc_op *op)
         add_text(out, "how", tc_how_name(op->how));
     if (op->verb == TC_DAMAGE && op->name)
         add_text(out, "files", op->name);
-    if (tc_action_has(op->verb, TC_ON_SIDE) && op->name)
-        add_text(out, "side", op->name);
     if (op->verb == TC_BURST) {
         add_number(out, "request_count", op->request_count);
         add_number(out, "request_bytes", op->request_bytes);
