@@ -12,13 +12,13 @@ import time
 
 from links import LINKS
 from net import Connection, name_of
-from replica import Replica
+from operated import Operated
 
 SIGNER_PORT, SIGNER_LINK = 7002, LINKS["lines"]
 HEARTBEAT_S, SILENCE_S = 0.1, 0.5
 
 
-class Served(Replica):
+class Served(Operated):
     def __init__(self, me: int, switches: dict[str, str]) -> None:
         self.signer: Connection | None = None
         self.signed_at = 0.0
