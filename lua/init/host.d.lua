@@ -100,6 +100,8 @@
 ---@field has_links boolean
 ---@field latency number the longest that the file gives a link, in seconds
 ---@field has_load boolean
+---@field has_sides boolean a replica has `beside`
+---@field has_names boolean the address of each replica has a host name
 ---@field has_timer boolean the file gives `view_timeout`
 ---@field has_start_time boolean
 ---@field is_isolated boolean

@@ -8,6 +8,8 @@ local REASONS = {
   disk = "no replica was seen to store data",
   catch_up = "a replica that had missed decisions was not seen to catch up",
   upgrade = "it needs `upgrade` in the cluster file",
+  sides = "it needs `beside` in the cluster file",
+  names = "it needs a host name in each replica's `address`",
   time = "it needs a `time` from `decided` in the protocol file",
   decisions = "it needs `decided` in the protocol file",
   fields = "it needs the fields of messages",
@@ -22,6 +24,7 @@ local REASONS = {
 }
 local PROBE_WITH_MAP =
   { "probe", "virtual", "fields", "changes", entry = '{ "probe", map = "reactions.tsv", waive = {} }' }
+local SIDE_SERVICE = '{ "side-service", args = { how = { "kill", "pause", "cut" } } }'
 -- Comments, and cases with what they need. `tests` is for the sentence on the terminal. A case is replaced by its
 -- `better` form if that can run.
 local CASES = {
@@ -49,6 +52,8 @@ local CASES = {
   { "request-burst", "requests", is_nightly = true },
   { "flood", "roles", is_nightly = true },
   { "wrong-time", "virtual", "time", is_nightly = true },
+  { "side-service", "sides", "decisions", is_nightly = true, entry = SIDE_SERVICE },
+  { "new-address", "names", "decisions", "spare", is_nightly = true },
   "",
   "-- The probe sends invalid messages. The hunt tries random faults in so many runs, however fast the machine is.",
   "-- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.",
@@ -108,6 +113,8 @@ local function list_abilities(setup, model)
     disk = setup.stores_data,
     catch_up = setup.catches_up,
     upgrade = cluster.has_upgrade,
+    sides = cluster.has_sides,
+    names = cluster.has_names,
     requests = cluster.has_load and kinds.request,
     decisions = model.stock or model.decided,
     fields = model.stock or (model.decoded_count or 0) > 0 or facts.has_roles(setup.facts),

@@ -1,7 +1,7 @@
 -- Run it on your cluster: turncoat gate operations --cluster mine.lua
 return suite "operations" {
   summary = "Lost power, damaged disks, joining, upgrades, a long outage, bursts of requests, "
-    .. "a flood and wrong clocks, in virtual time.",
+    .. "a flood, wrong clocks, failing side services and new addresses, in virtual time.",
   world = "virtual",
   partial = true,
   scenarios = {
@@ -20,5 +20,7 @@ return suite "operations" {
     "request-burst",
     "flood",
     "wrong-time",
+    { "side-service", args = { how = { "kill", "pause", "cut" } } },
+    "new-address",
   },
 }

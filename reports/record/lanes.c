@@ -179,7 +179,7 @@ void tc_lanes_count_fault(struct tc_lanes *lanes, uint64_t time_ns, uint16_t fro
 
 void tc_lanes_add_action(struct tc_lanes *lanes, const json_t *line)
 {
-    static const char *const members[] = {"t", "node", "from", "to", "blocks", "count", "amount_ns"};
+    static const char *const members[] = {"t", "node", "from", "to", "blocks", "count", "amount_ns", "side"};
     if (!line)
         return;
     json_t *event = json_pack("{so}", "what", tc_json_text(tc_json_string(line, "verb")));

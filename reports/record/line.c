@@ -380,7 +380,7 @@ void tc_record_decision(struct tc_buf *t, const struct tc_protocol *protocol, co
         add_number_member(t, "count", d->count);
     add_string_member(t, "kind", tc_kind_name(d->kind));
     add_string_member(t, "phase", tc_protocol_phase_name(protocol, d->phase));
-    add_string_member(t, "type", d->type);
+    add_string_member(t, tc_action_has(d->verb, TC_ON_SIDE) ? "side" : "type", d->type);
     if (d->has_view)
         add_number_member(t, "view", d->view);
     if (d->has_sequence)

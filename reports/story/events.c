@@ -50,6 +50,12 @@ static const struct process_word process_words[] = {
     {"fail_sync", "gets a failing fsync", TC_EVENT_MACHINE, 0, ""},
     {"fill_disk", "gets a full disk", TC_EVENT_MACHINE, 0, ""},
     {"twin", "gets a twin", TC_EVENT_MACHINE, 0, ""},
+    {"move", "is restarted under a new address", TC_EVENT_NOTE, 0, ""},
+    {"kill_side", "has a side service killed", TC_EVENT_NOTE, 0, ""},
+    {"restart_side", "has a side service restarted", TC_EVENT_NOTE, 0, ""},
+    {"pause_side", "has a side service paused", TC_EVENT_NOTE, 0, ""},
+    {"resume_side", "has a side service resumed", TC_EVENT_NOTE, 0, ""},
+    {"cut_side", "has a side service cut off", TC_EVENT_NOTE, 0, ""},
     {"repair", "has its machine repaired", TC_EVENT_END, BIT(MACHINE), ""},
 };
 
@@ -250,6 +256,15 @@ static bool has_just_started(const struct tc_run_events *events, uint32_t node, 
     return false;
 }
 
+/* turncoat accepts such an exit without having ordered it. */
+static bool follows_side_fault(const struct tc_run_events *events, uint32_t node)
+{
+    for (const struct tc_run_event *event = events->items + events->count; event-- > events->items;)
+        if (event->process.what && tc_nodeset_has(&event->nodes, node))
+            return tc_action_has(tc_verb_parse(event->process.what), TC_ON_SIDE);
+    return false;
+}
+
 static void add_process_event(struct tc_run_events *events, const json_t *source, uint64_t time_ns,
                               const struct process_word *word)
 {
@@ -268,7 +283,10 @@ static void add_process_event(struct tc_run_events *events, const json_t *source
     if (word->kind == TC_EVENT_END && (word->ends & BIT(DOWN)) && !is_down)
         return; /* its first start */
     end_states(events, word->ends, (uint32_t)node, time_ns);
-    tc_text_add(&t, "replica %u %s", (unsigned)node, is_asked ? "is stopped" : word->words);
+    const char *asked = follows_side_fault(events, (uint32_t)node) ? "exits without its side service" : "is stopped";
+    tc_text_add(&t, "replica %u %s", (unsigned)node, is_asked ? asked : word->words);
+    if (tc_json_has(source, "side"))
+        tc_text_add(&t, " (%.63s)", tc_json_string(source, "side"));
     if (tc_json_has(source, "status") && !is_asked)
         tc_text_add(&t, status < 0 ? " by signal %d" : " with code %d", abs((int)(status % 1000)));
     if (amount_ns != 0) {
@@ -284,6 +302,7 @@ static void add_process_event(struct tc_run_events *events, const json_t *source
     event->process.status = is_asked ? 0 : status;
     event->process.amount_ns = amount_ns;
     event->process.output = tc_json_string(source, "text");
+    event->is_fault |= tc_json_has(source, "side") || strcmp(word->what, "move") == 0;
     event->is_fault &= is_asked || !tc_json_has(source, "status");
     tc_nodeset_add(&event->nodes, (uint32_t)node);
 }

@@ -180,6 +180,7 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
     static uint32_t starts;
     if (t->args[1] == COMMAND_ENTER_SIDE && !t->process->has_executed) {
         t->process->side = (uint16_t)t->args[2];
+        tc_warp_start_side_disk(t);
         return tc_warp_answer(t, 0);
     }
     if (!tc_warp_is_host(t) || t->args[2] >= TC_NODES_MAX)

@@ -74,6 +74,8 @@ struct tc_warp_disk {
 
 /* The node is about to be started. It is tracked from now on if the host has asked for that. */
 void tc_warp_start_disk(uint16_t node);
+/* The thread has become a side service, and is about to get a new view. */
+void tc_warp_start_side_disk(const struct tc_warp_thread *t);
 /* The disk of the thread's process, which is added for a new side service. NULL: the node is not tracked. */
 struct tc_warp_disk *tc_warp_find_disk(const struct tc_warp_thread *t);
 /* The thread has executed a program. */

@@ -3,6 +3,7 @@
 #include "disk.h"
 #include "injectors/process/mounts.h"
 #include "injectors/process/paths.h"
+#include "shared_memory.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -82,6 +83,15 @@ void tc_warp_start_disk(uint16_t node)
         close_view(disk);
         disk->started_ns = tc_warp.now_ns;
     }
+}
+
+void tc_warp_start_side_disk(const struct tc_warp_thread *t)
+{
+    struct tc_warp_disk *disk = tc_warp_find_disk(t);
+    if (!disk || disk->root_fd < 0)
+        return;
+    close_view(disk);
+    disk->started_ns = tc_warp.now_ns;
 }
 
 static void open_view(struct tc_warp_disk *disk, pid_t tid)
@@ -183,6 +193,7 @@ struct tc_warp_file *tc_warp_find_file(struct tc_warp_disk *disk, const char *pa
         pin_if_shared(disk, path, &status);
     file->device = status.st_dev;
     file->inode = status.st_ino;
+    tc_warp_use_shared_memory(disk, path, &status);
     return file;
 }
 

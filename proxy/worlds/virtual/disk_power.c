@@ -1,6 +1,7 @@
 /* A loss of power: undoes changes of the journal (disk.h), the newest first, and lists them for the host. */
 #define _GNU_SOURCE
 #include "disk.h"
+#include "shared_memory.h"
 
 #include <fcntl.h>
 #include <ftw.h>
@@ -219,6 +220,7 @@ static void lose_changes(struct tc_warp_disk *disk, enum tc_how how)
         }
         tc_warp_pin_logs(disk);
         undo_changes(disk, how == TC_HOW_ANY ? hows[tc_warp_draw(&disk->random) % COUNT(hows)] : how);
+        tc_warp_lose_shared_memory(disk, list_entry);
     } else if (disk->count > 0) {
         tc_warp_note_untracked(disk, "the files of a replica that was just being started", NULL);
     }
