@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "counts.h"
 #include "oracles/facts/answers.h"
 #include "oracles/facts/pace.h"
 #include "oracles/facts/table.h"
@@ -29,6 +30,7 @@
 struct request {
     uint64_t number;      /* in the order in which clients sent them, from 1; 0: not seen from a client */
     uint64_t receivers;   /* bit i: a replica with the number i modulo 64 received it */
+    uint64_t first_ns;    /* when a replica first received it */
     uint64_t repeated_ns; /* when a replica last received it again */
     bool is_served;
 };
@@ -51,6 +53,9 @@ struct tc_oracle {
     struct watch *watches;      /* room for WATCHES_MAX; NULL without `requests` */
     uint32_t watch_count;
     uint64_t seen, served, served_ns;
+    uint64_t received[TC_REPLICAS_MAX]; /* different requests, by replica */
+    uint64_t attacked_ns;               /* the last time at which a fault was in force */
+    bool is_attacked;
     bool is_ended;
 };
 
@@ -170,10 +175,13 @@ static void record_request(struct tc_oracle *o, const struct tc_message *m, uint
     struct request *request = tc_table_put(o->requests, key, &is_fresh);
     if (request->number == 0) {
         request->number = ++o->seen;
+        request->first_ns = now_ns;
         o->served += request->is_served;
     }
     if (request->receivers & receiver)
         request->repeated_ns = now_ns;
+    else
+        o->received[m->to]++;
     request->receivers |= receiver;
     struct watch *w = o->watches;
     while (w < o->watches + o->watch_count && w->conn != m->conn)
@@ -224,6 +232,10 @@ static void client_progress_observe(struct tc_oracle *o, const struct tc_observa
         tc_answers_observe(o->answers, observation);
     if (!o->requests || o->is_ended)
         return;
+    if (observation->kind == TC_OBS_FAULTS) {
+        o->attacked_ns = o->is_attacked ? observation->time_ns : o->attacked_ns;
+        o->is_attacked = observation->faults.active || !tc_nodeset_empty(&observation->faults.down);
+    }
     if (observation->kind == TC_OBS_MESSAGE) {
         record_message(o, observation);
     } else if (observation->kind == TC_OBS_EXECUTED && o->seen > 0) {
@@ -340,6 +352,29 @@ static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct 
             tc_text_add(&t, "; it may have been invalid, since the client stopped repeating it before the bound");
         tc_oracle_not_judged(result, result->untested);
     }
+}
+
+/* A replica's answer does not show whether it has refused a request, so each one that reaches it counts as accepted. */
+bool tc_client_progress_count(const struct tc_oracle *o, uint64_t now_ns, struct tc_request_counts *counts)
+{
+    const uint32_t n = o->env->protocol_env.cluster->n;
+    const struct request *request;
+    if (o->seen == 0 || n > 64)
+        return false;
+    for (uint32_t node = 0; node < n; node++) {
+        counts[node].accepted = o->received[node];
+        counts[node].knows_undecided = o->served > 0;
+    }
+    for (uint32_t i = 0; (request = tc_table_row(o->requests, i)) != NULL; i++) {
+        if (request->is_served || tc_since_ns(now_ns, request->first_ns) <= get_limit_ns(o))
+            continue;
+        const bool has_no_excuse = !o->is_attacked && request->first_ns >= o->attacked_ns;
+        for (uint32_t node = 0; node < n; node++) {
+            counts[node].undecided += request->receivers >> node & 1;
+            counts[node].neglected += has_no_excuse && (request->receivers >> node & 1);
+        }
+    }
+    return true;
 }
 
 static uint32_t client_progress_wants(const struct tc_oracle *o)

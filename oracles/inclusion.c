@@ -8,60 +8,22 @@
  * decided. So a backlog that drains breaks no bound. A transaction is stuck if the bound is over, blocks with room have
  * passed it over, and more than f replicas still list it, so that some of them have proposed. The limits of bytes and
  * gas are not known: a block has room if it holds no accepted transaction, or at most half as much as another block.
+ * The same holds for a transaction that fewer nodes have, if each of them still lists it and follows the chain.
  *
  * A second decision is a repeat if the built-in load sent the transaction, or no node gossiped it after the first one.
  * Gossip that begins again after a silence shows that a client sent it again. Other gossip leaves the claim open. */
+#include "inclusion.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "oracles/facts/pace.h"
-#include "oracles/facts/table.h"
 #include "oracles/facts/work.h"
-#include "proxy/protocol/transactions.h"
 
-#define ROWS_MAX       131072 /* transactions that are remembered */
-#define OVERDUE_BLOCKS 3      /* a transaction that misses so many blocks is looked for in the mempools */
-#define PASSED_MIN     8      /* blocks with room that pass over a stuck transaction; also at least n */
-#define IGNORED_MIN    5      /* if so many wait and none is decided, the finding counts without being required */
-#define IN_FLIGHT_NS   UINT64_C(500000000) /* a node may take so long to check a transaction and pass it on */
-
-struct row {
-    struct tc_transaction transaction;
-    struct tc_nodeset holders;   /* correct nodes that may have it in their mempools */
-    struct tc_nodeset witnesses; /* those that listed it after the bound */
-    uint64_t number;             /* in the order of acceptance, from 1; 0: it was only seen in a block */
-    uint64_t place;              /* among all rows that the table has had, from 0 */
-    uint64_t accepted_ns, gossiped_ns, since_ns; /* since_ns: the beginning of its wait */
-    uint64_t sequence, decided_ns;               /* of its decision; sequence 0: none */
-    uint64_t listing;                            /* the last one that had it, from 1 */
-    uint32_t missed, passed;                     /* blocks during this wait; those with room less those without */
-    uint16_t origin;                             /* the node that accepted it first */
-    bool is_own;                                 /* the built-in load sent it */
-    bool is_evicted;                             /* a node that may have held it listed its mempool without it */
-    bool is_unsure;                              /* it may be in a block that was not read */
-    bool is_echoed;                              /* it was gossiped after its decision */
-};
-
-struct tc_oracle {
-    const struct tc_oracle_env *env;
-    const struct tc_transactions_class *class; /* NULL: the protocol has no transactions */
-    struct tc_blocks *blocks;
-    struct tc_table *rows;
-    uint64_t places, open_place;         /* rows so far; all rows before open_place are decided, or have no holder */
-    uint64_t top, tops[TC_REPLICAS_MAX]; /* highest decided sequence number, of any node and of each */
-    uint64_t count_max, bytes_max;       /* the most that a block has held */
-    uint64_t accepted, decided, refused;
-    uint64_t forgotten, doubled; /* undecided rows that the table dropped; second decisions that may be the client's */
-    uint64_t decided_ns, slowest_ns; /* the last decision of an accepted transaction; the longest time to one */
-    uint64_t listings;               /* that have ended */
-    uint64_t cutoff_ns;              /* the planned end of the run, after which new transactions are not awaited */
-    enum tc_run_phase phase;
-    char refusal[120]; /* the first reason */
-    bool is_disturbed; /* an attack is active, or links are not back yet */
-    bool is_ignoring;  /* IGNORED_MIN transactions are overdue, and none was decided since they began to wait */
-    bool has_stuck, has_ignored, has_repeat; /* what was reported */
-};
+#define ROWS_MAX     131072 /* transactions that are remembered */
+#define PASSED_MIN   8      /* blocks with room that pass over a stuck transaction; also at least n */
+#define IGNORED_MIN  5      /* if so many wait and none is decided, the finding counts without being required */
+#define IN_FLIGHT_NS UINT64_C(500000000) /* a node may take so long to check a transaction and pass it on */
 
 static bool inclusion_init(struct tc_oracle *o)
 {
@@ -79,21 +41,6 @@ static void inclusion_release(struct tc_oracle *o)
     if (o->class)
         o->class->destroy(o->blocks);
     tc_table_free(o->rows);
-}
-
-static uint64_t get_limit_ns(const struct tc_oracle *o)
-{
-    return tc_pace_limit_ns(o->env->pace, o->env, tc_pace_single_bound_ns(o->env->pace, o->env));
-}
-
-static bool is_waiting(const struct row *row)
-{
-    return row->number > 0 && row->sequence == 0 && !tc_nodeset_empty(&row->holders);
-}
-
-static bool is_overdue(const struct tc_oracle *o, const struct row *row, uint64_t now_ns)
-{
-    return is_waiting(row) && (row->missed >= OVERDUE_BLOCKS || tc_since_ns(now_ns, row->since_ns) > get_limit_ns(o));
 }
 
 static void begin_wait(struct row *row, uint64_t now_ns)
@@ -190,6 +137,30 @@ static void report_stuck(struct tc_oracle *o, const struct row *row, uint64_t no
     o->env->report(o->env->judge, &f);
 }
 
+/* Reports a transaction that waits beyond its bound at all of its few holders. */
+static void check_held(struct tc_oracle *o, const struct row *row, uint64_t now_ns)
+{
+    struct tc_finding f;
+    if (o->has_held || !is_waiting(row) || row->is_unsure || !tc_nodeset_equal(&row->holders, &row->witnesses) ||
+        tc_bound_of(&o->env->protocol_env, &row->witnesses, TC_SEQUENCE_LATEST) != TC_BOUND_WITHIN)
+        return;
+    for (uint16_t node = 0; node < o->env->protocol_env.cluster->n; node++)
+        if (tc_nodeset_has(&row->holders, node) && !tc_inclusion_is_following(o, node))
+            return;
+    o->has_held = true;
+    struct tc_text t = begin_finding(&f, "held", row, now_ns);
+    f.suspects = row->holders;
+    tc_text_add(&t, " has waited only at ");
+    tc_text_whos(&t, &row->holders);
+    tc_text_add(&t, " for %" PRIu32 " blocks in ", row->missed);
+    tc_text_duration(&t, tc_since_ns(now_ns, row->since_ns));
+    t = tc_text_begin(f.because, sizeof f.because);
+    tc_text_add(&t, "no other node has it in its mempool, although blocks had room and no attack was active (bound ");
+    tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
+    tc_text_add(&t, ")");
+    o->env->report(o->env->judge, &f);
+}
+
 static void report_repeat(struct tc_oracle *o, const struct row *row, uint64_t now_ns)
 {
     struct tc_finding f;
@@ -241,6 +212,7 @@ static void record_acceptance(struct tc_oracle *o, struct row *row, uint16_t nod
     row->number = ++o->accepted;
     row->accepted_ns = now_ns;
     row->origin = node;
+    o->answers[node].accepted++;
     o->decided += row->sequence > 0;
 }
 
@@ -280,6 +252,7 @@ static void record_held(struct tc_oracle *o, struct row *row, uint16_t node, uin
     tc_nodeset_add(&row->witnesses, node);
     if (tc_bound_of(&o->env->protocol_env, &row->witnesses, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND)
         report_stuck(o, row, now_ns);
+    check_held(o, row, now_ns);
 }
 
 /* The node has listed its whole mempool, or has lost it with its process. */
@@ -293,6 +266,7 @@ static void remove_holder(struct tc_oracle *o, uint16_t node, bool has_listed, u
         tc_nodeset_remove(&row->holders, node);
         tc_nodeset_remove(&row->witnesses, node);
         row->is_evicted |= has_listed;
+        check_held(o, row, now_ns);
     }
 }
 
@@ -300,6 +274,8 @@ static void record_answer(struct tc_oracle *o, const struct tc_observation *answ
 {
     const struct tc_transaction transaction = {answer->transaction.hash, answer->transaction.bytes};
     const enum tc_transaction_stage stage = answer->transaction.stage;
+    if (stage == TC_TRANSACTION_ACCEPTED || stage == TC_TRANSACTION_REFUSED)
+        tc_inclusion_record_receipt(o, answer);
     if (stage == TC_TRANSACTION_ACCEPTED) {
         struct row *row = put_row(o, &transaction);
         row->is_own = true;
@@ -355,9 +331,11 @@ static void record_block(struct tc_oracle *o, uint64_t sequence, const struct tc
     o->count_max = count > o->count_max ? count : o->count_max;
     o->bytes_max = bytes > o->bytes_max ? bytes : o->bytes_max;
     const bool has_room = oldest == UINT64_MAX || (2 * count <= o->count_max && 2 * bytes <= o->bytes_max);
+    o->has_backlog = false;
     for (uint32_t i = find_open_index(o); (row = tc_table_row(o->rows, i)) != NULL; i++) {
         if (!is_waiting(row))
             continue;
+        o->has_backlog |= row->accepted_ns < o->block_ns && !has_room;
         row->is_unsure |= !is_read;
         row->missed++;
         if (oldest < row->number)
@@ -367,6 +345,7 @@ static void record_block(struct tc_oracle *o, uint64_t sequence, const struct tc
         else
             row->passed -= row->passed > 0;
     }
+    o->block_ns = now_ns;
     review_waits(o, now_ns);
 }
 
@@ -473,9 +452,9 @@ static void describe_open(const struct tc_oracle *o, const struct row *row, uint
         tc_text_add(t, " was not decided, and no answer over rpc shows whether it was evicted by ");
         tc_text_whos(t, &row->holders);
     } else if (!tc_nodeset_empty(&row->witnesses)) {
-        tc_text_add(t, " waits only at ");
+        tc_text_add(t, " still waits at ");
         tc_text_whos(t, &row->witnesses);
-        tc_text_add(t, ", which may not have proposed a block");
+        tc_text_add(t, ", while other nodes may have it too");
     } else {
         tc_text_add(t, " still waits in a mempool, but too few blocks are known to have had room for it");
     }
@@ -500,8 +479,8 @@ static void inclusion_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
                     "the chain refused all transactions of the built-in load, which are unsigned (\"%s\"): let a "
                     "client of yours send valid ones, with load = { start = \"…\" }",
                     o->refusal);
-    } else if (o->has_stuck || o->has_repeat) {
-        tc_text_add(&t, "a transaction was %s", o->has_stuck ? "stuck" : "decided twice");
+    } else if (o->has_stuck || o->has_held || o->has_repeat) {
+        tc_text_add(&t, "a transaction was %s", o->has_stuck || o->has_held ? "stuck" : "decided twice");
     } else if (rest.first) {
         describe_open(o, rest.first, now_ns, &t);
         add_count(&t, rest.open, "undecided in all");
@@ -509,7 +488,7 @@ static void inclusion_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
         tc_text_add(&t, "transactions still waited when %d later ones had come, and were not followed", ROWS_MAX);
     } else if (o->doubled > 0) {
         tc_text_add(&t, "a transaction was decided twice, and the load may have sent it twice: make each one unique");
-    } else {
+    } else if (!tc_inclusion_describe_refuser(o, &t)) {
         tc_text_number(&t, o->decided);
         tc_text_add(&t, " transactions decided");
         if (o->decided > 0) {

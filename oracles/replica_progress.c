@@ -181,6 +181,8 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
         tc_progress_record_sync(o, observation);
     if (s && s->kind == TC_KIND_PROPOSE && observation->message.delivered)
         tc_progress_record_offer(o, m, observation->time_ns);
+    if (observation->message.delivered && m->to < count_replicas(o) && m->from < count_replicas(o))
+        o->replicas[m->to].is_reached = true;
     if (!observation->message.sent || m->touched || !tc_oracle_binds(o->env, node) || m->to >= TC_CLIENT_FIRST)
         return;
     struct replica *r = &o->replicas[node];
@@ -231,6 +233,7 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
 
 static void record_process(struct replica *r, const struct tc_observation *observation)
 {
+    r->is_started |= observation->kind == TC_OBS_NODE_UP;
     r->has_left = observation->kind == TC_OBS_NODE_EXIT && !observation->exit.asked;
     if (observation->kind == TC_OBS_NODE_EXIT)
         r->exit_ns = observation->time_ns;

@@ -80,11 +80,12 @@ struct replica {
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
     uint64_t proposed_view;
-    bool is_cut, is_heard;  /* it is cut off now; a message of its own has been on a link since */
-    bool has_left;          /* its process has exited unasked, and no other has started */
-    bool was_isolated;      /* since its last vote, a cut has ended during which it was not heard */
-    bool has_refused_often; /* its refusals have been reported */
-    uint64_t asked_view;    /* highest view that it has asked for */
+    bool is_cut, is_heard;       /* it is cut off now; a message of its own has been on a link since */
+    bool is_started, is_reached; /* a process of it has started; a message of a peer was delivered to it */
+    bool has_left;               /* its process has exited unasked, and no other has started */
+    bool was_isolated;           /* since its last vote, a cut has ended during which it was not heard */
+    bool has_refused_often;      /* its refusals have been reported */
+    uint64_t asked_view;         /* highest view that it has asked for */
     /* Its catching up since its last fault, or its last vote that was level: 1 + the least number of decisions by which
      * it was behind (0: it has not begun), and the time at which it reached that. */
     uint64_t least_lag, gained_ns;
@@ -199,7 +200,10 @@ void tc_progress_record_sync(struct tc_oracle *o, const struct tc_observation *o
 /* Call it after o->faults has changed. */
 void tc_progress_record_hindrance(struct tc_oracle *o);
 
-/* What is added to the replica's bound while it joins; else 0. */
+/* Whether the replica has reported no decision, and is known not to have made one. */
+bool tc_progress_is_idle(const struct tc_oracle *o, uint32_t node);
+
+/* What is added to the replica's bound while it joins or is idle; else 0. */
 uint64_t tc_progress_get_join_ns(const struct tc_oracle *o, const struct replica *r);
 
 /* Append a sentence on a track that is still joining, and a clause on each replica that has joined. */

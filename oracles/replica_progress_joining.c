@@ -3,7 +3,10 @@
  *
  * Its bound is that of a restart, and the time to find peers and to give up on a bad one. The times are those of
  * CometBFT, which has the longest known ones. A replica that asks for snapshots owes nothing until a peer offers one.
- */
+ *
+ * A replica that started with the others and has never decided gets the same time to find its peers. Its decisions may
+ * only be unread, so it must say itself that it has none, or else never have voted although it has voting power. */
+#include "counts.h"
 #include "replica_progress.h"
 
 #include <string.h>
@@ -47,7 +50,8 @@ void tc_progress_record_sync(struct tc_oracle *o, const struct tc_observation *o
     if (m->from >= count_replicas(o) || m->to >= count_replicas(o) || !m->type || m->touched)
         return;
     struct replica *from = &o->replicas[m->from], *to = &o->replicas[m->to];
-    if (from->tracks[DECIDING].is_joining && strcmp(m->type, "snapshots-request") == 0) {
+    const struct track *decisions = &from->tracks[DECIDING];
+    if ((decisions->is_joining || !decisions->has_stepped) && strcmp(m->type, "snapshots-request") == 0) {
         from->join.how = TC_HOW_SNAPSHOT;
         from->join.has_asked = true;
     }
@@ -73,9 +77,26 @@ void tc_progress_record_hindrance(struct tc_oracle *o)
     }
 }
 
+bool tc_progress_is_idle(const struct tc_oracle *o, uint32_t node)
+{
+    const struct replica *r = &o->replicas[node];
+    if (r->tracks[DECIDING].has_stepped || r->tracks[DECIDING].is_joining || !r->is_started || !r->is_reached)
+        return false;
+    if (tc_nodeset_has(&o->env->idle, node)) /* a follower may be a seed */
+        return node < tc_cluster_voters(o->env->protocol_env.cluster) || r->join.has_asked;
+    return !r->tracks[VOTING].has_stepped && !r->disturbed_ns && o->env->all_executions &&
+           tc_progress_are_votes_seen(o, node);
+}
+
+bool tc_progress_has_never_decided(const struct tc_oracle *o, uint16_t replica)
+{
+    const struct track *t = &o->replicas[replica].tracks[DECIDING];
+    return !t->has_stepped && t->is_reported && (t->is_joining || tc_progress_is_idle(o, replica));
+}
+
 uint64_t tc_progress_get_join_ns(const struct tc_oracle *o, const struct replica *r)
 {
-    if (!r->tracks[DECIDING].is_joining)
+    if (!r->tracks[DECIDING].is_joining && !tc_progress_is_idle(o, (uint32_t)(r - o->replicas)))
         return 0;
     if (r->join.how == TC_HOW_SNAPSHOT)
         return SEARCH_NS + (r->join.is_hindered ? CHUNK_NS : 0);

@@ -63,7 +63,8 @@ static bool may_be_hidden(const struct tc_oracle *o, const struct replica *r, en
 {
     const struct track *votes = &r->tracks[VOTING];
     if (duty == DECIDING)
-        return !o->env->all_executions && (!votes->has_stepped || votes->steps < STEPS_MIN);
+        return !o->env->all_executions && !tc_progress_is_idle(o, (uint32_t)(r - o->replicas)) &&
+               (!votes->has_stepped || votes->steps < STEPS_MIN);
     if (!votes->has_stepped && !votes->is_joining)
         return true;
     /* Where it was cut off, its request for a later view may never have been on the wire. */
@@ -162,7 +163,7 @@ static enum standing weigh_join(const struct tc_oracle *o, uint32_t node, enum d
 static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
 {
     const struct track *t = &o->replicas[node].tracks[duty];
-    const bool is_awaited = t->is_joining && o->fronts[duty].step_ns > 0;
+    const bool is_awaited = (t->is_joining || tc_progress_is_idle(o, node)) && o->fronts[duty].step_ns > 0;
     const bool is_seen = duty == DECIDING ? t->has_stepped || is_awaited : tc_progress_are_votes_seen(o, node);
     const bool may_return =
         o->faults.active || o->faults.away || o->faults.is_settling || tc_nodeset_has(&o->faults.down, node);
@@ -319,6 +320,8 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns);
     if (track->is_joining)
         tc_finding_set_cause(&f, r->tracks[DECIDING].is_joining ? "not-joining" : "joined-not-voting");
+    else if (!track->has_stepped)
+        tc_finding_set_cause(&f, "never-decided");
     else
         tc_finding_set_cause(&f, duty == DECIDING ? "not-deciding" : "not-voting");
     tc_nodeset_add(&f.suspects, node);
@@ -332,11 +335,15 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     tc_text_add(&t, ")%s", track->trigger_ns ? ", since a checkpoint beyond its place" : "");
     if (track->has_lost && !track->is_joining)
         tc_text_add(&t, "; it had lost messages, which its protocol sends again (loss = \"final\" says otherwise)");
+    if (r->join.has_asked && !r->join.is_offered && !track->has_stepped)
+        tc_text_add(&t, "; it asks for a snapshot, and no peer offers one");
     t = tc_finding_fact(&f, track->own_ns, (uint16_t)node);
     tc_text_add(&t, "its last %s", !track->has_stepped ? "start" : duty == DECIDING ? "decision" : "vote");
     r->tracks[DECIDING].is_reported |= r->tracks[DECIDING].steps >= STEPS_MIN;
     r->tracks[VOTING].is_reported |= r->tracks[VOTING].steps >= STEPS_MIN;
-    track->miss = tc_pace_follow(o->env->pace, o->env, get_clock_ns(o, r, track), get_bound_ns(o, r), &f);
+    /* The time to join is generous already, and following it up would take minutes. */
+    if (tc_progress_get_join_ns(o, r) == 0)
+        track->miss = tc_pace_follow(o->env->pace, o->env, get_clock_ns(o, r, track), get_bound_ns(o, r), &f);
     o->env->report(o->env->judge, &f);
 }
 

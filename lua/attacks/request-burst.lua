@@ -1,9 +1,29 @@
 local FIRST_CLIENT <const> = 128
 local ROUNDS <const> = 3
+local SAMPLE <const> = 5 -- transactions with which each replica is tried
+local SAMPLES_AFTER_RESTART <const> = 4 -- a node may refuse for a moment while it catches up
+local CATCH_UP <const> = 30 -- seconds
 
 local function send_burst(c, a, victim)
   c:burst(victim, a.count)
   if a.queries > 0 then c:burst(victim, a.queries, "queries") end
+end
+
+local function get_height(c, id) return c:decided(id) or 0 end
+
+-- Waits until the victim has made so many decisions more than its peer has now, and is level with it. Returns nil
+-- if that takes too long.
+local function await_catching_up(c, victim, decisions, pause)
+  local peer = peer_of(c, victim)
+  local goal = get_height(c, peer) + decisions
+  c:prolong(CATCH_UP + 4 * pause)
+  return c:await(function() return get_height(c, victim) >= math.max(goal, get_height(c, peer)) end, CATCH_UP)
+end
+
+local function try_each_replica(c)
+  for _, id in ipairs(c.replicas) do
+    c:burst(id, SAMPLE)
+  end
 end
 
 local function send_bursts(c, a)
@@ -20,9 +40,7 @@ local function send_bursts(c, a)
     c:await(pause)
     c:heal()
     -- The transactions that only the victim holds must have time to spread, or its restart would excuse their loss.
-    local height = c:decided(peer_of(c, victim)) or 0
-    c:prolong(30 + 4 * pause)
-    c:await(function() return (c:decided(victim) or 0) > height + 1 end, 30)
+    await_catching_up(c, victim, 2, pause)
     c:await(2 * pause)
   end
   if a.restart then
@@ -30,9 +48,20 @@ local function send_bursts(c, a)
     c:await(pause * c:random("restart") / 2)
     c:restart(victim)
     c:burst(peer_of(c, victim), a.count)
-    c:await(pause)
   end
-  premise_shown(c, "replica %d got bursts of %d transactions and %d queries", victim, a.count, a.queries)
+  for _ = 1, a.restart and SAMPLES_AFTER_RESTART or 1 do
+    local is_level = not a.restart or await_catching_up(c, victim, 1, pause)
+    try_each_replica(c)
+    if not is_level then break end
+  end
+  c:await(pause)
+  premise_shown(
+    c,
+    "replica %d got bursts of %d transactions and %d queries, and then each replica got transactions",
+    victim,
+    a.count,
+    a.queries
+  )
   c:finish()
 end
 
@@ -54,8 +83,8 @@ local function release_bursts(c, a, obstacle)
 end
 
 return attack "request-burst" {
-  summary   = "A replica gets bursts of transactions and queries, also while it is cut off and as it restarts. Without "
-    .. "a built-in load, the clients' requests are held back and released at once.",
+  summary   = "A replica gets bursts of transactions and queries, also while it is cut off and as it restarts. Then "
+    .. "each replica gets transactions. Without a built-in load, the clients' requests are held back and released at once.",
   source    = "celestia-app issue 2454 (stuck transactions); tendermint issues 4188 (repeated ones) and 1642 (stalls)",
   tags      = { "operations", "liveness" },
   kinds     = { "request?", "other?" },
@@ -71,7 +100,7 @@ return attack "request-burst" {
   expect    = { safety = true, liveness = true },
   require   = { "inclusion" },
   processes = function() return {} end,
-  verdict   = "holds  inclusion  121 transactions decided once within 8.1 s",
+  verdict   = "holds  inclusion  201 transactions decided once within 8.1 s",
 
   run = function(c, a)
     local can_burst, obstacle = c:can("burst")

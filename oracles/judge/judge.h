@@ -103,6 +103,10 @@ void tc_judge_links_hidden(struct tc_judge *judge, const char *why);
 /* A replica stopped reporting its executions: from here on decisions are also derived from messages. */
 void tc_judge_executions_partial(struct tc_judge *judge);
 
+/* Records whether a replica's own answers show that it has decided nothing in this run. Its decisions are then missing,
+ * and not just unreported. */
+void tc_judge_set_idle(struct tc_judge *judge, uint16_t node, bool is_idle);
+
 /* Makes a verdict without a breach inconclusive, because turncoat could not carry out the run as planned. The first
  * call's `why` is copied. */
 void tc_judge_unsure(struct tc_judge *judge, const char *why);

@@ -93,6 +93,14 @@ void tc_judge_executions_partial(struct tc_judge *judge)
         judge->env.all_executions = false;
 }
 
+void tc_judge_set_idle(struct tc_judge *judge, uint16_t node, bool is_idle)
+{
+    if (is_idle)
+        tc_nodeset_add(&judge->env.idle, node);
+    else
+        tc_nodeset_remove(&judge->env.idle, node);
+}
+
 void tc_judge_executions_unread(struct tc_judge *judge)
 {
     judge->env.has_executions = false;

@@ -7,9 +7,10 @@
 #include "oracles/facts/growth.h"
 #include "oracles/facts/reads.h"
 #include "oracles/facts/table.h"
+#include "replicas_parts.h"
 #include "table.h"
 
-#define METRICS_MAX    192
+#define METRICS_MAX    208
 #define VIEW_STEPS_MAX 8192
 #define SEQUENCES_MAX  16384
 #define VOTE_SLOTS_MAX 2048 /* small enough for a processor's cache, because every message reads this table */
@@ -120,6 +121,8 @@ struct tc_metrics {
     struct tc_growth growth, growth_phase[TC_RUN_PHASE_COUNT]; /* of a phase: only the counts */
     struct tc_nodeset liars;                                   /* the Byzantine set, as of the last TC_OBS_FAULTS */
 
+    struct replicas replicas;
+
     struct tc_metric list[METRICS_MAX];
     size_t list_count;
 };
@@ -165,6 +168,10 @@ void tc_metrics_pace_phase(struct tc_metrics *m, uint64_t now_ns);
 
 /* A metric of the source TC_FROM_PROCESSES, for a result of tc_metrics_find_phase; NaN without data (resources.c). */
 double tc_metrics_measure_resource(const struct tc_metrics *m, enum tc_metric_id id, int phase);
+
+/* A metric of the source TC_FROM_REPLICAS, for one replica or for TC_NODE_NONE; NaN without data (replicas_table.c). */
+double tc_metrics_measure_replicas(const struct tc_metrics *m, enum tc_metric_id id, const char *statistic,
+                                   uint32_t node);
 
 /* Makes the list of scalars (report.c). */
 void tc_metrics_make_list(struct tc_metrics *m);

@@ -56,7 +56,7 @@ struct tc_metrics *tc_metrics_new(const struct tc_protocol *protocol, const stru
     const bool has_views = tc_views_exist(protocol);
     m->values = has_views ? NULL : tc_table_new(SEQUENCES_MAX, sizeof(uint64_t));
     if ((has_stale_reads && !m->reads) || (!has_views && !m->values) || !m->sequences || !m->slots || !m->buckets ||
-        !m->views || !m->quorum_time) {
+        !m->views || !m->quorum_time || !tc_replicas_open(m)) {
         tc_metrics_free(m);
         return NULL;
     }
@@ -67,6 +67,7 @@ void tc_metrics_free(struct tc_metrics *m)
 {
     if (!m)
         return;
+    tc_replicas_close(m);
     tc_table_free(m->sequences);
     tc_table_free(m->slots);
     tc_read_log_free(m->reads);
@@ -213,6 +214,8 @@ static void measure_message(struct tc_metrics *m, const struct tc_observation *o
         }
     }
     tc_metrics_statements(m, observation);
+    if (m->replicas.ballots)
+        tc_replicas_read_message(m, observation);
 }
 
 /* The first execution line: from now on only lines count, and decisions counted by votes are dropped, so that none
@@ -345,6 +348,7 @@ void tc_metrics_observe(struct tc_metrics *m, const struct tc_observation *obser
         measure_message(m, observation);
         return;
     }
+    tc_replicas_observe(m, observation);
     if (m->reads)
         tc_read_log_observe(m->reads, observation);
     if (observation->kind == TC_OBS_EXECUTED || observation->kind == TC_OBS_VIEW)

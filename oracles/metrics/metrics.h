@@ -44,6 +44,7 @@ struct tc_metrics_view_step {
     bool active;
 };
 
+struct tc_judge;
 struct tc_metrics;
 struct tc_usage;
 
@@ -92,6 +93,8 @@ void tc_metrics_now(const struct tc_metrics *m, uint64_t now_ns, struct tc_metri
 void tc_metrics_finish(struct tc_metrics *m, uint64_t now_ns);
 /* After that: adds what an oracle of a family has measured. */
 void tc_metrics_add_measures(struct tc_metrics *m, const struct tc_oracle_result *result);
+/* After that, and after tc_judge_finish: makes the table of the replicas' health (replicas.h), and adds its metrics. */
+void tc_metrics_add_replicas(struct tc_metrics *m, const struct tc_judge *judge);
 /* Every metric that was measured; the buckets from the start of the run, each bucket_ns long; each replica's changes of
  * view in order of time. Borrowed. */
 const struct tc_metric *tc_metrics_all(const struct tc_metrics *m, size_t *count);

@@ -1,5 +1,6 @@
 /* The list of scalars: each with name, tags, statistic and unit, as in metrics.tsv, result.json and thresholds. */
 #include <assert.h>
+#include <math.h>
 #include <stdio.h>
 
 #include "internal.h"
@@ -176,6 +177,23 @@ void tc_metrics_add_measures(struct tc_metrics *m, const struct tc_oracle_result
 {
     for (size_t i = 0; i < result->measure_count; i++)
         add_value(m, result->measures[i].name, "", "value", result->measures[i].value, "");
+}
+
+/* The list has the worst values, and the table those of each replica. */
+void tc_metrics_add_replicas(struct tc_metrics *m, const struct tc_judge *judge)
+{
+    static const char *const statistics[] = {"count", "value", "max"};
+    assert(m->finished);
+    tc_replicas_make_table(m, judge);
+    for (enum tc_metric_id id = 0; id < TC_METRIC_COUNT; id++)
+        for (size_t i = 0; i < sizeof statistics / sizeof *statistics; i++) {
+            const struct tc_metric_row *row = &tc_metric_rows[id];
+            if (row->source != TC_FROM_REPLICAS || !(row->statistics & tc_metric_statistic(statistics[i])))
+                continue;
+            const double value = tc_metrics_measure_replicas(m, id, statistics[i], TC_NODE_NONE);
+            if (!isnan(value))
+                add_metric(m, id, "", statistics[i], value);
+        }
 }
 
 const struct tc_metric *tc_metrics_all(const struct tc_metrics *m, size_t *count)

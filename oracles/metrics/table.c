@@ -54,8 +54,11 @@ void tc_metric_add_statistics(struct tc_text *t, const struct tc_metric_row *row
 
 void tc_metric_add_tags(struct tc_text *t, const struct tc_metric_row *row)
 {
-    static const char *const names[] = {
-        [TC_TAGS_NONE] = "", [TC_TAGS_PHASE] = "phase", [TC_TAGS_PHASE_KIND] = "phase, kind", [TC_TAGS_VOTE] = "vote"};
+    static const char *const names[] = {[TC_TAGS_NONE] = "",
+                                        [TC_TAGS_PHASE] = "phase",
+                                        [TC_TAGS_PHASE_KIND] = "phase, kind",
+                                        [TC_TAGS_VOTE] = "vote",
+                                        [TC_TAGS_REPLICA] = "replica"};
     tc_text_add(t, "%s", names[row->tags]);
 }
 

@@ -22,7 +22,7 @@ enum tc_statistics {
 };
 
 /* The tags by which a threshold selects a part of the run. */
-enum tc_metric_tags { TC_TAGS_NONE, TC_TAGS_PHASE, TC_TAGS_PHASE_KIND, TC_TAGS_VOTE };
+enum tc_metric_tags { TC_TAGS_NONE, TC_TAGS_PHASE, TC_TAGS_PHASE_KIND, TC_TAGS_VOTE, TC_TAGS_REPLICA };
 
 /* What a run must have seen for a metric to have a value. */
 enum tc_metric_source {
@@ -36,7 +36,8 @@ enum tc_metric_source {
     TC_FROM_READS,
     TC_FROM_MESSAGES,
     TC_FROM_PROCESSES,
-    TC_FROM_COMPLAINTS
+    TC_FROM_COMPLAINTS,
+    TC_FROM_REPLICAS /* the table of replicas.h */
 };
 
 /* The type with which Prometheus gets a metric. */

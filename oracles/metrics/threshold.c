@@ -423,11 +423,24 @@ static int measure_own(const struct tc_metrics *m, const struct selector *s, con
     return 0;
 }
 
+static int measure_replica(const struct tc_metrics *m, const struct selector *s, const struct condition *c,
+                           double *value, struct tc_error *err)
+{
+    static const char tag[] = "replica:";
+    double node = TC_NODE_NONE;
+    const char *end = strncmp(s->tags, tag, strlen(tag)) == 0 ? parse_decimal(s->tags + strlen(tag), &node) : NULL;
+    if (s->tags[0] && (!end || *end || strchr(s->tags, '.') || node >= TC_REPLICAS_MAX))
+        return tc_error_set(err, TC_EUSAGE, "threshold metric %s{%s}: expected {replica:0}, another number, or no tag",
+                            s->name, s->tags);
+    *value = tc_metrics_measure_replicas(m, s->id, c->statistic, (uint32_t)node);
+    return 0;
+}
+
 static int measure_scalar(const struct tc_metrics *m, const struct selector *s, const struct condition *c,
                           double *value, struct tc_error *err)
 {
     const struct tc_metric_row *row = &tc_metric_rows[s->id];
-    struct part part;
+    struct part part = {0};
     if (c->kind != STAT_NAMED || !(row->statistics & tc_metric_statistic(c->statistic))) {
         char known[64];
         struct tc_text t = tc_text_begin(known, sizeof known);
@@ -435,13 +448,15 @@ static int measure_scalar(const struct tc_metrics *m, const struct selector *s, 
         return tc_error_set(err, TC_EUSAGE, "threshold on %s: it has no statistic \"%s\"; use %s", s->name,
                             c->kind == STAT_NAMED ? c->statistic : "p(N)", known);
     }
-    if (parse_part(s, &part, err) < 0)
+    if (row->tags != TC_TAGS_REPLICA && parse_part(s, &part, err) < 0)
         return TC_EUSAGE;
     if (tc_metric_is_time(row) != c->is_time)
         return tc_error_set(err, TC_EUSAGE,
                             c->is_time ? "threshold on %s: it is no time and takes no unit"
                                        : "threshold on %s: a time needs a unit, e.g. value<2s",
                             s->name);
+    if (row->source == TC_FROM_REPLICAS)
+        return measure_replica(m, s, c, value, err);
     const int phase = part.first == part.last ? part.first : TC_RUN_PHASE_COUNT;
     *value = !has_data(m, row->source, &part)   ? (double)NAN
              : row->source == TC_FROM_PROCESSES ? tc_metrics_measure_resource(m, s->id, phase)

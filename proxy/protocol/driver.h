@@ -28,6 +28,12 @@ struct tc_stop_line {
     bool needs_upgrade;  /* it counts only for a replica that has a second program */
 };
 
+/* A line with which a program announces that it waits before it starts. */
+struct tc_wait_line {
+    const char *text;   /* a part of the line; NULL: the program has none */
+    const char *reason; /* a clause that says why it waits, and what to do; shorter than 200 bytes */
+};
+
 struct tc_driver {
     tc_parse_line_fn *parse_line; /* NULL: the nodes' output is not parsed */
     /* The next observation of the line that was parsed last. False: there is none. NULL: a line has one at most. */
@@ -39,7 +45,8 @@ struct tc_driver {
     const struct tc_identity_class *identities; /* NULL: links are not encrypted */
     const struct tc_settings_class *settings;   /* NULL: the nodes' configuration is not read */
     const struct tc_stop_line *stop_lines;      /* up to one without a pattern; NULL: none */
-    bool prints_complaints;                     /* its lines report rejected signatures */
+    struct tc_wait_line wait_line;
+    bool prints_complaints; /* its lines report rejected signatures */
     /* In virtual time, a node that only polls is woken at most so often in a view's timeout; 0: as any program. For
      * programs of which it is known that they count no ticks. */
     uint32_t polls_per_timeout;

@@ -42,6 +42,10 @@ struct tc_transactions_class {
     bool (*read_block)(struct tc_blocks *blocks, uint64_t sequence, const struct tc_value *value,
                        const struct tc_transaction **list, size_t *count);
     void (*destroy)(struct tc_blocks *blocks); /* safe on NULL */
+    /* The certificate for the block before it that a block carries, as a statement with its place, value and signers.
+     * Call it after read_block. False: it has none, or was not read. NULL: blocks carry none. */
+    bool (*read_certificate)(const struct tc_blocks *blocks, const struct tc_protocol_env *env,
+                             const struct tc_value *value, struct tc_statement *out);
 };
 
 enum tc_errand_kind { TC_ERRAND_TRANSACTION = 0, TC_ERRAND_QUERY, TC_ERRAND_MEMPOOL };

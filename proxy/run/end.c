@@ -10,6 +10,7 @@
 #include "repeat.h"
 #include "reports/failure.h"
 #include "reports/index/index.h"
+#include "reports/record/health.h"
 #include "reports/screen.h"
 #include "signatures.h"
 
@@ -136,7 +137,7 @@ static const char *describe_assumed_loss(const struct tc_verdict_summary *summar
 static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summary, struct tc_run_info *info)
 {
     static char unused[200], added[200], waivers[240], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
-        description[TC_RUN_DESCRIPTION_MAX], unread[TC_UNREAD_SIZE];
+        description[TC_RUN_DESCRIPTION_MAX], unread[TC_UNREAD_SIZE], health[TC_HEALTH_NOTE_SIZE];
     const struct tc_run_request *request = run->request;
     for (size_t i = 0; i < sizeof request->notes / sizeof *request->notes; i++)
         tc_run_note(info, TC_NOTE_COMMAND, request->notes[i]);
@@ -146,6 +147,7 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
         tc_run_note(info, TC_NOTE_SCENARIO, run->scenario->summary);
     tc_run_signatures_report(run, info);
     tc_run_note(info, TC_NOTE_NOT_REQUIRED, tc_judge_noted_findings(run->session.judge));
+    tc_run_note(info, TC_NOTE_HEALTH, tc_health_note(run->session.metrics, health));
     tc_run_note(info, TC_NOTE_UNKNOWN_WAIVERS, tc_judge_unknown_waivers(run->session.judge, waivers));
     tc_run_note(info, TC_NOTE_LENGTHENED, tc_run_length_note(run, added));
     if (run->world->describe_trace)

@@ -176,6 +176,7 @@ void tc_html_write(const char *dir, const json_t *result, const json_t *plots, c
     add_measurements(root, dir, result, plots);
     tc_page_oracles(root, result);
     tc_page_signatures(root, result);
+    tc_page_health(root, result);
     tc_page_suspects(root, result);
     tc_page_members(root, result);
     tc_page_thresholds(root, result);

@@ -52,6 +52,11 @@ const char *tc_page_name_values(const json_t *result);
 /* Adds "measured 65.9 ms" or "no samples". */
 void tc_page_add_measured(const json_t *threshold, struct tc_buf *out);
 
+/* Appends the sentence that quotes the log of an entry of "health.replicas", if it has a quote. */
+void tc_page_add_quote(struct tc_buf *out, const json_t *replica);
+/* The entry of the one replica that the deciding finding names; NULL: there is none. Borrowed. */
+const json_t *tc_page_find_accused(const json_t *result);
+
 /* The finding that decided the verdict, with its evidence; without one, the replicas that detectors caught. */
 void tc_page_because(struct tc_doc *parent, const json_t *result);
 /* A link to the finding's evidence file; plain text if the member is not such a file name. */
@@ -61,6 +66,7 @@ void tc_page_evidence_link(struct tc_doc *parent, const json_t *finding, const c
 void tc_page_phases(struct tc_doc *section, const json_t *result);
 void tc_page_faults(struct tc_doc *root, const json_t *result);
 void tc_page_signatures(struct tc_doc *root, const json_t *result);
+void tc_page_health(struct tc_doc *root, const json_t *result);
 void tc_page_members(struct tc_doc *root, const json_t *result);
 void tc_page_cost(struct tc_doc *root, const json_t *result);
 void tc_page_metrics(struct tc_doc *root, const json_t *result);

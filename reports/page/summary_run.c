@@ -3,6 +3,7 @@
 
 #include "reports/advice.h"
 #include "reports/story/disk.h"
+#include "reports/story/events.h"
 #include "reports/story/story.h"
 
 #include <ctype.h>
@@ -184,10 +185,29 @@ static void describe_beyond(struct tc_summary *summary, const json_t *result)
                "want this outcome, let the scenario expect it.");
 }
 
+/* The entry of the halt that explains the finding: that of the replica which has fallen behind, else the first. A
+ * replica that has not begun to take part lacks more than one message. */
+static const json_t *find_waiter(const json_t *result)
+{
+    const json_t *first = json_object_get(result, "first"), *entry;
+    const json_t *waiting = json_object_get(json_object_get(result, "halt"), "waiting");
+    size_t i;
+    if (!tc_page_is(first, "oracle", "replica-progress"))
+        return json_array_get(waiting, 0);
+    if (tc_page_is(first, "cause", "not-joining") || tc_page_is(first, "cause", "never-decided"))
+        return NULL;
+    json_array_foreach(waiting, i, entry)
+    {
+        if (tc_json_has_node(json_object_get(first, "suspects"), (uint32_t)tc_json_integer(entry, "replica")))
+            return entry;
+    }
+    return NULL;
+}
+
 static void describe_finding(struct tc_summary *summary, const json_t *result)
 {
     const json_t *first = json_object_get(result, "first");
-    const json_t *waiting = json_array_get(json_object_get(json_object_get(result, "halt"), "waiting"), 0);
+    const json_t *waiting = find_waiter(result);
     const char *lack = json_string_value(json_array_get(json_object_get(waiting, "lacks"), 0));
     const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
     const bool is_expected = outcome == TC_SUMMARY_PASSED;
@@ -199,6 +219,8 @@ static void describe_finding(struct tc_summary *summary, const json_t *result)
         add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
     if (!tc_json_true(first, "unprovoked"))
         add_traitors(summary, result);
+    if (tc_page_is(first, "oracle", "replica-progress"))
+        tc_page_add_quote(&summary->happened, tc_page_find_accused(result));
     if (tc_page_is(result, "verdict", "expected"))
         describe_beyond(summary, result);
     if (is_expected)

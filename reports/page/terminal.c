@@ -57,6 +57,10 @@ static void add_breach(struct tc_doc *root, const json_t *result)
     tc_doc_add(root, TC_DOC_PARAGRAPH, tc_json_string(first, "text"))->indent = 2;
     struct tc_doc *pairs = tc_doc_pairs(root, LABEL_WIDTH);
     tc_doc_pair(pairs, "because", tc_json_string(first, "because"));
+    if (tc_page_is(first, "oracle", "replica-progress")) {
+        tc_doc_pair(pairs, "last error", tc_json_string(tc_page_find_accused(result), "last_error"));
+        tc_doc_pair(pairs, "last line", tc_json_string(tc_page_find_accused(result), "last_line"));
+    }
     tc_doc_pair(pairs, "disk", tc_json_string(first, "disk"));
     tc_doc_pair(pairs, "evidence", tc_json_string(first, "file"));
     tc_doc_pair(pairs, "first bad", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));

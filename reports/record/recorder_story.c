@@ -1,4 +1,5 @@
 /* The recorder's part in the story of a run: when a halt is described, and what goes into result.json. */
+#include "health.h"
 #include "recorder_parts.h"
 #include "reports/story/disk.h"
 #include "reports/story/story.h"
@@ -65,6 +66,7 @@ void tc_recorder_add_story(struct tc_recorder *r, const json_t *lanes)
         json_object_set(r->result, "disk", r->disk);
         tc_disk_explain(r->result);
     }
+    tc_health_quote_logs(r->result, r->dir);
     json_t *story = tc_story_make(r->dir, r->result, lanes);
     if (story)
         tc_json_set(r->result, "story", story);

@@ -1,4 +1,5 @@
 /* result.json: the whole outcome in one model. All reports are made from it and the tables beside it. */
+#include "health.h"
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
@@ -530,6 +531,9 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
     set_oracles(result, r, input);
     if (input->suspects)
         json_object_set(result, "suspects", input->suspects);
+    json_t *health = input->metrics ? tc_health_json(input->metrics) : NULL;
+    if (health)
+        tc_json_set(result, "health", health);
     tc_json_set(result, "thresholds", make_thresholds(input));
     tc_json_set(result, "metrics", make_metrics(input->metrics));
     tc_json_set(result, "phases", make_phases(info, input->metrics));

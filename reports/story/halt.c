@@ -168,10 +168,11 @@ json_t *tc_standing_describe(struct tc_standing *s, uint64_t now_ns)
     enum { LONGEST, OTHERS, FAULTY, RANKS };
     struct tc_nodeset waiting = {0}, deciding = {0};
     uint64_t waits_ns[TC_REPLICAS_MAX] = {0}, longest_ns = 0;
+    const struct tc_nodeset faulty = tc_nodeset_without(&s->faults.liveness, &s->faults.joining);
     now_ns = now_ns > s->now_ns ? now_ns : s->now_ns;
     for (uint32_t node = 0; node < s->n; node++) {
         waits_ns[node] = measure_wait(s, node, now_ns);
-        if (!tc_nodeset_has(&s->faults.liveness, node) || tc_nodeset_count(&s->faults.liveness) >= s->n)
+        if (!tc_nodeset_has(&faulty, node) || tc_nodeset_count(&faulty) >= s->n)
             longest_ns = waits_ns[node] > longest_ns ? waits_ns[node] : longest_ns;
     }
     struct tc_cluster *group = longest_ns >= WAIT_MIN_NS ? malloc(sizeof *group) : NULL;
@@ -180,7 +181,7 @@ json_t *tc_standing_describe(struct tc_standing *s, uint64_t now_ns)
     json_t *rows = json_array();
     for (int rank = LONGEST; rank < RANKS; rank++)
         for (uint32_t node = 0; node < s->n; node++) {
-            const bool is_faulty = tc_nodeset_has(&s->faults.liveness, node);
+            const bool is_faulty = tc_nodeset_has(&faulty, node);
             const bool is_waiting = waits_ns[node] >= WAIT_MIN_NS / 2 && waits_ns[node] >= longest_ns / 4;
             if (rank != (is_faulty ? FAULTY : waits_ns[node] >= longest_ns - longest_ns / 4 ? LONGEST : OTHERS))
                 continue;

@@ -28,13 +28,16 @@ COVERS = {
     "left-behind": ("replicas", {"decisions", "votes"}),
     "one-mute": ("replicas", {"votes"}),
     "only-follows": ("replicas", {"votes"}),
+    "never-starts": ("replicas", {"votes"}),
+    "keeps-requests": ("lone-request", {"requests"}),
+    "refuses-after-restart": ("lone-request", {"requests"}),
     "starved-client": ("clients", {"requests"}),
 }
 
 
 def is_covered(case: Case, outcome: Outcome) -> bool:
     """Whether a defect has happened that a claim of the run covers."""
-    if not outcome.happened:
+    if not outcome.happened or case["defect"] not in COVERS:  # it is only named
         return False
     defect, tells = case["defect"], TELLS.get(case["description"], TELLS_ALL)
     claim, needs = COVERS[defect]
@@ -42,6 +45,8 @@ def is_covered(case: Case, outcome: Outcome) -> bool:
         return False
     if claim == "safety":
         return defect != "short-quorum" or outcome.forked
+    if claim == "lone-request":
+        return case["attack"].startswith("lone-")
     if case["attack"] in LYING:  # these claim no liveness
         return False
     if defect == "no-view-change" and case["attack"] != "silent-leader":  # the leader comes back

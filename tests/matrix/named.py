@@ -20,6 +20,7 @@ class Named(NamedTuple):
     says: str = ""  # a pattern for the reason of the verdict
     traitors: list[int] | None = None
     sequel: str = ""  # of a finding
+    sick: str | None = None  # as in an Outcome; None: any
 
 
 class NamedProbe(NamedTuple):
@@ -36,7 +37,7 @@ def read_wording(name: str) -> str:
 
 
 NAMED = {
-    "correct": Named("ci", "", 0, "safety shown"),
+    "correct": Named("ci", "", 0, "safety shown", sick=""),
     "fork": Named("ci", "defect=fork,link=grpc,encoding=protobuf", 1, "safety broken"),
     "double-vote": Named("ci", "defect=double-vote,link=http,description=messages", 1, "safety broken"),
     "halted-undecoded": Named("ci", "defect=halt,description=decisions,load=none", 1, "progress broken"),
@@ -51,7 +52,7 @@ NAMED = {
     "leader-replaced-just-late": Named("long", "variant=just-late,attack=silent-leader", None, "premise shown", ""),
     "leader-from-decisions": Named("long", "variant=third-view,description=decisions,attack=silent-leader", 0, "premise shown", "",
                                    traitors=[2]),
-    "catches-up": Named("long", "attack=perturb-node", 0, "replicas shown", "3s"),
+    "catches-up": Named("long", "attack=perturb-node", 0, "replicas shown", "3s", sick=""),
     "left-behind": Named("long", "defect=left-behind,attack=perturb-node", 1, "replicas broken", "3s"),
     "follows-then-votes": Named("long", "variant=slow-start,attack=kill-node", 0, "replicas shown", "3s"),
     "follows-but-never-votes": Named("long", "defect=only-follows,attack=kill-node", 1, "replicas broken", "3s"),
@@ -66,7 +67,19 @@ NAMED = {
     "starved-client": Named("long", "defect=starved-client", 1, "clients broken"),
     "mute-replica": Named("long", "defect=one-mute", 1, "replicas broken"),
     "waits-alone": Named("long", "variant=waits-alone", 0, "replicas shown", "8s"),
-    "no-power": Named("long", "variant=powerless", 0, "replicas shown", "8s"),
+    "no-power": Named("long", "variant=powerless", 0, "replicas shown", "8s", sick=""),
+    "votes-late": Named("long", "defect=votes-late", 0, "replicas shown", sick="2 certificates"),
+    "leaders-rotate": Named("long", "variant=rotates,load=none", 0, "replicas shown", sick=""),
+    "loses-its-rounds": Named("long", "defect=never-proposes,variant=rotates,load=none", 0, "replicas shown", "3s", sick="2 rounds"),
+    "unnamed-leader-loses": Named("long", "defect=never-proposes,variant=rotates,load=none,description=no-leader", 0, "replicas shown",
+                                  "3s", sick="2 rounds"),
+    "executes-late": Named("long", "defect=executes-late", 0, "safety shown", "3s", sick="2 lag"),
+    "never-starts": Named("long", "defect=never-starts", 1, "replicas broken", says="never decided", sick="2 certificates, 2 lag"),
+    "all-forward": Named("long", "attack=lone-request", 0, "premise shown", "", sick=""),
+    "keeps-requests": Named("long", "defect=keeps-requests,attack=lone-request", 1, "lone-request broken", "", "only replica 2"),
+    "forwards-after-restart": Named("long", "attack=lone-after-restart", 0, "premise shown", "", sick=""),
+    "refuses-after-restart": Named("long", "defect=refuses-after-restart,attack=lone-after-restart", 1, "lone-request broken", "",
+                                   "only replica 2"),
     "catches-up-at-checkpoint": Named("long", "variant=checkpoints,attack=perturb-node", 0, "replicas shown", "3s"),
     "adopts-a-state": Named("long", "output=adopted,attack=perturb-node", 0, "safety shown", "3s"),
     "left-behind-at-checkpoint": Named("long", "defect=left-behind,variant=checkpoints,attack=perturb-node", 1, "replicas broken", "3s"),
@@ -156,6 +169,8 @@ def find_mistake(named: Named, outcome: Outcome) -> str | None:
         return f"the verdict does not say '{named.says}'"
     if named.traitors not in (None, outcome.traitors):
         return f"the traitors are {outcome.traitors}, not {named.traitors}"
+    if named.sick not in (None, outcome.sick):
+        return f"the replicas that stand out are '{outcome.sick}', not '{named.sick}'"
     if named.sequel and named.sequel not in outcome.sequels:
         return f"the sequels are {outcome.sequels}, not {named.sequel}"
     return None

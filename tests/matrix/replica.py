@@ -18,6 +18,7 @@ import json
 import os
 import sys
 import time
+from typing import Callable
 
 from bodies import ENCODINGS, NO_DIGEST, VOTES, Message
 from links import LINKS, Http
@@ -33,6 +34,7 @@ VIEW_TIMEOUT_S, VIEW_TIMEOUT_MAX_S = 0.4, 0.8
 FIRST_TIMEOUT_S = 3.0  # of the first start: replicas do not get their links at the same moment
 # View timers that the cluster file does not tell. From those above turncoat derives a bound of 4.3 s.
 JUST_LATE_S, LATE_S = 4.8, 9.0  # of the variant "just-late"; of the defect "late"
+VOTE_DELAY_S, EXECUTION_DELAY_S = 0.15, 2.0  # of the defects "votes-late" and "executes-late"
 SYNC_S = 1.0  # after a restart, in which the variant "slow-start" only fetches decisions
 PACE_S = 0.07  # between two decisions without requests
 REPEAT_S = 0.2  # without a decision, until messages are repeated
@@ -92,6 +94,7 @@ class Replica:
         self.timeout_s = FIRST_TIMEOUT_S
         self.timeout_min_s = LATE_S if self.defect == "late" else JUST_LATE_S if self.variant == "just-late" else 0.0
         self.restarted_at: float | None = None
+        self.postponed: list[tuple[float, Callable[[], None]]] = []  # in the order of their times
         self.has_skipped = False  # its latest decision was fetched, and not printed
         self.votes_read: dict[Message, bytes] | None = {} if switches["link"] == "first-line" else None  # without its digest → digest
 
@@ -125,6 +128,8 @@ class Replica:
         return True
 
     def is_stopped(self) -> bool:
+        if self.has("never-starts", only=ODD_ONE):
+            return True
         return self.has_work() and (self.has("halt", STOPS_FROM) or self.has("one-stuck", STOPS_FROM, ODD_ONE) or self.has("deaf"))
 
     def is_voter(self) -> bool:
@@ -197,7 +202,10 @@ class Replica:
 
     def say(self, kind: str, digest: bytes) -> None:
         message = self.record(kind, self.view, digest)
-        self.send(message)
+        if kind == "commit" and self.has("votes-late", only=ODD_ONE):
+            self.postponed.append((self.now + VOTE_DELAY_S, lambda: self.send(message)))
+        else:
+            self.send(message)
         if kind == "prepare" and self.has("double-vote", self.lies_from, ODD_ONE):
             self.send(message._replace(digest=twist(digest)))
 
@@ -241,6 +249,8 @@ class Replica:
 
     def on_request(self, connection: Connection, request: Message) -> None:
         is_direct = request.node >= FIRST_CLIENT
+        if is_direct and self.restarted_at is not None and self.has("refuses-after-restart"):
+            return
         if request.digest in self.decided:
             if is_direct:
                 self.answer(connection, request)
@@ -285,6 +295,9 @@ class Replica:
         """The latest view that so many voters have reached; -1 if fewer were heard."""
         return sorted((self.views.get(voter, -1) for voter in range(VOTERS)), reverse=True)[count - 1]
 
+    def find_leader(self) -> int:
+        return (self.view + self.seq * (self.variant == "rotates")) % VOTERS
+
     def is_active(self) -> bool:
         return self.now >= self.begin_at and self.view_of(self.quorum) >= self.view and not self.is_syncing()
 
@@ -307,7 +320,10 @@ class Replica:
         if not is_skipped:
             if self.has_skipped:
                 os.write(1, f"adopted {decision.seq - 1}\n".encode())
-            self.print_decision(decision)
+            if self.has("executes-late", only=ODD_ONE):
+                self.postponed.append((self.now + EXECUTION_DELAY_S, lambda: self.print_decision(decision)))
+            else:
+                self.print_decision(decision)
         self.has_skipped = is_skipped
         request, asker = self.pending.pop(digest, None), self.askers.pop(digest, None)
         if request and asker:
@@ -321,6 +337,8 @@ class Replica:
 
     def choose(self) -> bytes | None:
         """What the leader proposes now."""
+        if self.has("never-proposes", only=ODD_ONE):
+            return None
         if self.lock[0]:
             return self.lock[1]
         if self.decides_always and self.now >= self.decided_at + PACE_S:
@@ -329,7 +347,7 @@ class Replica:
 
     def step(self) -> bool:
         """Does one thing that is due. False if nothing is."""
-        leader = self.view % VOTERS
+        leader = self.find_leader()
         for (kind, view, digest), authors in self.heard.get(self.seq, {}).items():
             has_quorum = len(authors) >= self.quorum
             if kind == "prepare" and has_quorum:
@@ -372,11 +390,13 @@ class Replica:
             self.send(self.standing("view_change"))
         for message in self.said.values():
             self.send(message)
-        leader = self.view % VOTERS
-        for request in self.pending.values() if leader != self.me else ():
+        leader = self.find_leader()
+        for request in self.pending.values() if leader != self.me and not self.has("keeps-requests", only=ODD_ONE) else ():
             self.send(request._replace(node=self.me), leader if leader in self.routes else RELAY)
 
     def tick(self) -> None:
+        while self.postponed and self.postponed[0][0] <= self.now:
+            self.postponed.pop(0)[1]()
         for peer, route in self.routes.items():
             if route.is_down():
                 self.send(self.standing("status"), peer)  # dials, and tells who does

@@ -61,6 +61,7 @@ ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "perturb-node": ["perturb-node", "--arg", "how=disconnect"],
     "lost-votes": [str(HERE / "lost-votes.lua")],
     "kill-node": ["perturb-node", "--arg", "how=kill"],
+    "lone-after-restart": ["lone-request", "--arg", f"restart={replica.ODD_ONE}"],
     "loss-then-pause": [str(HERE / "loss-then-pause.lua")],
     "torn-write": ["power-loss", "--arg", "lose=torn"],
     "flipped-bit": ["damaged-disk", "--arg", "how=flip"],
@@ -81,6 +82,7 @@ class Outcome(NamedTuple):
     why: str  # what is not shown or does not hold
     sequels: list[str]  # of the findings that have one: what became of a standstill
     missed: int = 0  # the most decisions that a gossiping replica has made without their proposals
+    sick: str = ""  # the replicas that stand out, as "2 rounds, 3 lag"
 
 
 def describe_row(case: Case, kind: str) -> str:
@@ -99,12 +101,18 @@ def describe_row(case: Case, kind: str) -> str:
     return f"[{key}] = " + form % f"{{ {table} }}"
 
 
+def describe_leader(case: Case) -> str:
+    if case["description"] == "no-leader":
+        return '"who proposes"'
+    return f'function(view, _, seq) return (view{" + seq" * (case["variant"] == "rotates")}) % {replica.VOTERS} end'
+
+
 def describe(case: Case) -> str:
     """The protocol file."""
     link, encoding, description = LINKS[case["link"]], ENCODINGS[case["encoding"]], case["description"]
     entries = [
         'summary = "the stand-in of the matrix of verdicts"',
-        f"leader = function(view) return view % {replica.VOTERS} end",
+        f"leader = {describe_leader(case)}",
         f"quorum = function() return {replica.QUORUM} end",
         f'loss = "{"final" if case["variant"] == "lossy" else "retransmitted"}"',
     ]
@@ -213,5 +221,6 @@ def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequenc
     sequels = [finding["sequel"] for oracle in result.get("oracles", []) for finding in oracle.get("findings", []) if "sequel" in finding]
     happened, forked, read_lie = read_logs(directory / "run/logs", traitors)
     missed = max((log.read_bytes().count(b"missed ") for log in (directory / "run/logs").glob("*.log")), default=0)
+    sick = [f"{row['replica']} {symptom}" for row in result.get("health", {}).get("replicas", []) for symptom in row["symptoms"]]
     return Outcome(code, round(time.monotonic() - began, 1), happened, forked, read_lie, traitors,
-                   {claim["name"]: claim["outcome"] for claim in claims}, "; ".join(reasons), sequels, missed)
+                   {claim["name"]: claim["outcome"] for claim in claims}, "; ".join(reasons), sequels, missed, ", ".join(sick))

@@ -50,18 +50,22 @@ OPERATIONS = {
     "hoards-messages": ("flood", "growth"),
     "trusts-clock": ("wrong-time", "block-time"),
 }
+# Defects of one replica that leave the cluster working.
+AILMENTS = ("votes-late", "never-proposes", "executes-late", "never-starts", "keeps-requests", "refuses-after-restart")
 OPERATING = tuple(attack for attack, _ in OPERATIONS.values())
 # Values that only named cases have.
 RARE: dict[str, tuple[str, ...]] = {
     # It takes no history; it never decides; it only fetches decisions after a restart; it replaces a leader after twice the bound.
-    "defect": ("left-behind", "deaf", "only-follows", "late", *OPERATIONS),
+    "defect": ("left-behind", "deaf", "only-follows", "late", *AILMENTS, *OPERATIONS),
     # Messages have a MAC that no description makes; it begins in view 2; it only fetches decisions for a second after a restart; its
-    # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error.
-    "variant": ("sealed", "third-view", "slow-start", "just-late"),
-    "attack": ("loss-then-pause", "lost-votes", "kill-node", "starve-replica", "unequal-votes", *OPERATING),
-    # Of gossiping.py: each replica has two peers; "everything" without `gossips`.
+    # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error; the leader
+    # changes with each sequence number.
+    "variant": ("sealed", "third-view", "slow-start", "just-late", "rotates"),
+    "attack": ("loss-then-pause", "lost-votes", "kill-node", "starve-replica", "unequal-votes", "lone-request", "lone-after-restart",
+               *OPERATING),
+    # Of gossiping.py: each replica has two peers; "everything" without `gossips`. And "everything" with leader = "who proposes".
     "topology": ("ring",),
-    "description": ("undeclared",),
+    "description": ("undeclared", "no-leader"),
     # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone; one line stands for
     # all decisions that were fetched.
     "output": ("endpoint", "file", "cr", "adopted"),

@@ -83,8 +83,8 @@ static void list_mempools(const char *letters, uint16_t holders, enum tc_transac
 /* The transaction z is decided, and `waiting` are gossiped after that. */
 static void open_chain(const char *require, const char *waiting)
 {
-    static const struct tc_transactions_class class = {read_gossip, create_blocks, ignore_part, read_block,
-                                                       keep_blocks};
+    static const struct tc_transactions_class class = {read_gossip, create_blocks, ignore_part,
+                                                       read_block,  keep_blocks,   NULL};
     static struct tc_protocol protocol;
     protocol = toy_protocol;
     protocol.transactions = &class;

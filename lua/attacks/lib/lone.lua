@@ -6,6 +6,9 @@
 --
 -- A program may leave it to its clients to repeat a request. So a backup is accused only if it forwarded the first
 -- request, never forwards the second, and the second is decided once all replicas get it.
+--
+-- Between these two requests, each other backup can get one. It is accused if it keeps a request that the first backup
+-- would have forwarded, and which is decided once all replicas get it.
 local shape = schedule.use "shape"
 
 local lone = { CHECK = "lone-request" }
@@ -25,6 +28,9 @@ local HEAD_START = 0.9 -- share of its usual wait for which the backup has the r
 ---@field has_decided boolean? during the present wait
 ---@field held table<integer, Message> by replica: the latest message of a client
 ---@field backup integer?
+---@field untried integer[] the other backups that are still to get a request
+---@field first { backup: integer, forwarded_after: number? }? what the first request has shown
+---@field tries_all boolean? each backup gets a request
 ---@field request Message? the latest that the backup got
 ---@field given_at number? its time
 ---@field forwarded_after number? seconds; nil: the backup has not forwarded it
@@ -135,6 +141,44 @@ local function silence_leader(c, s)
   wait(c, s, CHANGE_TIMEOUTS * c.view_timeout, open_load)
 end
 
+-- ---- the other backups ----
+
+local try_next_backup
+
+local function judge_other(c, s)
+  if s.has_decided or s.forwarded_after and not s.must_forward then return try_next_backup(c, s) end
+  if c.now - s.given_at < c.recovery_bound then return wait(c, s, c.view_timeout, judge_other, true) end
+  accuse(c, s, ("was not served, unlike one that only replica %d had"):format(s.first.backup))
+end
+
+-- A replica that no client sends to is left out, and so is one that leads by now.
+local function give_other(c, s)
+  repeat
+    s.backup = table.remove(s.untried)
+  until not s.backup or s.held[s.backup] and s.backup ~= c:leader()
+  if not s.backup then return try_next_backup(c, s) end
+  give_request(c, s)
+  wait(c, s, get_forward_time(c), judge_other, true)
+end
+
+function try_next_backup(c, s)
+  if s.has_decided then s.held = {} end -- these may be copies of the request that was served
+  if #s.untried > 0 then return wait(c, s, get_idle_time(c), give_other) end
+  s.backup, s.forwarded_after = s.first.backup, s.first.forwarded_after
+  if not shape.has_kind(c, "view_change") then
+    return conclude(c, s, true, "a request that only replica %d had was served", s.backup)
+  end
+  wait(c, s, get_idle_time(c), silence_leader)
+end
+
+local function list_other_backups(c, s)
+  local others = {}
+  for _, id in ipairs(s.tries_all and c.replicas or {}) do
+    if id ~= s.backup and id ~= c:leader() and not c:is_traitor(id) then others[#others + 1] = id end
+  end
+  return others
+end
+
 -- ---- the first request ----
 
 local function judge_first(c, s)
@@ -148,11 +192,11 @@ local function judge_first(c, s)
       s.backup
     )
   end
-  if not shape.has_kind(c, "view_change") or not (s.forwarded_after or s.must_forward) then
+  if not (s.forwarded_after or s.must_forward) then
     return conclude(c, s, true, "a request that only replica %d had was served", s.backup)
   end
-  s.held = {}
-  wait(c, s, get_idle_time(c), silence_leader)
+  s.first, s.untried = { backup = s.backup, forwarded_after = s.forwarded_after }, list_other_backups(c, s)
+  try_next_backup(c, s)
 end
 
 -- The next leader would propose the request itself.
@@ -187,9 +231,10 @@ function lone.patience(c) return 2 * c.recovery_bound + 48 * get_idle_time(c) en
 ---@param c table the context
 ---@param must_forward boolean?
 ---@param on_end fun(c: table, s: Lone) gets the outcome
+---@param tries_all boolean? each backup gets a request
 ---@return Lone
-function lone.begin(c, must_forward, on_end)
-  local s = { must_forward = must_forward, on_end = on_end, waits = 0, held = {} }
+function lone.begin(c, must_forward, on_end, tries_all)
+  local s = { must_forward = must_forward, on_end = on_end, tries_all = tries_all, waits = 0, held = {}, untried = {} }
   wait(c, s, get_idle_time(c), give_first)
   return s
 end

@@ -27,7 +27,8 @@ static struct watch {
     int pid;      /* 0: not started yet */
     bool is_done; /* it has printed its text */
     bool is_started;
-    int http_fd; /* a question under way; 0: none */
+    bool is_waiting; /* it has printed the driver's wait_line */
+    int http_fd;     /* a question under way; 0: none */
 } watches[TC_REPLICAS_MAX];
 static struct tc_nodeset ready_replicas;
 static uint64_t udp_since_ns; /* when a replica first had its port for UDP alone; 0: none had */
@@ -68,6 +69,9 @@ static void check_line(void *self, uint16_t node, struct tc_slice line)
     const struct tc_run_nodes *nodes = self;
     if (node >= nodes->session->cluster.n || watches[node].is_done)
         return;
+    const char *wait = nodes->driver->wait_line.text;
+    if (wait && !tc_nodeset_has(&ready_replicas, node) && memmem(line.data, line.len, wait, strlen(wait)))
+        watches[node].is_waiting = true;
     const struct tc_start_spec *start = &nodes->scenario->cluster.nodes[node].start;
     const char *text = start->healthy.count > 0 && !start->ready[0] ? TC_PROCESS_HEALTHY : start->ready;
     for (size_t at = 0; text[0] && text[0] != '/' && at < line.len && !watches[node].is_done; at++)
@@ -333,6 +337,8 @@ static bool check_all(void *self, uint16_t *node, char text[static 200])
         } else if (!is_named) {
             *node = id;
             is_named = watches[id].is_started;
+            if (watches[id].is_waiting)
+                snprintf(text, 200, "%s", nodes->driver->wait_line.reason);
         }
     }
     if (tc_nodeset_count(&ready_replicas) < nodes->session->cluster.n)

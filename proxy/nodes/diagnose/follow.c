@@ -223,7 +223,8 @@ static void handle_silence(void *self, uint16_t node, bool ended)
 
 static void handle_identity(void *self, uint16_t node, const struct tc_rpc_identity *identity)
 {
-    const struct tc_run_checks *checks = self;
+    struct tc_run_checks *checks = self;
+    checks->reading.first_heights[node] = identity->height;
     if (checks->links)
         tc_run_network(checks)->identities[node] = identity;
     tc_run_signer_reported(self, node, identity);

@@ -1,7 +1,11 @@
 /* Messages of the live world about the nodes' logs: printed at once, and passed to the judge. At the end, finds the
  * replicas of which no decision was read. */
 #include "follow.h"
+#include "network.h"
 
+#include "oracles/counts.h"
+#include "oracles/facts/oracles.h"
+#include "oracles/judge/live.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/worlds/live/log.h"
 #include "reports/replica_names.h"
@@ -58,6 +62,22 @@ void tc_run_logs_configure(struct tc_run_checks *checks, struct tc_live_config *
     set_first_wait(checks, &config->plan);
 }
 
+/* Whether the node's answers over RPC show that it has decided nothing since its first one. */
+static bool is_idle(const struct tc_run_checks *checks, uint16_t node)
+{
+    const struct tc_rpc_identity *identity = checks->links ? tc_run_network(checks)->identities[node] : NULL;
+    return identity && checks->follow && !tc_nodeset_has(&checks->reading.deciders, node) &&
+           !tc_nodeset_has(&checks->lacking, node) && identity->height == checks->reading.first_heights[node];
+}
+
+/* Whether the judge holds that the replica has made no decision, so that none is unread. */
+static bool has_never_decided(const struct tc_run_checks *checks, uint16_t node)
+{
+    const struct tc_judge *judge = checks->session->judge;
+    const struct tc_oracle *progress = judge ? tc_judge_state(judge, &tc_oracle_replica_progress) : NULL;
+    return progress && tc_progress_has_never_decided(progress, node);
+}
+
 void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observation *observation)
 {
     struct tc_run_unread *u = &checks->reading;
@@ -74,8 +94,11 @@ void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observati
     if (observation->executed.sequence < u->decided)
         return;
     u->decided = observation->executed.sequence + 1;
-    for (uint32_t node = 0; node < checks->session->cluster.n; node++)
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
         u->missed[node] += !tc_nodeset_has(&u->faults.liveness, node);
+        if (checks->session->judge)
+            tc_judge_set_idle(checks->session->judge, node, is_idle(checks, node));
+    }
 }
 
 /* Why no decision of the replica was read; NULL: none is expected. */
@@ -91,6 +114,8 @@ static const char *find_cause(const struct tc_run_checks *checks, uint16_t node,
     if (p->decided_by == TC_DECIDED_BY_NOTHING ||
         (p->decided_by == TC_DECIDED_BY_DRIVER && !given->log[0] && !given->rpc[0]))
         return NULL;
+    if (has_others && is_idle(checks, node))
+        return "its `rpc` address reports none either, so it has made none. Read in its log what it waits for";
     if (cause)
         return cause;
     if (p->decided_by == TC_DECIDED_BY_CALL)
@@ -159,7 +184,8 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
         const uint64_t missed = has_none ? u->voted_count : u->missed[node];
         if (tc_nodeset_has(&u->deciders, node) || tc_nodeset_has(&u->faults.signed_for, node) || missed < MISSED_MIN)
             continue;
-        const char *cause = find_cause(checks, (uint16_t)node, buffer);
+        const char *cause =
+            has_never_decided(checks, (uint16_t)node) ? NULL : find_cause(checks, (uint16_t)node, buffer);
         if (!cause)
             continue;
         snprintf(text, TC_UNREAD_SIZE, "no decision of replica %u%s was read: %s", node,

@@ -89,6 +89,8 @@ void tc_session_finish(struct tc_session *s, uint64_t now_ns)
     tc_judge_finish(s->judge, now_ns);
     for (size_t i = 0; s->metrics && i < tc_judge_count(s->judge); i++)
         tc_metrics_add_measures(s->metrics, &tc_judge_get(s->judge, i)->result);
+    if (s->metrics)
+        tc_metrics_add_replicas(s->metrics, s->judge);
     update_effective(s);
 }
 

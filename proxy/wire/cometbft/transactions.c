@@ -3,15 +3,26 @@
 #include "transactions.h"
 
 #include "block.h"
+#include "proxy/base/nodeset.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define BLOCKS_MAX 256                 /* undecided blocks that are kept; a new one replaces the oldest */
-#define PARTS_MAX  1601                /* of one block: CometBFT's own limit, for 100 MB */
-#define ROOM_MAX   4096                /* parts of all incomplete blocks together: 256 MiB */
-#define LISTED_MAX (UINT32_C(1) << 20) /* transactions of all complete blocks together */
+#define BLOCKS_MAX     256                 /* undecided blocks that are kept; a new one replaces the oldest */
+#define PARTS_MAX      1601                /* of one block: CometBFT's own limit, for 100 MB */
+#define ROOM_MAX       4096                /* parts of all incomplete blocks together: 256 MiB */
+#define LISTED_MAX     (UINT32_C(1) << 20) /* transactions of all complete blocks together */
+#define SIGNATURES_MAX 10000               /* of one commit: CometBFT's own limit */
+#define SIGNED         2u                  /* BLOCK_ID_FLAG_COMMIT */
+
+/* The commit for the block before, as a block carries it. */
+struct last_commit {
+    uint64_t height, round; /* height 0: there is none */
+    uint8_t hash[32];
+    uint8_t (*addresses)[TC_KEY_ADDRESS_SIZE]; /* of the validators that signed that block */
+    size_t count;
+};
 
 struct block {
     uint64_t height; /* 0: the entry is free */
@@ -23,6 +34,7 @@ struct block {
     uint8_t hash[32];
     struct tc_transaction *list; /* NULL: it is incomplete or invalid */
     size_t count;
+    struct last_commit commit;
 };
 
 struct tc_blocks {
@@ -59,7 +71,26 @@ static void free_block(struct tc_blocks *blocks, struct block *block)
     free_parts(blocks, block);
     blocks->listed -= block->count;
     free(block->list);
+    free(block->commit.addresses);
     *block = (struct block){0};
+}
+
+static void keep_commit(const Cometbft__Commit *commit, struct last_commit *out)
+{
+    if (!commit || commit->height <= 0 || !commit->block_id || commit->block_id->hash.len != sizeof out->hash ||
+        commit->n_signatures == 0 || commit->n_signatures > SIGNATURES_MAX)
+        return;
+    out->addresses = malloc(commit->n_signatures * sizeof *out->addresses);
+    if (!out->addresses)
+        return;
+    out->height = (uint64_t)commit->height;
+    out->round = (uint32_t)commit->round;
+    memcpy(out->hash, commit->block_id->hash.data, sizeof out->hash);
+    for (size_t i = 0; i < commit->n_signatures; i++) {
+        const Cometbft__CommitSig *one = commit->signatures[i];
+        if (one->block_id_flag == SIGNED && one->validator_address.len == sizeof *out->addresses)
+            memcpy(out->addresses[out->count++], one->validator_address.data, sizeof *out->addresses);
+    }
 }
 
 /* Sets the hash and the list of a complete block, if it is valid. */
@@ -89,6 +120,7 @@ static void list_transactions(struct tc_blocks *blocks, struct block *block, str
     block->list = list;
     block->count = count;
     blocks->listed += count;
+    keep_commit(whole->last_commit, &block->commit);
 }
 
 /* Finds the block, or begins it. NULL: there is no room. */
@@ -166,6 +198,30 @@ static bool read_block(struct tc_blocks *blocks, uint64_t sequence, const struct
     return *list != NULL;
 }
 
+static bool read_certificate(const struct tc_blocks *blocks, const struct tc_protocol_env *env,
+                             const struct tc_value *value, struct tc_statement *out)
+{
+    const struct block *block = blocks->all;
+    while (block < blocks->all + BLOCKS_MAX && !(block->list && memcmp(block->hash, value->bytes, TC_VALUE_SIZE) == 0))
+        block++;
+    if (block == blocks->all + BLOCKS_MAX || block->commit.height == 0 || !env->keys)
+        return false;
+    *out = (struct tc_statement){.kind = TC_KIND_CERTIFICATE,
+                                 .phase = TC_PHASE_PRECOMMIT,
+                                 .view = block->commit.round,
+                                 .sequence = block->commit.height,
+                                 .value.state = TC_VALUE_BYTES,
+                                 .has_view = true,
+                                 .has_sequence = true};
+    memcpy(out->value.bytes, block->commit.hash, TC_VALUE_SIZE);
+    for (size_t i = 0; i < block->commit.count; i++) {
+        uint8_t name[TC_PUBLIC_KEY_SIZE] = {0};
+        memcpy(name, block->commit.addresses[i], TC_KEY_ADDRESS_SIZE);
+        tc_nodeset_add(&out->signers, tc_keyring_find(env->keys, env->cluster->n, name));
+    }
+    return true;
+}
+
 static struct tc_blocks *create_blocks(void)
 {
     return calloc(1, sizeof(struct tc_blocks));
@@ -187,4 +243,5 @@ const struct tc_transactions_class tc_cometbft_transactions = {
     .collect = collect_part,
     .read_block = read_block,
     .destroy = destroy_blocks,
+    .read_certificate = read_certificate,
 };

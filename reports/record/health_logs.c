@@ -1,0 +1,177 @@
+/* Quotes a sick replica's log. Correct replicas log errors too, above all about their peers and as they are stopped. So
+ * the quote is the last error before the end of the last phase that is unlike those of a healthy replica. Without
+ * one, it is the last line of a replica that has fallen behind. */
+#define _GNU_SOURCE
+#include "health.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proxy/base/random.h"
+
+#define READ_MAX      (UINT64_C(64) << 20) /* bytes of a log that are read, from its end */
+#define LINE_SIZE     2048
+#define QUOTE_SIZE    240
+#define SHAPE_LETTERS 32 /* by which two errors are alike */
+#define SHAPES_MAX    256
+#define QUOTED_MAX    4 /* replicas */
+
+struct shapes {
+    uint64_t hashes[SHAPES_MAX];
+    size_t count;
+};
+
+struct quote {
+    char error[QUOTE_SIZE], line[QUOTE_SIZE];
+};
+
+/* Removes colours and the line's end, and makes one space of each run of spaces and control characters. */
+static void clean_line(char *line)
+{
+    size_t kept = 0;
+    for (const char *at = line; *at; at++) {
+        if (at[0] == '\033' && at[1] == '[') {
+            at += 2 + strspn(at + 2, "0123456789;");
+            if (!*at)
+                break;
+        } else if ((unsigned char)*at > ' ') {
+            line[kept++] = *at;
+        } else if (kept > 0 && line[kept - 1] != ' ') {
+            line[kept++] = ' ';
+        }
+    }
+    line[kept - (kept > 0 && line[kept - 1] == ' ')] = '\0';
+}
+
+static bool is_error(const char *line)
+{
+    static const char *const marks[] = {"ERR",    "FATAL",      "FTL ",       "CRIT",  "Error", "error:",
+                                        "=error", "\"error\",", "\"error\"}", "fatal", "panic", "Exception"};
+    if (strncmp(line, "E[", 2) == 0 || strstr(line, " E["))
+        return true;
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
+        if (strstr(line, marks[i]))
+            return true;
+    return false;
+}
+
+/* A hash of the first letters, without the words that have digits, such as times and addresses. */
+static uint64_t hash_shape(const char *line)
+{
+    uint64_t hash = 0;
+    for (size_t letters = 0; *line && letters < SHAPE_LETTERS;) {
+        const size_t len = strcspn(line, " ,");
+        const bool has_digit = strcspn(line, "0123456789") < len;
+        for (size_t i = 0; !has_digit && i < len; i++)
+            hash = tc_random_mix(hash, (unsigned char)line[i]);
+        letters += has_digit ? 0 : len;
+        line += len + (line[len] != '\0');
+    }
+    return hash;
+}
+
+static bool has_shape(const struct shapes *shapes, uint64_t hash)
+{
+    for (size_t i = 0; i < shapes->count; i++)
+        if (shapes->hashes[i] == hash)
+            return true;
+    return false;
+}
+
+static FILE *open_log(const char *dir, const char *name)
+{
+    char path[TC_SUBPATH_MAX];
+    snprintf(path, sizeof path, "%s/logs/%s", dir, name);
+    return fopen(path, "re");
+}
+
+/* The offset of the replica's first line that was read at or after this time; UINT64_MAX: there is none. */
+static uint64_t find_offset(const char *dir, uint32_t node, uint64_t time_ns)
+{
+    FILE *file = open_log(dir, "times.tsv");
+    uint64_t offset = UINT64_MAX;
+    char line[96], *at;
+    while (file && offset == UINT64_MAX && fgets(line, sizeof line, file))
+        if (strtoull(line, &at, 10) >= time_ns && strtoull(at, &at, 10) == node)
+            offset = strtoull(at, NULL, 10);
+    if (file)
+        fclose(file);
+    return offset;
+}
+
+/* Reads the log up to that time. Without `quote` its errors are added to `usual`. */
+static void read_log(const char *dir, uint32_t node, uint64_t end_ns, struct shapes *usual, struct quote *quote)
+{
+    char name[32], line[LINE_SIZE];
+    snprintf(name, sizeof name, "node-%u.log", node);
+    FILE *file = open_log(dir, name);
+    if (!file)
+        return;
+    const uint64_t size = fseeko(file, 0, SEEK_END) == 0 ? (uint64_t)ftello(file) : 0;
+    const uint64_t cut = find_offset(dir, node, end_ns), end = cut < size ? cut : size;
+    bool is_whole = end <= READ_MAX; /* the next piece begins a line */
+    fseeko(file, (off_t)(is_whole ? 0 : end - READ_MAX), SEEK_SET);
+    while ((uint64_t)ftello(file) < end && fgets(line, sizeof line, file)) {
+        const bool is_head = is_whole;
+        is_whole = strchr(line, '\n') != NULL;
+        clean_line(line);
+        if (!is_head || !*line)
+            continue;
+        const bool is_unusual = is_error(line) && !has_shape(usual, hash_shape(line));
+        if (quote) {
+            struct tc_text t = tc_text_begin(is_unusual ? quote->error : quote->line, QUOTE_SIZE);
+            tc_text_shortened(&t, line, QUOTE_SIZE - 1);
+        } else if (is_unusual && usual->count < SHAPES_MAX) {
+            usual->hashes[usual->count++] = hash_shape(line);
+        }
+    }
+    fclose(file);
+}
+
+static bool has_fallen_behind(const json_t *result, const json_t *row)
+{
+    const json_t *oracle, *finding;
+    size_t i, k;
+    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
+    {
+        if (strcmp(tc_json_string(oracle, "name"), "replica-progress") != 0)
+            continue;
+        json_array_foreach(json_object_get(oracle, "findings"), k, finding)
+        {
+            if (json_equal(json_array_get(json_object_get(finding, "suspects"), 0), json_object_get(row, "replica")))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool is_sick(const json_t *result, const json_t *row)
+{
+    return json_array_size(json_object_get(row, "symptoms")) > 0 || has_fallen_behind(result, row);
+}
+
+void tc_health_quote_logs(json_t *result, const char *dir)
+{
+    const json_t *rows = json_object_get(json_object_get(result, "health"), "replicas");
+    const uint64_t end_ns = tc_json_ns(json_array_get(json_object_get(result, "phases"), TC_RUN_AFTER), "end_ns");
+    struct shapes usual = {0};
+    json_t *row;
+    size_t i, healthy = 0, quoted = 0;
+    while (healthy < json_array_size(rows) && is_sick(result, json_array_get(rows, healthy)))
+        healthy++;
+    json_array_foreach(rows, i, row)
+    {
+        struct quote quote = {0};
+        if (quoted == QUOTED_MAX || !is_sick(result, row))
+            continue;
+        if (quoted++ == 0 && healthy < json_array_size(rows))
+            read_log(dir, (uint32_t)healthy, TC_NEVER_NS, &usual, NULL);
+        read_log(dir, (uint32_t)i, end_ns, &usual, &quote);
+        if (quote.error[0])
+            tc_json_set(row, "last_error", tc_json_text(quote.error));
+        else if (quote.line[0] && has_fallen_behind(result, row))
+            tc_json_set(row, "last_line", tc_json_text(quote.line));
+    }
+}
