@@ -61,7 +61,7 @@ ATTACKS = {  # arguments of `turncoat run`, where they are not just the name
     "perturb-node": ["perturb-node", "--arg", "how=disconnect"],
     "lost-votes": [str(HERE / "lost-votes.lua")],
     "kill-node": ["perturb-node", "--arg", "how=kill"],
-    "lone-after-restart": ["lone-request", "--arg", f"restart={replica.ODD_ONE}"],
+    "lone-after-restart": ["lone-request", "--arg", "restart=3"],  # the first backup that it tries
     "loss-then-pause": [str(HERE / "loss-then-pause.lua")],
     "torn-write": ["power-loss", "--arg", "lose=torn"],
     "flipped-bit": ["damaged-disk", "--arg", "how=flip"],

@@ -30,6 +30,9 @@ local HEAD_START = 0.9 -- share of its usual wait for which the backup has the r
 ---@field backup integer?
 ---@field untried integer[] the other backups that are still to get a request
 ---@field first { backup: integer, forwarded_after: number? }? what the first request has shown
+---@field is_free boolean? the clients reach all replicas, between two backups
+---@field idle_tries integer waits for the cluster to stop deciding, since the clients were last free
+---@field unserved integer? a backup that did not get a first request served
 ---@field tries_all boolean? each backup gets a request
 ---@field request Message? the latest that the backup got
 ---@field given_at number? its time
@@ -74,12 +77,14 @@ local function give_request(c, s)
   c:release(OTHERS, s.request)
 end
 
--- The request may be invalid, so the backup is accused only if the others serve it.
-local function accuse(c, s, what)
+-- The request may be invalid, so the backup is accused only if the others serve it. Else the attack ends, or goes on
+-- with `on_invalid`.
+local function accuse(c, s, what, on_invalid)
   for _, id in ipairs(c.replicas) do
     if id ~= s.backup then c:send(s.request, { to = id }) end
   end
   wait(c, s, get_forward_time(c), function()
+    if not s.has_decided and on_invalid then return on_invalid() end
     if not s.has_decided then
       return conclude(c, s, nil, "the request of replica %d may have been invalid", s.backup)
     end
@@ -143,32 +148,41 @@ end
 
 -- ---- the other backups ----
 
-local try_next_backup
+local give_other
+
+-- A client may wait for more answers to the request that was served, and sends no other before it has them.
+local function serve_clients(c, s, stage)
+  s.is_free = true
+  c:release(OTHERS)
+  wait(c, s, get_idle_time(c), function()
+    s.is_free, s.held, s.idle_tries = false, {}, 0
+    wait(c, s, get_idle_time(c), stage)
+  end)
+end
 
 local function judge_other(c, s)
-  if s.has_decided or s.forwarded_after and not s.must_forward then return try_next_backup(c, s) end
+  if s.has_decided or s.forwarded_after and not s.must_forward then return serve_clients(c, s, give_other) end
   if c.now - s.given_at < c.recovery_bound then return wait(c, s, c.view_timeout, judge_other, true) end
-  accuse(c, s, ("was not served, unlike one that only replica %d had"):format(s.first.backup))
+  local what = ("was not served, unlike one that only replica %d had"):format(s.first.backup)
+  accuse(c, s, what, function() serve_clients(c, s, give_other) end)
+end
+
+local function return_to_first(c, s)
+  s.backup, s.forwarded_after = s.first.backup, s.first.forwarded_after
+  if shape.has_kind(c, "view_change") then return silence_leader(c, s) end
+  conclude(c, s, true, "a request that only replica %d had was served", s.backup)
 end
 
 -- A replica that no client sends to is left out, and so is one that leads by now.
-local function give_other(c, s)
+function give_other(c, s)
+  s.idle_tries = s.idle_tries + 1
+  if s.has_decided and s.idle_tries < IDLE_TRIES then return wait(c, s, get_idle_time(c), give_other) end
   repeat
     s.backup = table.remove(s.untried)
   until not s.backup or s.held[s.backup] and s.backup ~= c:leader()
-  if not s.backup then return try_next_backup(c, s) end
+  if not s.backup then return return_to_first(c, s) end
   give_request(c, s)
   wait(c, s, get_forward_time(c), judge_other, true)
-end
-
-function try_next_backup(c, s)
-  if s.has_decided then s.held = {} end -- these may be copies of the request that was served
-  if #s.untried > 0 then return wait(c, s, get_idle_time(c), give_other) end
-  s.backup, s.forwarded_after = s.first.backup, s.first.forwarded_after
-  if not shape.has_kind(c, "view_change") then
-    return conclude(c, s, true, "a request that only replica %d had was served", s.backup)
-  end
-  wait(c, s, get_idle_time(c), silence_leader)
 end
 
 local function list_other_backups(c, s)
@@ -181,39 +195,48 @@ end
 
 -- ---- the first request ----
 
+local give_first
+
+local function conclude_unserved(c, s)
+  local text = "a request that only replica %d had was not served, so clients must reach the leader"
+  conclude(c, s, nil, text, s.unserved)
+end
+
+-- One backup that keeps its request does not show that all do.
 local function judge_first(c, s)
   if not s.has_decided and s.must_forward then return accuse(c, s, "was not served") end
   if not s.has_decided then
-    return conclude(
-      c,
-      s,
-      nil,
-      "a request that only replica %d had was not served, so clients must reach the leader",
-      s.backup
-    )
+    local is_first = not s.unserved
+    s.unserved = s.backup
+    if is_first and s.tries_all then return serve_clients(c, s, give_first) end
+    return conclude_unserved(c, s)
   end
   if not (s.forwarded_after or s.must_forward) then
     return conclude(c, s, true, "a request that only replica %d had was served", s.backup)
   end
   s.first, s.untried = { backup = s.backup, forwarded_after = s.forwarded_after }, list_other_backups(c, s)
-  try_next_backup(c, s)
+  if #s.untried > 0 then return serve_clients(c, s, give_other) end
+  s.held = {}
+  wait(c, s, shape.has_kind(c, "view_change") and get_idle_time(c) or 0, return_to_first)
 end
 
 -- The next leader would propose the request itself.
 local function choose_backup(c, s)
   for ahead = c.n - 1, 2, -1 do
     local id = c:leader(c.view + ahead)
-    if s.held[id] and id ~= c:leader() and not c:is_traitor(id) then return id end
+    if s.held[id] and id ~= s.unserved and id ~= c:leader() and not c:is_traitor(id) then return id end
   end
 end
 
-local function give_first(c, s)
-  s.backup = not s.has_decided and s.waits > 1 and choose_backup(c, s) or nil
+function give_first(c, s)
+  s.idle_tries = s.idle_tries + 1
+  s.backup = not s.has_decided and s.idle_tries > 1 and choose_backup(c, s) or nil
   if s.backup then
     give_request(c, s)
     return wait(c, s, s.must_forward and c.recovery_bound or get_forward_time(c), judge_first, true)
   end
-  if s.waits <= IDLE_TRIES then return wait(c, s, s.waits * get_idle_time(c), give_first) end
+  if s.idle_tries <= IDLE_TRIES then return wait(c, s, s.idle_tries * get_idle_time(c), give_first) end
+  if s.unserved then return conclude_unserved(c, s) end
   conclude(
     c,
     s,
@@ -234,13 +257,13 @@ function lone.patience(c) return 2 * c.recovery_bound + 48 * get_idle_time(c) en
 ---@param tries_all boolean? each backup gets a request
 ---@return Lone
 function lone.begin(c, must_forward, on_end, tries_all)
-  local s = { must_forward = must_forward, on_end = on_end, tries_all = tries_all, waits = 0, held = {}, untried = {} }
+  local s = { must_forward = must_forward, on_end = on_end, tries_all = tries_all, waits = 0, idle_tries = 0, held = {}, untried = {} }
   wait(c, s, get_idle_time(c), give_first)
   return s
 end
 
 local function handle_request(s, m)
-  if s.is_open and m.to ~= s.backup then return nil end
+  if s.is_free or s.is_open and m.to ~= s.backup then return nil end
   s.held[m.to] = m:copy()
   return hold(OTHERS)
 end
