@@ -35,8 +35,15 @@ static bool has_power(const struct tc_oracle *o, uint32_t node)
     return total == 0 ? node < tc_cluster_voters(env->cluster) : env->cluster->powers[node] > 0;
 }
 
+static bool has_resigned(const struct tc_oracle *o, const struct replica *r)
+{
+    return tc_nodeset_has(&o->env->resigned, (uint32_t)(r - o->replicas)) && !r->tracks[DECIDING].has_stepped;
+}
+
 static uint64_t get_bound_ns(const struct tc_oracle *o, const struct replica *r)
 {
+    if (has_resigned(o, r))
+        return tc_pace_timeout_ns(o->env->pace, o->env);
     const uint64_t restart_ns =
         (r->down_ns && r->tracks[DECIDING].has_lost ? r->start_ns + DOWN_FACTOR * r->down_ns : 0) +
         tc_progress_get_join_ns(o, r);
@@ -330,9 +337,13 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "it was neither faulty nor cut off for the last ");
     tc_text_duration(&t, now_ns - get_clock_ns(o, r, track));
-    tc_text_add(&t, " (bound ");
-    tc_text_duration(&t, get_bound_ns(o, r));
-    tc_text_add(&t, ")%s", track->trigger_ns ? ", since a checkpoint beyond its place" : "");
+    if (has_resigned(o, r)) {
+        tc_text_add(&t, ", and says that it has given up");
+    } else {
+        tc_text_add(&t, " (bound ");
+        tc_text_duration(&t, get_bound_ns(o, r));
+        tc_text_add(&t, ")%s", track->trigger_ns ? ", since a checkpoint beyond its place" : "");
+    }
     if (track->has_lost && !track->is_joining)
         tc_text_add(&t, "; it had lost messages, which its protocol sends again (loss = \"final\" says otherwise)");
     if (r->join.has_asked && !r->join.is_offered && !track->has_stepped)

@@ -48,6 +48,8 @@ local function send_bursts(c, a)
     c:await(pause * c:random("restart") / 2)
     c:restart(victim)
     c:burst(peer_of(c, victim), a.count)
+    c:prolong(c.start_time + pause)
+    c:await(c.start_time) -- for so long it counts as faulty, and may refuse
   end
   for _ = 1, a.restart and SAMPLES_AFTER_RESTART or 1 do
     local is_level = not a.restart or await_catching_up(c, victim, 1, pause)

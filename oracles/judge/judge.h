@@ -107,6 +107,9 @@ void tc_judge_executions_partial(struct tc_judge *judge);
  * and not just unreported. */
 void tc_judge_set_idle(struct tc_judge *judge, uint16_t node, bool is_idle);
 
+/* Records whether the replica's running process has said that it gives up joining. It then gets no more time to. */
+void tc_judge_set_resigned(struct tc_judge *judge, uint16_t node, bool has_resigned);
+
 /* Makes a verdict without a breach inconclusive, because turncoat could not carry out the run as planned. The first
  * call's `why` is copied. */
 void tc_judge_unsure(struct tc_judge *judge, const char *why);

@@ -93,12 +93,22 @@ void tc_judge_executions_partial(struct tc_judge *judge)
         judge->env.all_executions = false;
 }
 
+static void set_member(struct tc_nodeset *set, uint16_t node, bool is_member)
+{
+    if (is_member)
+        tc_nodeset_add(set, node);
+    else
+        tc_nodeset_remove(set, node);
+}
+
 void tc_judge_set_idle(struct tc_judge *judge, uint16_t node, bool is_idle)
 {
-    if (is_idle)
-        tc_nodeset_add(&judge->env.idle, node);
-    else
-        tc_nodeset_remove(&judge->env.idle, node);
+    set_member(&judge->env.idle, node, is_idle);
+}
+
+void tc_judge_set_resigned(struct tc_judge *judge, uint16_t node, bool has_resigned)
+{
+    set_member(&judge->env.resigned, node, has_resigned);
 }
 
 void tc_judge_executions_unread(struct tc_judge *judge)

@@ -46,7 +46,8 @@ struct tc_driver {
     const struct tc_settings_class *settings;   /* NULL: the nodes' configuration is not read */
     const struct tc_stop_line *stop_lines;      /* up to one without a pattern; NULL: none */
     struct tc_wait_line wait_line;
-    bool prints_complaints; /* its lines report rejected signatures */
+    const char *resign_line; /* a part of the line with which a node gives up joining for good; NULL: none */
+    bool prints_complaints;  /* its lines report rejected signatures */
     /* In virtual time, a node that only polls is woken at most so often in a view's timeout; 0: as any program. For
      * programs of which it is known that they count no ticks. */
     uint32_t polls_per_timeout;

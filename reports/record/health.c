@@ -69,6 +69,6 @@ const char *tc_health_note(const struct tc_metrics *metrics, char text[static TC
     if (named > NAMED_MAX)
         tc_text_add(&t, "; the report names %u more", named - NAMED_MAX);
     if (named > 0)
-        tc_text_add(&t, ", and no fault explains it (--threshold 'sick_replicas: count==0' makes this a failure)");
+        tc_text_add(&t, ", and no fault explains it (--threshold sick_replicas=count==0 makes this a failure)");
     return text;
 }

@@ -1,5 +1,5 @@
 /* Quotes a sick replica's log. Correct replicas log errors too, above all about their peers and as they are stopped. So
- * the quote is the last error before the end of the last phase that is unlike those of a healthy replica. Without
+ * the quote is the last error before the end of the last phase that is unlike those of healthy replicas. Without
  * one, it is the last line of a replica that has fallen behind. */
 #define _GNU_SOURCE
 #include "health.h"
@@ -16,6 +16,7 @@
 #define QUOTE_SIZE    240
 #define SHAPE_LETTERS 32 /* by which two errors are alike */
 #define SHAPES_MAX    256
+#define COMPARED_MAX  4 /* logs of healthy replicas */
 #define QUOTED_MAX    4 /* replicas */
 
 struct shapes {
@@ -152,22 +153,30 @@ static bool is_sick(const json_t *result, const json_t *row)
     return json_array_size(json_object_get(row, "symptoms")) > 0 || has_fallen_behind(result, row);
 }
 
+static void read_usual_errors(const json_t *result, const json_t *rows, const char *dir, struct shapes *usual)
+{
+    for (uint32_t node = 0, count = 0; node < json_array_size(rows) && count < COMPARED_MAX; node++) {
+        if (is_sick(result, json_array_get(rows, node)))
+            continue;
+        read_log(dir, node, TC_NEVER_NS, usual, NULL);
+        count++;
+    }
+}
+
 void tc_health_quote_logs(json_t *result, const char *dir)
 {
     const json_t *rows = json_object_get(json_object_get(result, "health"), "replicas");
     const uint64_t end_ns = tc_json_ns(json_array_get(json_object_get(result, "phases"), TC_RUN_AFTER), "end_ns");
     struct shapes usual = {0};
     json_t *row;
-    size_t i, healthy = 0, quoted = 0;
-    while (healthy < json_array_size(rows) && is_sick(result, json_array_get(rows, healthy)))
-        healthy++;
+    size_t i, quoted = 0;
     json_array_foreach(rows, i, row)
     {
         struct quote quote = {0};
         if (quoted == QUOTED_MAX || !is_sick(result, row))
             continue;
-        if (quoted++ == 0 && healthy < json_array_size(rows))
-            read_log(dir, (uint32_t)healthy, TC_NEVER_NS, &usual, NULL);
+        if (quoted++ == 0)
+            read_usual_errors(result, rows, dir, &usual);
         read_log(dir, (uint32_t)i, end_ns, &usual, &quote);
         if (quote.error[0])
             tc_json_set(row, "last_error", tc_json_text(quote.error));

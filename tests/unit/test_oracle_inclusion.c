@@ -114,7 +114,8 @@ static void mempools_tell_stuck_from_evicted(void **state)
     } cases[] = {
         {NAME, "a", "", 2, TC_TRANSACTION_ALL_LISTED, TC_VIOLATED},
         {NAME, "a", "i", 2, TC_TRANSACTION_SOME_LISTED, TC_VIOLATED}, /* the proposers add their own transaction */
-        {NAME, "a", "", 1, TC_TRANSACTION_ALL_LISTED, TC_NOT_JUDGED},
+        {NAME, "a", "", 1, TC_TRANSACTION_ALL_LISTED, TC_VIOLATED},
+        {NAME, "a", "", 1, TC_TRANSACTION_SOME_LISTED, TC_NOT_JUDGED},
         {NAME, "a", "i", 0, TC_TRANSACTION_ALL_LISTED, TC_HOLDS},
         {NAME, "a", "", 0, TC_TRANSACTION_SOME_LISTED, TC_NOT_JUDGED},
         {NAME, "a", NULL, 0, TC_TRANSACTION_ALL_LISTED, TC_NOT_JUDGED},
@@ -129,6 +130,54 @@ static void mempools_tell_stuck_from_evicted(void **state)
         assert_true(tc_judge_needs_mempools(bench.judge));
         list_mempools(cases[i].waiting, cases[i].holders, cases[i].end);
         assert_int_equal(bench_verdict(&bench, NAME), cases[i].status);
+    }
+}
+
+static void a_lone_holder_must_follow_the_chain_to_be_accused(void **state)
+{
+    for (int is_cut_off = 0; is_cut_off < 2; is_cut_off++) {
+        open_chain(NAME, "a");
+        if (is_cut_off)
+            bench_down(&bench, 0);
+        decide("", MANY);
+        list_mempools("a", 1, TC_TRANSACTION_ALL_LISTED);
+        if (is_cut_off)
+            assert_int_equal(bench_verdict(&bench, NAME), TC_NOT_JUDGED);
+        else
+            assert_finding("held");
+    }
+}
+
+/* At each sequence number, replica 0 accepts two transactions and replica 1 refuses five. */
+static void a_node_must_not_begin_to_refuse_all(void **state)
+{
+    static const struct {
+        int sequences;
+        bool has_accepted, is_level, accepts_too;
+        enum tc_status status;
+    } cases[] = {
+        {4, true, true, false, TC_VIOLATED}, {2, true, true, false, TC_NOT_JUDGED}, {4, false, true, false, TC_HOLDS},
+        {4, true, false, false, TC_HOLDS},   {4, true, true, true, TC_HOLDS}, /* its mempool may be full */
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char letters[] = "ABC";
+        open_chain(NAME, "");
+        if (cases[i].has_accepted)
+            answer(1, TC_TRANSACTION_ACCEPTED, 'y');
+        decide("y", 1);
+        for (int k = 0; k < cases[i].sequences; k++) {
+            if (cases[i].is_level)
+                bench_execute(&bench, 1, 0, height, 'B');
+            for (uint16_t at = 0; at < 2 + cases[i].accepts_too; at++)
+                answer(at / 2, TC_TRANSACTION_ACCEPTED, letters[at] = (char)('A' + 3 * k + at));
+            for (int times = 0; times < 5; times++)
+                answer(1, TC_TRANSACTION_REFUSED, 'x');
+            decide(letters, 1);
+        }
+        if (cases[i].status == TC_VIOLATED)
+            assert_finding("refusing");
+        else
+            assert_int_equal(bench_verdict(&bench, NAME), cases[i].status);
     }
 }
 
@@ -217,6 +266,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(mempools_tell_stuck_from_evicted),
+        cmocka_unit_test(a_lone_holder_must_follow_the_chain_to_be_accused),
+        cmocka_unit_test(a_node_must_not_begin_to_refuse_all),
         cmocka_unit_test(only_the_end_of_all_holders_excuses_a_loss),
         cmocka_unit_test(full_blocks_drain_a_backlog_in_any_order),
         cmocka_unit_test(time_under_attack_does_not_count),

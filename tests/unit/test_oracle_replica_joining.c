@@ -74,6 +74,35 @@ static void a_protocol_that_resends_nothing_leaves_it_open(void **state)
     chain_expect(&c, 3, "replicas", TC_OPEN);
 }
 
+/* Replica 3 runs from the beginning, and none of its decisions is read. */
+static void a_replica_that_never_decides_has_fallen_behind(void **state)
+{
+    static const struct {
+        unsigned voters;
+        bool is_idle, is_started;
+        enum tc_status status;
+    } cases[] = {
+        {OTHERS, false, true, TC_VIOLATED},
+        {ALL, true, true, TC_VIOLATED},
+        {ALL, false, true, TC_HOLDS},
+        {OTHERS, false, false, TC_NOT_JUDGED},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct chain c;
+        chain_init(&c);
+        chain_open(&c);
+        if (cases[i].is_started)
+            bench_up(&c.b, 3);
+        tc_judge_set_idle(c.b.judge, 3, cases[i].is_idle);
+        chain_steps(&c, BOUNDS, OTHERS, cases[i].voters);
+        const struct tc_judgement *j = bench_finish(&c.b, "replica-progress");
+        assert_int_equal(j->status, cases[i].status);
+        if (j->status == TC_VIOLATED)
+            assert_string_equal(j->findings[0].cause, "never-decided");
+        bench_close(&c.b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -82,6 +111,7 @@ int main(void)
         cmocka_unit_test(it_must_catch_up_and_vote),
         cmocka_unit_test(a_snapshot_may_take_longer),
         cmocka_unit_test(a_protocol_that_resends_nothing_leaves_it_open),
+        cmocka_unit_test(a_replica_that_never_decides_has_fallen_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

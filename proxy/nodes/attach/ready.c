@@ -44,8 +44,16 @@ uint64_t tc_run_lab_timeout_ns(const struct tc_run_nodes *nodes)
 
 static void record_process(void *self, uint16_t node, int pid)
 {
+    const struct tc_run_nodes *nodes = self;
     if (node < TC_REPLICAS_MAX)
         watches[node].pid = pid;
+    if (nodes->session->judge)
+        tc_judge_set_resigned(nodes->session->judge, node, false);
+}
+
+static bool has_text(struct tc_slice line, const char *text)
+{
+    return text && memmem(line.data, line.len, text, strlen(text));
 }
 
 /* True if the text follows at `at`, perhaps with escape sequences for colours in it. */
@@ -67,10 +75,11 @@ static bool is_text_at(struct tc_slice line, size_t at, const char *text)
 static void check_line(void *self, uint16_t node, struct tc_slice line)
 {
     const struct tc_run_nodes *nodes = self;
+    if (nodes->session->judge && has_text(line, nodes->driver->resign_line))
+        tc_judge_set_resigned(nodes->session->judge, node, true);
     if (node >= nodes->session->cluster.n || watches[node].is_done)
         return;
-    const char *wait = nodes->driver->wait_line.text;
-    if (wait && !tc_nodeset_has(&ready_replicas, node) && memmem(line.data, line.len, wait, strlen(wait)))
+    if (!tc_nodeset_has(&ready_replicas, node) && has_text(line, nodes->driver->wait_line.text))
         watches[node].is_waiting = true;
     const struct tc_start_spec *start = &nodes->scenario->cluster.nodes[node].start;
     const char *text = start->healthy.count > 0 && !start->ready[0] ? TC_PROCESS_HEALTHY : start->ready;

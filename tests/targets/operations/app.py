@@ -7,15 +7,16 @@ usage: app.py HOME [NAME=VALUE ...]; it listens on 127.0.0.1:26658. Without sett
   upgrade=H    it refuses height H, as the old program of a planned upgrade does
 
   snapshots=N  it offers a snapshot every N heights
-  restore=bad  its hash differs from the third height after a restored snapshot
+  restore=bad  its hash differs from the third height after a restored snapshot; with restore=abort it refuses each one
 
   censor=1     it accepts transactions, and never proposes them
   fits=BYTES   it accepts larger transactions, and never proposes them; with evict=1 it refuses them in a recheck, which is correct
   batch=N      it proposes at most N transactions, which is correct
   repeat=1     it proposes a transaction of the last block again
-  refuse=1     it refuses all transactions
+  refuse=1     it refuses all transactions; with refuse=restarted only after a restart
   query=S      a query blocks it for S seconds
 
+  prepare=S    it needs S seconds to prepare a proposal
   leak=BYTES   it keeps that much memory for each height
 """
 import hashlib
@@ -28,7 +29,7 @@ import time
 from typing import Any, Callable
 
 Fields = dict[int, list[Any]]
-EXCEPTION, ACCEPT, REJECT_SNAPSHOT = 1, 1, 5
+EXCEPTION, ACCEPT, ABORT, REJECT_SNAPSHOT = 1, 1, 2, 5
 
 
 def encode_varint(number: int) -> bytes:
@@ -72,6 +73,7 @@ class Application:
         if os.path.exists(self.path):
             with open(self.path) as file:
                 self.state = json.load(file)
+        self.refuses = "refuse" in settings and (settings["refuse"] != "restarted" or self.state["height"] > 0)
         self.pending: dict[str, Any] = {}
         self.repeated: list[bytes] = []
         self.offered = b""
@@ -96,13 +98,15 @@ class Application:
 
     def check(self, request: Fields) -> bytes:
         is_evicted = "evict" in self.settings and 2 in request and not self.fits(request[1][0])
-        return put(1, 1) if is_evicted or "refuse" in self.settings else b""
+        return put(1, 1) if is_evicted or self.refuses else b""
 
     def query(self, request: Fields) -> bytes:
         time.sleep(float(self.settings.get("query", 0)))
         return b""
 
     def propose(self, request: Fields) -> bytes:
+        if "prepare" in self.settings:
+            time.sleep(float(self.settings["prepare"]))
         out = b""
         chosen = list(filter(self.fits, request.get(2, [])))[:int(self.settings.get("batch", sys.maxsize))]
         for transaction in [] if "censor" in self.settings else self.repeated + chosen:
@@ -141,7 +145,7 @@ class Application:
     def take_offer(self, request: Fields) -> bytes:
         """Derives the only right chunk from the hash that the node has verified."""
         self.offered = json.dumps({"height": parse(request[1][0])[1][0], "hash": request[2][0].hex()}).encode()
-        return put(1, ACCEPT)
+        return put(1, ABORT if self.settings.get("restore") == "abort" else ACCEPT)
 
     def apply_chunk(self, request: Fields) -> bytes:
         if request[2][0] != self.offered:

@@ -49,6 +49,7 @@ const struct tc_driver tc_cometbft_driver = {
     .wait_line = {"Genesis time is in the future",
                   "it sleeps until its genesis time, which is in the future. Set an earlier genesis_time in "
                   "genesis.json or, in virtual time, a later --date"},
+    .resign_line = "State sync failed",
     .polls_per_timeout = 60, /* its reactor has a ticker of 100 µs */
     /* By default it makes a block a second, and its nodes dial again five to eight seconds after a cut. */
     .phase_ns = {[TC_RUN_BEFORE] = 3 * SECOND_NS, [TC_RUN_DURING] = 10 * SECOND_NS, [TC_RUN_AFTER] = 10 * SECOND_NS},
