@@ -84,7 +84,7 @@ bool tc_inclusion_is_following(const struct tc_oracle *o, uint16_t node);
 /* Takes an acceptance or a refusal of the built-in load, and reports a node that has begun to refuse all. */
 void tc_inclusion_record_receipt(struct tc_oracle *o, const struct tc_observation *receipt);
 
-/* Appends a sentence on a node whose last answers were refusals without an explanation. False: there is none. */
+/* Appends a sentence on a node that ended with refusals which nothing explains. False: there is none. */
 bool tc_inclusion_describe_refuser(const struct tc_oracle *o, struct tc_text *t);
 
 #endif

@@ -16,7 +16,7 @@ enum tc_symptom {
     TC_SYMPTOM_COUNT
 };
 
-/* What shows whose votes a certificate has, from the weakest source to the strongest. */
+/* What shows the signers of a certificate, from the weakest source to the strongest. */
 enum tc_signers_source { TC_SIGNERS_UNKNOWN, TC_SIGNERS_VOTES, TC_SIGNERS_CERTIFICATES, TC_SIGNERS_BLOCKS };
 
 /* How often a replica could have shown a symptom while no fault would have explained it, and how often it did. */
@@ -46,8 +46,8 @@ struct tc_health_table {
 /* The table that tc_metrics_add_replicas has made. Borrowed. */
 const struct tc_health_table *tc_metrics_health(const struct tc_metrics *m);
 
-/* Appends a clause on each of these symptoms of the replica, with "; " before it if `t` is not empty. */
-void tc_health_describe(const struct tc_metrics *m, uint32_t node, uint32_t symptoms, struct tc_text *t);
+/* Appends a clause on each wanted symptom of the replica, with "; " before it if `t` is not empty. */
+void tc_health_describe(const struct tc_metrics *m, uint32_t node, uint32_t wanted, struct tc_text *t);
 
 /* The names in result.json; static. That of TC_SIGNERS_UNKNOWN is NULL. */
 const char *tc_symptom_name(enum tc_symptom symptom);

@@ -1,4 +1,4 @@
-/* Whose votes are in the certificates that decide: the quorums of the last phase of votes.
+/* The signers of the certificates that decide, which are the quorums of the last phase of votes.
  *
  * Where blocks carry the certificate of their predecessor, only that one counts, as it does for a chain that jails its
  * validators. Otherwise the first certificate with signers on the links counts. Without one, a certificate has the

@@ -119,8 +119,10 @@ static uint16_t find_leader(const struct tc_metrics *m, uint64_t epoch, uint64_t
 static bool is_cluster_calm(const struct tc_metrics *m)
 {
     const struct replicas *r = &m->replicas;
+    const struct tc_nodeset voters = tc_nodeset_without(&r->voters, &r->faults.signed_for);
+    const struct tc_nodeset recovered = tc_nodeset_without(&voters, &r->mute);
     return tc_nodeset_subset(&r->disturbed, &r->faults.signed_for) && tc_nodeset_empty(&r->faults.down) &&
-           tc_nodeset_subset(&r->mute, &r->faults.signed_for);
+           tc_nodeset_equal(&recovered, &voters);
 }
 
 static void count_round(struct tc_metrics *m, const struct tc_statement *at, uint64_t view, bool is_lost)

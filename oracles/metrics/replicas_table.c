@@ -136,12 +136,12 @@ void tc_replicas_make_table(struct tc_metrics *m, const struct tc_judge *judge)
     if (r->ballots)
         tc_replicas_count_ballots(m);
     tc_replicas_count_rounds(m);
-    for (uint16_t node = 0; node < m->n; node++) {
+    for (uint32_t node = 0; node < m->n; node++) {
         memcpy(r->table.rows[node].own, r->records[node].tallies, sizeof r->records[node].tallies);
-        enter_decisions(m, progress, node);
+        enter_decisions(m, progress, (uint16_t)node);
     }
     enter_requests(m, judge);
-    for (uint16_t node = 0; node < m->n; node++) {
+    for (uint32_t node = 0; node < m->n; node++) {
         struct tc_replica_health *row = &r->table.rows[node];
         if (tc_nodeset_has(&m->liars, node))
             continue;

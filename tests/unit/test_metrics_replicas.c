@@ -83,9 +83,9 @@ static void execute(uint16_t node, uint64_t at)
 }
 
 /* Replica 3 votes so much later than the quorum. `listed`: the signers of a certificate, if there is one. */
-static void decide(uint32_t times, uint64_t delay_ns, unsigned listed)
+static void decide(uint64_t times, uint64_t delay_ns, unsigned listed)
 {
-    for (uint32_t i = 0; i < times; i++) {
+    for (uint64_t i = 0; i < times; i++) {
         sequence++;
         propose(view % 4);
         vote(0x7);
@@ -117,8 +117,7 @@ static double measure(const char *metric, const char *condition)
 static void only_a_vote_that_is_really_late_stands_out(void **state)
 {
     static const struct {
-        uint32_t times;
-        uint64_t delay_ns;
+        uint64_t times, delay_ns;
         unsigned listed;
         int share;
         bool is_named;

@@ -94,10 +94,10 @@ void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observati
     if (observation->executed.sequence < u->decided)
         return;
     u->decided = observation->executed.sequence + 1;
-    for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
+    for (uint32_t node = 0; node < checks->session->cluster.n; node++) {
         u->missed[node] += !tc_nodeset_has(&u->faults.liveness, node);
         if (checks->session->judge)
-            tc_judge_set_idle(checks->session->judge, node, is_idle(checks, node));
+            tc_judge_set_idle(checks->session->judge, (uint16_t)node, is_idle(checks, (uint16_t)node));
     }
 }
 
