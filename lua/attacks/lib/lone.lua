@@ -257,7 +257,15 @@ function lone.patience(c) return 2 * c.recovery_bound + 48 * get_idle_time(c) en
 ---@param tries_all boolean? each backup gets a request
 ---@return Lone
 function lone.begin(c, must_forward, on_end, tries_all)
-  local s = { must_forward = must_forward, on_end = on_end, tries_all = tries_all, waits = 0, idle_tries = 0, held = {}, untried = {} }
+  local s = {
+    must_forward = must_forward,
+    on_end = on_end,
+    tries_all = tries_all,
+    waits = 0,
+    idle_tries = 0,
+    held = {},
+    untried = {},
+  }
   wait(c, s, get_idle_time(c), give_first)
   return s
 end
