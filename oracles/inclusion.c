@@ -137,11 +137,13 @@ static void report_stuck(struct tc_oracle *o, const struct row *row, uint64_t no
     o->env->report(o->env->judge, &f);
 }
 
-/* Reports a transaction that waits beyond its bound at all of its few holders. */
+/* Reports a transaction that waits beyond its bound at all of its few holders. A node gossips it only once on a
+ * connection, so it is not to blame if a copy was lost. */
 static void check_held(struct tc_oracle *o, const struct row *row, uint64_t now_ns)
 {
     struct tc_finding f;
-    if (o->has_held || !is_waiting(row) || row->is_unsure || !tc_nodeset_equal(&row->holders, &row->witnesses) ||
+    if (o->has_held || !is_waiting(row) || row->is_unsure || row->undelivered > 0 ||
+        !tc_nodeset_equal(&row->holders, &row->witnesses) ||
         tc_bound_of(&o->env->protocol_env, &row->witnesses, TC_SEQUENCE_LATEST) != TC_BOUND_WITHIN)
         return;
     for (uint16_t node = 0; node < o->env->protocol_env.cluster->n; node++)
@@ -237,6 +239,7 @@ static void record_gossip(struct tc_oracle *o, const struct tc_observation *obse
         }
         if (observation->message.delivered)
             add_holder(o, row, m->to, now_ns);
+        row->undelivered += m->touched ? 0 : observation->message.sent - observation->message.delivered;
         row->gossiped_ns = now_ns;
         row->is_echoed = row->sequence > 0;
     }
@@ -454,7 +457,7 @@ static void describe_open(const struct tc_oracle *o, const struct row *row, uint
     } else if (!tc_nodeset_empty(&row->witnesses)) {
         tc_text_add(t, " still waits at ");
         tc_text_whos(t, &row->witnesses);
-        tc_text_add(t, ", while other nodes may have it too");
+        tc_text_add(t, ", but the others may have it too, or its gossip was lost");
     } else {
         tc_text_add(t, " still waits in a mempool, but too few blocks are known to have had room for it");
     }

@@ -20,6 +20,7 @@ struct row {
     uint64_t sequence, decided_ns;               /* of its decision; sequence 0: none */
     uint64_t listing;                            /* the last one that had it, from 1 */
     uint32_t missed, passed;                     /* blocks during this wait; those with room less those without */
+    int32_t undelivered;                         /* copies that were sent, less those that were delivered unchanged */
     uint16_t origin;                             /* the node that accepted it first */
     bool is_own;                                 /* the built-in load sent it */
     bool is_evicted;                             /* a node that may have held it listed its mempool without it */

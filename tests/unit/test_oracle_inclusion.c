@@ -133,18 +133,21 @@ static void mempools_tell_stuck_from_evicted(void **state)
     }
 }
 
-static void a_lone_holder_must_follow_the_chain_to_be_accused(void **state)
+static void a_lone_holder_is_accused_only_without_a_fault(void **state)
 {
-    for (int is_cut_off = 0; is_cut_off < 2; is_cut_off++) {
+    enum { NO_FAULT, CUT_OFF, GOSSIP_LOST };
+    for (int fault = NO_FAULT; fault <= GOSSIP_LOST; fault++) {
         open_chain(NAME, "a");
-        if (is_cut_off)
+        if (fault == CUT_OFF)
             bench_down(&bench, 0);
+        if (fault == GOSSIP_LOST)
+            bench_message_as(&bench, 0, 1, &(struct toy){.type = TOY_REQUEST, .value = 'a'}, 1, true, false, false);
         decide("", MANY);
         list_mempools("a", 1, TC_TRANSACTION_ALL_LISTED);
-        if (is_cut_off)
-            assert_int_equal(bench_verdict(&bench, NAME), TC_NOT_JUDGED);
-        else
+        if (fault == NO_FAULT)
             assert_finding("held");
+        else
+            assert_int_equal(bench_verdict(&bench, NAME), TC_NOT_JUDGED);
     }
 }
 
@@ -266,7 +269,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(mempools_tell_stuck_from_evicted),
-        cmocka_unit_test(a_lone_holder_must_follow_the_chain_to_be_accused),
+        cmocka_unit_test(a_lone_holder_is_accused_only_without_a_fault),
         cmocka_unit_test(a_node_must_not_begin_to_refuse_all),
         cmocka_unit_test(only_the_end_of_all_holders_excuses_a_loss),
         cmocka_unit_test(full_blocks_drain_a_backlog_in_any_order),
