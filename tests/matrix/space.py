@@ -52,6 +52,8 @@ OPERATIONS = {
     "hoards-messages": ("flood", "growth"),
     "trusts-clock": ("wrong-time", "block-time"),
 }
+# Defects of one replica that leave the cluster working.
+AILMENTS = ("votes-late", "never-proposes", "executes-late", "never-starts", "keeps-requests", "refuses-after-restart")
 OPERATING = tuple(attack for attack, _ in OPERATIONS.values())
 # Likewise those of served.py.
 SERVICES = {
@@ -64,15 +66,16 @@ SERVING = tuple(attack for attack, _ in SERVICES.values())
 # Values that only named cases have.
 RARE: dict[str, tuple[str, ...]] = {
     # It takes no history; it never decides; it only fetches decisions after a restart; it replaces a leader after twice the bound.
-    "defect": ("left-behind", "deaf", "only-follows", "late", *OPERATIONS, *SERVICES),
+    "defect": ("left-behind", "deaf", "only-follows", "late", *AILMENTS, *OPERATIONS, *SERVICES),
     # Messages have a MAC that no description makes; it begins in view 2; it only fetches decisions for a second after a restart; its
     # view timer is longer than the cluster file says, so that it misses the bound by less than the bound's error; it exits when its
-    # signer is gone.
-    "variant": ("sealed", "third-view", "slow-start", "just-late", "exits-alone"),
-    "attack": ("loss-then-pause", "lost-votes", "kill-node", "starve-replica", "unequal-votes", *OPERATING, *SERVING),
-    # Of gossiping.py: each replica has two peers; "everything" without `gossips`.
+    # signer is gone; the leader changes with each sequence number.
+    "variant": ("sealed", "third-view", "slow-start", "just-late", "exits-alone", "rotates"),
+    "attack": ("loss-then-pause", "lost-votes", "kill-node", "starve-replica", "unequal-votes", "lone-request", "lone-after-restart",
+               *OPERATING, *SERVING),
+    # Of gossiping.py: each replica has two peers; "everything" without `gossips`. And "everything" with leader = "who proposes".
     "topology": ("ring",),
-    "description": ("undeclared",),
+    "description": ("undeclared", "no-leader"),
     # Decisions are asked for, and come newest first; replica 2 prints them into a file; lines end with CR alone; one line stands for
     # all decisions that were fetched.
     "output": ("endpoint", "file", "cr", "adopted"),

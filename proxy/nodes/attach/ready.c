@@ -27,7 +27,8 @@ static struct watch {
     int pid;      /* 0: not started yet */
     bool is_done; /* it has printed its text */
     bool is_started;
-    int http_fd; /* a question under way; 0: none */
+    bool is_waiting; /* it has printed the driver's wait_line */
+    int http_fd;     /* a question under way; 0: none */
 } watches[TC_REPLICAS_MAX];
 static struct tc_nodeset ready_replicas;
 static uint64_t udp_since_ns; /* when a replica first had its port for UDP alone; 0: none had */
@@ -43,8 +44,16 @@ uint64_t tc_run_lab_timeout_ns(const struct tc_run_nodes *nodes)
 
 static void record_process(void *self, uint16_t node, int pid)
 {
+    const struct tc_run_nodes *nodes = self;
     if (node < TC_REPLICAS_MAX)
         watches[node].pid = pid;
+    if (nodes->session->judge)
+        tc_judge_set_resigned(nodes->session->judge, node, false);
+}
+
+static bool has_text(struct tc_slice line, const char *text)
+{
+    return text && memmem(line.data, line.len, text, strlen(text));
 }
 
 /* True if the text follows at `at`, perhaps with escape sequences for colours in it. */
@@ -66,8 +75,12 @@ static bool is_text_at(struct tc_slice line, size_t at, const char *text)
 static void check_line(void *self, uint16_t node, struct tc_slice line)
 {
     const struct tc_run_nodes *nodes = self;
+    if (nodes->session->judge && has_text(line, nodes->driver->resign_line))
+        tc_judge_set_resigned(nodes->session->judge, node, true);
     if (node >= nodes->session->cluster.n || watches[node].is_done)
         return;
+    if (!tc_nodeset_has(&ready_replicas, node) && has_text(line, nodes->driver->wait_line.text))
+        watches[node].is_waiting = true;
     const struct tc_start_spec *start = &nodes->scenario->cluster.nodes[node].start;
     const char *text = start->healthy.count > 0 && !start->ready[0] ? TC_PROCESS_HEALTHY : start->ready;
     for (size_t at = 0; text[0] && text[0] != '/' && at < line.len && !watches[node].is_done; at++)
@@ -333,6 +346,8 @@ static bool check_all(void *self, uint16_t *node, char text[static 200])
         } else if (!is_named) {
             *node = id;
             is_named = watches[id].is_started;
+            if (watches[id].is_waiting)
+                snprintf(text, 200, "%s", nodes->driver->wait_line.reason);
         }
     }
     if (tc_nodeset_count(&ready_replicas) < nodes->session->cluster.n)
