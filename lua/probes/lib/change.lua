@@ -53,7 +53,7 @@ function change.provoke(s, prepares, route)
       if is_absent and #withheld < WITHHELD_MAX then withheld[#withheld + 1] = m:copy() end
       return "drop"
     end
-    local is_old_step = (m.kind == "propose" or m.kind == "vote") and state:locate(m) == 0 and not s:concerns(m)
+    local is_old_step = (m.kind == "propose" or m.kind == "vote") and state:count_views(m) == 0 and not s:concerns(m)
     if is_old_step then return not state.has_changed and "pass" or nil end
     return route and route(m)
   end)

@@ -86,7 +86,7 @@ end
 -- A replica shows that it has entered a new view by voting for its first proposal.
 local function is_follower(s, m)
   if s.kind ~= "new_view" or m.kind ~= "propose" or s.followers[m.to] then return false end
-  return s.state:locate(m) == s.views
+  return s.state:count_views(m) == s.views
 end
 
 -- Where slots overlap, a later one could decide the stalled one.
@@ -142,7 +142,7 @@ local function note_statement(s, m)
   local statement = steps.identify(m)
   if s.said[statement] then return false end
   s.said[statement] = true
-  local views = s.state and traffic.is_proposal(s.c, m) and s.state:locate(m)
+  local views = s.state and traffic.is_proposal(s.c, m) and s.state:count_views(m)
   local plan = views and s.state.plans[views + 1]
   if plan and plan.prepares then s.values[m.value] = s.values[m.value] or views end
   return true

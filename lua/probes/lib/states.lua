@@ -214,6 +214,15 @@ function State:locate(m)
   return views, sequence and sequence - slot.sequence
 end
 
+---How many views the message is ahead of the state's slot.
+---@param m Message
+---@return integer? views nil if the message does not tell, or has a round of another sequence number
+function State:count_views(m)
+  local views, slots = self:locate(m)
+  if shape.of(self.c).rounds and slots ~= 0 then return nil end
+  return views
+end
+
 local function is_first_phase(c, m) return m.phase == "" or m.phase == shape.of(c).phases[1] end
 
 -- Whether the leader collects the votes of each phase, and passes them on. The kinds tell that only where no vote was
