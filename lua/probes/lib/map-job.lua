@@ -12,7 +12,6 @@ local MISSES_MAX = 3
 local SCOPES = { "group", "session", "stall", "tries" }
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
-local IS_REFUSAL = { refused = true, blocks = true }
 local IS_REMOVAL = { empty = true, absent = true, shortened = true }
 local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes = true }
 
@@ -52,7 +51,7 @@ Job.__index = Job
 ---@field habits? Habits once they are complete
 ---@field has_retried? boolean unusual habits were discarded once
 ---@field keeps_view? boolean the cluster did not get over a view change
----@field misses? integer stalls in a row whose message lacked a field that is to be asked
+---@field misses? integer stalls in a row that were not typical
 ---@field bans? boolean a subject has closed a connection for good
 
 ---@param c table
@@ -106,7 +105,7 @@ end
 
 local function is_brief(menu, key)
   local variant = select(2, variants.split(key))
-  if not menu.changes[key] then return true end
+  if not menu.changes[key] or menu.changes[key].how.is_one_less then return true end
   return IS_BRIEF[variant] and (variant ~= "shortened" or menu.changes[key].part.type == "list")
 end
 
@@ -194,19 +193,24 @@ local function fits(self, key, turn, quiet)
   return quiet < self:get_limit(key, "session") and #turn.sent < math.min(turn.limit, self:get_limit(key, "stall"))
 end
 
----Whether the message has all fields that are still to be asked. One that lacks some shows that the scene has gone
----another way, unless that happens again and again.
----@param menu Menu
----@return boolean
-function Job:is_typical(menu)
+local function has_fields(self, menu)
   for _, key in ipairs(self.keys) do
-    if not self.answers[key] and not menu.fields[(variants.split(key))] and (self.memory.misses or 0) < MISSES_MAX then
-      self.memory.misses, self.has_learned = (self.memory.misses or 0) + 1, true
-      return false
-    end
+    if self.answers[key] ~= "" and not menu.fields[(variants.split(key))] then return false end
   end
-  if self.memory.misses ~= MISSES_MAX then self.memory.misses = nil end
   return true
+end
+
+---Whether the scene was staged as planned, and its message has all fields of the job. If not, the stall is unfit for
+---variants, unless that happens again and again.
+---@param menu Menu
+---@param is_staged boolean
+---@return boolean
+function Job:is_typical(menu, is_staged)
+  local misses = self.memory.misses or 0
+  if misses == MISSES_MAX then return true end
+  self.memory.misses = not (is_staged and has_fields(self, menu)) and misses + 1 or nil
+  self.has_learned = self.has_learned or self.memory.misses ~= nil
+  return not self.memory.misses
 end
 
 ---Whether a variant lacks its answer.
@@ -263,9 +267,6 @@ end
 ---@param subject? integer
 ---@param sent? Sent
 function Job:answer(key, answer, subject, sent)
-  -- Where replicas track their peers, a sender's second vote counts in some runs and not in others.
-  local is_refusal = IS_REFUSAL[answer] and IS_REFUSAL[self.expected[key] or ""]
-  if self.c.tracks_peers and is_refusal then answer = self.expected[key] end
   if sent and needs_another_try(self, key, answer) then return end
   local cell = { key = key, answer = answer, replica = subject }
   if answer == "crashes" then cell.detail = select(2, self.c:crashes(subject)):gsub("[^ -~]", "?") end

@@ -46,9 +46,9 @@ local function find_rule(c, job, key, genuine, m)
   then
     return "a message without a valid signature must not count"
   end
-  if m.kind == "vote" and IS_PLAIN[variant] and job.habits.count < c.quorum then
-    return find_other_slot(c, genuine, m)
-  end
+  local change = job.menu.changes[key]
+  local is_plain = IS_PLAIN[variant] or change and change.how.is_one_less
+  if m.kind == "vote" and is_plain and job.habits.count < c.quorum then return find_other_slot(c, genuine, m) end
   local is_proof = (m.kind == "certificate" or m.kind == "sync") and job.habits.count == 1
   if is_proof and IS_SHORTER[variant] and count_quorums(c, genuine) > 0 and count_quorums(c, m) == 0 then
     return "a certificate without a quorum of signers proves nothing"

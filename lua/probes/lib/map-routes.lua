@@ -118,12 +118,14 @@ end
 
 -- ---- frozen ----
 
--- Acknowledgements, heartbeats and the announcements of gossip keep the links working.
+-- Acknowledgements, heartbeats and the announcements of gossip keep the links working. But a subject's announcements
+-- would tell the next subject of its step: CometBFT counts a sender's second vote if a peer has claimed a quorum for it.
 local function may_pass(s, m)
   if m.kind == "sync" and s.has_restart then return IS_STATEMENT[s.kind] end -- a start may wait for them
   if m.kind ~= "other" or steps.get_type(m) == s.type then return false end
   if s.c:is_answer(m) then return true end
   if not s.state then return not m.decoded end
+  if s.c.gossips and s.is_asked[m.from] and m.decoded and m:has "sequence" then return false end
   return s.c.gossips or not s.is_silent and IS_STATEMENT[s.kind] and not s.state.missed
 end
 
@@ -142,9 +144,14 @@ local function note_statement(s, m)
   local statement = steps.identify(m)
   if s.said[statement] then return false end
   s.said[statement] = true
-  local views = s.state and traffic.is_proposal(s.c, m) and s.state:count_views(m)
+  local views = s.state and s.state:count_views(m)
   local plan = views and s.state.plans[views + 1]
-  if plan and plan.prepares then s.values[m.value] = s.values[m.value] or views end
+  if not (plan and plan.prepares) then return true end
+  if traffic.is_proposal(s.c, m) then s.values[m.value] = s.values[m.value] or views end
+  if m.kind == "vote" then
+    s.voters[views + 1] = s.voters[views + 1] or {}
+    s.voters[views + 1][traffic.author(m)] = true
+  end
   return true
 end
 

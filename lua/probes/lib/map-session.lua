@@ -198,7 +198,7 @@ end
 function session.ask(subject, turn)
   local job, s = turn.job, subject.stall
   local self = { subject = subject, turn = turn, job = job, menu = subject:list_variants(), quiet = {} }
-  if not job:is_typical(self.menu) then
+  if not job:is_typical(self.menu, s:is_staged()) then
     s.subjects = {}
     return
   end

@@ -35,6 +35,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field followers table<integer, Message> by receiver: what it needs after such a message to show a step
 ---@field waiting Message[] all that is delivered when the stall ends
 ---@field arrivals integer how many messages the inboxes have got
+---@field voters table<integer, table<integer, boolean>> by the number of a plan: the replicas that voted in its view
 ---@field began? number when the first one came
 ---@field reach? number how many seconds that took
 ---@field deadline? number until when subjects may be asked
@@ -48,6 +49,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field leader? integer that of the messages' view
 ---@field subjects? integer[] the receivers with the same role that have not been asked yet
 ---@field subject? Subject
+---@field is_asked table<integer, boolean> by replica: it is or was the subject
 local Stall = {}
 Stall.__index = Stall
 
@@ -149,7 +151,7 @@ end
 
 local function begin(c, row, habits, state)
   local s = { c = c, type = row.name, kind = row.kind, habits = habits, state = state, arrivals = 0 }
-  s.views = state and #state.plans or 0
+  s.views, s.is_asked, s.voters = state and #state.plans or 0, {}, {}
   s.values, s.said, s.inbox, s.earlier, s.followers, s.waiting = {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
     s.inbox[node], s.earlier[node] = {}, (latest[row.name or ""] or {})[node]
@@ -296,6 +298,23 @@ function Stall:collect()
   self.is_frozen = true
   self.deadline = math.max(self.began + WINDOW * c.view_timeout, c.now + WINDOW / 2 * c.view_timeout)
   c:await(c.tracks_peers and self.kind == "vote" and stall.get_tick(c) / 2 or c.latency + stall.get_gap(c))
+  return true
+end
+
+---Whether each view that was to prepare a value had all its votes. A replica that has not got over the last stall may
+---withhold its own. The votes of a view's leader and of the next one may never cross the wire.
+---@return boolean
+function Stall:is_staged()
+  local c, state = self.c, self.state
+  for at, plan in ipairs(state and state.plans or {}) do
+    local view, sequence = state.slot.view + at - 1, state.slot.sequence
+    local leader = at == 1 and state.slot.leader or c:leader(view, sequence)
+    local collector = shape.of(c).blocks and c:leader(view + 1, sequence)
+    for _, node in ipairs(plan.prepares and scene.members(c) or {}) do
+      local is_needed = node ~= leader and node ~= collector and node ~= plan.absent
+      if is_needed and not (self.voters[at] or {})[node] then return false end
+    end
+  end
   return true
 end
 

@@ -39,6 +39,7 @@ end
 ---@return Subject
 function subject.new(s, node)
   s.subject = setmetatable({ c = s.c, stall = s, node = node, inbox = s.inbox[node], given_at = 0 }, Subject)
+  s.is_asked[node] = true
   forget(s.subject)
   return s.subject
 end
@@ -88,7 +89,11 @@ function Subject:list_variants()
     local is_third = node ~= roles.sender and node ~= roles.subject
     if not roles.peer and (is_third or step == c.n) then roles.peer = node end
   end
-  return variants.list(c, genuine, roles, s.earlier[genuine.from] or select(2, next(s.earlier)))
+  local earlier = {}
+  for step = 0, c.n - 1 do
+    earlier[#earlier + 1] = s.earlier[(genuine.from + step) % c.n]
+  end
+  return variants.list(c, genuine, roles, earlier)
 end
 
 local function send(self, m, from)

@@ -1,7 +1,8 @@
 -- The variants of a message: each has one changed field, and is signed again.
 --
 -- A variant's key, such as "proofs[].signature\twrong", must mean the same in each run. So one element of each list is
--- changed, which is chosen by the role of its signer, and a field that names a replica gets the names of roles.
+-- changed, which is chosen by the role of its signer, and a field that names a replica gets the names of roles. A
+-- number of 1 has no "-1", and a list of one element no "shortened": those would be "zero" and "empty" in this run only.
 local names, trial = probe.use "names", probe.use "trial"
 
 local variants = {}
@@ -17,11 +18,12 @@ local LARGE_BYTES, LARGE_LIST, GROWN_BYTES = 16384, 200, 32
 
 ---@class Change
 ---@field part table the field, from m:paths
----@field how table for m:alter
+---@field how table for m:alter. With `is_one_less`, it takes the place of "-1" or "shortened"
 
 ---@class Menu what can be made of one genuine message
 ---@field genuine Message
 ---@field roles Roles
+---@field earlier Message[] of the same type, the best first
 ---@field is_unnamed boolean only its signature tells its signer, so m:alter does not sign it again
 ---@field keys string[] in the order of the fields
 ---@field changes table<string, Change> by key
@@ -194,8 +196,8 @@ function LISTERS.number(add, part)
   if not part.is_name then -- which replica such a number names would depend on the sender
     add("+1", { add = 1 })
     local value = get_content(part) or 0
-    if value ~= 0 then add("-1", { add = -1 }) end
-    if value ~= 0 then add("zero", { value = 0 }) end
+    if value ~= 0 and value ~= 1 then add("-1", { add = -1 }) end
+    if value ~= 0 then add("zero", { value = 0, is_one_less = value == 1 }) end
     add("negative", { value = -1, is_spare = value ~= 0 }) -- an unsigned 0 wraps around, which is another test
   end
   add("large", { value = math.maxinteger })
@@ -214,15 +216,15 @@ end
 function LISTERS.message(add) add("empty", { size = 0 }) end
 
 function LISTERS.list(add, part)
-  if part.size > 0 then add("empty", { size = 0 }) end
+  if part.size > 0 then add("empty", { size = 0, is_one_less = part.size == 1 }) end
   add("grown", { append = true })
   if part.size == 0 then return end
-  add("shortened", { absent = true, element = part.chosen })
+  if part.size > 1 then add("shortened", { absent = true, element = part.chosen }) end
   add("doubled", { times = 2 })
   if not part.has_fields then add("large", { size = LARGE_LIST }) end
 end
 
-local function list_changes(menu, field, part, roles, earlier)
+local function list_changes(menu, field, part, roles)
   local function add(variant, how)
     local key = field .. "\t" .. variant
     menu.changes[key] = { part = part, how = how }
@@ -245,16 +247,16 @@ local function list_changes(menu, field, part, roles, earlier)
     add("absent", { absent = true, is_omitted = true })
     if part.type ~= "list" then add("null", { absent = true, is_null = true }) end
   end
-  if part.type ~= "number" and part.type ~= "boolean" and not part.is_name then add("earlier", { like = earlier }) end
+  if part.type ~= "number" and part.type ~= "boolean" and not part.is_name then add("earlier", { is_earlier = true }) end
 end
 
 ---@param c table
 ---@param m Message
 ---@param roles Roles
----@param earlier? Message an earlier one of the same type
+---@param earlier Message[] as in a menu
 ---@return Menu
 function variants.list(c, m, roles, earlier)
-  local menu, parts = { genuine = m, roles = roles, keys = {}, changes = {}, fields = {} }, m:paths()
+  local menu, parts = { genuine = m, roles = roles, earlier = earlier, keys = {}, changes = {}, fields = {} }, m:paths()
   menu.is_unnamed = c.tracks_peers and m.kind == "propose"
   local chosen = choose_elements(c, roles, m, parts)
   for at, part in ipairs(parts) do
@@ -264,7 +266,7 @@ function variants.list(c, m, roles, earlier)
       local prefix = part.path .. (part.type == "list" and "[1]." or ".")
       part.has_fields = inside and inside.path:sub(1, #prefix) == prefix
       part.chosen, menu.fields[field] = chosen[part.path], part
-      list_changes(menu, field, part, roles, earlier or m)
+      list_changes(menu, field, part, roles)
     end
   end
   for _, whole in ipairs(WHOLES) do
@@ -315,6 +317,15 @@ local function find_part(m, path)
   end
 end
 
+-- A message that lacks the field, or has the same in it, would make another variant or none.
+local function find_earlier(menu, own)
+  for _, m in ipairs(menu.earlier) do
+    local part = find_part(m, own.path)
+    local is_filled = part and not part.absent and part.size ~= 0
+    if is_filled and (not part.bytes or part.bytes ~= own.bytes) then return m end
+  end
+end
+
 local function apply(m, change, keys)
   local how, path = change.how, change.part.path
   how.keys = keys
@@ -344,6 +355,10 @@ function variants.build(menu, key, keys, base)
   local field, variant = variants.split(key)
   local first, guard = variant:match "^(.-)&(.*)$"
   local change = menu.changes[first and field .. "\t" .. first or key]
+  if change and change.how.is_earlier then
+    change.how.like = find_earlier(menu, change.part)
+    if not change.how.like then return nil end
+  end
   local m = change and apply(base or menu.genuine, change, keys)
   if m and menu.is_unnamed and not names.is_signature(field) then m = trial.make(m.sign, m, menu.genuine.from) end
   if not m or not guard then return m end
