@@ -4,6 +4,7 @@ from __future__ import annotations
 import math
 import re
 from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -75,9 +76,18 @@ def is_more_frequent(hits: int, runs: int, stock_hits: int, stock_runs: int) -> 
     return ways / math.comb(runs + stock_runs, total) < CHANCE_MAX
 
 
+def drop_known(findings: Iterable[str], known: Iterable[str]) -> set[str]:
+    """A false alarm moves between the cells of its scene and type, so none of those counts."""
+    def widen(name: str) -> list[str]:
+        return name.split()[:3] if name.startswith("cell ") else [name]
+
+    places = [widen(name) for name in known]
+    return {name for name in findings if widen(name) not in places}
+
+
 def list_new(report: Any, stock: Result) -> set[str]:
     """What a report on a mutant has, and the unchanged program lacks."""
-    new = list_findings(report).difference(stock.findings)
+    new = drop_known(list_findings(report), stock.findings)
     for question, answer in read_answers(report).items():
         before = stock.answers.get(question)
         is_newly_stuck = answer == "stuck" and before == "refused"

@@ -13,8 +13,8 @@ def probe(answer: str, **more: str) -> Any:
     return {"questions": [{"probe": "votes", "name": "twice", "answer": answer, **more}]}
 
 
-def cell(status: str) -> Any:
-    place = {"scene": "steady", "type": "commit", "field": "view", "variant": "+1"}
+def cell(status: str, **other: str) -> Any:
+    place = {"scene": "steady", "type": "commit", "field": "view", "variant": "+1", **other}
     return {"reactions": {"cells": [{**place, "answer": "accepted", "status": status}]}}
 
 
@@ -39,6 +39,8 @@ CASES: dict[str, tuple[list[Any], Any, set[str]]] = {
     "stuck before": ([CRASHED], probe("accepted"), {"question votes/twice: accepted"}),
     "changed cell": ([cell("same")], cell("changed"), {"cell steady commit view +1: accepted"}),
     "false alarm": ([cell("changed")], cell("changed"), set()),
+    "false alarm in another field": ([cell("changed", field="digest")], cell("changed"), set()),
+    "false alarm in another type": ([cell("changed", type="prepare")], cell("changed"), {"cell steady commit view +1: accepted"}),
     "new cell": ([], cell("new"), set()),
     "finding of the map": ([], reaction(), {"reaction commit-crash"}),
     "known in another cell": ([reaction(known=True)], reaction(), set()),
