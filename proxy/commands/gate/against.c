@@ -50,7 +50,7 @@ static int choose_runs(struct tc_gate_request *request, uint64_t runs, struct tc
     if (count == 0)
         return tc_error_set(err, TC_EUSAGE,
                             "--against compares cases without an attack, and this suite has none: add one, such as "
-                            "'correct', or a probe with a map");
+                            "'correct', or a probe of reactions without a map's file");
     if (runs > TC_SAMPLE_MAX || (runs > 0 && runs < needed))
         return tc_error_set(err, TC_EUSAGE,
                             "--runs %" PRIu64
@@ -84,7 +84,7 @@ int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, u
     request->first_compared = request->case_count;
     for (uint32_t i = 0; request->against && status == 0 && i < request->first_compared; i++) {
         bool is_identical = false;
-        if (tc_gate_has_reactions(&(*cases)[i])) {
+        if (tc_gate_compares_reactions(request, &(*cases)[i])) {
             has_reactions = true;
             status = tc_gate_check_against(request, &(*cases)[i], &is_identical, err);
         }

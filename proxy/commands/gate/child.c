@@ -49,7 +49,7 @@ static void add_probe_words(const struct tc_gate_request *request, const struct 
         add_word(line, e->probes[i]);
     add_option(line, "--protocol", c->protocol);
     add_option(line, "--cluster", e->cluster);
-    if (request->against && tc_gate_has_reactions(c))
+    if (tc_gate_compares_reactions(request, c))
         add_option(line, "--against", request->against);
     else
         add_option(line, "--baseline", tc_gate_get_map(c) ? tc_gate_get_map(c) : TC_SUITE_NO_MAP);

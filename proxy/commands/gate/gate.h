@@ -65,6 +65,9 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
 const char *tc_gate_get_map(const struct tc_suite_case *c);
 /* Whether the case asks for the replicas' reactions, with or without a file. */
 bool tc_gate_has_reactions(const struct tc_suite_case *c);
+/* Whether the case compares them with those of the program of --against. A map's file comes first, since a commit
+ * accepts a changed reaction by updating it. */
+bool tc_gate_compares_reactions(const struct tc_gate_request *request, const struct tc_suite_case *c);
 /* Adds a remark to `c` if there is a map that the case does not check. */
 void tc_gate_remark_map(const struct tc_gate_request *request, const struct tc_suite_case *what,
                         struct tc_gate_case *c);

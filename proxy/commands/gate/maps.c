@@ -19,6 +19,12 @@ bool tc_gate_has_reactions(const struct tc_suite_case *c)
     return tc_gate_get_map(c) != NULL;
 }
 
+bool tc_gate_compares_reactions(const struct tc_gate_request *request, const struct tc_suite_case *c)
+{
+    const char *map = tc_gate_get_map(c);
+    return request->against && tc_gate_has_reactions(c) && !(map && access(map, F_OK) == 0);
+}
+
 static void remark_unused(const struct tc_gate_request *request, const char *cluster, struct tc_gate_case *c)
 {
     char path[TC_SUBPATH_MAX];
@@ -39,7 +45,7 @@ void tc_gate_remark_map(const struct tc_gate_request *request, const struct tc_s
         return;
     if (e->map[0] && !what->world->can_repeat)
         tc_gate_remark(&c->remarks, TC_GATE_MAP, NULL, "%s was not checked, because a map needs virtual time.", e->map);
-    else if (e->map[0] && request->against)
+    else if (e->map[0] && tc_gate_compares_reactions(request, what))
         tc_gate_remark(&c->remarks, TC_GATE_MAP, NULL, "%s took the place of %s, which turncoat probe --update writes.",
                        request->against, e->map);
     else if (e->cluster[0])
