@@ -18,6 +18,7 @@ local SLOTS_MAX = 12 -- for each replica, that pass until a wait is given up
 local LAG_SLOTS_MAX = 600 -- in all, while a replica lags: it may wait for a checkpoint
 local TIMER_MIN = 2 -- seconds that a view timer is assumed to have at least, since a cluster file may understate it
 local WINDOW = 0.7 -- view timers for which a stall is used; later, the replicas' timers would decide
+local CHANCE_FACTOR = 4 -- by which a message that is known to come is awaited longer, if it is no part of a step
 local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that one call sends
 
 ---@class Stall
@@ -263,11 +264,13 @@ end
 
 local function is_calm(s) return s.state and s.views == 0 and not s.state.lagging end
 
--- How long the first message may take. Timers double with each view.
-local function get_patience(s)
+-- How long the first message may take. Timers double with each view. Where nothing is lost, a message that is no part of
+-- a step comes by chance, such as when a timer finds a peer behind.
+local function get_patience(s, is_known)
   local timer = is_calm(s) and s.c.view_timeout or math.max(s.c.view_timeout, TIMER_MIN)
-  if s.habits.reach then return 2 * s.habits.reach + timer + get_pace(s.c) end
-  return (1 + (2 << s.views)) * timer + 6 * get_pace(s.c)
+  local patience = (1 + (2 << s.views)) * timer + 6 * get_pace(s.c)
+  if is_known and is_calm(s) and not steps.IS_STATEMENT[s.kind] then return CHANCE_FACTOR * patience end
+  return s.habits.reach and 2 * s.habits.reach + timer + get_pace(s.c) or patience
 end
 
 local function restart_lagging(s)
@@ -286,11 +289,12 @@ local function await_rest(s)
 end
 
 ---Waits for the messages, and then freezes the cluster.
+---@param is_known boolean the map or an earlier stall has shown that they come
 ---@return boolean has_come
-function Stall:collect()
+function Stall:collect(is_known)
   local c, opened = self.c, self.c.now
   restart_lagging(self)
-  if not await(c, function() return self.began end, get_patience(self)) then return false end
+  if not await(c, function() return self.began end, get_patience(self, is_known)) then return false end
   self.reach = math.max(self.began - opened, 0)
   await_rest(self)
   c:release(routes.LATE)

@@ -204,7 +204,8 @@ local function do_job(life, j)
   while not is_complete(j) and idle < IDLE_MAX do
     local s = stall.open(life.c, life.plan.scene, row, j.habits)
     if life.last and not settle(life) then return false end
-    if not s or not s:collect() then return give_up(life, j) end
+    local is_known = j.habits.wait ~= nil or j.usual.count ~= nil and not j.is_learning
+    if not s or not s:collect(is_known) then return give_up(life, j) end
     use_stall(life, s, j)
     if life.last.is_last then return false end
     idle = (j.cells[1] or j.has_learned) and 0 or idle + 1
