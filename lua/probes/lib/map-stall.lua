@@ -18,6 +18,7 @@ local SLOTS_MAX = 12 -- for each replica, that pass until a wait is given up
 local LAG_SLOTS_MAX = 600 -- in all, while a replica lags: it may wait for a checkpoint
 local TIMER_MIN = 2 -- seconds that a view timer is assumed to have at least, since a cluster file may understate it
 local WINDOW = 0.7 -- view timers for which a stall is used; later, the replicas' timers would decide
+local CHANCE_FACTOR = 4 -- by which a message that is known to come is awaited longer, if it is no part of a step
 local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that one call sends
 
 ---@class Stall
@@ -35,6 +36,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field followers table<integer, Message> by receiver: what it needs after such a message to show a step
 ---@field waiting Message[] all that is delivered when the stall ends
 ---@field arrivals integer how many messages the inboxes have got
+---@field voters table<integer, table<integer, boolean>> by the number of a plan: the replicas that voted in its view
 ---@field began? number when the first one came
 ---@field reach? number how many seconds that took
 ---@field deadline? number until when subjects may be asked
@@ -48,6 +50,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field leader? integer that of the messages' view
 ---@field subjects? integer[] the receivers with the same role that have not been asked yet
 ---@field subject? Subject
+---@field is_asked table<integer, boolean> by replica: it is or was the subject
 local Stall = {}
 Stall.__index = Stall
 
@@ -149,7 +152,7 @@ end
 
 local function begin(c, row, habits, state)
   local s = { c = c, type = row.name, kind = row.kind, habits = habits, state = state, arrivals = 0 }
-  s.views = state and #state.plans or 0
+  s.views, s.is_asked, s.voters = state and #state.plans or 0, {}, {}
   s.values, s.said, s.inbox, s.earlier, s.followers, s.waiting = {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
     s.inbox[node], s.earlier[node] = {}, (latest[row.name or ""] or {})[node]
@@ -261,11 +264,13 @@ end
 
 local function is_calm(s) return s.state and s.views == 0 and not s.state.lagging end
 
--- How long the first message may take. Timers double with each view.
-local function get_patience(s)
+-- How long the first message may take. Timers double with each view. Where nothing is lost, a message that is no part of
+-- a step comes by chance, such as when a timer finds a peer behind.
+local function get_patience(s, is_known)
   local timer = is_calm(s) and s.c.view_timeout or math.max(s.c.view_timeout, TIMER_MIN)
-  if s.habits.reach then return 2 * s.habits.reach + timer + get_pace(s.c) end
-  return (1 + (2 << s.views)) * timer + 6 * get_pace(s.c)
+  local patience = (1 + (2 << s.views)) * timer + 6 * get_pace(s.c)
+  if is_known and is_calm(s) and not steps.IS_STATEMENT[s.kind] then return CHANCE_FACTOR * patience end
+  return s.habits.reach and 2 * s.habits.reach + timer + get_pace(s.c) or patience
 end
 
 local function restart_lagging(s)
@@ -284,11 +289,12 @@ local function await_rest(s)
 end
 
 ---Waits for the messages, and then freezes the cluster.
+---@param is_known boolean the map or an earlier stall has shown that they come
 ---@return boolean has_come
-function Stall:collect()
+function Stall:collect(is_known)
   local c, opened = self.c, self.c.now
   restart_lagging(self)
-  if not await(c, function() return self.began end, get_patience(self)) then return false end
+  if not await(c, function() return self.began end, get_patience(self, is_known)) then return false end
   self.reach = math.max(self.began - opened, 0)
   await_rest(self)
   c:release(routes.LATE)
@@ -296,6 +302,23 @@ function Stall:collect()
   self.is_frozen = true
   self.deadline = math.max(self.began + WINDOW * c.view_timeout, c.now + WINDOW / 2 * c.view_timeout)
   c:await(c.tracks_peers and self.kind == "vote" and stall.get_tick(c) / 2 or c.latency + stall.get_gap(c))
+  return true
+end
+
+---Whether each view that was to prepare a value had all its votes. A replica that has not got over the last stall may
+---withhold its own. The votes of a view's leader and of the next one may never cross the wire.
+---@return boolean
+function Stall:is_staged()
+  local c, state = self.c, self.state
+  for at, plan in ipairs(state and state.plans or {}) do
+    local view, sequence = state.slot.view + at - 1, state.slot.sequence
+    local leader = at == 1 and state.slot.leader or c:leader(view, sequence)
+    local collector = shape.of(c).blocks and c:leader(view + 1, sequence)
+    for _, node in ipairs(plan.prepares and scene.members(c) or {}) do
+      local is_needed = node ~= leader and node ~= collector and node ~= plan.absent
+      if is_needed and not (self.voters[at] or {})[node] then return false end
+    end
+  end
   return true
 end
 
