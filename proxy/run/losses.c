@@ -12,8 +12,8 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define FILES_MAX 8       /* that are tried alone */
-#define TURNS_MAX 4000000 /* of all trials together, beyond the first: some minutes of processor time */
+#define FILES_MAX   8                      /* that are tried alone */
+#define REAL_MAX_NS UINT64_C(180000000000) /* for the trials after the first, if each takes as long as the run */
 
 struct search {
     struct tc_run_request request; /* of a trial */
@@ -137,7 +137,7 @@ void tc_run_narrow_losses(const struct tc_run_request *request, const struct tc_
     struct tc_error err = {0};
     if (request->is_lean || request->outcome || request->replay || request->is_repetition || result->exit_code != 1)
         return;
-    const uint64_t affordable = 1 + TURNS_MAX / (result->end.virtual_record->turns + 1);
+    const uint64_t affordable = 1 + REAL_MAX_NS / (result->end.virtual_record->real_ns + 1);
     json_t *json = tc_result_read(result->dir, &err), *lost = tc_disk_select_changes(json);
     struct search s = {.request = *request,
                        .run_trial = run_trial,

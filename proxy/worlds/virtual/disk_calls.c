@@ -282,13 +282,14 @@ static void begin_untracked(struct call *call)
 
 /* ---- entries ---- */
 
-/* LevelDB acknowledges writes to a new log before it syncs the directory, and no setting changes that. */
-static bool is_leveldb_log(const struct call *call, const struct tc_warp_file *folder)
+/* LevelDB and its ports rely on a new log or table before they sync the directory, and no setting changes that. */
+static bool is_leveldb_file(const struct call *call, const struct tc_warp_file *folder)
 {
     char sign[PATH_MAX];
     struct stat status;
     snprintf(sign, sizeof sign, "%s/CURRENT", folder->path);
-    return fnmatch("[0-9]*.log", basename(call->path), 0) == 0 && tc_warp_stat_path(call->disk, sign, &status);
+    return fnmatch("[0-9]*.@(log|ldb)", basename(call->path), FNM_EXTMATCH) == 0 &&
+           tc_warp_stat_path(call->disk, sign, &status);
 }
 
 static void begin_creation(struct call *call)
@@ -300,7 +301,7 @@ static void begin_creation(struct call *call)
         call->change = (struct tc_warp_change){.kind = CHANGE_CREATE,
                                                .folder = folder,
                                                .name = tc_warp_require(strdup(basename(call->path))),
-                                               .is_implied = is_early || is_leveldb_log(call, folder)};
+                                               .is_implied = is_early || is_leveldb_file(call, folder)};
 }
 
 static void begin_opening(struct call *call)
