@@ -67,7 +67,7 @@ local function try_otherwise(subject, known)
   return true
 end
 
--- CometBFT also reads on a tick once it has got a burst. A shorter wait would blame a later variant for a disconnection.
+-- CometBFT also reads on a tick once it has got a burst. A shorter wait would miss a disconnection.
 local function choose_wait(c, reaction)
   local own_time = math.max((reaction.latency or 0) - c.latency, 0)
   local is_on_tick = own_time > 4 * stall.get_gap(c) or c.tracks_peers

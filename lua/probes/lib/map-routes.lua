@@ -11,6 +11,7 @@ local routes = {
   types = {},
 }
 
+local LOAD_MAX = 3 -- requests that a replica gets in a view that is to fail
 local IS_STATEMENT = steps.IS_STATEMENT
 local is_known = {} -- the types that were considered for routes.types
 
@@ -119,7 +120,7 @@ end
 -- ---- frozen ----
 
 -- Acknowledgements, heartbeats and the announcements of gossip keep the links working. But a subject's announcements
--- would tell the next subject of its step: CometBFT counts a sender's second vote if a peer has claimed a quorum for it.
+-- would tell the next subject of its step: CometBFT counts a sender's second vote once a peer claims a quorum for it.
 local function may_pass(s, m)
   if m.kind == "sync" and s.has_restart then return IS_STATEMENT[s.kind] end -- a start may wait for them
   if m.kind ~= "other" or steps.get_type(m) == s.type then return false end
@@ -145,6 +146,9 @@ local function note_statement(s, m)
   if s.said[statement] then return false end
   s.said[statement] = true
   local views = s.state and s.state:count_views(m)
+  if m.kind == "view_change" and (views or 0) > s.failed then
+    s.failed, s.loads = views, {}
+  end
   local plan = views and s.state.plans[views + 1]
   if not (plan and plan.prepares) then return true end
   if traffic.is_proposal(s.c, m) then s.values[m.value] = s.values[m.value] or views end
@@ -169,6 +173,16 @@ function routes.route(s, m)
   if s.habits.is_fetched and m.kind == "sync" then return route_fetched(s, m) end
   if is_lost then return drop("the scene loses it") end
   if not may_pass(s, m) then return hold(routes.HOLD) end
+end
+
+---A few requests start the timers, and give the next leader something to propose. A backlog would cost many slots.
+---@param s Stall
+---@param m Message that of the handler, from a client
+---@return table? verdict
+function routes.route_load(s, m)
+  if m.kind ~= "request" or not s.type or s.began or s.failed >= s.views then return nil end
+  s.loads[m.to] = (s.loads[m.to] or 0) + 1
+  return s.loads[m.to] > LOAD_MAX and drop("the probe slows the load down") or nil
 end
 
 ---Gathers a copy of a message that was sent before the stall began.

@@ -29,6 +29,8 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field state? State nil if the protocol has no proposals
 ---@field first_wave? table<string, boolean> then: the messages of the wave before, by steps.identify
 ---@field views integer how many views fail before the messages come
+---@field failed integer how many of them a replica has asked to leave
+---@field loads table<integer, integer> by replica: the requests that clients have sent to it since then
 ---@field values table<any, integer> the values that were prepared, with their views counted from the scene's
 ---@field said table<string, boolean> the statements so far, by steps.identify
 ---@field inbox table<integer, Message[]> by receiver: one message of each sender. The first one is to be changed
@@ -145,14 +147,14 @@ local function listen(c, type)
     end
     if m.decoded and not is_relay then remember(c, m, type) end
     return current and routes.route(current, m)
-  end)
+  end, function(m) return current and routes.route_load(current, m) end)
 end
 
 -- ---- opening ----
 
 local function begin(c, row, habits, state)
   local s = { c = c, type = row.name, kind = row.kind, habits = habits, state = state, arrivals = 0 }
-  s.views, s.is_asked, s.voters = state and #state.plans or 0, {}, {}
+  s.views, s.failed, s.loads, s.is_asked, s.voters = state and #state.plans or 0, 0, {}, {}, {}
   s.values, s.said, s.inbox, s.earlier, s.followers, s.waiting = {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
     s.inbox[node], s.earlier[node] = {}, (latest[row.name or ""] or {})[node]
@@ -264,8 +266,8 @@ end
 
 local function is_calm(s) return s.state and s.views == 0 and not s.state.lagging end
 
--- How long the first message may take. Timers double with each view. Where nothing is lost, a message that is no part of
--- a step comes by chance, such as when a timer finds a peer behind.
+-- How long the first message may take. Timers double with each view. Where nothing is lost, a message that is no part
+-- of a step comes by chance, such as when a timer finds a peer behind.
 local function get_patience(s, is_known)
   local timer = is_calm(s) and s.c.view_timeout or math.max(s.c.view_timeout, TIMER_MIN)
   local patience = (1 + (2 << s.views)) * timer + 6 * get_pace(s.c)

@@ -2,7 +2,7 @@
 --
 -- A variant's key, such as "proofs[].signature\twrong", must mean the same in each run. So one element of each list is
 -- changed, which is chosen by the role of its signer, and a field that names a replica gets the names of roles. A
--- number of 1 has no "-1", and a list of one element no "shortened": those would be "zero" and "empty" in this run only.
+-- number of 1 has no "-1", and a list of one element no "shortened": those would be "zero" and "empty" this time.
 local names, trial = probe.use "names", probe.use "trial"
 
 local variants = {}
@@ -247,7 +247,9 @@ local function list_changes(menu, field, part, roles)
     add("absent", { absent = true, is_omitted = true })
     if part.type ~= "list" then add("null", { absent = true, is_null = true }) end
   end
-  if part.type ~= "number" and part.type ~= "boolean" and not part.is_name then add("earlier", { is_earlier = true }) end
+  if part.type ~= "number" and part.type ~= "boolean" and not part.is_name then
+    add("earlier", { is_earlier = true })
+  end
 end
 
 ---@param c table

@@ -74,28 +74,27 @@ scene.author, scene.phase, scene.is_proposal, scene.compare =
 
 local function is_between_replicas(c, m) return m.from < c.n and m.to < c.n end
 
--- Returns a function that tells whether the cluster has been fast since this call.
-local function watch_pace(c)
+---Slows the load of a fast cluster down, which would decide hundreds of slots during a wait.
+---@param c table
+---@return fun(): table? throttle for scene.listen
+function scene.throttle(c)
   local count, since, is_fast = traffic.count, c.now, false
   return function()
     if c.now > since + THROTTLE * c.view_timeout then
       count, since = traffic.count, c.now
     end
     is_fast = is_fast or traffic.count > count + FAST_SLOTS
-    return is_fast
+    return is_fast and delay(THROTTLE * c.view_timeout, "the probe slows the load down") or nil
   end
 end
 
 ---Calls the function with each message between replicas, in place of the one before.
 ---@param c table
 ---@param handle? fun(m: Message, is_fresh: boolean, early?: Message[]): table? gives a verdict
----@param throttles? boolean slows the load of a fast cluster down, which would decide hundreds of slots during a wait
-function scene.listen(c, handle, throttles)
-  local is_fast = throttles and watch_pace(c)
+---@param throttle? fun(m: Message): table? gives the verdict for a client's message
+function scene.listen(c, handle, throttle)
   c:intercept(function(_, m)
-    if is_fast and m.from >= c.n and is_fast() then
-      return delay(THROTTLE * c.view_timeout, "the probe slows the load down")
-    end
+    if throttle and m.from >= c.n then return throttle(m) end
     if not is_between_replicas(c, m) then return end
     if relays.is_echo(m) then return drop("it passes the invalid message on") end
     if scene.on_message then scene.on_message(m) end
@@ -417,7 +416,7 @@ function Scene:isolate(route)
     if way == "drop" then return drop("the probe withholds it") end
     note_given(self, m)
   end
-  scene.listen(self.c, handle, not self.needs_slots)
+  scene.listen(self.c, handle, not self.needs_slots and scene.throttle(self.c) or nil)
   if self.is_isolated then return end
   self.is_isolated = true
   experiment.forget_losses(self.c)

@@ -24,7 +24,7 @@ local function await_changes(c, traitor)
     if m.to == traitor and m.decoded and not is_given or is_change_of(m, traitor) then
       return drop("the probe withholds it")
     end
-  end, true)
+  end, scene.throttle(c))
   if c:await(function() return next(changes) end, scene.patience(c)) then c:await(c.view_timeout / 16) end
   scene.listen(c)
 end
