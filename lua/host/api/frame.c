@@ -13,6 +13,7 @@
 
 #define MODULES     "tc.modules"     /* registry: path → what the file returned; false while it runs */
 #define OWN_MODULES "tc.own_modules" /* registry: the paths for tc_script_each_module, as a list and as keys */
+#define OWNER       "tc.owner"       /* registry: the frame of which a part is being loaded, as light userdata */
 #define NO_FLOOD    "tc.no_flood"    /* registry: true in a control run */
 
 struct frame {
@@ -117,11 +118,38 @@ void tc_script_each_module(struct tc_script *script, void (*each)(const char *pa
     lua_pop(L, 1);
 }
 
-/* NAME.use "module" */
+/* The frame of which a part is being loaded; NULL: none. */
+static const struct frame *get_owner(lua_State *L)
+{
+    lua_getfield(L, LUA_REGISTRYINDEX, OWNER);
+    const struct frame *owner = lua_touserdata(L, -1);
+    lua_pop(L, 1);
+    return owner;
+}
+
+static void set_owner(lua_State *L, const struct frame *owner)
+{
+    lua_pushlightuserdata(L, (void *)owner);
+    lua_setfield(L, LUA_REGISTRYINDEX, OWNER);
+}
+
+/* As push_module, for the first of the frame's shared folders that has the file. */
+static bool push_shared(lua_State *L, const struct frame *frame, const char *library, const char *name)
+{
+    const struct frame *owner = get_owner(L);
+    bool is_found = false;
+    set_owner(L, frame->owns_shared ? frame : NULL);
+    for (const char *const *shared = frame->shared; *shared && !is_found; shared++)
+        is_found = push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, *shared, name));
+    set_owner(L, owner);
+    return is_found;
+}
+
+/* NAME.use "module". A part of a frame gets its own modules from that frame, also if it was written for another. */
 static int use_module(lua_State *L)
 {
     const struct tc_sandbox *box = tc_sandbox_of(L);
-    const struct frame *frame = get_frame(L);
+    const struct frame *frame = get_owner(L) ? get_owner(L) : get_frame(L);
     size_t len;
     luaL_checkstack(L, 32, NULL); /* each folder that lacks the file leaves some values */
     const char *name = luaL_checklstring(L, 1, &len);
@@ -136,9 +164,8 @@ static int use_module(lua_State *L)
             list_own_module(L, beside);
         return 1;
     }
-    for (const char *const *shared = frame->shared; *shared; shared++)
-        if (push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, *shared, name)))
-            return 1;
+    if (push_shared(L, frame, library, name))
+        return 1;
     const char *first = frame->beside ? lua_pushfstring(L, "%s%s or ", folder, frame->beside) : "";
     return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, library, frame->shared[0]);
 }
