@@ -1,44 +1,58 @@
 local CUT_PERIOD = 0.25 -- seconds between two cuts
+local ANSWER = 0.2 -- seconds within which it is known whether an action took effect
+local MISSED = "%s of replica %d was not %s: it must run in the foreground, and a cut needs a connection"
 
 ---@class SideFault
 ---@field done string what was done to the side service
 ---@field actions string[]
----@field strike fun(c: table, victim: integer, side: string, seconds: number)
+---@field strike fun(c: table, victim: integer, side: string, seconds: number): boolean? whether it took effect
+
+local function await_effect(c, victim)
+  c:await(0)
+  return c:await(function() return c:is_damaged(victim) end, ANSWER)
+end
+
+local function kill(c, victim, side, seconds)
+  local ends = c.now + seconds
+  c:kill_side(victim, side)
+  local is_hit = await_effect(c, victim)
+  c:await(math.max(0, ends - c.now))
+  if is_hit then c:restart_side(victim, side) end
+  return is_hit
+end
 
 ---@type table<string, SideFault>
 local FAULTS = {
-  kill = {
-    done = "killed",
-    actions = { "kill_side", "restart_side" },
-    strike = function(c, victim, side, seconds)
-      c:kill_side(victim, side)
-      c:await(seconds)
-      c:restart_side(victim, side)
-    end,
-  },
+  kill = { done = "killed", actions = { "kill_side", "restart_side" }, strike = kill },
   restart = {
     done = "restarted",
-    actions = { "restart_side" },
-    strike = function(c, victim, side) c:restart_side(victim, side) end,
+    actions = { "kill_side", "restart_side" },
+    strike = function(c, victim, side) return kill(c, victim, side, 0) end,
   },
   pause = {
     done = "paused",
     actions = { "pause_side" },
     strike = function(c, victim, side, seconds)
+      local ends = c.now + seconds
       c:pause_side(victim, side)
-      c:await(seconds)
+      local is_hit = await_effect(c, victim)
+      c:await(math.max(0, ends - c.now))
       c:resume_side(victim, side)
+      return is_hit
     end,
   },
   cut = {
     done = "cut off",
     actions = { "cut_side" },
     strike = function(c, victim, side, seconds)
-      c:cut_side(victim, side)
-      for _ = 1, math.floor(seconds / CUT_PERIOD) do
-        c:await(CUT_PERIOD)
+      local is_hit
+      for cut = 0, math.floor(seconds / CUT_PERIOD) do
+        local next_cut = c.now + CUT_PERIOD
         c:cut_side(victim, side)
+        is_hit = is_hit or await_effect(c, victim)
+        if cut + 1 <= seconds / CUT_PERIOD then c:await(math.max(0, next_cut - c.now)) end
       end
+      return is_hit
     end,
   },
 }
@@ -86,16 +100,20 @@ return attack "side-service" {
       local found = c:sides(victim)[1] and table.concat(c:sides(victim), ", ") or "none"
       c:check("applicable", nil, ("replica %d has no such side service: it has %s"):format(victim, found))
     end
+    local hit = {}
     for i, side in ipairs(sides) do
       premise_open(c, "the attack ended before %s of replica %d was back. Raise --during", side, victim)
       c:prolong(a.down + 1)
-      FAULTS[a.how].strike(c, victim, side, a.down)
-      -- The next fault might restart the replica, and so hide that it has not recovered from this one.
-      if i == #sides or not schedule.use "recovery"(c, victim, a.down) then
-        premise_shown(c, "replica %d had %s %s", victim, table.concat(sides, " and ", 1, i), FAULTS[a.how].done)
-        break
+      if FAULTS[a.how].strike(c, victim, side, a.down) then
+        table.insert(hit, side)
+        -- The next fault might restart the replica, and so hide that it has not recovered from this one.
+        if i < #sides and not schedule.use "recovery"(c, victim, a.down) then break end
+      else
+        premise_open(c, MISSED, side, victim, FAULTS[a.how].done)
+        c:note(MISSED:format(side, victim, FAULTS[a.how].done))
       end
     end
+    if hit[1] then premise_shown(c, "replica %d had %s %s", victim, table.concat(hit, " and "), FAULTS[a.how].done) end
     c:finish()
   end,
 }

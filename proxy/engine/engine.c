@@ -192,6 +192,8 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
         tc_engine_crash_point(e, event->observation);
         break;
     case TC_EV_SIDE:
+        if (event->ok)
+            tc_nodeset_add(&e->damaged, event->node);
         tc_engine_resolve_oldest_op(e, TC_WAIT_SIDE, event->node, event->ok);
         break;
     case TC_EV_GAP:

@@ -105,6 +105,8 @@ void tc_engine_side_op(struct tc_engine *e, const struct tc_op *op)
     const uint16_t side = is_replica ? tc_sides_find(&e->sides[op->node], op->name) : 0;
     struct tc_engine_side *state = side ? make_state(e, op->node) : NULL;
     d.node = op->node;
+    if (is_replica)
+        tc_nodeset_remove(&e->damaged, op->node);
     d.type = side ? e->sides[op->node].names[side - 1] : ""; /* the record calls it "side" */
     if (state && state->awaits_start && (op->verb == TC_RESTART_SIDE || op->verb == TC_RESUME_SIDE)) {
         d.effective = apply_verb(e, op->node, side, op->verb);

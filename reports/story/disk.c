@@ -6,6 +6,8 @@
 #include <assert.h>
 #include <string.h>
 
+#define MEMORY "/dev/shm/"
+
 /* A sentence is "replica N", `verb`, the number of bytes and `bytes` if that is not NULL, the file, and `rest`. */
 static const struct change {
     const char *name, *verb, *bytes, *rest;
@@ -84,8 +86,17 @@ json_t *tc_disk_select(const json_t *result)
     const json_t *list = json_object_get(result, "disk"), *first = json_object_get(result, "first");
     json_t *selected = json_array();
     select_entries(list, tc_json_ns(first, "time_ns"), json_object_get(first, "suspects"), selected);
-    if (json_array_size(selected) == 0)
-        select_entries(list, tc_json_ns(first, "time_ns"), NULL, selected);
+    if (json_array_size(selected) > 0)
+        return selected;
+    select_entries(list, tc_json_ns(first, "time_ns"), NULL, selected);
+    uint64_t point_ns = 0;
+    for (size_t i = json_array_size(selected); i-- > 0;) {
+        const json_t *entry = json_array_get(selected, i);
+        if (tc_json_ns(entry, "time_ns") < point_ns)
+            json_array_remove(selected, i);
+        else if (is_point(entry))
+            point_ns = tc_json_ns(entry, "time_ns");
+    }
     return selected;
 }
 
@@ -108,6 +119,11 @@ void tc_disk_describe(const json_t *entry, struct tc_buf *out)
     tc_buf_format(out, "replica %d ", (int)tc_json_integer(entry, "replica"));
     if (is_point(entry)) {
         describe_point(entry, out);
+        return;
+    }
+    if (change == &changes[TC_DISK_LOST] && strncmp(tc_json_string(entry, "file"), MEMORY, strlen(MEMORY)) == 0) {
+        tc_buf_format(out, "lost %lld bytes of %s, which is in memory", (long long)tc_json_integer(entry, "bytes"),
+                      tc_json_string(entry, "file"));
         return;
     }
     tc_buf_format(out, "%s ", change->verb);
@@ -209,7 +225,7 @@ void tc_disk_explain(json_t *result)
         add_changes(&text, first, json_array_size(needed) > 0 ? needed : list);
     if (needed)
         tc_buf_add(&text, json_array_size(needed) > 0 ? "; the finding needs that loss and no other"
-                                                      : "; the finding also appears if nothing is lost");
+                                                      : "; the finding also appears if that crash loses nothing");
     if (text.len > 0 && json_is_object(first))
         tc_json_set(first, "disk", tc_json_text(tc_buf_get(&text)));
     tc_buf_free(&text);

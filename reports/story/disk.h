@@ -14,7 +14,8 @@ const char *tc_disk_change_name(enum tc_disk_change change);
 void tc_disk_add(json_t **list, const struct tc_observation *o, bool has_violation);
 
 /* Of the result's entries, those that the last fault before the first finding caused on each of its suspects, or on
- * each replica if the suspects have none. The caller owns the list. */
+ * each replica if the suspects have none; then without those before the latest crash point. The caller owns the list.
+ */
 json_t *tc_disk_select(const json_t *result);
 
 /* The same without crash points, and with changes of data before entries of directories. */

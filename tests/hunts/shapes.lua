@@ -14,6 +14,7 @@ local function imagine(real, n)
   function c.backups() return { table.unpack(c.replicas, 2) } end
   function c.traitor(_, id) return id end
   function c.peers(_, id) return { (id + 1) % n } end
+  function c.sides() return { "signer" } end
   return setmetatable(c, { __index = real })
 end
 

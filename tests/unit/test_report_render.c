@@ -156,7 +156,7 @@ static void repairs_and_signers_are_listed_separately(void **state)
                         json_pack("{s:i,s:i,s:b}", "asked", 3, "bitten", 2, "repair", 1));
     json_object_set_new(result, "signed_for", json_array());
     char *html = page_of(result);
-    assert_non_null(strstr(html, "heal <small>ends a fault</small>"));
+    assert_non_null(strstr(html, "heal <small>no fault</small>"));
     assert_non_null(strstr(html, "Named traitors: replica 0; signed for: none."));
     free(html);
 }

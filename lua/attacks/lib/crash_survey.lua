@@ -108,7 +108,8 @@ function Survey:note_decision(c, e)
   local is_new = e.sequence > r.decided
   r.decided, r.has_spoken = math.max(r.decided, e.sequence), r.has_spoken or is_new
   if not is_new then return end
-  if r.is_restarted and (r.is_voter or e.sequence < self.top) then
+  local must_vote = r.is_voter and c:power(e.node) > 0
+  if r.is_restarted and (must_vote or e.sequence < self.top) then
     if self:get_situation(e.node) == "catch-up" then self:enter(e.node, "catch-up") end
     return
   end

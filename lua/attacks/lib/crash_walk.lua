@@ -6,6 +6,7 @@ local Survey = schedule.use "crash_survey"
 local DOWN = 0.02 -- seconds
 local SURVEYED = 3 -- decisions before the first crash
 local LAG = 4 -- decisions that a replica misses before a catch-up
+local LAG_MAX = 16 -- beyond it a series of crashes ends, because a chain may expel an absent validator
 local MISSES_MAX = 2 -- stagings that reach nothing new, after which their crashes stay untried
 local SERIES_MAX = 24 -- crashes in recoveries and catch-ups before the replica must be back
 local STALL_TIMEOUTS = 2 -- view timeouts for which a restarted replica is left alone with its promise
@@ -27,6 +28,7 @@ local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
 ---@field latest Crash?
 ---@field cause Crash? what the victim is recovering from, if that can be repeated
 ---@field is_in_series boolean? the victim has crashed in its recovery or catch-up
+---@field is_reread table<string, true> the files after whose torn write a replica was started twice
 ---@field is_stalled boolean?
 ---@field lost LostProposal?
 ---@field failure string? why the walk cannot go on
@@ -38,7 +40,7 @@ Walk.__index = Walk
 ---@return CrashWalk
 function Walk.new(c)
   premise_open(c, "the attack ended before the walk had begun")
-  return setmetatable({ survey = Survey.new(c) }, Walk)
+  return setmetatable({ survey = Survey.new(c), is_reread = {} }, Walk)
 end
 
 -- ---- events ----
@@ -151,6 +153,18 @@ function Walk:restart(c, accepts)
   if not is_over then self.failure = self.failure or ("replica %d did not come back"):format(id) end
   if self.is_down or self.failure then return end
   self.victim, self.is_in_series, self.cause = nil, false, nil
+  self:reread(c, id)
+end
+
+-- A replica may skip a torn record and then append to it. That shows only at the start after the next.
+function Walk:reread(c, id)
+  local crash = self.latest
+  local file = crash and crash.loss == "torn" and crash.point:match(" of (.*)")
+  if not file or self.is_reread[file] then return end
+  self.is_reread[file] = true
+  self:crash(c, id)
+  self.latest, self.is_in_series = crash, true
+  self:restart(c)
 end
 
 -- ---- the situations ----
@@ -211,7 +225,8 @@ function Walk:stage_restart(c, cause, lags)
   local function accepts(crash, at) return at == id and IS_AFTER_START[crash.situation] and is_open(crash) end
   while self.victim and not self.failure do
     crashes = crashes + 1
-    self:restart(c, crashes < SERIES_MAX and accepts or nil)
+    local is_near = self.survey.top - self.survey.replicas[id].decided <= LAG_MAX
+    self:restart(c, crashes < SERIES_MAX and is_near and accepts or nil)
   end
   return crashes > 0
 end
@@ -257,16 +272,20 @@ function Walk:report(c)
   local result = self.survey:tabulate()
   local text = Survey.describe(result)
   c:release(STALL)
-  c:report("crash_points", result, text)
   if self.failure then
     local after = self.latest and " after the crash in a " .. self.latest.name or ""
-    premise_open(c, "%s%s; %s", self.failure, after, text)
+    text = ("%s%s; %s"):format(self.failure, after, text)
+  end
+  c:report("crash_points", result, text)
+  if self.failure then
+    premise_open(c, "%s", text)
   elseif not self.is_complete then
     premise_open(c, "the attack ended before the walk did; %s", text)
   elseif self.survey.is_full then
     premise_open(c, "the replicas have more crash points than the walk can list; choose some with `only`; %s", text)
   elseif result.tried == 0 then
-    premise_open(c, "no replica wrote a file%s", c.args.only == "" and "" or " at a point that `only` names")
+    local is_filtered = c.args.only ~= "" or c.args.skip ~= ""
+    premise_open(c, is_filtered and "`only` and `skip` leave no crash to try" or "no replica wrote a file")
   else
     premise_shown(c, "%s", text)
   end

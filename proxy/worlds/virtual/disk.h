@@ -83,6 +83,8 @@ void tc_warp_attach_disk(const struct tc_warp_thread *t);
 /* As tc_machines.reset_disk and tc_machines.power_off. The latter kills the processes of any node. */
 void tc_warp_reset_disk(uint16_t node);
 void tc_warp_power_off(uint16_t node, enum tc_how how);
+/* Whether the present loss of power is a trial that leaves this file alone. */
+bool tc_warp_is_spared(const char *path);
 /* Traps the calls that change files, in the calling process and its descendants. A failure ends the run. */
 void tc_warp_trap_file_calls(void);
 /* The row of a system call's number; NULL: it has none, or no disk is tracked. */

@@ -204,8 +204,10 @@ static void undo_changes(struct tc_warp_disk *disk, enum tc_how how)
     }
 }
 
-static bool is_spared(const char *path)
+bool tc_warp_is_spared(const char *path)
 {
+    if (!tc_warp.shared->is_trial)
+        return false;
     const char *end = tc_warp.trial->file;
     return !end || strlen(path) < strlen(end) || strcmp(path + strlen(path) - strlen(end), end) != 0;
 }
@@ -216,7 +218,7 @@ static void lose_changes(struct tc_warp_disk *disk, enum tc_how how)
     if (disk->root_fd >= 0) {
         for (struct tc_warp_file *file = disk->files; file; file = file->next) {
             tc_warp_compare_image(disk, file, 0, DISK_END);
-            file->is_spared = tc_warp.shared->is_trial && is_spared(file->path);
+            file->is_spared = tc_warp_is_spared(file->path);
         }
         tc_warp_pin_logs(disk);
         undo_changes(disk, how == TC_HOW_ANY ? hows[tc_warp_draw(&disk->random) % COUNT(hows)] : how);

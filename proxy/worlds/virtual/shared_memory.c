@@ -82,12 +82,15 @@ static void remove_if_own(const struct removal *removal, int folder, const char 
     struct stat machines;
     if (!owner || owner->node != removal->disk->node || (removal->shows_machines && lstat(path, &machines) == 0))
         return;
+    if (tc_warp_is_spared(path))
+        return;
     if (unlinkat(folder, name, S_ISDIR(status->st_mode) ? AT_REMOVEDIR : 0))
         return; /* a directory with another node's files */
     (void)tdelete(owner, &owners, compare_owners);
     free(owner);
     owner_count--;
-    removal->list(removal->disk, TC_DISK_UNCREATED, path, S_ISREG(status->st_mode) ? status->st_size : 0);
+    if (S_ISREG(status->st_mode))
+        removal->list(removal->disk, TC_DISK_LOST, path, status->st_size);
 }
 
 /* In the order of the names, so that a seed gives the same list of losses. */

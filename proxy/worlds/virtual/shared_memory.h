@@ -7,7 +7,7 @@
 /* Call it for each file or directory that the disk's node creates, writes or syncs. Other paths are ignored. */
 void tc_warp_use_shared_memory(const struct tc_warp_disk *disk, const char *path, const struct stat *status);
 
-/* Removes from the disk's /dev/shm what only its node has used, and calls `list` for each entry. The disk must have a
+/* Removes from the disk's /dev/shm what only its node has used, and calls `list` for each file. The disk must have a
  * view. */
 void tc_warp_lose_shared_memory(const struct tc_warp_disk *disk,
                                 void (*list)(const struct tc_warp_disk *disk, enum tc_disk_change change,

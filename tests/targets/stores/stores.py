@@ -21,13 +21,14 @@ def sync_path(path: str) -> None:
 
 
 class Journal:
-    """Appends lines. In the mode "deaf" it ignores the errors of fsync."""
+    """Appends lines. In the mode "deaf" it ignores the errors of fsync, and in the mode "uncut" it leaves a torn line in place."""
 
     def __init__(self, kind: str, mode: str) -> None:
         self.mode, self.file = mode, open("data/journal", "ab+", buffering=0)
         self.file.seek(0)
         *self.records, torn = self.file.readall().split(b"\n")
-        self.file.truncate(self.file.tell() - len(torn))
+        if mode != "uncut":
+            self.file.truncate(self.file.tell() - len(torn))
 
     def get(self, number: int) -> Optional[bytes]:
         return self.records[number - 1] if number <= len(self.records) else None
