@@ -80,7 +80,7 @@ function Cuts:handle_decision(c, e)
   self.top = math.max(self.top, e.sequence)
   if e.node ~= self.node or self.left == 0 or self.is_down or e.sequence <= self.decided then return end
   self.decided, self.round = e.sequence, nil
-  if e.sequence < self.top then return end -- a catch-up has other calls
+  if e.sequence < self.top or not self.is_free() then return end -- a catch-up has other calls
   self.decisions, self.round = self.decisions + 1, points.begin("decision", REPEATS_MAX)
   prolong(c)
   if self.is_listing then
