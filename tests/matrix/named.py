@@ -75,7 +75,7 @@ NAMED = {
                                   "3s", sick="2 rounds"),
     "executes-late": Named("long", "defect=executes-late", 0, "safety shown", "3s", sick="2 lag"),
     "never-starts": Named("long", "defect=never-starts", 1, "replicas broken", says="never decided", sick="2 certificates, 2 lag"),
-    "all-forward": Named("long", "attack=lone-request", 0, "premise shown", "", sick=""),
+    "backups-forward": Named("long", "attack=lone-request", 0, "premise shown", "", sick=""),
     "keeps-requests": Named("long", "defect=keeps-requests,attack=lone-request", 1, "lone-request broken", "", "replica 2 had was not"),
     "forwards-after-restart": Named("long", "attack=lone-after-restart", 0, "premise shown", "", sick=""),
     "refuses-after-restart": Named("long", "defect=refuses-after-restart,attack=lone-after-restart", 1, "lone-request broken", "",
