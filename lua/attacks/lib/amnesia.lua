@@ -159,7 +159,7 @@ local handle_by_signer = by_signer(handle_message)
 function amnesia.on_message(c, m, a) return (c.gossips and handle_by_signer or handle_message)(c, m, a) end
 
 ---@param c table the context
----@return boolean is_tempting a round is under way, so another stop of the victim could keep it from breaking its promise
+---@return boolean is_tempting a round is under way, so another stop could keep the victim from breaking its promise
 function amnesia.is_tempting(c)
   local s = c.state
   return s.is_down or s.is_restarting or s.view ~= nil or not s.has_votes and s.value ~= nil
