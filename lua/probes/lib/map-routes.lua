@@ -144,8 +144,8 @@ end
 local function note_statement(s, m)
   local statement = steps.identify(m)
   if s.said[statement] then return false end
-  s.said[statement] = true
   local views = s.state and s.state:count_views(m)
+  s.said[statement] = views or s.views
   if m.kind == "view_change" and (views or 0) > s.failed then
     s.failed, s.loads = views, {}
   end

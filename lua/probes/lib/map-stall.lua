@@ -32,7 +32,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field failed integer how many of them a replica has asked to leave
 ---@field loads table<integer, integer> by replica: the requests that clients have sent to it since then
 ---@field values table<any, integer> the values that were prepared, with their views counted from the scene's
----@field said table<string, boolean> the statements so far, by steps.identify
+---@field said table<string, integer> the statements so far, by steps.identify, with their views as in `values`
 ---@field inbox table<integer, Message[]> by receiver: one message of each sender. The first one is to be changed
 ---@field earlier table<integer, Message> by sender: its latest message of the type before this stall
 ---@field followers table<integer, Message> by receiver: what it needs after such a message to show a step

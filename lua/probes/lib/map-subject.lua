@@ -176,6 +176,14 @@ function Subject:await_link(doublings)
   return false
 end
 
+-- Makes the next repetition of each statement count as a step. A replica that tracks its peers repeats those of earlier
+-- views only if a peer happens to lack them, so these stay known.
+local function forget_statements(s)
+  for statement, views in pairs(s.said) do
+    if views >= s.views or not s.c.tracks_peers then s.said[statement] = nil end
+  end
+end
+
 ---For a subject that has just taken its step: what it sends first if it now hears nothing, or what it sends again after
 ---a restart.
 ---@param event "silence"|"restart"
@@ -186,7 +194,7 @@ function Subject:ask_after(event)
   c:await(math.max(s.habits.wait, stall.get_tick(c)))
   forget(self)
   if event == "restart" then
-    s.said = {}
+    forget_statements(s)
     s:restart(self.node)
     c:await(list_sent, (c.tracks_peers and 1 or 1 / 4) * c.view_timeout)
     c:await(stall.get_tick(c))
