@@ -50,6 +50,7 @@ function change.provoke(s, prepares, route)
   s:isolate(function(m)
     is_absent = is_absent and m.kind ~= "view_change"
     if state:loses(m) and not s:concerns(m) then
+      if is_absent and m.kind == "propose" then s.withheld_count = traffic.count end -- a leader may pipeline them
       if is_absent and #withheld < WITHHELD_MAX then withheld[#withheld + 1] = m:copy() end
       return "drop"
     end

@@ -166,6 +166,7 @@ function routes.route(s, m)
   local is_new = m.decoded and (not IS_STATEMENT[m.kind] or note_statement(s, m))
   if is_new and s.subject then s.subject:note(m) end
   local is_lost = s.state and s.state:loses(m) and not s.has_gone_on
+  if is_lost and m.kind == "propose" and s.failed < s.views then s.lost_count = traffic.count end
   if s.c.tracks_peers and s.state.missed and m.kind == "propose" then -- peers send the same votes to catch up with
     s.has_gone_on = s.has_gone_on or select(2, s.state:locate(m)) >= s.state.missed
   end

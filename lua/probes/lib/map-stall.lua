@@ -30,6 +30,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field first_wave? table<string, boolean> then: the messages of the wave before, by steps.identify
 ---@field views integer how many views fail before the messages come
 ---@field failed integer how many of them a replica has asked to leave
+---@field lost_count? integer traffic.count when a proposal was last lost in a view that is to fail
 ---@field loads table<integer, integer> by replica: the requests that clients have sent to it since then
 ---@field values table<any, integer> the values that were prepared, with their views counted from the scene's
 ---@field said table<string, integer> the statements so far, by steps.identify, with their views as in `values`
@@ -93,12 +94,16 @@ local function note_proposal(c, m)
   led[traffic.author(m)], proposed_at = traffic.count, c.now
 end
 
--- Waits for the condition, but not beyond a crash, or while many slots pass.
+-- Waits for the condition, but not beyond a crash, or while many slots pass. Lost proposals do not count, since a leader
+-- may pipeline many before its view ends.
 local function await(c, condition, seconds)
   local is_lagging = current and current.state and current.state.lagging
-  local last = traffic.count + (is_lagging and LAG_SLOTS_MAX or SLOTS_MAX * c.n)
+  local first, slots = traffic.count, is_lagging and LAG_SLOTS_MAX or SLOTS_MAX * c.n
   local deadline, crashes = c.now + seconds, stall.count_crashes(c)
-  local function is_over() return condition() or traffic.count > last end
+  local function is_over()
+    local lost = current and current.lost_count or 0
+    return condition() or traffic.count > math.max(first, lost) + slots
+  end
   while not is_over() and c.now < deadline and stall.count_crashes(c) == crashes do
     c:await(is_over, c.view_timeout / 4)
   end

@@ -59,6 +59,7 @@ local TICK = 0.0001
 ---@field is_wanted? fun(m: Message): boolean narrows what goes to the inbox
 ---@field is_barred? fun(m: Message): boolean such a message never reaches the subject, also after s:close
 ---@field loses_proposal? boolean set by `suits`: the proposal is to reach no replica
+---@field withheld_count? integer traffic.count when a proposal was last withheld to end the view
 ---@field misses_slot? boolean the subject gets nothing of a slot that is prepared, so only a proof can tell it of that
 ---@field is_urgent? boolean the others wait for the subject's step, so a control without one is given up within the
 ---  view
@@ -175,12 +176,13 @@ function scene.foresee_leader(c, views)
 end
 
 -- Waits for the condition, but not for long once the cluster has gone on by so many slots. Those may also show only in
--- decisions.
-local function await_slots(c, condition, slots, timeout)
+-- decisions. Slots whose proposals the scene `s` withholds do not count.
+local function await_slots(c, condition, slots, timeout, s)
   local count, decided, began = traffic.count, nil, c.now
   local function is_in_vain()
     if c.now < began + c.view_timeout then return false end
     if traffic.lacks_votes() then return true end
+    count = math.max(count, s and s.withheld_count or 0)
     if traffic.count > count then return traffic.count > count + slots end
     decided = decided and decided >= 0 and decided or find_front(c)
     return decided >= 0 and find_front(c) > decided + SLOTS_MAX
@@ -456,7 +458,7 @@ function Scene:await(test, timeout)
     return found
   end
   if timeout then return self.c:await(search, timeout) end
-  return await_slots(self.c, search, SLOTS_MAX, scene.patience(self.c))
+  return await_slots(self.c, search, SLOTS_MAX, scene.patience(self.c), self)
 end
 
 ---Takes a message out of the inbox, so that it is not delivered in the end.
