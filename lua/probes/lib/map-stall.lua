@@ -94,8 +94,8 @@ local function note_proposal(c, m)
   led[traffic.author(m)], proposed_at = traffic.count, c.now
 end
 
--- Waits for the condition, but not beyond a crash, or while many slots pass. Lost proposals do not count, since a leader
--- may pipeline many before its view ends.
+-- Waits for the condition, but not beyond a crash, or while many slots pass. Lost proposals do not count, since a
+-- leader may pipeline many before its view ends.
 local function await(c, condition, seconds)
   local is_lagging = current and current.state and current.state.lagging
   local first, slots = traffic.count, is_lagging and LAG_SLOTS_MAX or SLOTS_MAX * c.n
