@@ -1,4 +1,4 @@
--- Only one vote is doubled: CometBFT's kvstore halts on a block with two pieces of evidence against a validator.
+-- Only one vote is doubled, because an application may punish the validator for each piece of evidence.
 local function vote_twice(c, m)
   local s = c.state
   if m.kind == "propose" and s[m.slot] == nil then

@@ -24,8 +24,7 @@ return attack "wrong-time" {
   tags     = { "safety", "clock", "operations" },
   needs    = { "time" },
   args     = {
-    behind    = { 45.0, "seconds by which the clocks are behind at first. CometBFT v0.38.25 panics beyond its "
-      .. "block_time_tolerance of 60", min = 1, max = 630720000 },
+    behind    = { 45.0, "seconds by which the clocks are behind at first", min = 1, max = 630720000 },
     ahead     = { 3600.0, "seconds by which the clocks are ahead afterwards", min = 1, max = 630720000 },
     decisions = { 6, "how many decisions to wait for in each direction", min = 1, max = 10000 },
   },

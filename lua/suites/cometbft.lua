@@ -6,7 +6,7 @@ return suite "cometbft" {
     "cometbft-silent-leader", "cometbft-partition-and-heal", "cometbft-crash-restart",
     "cometbft-split-prevote", "cometbft-invalid-precommit", "cometbft-oversized-part-set", "cometbft-auth-bad",
     "cometbft-corrupt-bytes", "cometbft-kill", "cometbft-slow-leader", "cometbft-starve-replica",
-    { "cometbft-equivocate-half", attacks = "conflicting-votes" }, -- it would halt the kvstore of the others
+    { "cometbft-equivocate-half", attacks = "conflicting-votes" }, -- this scenario runs noop, not kvstore
     { "cometbft-correct", attacks = "late-delivery", args = { every = 8 } },
     { "cometbft-correct",
       attacks = { "amnesia", "few-votes", "leap-sequence", "reorder-and-duplicate", "replay-old-view", "slow-replica",

@@ -66,7 +66,7 @@ static bool set_arguments(struct tc_start_spec *start, const char *const *argume
 }
 
 /* The application of a new home answers on a socket, if at all. In its place the node runs the built-in noop: the other
- * one, kvstore, halts every correct node when a validator is punished twice. */
+ * one, kvstore, changes the voting powers for each piece of evidence. */
 static int choose_command(struct tc_cluster_spec *spec, uint32_t node, const struct tc_home *home, const char *program,
                           struct tc_error *err)
 {

@@ -64,7 +64,7 @@ fn run(id: &str, keys: &Path, data: &Path, addresses: &[&str]) -> Result<(), Box
         Replica::initialize(store.clone(), AppStateUpdates::new(), validators);
     }
 
-    // hotstuff_rs 0.4.0 loses an event that comes while it looks for one, so each event also prints the decisions before it.
+    // Each event also prints the decisions before it, so that the log has no gaps.
     let blocks = BlockTreeCamera::new(store.clone());
     let printed = Mutex::new(height_of(&blocks, blocks.snapshot().highest_committed_block().unwrap()));
     let print_decisions = move |event: &CommitBlockEvent| {
@@ -149,7 +149,7 @@ impl<K: KVStore> App<K> for Author {
         VALID
     }
 
-    /// hotstuff_rs 0.4.0 sends blocks without their data to a replica that missed them, so there is nothing to check.
+    /// This host does not check the data of fetched blocks.
     fn validate_block_for_sync(&mut self, _: ValidateBlockRequest<K>) -> ValidateBlockResponse {
         VALID
     }
