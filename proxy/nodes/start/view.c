@@ -26,10 +26,12 @@
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #define TMPFS           "/dev/shm"
@@ -273,13 +275,24 @@ static int add_temporary(struct tc_commands *c, struct tc_error *err)
     return status;
 }
 
+/* An overlay cannot keep its changes on another overlay, such as a container's /tmp. */
+static const char *choose_scratch_parent(void)
+{
+    struct statfs st;
+    const char *other = getenv("TMPDIR");
+    other = other && *other ? other : "/tmp";
+    if (access(TMPFS, W_OK | X_OK))
+        return other;
+    if (statfs(other, &st) == 0 && st.f_type == OVERLAYFS_SUPER_MAGIC)
+        return TMPFS;
+    return tc_choose_directory(TMPFS, other, ROOM_BYTES);
+}
+
 /* Mounts and their changes are compared by path, so the path must be free of links. */
 static int make_scratch(struct tc_commands *c, struct tc_error *err)
 {
     char found[PATH_MAX];
-    const char *other = getenv("TMPDIR");
-    other = other && *other ? other : "/tmp";
-    const char *parent = access(TMPFS, W_OK | X_OK) == 0 ? tc_choose_directory(TMPFS, other, ROOM_BYTES) : other;
+    const char *parent = choose_scratch_parent();
     if (realpath(parent, found) && tc_make_scratch(found, c->scratch, sizeof c->scratch))
         return 0;
     c->scratch[0] = '\0';
