@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define NO_PROFILES "--security-opt seccomp=unconfined --security-opt apparmor=unconfined"
+
 static bool write_line(const char *path, const char *text)
 {
     const int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -33,10 +35,11 @@ static long read_number(const char *path, long missing)
 /* Says what forbids a user namespace here, and the command that allows it. */
 static int refuse(struct tc_error *err)
 {
-    const char *remedy = "run turncoat as root; in a container, start that with --privileged";
+    const char *remedy = "run turncoat as root; in a container, add to 'docker run': " NO_PROFILES
+                         " --security-opt systempaths=unconfined";
     if (geteuid() == 0)
-        remedy = "this container lacks the right: start it with --privileged, or with --cap-add SYS_ADMIN --cap-add "
-                 "NET_ADMIN --security-opt seccomp=unconfined --security-opt apparmor=unconfined";
+        remedy = "this container lacks the right. Add to 'docker run': --cap-add SYS_ADMIN --cap-add NET_ADMIN "
+                 "--cap-add SYS_PTRACE " NO_PROFILES;
     else if (read_number("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", 0) == 1)
         remedy = "run turncoat as root, or allow it to all users: 'sudo sysctl "
                  "kernel.apparmor_restrict_unprivileged_userns=0'";

@@ -28,7 +28,8 @@ struct tc_netlink {
 static int fail(int reason, const char *what, const char *interface, struct tc_error *err)
 {
     const int code = -reason == NLE_PERM || -reason == NLE_NOACCESS ? TC_EPERMISSION : TC_EIO;
-    return tc_error_set(err, code, "cannot %s %s: %s", what, interface, nl_geterror(reason));
+    const char *remedy = -reason == NLE_PERM ? "; in a container, add to 'docker run': --cap-add NET_ADMIN" : "";
+    return tc_error_set(err, code, "cannot %s %s: %s%s", what, interface, nl_geterror(reason), remedy);
 }
 
 int tc_netlink_open(struct tc_netlink **out, struct tc_error *err)

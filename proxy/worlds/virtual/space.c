@@ -75,7 +75,8 @@ int tc_warp_furnish(uint32_t processors, struct tc_error *err)
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
         mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL))
         return tc_error_set(err, TC_EPERMISSION,
-                            "virtual time needs a /proc of its own: %s; in a container, start that with --privileged",
+                            "virtual time needs a /proc of its own: %s; in a container, add to 'docker run': "
+                            "--security-opt apparmor=unconfined --security-opt systempaths=unconfined",
                             strerror(errno));
     if (mount("none", PROCESSORS, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=1m") == 0) {
         tc_warp_cover_proc_files(PROCESSORS);
@@ -86,8 +87,12 @@ int tc_warp_furnish(uint32_t processors, struct tc_error *err)
     const int result = ioctl(fd, SIOCSIFFLAGS, &(struct ifreq){.ifr_name = "lo", .ifr_flags = IFF_UP});
     const int reason = errno;
     close(fd);
-    return result ? tc_error_set(err, TC_EPERMISSION, "virtual time needs a network of its own: %s", strerror(reason))
-                  : 0;
+    if (result == 0)
+        return 0;
+    return tc_error_set(
+        err, TC_EPERMISSION,
+        "virtual time needs a network of its own: %s; in a container, add to 'docker run': --cap-add NET_ADMIN",
+        strerror(reason));
 }
 
 void tc_warp_seed_pids(void)

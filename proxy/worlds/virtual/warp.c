@@ -256,7 +256,10 @@ static _Noreturn void run_host(const struct tc_warp_config *config, int traced, 
     if (geteuid() != 0)
         syscall(SYS_capset, &header, (struct __user_cap_data_struct[2]){{0}});
     if (personality(ADDR_NO_RANDOMIZE) < 0)
-        tc_warp_fail(TC_EPERMISSION, "virtual time needs programs at fixed addresses: %s", strerror(errno));
+        tc_warp_fail(TC_EPERMISSION,
+                     "virtual time needs programs at fixed addresses: %s; in a container, add to 'docker run': "
+                     "--security-opt seccomp=unconfined",
+                     strerror(errno));
     tc_warp_trap_instructions(false);
     seed_openssl();
     int status = tc_warp_install_filter(&shared->error);
