@@ -1,0 +1,36 @@
+# turncoat with Docker's client, for amd64 and arm64. reference/manual/container.md says how to build and run it.
+# Debian 12 would not do: current engines refuse its Docker client.
+FROM debian:13-slim AS base
+
+# The compiler always runs natively. For another architecture, it gets that architecture's libraries.
+FROM --platform=$BUILDPLATFORM debian:13-slim AS build
+WORKDIR /source
+COPY tests/lib/install tests/lib/
+RUN bash tests/lib/install build
+ARG TARGETARCH
+RUN if [ "$TARGETARCH" != "$(dpkg --print-architecture)" ]; then \
+      dpkg --add-architecture "$TARGETARCH" && \
+      apt-get update && \
+      apt-get install -y --no-install-recommends "crossbuild-essential-$TARGETARCH" "pkgconf:$TARGETARCH" \
+        $(apt-mark showmanual | sed -n "s/-dev\$/-dev:$TARGETARCH/p"); \
+    fi
+COPY . .
+RUN target=$(dpkg-architecture -a "$TARGETARCH" -q DEB_HOST_GNU_TYPE) && \
+    CC=$target-gcc PKG_CONFIG=$target-pkg-config cmake -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DTC_LTO=ON \
+      -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR="${target%%-*}" -DCMAKE_INSTALL_PREFIX=/usr && \
+    cmake --build /build && \
+    DESTDIR=/installed cmake --install /build --strip
+
+FROM base
+RUN --mount=source=tests/lib/install,target=/install \
+    bash /install run && \
+    apt-get install -y --no-install-recommends ca-certificates docker-buildx docker-cli tini && \
+    rm -r /var/lib/apt/lists/* && \
+    mkdir -m 1777 /cache
+COPY --from=build /installed /
+COPY --chmod=755 reference/container/entrypoint /usr/libexec/turncoat-entrypoint
+ENV LANG=C.UTF-8 XDG_CACHE_HOME=/cache
+# The replicas' changes are the upper layer of an overlay, which cannot lie on the container's own overlay.
+VOLUME /tmp
+WORKDIR /project
+ENTRYPOINT ["tini", "-s", "-g", "--", "/usr/libexec/turncoat-entrypoint"]
