@@ -46,7 +46,9 @@ int tc_warp_borrow(const struct tc_warp_process *p, int fd)
         tc_warp_fail(TC_ELIMIT,
                      "virtual time needs a descriptor for each one that a thread waits for: raise ulimit -n");
     if (errno == EPERM || errno == ENOSYS)
-        tc_warp_fail(TC_EPERMISSION, "virtual time needs pidfd_getfd: %s", strerror(errno));
+        tc_warp_fail(TC_EPERMISSION,
+                     "virtual time needs pidfd_getfd: %s; in a container, add to 'docker run': --cap-add SYS_PTRACE",
+                     strerror(errno));
     tc_warp_count_unemulated(p, "no first thread");
     return -1;
 }

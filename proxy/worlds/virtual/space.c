@@ -75,9 +75,10 @@ int tc_warp_furnish(uint32_t processors, struct tc_error *err)
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
         mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL))
         return tc_error_set(err, TC_EPERMISSION,
-                            "virtual time needs a /proc of its own: %s; in a container, add to 'docker run': "
-                            "--security-opt apparmor=unconfined --security-opt systempaths=unconfined",
-                            strerror(errno));
+                            "virtual time needs a /proc of its own: %s; in a container, add to 'docker run': %s "
+                            "--security-opt apparmor=unconfined",
+                            strerror(errno),
+                            geteuid() == 0 ? "--cap-add SYS_ADMIN" : "--security-opt systempaths=unconfined");
     if (mount("none", PROCESSORS, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=1m") == 0) {
         tc_warp_cover_proc_files(PROCESSORS);
         umount2(PROCESSORS, MNT_DETACH);
