@@ -29,7 +29,7 @@ RUN --mount=source=tests/lib/install,target=/install \
     mkdir -m 1777 /cache
 COPY --from=build /installed /
 COPY --chmod=755 reference/container/entrypoint /usr/libexec/turncoat-entrypoint
-ENV LANG=C.UTF-8 XDG_CACHE_HOME=/cache
+ENV LANG=C.UTF-8
 # The replicas' changes are the upper layer of an overlay, which cannot lie on the container's own overlay.
 VOLUME /tmp
 WORKDIR /project
