@@ -2,7 +2,8 @@
 # Debian 12 would not do: current engines refuse its Docker client.
 FROM debian:13-slim AS base
 
-# The compiler always runs natively. For another architecture, it gets that architecture's libraries.
+# The compiler always runs natively. For another architecture, it gets that architecture's libraries, without their man
+# pages, which may collide with the native ones.
 FROM --platform=$BUILDPLATFORM debian:13-slim AS build
 WORKDIR /source
 COPY tests/lib/install tests/lib/
@@ -11,8 +12,8 @@ ARG TARGETARCH
 RUN if [ "$TARGETARCH" != "$(dpkg --print-architecture)" ]; then \
       dpkg --add-architecture "$TARGETARCH" && \
       apt-get update && \
-      apt-get install -y --no-install-recommends "crossbuild-essential-$TARGETARCH" "pkgconf:$TARGETARCH" \
-        $(apt-mark showmanual | sed -n "s/-dev\$/-dev:$TARGETARCH/p"); \
+      apt-get install -y --no-install-recommends -o 'Dpkg::Options::=--path-exclude=/usr/share/man/*' \
+        "crossbuild-essential-$TARGETARCH" "pkgconf:$TARGETARCH" $(apt-mark showmanual | sed -n "s/-dev\$/-dev:$TARGETARCH/p"); \
     fi
 COPY . .
 RUN target=$(dpkg-architecture -a "$TARGETARCH" -q DEB_HOST_GNU_TYPE) && \
