@@ -4,7 +4,6 @@ local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "
 local suite = {}
 
 local REASONS = {
-  virtual = "it needs virtual time",
   disk = "no replica was seen to store data",
   catch_up = "a replica that had missed decisions was not seen to catch up",
   upgrade = "it needs `upgrade` in the cluster file",
@@ -22,11 +21,11 @@ local REASONS = {
   requests = "it needs `load` in the cluster file, and a `request` in `says`",
   wide_load = "the client reaches only one replica, so the others have no reason to replace it",
 }
-local PROBE_WITH_MAP =
-  { "probe", "virtual", "fields", "changes", entry = '{ "probe", map = "reactions.tsv", waive = {} }' }
+local PROBE_WITH_MAP = { "probe", "fields", "changes", entry = '{ "probe", map = "reactions.tsv", waive = {} }' }
 local SIDE_SERVICE = '{ "side-service", args = { how = { "kill", "pause", "cut" } } }'
 -- Comments, and cases with what they need. `tests` is for the sentence on the terminal. A case is replaced by its
--- `better` form if that can run.
+-- `better` form if that can run. A live suite keeps the cases that need virtual time, so that its gate lists them as not
+-- tested.
 local CASES = {
   { "correct" },
   { "equivocate-half", "roles", "changes", "second", tests = "traitors" },
@@ -39,19 +38,19 @@ local CASES = {
   { "one-field", "fields", "changes", tests = "changed fields" },
   "",
   "-- Incidents of operation. 'turncoat help operations' explains them.",
-  { "power-loss", "virtual", "disk", "roles", "changes", "second" },
-  { "lost-fsync", "virtual", "disk", "roles", "changes", "second", is_nightly = true },
-  { "blackout", "virtual", "disk", "decisions", tests = "lost power" },
-  { "crash-points", "virtual", "disk", "decisions" },
+  { "power-loss", "disk", "roles", "changes", "second" },
+  { "lost-fsync", "disk", "roles", "changes", "second", is_nightly = true },
+  { "blackout", "disk", "decisions", tests = "lost power", is_virtual = true },
+  { "crash-points", "disk", "decisions" },
   { "damaged-disk", "disk", "catch_up", is_nightly = true },
   { "late-join", "catch_up", is_nightly = true },
   { "rolling-upgrade", "upgrade", "decisions", is_nightly = true },
   { "mixed-versions", "upgrade", "roles", is_nightly = true },
   { "planned-upgrade", "upgrade", "decisions", is_nightly = true },
-  { "long-outage", "virtual", "decisions", is_nightly = true },
+  { "long-outage", "decisions", is_nightly = true },
   { "request-burst", "requests", is_nightly = true },
   { "flood", "roles", is_nightly = true },
-  { "wrong-time", "virtual", "time", is_nightly = true },
+  { "wrong-time", "time", is_nightly = true },
   { "side-service", "sides", "decisions", is_nightly = true, entry = SIDE_SERVICE },
   { "new-address", "names", "decisions", "spare", is_nightly = true },
   "",
@@ -165,7 +164,7 @@ function suite.write(kind, template, setup, model)
     local lack = find_lack(case, has)
     local entry = (case.entry or code.quote(case[1])):gsub("RUNS", hunt_runs) .. ","
     if lack then return ("    -- %-18s -- %s\n"):format(entry, REASONS[lack]) end
-    subjects[#subjects + 1] = case.tests
+    if has.virtual or not case.is_virtual then subjects[#subjects + 1] = case.tests end
     return "    " .. entry .. "\n"
   end)
   for _, edit in ipairs(kind.edits) do

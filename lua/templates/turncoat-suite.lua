@@ -6,8 +6,8 @@
 return suite "NAME" {
   summary = "Attacks, probes and a short hunt on the project's own replicas.",
   cluster = "FILE",
-  world = "virtual", -- virtual time makes runs repeatable. It needs x86-64, so write "live" on other machines
-  partial = true, -- if a case needs an entry that your files lack, list it as "not tested" and do not fail
+  world = "virtual", -- virtual time makes runs repeatable. A machine that lacks it runs the cases live
+  partial = true, -- if a case needs what your files or this machine lack, list it as "not tested" and do not fail
 
   -- 'turncoat list scenarios' names more. When a hunt finds a bug, add its attack.lua here as a regression test.
   scenarios = {

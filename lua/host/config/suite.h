@@ -108,6 +108,7 @@ struct tc_suite_case {
     const char *args[TC_SCRIPT_ARGS_MAX]; /* for --arg */
     uint32_t arg_count;
     const struct tc_world *world; /* of a probe or hunt whose entry names none: the one that it will probably choose */
+    bool lacks_virtual_time;      /* it runs live only because the machine has no virtual time */
     bool is_probe; /* it runs `turncoat probe`; `scenario` is "", and so is `protocol` if the entry names none */
     bool is_hunt;  /* it runs `turncoat hunt`; `scenario` and `protocol` are "" if only a cluster is given */
 };

@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#define FALLBACK_NOTE  "the runs are live, since virtual time is not available: %s"
 #define BASELINE_SEEDS 6 /* with fewer, no test can tell live runs from stored ones */
 
 /* Everything that a gate needs, too large for the stack. */
@@ -28,6 +29,7 @@ struct parts {
     struct tc_gate_request request;
     struct tc_gate_result result;
     char program[512];
+    struct tc_error no_virtual_time; /* why virtual cases run live; its code is 0 if none does */
 };
 
 /* Applies options of the command line to all entries: names of claims are added, other values replace the suite's. */
@@ -106,6 +108,26 @@ static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_
     return 0;
 }
 
+/* On a machine without virtual time, a partial suite runs its virtual cases live, unless --world insists. */
+static int fall_back_to_live(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    const bool has_virtual_cases = p->request.date != NULL;
+    if (!has_virtual_cases || !p->suite.is_partial || tc_arguments_has(a, TC_OPTION_WORLD) ||
+        tc_command_has_virtual_time(&p->no_virtual_time))
+        return 0;
+    if (p->no_virtual_time.code != TC_EPERMISSION)
+        return tc_error_set(err, p->no_virtual_time.code, "%s", p->no_virtual_time.text);
+    for (struct tc_suite_case *c = p->cases; c < p->cases + p->request.case_count; c++) {
+        c->lacks_virtual_time = c->world->has_machines;
+        if (c->lacks_virtual_time)
+            c->world = p->suite.entries[c->entry - p->suite.entries].world = TC_WORLD(live);
+    }
+    p->request.date = NULL;
+    p->result.date[0] = '\0';
+    tc_suite_note(&p->suite, FALLBACK_NOTE, p->no_virtual_time.text);
+    return 0;
+}
+
 /* Makes OUT/gate-NAME/TIME-SEED, and the link `latest` to it. */
 static int make_gate_dir(const struct tc_gate_request *request, struct tc_gate_result *r, struct tc_error *err)
 {
@@ -141,6 +163,8 @@ static void print_gate_head(const struct parts *p)
         if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
             printf(" · %u %s", runs_in[i], tc_worlds[i].label);
     printf("%s%s\n", p->request.date ? " · date " : "", p->result.date);
+    if (p->no_virtual_time.code)
+        printf("warning   " FALLBACK_NOTE "\n", p->no_virtual_time.text);
     for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {
         if (tc_compare_is_exact(p->cases[i].world) || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
             continue;
@@ -222,6 +246,8 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
         status = tc_suite_cases(&p->suite, lua_dir, &p->cases, &request->case_count, err);
     if (status == 0)
         status = choose_date(a, p, err);
+    if (status == 0)
+        status = fall_back_to_live(a, p, err);
     if (status == 0)
         status = tc_command_program(p->program, err);
     if (status == 0)

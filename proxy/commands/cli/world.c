@@ -18,7 +18,7 @@ static int do_nothing(void *self, struct tc_error *err)
     return 0;
 }
 
-static bool has_virtual_time(struct tc_error *why)
+bool tc_command_has_virtual_time(struct tc_error *why)
 {
     char unused = 0;
     const struct tc_warp_config config = {.date_s = tc_virtual_default_date(time(NULL)),
@@ -35,7 +35,7 @@ int tc_command_choose_world(const struct tc_arguments *a, const struct tc_cluste
         return tc_world_parse(a->values[TC_OPTION_WORLD], world, err) < 0 ? TC_EUSAGE : 0;
     if (cluster->start && tc_replica_find(cluster->protocol) && !tc_arguments_has(a, TC_OPTION_PROGRAM))
         *world = TC_WORLD(sim);
-    else if (tc_command_can_renew(a, cluster) && has_virtual_time(why))
+    else if (tc_command_can_renew(a, cluster) && tc_command_has_virtual_time(why))
         *world = TC_WORLD(virtual);
     else
         *world = TC_WORLD(live);

@@ -46,7 +46,8 @@ static void add_probe_words(const struct tc_gate_request *request, const struct 
     const struct tc_suite_entry *e = c->entry;
     add_word(line, "probe");
     for (uint32_t i = 0; i < e->probe_count; i++)
-        add_word(line, e->probes[i]);
+        if (!c->lacks_virtual_time || strcmp(e->probes[i], TC_SUITE_REACTIONS) != 0)
+            add_word(line, e->probes[i]);
     add_option(line, "--protocol", c->protocol);
     add_option(line, "--cluster", e->cluster);
     if (tc_gate_compares_reactions(request, c))

@@ -22,7 +22,7 @@ bool tc_gate_has_reactions(const struct tc_suite_case *c)
 bool tc_gate_compares_reactions(const struct tc_gate_request *request, const struct tc_suite_case *c)
 {
     const char *map = tc_gate_get_map(c);
-    return request->against && tc_gate_has_reactions(c) && !(map && access(map, F_OK) == 0);
+    return request->against && !c->lacks_virtual_time && tc_gate_has_reactions(c) && !(map && access(map, F_OK) == 0);
 }
 
 static void remark_unused(const struct tc_gate_request *request, const char *cluster, struct tc_gate_case *c)

@@ -49,6 +49,8 @@ static const struct tc_script_info *describe_attack(const char *library, const c
 static const char *find_need(const struct tc_suite_case *what, const struct tc_protocol *protocol,
                              const struct tc_script_info *attack, const json_t *gaps)
 {
+    if (tc_gate_has_reactions(what) && !what->world->can_repeat && what->entry->probe_count == 1)
+        return "virtual time";
     if (tc_gate_has_reactions(what) && !protocol->is_undecoded && tc_untested_has(gaps, TC_GAP_KEY))
         return "`key` in the cluster file";
     if (tc_gate_has_reactions(what))
@@ -67,6 +69,9 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
     struct tc_error ignored = {0}; /* the runs report it */
     const struct tc_scenario *scenario = tc_gate_load_scenario(request, what, &ignored);
     const struct tc_protocol *protocol = scenario ? tc_protocol_find(scenario->cluster.protocol) : NULL;
+    if (what->lacks_virtual_time && (what->is_hunt || what->is_probe))
+        tc_gate_remark(&c->remarks, TC_GATE_GAP, "what needs virtual time", "%s needs virtual time",
+                       what->is_hunt ? "a fault of power, disks or clocks" : "the map of reactions");
     if (what->is_probe && what->protocol[0])
         protocol = tc_protocol_find(what->protocol);
     if (!scenario || !protocol)
