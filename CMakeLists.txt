@@ -25,6 +25,9 @@ add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototy
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-format-truncation) # texts that are cut at a stated bound are cut on purpose
 endif()
+if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|amd64|AMD64)$")
+  add_compile_options(-fsigned-char) # as on x86-64, so that a seed gives the same bytes on every machine
+endif()
 add_compile_options(-pipe)
 add_compile_options(-UNDEBUG) # also in a release: a broken invariant must not end in a verdict
 if(TC_TESTS)
@@ -248,11 +251,11 @@ install(TARGETS turncoat)
 set(TC_TEXTS ${CMAKE_BINARY_DIR}/texts)
 file(MAKE_DIRECTORY ${TC_TEXTS})
 add_custom_command(TARGET turncoat POST_BUILD
-  COMMAND $<TARGET_FILE:turncoat> help --man > ${TC_TEXTS}/turncoat.1
-  COMMAND $<TARGET_FILE:turncoat> help --completion bash > ${TC_TEXTS}/turncoat
-  COMMAND $<TARGET_FILE:turncoat> help --completion zsh > ${TC_TEXTS}/_turncoat
-  COMMAND $<TARGET_FILE:turncoat> help --completion fish > ${TC_TEXTS}/turncoat.fish
-  COMMAND $<TARGET_FILE:turncoat> help api --lua > ${TC_TEXTS}/turncoat.lua)
+  COMMAND turncoat help --man > ${TC_TEXTS}/turncoat.1
+  COMMAND turncoat help --completion bash > ${TC_TEXTS}/turncoat
+  COMMAND turncoat help --completion zsh > ${TC_TEXTS}/_turncoat
+  COMMAND turncoat help --completion fish > ${TC_TEXTS}/turncoat.fish
+  COMMAND turncoat help api --lua > ${TC_TEXTS}/turncoat.lua)
 install(FILES ${TC_TEXTS}/turncoat.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES ${TC_TEXTS}/turncoat DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(CODE "

@@ -32,7 +32,8 @@ endfunction()
 
 # ---- cmocka suites: the program `suites`, whose argument names one ----
 # A suite that puts stand-ins in the place of turncoat's functions, or that takes arguments, is a program of its own.
-file(GLOB TC_SUITES CONFIGURE_DEPENDS unit/test_*.c sim/test_*.c)
+set(TC_SUITE_NAMES "test_*" CACHE STRING "a pattern for the cmocka suites that are built")
+file(GLOB TC_SUITES CONFIGURE_DEPENDS unit/${TC_SUITE_NAMES}.c sim/${TC_SUITE_NAMES}.c)
 add_custom_target(unit_tests DEPENDS suites)
 # The suites spend their time in turncoat's code, so optimising their own would only cost time.
 if(NOT TC_LTO)

@@ -16,7 +16,8 @@
     X(BUSY_LOOP, "busy-loop", "was parked in a busy loop")                                                             \
     X(UNEMULATED, "not-emulated", "used what is not emulated")                                                         \
     X(FULL_WINDOW, "full-window", "filled a TCP window")                                                               \
-    X(RETRANSMITTED, "retransmitted", "waited for TCP to retransmit")
+    X(RETRANSMITTED, "retransmitted", "waited for TCP to retransmit")                                                  \
+    X(REAL_COUNTER, "real-counter", "was started with real time in the counter register")
 
 #define TC_VIRTUAL_EVENT_KIND(name, ...) TC_VIRTUAL_##name,
 enum tc_virtual_event_kind { TC_VIRTUAL_EVENTS(TC_VIRTUAL_EVENT_KIND) TC_VIRTUAL_EVENT_KINDS };

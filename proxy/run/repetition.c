@@ -149,12 +149,15 @@ static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
     const struct tc_virtual *then = r->then->virtual_record, *now = r->now->virtual_record;
     struct tc_buf events = {0};
     tc_virtual_describe_events(then->event_count ? then : now, &events);
+    /* Every run of such a machine has this event, so another environment is the likelier cause. */
+    const bool is_routine =
+        now->event_count == 1 && then->event_count == 1 && then->events[0].kind == TC_VIRTUAL_REAL_COUNTER;
     tc_buf_add(out, "cause     likely ");
     if (r->is_attack_changed)
         tc_buf_add(out, "the scenario or its attack, which was changed after the recording");
     else if (then->machine != now->machine)
         tc_buf_add(out, "the machine: it has another kernel or processor than that of the recording");
-    else if (events.len > 0) {
+    else if (events.len > 0 && !(is_routine && then->environment != now->environment)) {
         tc_buf_format(out, "real time: in %s, ", then->event_count ? "the recording" : "this run");
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&events));
     } else if (then->environment != now->environment)

@@ -14,7 +14,7 @@ JOBS = int(os.environ["TC_JOBS"])
 WAITING = 2 * JOBS if os.environ["TC_APART"] else 1
 # Such a row takes one slot. A processor has more slots than all of them together, so they never displace a computing row.
 PROCESSOR = WAITING + 1
-TREE = re.compile(r"(gcc|clang)(-.*)?|asan|tsan|fuzz|release")
+TREE = re.compile(r"(gcc|clang)(-.*)?|asan|tsan|fuzz|release|arm64")
 
 
 def write_test(name: str, words: list[str], properties: dict[str, object]) -> str:

@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 
 #include <cmocka.h>
 
@@ -101,6 +102,11 @@ int64_t warp_lap_ns(void)
     const int64_t began_ns = lap_began_ns;
     lap_began_ns = warp_now_ns(CLOCK_MONOTONIC);
     return lap_began_ns - began_ns;
+}
+
+bool warp_can_trap_counter(void)
+{
+    return prctl(PR_GET_TSC, &(int){0}, 0, 0, 0) == 0;
 }
 
 void warp_sleep(int64_t ns)
@@ -311,6 +317,8 @@ static void check_events(const struct warp_case *c, const struct tc_virtual *rec
         const char *name = tc_virtual_event_name(e->kind);
         if (c->event && strcmp(name, c->event) == 0 && (!c->what || strcmp(e->what, c->what) == 0))
             is_found = true;
+        else if (e->kind == TC_VIRTUAL_REAL_COUNTER)
+            assert_false(warp_can_trap_counter());
         else if (!c->may_fill_window || (e->kind != TC_VIRTUAL_FULL_WINDOW && e->kind != TC_VIRTUAL_RETRANSMITTED))
             fail_msg("unexpected event: %s %s", name, e->what);
     }
@@ -321,7 +329,9 @@ static void check_events(const struct warp_case *c, const struct tc_virtual *rec
 static void check_doubts(const struct warp_case *c, const struct tc_virtual *record)
 {
     for (const struct tc_virtual_event *e = record->doubts; e < record->doubts + record->doubt_count; e++)
-        if (!c->doubt || strcmp(e->what, c->doubt) != 0)
+        if (strcmp(e->what, WARP_COUNTER_DOUBT) == 0) /* the suites' own program reads it */
+            assert_false(warp_can_trap_counter());
+        else if (!c->doubt || strcmp(e->what, c->doubt) != 0)
             fail_msg("unexpected doubt: %s", e->what);
     if (c->doubt && record->doubt_count == 0)
         fail_msg("%s is not counted as a doubt", c->doubt);

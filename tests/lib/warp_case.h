@@ -98,6 +98,10 @@ int64_t warp_now_ns(clockid_t clock);
 int64_t warp_lap_ns(void);
 void warp_sleep(int64_t ns);
 
+/* False on arm64 before Linux 6.12. A program that reads the counter then has this doubt. */
+bool warp_can_trap_counter(void);
+#define WARP_COUNTER_DOUBT "the counter register before Linux 6.12"
+
 /* A new thread, in which signals are blocked, sleeps and then calls the function. */
 pthread_t warp_after(int64_t ns, void (*function)(int), int argument);
 /* The same in a child process, with the caller's signal mask. warp_join checks that it exits with 0. */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
+#include <sys/sem.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/timerfd.h>
@@ -152,6 +153,21 @@ static void a_signal_reaches_a_thread_in_the_kernel(void)
     kill(child, SIGKILL);
     check(waitpid(child, &status, 0) == child && WTERMSIG(status) == SIGKILL);
     check_passed(1200 * WARP_SECOND);
+}
+
+static void raise_semaphore(int id)
+{
+    check_equal(raw("semop", id, &(struct sembuf){.sem_op = 1}, 1), 0);
+}
+
+/* The kernel does not restart semop after the scheduler's interrupt, and on arm64 overwrites its first argument. */
+static void an_interrupted_call_keeps_its_arguments(void)
+{
+    check_equal(semget(IPC_PRIVATE, 1, 0600), 0);
+    const int id = semget(IPC_PRIVATE, 1, 0600);
+    warp_after(WARP_HOUR, raise_semaphore, id);
+    check_equal(raw("semop", id, &(struct sembuf){.sem_op = -1}, 1), 0);
+    check_passed(WARP_HOUR);
 }
 
 /* ---- the ends of threads ---- */
@@ -381,6 +397,15 @@ static void short_computations_do_not_add_up(void)
     }
 }
 
+/* On older arm64 processors each addition is a loop around an exclusive store, which fails in a single step. */
+static UNCHECKED void atomic_additions_are_no_busy_loop(void)
+{
+    uint64_t count = 0;
+    while (read_real_user_time() < 30)
+        while (__atomic_add_fetch(&count, 1, __ATOMIC_RELAXED) % 8000000)
+            ;
+}
+
 /* A JVM saves the flags at each safepoint, and restores them later. */
 static UNCHECKED void probing_leaves_no_trap_flag(void)
 {
@@ -414,6 +439,7 @@ int main(void)
         WARP_CASE(opening_a_fifo_is_counted, .event = "not-emulated", .what = "openat", .doubt = "openat"),
         WARP_CASE(a_signal_reaches_a_thread_in_the_kernel, .event = "not-emulated", .what = "openat",
                   .doubt = "openat"),
+        WARP_CASE(an_interrupted_call_keeps_its_arguments, .event = "not-emulated", .what = "semop", .doubt = "semop"),
         WARP_CASE(a_process_outlives_its_first_thread),
         WARP_CASE(any_thread_can_end_its_process),
         WARP_CASE(a_fault_ends_the_node, .signal = SIGSEGV),
@@ -426,6 +452,7 @@ int main(void)
         WARP_CASE(a_loop_on_the_clock_ends),
         WARP_CASE(a_computation_takes_no_virtual_time),
         WARP_CASE(short_computations_do_not_add_up),
+        WARP_CASE(atomic_additions_are_no_busy_loop),
         WARP_CASE(probing_leaves_no_trap_flag),
         WARP_CASE(a_counting_loop_is_preempted, .event = "preempted"),
         {0},

@@ -50,6 +50,7 @@ static void warm_up(void)
     close(fd);
 }
 
+#ifdef __x86_64__ /* other processors have no shortcuts */
 /* Each trap is one. */
 static long count_stops(void)
 {
@@ -81,6 +82,7 @@ static void frequent_calls_do_not_trap(void)
     }
     check_range(count_stops() - before, 0, 5 * ROUNDS / 2);
 }
+#endif
 
 static void blocking_reads_still_wait(void)
 {
@@ -262,7 +264,9 @@ static void the_version_of_ports_changes_with_them(void)
 int main(void)
 {
     static const struct warp_case cases[] = {
+#ifdef __x86_64__
         WARP_CASE(frequent_calls_do_not_trap),
+#endif
         WARP_CASE(blocking_reads_still_wait),
         WARP_CASE(faults_of_the_disk_still_apply, .machine = {.is_full = true, .sync_fails = true}),
         WARP_CASE(errors_and_sigpipe_are_the_kernels),

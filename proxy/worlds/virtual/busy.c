@@ -9,6 +9,8 @@
 #include "internal.h"
 
 #include <errno.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -49,6 +51,15 @@ static int64_t get_allowance_ns(const struct tc_warp_thread *t)
     return t->process->node->id == NODE_TOOLS ? HOST_HUNG_NS : COMPUTING_NS;
 }
 
+/* False if the thread has woken meanwhile. */
+static bool read_blocked_argument(struct tc_warp_thread *t)
+{
+    char text[48]; /* the call's number and its arguments, or "running" */
+    const char *argument = strchr(tc_warp_read_proc(t->tid, "syscall", text, sizeof text), ' ');
+    t->blocked_argument = argument ? strtoull(argument, NULL, 16) : t->args[0];
+    return text[0] != 'r';
+}
+
 enum tc_warp_alarm tc_warp_watch(struct tc_warp_thread *t, uint32_t *asleep)
 {
     const char state = tc_warp_kernel_state(t->tid);
@@ -56,7 +67,7 @@ enum tc_warp_alarm tc_warp_watch(struct tc_warp_thread *t, uint32_t *asleep)
         return t->tid == t->process->pid && t->process->threads > 1 ? IS_ZOMBIE : NO_ALARM;
     *asleep = state == 'S' ? *asleep + 1 : 0;
     if (state != 'R')
-        return *asleep >= ASLEEP_TICKS && !tc_warp_is_host(t) ? IS_BLOCKED : NO_ALARM;
+        return *asleep >= ASLEEP_TICKS && !tc_warp_is_host(t) && read_blocked_argument(t) ? IS_BLOCKED : NO_ALARM;
     const int64_t cpu_ns = tc_warp_read_cpu_ns(t);
     if (!t->began_cpu_ns) {
         t->began_cpu_ns = cpu_ns;
@@ -238,10 +249,10 @@ bool tc_warp_would_block(struct tc_warp_thread *t)
 
 void tc_warp_leave_in_kernel(struct tc_warp_thread *t)
 {
-    const long number = tc_warp_read_registers(t);
+    const long number = tc_warp_rewind_call(t);
     char name[WHAT_SIZE];
     int status = 0;
-    if (number < 0 || !tc_warp_would_block(t))
+    if (number < 0)
         return;
     const bool is_trusted = tc_warp_is_trusted(t, number);
     if (!is_trusted) /* it was doubted when it began */
@@ -255,6 +266,8 @@ void tc_warp_leave_in_kernel(struct tc_warp_thread *t)
             ;
         const bool is_call = WSTOPSIG(status) == (SIGTRAP | 0x80) || status >> 16 == PTRACE_EVENT_SECCOMP;
         stops -= is_call;
+        if (is_call && tc_warp_read_registers(t) == SYS_restart_syscall) /* on arm64; no filter traps it */
+            stops = 0;
         signal = is_call || status >> 16 ? 0 : WSTOPSIG(status);
     }
     if (t->state == DEAD)

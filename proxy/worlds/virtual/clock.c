@@ -106,6 +106,14 @@ void tc_warp_hide_clocks(struct tc_warp_node *node)
         node->shown_ns += (int64_t)(reads < 2 * (uint64_t)READS_MAX ? reads : 2 * (uint64_t)READS_MAX);
 }
 
+/* The steps are uneven, since libraries that gather entropy from the counter test that. */
+uint64_t tc_warp_read_counter(struct tc_warp_thread *t)
+{
+    if (tc_warp.page->reads < tc_warp.page->reads_max && tc_warp.page->step_ns)
+        tc_warp.page->reads += 1 + tc_warp_draw(&t->process->random) % 16;
+    return (uint64_t)tc_warp.page->monotonic_ns + tc_warp.page->reads * tc_warp.page->step_ns;
+}
+
 /* ---- times in a thread's memory ---- */
 
 int64_t tc_warp_peek_time(const struct tc_warp_thread *t, uint64_t address, enum tc_warp_unit unit)

@@ -15,17 +15,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define PAGE_BYTES    4096
+#define PART_BYTES    4096 /* of tc_warp.page, and of the library after it */
 #define SYMBOLS       (1 + ENTRY_GETRANDOM)
 #define LIBRARY       "linux-vdso.so.1"
-#define VERSION       "LINUX_2.6"
-#define VERSION_HASH  0x3ae75f6 /* ELF's hash of VERSION */
 #define BATCH_OPTION  "-Xbatch"
 #define OPTION_OFFSET 2048 /* of that text in the page */
 #define STACK_SKIP    1024 /* bytes below the stack pointer that may be in use */
-
-static const char *const names[ENTRY_COUNT] = {"__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time",
-                                               "__vdso_getcpu", "__vdso_getrandom"};
 
 /* A shared object in one segment, in which addresses are offsets. It follows the page. */
 struct library {
@@ -41,10 +36,10 @@ struct library {
     Elf64_Half symbol_versions[SYMBOLS];
     char strings[128];
 };
-_Static_assert(PAGE_BYTES + sizeof(struct library) <= CODE_OFFSET, "the code follows the tables");
+_Static_assert(PART_BYTES + sizeof(struct library) <= CODE_OFFSET, "the code follows the tables");
 
 static int segment_id;
-static size_t entries[ENTRY_COUNT];
+static size_t page_offset; /* of tc_warp.page in the segment, so that the library begins a page of the machine */
 
 static Elf64_Word add_string(struct library *l, size_t *used, const char *text)
 {
@@ -56,19 +51,20 @@ static Elf64_Word add_string(struct library *l, size_t *used, const char *text)
 
 static void write_library(struct library *l)
 {
-    size_t used = 1;
-    const Elf64_Word library = add_string(l, &used, LIBRARY), version = add_string(l, &used, VERSION);
+    const struct tc_warp_processor *processor = &tc_warp_processor;
+    const Elf64_Word library = 1, version = library + sizeof LIBRARY;
+    size_t used = version;
     *l = (struct library){
         .header = {.e_ident = {ELFMAG0, ELFMAG1, ELFMAG2, ELFMAG3, ELFCLASS64, ELFDATA2LSB, EV_CURRENT},
                    .e_type = ET_DYN,
-                   .e_machine = tc_warp_elf_machine(),
+                   .e_machine = processor->elf_machine,
                    .e_version = EV_CURRENT,
                    .e_phoff = offsetof(struct library, segments),
                    .e_ehsize = sizeof l->header,
                    .e_phentsize = sizeof *l->segments,
                    .e_phnum = COUNT(l->segments),
                    .e_shentsize = sizeof(Elf64_Shdr)},
-        .segments = {{PT_LOAD, PF_R | PF_X, 0, 0, 0, PAGE_BYTES, PAGE_BYTES, PAGE_BYTES},
+        .segments = {{PT_LOAD, PF_R | PF_X, 0, 0, 0, PART_BYTES, PART_BYTES, PART_BYTES},
                      {PT_DYNAMIC, PF_R, offsetof(struct library, dynamic), offsetof(struct library, dynamic),
                       offsetof(struct library, dynamic), sizeof l->dynamic, sizeof l->dynamic, 8}},
         .dynamic = {{DT_SONAME, {library}},
@@ -80,15 +76,17 @@ static void write_library(struct library *l)
                     {DT_VERDEF, {offsetof(struct library, versions)}},
                     {DT_VERDEFNUM, {COUNT(l->versions)}},
                     {DT_VERSYM, {offsetof(struct library, symbol_versions)}}},
-        .hash = {1, SYMBOLS, SYMBOLS - 1},
+        .hash = {1, SYMBOLS},
         .versions = {{{1, VER_FLG_BASE, 1, 1, 0, sizeof(Elf64_Verdef), sizeof(struct version)}, {library, 0}},
-                     {{1, 0, 2, 1, VERSION_HASH, sizeof(Elf64_Verdef), 0}, {version, 0}}},
-        .strings = "\0" LIBRARY "\0" VERSION};
-    for (Elf64_Word i = 1; i < SYMBOLS; i++) {
-        l->symbols[i] = (Elf64_Sym){.st_name = add_string(l, &used, names[i - 1]),
+                     {{1, 0, 2, 1, processor->version_hash, sizeof(Elf64_Verdef), 0}, {version, 0}}},
+        .strings = "\0" LIBRARY};
+    (void)add_string(l, &used, processor->version);
+    for (Elf64_Word i = 1; i < SYMBOLS && processor->names[i - 1]; i++) {
+        l->symbols[i] = (Elf64_Sym){.st_name = add_string(l, &used, processor->names[i - 1]),
                                     .st_info = ELF64_ST_INFO(STB_GLOBAL, STT_FUNC),
                                     .st_shndx = 1,
-                                    .st_value = CODE_OFFSET - PAGE_BYTES + entries[i - 1]};
+                                    .st_value = CODE_OFFSET - PART_BYTES + processor->entries[i - 1]};
+        l->hash[2] = i;
         l->hash[3 + i] = i - 1;
         l->symbol_versions[i] = 2;
     }
@@ -98,14 +96,17 @@ static void write_library(struct library *l)
  * IPC namespace. */
 int tc_warp_make_vdso(struct tc_error *err)
 {
-    segment_id = shmget(IPC_PRIVATE, (size_t)2 * PAGE_BYTES, IPC_CREAT | 0777);
+    page_offset = (size_t)sysconf(_SC_PAGESIZE) - PART_BYTES;
+    segment_id = shmget(IPC_PRIVATE, page_offset + (size_t)2 * PART_BYTES, IPC_CREAT | 0777);
     uint8_t *memory = shmat(segment_id, NULL, SHM_EXEC);
     if ((intptr_t)memory == -1)
         return tc_error_set(err, TC_EPERMISSION, "virtual time needs executable shared memory: %s", strerror(errno));
+    memory += page_offset;
     tc_warp.page = (struct tc_warp_page *)(void *)memory;
     memcpy(memory + OPTION_OFFSET, BATCH_OPTION, sizeof BATCH_OPTION);
-    tc_warp_copy_code(memory + CODE_OFFSET, entries);
-    write_library((struct library *)(void *)(memory + PAGE_BYTES));
+    memcpy(memory + CODE_OFFSET, tc_warp_processor.code, tc_warp_processor.entries[ENTRY_COUNT]);
+    __builtin___clear_cache((char *)memory + CODE_OFFSET, (char *)memory + SPARE_OFFSET);
+    write_library((struct library *)(void *)(memory + PART_BYTES));
     return 0;
 }
 
@@ -113,17 +114,30 @@ int tc_warp_make_vdso(struct tc_error *err)
 void tc_warp_redirect_vdso(struct tc_warp_thread *t)
 {
     void *kernels = dlopen(LIBRARY, RTLD_LAZY | RTLD_NOLOAD);
-    for (size_t i = 0; kernels && i < ENTRY_COUNT; i++) {
-        long words[JUMP_SIZE / sizeof(long)];
-        char *function = dlsym(kernels, names[i]);
-        if (!function || i == ENTRY_GETCPU)
-            continue;
-        memcpy(words, function, sizeof words);
-        tc_warp_write_jump((uint8_t *)words, (uintptr_t)tc_warp.page + CODE_OFFSET + entries[i]);
-        for (size_t k = 0; k < COUNT(words); k++)
-            if (ptrace(PTRACE_POKETEXT, t->tid, function + k * sizeof(long), words[k]))
-                tc_warp_fail(TC_EPERMISSION, "virtual time cannot replace the kernel's vDSO: %s", strerror(errno));
+    for (enum tc_warp_entry i = 0; kernels && i < ENTRY_COUNT; i++) {
+        const char *name = tc_warp_processor.names[i];
+        const void *function = name && i != ENTRY_GETCPU ? dlsym(kernels, name) : NULL;
+        const uint64_t target = (uintptr_t)tc_warp.page + CODE_OFFSET + tc_warp_processor.entries[i];
+        if (function && !tc_warp_divert_function(t, i, function, target))
+            tc_warp_fail(TC_EPERMISSION, "virtual time cannot replace the kernel's vDSO: %s", strerror(errno));
     }
+}
+
+void tc_warp_execute_call(struct tc_warp_thread *t, uint32_t instruction)
+{
+    const uint64_t place = tc_warp_place(t);
+    const long code = ptrace(PTRACE_PEEKTEXT, t->tid, place, 0);
+    uint64_t mask = 0, all = UINT64_MAX;
+    ptrace(PTRACE_GETSIGMASK, t->tid, sizeof mask, &mask);
+    ptrace(PTRACE_SETSIGMASK, t->tid, sizeof all, &all);
+    ptrace(PTRACE_POKETEXT, t->tid, place, (long)instruction);
+    for (int stops = 0, status = 0; stops < 2 && t->state != DEAD && ptrace(PTRACE_SYSCALL, t->tid, 0, 0) == 0;) {
+        while (tc_warp_next_event(&status) != t->tid)
+            ;
+        stops += WIFSTOPPED(status) && WSTOPSIG(status) == (SIGTRAP | 0x80);
+    }
+    ptrace(PTRACE_POKETEXT, t->tid, place, code);
+    ptrace(PTRACE_SETSIGMASK, t->tid, sizeof mask, &mask);
 }
 
 /* The auxiliary vector follows the arguments and the environment on the stack. */
@@ -173,11 +187,12 @@ void tc_warp_prepare_image(struct tc_warp_thread *t)
         tc_warp_count_unemulated(p, "a 32-bit program");
         return;
     }
-    const long page = tc_warp_inject(t, SYS_shmat, (uint64_t[4]){(uint64_t)segment_id, 0, SHM_EXEC});
+    const long segment = tc_warp_inject(t, SYS_shmat, (uint64_t[4]){(uint64_t)segment_id, 0, SHM_EXEC});
+    const long page = segment < 0 ? segment : segment + (long)page_offset;
     if (page > 0)
         tc_warp_attach_shortcuts(t, (uint64_t)page);
     /* Without a vDSO the program makes system calls, which only takes longer. */
-    const Elf64_auxv_t vdso = {page < 0 ? AT_IGNORE : AT_SYSINFO_EHDR, {(uint64_t)page + PAGE_BYTES}};
+    const Elf64_auxv_t vdso = {page < 0 ? AT_IGNORE : AT_SYSINFO_EHDR, {(uint64_t)page + PART_BYTES}};
     Elf64_auxv_t entry;
     for (uint64_t at = find_auxiliary_vector(t); tc_warp_peek(t, at, &entry, sizeof entry) && entry.a_type;
          at += sizeof entry) {
@@ -185,10 +200,14 @@ void tc_warp_prepare_image(struct tc_warp_thread *t)
             (void)tc_warp_poke(t, at, &vdso, sizeof vdso);
         if (entry.a_type == AT_RANDOM) /* Go seeds `select` and the order of maps from it */
             (void)tc_warp_poke_random(t, entry.a_un.a_val, 16);
+        if (entry.a_type == AT_HWCAP || entry.a_type == AT_HWCAP2) {
+            entry.a_un.a_val &= ~tc_warp_processor.hidden_features[entry.a_type == AT_HWCAP2];
+            (void)tc_warp_poke(t, at, &entry, sizeof entry);
+        }
     }
     if (page > 0)
         add_batch_option(t, (uint64_t)page);
-    tc_warp_trap_features(t);
+    tc_warp_hide_features(t);
 }
 
 /* ---- instructions that fault ---- */

@@ -3,6 +3,7 @@
 #ifndef TC_WARP_INTERNAL_H
 #define TC_WARP_INTERNAL_H
 
+#include "processor.h"
 #include "proxy/base/random.h"
 #include "shared.h"
 
@@ -31,6 +32,9 @@ struct tc_warp_page {
     int64_t monotonic_ns, wall_ns;
     uint64_t reads, reads_max, step_ns;
 };
+_Static_assert(offsetof(struct tc_warp_page, wall_ns) == 8 && offsetof(struct tc_warp_page, reads) == 16 &&
+                   offsetof(struct tc_warp_page, reads_max) == 24 && offsetof(struct tc_warp_page, step_ns) == 32,
+               "the vDSO reads the page");
 
 /* A time on one of a node's clocks. */
 struct tc_warp_deadline {
@@ -138,7 +142,8 @@ struct tc_warp_thread {
 
     /* the call in which it is stopped */
     const struct tc_warp_call *call;
-    uint64_t args[6], registers[32];
+    uint64_t args[6], registers[REGISTER_WORDS];
+    uint64_t blocked_argument;                 /* the first one of the call in which the watchdog has found it asleep */
     const struct tc_warp_file_call *file_call; /* NULL: it is no call of disk_calls.c, or has been examined */
     uint64_t file_args[6];
     bool has_passed_point; /* the one before its `file_call` */
@@ -333,6 +338,8 @@ bool tc_warp_is_frozen(const struct tc_warp_thread *t);
 
 int64_t tc_warp_real_ns(void);
 int64_t tc_warp_read_clock(const struct tc_warp_node *node, bool is_wall);
+/* The processor's counter as the running thread reads it. It has 1 GHz. */
+uint64_t tc_warp_read_counter(struct tc_warp_thread *t);
 /* When the node's clock reaches the deadline. */
 int64_t tc_warp_due_ns(const struct tc_warp_node *node, struct tc_warp_deadline deadline);
 #define FROM_NOW (-1) /* in place of a clock: the time is relative */
@@ -434,6 +441,9 @@ int tc_warp_make_vdso(struct tc_error *err);
 /* Leads the kernel's vDSO in the host, which executes no program, to ours. */
 void tc_warp_redirect_vdso(struct tc_warp_thread *t);
 void tc_warp_prepare_image(struct tc_warp_thread *t);
+/* For tc_warp_inject: the thread executes this instruction in place of its next one, with all signals blocked, and
+ * stops at the exit of the system call. */
+void tc_warp_execute_call(struct tc_warp_thread *t, uint32_t instruction);
 /* For a SIGSEGV: true if it came from an instruction that is emulated. */
 bool tc_warp_handle_fault(struct tc_warp_thread *t);
 tc_warp_handler tc_warp_on_sigaction;
@@ -461,6 +471,8 @@ size_t tc_warp_take_sent(size_t size);
 bool tc_warp_peek(const struct tc_warp_thread *t, uint64_t address, void *out, size_t size);
 /* False for the address 0. */
 bool tc_warp_poke(const struct tc_warp_thread *t, uint64_t address, const void *data, size_t size);
+/* The same for memory that the thread itself cannot write. False with errno. */
+bool tc_warp_poke_code(const struct tc_warp_thread *t, uint64_t address, const void *code, size_t size);
 /* Seeded bytes. Their number, or -EFAULT. */
 long tc_warp_poke_random(struct tc_warp_thread *t, uint64_t address, size_t size);
 /* /proc/TID/FILE as a text; "" if it cannot be read. */
@@ -507,48 +519,5 @@ bool tc_warp_is_trusted(const struct tc_warp_thread *t, long number);
 void tc_warp_check_call(const struct tc_warp_thread *t, long number);
 /* Returns `text`. */
 const char *tc_warp_name_call(long number, char text[static WHAT_SIZE]);
-
-/* ---- x86_64.c: what depends on the processor ---- */
-
-enum tc_warp_entry { ENTRY_CLOCK_GETTIME, ENTRY_GETTIMEOFDAY, ENTRY_TIME, ENTRY_GETCPU, ENTRY_GETRANDOM, ENTRY_COUNT };
-#define CODE_OFFSET  6144 /* of the vDSO's code from the page */
-#define SPARE_OFFSET 7168 /* of the room after it */
-#define SPARE_BYTES  1024
-#define JUMP_SIZE    16
-
-/* ELF's number of the machine; 0: this processor is not supported, and the functions below must not be called. */
-uint16_t tc_warp_elf_machine(void);
-/* Copies the vDSO's code, at most 1024 bytes, to `code`, and gives the offsets of its functions. */
-void tc_warp_copy_code(uint8_t *code, size_t entries[static ENTRY_COUNT]);
-/* Overwrites the beginning of `code`, a function's, with a jump. */
-void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target);
-/* Reads the registers of a stopped thread, and sets `args`. The number of the call that it is in or has just left;
- * negative: none. */
-long tc_warp_read_registers(struct tc_warp_thread *t);
-/* The rest need the registers as they were last read. */
-uint64_t tc_warp_stack(const struct tc_warp_thread *t);
-void tc_warp_set_stack(struct tc_warp_thread *t, uint64_t address);
-uint64_t tc_warp_place(const struct tc_warp_thread *t); /* of its next instruction */
-/* False if the word at that place is no longer `code`. */
-bool tc_warp_set_breakpoint(const struct tc_warp_thread *t, uint64_t place, long code);
-/* Puts the code back. True if the thread has trapped there: it then stands at that place, with its registers read. */
-bool tc_warp_clear_breakpoint(struct tc_warp_thread *t, uint64_t place, long code, bool has_trapped);
-bool tc_warp_is_native(const struct tc_warp_thread *t); /* no 32-bit program */
-long tc_warp_get_result(const struct tc_warp_thread *t);
-/* `skips`: the kernel neither executes nor restarts the call. */
-void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips);
-/* Lets a thread that is outside of a system call make one. Its result. */
-long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[static 4]);
-/* Makes the instructions fault that tell time, randomness or the core. Call the first in host and scheduler, the second
- * after each exec. */
-void tc_warp_trap_instructions(bool is_scheduler);
-void tc_warp_trap_features(struct tc_warp_thread *t);
-/* If the thread stands at such an instruction: executes it, and returns true. */
-bool tc_warp_emulate_instruction(struct tc_warp_thread *t);
-/* A hash of the registers, `deeply` also of vector registers and the top of the stack. 0 if the next instruction is a
- * system call, pushf or popf. */
-uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply);
-/* A hash of the processor's model and features. */
-uint64_t tc_warp_hash_processor(void);
 
 #endif

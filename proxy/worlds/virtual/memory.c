@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ptrace.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -22,6 +23,21 @@ bool tc_warp_poke(const struct tc_warp_thread *t, uint64_t address, const void *
 {
     const struct iovec here = {(void *)data, size}, there = {tc_warp_pointer(address), size};
     return address && process_vm_writev(t->tid, &here, 1, &there, 1, 0) == (ssize_t)size;
+}
+
+bool tc_warp_poke_code(const struct tc_warp_thread *t, uint64_t address, const void *code, size_t size)
+{
+    for (size_t done = 0; done < size;) {
+        const size_t offset = (address + done) % sizeof(long), room = sizeof(long) - offset;
+        const size_t part = size - done < room ? size - done : room;
+        const uint64_t at = address + done - offset;
+        long word = ptrace(PTRACE_PEEKTEXT, t->tid, at, 0);
+        memcpy((uint8_t *)&word + offset, (const uint8_t *)code + done, part);
+        if (ptrace(PTRACE_POKETEXT, t->tid, at, word))
+            return false;
+        done += part;
+    }
+    return true;
 }
 
 long tc_warp_poke_random(struct tc_warp_thread *t, uint64_t address, size_t size)

@@ -29,7 +29,7 @@ static bool is_first_sleep(struct tc_warp_thread *t)
 {
     return t->call->handle == tc_warp_on_sleep &&
            t->deadline.at_ns - tc_warp_read_clock(t->process->node, false) == FIRST_SLEEP_NS &&
-           tc_warp_read_registers(t) >= 0 && t->args[0] == tc_warp_stack(t);
+           tc_warp_read_registers(t) >= 0 && t->args[0] == tc_warp_stack(t) + tc_warp_processor.go_locals_offset;
 }
 
 int64_t tc_warp_monitor_rest_ns(struct tc_warp_thread *t)

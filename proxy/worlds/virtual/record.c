@@ -23,6 +23,8 @@
  *    the clock runs no faster than real time.
  *  - not-emulated: The program is 32-bit, or a thread blocked in a call that calls.c lacks. Examples are opening a
  *    FIFO and a futex with priority inheritance.
+ *  - real-counter: A node has started a program on arm64 before Linux 6.12, where the counter register shows real time.
+ *    Few programs read it, so such runs usually repeat.
  *
  * Some influences go unnoticed: the contents of /proc, device numbers, free disk space, and rdrand on processors
  * that cannot hide it. */

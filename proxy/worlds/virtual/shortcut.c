@@ -25,6 +25,8 @@ static uint64_t followed, watched_calls; /* bytes of the journal that are done; 
 
 void tc_warp_make_shortcuts(void)
 {
+    if (!tc_warp_processor.has_shortcuts)
+        return;
     segment_id = shmget(IPC_PRIVATE, SHORTCUT_STATE + sizeof *state, IPC_CREAT | 0777);
     uint8_t *memory = shmat(segment_id, tc_warp_pointer(SHORTCUT_ADDRESS), SHM_EXEC);
     if ((intptr_t)memory == -1)
@@ -102,10 +104,12 @@ static void divert_site(const struct tc_warp_thread *t, long number, uint64_t si
 void tc_warp_add_shortcut(const struct tc_warp_thread *t, long number, uint64_t place)
 {
     struct tc_warp_process *p = t->process;
+    if (!p->page)
+        return;
     const uint64_t site = tc_warp_find_site(place);
     uint64_t *tried = &p->sites[tc_random_scramble(site) % COUNT(p->sites)];
     p->calls += p->calls < CALLS_LEAST;
-    if (!p->page || p->calls < CALLS_LEAST || !t->call || !t->call->has_shortcut || *tried == site)
+    if (p->calls < CALLS_LEAST || !t->call || !t->call->has_shortcut || *tried == site)
         return;
     *tried = site;
     divert_site(t, number, site);

@@ -16,7 +16,6 @@
 
 #define PIECE_BYTES ((size_t)256 << 10)
 #define PARTS_MAX   1024 /* IOV_MAX, of buffers and of messages */
-#define PAGE_BYTES  4096
 
 static uint8_t piece[PIECE_BYTES];
 
@@ -282,7 +281,7 @@ static bool can_sync(const struct tc_warp_thread *t)
     const struct tc_machine *machine = &t->process->node->machine;
     struct stat file;
     if (t->call->only.mask) /* a mapping need not be readable, and must not escape a fault of the disk then */
-        return t->args[0] % PAGE_BYTES == 0 &&
+        return t->args[0] % (uint64_t)sysconf(_SC_PAGESIZE) == 0 &&
                (machine->sync_fails || machine->sync_ns || tc_warp_peek(t, t->args[0], &(char){0}, 1));
     const int copy = tc_warp_borrow(t->process, (int)t->args[0]);
     const bool is_file = fstat(copy, &file) == 0 &&

@@ -15,7 +15,7 @@
 #define RETRIES_ALIKE 64   /* then the pause between them doubles */
 #define DOUBLINGS_MAX 16
 
-/* What the next PTRACE_EVENT_STOP is for. */
+/* What the next stop is for. */
 struct turn {
     struct tc_warp_thread *thread;
     enum tc_warp_alarm alarm;
@@ -48,10 +48,11 @@ static bool run_to_stop(struct turn *turn, int *status)
     if (t->is_answered)
         tc_warp_set_result(t, t->result, true);
     t->is_answered = false;
-    /* With an interrupt pending, a call either completes at once or comes back to be restarted. */
+    /* With an interrupt pending, a call either completes at once or comes back to be restarted. Its result is read at
+     * its exit: by the stop for the interrupt, arm64 has overwritten it. */
     if (turn->is_attempting)
         ptrace(PTRACE_INTERRUPT, t->tid, 0, 0);
-    ptrace(turn->stops_after_call ? PTRACE_SYSCALL : PTRACE_CONT, t->tid, 0, turn->signal);
+    ptrace(turn->stops_after_call || turn->is_attempting ? PTRACE_SYSCALL : PTRACE_CONT, t->tid, 0, turn->signal);
     turn->signal = 0;
     turn->alarm = NO_ALARM;
     uint32_t asleep = 0;
@@ -251,9 +252,7 @@ static bool handle_stop(struct turn *turn, int *status)
     case PTRACE_EVENT_STOP:                                               /* SIGCONT causes one, too */
         if (WSTOPSIG(*status) != SIGTRAP && WSTOPSIG(*status) != SIGSTOP) /* only SIGSTOP pauses a process here */
             tc_warp_doubt(t->process, "being stopped by a terminal's signal");
-        if (turn->is_attempting)
-            finish_attempt(turn);
-        else if (alarm == IS_BLOCKED)
+        if (alarm == IS_BLOCKED)
             tc_warp_leave_in_kernel(t);
         else if (alarm == IS_BUSY)
             return !tc_warp_examine(t, status);
@@ -271,7 +270,9 @@ static bool handle_stop(struct turn *turn, int *status)
         handle_birth(t, *status >> 16);
         break;
     default:
-        if (WSTOPSIG(*status) != SIGSEGV || !tc_warp_handle_fault(t))
+        if (turn->is_attempting)
+            finish_attempt(turn);
+        else if (WSTOPSIG(*status) != SIGSEGV || !tc_warp_handle_fault(t))
             deliver_signal(turn, WSTOPSIG(*status));
         else if (t->state != DEAD && tc_warp.page->reads >= tc_warp.page->reads_max)
             tc_warp_make_ready(t);

@@ -11,8 +11,8 @@
  * in real time.
  *
  * Besides the list in reference/manual/virtual-time.md, every program meets these differences from a live run:
- *  - Futexes, sleeps, poll and its relatives, timerfd, alarm, setitimer, POSIX timers and rdtsc follow the virtual
- *    clock. Each program reads that clock through a vDSO (image.c), even if it is statically linked.
+ *  - Futexes, sleeps, poll and its relatives, timerfd, alarm, setitimer, POSIX timers and the processor's counter
+ * follow the virtual clock. Each program reads that clock through a vDSO (image.c), even if it is statically linked.
  *  - A node that never rests gets 5,000 turns per second after its first second. Clients are limited because a run
  *    with a client that never pauses would not end.
  *  - A thread polls if it waits repeatedly without reading or writing a socket. CometBFT has a ticker of 100
@@ -423,8 +423,9 @@ int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err)
     const size_t size = sizeof *tc_warp.shared + config->result_size;
     const pid_t caller = getpid();
     sigset_t signals, mask;
-    if (!tc_warp_elf_machine())
-        return tc_error_set(err, TC_EPERMISSION, "virtual time needs an x86-64 processor; --world live does not");
+    if (!tc_warp_processor.elf_machine)
+        return tc_error_set(err, TC_EPERMISSION,
+                            "virtual time needs an x86-64 or arm64 processor; --world live does not");
     struct tc_warp_shared *shared = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED)
         return tc_error_set(err, TC_EMEMORY, "no memory for virtual time");

@@ -35,8 +35,8 @@ struct tc_warp_config {
 
 /* Runs the host and returns its result and error. The caller must have one thread. SIGINT, SIGTERM and SIGHUP are
  * passed on to the host, and the caller's death ends all. TC_EPERMISSION with the reason: another processor than
- * x86-64, no namespaces, seccomp or ptrace; TC_EINTERRUPTED: such a signal ended the host; TC_ELIMIT: too many threads,
- * timers or descriptors; TC_EINTERNAL: the host or the scheduler crashed; TC_EIO, TC_EMEMORY. */
+ * x86-64 or arm64, no namespaces, seccomp or ptrace; TC_EINTERRUPTED: such a signal ended the host; TC_ELIMIT: too many
+ * threads, timers or descriptors; TC_EINTERNAL: the host or the scheduler crashed; TC_EIO, TC_EMEMORY. */
 int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err);
 
 /* ---- for the host, and its forks until they execute a program ---- */

@@ -1,8 +1,6 @@
-/* What depends on the processor: registers, the code of the vDSO, and instructions that are emulated. */
+/* processor.h for x86-64: registers, the code of the vDSO, and instructions that are emulated. */
 #define _GNU_SOURCE
 #include "internal.h"
-
-#include <stdlib.h>
 
 #ifdef __x86_64__
 
@@ -16,7 +14,6 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/user.h>
-#include <sys/wait.h>
 #include <ucontext.h>
 #include <unistd.h>
 
@@ -27,13 +24,8 @@
 #define BREAKPOINT_CODE 0xcc
 #define TRACE_FLAGS     0x10100 /* TF and RF, which stepping sets */
 #define RED_ZONE        128
-#define STRING(x)       #x
-#define NUMBER(x)       STRING(x)
 
 _Static_assert(sizeof(struct user_regs_struct) <= sizeof((struct tc_warp_thread *)0)->registers, "room for registers");
-_Static_assert(offsetof(struct tc_warp_page, wall_ns) == 8 && offsetof(struct tc_warp_page, reads) == 16 &&
-                   offsetof(struct tc_warp_page, reads_max) == 24 && offsetof(struct tc_warp_page, step_ns) == 32,
-               "the code below reads the page");
 
 /* ---- the vDSO ---- */
 
@@ -84,23 +76,22 @@ __asm__(".pushsection .rodata\n"
 extern const uint8_t tc_warp_code[] __attribute__((visibility("hidden")));
 extern const uint64_t tc_warp_code_table[ENTRY_COUNT + 1] __attribute__((visibility("hidden")));
 
-uint16_t tc_warp_elf_machine(void)
-{
-    return EM_X86_64;
-}
+const struct tc_warp_processor tc_warp_processor = {
+    .elf_machine = EM_X86_64,
+    .version = "LINUX_2.6",
+    .version_hash = 0x3ae75f6,
+    .names = {"__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time", "__vdso_getcpu", "__vdso_getrandom"},
+    .code = tc_warp_code,
+    .entries = tc_warp_code_table,
+    .has_shortcuts = true,
+};
 
-void tc_warp_copy_code(uint8_t *code, size_t entries[static ENTRY_COUNT])
+bool tc_warp_divert_function(const struct tc_warp_thread *t, enum tc_warp_entry entry, const void *function,
+                             uint64_t target)
 {
-    memcpy(code, tc_warp_code, tc_warp_code_table[ENTRY_COUNT]);
-    for (size_t i = 0; i < ENTRY_COUNT; i++)
-        entries[i] = tc_warp_code_table[i];
-}
-
-void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target)
-{
-    static const uint8_t jump[12] = {0x48, 0xb8, [10] = 0xff, 0xe0}; /* movabs $target, %rax; jmp *%rax */
-    memcpy(code, jump, sizeof jump);
-    memcpy(code + 2, &target, sizeof target);
+    uint8_t jump[12] = {0x48, 0xb8, [10] = 0xff, 0xe0}; /* movabs $target, %rax; jmp *%rax */
+    memcpy(jump + 2, &target, sizeof target);
+    return tc_warp_poke_code(t, (uintptr_t)function, jump, sizeof jump);
 }
 
 /* ---- registers ---- */
@@ -117,6 +108,12 @@ long tc_warp_read_registers(struct tc_warp_thread *t)
         return -1;
     memcpy(t->args, (uint64_t[]){r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}, sizeof t->args);
     return (long)r->orig_rax;
+}
+
+long tc_warp_rewind_call(struct tc_warp_thread *t)
+{
+    const long number = tc_warp_read_registers(t);
+    return number >= 0 && tc_warp_would_block(t) ? number : -1;
 }
 
 uint64_t tc_warp_stack(const struct tc_warp_thread *t)
@@ -173,24 +170,13 @@ long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[s
 {
     const struct user_regs_struct *saved = get_registers(t);
     struct user_regs_struct r = *saved;
-    const long code = ptrace(PTRACE_PEEKTEXT, t->tid, saved->rip, 0);
-    uint64_t mask = 0, all = UINT64_MAX;
-    ptrace(PTRACE_GETSIGMASK, t->tid, sizeof mask, &mask);
-    ptrace(PTRACE_SETSIGMASK, t->tid, sizeof all, &all);
-    ptrace(PTRACE_POKETEXT, t->tid, saved->rip, (long)SYSCALL_CODE);
     r.rax = (uint64_t)number;
     r.orig_rax = UINT64_MAX;
     r.rdi = args[0], r.rsi = args[1], r.rdx = args[2], r.r10 = args[3];
     ptrace(PTRACE_SETREGS, t->tid, 0, &r);
-    for (int stops = 0, status = 0; stops < 2 && t->state != DEAD && ptrace(PTRACE_SYSCALL, t->tid, 0, 0) == 0;) {
-        while (tc_warp_next_event(&status) != t->tid)
-            ;
-        stops += WIFSTOPPED(status) && WSTOPSIG(status) == (SIGTRAP | 0x80);
-    }
+    tc_warp_execute_call(t, SYSCALL_CODE);
     const long result = ptrace(PTRACE_GETREGS, t->tid, 0, &r) ? -ESRCH : (long)r.rax;
-    ptrace(PTRACE_POKETEXT, t->tid, saved->rip, code);
     ptrace(PTRACE_SETREGS, t->tid, 0, saved);
-    ptrace(PTRACE_SETSIGMASK, t->tid, sizeof mask, &mask);
     return result;
 }
 
@@ -269,7 +255,7 @@ void tc_warp_trap_instructions(bool is_scheduler)
 }
 
 /* Some processors cannot: programs then see that rdrand exists. */
-void tc_warp_trap_features(struct tc_warp_thread *t)
+void tc_warp_hide_features(struct tc_warp_thread *t)
 {
     (void)tc_warp_inject(t, SYS_arch_prctl, (uint64_t[4]){ARCH_SET_CPUID, 0});
 }
@@ -304,14 +290,6 @@ uint64_t tc_warp_hash_processor(void)
     return tc_random_mix_bytes(hash, (struct tc_slice){(const uint8_t *)read_features(7, 0), 16});
 }
 
-/* A counter of 1 GHz. Its steps are uneven, since libraries that gather entropy from it test that. */
-static uint64_t read_counter(struct tc_warp_thread *t)
-{
-    if (tc_warp.page->reads < tc_warp.page->reads_max && tc_warp.page->step_ns)
-        tc_warp.page->reads += 1 + tc_warp_draw(&t->process->random) % 16;
-    return (uint64_t)tc_warp.page->monotonic_ns + tc_warp.page->reads * tc_warp.page->step_ns;
-}
-
 bool tc_warp_emulate_instruction(struct tc_warp_thread *t)
 {
     struct user_regs_struct *r = get_registers(t);
@@ -324,38 +302,11 @@ bool tc_warp_emulate_instruction(struct tc_warp_thread *t)
         const uint32_t *value = read_features((uint32_t)r->rax, (uint32_t)r->rcx);
         r->rax = value[0], r->rbx = value[1], r->rcx = value[2], r->rdx = value[3];
     } else {
-        const uint64_t ticks = read_counter(t);
+        const uint64_t ticks = tc_warp_read_counter(t);
         r->rax = (uint32_t)ticks, r->rdx = ticks >> 32, r->rcx = length == 3 ? 0 : r->rcx;
     }
     r->rip += (uint64_t)length;
     return ptrace(PTRACE_SETREGS, t->tid, 0, r) == 0;
 }
-
-#else
-
-uint16_t tc_warp_elf_machine(void)
-{
-    return 0;
-}
-
-/* clang-format off */
-void tc_warp_copy_code(uint8_t *code, size_t entries[static ENTRY_COUNT]) { abort(); }
-void tc_warp_write_jump(uint8_t code[static JUMP_SIZE], uint64_t target) { abort(); }
-long tc_warp_read_registers(struct tc_warp_thread *t) { abort(); }
-uint64_t tc_warp_stack(const struct tc_warp_thread *t) { abort(); }
-void tc_warp_set_stack(struct tc_warp_thread *t, uint64_t address) { abort(); }
-uint64_t tc_warp_place(const struct tc_warp_thread *t) { abort(); }
-bool tc_warp_set_breakpoint(const struct tc_warp_thread *t, uint64_t place, long code) { abort(); }
-bool tc_warp_clear_breakpoint(struct tc_warp_thread *t, uint64_t place, long code, bool has_trapped) { abort(); }
-bool tc_warp_is_native(const struct tc_warp_thread *t) { abort(); }
-long tc_warp_get_result(const struct tc_warp_thread *t) { abort(); }
-void tc_warp_set_result(struct tc_warp_thread *t, long result, bool skips) { abort(); }
-long tc_warp_inject(struct tc_warp_thread *t, long number, const uint64_t args[static 4]) { abort(); }
-uint64_t tc_warp_hash_state(const struct tc_warp_thread *t, bool deeply) { abort(); }
-void tc_warp_trap_instructions(bool is_scheduler) { abort(); }
-void tc_warp_trap_features(struct tc_warp_thread *t) { abort(); }
-uint64_t tc_warp_hash_processor(void) { abort(); }
-bool tc_warp_emulate_instruction(struct tc_warp_thread *t) { abort(); }
-/* clang-format on */
 
 #endif

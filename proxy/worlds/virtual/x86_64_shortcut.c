@@ -23,8 +23,6 @@
 
 #define AT(member)     (SHORTCUT_ADDRESS + SHORTCUT_STATE + offsetof(struct tc_warp_shortcuts, member))
 #define SET(name, ...) __asm__(".set .L" #name ", %c0" : : "i"(__VA_ARGS__))
-#define STRING(x)      #x
-#define NUMBER(x)      STRING(x)
 
 /* clang-format off */
 /* Saves the registers, and goes on at .Lwake, .Loption or .Lfile, if the call may have a shortcut. */
