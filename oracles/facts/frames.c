@@ -1,5 +1,7 @@
 #include "frames.h"
 
+#include "proxy/base/prefetch.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +21,7 @@ struct tc_frames {
 
 struct tc_frames *tc_frames_new(size_t size)
 {
-    assert(size >= 1024 && size % 8 == 0);
+    assert(size >= 1024 && (size & (size - 1)) == 0);
     struct tc_frames *frames = calloc(1, sizeof *frames);
     if (!frames)
         return NULL;
@@ -46,7 +48,7 @@ uint64_t tc_frames_put(struct tc_frames *frames, uint64_t time_ns, uint16_t from
     size_t need = (sizeof(struct frame_head) + bytes.len + 7) & ~(size_t)7;
     if (need > frames->size / 8)
         return 0;
-    size_t at = frames->end % frames->size;
+    size_t at = frames->end & (frames->size - 1);
     if (frames->size - at < need) { /* a frame never wraps around the end */
         frames->end += frames->size - at;
         at = 0;
@@ -55,6 +57,7 @@ uint64_t tc_frames_put(struct tc_frames *frames, uint64_t time_ns, uint16_t from
     memcpy(frames->bytes + at, &head, sizeof head);
     if (bytes.len > 0)
         memcpy(frames->bytes + at + sizeof head, bytes.data, bytes.len);
+    tc_prefetch(frames->bytes + at + need, need);
     uint64_t reference = frames->end;
     frames->end += need;
     return reference;
@@ -64,7 +67,7 @@ bool tc_frames_get(const struct tc_frames *frames, uint64_t reference, struct tc
 {
     if (reference == 0 || reference >= frames->end || frames->end - reference > frames->size)
         return false;
-    const uint8_t *at = frames->bytes + reference % frames->size;
+    const uint8_t *at = frames->bytes + (reference & (frames->size - 1));
     struct frame_head head;
     memcpy(&head, at, sizeof head);
     *out = (struct tc_kept_frame){.time_ns = head.time_ns,

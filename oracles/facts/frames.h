@@ -13,7 +13,7 @@ struct tc_kept_frame {
     struct tc_slice bytes;
 };
 
-/* A ring of `size` bytes (a multiple of 8). NULL if out of memory. */
+/* A ring of `size` bytes (a power of two). NULL if out of memory. */
 struct tc_frames *tc_frames_new(size_t size);
 void tc_frames_free(struct tc_frames *frames);
 

@@ -1,5 +1,7 @@
 #include "table.h"
 
+#include "proxy/base/prefetch.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -164,7 +166,10 @@ static inline void *find_near(struct tc_table *table, uint64_t key)
     if ((next & table->last) == 0 || next >= table->count)
         return NULL;
     struct row_head *behind = (struct row_head *)(void *)((uint8_t *)last + table->stride);
-    return behind->key == key ? find_in_bucket(table, next, behind) : NULL;
+    if (behind->key != key)
+        return NULL;
+    tc_prefetch((uint8_t *)behind + table->stride, table->stride);
+    return find_in_bucket(table, next, behind);
 }
 
 static void *find_far(struct tc_table *table, uint64_t key)
@@ -187,6 +192,7 @@ static void *put_new_row(struct tc_table *table, uint64_t key)
     const uint32_t index = (table->begin + table->count) & (table->rows - 1);
     struct row_head *head = head_at(table, index);
     memset(head, 0, table->stride);
+    tc_prefetch((uint8_t *)head + table->stride, table->stride);
     head->key = key;
     link_row(table, index);
     table->count++;

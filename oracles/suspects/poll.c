@@ -97,12 +97,12 @@ void tc_poll_free(struct tc_poll *p)
 
 /* ---- the data path ---- */
 
-static uint64_t hash_slot(const struct tc_poll *p, const struct tc_statement *s, uint16_t author)
+static uint64_t hash_slot(const struct tc_poll *p, const struct tc_statement *s, uint16_t author, uint64_t sequence)
 {
     const uint64_t group = p->env->cluster->group_of[author];
     if (p->lacks_view && p->lacks_sequence)
         return tc_random_fold_bytes(group, (struct tc_slice){s->value.bytes, TC_VALUE_SIZE});
-    const uint64_t place = tc_random_fold(p->lacks_view ? 0 : s->view, p->lacks_sequence ? 0 : s->sequence);
+    const uint64_t place = tc_random_fold(p->lacks_view ? 0 : s->view, p->lacks_sequence ? 0 : sequence);
     return tc_random_scramble(place + (group << 56) + (p->lacks_epoch ? 0 : s->epoch << 24));
 }
 
@@ -178,7 +178,9 @@ void tc_poll_deliver(struct tc_poll *p, const struct tc_message *m, uint64_t now
         p->lacks_sequence = !s->has_sequence;
         p->lacks_epoch = !s->has_epoch;
     }
-    struct slot *slot = find_slot(p, hash_slot(p, s, author), now_ns);
+    if (!p->lacks_sequence)
+        __builtin_prefetch(&p->keys[hash_slot(p, s, author, s->sequence + 1) % KEYS]);
+    struct slot *slot = find_slot(p, hash_slot(p, s, author, s->sequence), now_ns);
     if (slot && s->kind == TC_KIND_VOTE) {
         take_vote(p, slot, m, author, now_ns);
     } else if (slot && !tc_nodeset_has(&slot->offered, m->to)) {

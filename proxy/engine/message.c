@@ -123,7 +123,7 @@ void tc_engine_observe_message(struct tc_engine *e, const struct tc_message *m, 
 }
 
 /* Index of the message's set in the largest table. Consecutive sequence numbers of one link get consecutive sets, so
- * that the processor prefetches the next one: the table exceeds the nearest cache. */
+ * that the next one can be prefetched: the table exceeds the nearest cache. */
 static uint32_t hash_occurrence(const struct tc_message *m, uint64_t tag)
 {
     uint64_t at = tag >> 32;
@@ -142,6 +142,7 @@ static inline struct tc_occurrence *find_occurrence(struct tc_engine *e, uint32_
     const uint32_t index = place & (e->occurrence_sets - 1);
     struct tc_occurrence *set = &e->occurrences[(size_t)index * TC_OCCURRENCE_WAYS];
     uint64_t *word = &e->occurrence_begun[index / 64];
+    __builtin_prefetch(set + TC_OCCURRENCE_WAYS);
     if (!(*word >> index % 64 & 1)) {
         *word |= UINT64_C(1) << index % 64;
         for (size_t i = 0; i < TC_OCCURRENCE_WAYS; i++)

@@ -1,5 +1,7 @@
 #include "ballots.h"
 
+#include "proxy/base/prefetch.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +15,7 @@ struct tc_ballots {
     size_t data_offset;           /* in a ballot */
     uint64_t at[TC_REPLICAS_MAX]; /* the highest number in each replica's own statements */
     uint64_t reached, top;
+    uint64_t opened; /* the number that tc_ballots_open was last asked for */
     /* The range of the refused numbers of each class. With one range for all, two far numbers of a traitor would make
      * every slot between them partial. */
     uint64_t refused_classes; /* bit mask */
@@ -137,8 +140,23 @@ struct tc_ballot_slot *tc_ballots_slot(const struct tc_ballots *store, uint64_t 
     return slot && slot->number == number ? slot : NULL;
 }
 
+/* Messages that arrive together are mostly about consecutive slots. A slot tells where its ballots are, so it is
+ * fetched one step before them. */
+static inline __attribute__((always_inline)) void prefetch_slots(const struct tc_ballots *store, uint64_t number)
+{
+    const struct tc_ballot_slot *next = store->slots[(number + 1) & (store->options.slots - 1)];
+    const struct tc_ballot_slot *later = store->slots[(number + 2) & (store->options.slots - 1)];
+    if (later)
+        tc_prefetch(later, sizeof *later);
+    if (next)
+        tc_prefetch(next->arena._first, next->arena._total + TC_CACHE_LINE);
+}
+
 struct tc_ballot_slot *tc_ballots_open(struct tc_ballots *store, uint64_t number)
 {
+    if (number == store->opened + 1)
+        prefetch_slots(store, number);
+    store->opened = number;
     struct tc_ballot_slot *slot = tc_ballots_slot(store, number);
     return slot ? slot : begin_slot(store, number);
 }

@@ -58,7 +58,8 @@ void tc_justify_cache_verdict(struct tc_justifier *j, uint32_t type, uint32_t si
 {
     const uint64_t h = text_key(type, signer, body, signature);
     uint64_t *entry = &j->genuine[(h >> 1) & (j->genuine_size - 1)];
-    j->genuine_count += *entry == 0;
+    if (j->genuine_size < GENUINE_MAX) /* the count only decides on growth, and reading the entry is a cache miss */
+        j->genuine_count += *entry == 0;
     *entry = h | (genuine ? 1 : 0);
     if (j->genuine_count > j->genuine_size / 4 && j->genuine_size < GENUINE_MAX)
         grow_cache(j);

@@ -1,4 +1,5 @@
 #include "proxy/base/nodeset.h"
+#include "proxy/base/prefetch.h"
 #include "proxy/protocol/fields.h"
 #include "window_parts.h"
 
@@ -82,6 +83,7 @@ static void keep_bytes(struct tc_window *w, struct tc_window_record *r, struct t
         w->recent[slot].offset = block->bytes_used;
         w->recent[slot].len = (uint32_t)bytes.len;
         block->bytes_used += (uint32_t)bytes.len;
+        tc_prefetch(block->bytes + block->bytes_used, bytes.len);
     }
     r->frame.offset = w->recent[slot].offset;
     r->frame.len = w->recent[slot].len;
@@ -124,6 +126,7 @@ static void put_message_record(struct tc_window *w, const struct tc_observation 
                                    .touched = m->touched,
                                    .has_view = s->has_view,
                                    .has_sequence = s->has_sequence};
+    __builtin_prefetch(r + 1);
     memcpy(r->digest, s->value.bytes, sizeof r->digest);
     if (s->fields.base && is_long)
         keep_fields(w, r, s->fields);
