@@ -116,6 +116,19 @@ static void heard_counts_delivered_messages(void **state)
     world_free(w);
 }
 
+/* Sequence numbers from 128 on take two bytes, so entries are reused for longer and for shorter frames. */
+static void heard_keeps_the_latest_messages(void **state)
+{
+    struct world *w = world_new(4);
+    with_handler(w, "if m.kind ~= 'checkpoint' then return end"
+                    " local all = c:heard{ kind = 'vote', sequence = { 100, 200 }, each_link = true }"
+                    " assert(#all == 8, #all) for _, vote in ipairs(all) do assert(vote:verify()) end");
+    for (uint64_t i = 1; i <= 5000; i++)
+        handles(w, make_slot(w, "prepare", 1, 2, 0, (i + 500) % 1000, 7));
+    handles(w, make(w, "checkpoint", 1, 1, 0, NULL, NULL));
+    world_free(w);
+}
+
 static void arguments_are_typed(void **state)
 {
     struct world *w = world_new(4);
@@ -298,6 +311,7 @@ int main(void)
         cmocka_unit_test(a_default_victim_has_a_link),
         cmocka_unit_test(state_is_bounded),
         cmocka_unit_test(heard_counts_delivered_messages),
+        cmocka_unit_test(heard_keeps_the_latest_messages),
         cmocka_unit_test(arguments_are_typed),
         cmocka_unit_test(attack_files_are_checked),
         cmocka_unit_test(the_traitors_cannot_change_later),

@@ -1,8 +1,23 @@
 /* c:heard{…}: recent messages of the declared kinds, in a ring of 4096. */
 #include "internal.h"
 
+#include "proxy/base/prefetch.h"
 #include <stdlib.h>
 #include <string.h>
+
+#define REUSED_MAX 1024u /* bytes; a larger buffer is freed with its message */
+
+/* A frame, and the fields that filters read. Every script pays for one with each message, so it is short. */
+struct tc_heard {
+    uint8_t *frame; /* NULL: the entry is empty */
+    uint32_t frame_len, frame_size;
+    const char *type;
+    uint64_t key, epoch, view, sequence, slot;
+    uint16_t from, to, sender, signer;
+    uint8_t kind, phase;
+    bool has_view, has_sequence;
+    struct tc_value value;
+};
 
 static void forget_recent(struct tc_script *script, struct tc_heard *heard)
 {
@@ -11,27 +26,76 @@ static void forget_recent(struct tc_script *script, struct tc_heard *heard)
     *heard = (struct tc_heard){0};
 }
 
+/* Gives the next entry a buffer for `len` bytes, if possible the one that it has. NULL: out of memory. */
+static struct tc_heard *reserve_entry(struct tc_script *script, uint32_t len)
+{
+    struct tc_heard *heard = &script->heard[script->heard_next % TC_HEARD_MAX];
+    if (!heard->frame || len > heard->frame_size || heard->frame_size > REUSED_MAX) {
+        forget_recent(script, heard);
+        heard->frame = malloc(len);
+        if (!heard->frame)
+            return NULL;
+        heard->frame_size = len;
+    }
+    script->heard_bytes = script->heard_bytes - heard->frame_len + len;
+    heard->frame_len = len;
+    /* Drops the oldest messages, from the entry after this one on, until the rest fits. */
+    for (uint32_t i = 1; i < TC_HEARD_MAX && script->heard_bytes > TC_HEARD_BYTES; i++)
+        forget_recent(script, &script->heard[(script->heard_next + i) % TC_HEARD_MAX]);
+    script->heard_next++;
+    return heard;
+}
+
+static void keep_fields(struct tc_heard *heard, const struct tc_message *m)
+{
+    const struct tc_statement *s = m->statements;
+    heard->type = m->type;
+    heard->key = m->key;
+    heard->epoch = s->epoch;
+    heard->view = s->view;
+    heard->sequence = s->sequence;
+    heard->slot = s->slot;
+    heard->from = m->from;
+    heard->to = m->to;
+    heard->sender = m->sender;
+    heard->signer = s->signer;
+    heard->kind = (uint8_t)s->kind;
+    heard->phase = (uint8_t)s->phase;
+    heard->has_view = s->has_view;
+    heard->has_sequence = s->has_sequence;
+    heard->value = s->value;
+}
+
+static bool is_match(lua_State *L, int filter, const struct tc_heard *heard)
+{
+    const struct tc_message m = {.from = heard->from, .to = heard->to, .type = heard->type};
+    const struct tc_statement s = {.kind = heard->kind,
+                                   .phase = heard->phase,
+                                   .epoch = heard->epoch,
+                                   .view = heard->view,
+                                   .sequence = heard->sequence,
+                                   .slot = heard->slot,
+                                   .value = heard->value,
+                                   .signer = heard->signer,
+                                   .has_view = heard->has_view,
+                                   .has_sequence = heard->has_sequence};
+    return tc_filter_matches(L, filter, &m, &s);
+}
+
 void tc_heard_add(struct tc_script *script, const struct tc_message *message)
 {
     if (!script->heard)
         script->heard = calloc(TC_HEARD_MAX, sizeof *script->heard);
     if (!script->heard || !message->decoded || message->frame.len > TC_HEARD_BYTES / 4)
         return;
-    struct tc_heard *heard = &script->heard[script->heard_next % TC_HEARD_MAX];
-    forget_recent(script, heard);
-    /* Drops the oldest messages, from the entry after this one on, until the rest fits. */
-    for (uint32_t i = 1; i < TC_HEARD_MAX && script->heard_bytes + message->frame.len > TC_HEARD_BYTES; i++)
-        forget_recent(script, &script->heard[(script->heard_next + i) % TC_HEARD_MAX]);
-    heard->frame = malloc(message->frame.len);
-    if (!heard->frame)
+    struct tc_heard *heard = reserve_entry(script, (uint32_t)message->frame.len);
+    if (!heard)
         return;
     memcpy(heard->frame, message->frame.data, message->frame.len);
-    heard->frame_len = message->frame.len;
-    heard->neutral = *message;
-    heard->first = message->statements[0];
-    heard->first.body = heard->first.signature = (struct tc_slice){NULL, 0};
-    script->heard_bytes += heard->frame_len;
-    script->heard_next++;
+    keep_fields(heard, message);
+    const struct tc_heard *next = &script->heard[script->heard_next % TC_HEARD_MAX];
+    tc_prefetch(next->frame, next->frame_len);
+    tc_prefetch(next + 1, sizeof *next);
 }
 
 void tc_heard_free(struct tc_script *script)
@@ -63,9 +127,9 @@ static int context_heard(lua_State *L)
     for (uint32_t i = 1; script->heard && i <= TC_HEARD_MAX && i <= script->heard_next && count < limit; i++) {
         const struct tc_heard *heard = &script->heard[(script->heard_next - i) % TC_HEARD_MAX];
         tc_sandbox_charge(L, 20);
-        if (!heard->frame || !tc_filter_matches(L, 2, &heard->neutral, &heard->first))
+        if (!heard->frame || !is_match(L, 2, heard))
             continue;
-        lua_pushfstring(L, "%I/%d", (lua_Integer)heard->neutral.key, (int)heard->neutral.sender);
+        lua_pushfstring(L, "%I/%d", (lua_Integer)heard->key, (int)heard->sender);
         lua_pushvalue(L, -1);
         bool again = lua_rawget(L, 4) != LUA_TNIL && !each_link;
         lua_pop(L, 1);
@@ -73,7 +137,7 @@ static int context_heard(lua_State *L)
         lua_rawset(L, 4);
         if (again)
             continue;
-        tc_lua_push_frame(L, (struct tc_slice){heard->frame, heard->frame_len}, heard->neutral.from, heard->neutral.to);
+        tc_lua_push_frame(L, (struct tc_slice){heard->frame, heard->frame_len}, heard->from, heard->to);
         lua_rawseti(L, 3, ++count);
     }
     lua_createtable(L, (int)count, 0);

@@ -42,13 +42,6 @@ struct tc_lua_name {
 
 #define TC_NAMES_KNOWN 64
 
-struct tc_heard {
-    struct tc_message neutral; /* neutral fields only: no pointers but type */
-    struct tc_statement first;
-    uint8_t *frame;
-    size_t frame_len;
-};
-
 /* Functions that a script may define; the engine's bit for each is that of the enum. */
 /* The last report of c:check under one name. */
 struct tc_script_checked {
@@ -129,7 +122,7 @@ struct tc_script {
     size_t note_bytes;  /* bytes of notes so far */
     size_t table_bytes; /* bytes of c:report so far */
 
-    struct tc_heard *heard; /* ring; NULL if the script never uses `heard` */
+    struct tc_heard *heard; /* ring; NULL before the first message */
     uint32_t heard_next, heard_count;
     size_t heard_bytes;
 
