@@ -215,6 +215,7 @@ struct tc_engine {
         later; /* observations and decisions, from TC_LATER_FIRST on; appended to acts at the end of the step */
     struct tc_pool observations, decisions;
     struct tc_arena arena;
+    bool is_retained;            /* the next step does not reset `observations` and `arena` */
     struct tc_scheduled *popped; /* released when the next step begins */
     size_t popped_count, popped_size;
     void **retired; /* freed when the next step begins */

@@ -1,11 +1,13 @@
 /* The output of a step: actions on the world first, then observations and decisions, so that an observation follows the
  * write that it describes. */
 #include "internal.h"
+#include "retain.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define CHUNK_ITEMS 64
+#define CHUNK_ITEMS  64
+#define RETAINED_MAX (128u << 10) /* bytes of the arena */
 
 void *tc_pool_take(struct tc_pool *pool)
 {
@@ -231,7 +233,6 @@ void tc_engine_output_begin(struct tc_engine *e)
     e->step++;
     e->acts.count = 0;
     e->later.count = TC_LATER_FIRST;
-    e->observations.used = 0;
     e->decisions.used = 0;
     for (size_t i = 0; i < e->popped_count; i++)
         tc_schedule_release(e->schedule, &e->popped[i]);
@@ -239,7 +240,18 @@ void tc_engine_output_begin(struct tc_engine *e)
     for (size_t i = 0; i < e->retired_count; i++)
         free(e->retired[i]);
     e->retired_count = 0;
-    tc_arena_reset(&e->arena);
+    if (!e->is_retained) {
+        e->observations.used = 0;
+        tc_arena_reset(&e->arena);
+    }
+    e->is_retained = false;
+}
+
+bool tc_engine_retain(struct tc_engine *e)
+{
+    /* The cache of broadcasts has arenas of its own, which any step may reset. */
+    e->is_retained = !e->config.broadcasts && e->arena._total <= RETAINED_MAX;
+    return e->is_retained;
 }
 
 /* Joins both lists. A full step has a few hundred observations but only a few actions on the world, so these are copied

@@ -5,6 +5,7 @@
 
 #include "proxy/engine/engine.h"
 #include "proxy/engine/outage.h"
+#include "proxy/engine/retain.h"
 
 #include <assert.h>
 #include <semaphore.h>
@@ -294,6 +295,11 @@ int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_
     }
     *out = e->out;
     return 0;
+}
+
+bool tc_engine_retain(struct tc_engine *e)
+{
+    return false;
 }
 
 uint64_t tc_engine_deadline_ns(const struct tc_engine *e)

@@ -90,6 +90,7 @@ static void observe_time(struct tc_live *live, const struct tc_observation *exec
     o.clock.sequence = execution->executed.sequence;
     o.clock.carried_ns = execution->executed.time_ns;
     o.clock.true_ns = now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+    tc_backlog_flush(&live->backlog, &live->config.sink);
     live->config.sink.observe(live->config.sink.self, &o);
 }
 

@@ -26,6 +26,7 @@
 #ifndef TC_LIVE_PRIVATE_H
 #define TC_LIVE_PRIVATE_H
 
+#include "backlog.h"
 #include "live.h"
 #include "proxy/base/net/listen.h"
 #include "proxy/base/net/loop.h"
@@ -270,6 +271,7 @@ struct tc_live {
     struct tc_live_verify *verify;
     struct tc_live_watch *watcher;
     struct tc_live_stats stats;
+    struct tc_backlog backlog;
 };
 
 /* ---- live.c ---- */

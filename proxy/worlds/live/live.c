@@ -74,6 +74,7 @@ static void check_held_up(struct tc_live *live, uint64_t late_ns)
 static void run_chores(struct tc_live *live)
 {
     const uint64_t now_ns = tc_live_time_ns(live);
+    tc_backlog_flush(&live->backlog, &live->config.sink);
     if (now_ns >= live->tick_ns) {
         check_held_up(live, now_ns - live->tick_ns);
         live->tick_ns = now_ns + TC_LIVE_CHORE_NS;
@@ -229,6 +230,7 @@ int tc_live_run(struct tc_live *live, struct tc_error *err)
     tc_live_schedule(live);
     if (tc_loop_run(live->loop))
         tc_live_fail(live, TC_EIO, NULL);
+    tc_backlog_flush(&live->backlog, &live->config.sink);
     const uint64_t ended_ns = tc_live_now_ns(live);
     check_held_up(live, ended_ns > live->tick_ns ? ended_ns - live->tick_ns : 0);
     tc_live_drain(live);

@@ -15,6 +15,7 @@ static void observe_clock(struct tc_live *live, uint16_t node, bool is_wrong)
     struct tc_observation o = {.kind = TC_OBS_CLOCK, .node = node, .peer = TC_NODE_NONE, .text = ""};
     o.time_ns = tc_live_time_ns(live);
     o.clock.is_wrong = is_wrong;
+    tc_backlog_flush(&live->backlog, &live->config.sink);
     live->config.sink.observe(live->config.sink.self, &o);
 }
 

@@ -4,12 +4,16 @@
 #include "internal.h"
 #include "outage.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/prefetch.h"
+#include "proxy/engine/retain.h"
 #include "side.h"
 
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+#define MESSAGE_BYTES 384 /* that a decoded vote takes, with its envelope and statement */
 
 void tc_live_schedule(struct tc_live *live)
 {
@@ -46,6 +50,7 @@ void tc_live_queue_event(struct tc_live_conn *conn, uint32_t what)
 static void pass_observation(struct tc_live *live, const struct tc_observation *o)
 {
     struct tc_observation explained;
+    tc_backlog_flush(&live->backlog, &live->config.sink);
     const bool is_exit = o->kind == TC_OBS_NODE_EXIT;
     if ((is_exit || o->kind == TC_OBS_HALTED || o->kind == TC_OBS_PANICKED) && o->node < TC_REPLICAS_MAX) {
         explained = *o;
@@ -66,6 +71,8 @@ static void pass_observation(struct tc_live *live, const struct tc_observation *
 
 static void execute_action(struct tc_live *live, const struct tc_action *action)
 {
+    if (action->kind != TC_ACT_WRITE && action->kind != TC_ACT_OBSERVE)
+        tc_backlog_flush(&live->backlog, &live->config.sink);
     switch (action->kind) {
     case TC_ACT_WRITE:
         if (live->transit)
@@ -76,7 +83,8 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
     case TC_ACT_OBSERVE:
         if (tc_live_phase_needs(live, action->observation))
             tc_live_phase_observe(live, action->observation);
-        pass_observation(live, action->observation);
+        if (!tc_backlog_add(&live->backlog, action->observation))
+            pass_observation(live, action->observation);
         break;
     case TC_ACT_DECISION:
         live->config.sink.decide(live->config.sink.self, action->decision);
@@ -127,12 +135,38 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
     }
 }
 
+/* The messages of a long read exceed the nearest cache. Each one's first statement follows it closely in the arena. */
+static void execute_actions(struct tc_live *live, struct tc_actions actions)
+{
+    for (size_t i = 0; i < actions.count; i++) {
+        const struct tc_action *action = &actions.items[i];
+        if (i + 2 < actions.count && action[1].kind == TC_ACT_OBSERVE) {
+            __builtin_prefetch(action[2].observation);
+            if (action[1].observation->kind == TC_OBS_MESSAGE)
+                tc_prefetch(action[1].observation->message.message, MESSAGE_BYTES);
+        }
+        execute_action(live, action);
+    }
+}
+
+/* The backlog waits only through steps that forward or deliver bytes. Nothing waits in virtual time, where the sink's
+ * system calls are part of the schedule, nor before the first phase, whose start depends on what the sink has seen. */
+static void prepare_backlog(struct tc_live *live, struct tc_event *event)
+{
+    const bool is_traffic = event->kind == TC_EV_BYTES || event->kind == TC_EV_TIMER;
+    if (live->backlog.count > 0 && !(is_traffic && tc_engine_retain(live->config.engine)))
+        tc_backlog_flush(&live->backlog, &live->config.sink);
+    if (event->kind == TC_EV_BYTES && live->phase_begun && !live->config.is_clock_exact && !live->draining)
+        event->bytes = tc_backlog_copy(&live->backlog, event->bytes);
+}
+
 static void step_engine(struct tc_live *live, struct tc_event *event)
 {
     struct tc_actions actions = {0};
     event->now_ns = tc_live_time_ns(live);
     if (!event->text)
         event->text = "";
+    prepare_backlog(live, event);
     tc_live_watch_begin(live->watcher, tc_loop_now_ns(live->loop));
     const int status = tc_engine_step(live->config.engine, event, &actions);
     tc_live_watch_end(live->watcher);
@@ -143,8 +177,7 @@ static void step_engine(struct tc_live *live, struct tc_event *event)
     for (size_t i = 0; live->config.signatures && i < actions.count; i++) /* observations follow their writes */
         if (actions.items[i].kind == TC_ACT_OBSERVE)
             tc_signature_cost_add(live->config.signatures, actions.items[i].observation);
-    for (size_t i = 0; i < actions.count; i++)
-        execute_action(live, &actions.items[i]);
+    execute_actions(live, actions);
 }
 
 static void send_queue_event(struct tc_live *live, struct tc_live_conn *conn)
