@@ -18,15 +18,19 @@
 #include "proxy/base/nodeset.h"
 
 #include <inttypes.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
 #define START_TIMEOUT_NS UINT64_C(10000000000)
 #define START_LINKS_NS   UINT64_C(20000000000) /* encrypted links: nodes retry a failed connection only after seconds */
 #define HUNG_GRACE_S     5                     /* time for a halted script to end its step */
+#define HUGE_HEAP_BYTES  (30 << 20)            /* glibc takes no block of 32 MiB or more from its heap */
 
 /* ---- opening ---- */
 
@@ -319,8 +323,22 @@ static int open_live(struct tc_run *run, struct tc_error *err)
 
 /* ---- running ---- */
 
+/* The stores of the oracles and the recorder grow while messages pass, which costs a page fault for every 4 KiB. This
+ * leaves a free range on the heap for them, and asks for huge pages there. It takes no memory until it is used. */
+static void reserve_huge_heap(void)
+{
+    if (!mallopt(M_MMAP_THRESHOLD, HUGE_HEAP_BYTES + (1 << 20)) || !mallopt(M_TRIM_THRESHOLD, 2 * HUGE_HEAP_BYTES))
+        return;
+    void *range = aligned_alloc((size_t)getpagesize(), HUGE_HEAP_BYTES);
+    if (range)
+        (void)madvise(range, HUGE_HEAP_BYTES, MADV_HUGEPAGE);
+    free(range);
+}
+
 static int run_live(struct tc_run *run, struct tc_error *err)
 {
+    if (!run->request->world->has_virtual_time)
+        reserve_huge_heap();
     const int ended = tc_live_run(run->nodes.live, err);
     alarm(0); /* cancels exit_hung */
     tc_run_intercept_close(&run->nodes);
