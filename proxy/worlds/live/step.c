@@ -69,6 +69,15 @@ static void pass_observation(struct tc_live *live, const struct tc_observation *
     live->config.sink.observe(live->config.sink.self, o);
 }
 
+/* A decoder that remembers messages learns leaders from proposals. The sink must not lag behind what it has learned. */
+static bool may_wait(const struct tc_live *live, const struct tc_observation *o)
+{
+    const struct tc_protocol *protocol = live->config.protocol;
+    if (!protocol || !protocol->remembers_messages || o->kind != TC_OBS_MESSAGE)
+        return true;
+    return o->message.message->decoded && o->message.message->statements->kind == TC_KIND_VOTE;
+}
+
 static void execute_action(struct tc_live *live, const struct tc_action *action)
 {
     if (action->kind != TC_ACT_WRITE && action->kind != TC_ACT_OBSERVE)
@@ -83,7 +92,7 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
     case TC_ACT_OBSERVE:
         if (tc_live_phase_needs(live, action->observation))
             tc_live_phase_observe(live, action->observation);
-        if (!tc_backlog_add(&live->backlog, action->observation))
+        if (!may_wait(live, action->observation) || !tc_backlog_add(&live->backlog, action->observation))
             pass_observation(live, action->observation);
         break;
     case TC_ACT_DECISION:
