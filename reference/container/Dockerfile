@@ -34,4 +34,4 @@ ENV LANG=C.UTF-8
 # The replicas' changes are the upper layer of an overlay, which cannot lie on the container's own overlay.
 VOLUME /tmp
 WORKDIR /project
-ENTRYPOINT ["tini", "-s", "-g", "--", "/usr/libexec/turncoat-entrypoint"]
+ENTRYPOINT ["tini", "-g", "--", "/usr/libexec/turncoat-entrypoint"]
