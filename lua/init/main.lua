@@ -119,6 +119,7 @@ return function(options)
     { world = options.world, budget = options.check and math.huge or options.budget, is_check = options.check }
   local was_live = not options.check and (host.read(options.out .. "/suite.lua") or ""):find('\n%s*world%s*= "live"')
   if was_live and not options.has_world then setup.world = "live" end
+  setup.is_fallback = options.note and not was_live
   start.prepare(setup, options)
   if setup.facts.note then writer.print_line("note", setup.facts.note) end
   local first = learn.begin(survey.load(setup))

@@ -50,6 +50,7 @@ local count = 0
 ---@field is_load_narrow boolean? the client sends to one replica only
 ---@field is_leader_replaced boolean?
 ---@field world string
+---@field is_fallback boolean? the world is live only because this machine has no virtual time
 ---@field stack Stack? with its identities
 ---@field is_sealed boolean? its stack could not be opened
 ---@field pace number? seconds from one proposal to the next

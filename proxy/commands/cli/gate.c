@@ -108,12 +108,12 @@ static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_
     return 0;
 }
 
-/* On a machine without virtual time, a partial suite runs its virtual cases live, unless --world insists. */
+/* On a machine without virtual time, a partial suite runs its virtual cases live, unless an option insists. */
 static int fall_back_to_live(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
     const bool has_virtual_cases = p->request.date != NULL;
-    if (!has_virtual_cases || !p->suite.is_partial || tc_arguments_has(a, TC_OPTION_WORLD) ||
-        tc_command_has_virtual_time(&p->no_virtual_time))
+    const bool insists = tc_arguments_has(a, TC_OPTION_WORLD) || tc_arguments_has(a, TC_OPTION_DATE);
+    if (!has_virtual_cases || !p->suite.is_partial || insists || tc_command_has_virtual_time(&p->no_virtual_time))
         return 0;
     if (p->no_virtual_time.code != TC_EPERMISSION)
         return tc_error_set(err, p->no_virtual_time.code, "%s", p->no_virtual_time.text);

@@ -49,7 +49,7 @@ static const struct tc_script_info *describe_attack(const char *library, const c
 static const char *find_need(const struct tc_suite_case *what, const struct tc_protocol *protocol,
                              const struct tc_script_info *attack, const json_t *gaps)
 {
-    if (tc_gate_has_reactions(what) && !what->world->can_repeat && what->entry->probe_count == 1)
+    if (tc_gate_has_reactions(what) && what->lacks_virtual_time && what->entry->probe_count == 1)
         return "virtual time";
     if (tc_gate_has_reactions(what) && !protocol->is_undecoded && tc_untested_has(gaps, TC_GAP_KEY))
         return "`key` in the cluster file";
