@@ -290,6 +290,7 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
         .reload = tc_run_reload,
         .reload_self = run,
         .protocol = run->request->verify_all ? run->session.protocol : NULL,
+        .remembers_messages = run->session.protocol->remembers_messages,
         .protocol_env = &run->session.env,
         /* Only handlers can hang; without the watchdog's thread the process is faster. */
         .hung = run->session.handler ? halt_script : NULL,

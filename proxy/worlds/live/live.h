@@ -154,6 +154,8 @@ struct tc_live_config {
      * NULL protocol: the result is "not verified" at once (ok is true, the text says so). */
     const struct tc_protocol *protocol;
     const struct tc_protocol_env *protocol_env; /* borrowed; read from the worker thread */
+
+    bool remembers_messages; /* the capability of the run's protocol */
     size_t lane_budget_bytes;                   /* same as the engine's, which TC_EV_QUEUE depends on; 0: 4 MiB */
     size_t read_bytes_max;                      /* bytes of one read from a socket; 0: 64 KiB */
     /* A phase of TC_NEVER_NS lasts until the run is interrupted. start_timeout_ns 0 = 10 s. */

@@ -72,8 +72,7 @@ static void pass_observation(struct tc_live *live, const struct tc_observation *
 /* A decoder that remembers messages learns leaders from proposals. The sink must not lag behind what it has learned. */
 static bool may_wait(const struct tc_live *live, const struct tc_observation *o)
 {
-    const struct tc_protocol *protocol = live->config.protocol;
-    if (!protocol || !protocol->remembers_messages || o->kind != TC_OBS_MESSAGE)
+    if (!live->config.remembers_messages || o->kind != TC_OBS_MESSAGE)
         return true;
     return o->message.message->decoded && o->message.message->statements->kind == TC_KIND_VOTE;
 }
