@@ -24,8 +24,8 @@ local REASONS = {
 local PROBE_WITH_MAP = { "probe", "fields", "changes", entry = '{ "probe", map = "reactions.tsv", waive = {} }' }
 local SIDE_SERVICE = '{ "side-service", args = { how = { "kill", "pause", "cut" } } }'
 -- Comments, and cases with what they need. `tests` is for the sentence on the terminal. A case is replaced by its
--- `better` form if that can run. A live suite keeps the cases that need virtual time, so that its gate lists them as not
--- tested.
+-- `better` form if that can run. A live suite keeps the cases that need virtual time, so that its gate lists them as
+-- not tested.
 local CASES = {
   { "correct" },
   { "equivocate-half", "roles", "changes", "second", tests = "traitors" },

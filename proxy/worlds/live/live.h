@@ -156,8 +156,9 @@ struct tc_live_config {
     const struct tc_protocol_env *protocol_env; /* borrowed; read from the worker thread */
 
     bool remembers_messages; /* the capability of the run's protocol */
-    size_t lane_budget_bytes;                   /* same as the engine's, which TC_EV_QUEUE depends on; 0: 4 MiB */
-    size_t read_bytes_max;                      /* bytes of one read from a socket; 0: 64 KiB */
+
+    size_t lane_budget_bytes; /* same as the engine's, which TC_EV_QUEUE depends on; 0: 4 MiB */
+    size_t read_bytes_max;    /* bytes of one read from a socket; 0: 64 KiB */
     /* A phase of TC_NEVER_NS lasts until the run is interrupted. start_timeout_ns 0 = 10 s. */
     struct tc_world_plan plan;
     int (*reload)(void *self, const struct tc_handler **handler, struct tc_error *err); /* SIGHUP; NULL: ignored */
