@@ -8,11 +8,17 @@ import socket
 import sys
 import time
 
+
+def report(text: str) -> None:
+    """Writes the line at once, since several services share one log."""
+    os.write(1, f"{sys.argv[1]} {text}\n".encode())
+
+
 name = sys.argv[1]
 with open(f"starts-{name}", "a") as file:
     file.write("x")
 starts = os.path.getsize(f"starts-{name}")
-print(name, "start", starts, flush=True)
+report(f"start {starts}")
 if starts == 3 and "fails" in sys.argv:
     sys.exit(3)
 listener, connection, pair = socket.socket(socket.AF_UNIX), socket.socket(socket.AF_UNIX), socket.socketpair()
@@ -23,8 +29,8 @@ watched = {connection: "connection", pair[0]: "pair"}
 while True:
     began = time.monotonic()
     for ended in select.select(list(watched), [], [], 0.1)[0]:
-        print(name, "lost its", watched.pop(ended), flush=True)
+        report(f"lost its {watched.pop(ended)}")
         if "exits" in sys.argv:
             sys.exit(0)
     if time.monotonic() > began + 0.9:
-        print(name, "was paused", flush=True)
+        report("was paused")
