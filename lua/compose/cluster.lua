@@ -96,8 +96,10 @@ local function read_options(given, folder)
   return options
 end
 
+-- The given path is left out, because it may start from a temporary cluster file of `init`.
 local function advise(options, entry)
-  return ('write a cluster file: return cluster { compose = { "%s", %s } }'):format(options.first, entry)
+  local file = ('return cluster { compose = { "%s", %s } }'):format(options.first:match("[^/]*$"), entry)
+  return "use a cluster file beside the Compose file: " .. file
 end
 
 local function list_keys(set)
@@ -363,7 +365,7 @@ local function make_replica(plan, id, options)
   if not container.port and not options.has_addresses then
     nodes.refuse(
       container.service,
-      "cannot tell on which port %s listens for its peers; add `expose`, or %s",
+      "cannot tell on which port %s listens for its peers. Add that port to the service's `expose`, or %s",
       container.name,
       advise(options, "port = 7000")
     )

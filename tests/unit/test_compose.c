@@ -299,6 +299,8 @@ static void mistakes_have_file_line_and_reason(void **state)
     put("bad.env", "A=1\nB=\"x\n");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         assert_refused(put("a.yml", rows[i][0]), rows[i][1]);
+    put("a.yml", "services:\n n1: {image: x}\n n2: {image: x}");
+    assert_refused(put("sub/c.lua", "return cluster { compose = '../a.yml' }"), "{ \"a.yml\", port = 7000 }");
     assert_int_equal(truncate("a.yml", 2 << 20), 0);
     assert_refused("a.yml", "larger than 1048576 bytes");
 }
