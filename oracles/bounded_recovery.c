@@ -97,13 +97,13 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
     }
     t = tc_text_begin(f.because, sizeof f.because);
     if (o->decisions > 0) {
-        tc_text_add(&t, "the last of %" PRIu64 " decisions came at ", o->decisions);
+        tc_text_add(&t, "the cluster stalled at ");
         tc_text_duration(&t, o->last_decision_ns);
+        tc_text_add(&t, ", after %" PRIu64 " decision%s", o->decisions, o->decisions == 1 ? "" : "s");
     } else {
         tc_text_add(&t, "nothing was ever decided");
     }
-    tc_text_add(&t, "; faulty or cut off: ");
-    tc_text_whos(&t, &o->env->faults->liveness);
+    tc_text_faulty(&t, &o->env->faults->liveness);
     t = tc_finding_fact(&f, o->clock_ns, TC_NODE_NONE);
     tc_text_add(&t, "the wait began; view timer then ");
     tc_text_duration(&t, tc_pace_timeout_ns(o->env->pace, o->env));

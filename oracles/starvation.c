@@ -79,8 +79,8 @@ static void report_starved(struct tc_oracle *o, uint32_t client, const struct re
     tc_text_add(&t, "), while other clients were served");
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_whos(&t, &request->receivers);
-    tc_text_add(&t, " had received it; faulty or cut off: ");
-    tc_text_whos(&t, &o->faulty);
+    tc_text_add(&t, " had received it");
+    tc_text_faulty(&t, &o->faulty);
     t = tc_finding_fact(&f, request->due_ns, (uint16_t)client);
     tc_text_add(&t, "enough correct replicas had the request");
     o->env->report(o->env->judge, &f);

@@ -17,7 +17,7 @@ local WEAKER = {
 ---@class Rules
 ---@field preset string "": a plain table
 ---@field entries table<string, string> source text by name
----@field broken { rule: string, text: string, level: integer, is_weakened: boolean }[]
+---@field broken { rule: string, text: string, level: integer, variant: string? }[] `variant` has replaced the rule
 
 local function select_rows(model, kind)
   return lists.filter(model.rows, function(row) return row.kind == kind end)
@@ -99,9 +99,10 @@ function rules.weaken(model, finding)
   end
   broken.level = broken.level + 1
   local variant = (WEAKER[chosen.preset][rule] or {})[broken.level]
-  broken.is_weakened = variant and (not variant:find("new_view") or #select_rows(model, "new_view") > 0) or false
-  chosen.entries[rule] = broken.is_weakened and variant or broken.strictest
-  return broken.is_weakened
+  local is_usable = variant and (not variant:find("new_view") or #select_rows(model, "new_view") > 0)
+  broken.variant = is_usable and variant or nil
+  chosen.entries[rule] = broken.variant or broken.strictest
+  return broken.variant ~= nil
 end
 
 ---@param chosen Rules

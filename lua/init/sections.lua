@@ -414,7 +414,8 @@ local function describe_second(model)
   if not model.second then
     return describe_unknown(
       "how a second proposal is made",
-      (lines and model.second_refusal .. ". " or "") .. "With this entry, traitors can equivocate",
+      (lines and model.second_refusal .. ". " or "")
+        .. "To let a traitor equivocate, write a function `second` that turns the proposal m into another valid one",
       entry
     )
   end
@@ -449,14 +450,16 @@ local function describe_rules(model)
 end
 
 local function describe_broken(broken)
+  local consequence = ("If that is intended, add %s = false to the rules"):format(broken.rule)
+  if broken.variant == "false" then
+    consequence = "Some correct protocols allow that, so this file turns the rule off"
+  elseif broken.variant then
+    consequence = "Some correct protocols allow that, so this file uses a weaker form of the rule"
+  end
   return {
     basis = "possible bug",
-    summary = ("a run without forged messages breaks the rule `%s`"):format(broken.rule),
-    evidence = ("%s. %s"):format(
-      broken.text:match("^[^;]*"),
-      broken.is_weakened and "This file therefore uses a weaker form of the rule"
-        or ("If that is intended, add %s = false to the rules"):format(broken.rule)
-    ),
+    summary = ("a replica broke the rule `%s`, although no message was forged"):format(broken.rule),
+    evidence = ("%s. %s"):format(broken.text:match("^[^;]*"), consequence),
   }
 end
 

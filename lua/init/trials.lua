@@ -145,7 +145,8 @@ local function test_seconds(setup, model)
     local run = trials.make(setup, runs.draft(setup, model), { "second" }, false)[1]
     local why = run.error or run.report.why
     model.second_refusal = model.second_refusal
-      or (why and "The proposal below could not be sent: " .. why or "The proposal below got no vote")
+      or "Init tried the function below, but "
+        .. (why and "its proposal could not be sent: " .. why or "no replica voted for its proposal")
     if run.report.is_accepted then
       model.tested.second = model.votes[1].value and "the second proposal got a vote"
       model.second_evidence = "a replica then voted, but its vote does not say for which value"
@@ -287,7 +288,7 @@ local function note_findings(model, findings)
       add_doubt(
         model,
         "possible bug",
-        ("a run without forged messages violates %s"):format(finding.oracle),
+        ("the cluster violated %s, although no message was forged"):format(finding.oracle),
         ("In the experiment `%s`, %s. Either the program or this file is wrong%s"):format(
           finding.run.name,
           finding.text,

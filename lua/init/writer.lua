@@ -176,7 +176,7 @@ local function describe_links(model)
     label = "links",
     summary = ("%g ms of latency"):format(1000 * writer.LATENCY),
     entries = { ("links = { latency = %s }"):format(writer.LATENCY) },
-    evidence = "init learns under this condition",
+    evidence = "init ran your cluster with this latency, and the tests do the same",
   }
 end
 

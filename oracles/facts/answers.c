@@ -74,8 +74,8 @@ static void report_unanswered(struct tc_answers *a, uint16_t client, const struc
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "the client needs the answers of a quorum, and ");
     tc_text_whos(&t, &request->asked);
-    tc_text_add(&t, " received the request again but never replied; faulty or cut off: ");
-    tc_text_whos(&t, &a->faulty);
+    tc_text_add(&t, " received the request again but never replied");
+    tc_text_faulty(&t, &a->faulty);
     t = tc_finding_fact(&f, request->due_ns, client);
     tc_text_add(&t, "an answer was due from each correct replica");
     a->env->report(a->env->judge, &f);

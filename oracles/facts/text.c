@@ -147,6 +147,15 @@ void tc_text_whos(struct tc_text *t, const struct tc_nodeset *set)
             tc_text_who(t, node);
 }
 
+void tc_text_faulty(struct tc_text *t, const struct tc_nodeset *set)
+{
+    const uint32_t count = tc_nodeset_count(set);
+    tc_text_add(t, "; %s", count == 0 ? "no replica" : "");
+    if (count > 0)
+        tc_text_whos(t, set);
+    tc_text_add(t, " %s faulty or cut off", count > 1 ? "were" : "was");
+}
+
 const char *tc_view_word(const struct tc_protocol *protocol)
 {
     return protocol && protocol->view_word ? protocol->view_word : "view";

@@ -42,6 +42,9 @@ void tc_text_who(struct tc_text *t, uint32_t node);
 /* Appends "replica 0" or "replicas 0, 2" (clients likewise named c0). */
 void tc_text_whos(struct tc_text *t, const struct tc_nodeset *set);
 
+/* Appends a clause like "; replica 2 was faulty or cut off". The set may be empty. */
+void tc_text_faulty(struct tc_text *t, const struct tc_nodeset *set);
+
 /* The protocol's words for a view and for a sequence number (static): "view" and "sequence", "round" and "height". Here
  * and below `protocol` may be NULL, for the usual words. */
 const char *tc_view_word(const struct tc_protocol *protocol);

@@ -136,10 +136,9 @@ static void judge_adoption(struct tc_justifier *j, const struct place *step)
     struct place at = *step;
     at.needs_changes = true;
     if (adopts != TC_YES && newest && tc_rules_is_breach(j, &at, adopts))
-        tc_rules_report(
-            j, &at, "adopts", "true",
-            "every quorum of the view changes that it had reports something newer, such as %s of %s %" PRIu64,
-            tc_rules_value_text(&newest->value).text, tc_rules_view_word(j), newest->view);
+        tc_rules_report(j, &at, "adopts", "true",
+                        "the view changes that it had received required another value, such as %s of %s %" PRIu64,
+                        tc_rules_value_text(&newest->value).text, tc_rules_view_word(j), newest->view);
 }
 
 /* Whether the replica was seen to take the step in this view of the place's sequence number. */

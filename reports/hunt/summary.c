@@ -153,7 +153,7 @@ static void add_untested(void *summary, const char *label, const char *text)
 {
     static const char *const leads[][2] = {{"no verdict", "there is no verdict for "},
                                            {"not tried", "the strategy "},
-                                           {"left out", "faults that were left out "},
+                                           {"left out", "faults that could not be injected "},
                                            {"never sent", "message types that were never sent: "},
                                            {"never applied", "rules that never applied: "}};
     struct tc_buf *entry = tc_summary_entry(&((struct tc_summary *)summary)->untested);

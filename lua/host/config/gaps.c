@@ -58,7 +58,7 @@ static const struct {
               "unchecked signatures, and bugs that only forged messages reveal (if your messages are signed)",
               "sign = ed25519 { over = without \"FIELD\", into = \"FIELD\" } -- or another scheme, or other bytes"},
     [SECOND] = {"second", "",
-                "forks when a leader proposes two values, and replicas that forget their votes in a restart",
+                "bugs that only a leader with two proposals reveals, such as a second vote after a restart",
                 "second = function(m) m.FIELD = OTHER end"},
     [VOTE_FOR] = {"vote-for", "", "votes that are counted for the wrong value",
                   "vote_for = function(m, proposal) m.FIELD = proposal.FIELD end"},

@@ -188,7 +188,7 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
                                                         : TC_GATE_BROKEN;
         if (!has_outcome(item, "shown"))
             tc_gate_remark(&run->remarks, kind, name, "%s: %s%s%s", name, tc_json_string(item, "text"),
-                           *waiver ? "; to accept that: " : "", waiver);
+                           *waiver ? ". You can accept that with " : "", waiver);
     }
     json_array_foreach(json_object_get(result, "notes"), i, item)
     {
