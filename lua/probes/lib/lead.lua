@@ -67,6 +67,23 @@ end
 
 local sample -- the ballot of an earlier view: what cannot be made of it is not worth a view change
 
+-- A leader that takes its oldest request proposes the prepared value again, even if no replica has reported it.
+-- "suspected": the next scene leaves out the doubtful report, to find out whether the leaders do that.
+local repetition = "unknown" ---@type "unknown"|"suspected"|"yes"|"no"
+local COINCIDENCE = { reason = "turncoat", text = "the new leader may have chosen the reported value by itself" }
+
+-- Judges a scene in which the subject began its view only once it had a quorum of valid view changes.
+local function judge_late_opening(s)
+  if repetition == "suspected" then
+    repetition = s.step and "yes" or "no"
+    return "again", s, COINCIDENCE
+  end
+  if not s.step or repetition == "yes" then return "prompt", s end
+  if repetition == "no" then return "early", s end
+  repetition = "suspected"
+  return "again", s, COINCIDENCE
+end
+
 ---Plays the scene, as trial.ask needs it.
 ---@param c table
 ---@param q Question
@@ -114,7 +131,9 @@ function lead.attempt(c, q, doubt)
   b.own, sample = own[type], b
 
   function s.has_stepped() return opening ~= nil end
-  local why = doubt and ballots.give_doubtful(s, q, b, doubt)
+  local may_coincide = doubt and q.prepared == "traitor" and not q.is_control_run
+  local is_left_out = may_coincide and repetition == "suspected"
+  local why = doubt and not is_left_out and ballots.give_doubtful(s, q, b, doubt)
   if why then return "skipped", s, why end
   local outcome = trial.observe(s, q, function()
     if doubt then
@@ -124,6 +143,7 @@ function lead.attempt(c, q, doubt)
     s:give(q.proves_slot and trial.make(q.remake, c, b) or trial.make(b.vote.sign, b.vote, traitor) or b.vote, traitor)
   end)
   if not q.is_step or outcome == "never" then return outcome, s end
+  if is_left_out or may_coincide and outcome ~= "early" then return judge_late_opening(s) end
   if doubt then return s.step and "early" or "prompt", s end
   return s.step and outcome or "skipped", s, not s.step and "its new view does not show what it adopts" or nil
 end
