@@ -57,11 +57,20 @@ def normalise(lines: list[str]) -> list[str]:
     return text.splitlines()
 
 
-def is_shown(step: Step, printed: list[str]) -> bool:
+def unwrap(lines: list[str]) -> list[str]:
+    """Joins the lines of each entry of a summary, since a text of varying length moves the line breaks."""
+    return re.sub(r"\n {17}", " ", "\n".join(lines)).splitlines()
+
+
+def is_match(shown: list[str], printed: list[str]) -> bool:
     pattern = ""
-    for line in normalise(step.shown):
+    for line in normalise(shown):
         pattern += r"(.*\n)*?" if line == "…" else ".*".join(map(re.escape, line.split("…"))) + "\n"
     return re.fullmatch(pattern, "".join(line + "\n" for line in normalise(printed))) is not None
+
+
+def is_shown(step: Step, printed: list[str]) -> bool:
+    return is_match(step.shown, printed) or is_match(unwrap(step.shown), unwrap(printed))
 
 
 def expected_exit(lines: list[str]) -> int:
