@@ -105,7 +105,9 @@ static void add_traitors(struct tc_summary *summary, const json_t *result)
     const json_t *traitors = json_object_get(result, "traitors");
     struct tc_buf named = {0};
     char nodes[NODES_BYTES];
-    if (json_array_size(traitors) == 0)
+    /* The map of reactions makes all replicas traitors, only to have their keys. */
+    const size_t replicas = (size_t)tc_json_integer(json_object_get(result, "cluster"), "replicas");
+    if (json_array_size(traitors) == 0 || json_array_size(traitors) == replicas)
         return;
     tc_names_apply(tc_names_of(result), tc_json_node_list(traitors, nodes, sizeof nodes), &named);
     add_sentence(&summary->happened, "the %s %s", json_array_size(traitors) == 1 ? "traitor was" : "traitors were",

@@ -139,10 +139,15 @@ void tc_probe_add_place(const json_t *question, struct tc_buf *out)
 
 void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
 {
+    static const char *const causes[TC_REASONS] = {
+        [TC_REASON_TURNCOAT] = "turncoat's experiment",
+        [TC_REASON_DESCRIPTION] = "the protocol file or cluster file",
+        [TC_REASON_REPLICA] = "the replica",
+    };
     struct tc_buf place = {0};
     tc_probe_add_place(question, &place);
     if (tc_reason_of(question) < TC_REASONS)
-        tc_buf_format(&place, "%sreason: %s", place.len > 0 ? "; " : "", tc_reason_name(tc_reason_of(question)));
+        tc_buf_format(&place, "%sthe cause lies in %s", place.len > 0 ? "; " : "", causes[tc_reason_of(question)]);
     if (*tc_json_string(question, "variant"))
         tc_buf_format(&place, "%sfits %s", place.len > 0 ? "; " : "", tc_json_string(question, "variant"));
     tc_buf_format(out, place.len > 0 ? "%s (%s)" : "%s%s", tc_json_string(question, "text"), tc_buf_get(&place));

@@ -45,9 +45,14 @@ static const struct verb *find_verb(const char *answer)
     return NULL;
 }
 
-static const char *get_steps(const char *answer)
+/* "does prepare commit" becomes "prepare and commit". The result belongs to `text`. */
+static const char *list_steps(const char *answer, struct tc_buf *text)
 {
-    return strncmp(answer, STEPS, strlen(STEPS)) == 0 ? answer + strlen(STEPS) : answer;
+    const char *at = strncmp(answer, STEPS, strlen(STEPS)) == 0 ? answer + strlen(STEPS) : answer;
+    for (const char *space; (space = strchr(at, ' ')); at = space + 1)
+        tc_buf_format(text, "%.*s and ", (int)(space - at), at);
+    tc_buf_add(text, at);
+    return tc_buf_get(text);
 }
 
 static void add_counted(struct tc_buf *out, size_t count, const char *noun)
@@ -134,22 +139,25 @@ static void add_answer_change(const json_t *cell, const char *message, struct tc
     const char *answer = tc_json_string(cell, "answer"), *before = tc_json_string(cell, "before");
     const char *occasion = find_occasion(cell);
     const struct verb *now = find_verb(answer), *earlier = find_verb(before);
+    struct tc_buf steps = {0}, steps_before = {0};
     if (strcmp(answer, "accepted") == 0 && strcmp(before, "blocks") == 0)
         earlier = find_verb("refused"); /* the kind of refusal does not matter here */
     tc_probe_add_replica(cell, out);
     if (occasion && !now)
-        tc_buf_format(out, " now reacts with %s %s %s", get_steps(answer), occasion, message);
+        tc_buf_format(out, " now reacts with %s %s %s", list_steps(answer, &steps), occasion, message);
     else if (occasion)
         tc_buf_format(out, " now %s %s %s", strcmp(answer, "nothing") == 0 ? "does nothing" : answer, occasion,
                       message);
     else if (now)
         tc_buf_format(out, " now %s %s", now->present, message);
     else
-        tc_buf_format(out, " now reacts with %s to %s", get_steps(answer), message);
+        tc_buf_format(out, " now reacts with %s to %s", list_steps(answer, &steps), message);
     if (earlier)
         tc_buf_format(out, ". It %s before", earlier->past);
     else
-        tc_buf_format(out, ". It reacted with %s before", get_steps(before));
+        tc_buf_format(out, ". It reacted with %s before", list_steps(before, &steps_before));
+    tc_buf_free(&steps);
+    tc_buf_free(&steps_before);
 }
 
 static struct tc_buf *begin_sentence(struct tc_buf *out)
@@ -167,9 +175,10 @@ static void add_traitors(const json_t *item, struct tc_buf *out)
     if (!tc_json_true(item, "tolerated"))
         tc_buf_add(out, "Making this message takes more traitors than the cluster must tolerate.");
     else if (traitors > 1)
-        tc_buf_format(out, "%lld traitors can make this message, and the cluster must tolerate that many.", traitors);
+        tc_buf_format(out, "turncoat sent a message that %lld traitors can forge. The cluster must tolerate that many.",
+                      traitors);
     else
-        tc_buf_add(out, "One traitor can make this message.");
+        tc_buf_add(out, "turncoat sent a message that a single traitor can forge.");
 }
 
 static void add_detail(const json_t *item, const char *before, struct tc_buf *out)

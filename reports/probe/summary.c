@@ -118,7 +118,7 @@ static void explain_open(const json_t *question, struct tc_summary *s)
     const enum tc_reason reason = tc_reason_of(question) < TC_REASONS ? tc_reason_of(question) : TC_REASON_TURNCOAT;
     s->outcome = TC_SUMMARY_INCONCLUSIVE;
     tc_buf_add(&s->headline, texts[reason][0]);
-    tc_buf_format(&s->check, "%s To skip the question, add --waive %s.", texts[reason][1],
+    tc_buf_format(&s->check, "%s To skip the question, add --waive %s to your command.", texts[reason][1],
                   tc_json_string(question, "name"));
 }
 

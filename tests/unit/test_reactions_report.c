@@ -64,7 +64,7 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
         {"", "'written':true", NULL, 0, "updated, with 1 changed cell"},
         {"", "'written':true", CRASH, 1, "Failed: node2 crashes"},
         {SAME, "", NULL, 0, "react as turncoat/reactions.tsv says"},
-        {SAME, "", CRASH ",'known':true", 1, "One traitor can make this message"},
+        {SAME, "", CRASH ",'known':true", 1, "a single traitor can forge"},
         {SAME, "", CRASH ",'waived':true", 0, "waived: commit-crash"},
         {SAME, "", CRASH ",'tolerated':false", 0, "must tolerate: commit-crash"},
         {"'status':'new'", "", NULL, 0, "are new: round_change.certificate.votes[].signature"},

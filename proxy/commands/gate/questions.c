@@ -106,9 +106,12 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
     {
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_is_string(item) ? json_string_value(item) : "");
     }
+    if (unasked > 0)
+        tc_gate_remark(&run->remarks, TC_GATE_GAP, NULL,
+                       "%zu of the probe's %zu questions, which it did not get to ask", unasked,
+                       json_array_size(questions));
     if (run->exit_code == 0 || unasked > 0 || excused > 0)
-        tc_gate_remark(&run->remarks, unasked > 0 ? TC_GATE_GAP : TC_GATE_NOTE, NULL, "%s",
-                       tc_json_string(result, "sentence"));
+        tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "sentence"));
     if (*tc_json_string(result, "assumed"))
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "assumed"));
     add_skipped(questions, run);

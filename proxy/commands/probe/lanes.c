@@ -330,7 +330,8 @@ static bool confirm_answer(json_t *answer, const json_t *control)
                  "the replica %s, but a second run without the invalid message did not get that far",
                  is_accepted ? "took its step" : "was stuck");
     else if (is_accepted)
-        snprintf(detail, sizeof detail, "with the same seed, the step also comes without the invalid message");
+        snprintf(detail, sizeof detail,
+                 "the replica seemed to accept it, but did the same in a run without the invalid message");
     else if (has_crashed)
         snprintf(detail, sizeof detail, "this happens also without the invalid message: %.300s",
                  tc_json_string(answer, "detail"));
