@@ -83,7 +83,8 @@ static const struct {
                   "TYPE = sync { sequence = \"FIELD\", value = \"FIELD\" }"},
     [CATCH_UP_PROOFS] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
                          "sequence = \"FIELD\", value = \"FIELD\" -- in the `sync` entry that transfers decisions. If "
-                         "that entry carries votes, wrap them in certificate(\"commit\", { carries = … }) instead"},
+                         "that entry carries votes, write instead: "
+                         "carries = { [\".\"] = certificate(\"commit\", { sign = false, carries = … }) }"},
     [WINDOW] = {"window", "rules", "votes for sequence numbers far ahead", "window = NUMBER"},
     [HISTORY] = {"history", "", "stale reads and lost writes, as clients see them",
                  "history = log(\"PATTERN\", function(…) return OPERATION end)"},
