@@ -55,6 +55,13 @@ local function wait(c, seconds, is_done)
   return c:await(is_done or function() end, seconds)
 end
 
+-- The others may be waiting for the joiner's proposal. An attack that ends in a long stall is inconclusive.
+local function outlast_stall(c, began)
+  local last = c.state.decided_at
+  if last and c.now - last < (c.now - began) / 2 then return end
+  wait(c, c.recovery_bound, function() return c.state.decided_at ~= last end)
+end
+
 local function update_premise(c, a)
   local s = c.state
   if a.snapshot and c.state.knows_types and not s.is_offered then
@@ -103,7 +110,7 @@ return attack "late-join" {
 
   run = function(c, a)
     local s, joiner, traitor = c.state, get_joiner(a, c.n), c.traitors[1]
-    local others = {}
+    local others, began = {}, c.now
     for _, id in ipairs(c.replicas) do
       if id ~= joiner and id ~= traitor then others[#others + 1] = id end
     end
@@ -125,6 +132,7 @@ return attack "late-join" {
       c:heal()
     end
     wait(c, traitor and a.alone or 1)
+    if a.empty or traitor then outlast_stall(c, began) end
     c:finish() -- the bound for joining runs from here
   end,
 
@@ -136,7 +144,7 @@ return attack "late-join" {
   end,
 
   on_decide = function(c, e)
-    if e.first then c.state.decisions = (c.state.decisions or 0) + 1 end
+    if e.first then c.state.decisions, c.state.decided_at = (c.state.decisions or 0) + 1, c.now end
   end,
 
   on_message = function(c, m, a)
