@@ -1,9 +1,9 @@
 /* Memory that grows with every message that a replica is sent.
  *
  * Only frames between two steps of the cluster (an execution or a change of view at any replica) count, so the growth
- * is not that of the log or of the state. The replica's heap is compared after N, 2N and 4N of them, where N is more
- * than a window has messages. Memory with a limit has stopped growing by then; memory without one grows twice as much
- * in the second interval as in the first, also if it is an array that doubles.
+ * is not that of the log or of the state. The replica's heap is compared when its busiest peer has sent N, 2N and 4N of
+ * them, where N is more than one peer sends for a window. Memory with a limit has stopped growing by then; memory
+ * without one grows twice as much in the second interval as in the first, also if it is an array that doubles.
  *
  * A violation needs 1,024 such frames (more with a window of 64 or more), and a growth of at least 4 bytes for each.
  * Growth with each decision or view is not seen, and neither is an arena that is never reset. */
@@ -15,10 +15,11 @@
 #define FRAME_BYTES_MIN 4 /* growth for each frame that is reported */
 
 struct flood {
-    uint64_t step;         /* the cluster's, when it began */
-    uint64_t frames;       /* since then */
-    uint64_t mark;         /* frames of the next comparison; 0: there is no further one */
-    uint64_t bytes, grown; /* at the last comparison; the growth before it, 0 if there was none */
+    uint64_t step;                  /* the cluster's, when it began */
+    uint64_t frames;                /* since then, from the busiest peer */
+    uint64_t mark;                  /* frames of the next comparison; 0: there is no further one */
+    uint64_t bytes, grown;          /* at the last comparison; the growth before it, 0 if there was none */
+    uint32_t samples[TC_NODES_MAX]; /* for each peer, the measurements that fell on one of its frames */
 };
 
 struct tc_oracle {
@@ -69,6 +70,9 @@ static void memory_meter(struct tc_oracle *o, const struct tc_meter *meter)
         *flood = (struct flood){.step = o->step + 1, .mark = first};
         return;
     }
+    const uint16_t peer = meter->memory.peer;
+    if (peer >= TC_NODES_MAX || ++flood->samples[peer] <= flood->frames / TC_METER_FRAMES)
+        return;
     flood->frames += TC_METER_FRAMES;
     if (flood->frames != flood->mark)
         return;

@@ -34,6 +34,21 @@ static uint64_t compute_bytes(enum growth growth, uint64_t frames, uint64_t floo
     return growth == TINY ? frames : 40 * frames;
 }
 
+/* A replica that catches up gets a window of votes from each peer. Together they are as many as a flood has. */
+static void a_flood_is_counted_for_each_peer(void **state)
+{
+    for (uint64_t floods = 1; floods <= 3; floods += 2) {
+        struct bench b;
+        open_simulated(&b, "memory");
+        const uint64_t samples = floods * tc_meter_flood_frames(b.cluster.window) / TC_METER_FRAMES;
+        for (uint64_t i = 0; i <= samples; i++)
+            tc_judge_meter(b.judge, &(struct tc_meter){.kind = TC_METER_MEMORY,
+                                                       .node = 3,
+                                                       .memory = {.peer = (uint16_t)(i % 3), .bytes = 10000 * i}});
+        assert_int_equal(bench_verdict(&b, "memory"), floods == 1 ? TC_NOT_JUDGED : TC_VIOLATED);
+    }
+}
+
 static void memory_must_stop_growing_in_a_flood(void **state)
 {
     static const enum tc_status wanted[] = {TC_VIOLATED, TC_VIOLATED,   TC_HOLDS,      TC_HOLDS,
@@ -126,6 +141,7 @@ static void other_worlds_do_not_list_them(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_flood_is_counted_for_each_peer),
         cmocka_unit_test(memory_must_stop_growing_in_a_flood),
         cmocka_unit_test(a_slowdown_must_be_large_and_unexplained),
         cmocka_unit_test(a_request_that_enough_replicas_have_is_due),
