@@ -69,9 +69,10 @@ end
 
 -- ---- sending ----
 
--- A replica may keep the highest view change of each sender, and so ignore that sender for the rest of its life.
+-- A replica may keep the highest view change or vote of each sender, and so ignore that sender for good.
 local function is_far_ahead(m, genuine)
-  if genuine.kind ~= "view_change" or not (m.decoded and m:has "view" and genuine:has "view") then return false end
+  if genuine.kind ~= "view_change" and genuine.kind ~= "vote" then return false end
+  if not (m.decoded and m:has "view" and genuine:has "view") then return false end
   return math.ult(genuine.view + 1, m.view)
 end
 
