@@ -285,7 +285,8 @@ function Walk:report(c)
     premise_open(c, "the replicas have more crash points than the walk can list; choose some with `only`; %s", text)
   elseif result.tried == 0 then
     local is_filtered = c.args.only ~= "" or c.args.skip ~= ""
-    local without_files = "this attack crashes replicas while they write to disk, but no replica wrote a file"
+    local without_files = "this attack crashes replicas while they write to disk, but no replica wrote a file. "
+      .. "A write through mmap counts only if the replica syncs it"
     premise_open(c, is_filtered and "`only` and `skip` leave no crash to try" or without_files)
   else
     premise_shown(c, "%s", text)
