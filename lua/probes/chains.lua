@@ -62,12 +62,16 @@ end
 -- A chain that is too short is doubtful as a whole; one with a gap becomes so by its last proposal.
 local function ask_chain(c, q)
   local target
+  -- An epoch may end before a proposal shows the gap. The next one counts its views anew, and gets an earlier gap.
+  local function is_to_fail(m, failed)
+    return q.has_gap and (not failed or m.view > failed + 2 * c.n or m.view == failed - 1)
+  end
   local s = scene.open(c, function(s)
     local top = blocks[s.value]
     target, s.subject = descend(top, q.depth), s:choose()
     if not target or not s.subject or q.has_gap and has_decided(c, s.subject, target) then return false end
     return (descend(top, 1).proposal.view - target.proposal.view >= q.depth) == q.has_gap
-  end, follow(c, function(m, failed) return q.has_gap and (not failed or m.view > failed + 2 * c.n) end))
+  end, follow(c, is_to_fail))
   if not s then return q.has_gap and "skipped" or "inconclusive", trial.explain(c, "no such chain of blocks came") end
 
   local has_voted = false

@@ -20,6 +20,8 @@ function change.open(c, suits, is_prepared)
       -- A failed round may shift the order of leaders, which c:leader then learns anew.
       if c.rules.rounds and traffic.has_shifted and calm < c.n then return false end
       s.next_view, s.next_leader, s.loses_proposal = s.view + 1, c:leader(s.view + 1, s.sequence), not is_prepared
+      -- A guess of the next leader may date from an earlier epoch.
+      if s.next_leader and c:power(s.next_leader, s.height) == 0 then return false end
       -- After a checkpoint there is nothing to report. But where leaders take turns, only those slots may suit.
       return (s.sequence % 4 ~= 1 or c.rules.blocks or c.rules.rounds and calm > c.n) and suits(s)
     end)

@@ -36,7 +36,7 @@ end
 -- Waits for the view changes of all others. Where they come in steps, such as a complaint and then the data for the
 -- leader, the subject gets all steps but the last. Gives the type of that.
 local function collect(c, s, traitor)
-  for _, node in ipairs(scene.members(c, s.sequence)) do
+  for _, node in ipairs(scene.members(c, s.height)) do
     if node ~= s.subject and not s:await(is_from(node)) then return nil end
   end
   c:await(c.view_timeout / 16)
@@ -54,7 +54,7 @@ local function divide(c, s, q, b, type)
   for _, node in ipairs(c.replicas) do
     if node ~= b.traitor and node ~= counted[2] and s:find(is_from(node, type)) then voters[#voters + 1] = node end
   end
-  local function is_quorum(nodes) return c:is_quorum(nodes, "view_change", s.sequence) end
+  local function is_quorum(nodes) return c:is_quorum(nodes, "view_change", s.height) end
   local chosen = ballots.fall_short(c, is_quorum, counted, voters, b.traitor)
   if not chosen then return false end
   b.vote, b.absent = s:find(is_from(b.traitor, type)), voters[#voters]
