@@ -1,9 +1,12 @@
 /* Memory that grows with every message that a replica is sent.
  *
  * Only frames between two steps of the cluster (an execution or a change of view at any replica) count, so the growth
- * is not that of the log or of the state. The replica's heap is compared when its busiest peer has sent N, 2N and 4N of
- * them, where N is more than one peer sends for a window. Memory with a limit has stopped growing by then; memory
- * without one grows twice as much in the second interval as in the first, also if it is an array that doubles.
+ * is not that of the log or of the state. The replica's heap is compared after N, 2N and 4N of them, where N is more
+ * than a window has messages. Memory with a limit has stopped growing by then; memory without one grows twice as much
+ * in the second interval as in the first, also if it is an array that doubles.
+ *
+ * N is measured by one peer, and many peers together send more for one window. So the intervals go on doubling, and
+ * are judged only once a single peer has sent 3N frames.
  *
  * A violation needs 1,024 such frames (more with a window of 64 or more), and a growth of at least 4 bytes for each.
  * Growth with each decision or view is not seen, and neither is an arena that is never reset. */
@@ -15,11 +18,13 @@
 #define FRAME_BYTES_MIN 4 /* growth for each frame that is reported */
 
 struct flood {
-    uint64_t step;                  /* the cluster's, when it began */
-    uint64_t frames;                /* since then, from the busiest peer */
-    uint64_t mark;                  /* frames of the next comparison; 0: there is no further one */
-    uint64_t bytes, grown;          /* at the last comparison; the growth before it, 0 if there was none */
+    uint64_t step;         /* the cluster's, when it began */
+    uint64_t frames;       /* since then */
+    uint64_t mark;         /* frames of the next comparison; 0: there is no further one */
+    uint64_t bytes, grown; /* at the last comparison; the growth before it, 0 if there was none */
+    bool is_judged;
     uint32_t samples[TC_NODES_MAX]; /* for each peer, the measurements that fell on one of its frames */
+    uint64_t samples_most;          /* the largest of them */
 };
 
 struct tc_oracle {
@@ -70,22 +75,23 @@ static void memory_meter(struct tc_oracle *o, const struct tc_meter *meter)
         *flood = (struct flood){.step = o->step + 1, .mark = first};
         return;
     }
-    const uint16_t peer = meter->memory.peer;
-    if (peer >= TC_NODES_MAX || ++flood->samples[peer] <= flood->frames / TC_METER_FRAMES)
-        return;
     flood->frames += TC_METER_FRAMES;
+    if (meter->memory.peer < TC_NODES_MAX && ++flood->samples[meter->memory.peer] > flood->samples_most)
+        flood->samples_most++;
     if (flood->frames != flood->mark)
         return;
     const uint64_t bytes = meter->memory.bytes;
     const uint64_t grown = flood->mark > first && bytes > flood->bytes ? bytes - flood->bytes : 0;
+    const bool is_judged = flood->samples_most * TC_METER_FRAMES >= 3 * first;
     const bool is_unbounded =
-        flood->grown > 0 && 2 * grown >= 3 * flood->grown && grown >= flood->frames / 2 * FRAME_BYTES_MIN;
+        is_judged && flood->grown > 0 && 2 * grown >= 3 * flood->grown && grown >= flood->frames / 2 * FRAME_BYTES_MIN;
     if (is_unbounded)
         report_growth(o, flood, meter);
     flood->mark = is_unbounded ? 0 : 2 * flood->mark;
     flood->bytes = bytes;
     flood->grown = grown;
-    o->compared += flood->frames == 4 * first;
+    o->compared += is_judged && !flood->is_judged;
+    flood->is_judged = is_judged;
 }
 
 static void memory_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)

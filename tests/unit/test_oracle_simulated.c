@@ -37,7 +37,7 @@ static uint64_t compute_bytes(enum growth growth, uint64_t frames, uint64_t floo
 /* A replica that catches up gets a window of votes from each peer. Together they are as many as a flood has. */
 static void a_flood_is_counted_for_each_peer(void **state)
 {
-    for (uint64_t floods = 1; floods <= 3; floods += 2) {
+    for (uint64_t floods = 1; floods <= 4; floods *= 4) {
         struct bench b;
         open_simulated(&b, "memory");
         const uint64_t samples = floods * tc_meter_flood_frames(b.cluster.window) / TC_METER_FRAMES;
