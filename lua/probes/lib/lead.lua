@@ -78,7 +78,10 @@ local function judge_late_opening(s)
     repetition = s.step and "yes" or "no"
     return "again", s, COINCIDENCE
   end
-  if not s.step or repetition == "yes" then return "prompt", s end
+  if not s.step then return "prompt", s end
+  if repetition == "yes" then
+    return "skipped", s, "the new leader proposes the reported value also without a report"
+  end
   if repetition == "no" then return "early", s end
   repetition = "suspected"
   return "again", s, COINCIDENCE
