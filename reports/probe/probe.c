@@ -146,8 +146,9 @@ void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
     };
     struct tc_buf place = {0};
     tc_probe_add_place(question, &place);
-    if (tc_reason_of(question) < TC_REASONS)
-        tc_buf_format(&place, "%sthe cause lies in %s", place.len > 0 ? "; " : "", causes[tc_reason_of(question)]);
+    const enum tc_reason reason = tc_reason_of(question);
+    if (reason < TC_REASONS)
+        tc_buf_format(&place, "%sthe cause lies in %s", place.len > 0 ? "; " : "", causes[reason]);
     if (*tc_json_string(question, "variant"))
         tc_buf_format(&place, "%sfits %s", place.len > 0 ? "; " : "", tc_json_string(question, "variant"));
     tc_buf_format(out, place.len > 0 ? "%s (%s)" : "%s%s", tc_json_string(question, "text"), tc_buf_get(&place));
