@@ -132,7 +132,7 @@ return attack "late-join" {
       c:heal()
     end
     wait(c, traitor and a.alone or 1)
-    if a.empty or traitor then outlast_stall(c, began) end
+    outlast_stall(c, began)
     c:finish() -- the bound for joining runs from here
   end,
 
