@@ -250,12 +250,14 @@ include(GNUInstallDirs)
 install(TARGETS turncoat)
 set(TC_TEXTS ${CMAKE_BINARY_DIR}/texts)
 file(MAKE_DIRECTORY ${TC_TEXTS})
+# In a cross build without an emulator, such as the image's, CMake would not replace the target's name with its file.
+set(built ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:turncoat>)
 add_custom_command(TARGET turncoat POST_BUILD
-  COMMAND turncoat help --man > ${TC_TEXTS}/turncoat.1
-  COMMAND turncoat help --completion bash > ${TC_TEXTS}/turncoat
-  COMMAND turncoat help --completion zsh > ${TC_TEXTS}/_turncoat
-  COMMAND turncoat help --completion fish > ${TC_TEXTS}/turncoat.fish
-  COMMAND turncoat help api --lua > ${TC_TEXTS}/turncoat.lua)
+  COMMAND ${built} help --man > ${TC_TEXTS}/turncoat.1
+  COMMAND ${built} help --completion bash > ${TC_TEXTS}/turncoat
+  COMMAND ${built} help --completion zsh > ${TC_TEXTS}/_turncoat
+  COMMAND ${built} help --completion fish > ${TC_TEXTS}/turncoat.fish
+  COMMAND ${built} help api --lua > ${TC_TEXTS}/turncoat.lua)
 install(FILES ${TC_TEXTS}/turncoat.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES ${TC_TEXTS}/turncoat DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(CODE "
