@@ -49,6 +49,22 @@ static void a_flood_is_counted_for_each_peer(void **state)
     }
 }
 
+/* The comparisons fall on ever higher points of the teeth, as if the heap grew. */
+static void memory_that_rises_and_falls_must_also_grow(void **state)
+{
+    static const uint64_t teeth[] = {0, 3, 6, 9, 0, 4, 9, 0, 3, 6, 9, 0, 4, 9, 0, 4, 9};
+    for (uint64_t leak = 0; leak <= 5000; leak += 5000) {
+        struct bench b;
+        open_simulated(&b, "memory");
+        b.cluster.window = 6;
+        for (uint64_t i = 0; i < sizeof teeth / sizeof *teeth; i++) {
+            const struct tc_meter meter = {.kind = TC_METER_MEMORY, .memory.bytes = 1000 * teeth[i] + leak * i};
+            tc_judge_meter(b.judge, &meter);
+        }
+        assert_int_equal(bench_verdict(&b, "memory"), leak > 0 ? TC_VIOLATED : TC_HOLDS);
+    }
+}
+
 static void memory_must_stop_growing_in_a_flood(void **state)
 {
     static const enum tc_status wanted[] = {TC_VIOLATED, TC_VIOLATED,   TC_HOLDS,      TC_HOLDS,
@@ -142,6 +158,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_flood_is_counted_for_each_peer),
+        cmocka_unit_test(memory_that_rises_and_falls_must_also_grow),
         cmocka_unit_test(memory_must_stop_growing_in_a_flood),
         cmocka_unit_test(a_slowdown_must_be_large_and_unexplained),
         cmocka_unit_test(a_request_that_enough_replicas_have_is_due),
