@@ -60,6 +60,9 @@ end
 -- A replica may read a transfer only as the answer to its request. The traitor's answer then waits on hold, so that its
 -- stream stays open for the doubtful one, and the answers of the others are lost.
 local reads_answers_only = false
+-- A message may name its sender in a field that the description lacks, as a signed certificate does. The traitor can
+-- then send only its own.
+local needs_own = false
 local lacks_proofs -- why such questions cannot be asked, once a scene has shown it
 
 -- The places of the certificates that could prove the scene's slot: its own, and those of later slots.
@@ -92,7 +95,7 @@ local function await_proof(c, s, q)
     if (m.kind ~= "vote" and m.kind ~= "propose") or not m:has("sequence") then return "keep" end
     return s.inbox[1] and m.sequence >= s.sequence and "drop" or "pass"
   end)
-  return s:await(function() return true end)
+  return s:await(function(m) return not needs_own or c:is_traitor(m.from) end)
 end
 
 local function change_proofs(c, s, q, m, doubt)
@@ -120,9 +123,10 @@ function lag.attempt(c, q, doubt)
   if not s then return "unasked", nil, "no slot came that suits the question" end
   local genuine = await_proof(c, s, q)
   if not genuine then
-    lacks_proofs = (
-      "a replica that lags is sent no sync with a certificate that shows its sequence " .. "and its %s votes"
-    ):format(q.of)
+    lacks_proofs = ("%s the lagging replica a certificate of %s votes for a sequence number that it had missed"):format(
+      needs_own and "the traitor did not send" or "no peer sent",
+      q.of
+    )
     return "skipped", s, lacks_proofs
   end
   local own, why = genuine, nil -- any replica may pass on a bare certificate
@@ -149,7 +153,11 @@ function lag.attempt(c, q, doubt)
     reads_answers_only = true
     return "again", s, "it ignored a sync that it had not asked for"
   end
-  lacks_proofs = "a replica that lags does not catch up by one sync of the traitor, also a true one"
+  if genuine.from ~= traitor and not needs_own then
+    needs_own = true
+    return "again", s, "it ignored another replica's message that the traitor passed on"
+  end
+  lacks_proofs = "the replica ignored even a valid catch-up message from the traitor"
   return "skipped", s, lacks_proofs
 end
 

@@ -45,6 +45,12 @@ def signed_text(m: Message) -> bytes:
     return "|".join(map(str, parts)).encode()
 
 
+def sign(m: Message) -> Message:
+    text, signature = signed_text(m), ctypes.create_string_buffer(64)
+    sodium.crypto_sign_detached(signature, None, text, ctypes.c_ulonglong(len(text)), KEYS[options.id][1])
+    return {**m, "signature": signature.raw.hex()}
+
+
 def is_signed(m: Message) -> bool:
     text, signature = signed_text(m), bytes.fromhex(m["signature"])
     return (m["node"] in range(N) and len(signature) == 64 and
@@ -107,11 +113,9 @@ class Replica:
         if type in self.said:
             return
         self.said.add(type)
-        m = {"type": type, "height": self.height, "round": self.round, "node": self.me, **fields}
-        text, signature = signed_text(m), ctypes.create_string_buffer(64)
-        sodium.crypto_sign_detached(signature, None, text, ctypes.c_ulonglong(len(text)), KEYS[self.me][1])
+        m = sign({"type": type, "height": self.height, "round": self.round, "node": self.me, **fields})
         for to in range(N):
-            self.send({**m, "signature": signature.raw.hex()}, to)
+            self.send(dict(m), to)
 
     def is_quorum(self, votes: list[Message], type: str, round: int, value: str = "") -> bool:
         return len({m["node"] for m in votes}) >= QUORUM and all(
