@@ -421,10 +421,10 @@ local function describe_second(model)
   end
   return {
     basis = model.tested.second and "tested" or "guess",
-    label = "second",
+    label = "forgery",
     evidence = model.tested.second or model.second_evidence or "it was not sent to a replica",
-    summary = lines[1]:find("^local") and "a forged proposal reuses earlier content"
-      or "a forged proposal changes " .. lines[1]:match("^m%.?(%S+)"),
+    summary = lines[1]:find("^local") and "a second proposal reuses earlier content"
+      or "a second proposal differs in " .. lines[1]:match("^m%.?(%S+)"),
     entries = { entry },
   }
 end

@@ -54,9 +54,9 @@ local CASES = {
   { "side-service", "sides", "decisions", is_nightly = true, entry = SIDE_SERVICE },
   { "new-address", "names", "decisions", "spare", is_nightly = true },
   "",
-  "-- The probe sends invalid messages. The hunt tries random faults in so many runs, however fast the machine is.",
+  "-- The probe sends invalid messages. The hunt tries random faults, and `runs` is the number of its tries.",
   "-- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.",
-  "-- The first gate records the probe's `map` of reactions. Commit that file, because later gates compare with it.",
+  "-- When the probe first passes, it records the replicas' reactions in the file `map`. Commit that file.",
   { "probe", "roles", "rules", "changes", entry = '{ "probe", waive = {} }', better = PROBE_WITH_MAP },
   { "hunt", "decisions", "fields", entry = '{ "hunt", runs = RUNS, waive = {} }' },
 }

@@ -152,8 +152,7 @@ local function change_proof(stage, make)
     end
     which = which or find_proof(c, stage, o.s, genuine)
     if not which then
-      absent[stage.series] =
-        "the message carries no such proof of its own whose signers the description names (`carries`, `signers`)"
+      absent[stage.series] = "the protocol file describes no such proof in this message (see `carries` and `signers`)"
       return nil, absent[stage.series]
     end
     local m, why = make { c = c, m = genuine, which = which, s = o.s, traitor = o.traitor }

@@ -11,7 +11,7 @@ local function strip_report(is_of_slot)
         return b.vote:with_signers({ found.signers[1] }, which)
       end
     end
-    return nil, "it has no such report with a proof"
+    return nil, "the traitor's view change reports no prepared value with a proof"
   end
 end
 

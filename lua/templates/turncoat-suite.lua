@@ -17,7 +17,7 @@ return suite "NAME" {
     "partition-and-heal",
     "reorder-and-duplicate",
 
-    -- The probe sends invalid messages. The hunt tries random faults in so many runs, however fast the machine is.
+    -- The probe sends invalid messages. The hunt tries random faults, and `runs` is the number of its tries.
     -- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.
     { "probe", waive = {} },
     { "hunt", runs = 200, waive = {} },

@@ -15,14 +15,15 @@ bool tc_untested_has(const json_t *untested, const char *name)
     return false;
 }
 
-/* "says.new_view of protocol.lua" */
+/* "`says.new_view` in protocol.lua" */
 static void add_place(const json_t *gap, struct tc_buf *out)
 {
     const char *part = tc_json_string(gap, "part"), *file = tc_json_string(gap, "file");
     if (strstr(file, "/protocols/tcp.lua")) /* the library's, which describes nothing */
         tc_buf_format(out, "a protocol file, which 'turncoat init' writes");
     else
-        tc_buf_format(out, "%s%s%s", part, *part ? " of " : "", *file ? tc_gate_shorten_path(file) : "the cluster");
+        tc_buf_format(out, "%s%s%s%s", *part ? "`" : "", part, *part ? "` in " : "",
+                      *file ? tc_gate_shorten_path(file) : "the cluster");
 }
 
 void tc_untested_add_section(struct tc_doc *root, const json_t *untested)
@@ -59,7 +60,7 @@ void tc_untested_add_count(struct tc_doc *line, const json_t *untested)
 
 void tc_untested_add_sentence(const json_t *gap, struct tc_buf *out)
 {
-    tc_buf_format(out, "%s. Add to ", tc_json_string(gap, "bugs"));
+    tc_buf_format(out, "%s. To test that, add this to ", tc_json_string(gap, "bugs"));
     add_place(gap, out);
     tc_buf_format(out, ": %s", tc_json_string(gap, "line"));
 }

@@ -317,7 +317,8 @@ void tc_reactions_add_reminder(const json_t *result, struct tc_buf *out)
 {
     const char *file = tc_json_string(tc_reactions_of(result), "file");
     if (tc_reactions_is_recorded(result))
-        tc_buf_format(tc_summary_entry(out), "Commit %s. This map was only recorded, and later runs compare with it.",
+        tc_buf_format(tc_summary_entry(out),
+                      "Commit %s. It records how your replicas react to messages, so that later runs notice a change.",
                       file);
     else if (tc_json_true(tc_reactions_of(result), "written"))
         tc_buf_format(tc_summary_entry(out), "Review the changes to %s, and commit it.", file);
@@ -365,7 +366,8 @@ void tc_reactions_add_notes(const json_t *result, struct tc_buf *out)
             "Not compared, because the variants are new: ", list_fields(tc_reactions_cells(result), TC_CELL_NEW), out);
         add_name_entry("No longer in the messages: ", list_fields(tc_reactions_cells(result), TC_CELL_GONE), out);
     } else if (tc_json_has(map, "file") && !tc_json_true(map, "written")) {
-        tc_buf_format(tc_summary_entry(out), "%s was not written. The first whole probe without findings records it.",
+        tc_buf_format(tc_summary_entry(out),
+                      "turncoat will record your replicas' reactions in %s once the probe finishes without a finding.",
                       tc_json_string(map, "file"));
     }
     json_t *waived = json_object(), *beyond = json_object();

@@ -62,7 +62,7 @@ void tc_probe_add_replica(const json_t *question, struct tc_buf *out)
 static void add_course(const json_t *question, struct tc_buf *out)
 {
     static const char *const parts[] = {"view", "sequence"};
-    const char *before = " at ";
+    const char *before = ", starting at ";
     tc_buf_add(out, "turncoat tested ");
     tc_probe_add_replica(question, out);
     tc_buf_format(out, " with \"%s\"", tc_json_string(question, "text"));
@@ -75,7 +75,7 @@ static void add_course(const json_t *question, struct tc_buf *out)
     if (*tc_json_string(question, "detail"))
         tc_buf_format(out, ": %s", tc_json_string(question, "detail"));
     else if (tc_answer_of(question) == TC_ANSWER_ACCEPTED)
-        tc_buf_add(out, ". The replica did not wait for a valid message");
+        tc_buf_add(out, ". The replica went ahead as if it had received valid messages");
     tc_buf_add(out, ".");
     if (tc_json_true(question, "confirmed"))
         tc_buf_add(out, " In a second run without the invalid message, the replica behaved correctly.");

@@ -80,7 +80,8 @@ static const struct {
     [REPORTS] = {"reports", "rules", "replicas that do not report what they have prepared", "reports = true"},
     [ADOPTS] = {"adopts", "rules", "new leaders that ignore what was prepared", "adopts = true"},
     [CATCH_UP] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
-                  "TYPE = sync { sequence = \"FIELD\", value = \"FIELD\" }"},
+                  "TYPE = sync { sequence = \"FIELD\", value = \"FIELD\" } -- not needed if replicas catch up only by "
+                  "a `certificate`"},
     [CATCH_UP_PROOFS] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
                          "sequence = \"FIELD\", value = \"FIELD\" -- in the `sync` entry that transfers decisions. If "
                          "that entry carries votes, write instead: "

@@ -274,7 +274,9 @@ local function stage(c, q, b)
     return s, "unasked", ("too few replicas sent a %s while the probe held the others back"):format(q.phase)
   end
   local are_most = 3 * (#chosen + 1) > 2 * #scene.members(c, s.height)
-  if q.by_heads and not are_most then return s, "skipped", "most replicas always have most of the power" end
+  if q.by_heads and not are_most then
+    return s, "skipped", "counting these replicas gives the same as adding their powers"
+  end
   for _, node in ipairs(b.passed and {} or chosen) do
     s:give(b.votes[node])
   end

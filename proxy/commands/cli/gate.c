@@ -162,7 +162,7 @@ static void print_gate_head(const struct parts *p)
     for (size_t i = 0; i < TC_WORLD_COUNT; i++)
         if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
             printf(" · %u %s", runs_in[i], tc_worlds[i].label);
-    printf("%s%s\n", p->request.date ? " · date " : "", p->result.date);
+    printf("%s%s\n", p->request.date ? " · virtual date " : "", p->result.date);
     if (p->no_virtual_time.code)
         printf("warning   " FALLBACK_NOTE "\n", p->no_virtual_time.text);
     for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {

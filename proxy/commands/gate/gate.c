@@ -153,21 +153,21 @@ static void stop_runs(struct gate *g)
 /* A log shows nothing for minutes otherwise, and some CI services end such a job. */
 static void show_progress(struct gate *g)
 {
-    char line[256], first[TC_NAME_MAX + 16] = "";
+    char line[256], first[TC_NAME_MAX + 24] = "";
     uint32_t failed = 0;
     const uint64_t now_ns = tc_loop_clock_ns();
     if (g->request->quiet || (!g->request->terminal && now_ns - g->logged_ns < LOG_NS))
         return;
     for (const struct tc_gate_run *run = g->result->runs; run < g->result->runs + g->next; run++)
         if (run->exit_code >= 0 && !run->is_repeated && tc_gate_fails(run->verdict) && failed++ == 0)
-            snprintf(first, sizeof first, ", first %s", g->result->cases[run->at].scenario);
+            snprintf(first, sizeof first, " (the first was %s)", g->result->cases[run->at].scenario);
     const char *running = "";
     for (uint32_t i = 0; i < g->next && !*running; i++)
         if (g->result->runs[i].exit_code < 0)
             running = g->result->cases[g->result->runs[i].at].scenario;
-    snprintf(line, sizeof line, "%u of %u runs have ended, %u failed%s · %.0f s%s%s", g->next - tc_jobs_busy(g->pool),
-             g->result->run_count, failed, first, (double)(now_ns - g->began_ns) / 1e9, *running ? " · running " : "",
-             running);
+    snprintf(line, sizeof line, "%u of %u runs have ended, %u did not pass%s · %.0f s%s%s",
+             g->next - tc_jobs_busy(g->pool), g->result->run_count, failed, first, (double)(now_ns - g->began_ns) / 1e9,
+             *running ? " · running " : "", running);
     g->logged_ns = now_ns;
     if (g->request->terminal) {
         tc_screen_progress(line);
