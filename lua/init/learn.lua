@@ -40,6 +40,7 @@ local learn = {}
 ---@field is_judged boolean? the oracles have judged runs with this description
 ---@field refutations table<string, string[]>? by topic of a question: why the candidates were given up
 ---@field signing Signing?
+---@field has_left_prepared boolean? a run made replicas change their view with a prepared value
 ---@field doubts Section[] what failed, and possible bugs
 ---@field seconds string[][] candidates
 ---@field second string[]?
@@ -66,9 +67,11 @@ function learn.begin(project, base, picks)
   return setmetatable(model, { __index = base })
 end
 
--- The stated rows must be those of messages that were sent.
+-- Stated proposals and votes must be messages that were sent. Others, such as view changes, may need a fault.
 local function has_stated_rows(model)
-  return lists.find(model.rows, "stated") or not next(facts.list_rows(model.project.facts))
+  local stated = facts.list_rows(model.project.facts)
+  local function is_due(key) return stated[key].made == "propose" or stated[key].made == "vote" end
+  return lists.find(model.rows, "stated") or not lists.find(lists.keys(stated), is_due)
 end
 
 -- Tries what may name the types, from the picked candidate on. Returns the first model with a proposal, else the first.

@@ -64,7 +64,7 @@ end
 
 -- A person's entry may need others that init has not learned yet, as a row of `says` needs `schema`.
 local function can_load(found, model)
-  if model.stock or model.proposal or not next(found.entries) then return true end
+  if model.stock or (model.proposal and model.is_complete) or not next(found.entries) then return true end
   local folder = facts.name_draft()
   if model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
   local file = facts.draft(found, folder, writer.write_protocol(sections.list(model, folder)))

@@ -84,6 +84,13 @@ local function draft_recorder(setup, folder)
   end
 end
 
+-- The facts that a draft of the model has, or nil for all. Stated rules may name view changes, which an outline lacks.
+local function choose_facts(found, model)
+  if not model.wire then return WITHOUT_MESSAGES end
+  if model.is_complete or not model.proposal then return nil end
+  return lists.set(lists.filter(lists.keys(found.entries), function(key) return key ~= "rules" end))
+end
+
 ---Writes the files of a model into a new folder, and returns the cluster file.
 ---@param setup Setup
 ---@param model Model? nil: the run only records
@@ -96,7 +103,7 @@ function runs.draft(setup, model, entries)
       found,
       folder,
       writer.write_protocol(sections.list(model, folder)),
-      not model.wire and WITHOUT_MESSAGES or nil
+      choose_facts(found, model)
     )
     if model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
   elseif not model and not entries then

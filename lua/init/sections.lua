@@ -233,16 +233,24 @@ local function describe_unseen(model)
         row.own,
         function(message) return message.values[field] or message.kinds[field .. "[1]"] end
       )
+      is_seen = is_seen or (row.stated or {}).carries
       unseen[#unseen + 1] = not is_seen and row.name .. field:sub(2) or nil
     end
   end
-  return #unseen > 0
-      and describe_unknown(
-        "the contents of " .. table.concat(unseen, ", "),
-        "They were always empty, even while a value was prepared but not yet decided. "
-          .. "If they can contain proposals or votes, list them under `carries` in `says`"
-      )
-    or nil
+  if #unseen == 0 then return nil end
+  local names = table.concat(unseen, ", ")
+  local advice = "If proposals or votes belong there, describe them with `carries`, as the manual's coverage.md shows"
+  local function reports(row) return row.kind == "view_change" and #(row.carries or {}) > 0 end
+  if lists.find(model.rows, reports) or not model.has_left_prepared then
+    return describe_unknown("the contents of " .. names, "No run has shown any contents. " .. advice)
+  end
+  return {
+    basis = "possible bug",
+    summary = ("view changes left %s empty, although a value was prepared. The gate cannot test this yet"):format(
+      names
+    ),
+    evidence = "A view change that hides a prepared value can cause a fork. " .. advice,
+  }
 end
 
 local function describe_slow_path(model)
@@ -492,7 +500,7 @@ function sections.list(model, folder)
       unless_stated("sign", "signatures", describe_signatures),
       describe_unverified,
       describe_inner,
-      unless_stated("second", "second", describe_second),
+      unless_stated("second", "forgery", describe_second),
       unless_stated("rules", "rules", describe_rules),
     }
   end

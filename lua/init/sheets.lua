@@ -158,6 +158,21 @@ end
 local REPEATED =
   "  -- This repeats your `says`, adds the rows that it lacks, and takes its place. After an edit there, run init.\n"
 
+-- A person's row may carry one of init's rows that the runs have not shown again so far, such as the view change. That
+-- row stays, with the rows that it carries in turn.
+local function keep_carried(rows, fresh, written)
+  local stated, learned = sheets.index(rows, false), sheets.index(fresh, false)
+  local text =
+    table.concat(lists.map(lists.keys(stated), function(key) return stated[key].value:match("carries.*") end))
+  for key, entry in pairs(sheets.index(rows, true)) do
+    if not learned[key] and text:find("=%s*[\"']?" .. key:gsub("%p", "%%%0") .. "[\"'%s,}]") then
+      entry.block.is_own = false
+      take_block(entry.block, written)
+      return keep_carried(rows, fresh, written)
+    end
+  end
+end
+
 local merge_sheets
 
 -- The texts of a person's blocks by their places, and what must follow them all. The rows that their `says` lacks go
@@ -167,7 +182,9 @@ local function list_kept(sheet, fresh, written)
   local entry = sheets.index(sheet, false)[NESTED]
   local rows = parse_rows(entry, sheet.record)
   if not rows then return texts, "" end
-  local merged = merge_sheets(rows, parse_rows(sheets.index(fresh, false)[NESTED], {}) or {}, "", written)
+  local fresh_rows = parse_rows(sheets.index(fresh, false)[NESTED], {}) or {}
+  keep_carried(rows, fresh_rows, written)
+  local merged = merge_sheets(rows, fresh_rows, "", written)
   if #rows == 1 and merged ~= entry.value then
     local copy = { { text = REPEATED, entries = {} }, { text = ("  says = %s,\n"):format(merged), entries = {} } }
     return texts, take_block(copy[1], written) .. take_block(copy[2], written)

@@ -107,6 +107,7 @@ function trials.disturb(setup, outline)
     )
   else
     local deaf = made[3].report
+    model.has_left_prepared = lists.find(made, function(run) return run.name == "prepared" end) ~= nil
     model.has_caught_up, setup.catches_up = deaf.has_caught_up and not deaf.has_skipped, deaf.has_caught_up
     read_storage(setup, model, made[2])
   end
@@ -213,6 +214,7 @@ end
 
 local function inherit(model, old)
   model.start_time, model.has_caught_up, model.key_files = old.start_time, old.has_caught_up, old.key_files
+  model.has_left_prepared = old.has_left_prepared
   learn.complete(model)
   return model
 end
