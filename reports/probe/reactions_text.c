@@ -362,8 +362,8 @@ void tc_reactions_add_notes(const json_t *result, struct tc_buf *out)
 {
     const json_t *map = tc_reactions_of(result), *findings = tc_reactions_findings(result);
     if (tc_json_true(map, "compared")) {
-        add_name_entry(
-            "Not compared, because the variants are new: ", list_fields(tc_reactions_cells(result), TC_CELL_NEW), out);
+        add_name_entry("The recorded reactions lack these fields, which 'turncoat probe --update' adds: ",
+                       list_fields(tc_reactions_cells(result), TC_CELL_NEW), out);
         add_name_entry("No longer in the messages: ", list_fields(tc_reactions_cells(result), TC_CELL_GONE), out);
     } else if (tc_json_has(map, "file") && !tc_json_true(map, "written")) {
         tc_buf_format(tc_summary_entry(out),
@@ -408,5 +408,6 @@ void tc_reactions_add_unreached(const json_t *result, struct tc_buf *out)
             json_object_set_new(names, tc_json_string(cell, "scene"), json_null());
     }
     add_name_entry("scenes that the cluster did not reach: ", names, out);
-    add_name_entry("which variants count, in types that led to no repeatable step: ", list_silent_types(cells), out);
+    add_name_entry("changes to these message types, because even a valid message had no repeatable effect: ",
+                   list_silent_types(cells), out);
 }

@@ -36,8 +36,7 @@ enum gap {
     GAP_COUNT
 };
 
-#define SLOT               "view = \"FIELD\", sequence = \"FIELD\", value = \"FIELD\""
-#define CERTIFICATE(phase) "certificate(\"" phase "\", { " SLOT ", signers = \"FIELD[].FIELD\" })"
+#define SLOT "view = \"FIELD\", sequence = \"FIELD\", value = \"FIELD\""
 
 static const struct {
     const char *name, *part, *bugs, *line;
@@ -76,12 +75,12 @@ static const struct {
     [NEW_VIEW_PROOFS] = {"new-view-proofs", "says", "replicas that accept a new view without checking its view changes",
                          "carries = { [\"FIELD[]\"] = \"TYPE\" } -- the type of the view changes"},
     [REPORTED] = {"reported", "says", "view changes that omit or invent a prepared value",
-                  "carries = { FIELD = " CERTIFICATE("prepare") " }"},
+                  "carries = { FIELD = certificate(\"prepare\", { … }) } -- the manual's coverage.md has an example"},
     [REPORTS] = {"reports", "rules", "replicas that do not report what they have prepared", "reports = true"},
     [ADOPTS] = {"adopts", "rules", "new leaders that ignore what was prepared", "adopts = true"},
     [CATCH_UP] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
-                  "TYPE = sync { sequence = \"FIELD\", value = \"FIELD\" } -- not needed if replicas catch up only by "
-                  "a `certificate`"},
+                  "TYPE = sync { sequence = \"FIELD\", value = \"FIELD\" } -- for any catch-up message other than a "
+                  "`certificate`"},
     [CATCH_UP_PROOFS] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
                          "sequence = \"FIELD\", value = \"FIELD\" -- in the `sync` entry that transfers decisions. If "
                          "that entry carries votes, write instead: "

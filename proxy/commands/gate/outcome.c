@@ -239,9 +239,10 @@ static void remark_gaps(const json_t *result, struct tc_gate_run *run)
     json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
         const char *name = tc_json_string(oracle, "name"), *off = tc_json_string(oracle, "rules_off");
+        char rules[512];
+        snprintf(rules, sizeof rules, "the rules that the protocol file turns off (%s)", off);
         if (*off)
-            tc_gate_remark(&run->remarks, TC_GATE_GAP, "the rules that the protocol file turns off",
-                           "the rules that the protocol file turns off: %s", off);
+            tc_gate_remark(&run->remarks, TC_GATE_GAP, rules, "%s", rules);
         if (strcmp(name, "agreement") == 0 && strcmp(tc_json_string(oracle, "status"), "not judged") == 0)
             tc_gate_remark(&run->remarks, TC_GATE_GAP, name, "%s: %s", name, tc_json_string(oracle, "reason"));
     }
