@@ -8,8 +8,8 @@
  * N is measured by one peer, and many peers together send more for one window. So the intervals go on doubling, and
  * are judged only once a single peer has sent 3N frames.
  *
- * A heap with a limit may also rise and fall, as when a replica that lags drops its log at each checkpoint. So the
- * growth in each interval must exceed the largest fall.
+ * A heap with a limit may also rise and fall, as when a replica that lags drops its log at each checkpoint. So
+ * growth that is smaller than the largest fall after N frames is not judged.
  *
  * A violation needs 1,024 such frames (more with a window of 64 or more), and a growth of at least 4 bytes for each.
  * Growth with each decision or view is not seen, and neither is an arena that is never reset. */
@@ -25,7 +25,7 @@ struct flood {
     uint64_t frames;       /* since then */
     uint64_t mark;         /* frames of the next comparison; 0: there is no further one */
     uint64_t bytes, grown; /* at the last comparison; the growth before it, 0 if there was none */
-    uint64_t peak, fall;   /* in bytes: the largest heap so far; the largest drop from such a peak */
+    uint64_t peak, fall;   /* in bytes: the largest heap since N; the largest drop from such a peak */
     bool is_judged;
     uint32_t samples[TC_NODES_MAX]; /* for each peer, the measurements that fell on one of its frames */
     uint64_t samples_most;          /* the largest of them */
@@ -83,23 +83,25 @@ static void memory_meter(struct tc_oracle *o, const struct tc_meter *meter)
     if (meter->memory.peer < TC_NODES_MAX && ++flood->samples[meter->memory.peer] > flood->samples_most)
         flood->samples_most++;
     const uint64_t bytes = meter->memory.bytes;
-    if (bytes > flood->peak)
+    if (bytes > flood->peak || flood->frames <= first)
         flood->peak = bytes;
     if (flood->peak - bytes > flood->fall)
         flood->fall = flood->peak - bytes;
     if (flood->frames != flood->mark)
         return;
     const uint64_t grown = flood->mark > first && bytes > flood->bytes ? bytes - flood->bytes : 0;
-    const bool is_judged = flood->samples_most * TC_METER_FRAMES >= 3 * first;
-    const bool is_unbounded = is_judged && flood->grown > flood->fall && 2 * grown >= 3 * flood->grown &&
-                              grown >= flood->frames / 2 * FRAME_BYTES_MIN;
+    const bool is_growing =
+        flood->grown > 0 && 2 * grown >= 3 * flood->grown && grown >= flood->frames / 2 * FRAME_BYTES_MIN;
+    const bool is_unclear = is_growing && flood->grown <= flood->fall;
+    const bool is_judged = flood->samples_most * TC_METER_FRAMES >= 3 * first && !is_unclear;
+    const bool is_unbounded = is_judged && is_growing;
     if (is_unbounded)
         report_growth(o, flood, meter);
     flood->mark = is_unbounded ? 0 : 2 * flood->mark;
     flood->bytes = bytes;
     flood->grown = grown;
     o->compared += is_judged && !flood->is_judged;
-    flood->is_judged = is_judged;
+    flood->is_judged |= is_judged;
 }
 
 static void memory_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)

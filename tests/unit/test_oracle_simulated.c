@@ -49,10 +49,11 @@ static void a_flood_is_counted_for_each_peer(void **state)
     }
 }
 
-/* The comparisons fall on ever higher points of the teeth, as if the heap grew. */
+/* The comparisons fall on ever higher points of the teeth, as if the heap grew. The first, large fall
+ * comes before the comparisons, and hides no leak. */
 static void memory_that_rises_and_falls_must_also_grow(void **state)
 {
-    static const uint64_t teeth[] = {0, 3, 6, 9, 0, 4, 9, 0, 3, 6, 9, 0, 4, 9, 0, 4, 9};
+    static const uint64_t teeth[] = {0, 300, 6, 9, 0, 4, 9, 0, 3, 6, 9, 0, 4, 9, 0, 4, 9};
     for (uint64_t leak = 0; leak <= 5000; leak += 5000) {
         struct bench b;
         open_simulated(&b, "memory");
@@ -61,7 +62,7 @@ static void memory_that_rises_and_falls_must_also_grow(void **state)
             const struct tc_meter meter = {.kind = TC_METER_MEMORY, .memory.bytes = 1000 * teeth[i] + leak * i};
             tc_judge_meter(b.judge, &meter);
         }
-        assert_int_equal(bench_verdict(&b, "memory"), leak > 0 ? TC_VIOLATED : TC_HOLDS);
+        assert_int_equal(bench_verdict(&b, "memory"), leak > 0 ? TC_VIOLATED : TC_NOT_JUDGED);
     }
 }
 
