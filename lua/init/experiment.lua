@@ -152,6 +152,7 @@ function experiments.prepared(c, leader)
     end
   end
   if not await_successor(c, leader, wait + 4 * c.args.timer) then return end
+  report.has_left_prepared = is_silent
   rule = nil
   await_slots(c, SLOTS)
 end

@@ -99,12 +99,7 @@ end
 function runs.draft(setup, model, entries)
   local folder, found = facts.name_draft(), setup.facts
   if model and not model.stock then
-    facts.draft(
-      found,
-      folder,
-      writer.write_protocol(sections.list(model, folder)),
-      choose_facts(found, model)
-    )
+    facts.draft(found, folder, writer.write_protocol(sections.list(model, folder)), choose_facts(found, model))
     if model.schema and model.schema.text then host.create(folder, model.schema.name, model.schema.text) end
   elseif not model and not entries then
     draft_recorder(setup, folder)

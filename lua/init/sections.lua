@@ -6,6 +6,7 @@ local facts, patterns, questions = host.use "facts", host.use "patterns", host.u
 local sections = {}
 
 local ADDRESS_BYTES = 20
+local REPORT_BYTES_MIN = 16 -- numbers and signatures vary less in length
 
 ---@class Section
 ---@field basis "tested"|"seen"|"stated"|"guess"|"not known"|"possible bug" tested: the program accepted an
@@ -214,6 +215,16 @@ local function describe_changes(model)
   )
 end
 
+-- Whether no view change grew by a report of the prepared value, in whatever form.
+local function hides_prepared(model)
+  local changes = lists.filter(model.rows, function(row) return row.kind == "view_change" end)
+  local function may_report(row)
+    local function differs(message) return math.abs(#message.c.bytes - #row.own[1].c.bytes) >= REPORT_BYTES_MIN end
+    return #(row.carries or {}) > 0 or lists.find(row.own, differs)
+  end
+  return model.has_left_prepared and #model.votes > 1 and #changes > 0 and not lists.find(changes, may_report)
+end
+
 -- A member that was always empty may hold statements in a situation that the runs did not reach.
 local function describe_unseen(model)
   local unseen = {}
@@ -240,17 +251,27 @@ local function describe_unseen(model)
   if #unseen == 0 then return nil end
   local names = table.concat(unseen, ", ")
   local advice = "If proposals or votes belong there, describe them with `carries`, as the manual's coverage.md shows"
-  local function reports(row) return row.kind == "view_change" and #(row.carries or {}) > 0 end
-  if lists.find(model.rows, reports) or not model.has_left_prepared then
-    return describe_unknown("the contents of " .. names, "No run has shown any contents. " .. advice)
+  if not hides_prepared(model) then
+    local when = model.has_left_prepared and ", even in a view change that interrupted a decision" or ""
+    return describe_unknown("the contents of " .. names, ("No run has shown any contents%s. %s"):format(when, advice))
   end
   return {
     basis = "possible bug",
-    summary = ("view changes left %s empty, although a value was prepared. The gate cannot test this yet"):format(
-      names
-    ),
+    summary = ("%s stayed empty, although a value was prepared. The gate cannot test this yet"):format(names),
     evidence = "A view change that hides a prepared value can cause a fork. " .. advice,
   }
+end
+
+local function describe_unmatched(model)
+  local stated = facts.list_rows(model.project.facts)
+  local names = lists.map(lists.keys(stated), function(key)
+    return not lists.find(model.rows, function(row) return row.stated == stated[key] end) and "says." .. key or nil
+  end)
+  if #names == 0 then return nil end
+  return describe_unknown(
+    "messages for " .. table.concat(names, ", "),
+    "No replica sent one. Check the name's spelling"
+  )
 end
 
 local function describe_slow_path(model)
@@ -492,6 +513,7 @@ function sections.list(model, folder)
       describe_value,
       describe_changes,
       describe_unseen,
+      describe_unmatched,
       describe_slow_path,
       unless_stated("leader", "leader", describe_leader),
       describe_decisions,

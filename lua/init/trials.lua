@@ -107,7 +107,7 @@ function trials.disturb(setup, outline)
     )
   else
     local deaf = made[3].report
-    model.has_left_prepared = lists.find(made, function(run) return run.name == "prepared" end) ~= nil
+    model.has_left_prepared = lists.find(made, function(run) return run.report.has_left_prepared end) ~= nil
     model.has_caught_up, setup.catches_up = deaf.has_caught_up and not deaf.has_skipped, deaf.has_caught_up
     read_storage(setup, model, made[2])
   end
