@@ -91,11 +91,12 @@ local function await_proof(c, s, q)
   lag.fall_behind(c, s, function(m)
     if m.kind == "other" then return end
     if reads_answers_only and s:concerns(m) then return route_answer(c, s, q, m) end
+    if needs_own and s:concerns(m) and not c:is_traitor(m.from) then return "drop" end
     if m.kind == "sync" or m.kind == q.carrier then return s:concerns(m) and "keep" or nil end
     if (m.kind ~= "vote" and m.kind ~= "propose") or not m:has("sequence") then return "keep" end
     return s.inbox[1] and m.sequence >= s.sequence and "drop" or "pass"
   end)
-  return s:await(function(m) return not needs_own or c:is_traitor(m.from) end)
+  return s:await(function() return true end)
 end
 
 local function change_proofs(c, s, q, m, doubt)
