@@ -240,7 +240,7 @@ uint64_t tc_hunt_rate(const struct tc_hunt_result *result, const struct tc_hunt_
 void tc_hunt_add_effort(const struct tc_hunt_result *result, struct tc_buf *out);
 /* "network alone does not suffice (0 of 20 runs without the traitor)" */
 void tc_hunt_add_attribution(const struct tc_hunt_group *group, struct tc_buf *out);
-/* "confirmed 3 of 3 times; live 2 of 3; 4 of 5 other seeds" */
+/* "confirmed 3 of 3 times; it recurs with 4 of 5 other seeds" */
 void tc_hunt_add_repeats(const struct tc_hunt_group *group, struct tc_buf *out);
 /* "The runs reached 1,912 of 2,804 statements of smartbft (68 %).", or why that is unknown. */
 void tc_hunt_add_reached(const struct tc_hunt_program *program, struct tc_buf *out);

@@ -46,11 +46,11 @@ void tc_hunt_add_repeats(const struct tc_hunt_group *g, struct tc_buf *out)
         tc_buf_format(out, "; %u of %u runs of %s with other seeds have it, too", g->neighbours, g->neighbours_of,
                       g->strategy);
     if (g->live_of > 0)
-        tc_buf_format(out, "; live %u of %u", g->live, g->live_of);
+        tc_buf_format(out, "; it recurs in %u of %u live runs, where timing differs", g->live, g->live_of);
     else if (g->live_why[0])
         tc_buf_format(out, "; not tried live: %s", g->live_why);
     if (g->others_of > 0)
-        tc_buf_format(out, "; %u of %u other seeds", g->others, g->others_of);
+        tc_buf_format(out, "; it recurs with %u of %u other seeds", g->others, g->others_of);
 }
 
 void tc_hunt_add_reached(const struct tc_hunt_program *program, struct tc_buf *out)
@@ -105,7 +105,7 @@ static void send_lacks(struct teller *t, const struct tc_hunt_result *r, uint32_
             continue;
         if (i < first)
             return;
-        tc_buf_format(&t->text, "%s%s", t->text.len ? ", " : "by ", r->strategies[i].name);
+        tc_buf_format(&t->text, "%s%s", t->text.len ? ", " : "by the strategy ", r->strategies[i].name);
     }
     if (t->text.len > 0)
         tc_buf_format(&t->text, ": %s", lacks);

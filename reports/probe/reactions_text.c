@@ -251,7 +251,7 @@ static void explain_finding(const json_t *result, const json_t *finding, const c
     add_traitors(finding, &s->happened);
     add_detail(finding, tc_item_has(finding, "kind", "forbidden") ? "The rule: " : "turncoat saw: ", &s->happened);
     if (tc_json_integer(finding, "count") > 1)
-        tc_buf_format(&s->happened, " %lld cells of the map show this.", (long long)tc_json_integer(finding, "count"));
+        tc_buf_format(&s->happened, " This happened in %lld tests.", (long long)tc_json_integer(finding, "count"));
     if (tc_json_true(finding, "known"))
         tc_buf_add(&s->happened, " The earlier build did the same.");
     tc_buf_add(&s->means, kind->means);

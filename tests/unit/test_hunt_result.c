@@ -407,11 +407,12 @@ static void expect_in_file(const char *folder, const char *name, const char *con
 static void all_reports_tell_what_was_found_and_what_was_not_tested(void **state)
 {
     static const char *const parts[] = {"network alone does not suffice (0 of 1,200 runs without the traitor)",
-                                        "live 2 of 3; 4 of 5 other seeds",
+                                        "2 of 3 live runs",
+                                        "4 of 5 other seeds",
                                         "node = 0 },",
                                         "found/1-crashes/attack.lua",
                                         "random can do nothing here: no ",
-                                        "by byzzfuzz: skew",
+                                        "by the strategy byzzfuzz: skew",
                                         "2 of 10 runs; the first: port",
                                         "never sent",
                                         "adopts",

@@ -67,7 +67,7 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
         {SAME, "", CRASH ",'known':true", 1, "a single traitor can forge"},
         {SAME, "", CRASH ",'waived':true", 0, "waived: commit-crash"},
         {SAME, "", CRASH ",'tolerated':false", 0, "must tolerate: commit-crash"},
-        {"'status':'new'", "", NULL, 0, "are new: round_change.certificate.votes[].signature"},
+        {"'status':'new'", "", NULL, 0, "round_change.certificate.votes[].signature"},
         {"'status':'gone','answer':null", "", NULL, 0, "No longer in the messages: round_change."},
         {"'status':'new'", "'compared':false,'written':true", NULL, 0, "what to do     Commit turncoat/reactions.tsv"},
         {"'status':'new'", "'compared':false", CRASH, 1, "once the probe finishes"},
@@ -175,7 +175,7 @@ static void test_a_gate_leads_with_the_change_and_asks_to_commit_a_new_map(void 
     check_gate(make_result(OPEN, "", NULL), TC_GATE_PASSED, 3, "Inconclusive: turncoat could not check");
     check_gate(make_result(SAME, recorded, NULL), TC_GATE_PASSED, 0, "what to do     Commit turncoat/reactions.tsv");
     check_gate(make_result(SAME, recorded, NULL), TC_GATE_VIOLATED, 0, "note           Commit turncoat/reactions.tsv");
-    check_gate(make_result("'status':'new'", "", NULL), TC_GATE_PASSED, 0, "the variants are new");
+    check_gate(make_result("'status':'new'", "", NULL), TC_GATE_PASSED, 0, "lack these fields");
     check_gate(make_result(SAME, "", CRASH ",'waived':true"), TC_GATE_PASSED, 0, "waived: commit-crash");
 }
 

@@ -82,9 +82,8 @@ static const struct {
                   "TYPE = sync { sequence = \"FIELD\", value = \"FIELD\" } -- for any catch-up message other than a "
                   "`certificate`"},
     [CATCH_UP_PROOFS] = {"catch-up", "says", "replicas that believe a false decision when they catch up",
-                         "sequence = \"FIELD\", value = \"FIELD\" -- in the `sync` entry that transfers decisions. If "
-                         "that entry carries votes, write instead: "
-                         "carries = { [\".\"] = certificate(\"commit\", { sign = false, carries = … }) }"},
+                         "sequence = \"FIELD\", value = \"FIELD\" -- if this message holds a decision; the manual's "
+                         "coverage.md has an example"},
     [WINDOW] = {"window", "rules", "votes for sequence numbers far ahead", "window = NUMBER"},
     [HISTORY] = {"history", "", "stale reads and lost writes, as clients see them",
                  "history = log(\"PATTERN\", function(…) return OPERATION end)"},

@@ -80,7 +80,7 @@ local function judge_late_opening(s)
   end
   if not s.step then return "prompt", s end
   if repetition == "yes" then
-    return "skipped", s, "the new leader proposes the reported value also without a report"
+    return "skipped", s, "the new leader proposes the same value again, even if no view change names it"
   end
   if repetition == "no" then return "early", s end
   repetition = "suspected"
