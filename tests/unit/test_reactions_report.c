@@ -67,7 +67,7 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
         {SAME, "", CRASH ",'known':true", 1, "a single traitor can forge"},
         {SAME, "", CRASH ",'waived':true", 0, "waived: commit-crash"},
         {SAME, "", CRASH ",'tolerated':false", 0, "must tolerate: commit-crash"},
-        {"'status':'new'", "", NULL, 0, "round_change.certificate.votes[].signature"},
+        {"'status':'new'", "", NULL, 0, "adds:\n                 round_change.certificate.votes[].signature"},
         {"'status':'gone','answer':null", "", NULL, 0, "No longer in the messages: round_change."},
         {"'status':'new'", "'compared':false,'written':true", NULL, 0, "what to do     Commit turncoat/reactions.tsv"},
         {"'status':'new'", "'compared':false", CRASH, 1, "once the probe finishes"},
