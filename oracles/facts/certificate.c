@@ -25,19 +25,6 @@ struct count {
     bool has_strangers;           /* a signer is no replica of the cluster file */
 };
 
-/* 0 if the signer signed the statement. A vote that its signer sent on its own link, unchanged, needs no
- * verification. */
-static int check_statement(struct count *count, const struct tc_statement *s)
-{
-    struct tc_votes *votes = count->env->votes;
-    uint8_t column = tc_votes_column(votes, s);
-    const struct tc_slot *slot = column == TC_NO_COLUMN ? NULL : tc_votes_slot(votes, s);
-    int value = slot ? tc_votes_value(slot, &s->value) : -1;
-    if (value >= 0 && s->signature.len > 0 && tc_votes_spoken(votes, slot, column, (uint8_t)value, s->signer))
-        return 0;
-    return tc_votes_check(votes, s);
-}
-
 /* `is_complete`: the statement has all the parts that its certificate names. */
 static void count_member(struct count *count, const struct tc_statement *s, bool is_complete)
 {
@@ -50,7 +37,7 @@ static void count_member(struct count *count, const struct tc_statement *s, bool
         tc_nodeset_add(&count->unverified, s->signer);
         return;
     }
-    const int status = check_statement(count, s);
+    const int status = tc_votes_check_carried(count->env->votes, s);
     if (status == TC_ESIGNATURE)
         return;
     tc_nodeset_add(status == 0 ? &count->members : &count->unverified, s->signer);

@@ -21,8 +21,7 @@ struct tc_certificate_flaw {
  *  - a certificate statement: the proposal and votes embedded in it (or the signers it names) for its value;
  *  - the checkpoints embedded in a view change or a state;
  *  - the view changes embedded in a new view, and what each of them carries.
- * True if all are valid (or undecided), false with the first flaw. A vote that its signer sent on its own link needs no
- * verification. */
+ * True if all are valid (or undecided), false with the first flaw. */
 bool tc_certificates_valid(const struct tc_oracle_env *env, const struct tc_message *m,
                            struct tc_certificate_flaw *flaw);
 

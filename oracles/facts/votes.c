@@ -252,23 +252,6 @@ static bool is_at_quorum(const struct tc_votes *votes, const struct tc_slot *slo
     return count >= votes->columns[column].quorum;
 }
 
-/* Stores the position of a vote's copy: plane 0 for the first value of this signer, 1 for the second. */
-static void keep_reference(struct tc_votes *votes, struct tc_slot *slot, uint8_t column, uint8_t value, uint16_t signer,
-                           uint64_t reference, bool delivered)
-{
-    struct vote_reference *planes = votes_reference(votes, slot, 0, column, signer);
-    for (uint32_t plane = 0; plane < 2; plane++) {
-        struct vote_reference *at = &planes[plane];
-        if (at->frame != 0 && at->value != value)
-            continue;
-        at->is_lost &= at->frame != 0;
-        at->frame = reference & FRAME_MASK;
-        at->value = value;
-        at->delivered = delivered;
-        return;
-    }
-}
-
 /* Copies the current message once, however many of its statements need it. */
 static uint64_t copy_current_frame(struct tc_votes *votes, const struct tc_observation *o)
 {
@@ -278,26 +261,59 @@ static uint64_t copy_current_frame(struct tc_votes *votes, const struct tc_obser
     return votes->current_frame;
 }
 
+/* Keeps the current message as the vote's copy: plane 0 for the first value of this signer, 1 for the second. */
+static void keep_reference(struct tc_votes *votes, const struct tc_observation *o, const struct tc_statement *s,
+                           struct tc_slot *slot, uint8_t column, uint8_t value)
+{
+    struct vote_reference *planes = votes_reference(votes, slot, 0, column, s->signer);
+    for (uint32_t plane = 0; plane < 2; plane++) {
+        struct vote_reference *at = &planes[plane];
+        if (at->frame != 0 && at->value != value)
+            continue;
+        at->is_lost &= at->frame != 0;
+        at->frame = copy_current_frame(votes, o) & FRAME_MASK;
+        at->value = value;
+        at->delivered = o->message.delivered;
+        at->is_doubtful = o->message.message->touched;
+        *votes_kept_hash(votes, slot, at) = votes_hash_signature(s);
+        return;
+    }
+}
+
 /* Records to which replica the vote was delivered. A delivered copy is the better evidence, so it replaces one that
  * never arrived. */
 static void note_delivered(struct tc_votes *votes, const struct tc_observation *o, struct tc_slot *slot, uint8_t column,
                            uint8_t value, uint16_t signer)
 {
-    struct vote_reference *planes = votes_reference(votes, slot, 0, column, signer);
-    for (uint32_t plane = 0; plane < 2; plane++) {
-        struct vote_reference *at = &planes[plane];
-        if (at->frame == 0 || at->value != value)
-            continue;
-        if (votes->n <= OFFERED_MAX && o->message.message->to < votes->n)
-            at->offered |= UINT64_C(1) << o->message.message->to;
-        if (at->delivered)
-            continue;
-        uint64_t reference = copy_current_frame(votes, o);
-        if (reference == 0) /* too large to keep */
-            return;
-        at->frame = reference & FRAME_MASK;
-        at->delivered = true;
+    struct vote_reference *at = votes_find_reference(votes, slot, column, value, signer);
+    if (!at)
+        return;
+    if (votes->n <= OFFERED_MAX && o->message.message->to < votes->n)
+        at->offered |= UINT64_C(1) << o->message.message->to;
+    if (at->delivered || copy_current_frame(votes, o) == 0) /* 0: too large to keep */
+        return;
+    at->frame = votes->current_frame & FRAME_MASK;
+    at->delivered = true;
+}
+
+/* Compares a further copy of a vote with the kept one, so that a forgery and the genuine vote never stand for each
+ * other. Drops the kept copy if it is forged. False: the new copy is forged, and must not be recorded. */
+static bool admit_copy(struct tc_votes *votes, const struct tc_message *m, const struct tc_statement *s,
+                       struct tc_slot *slot, uint8_t column, uint8_t value)
+{
+    struct vote_reference *kept = votes_find_reference(votes, slot, column, value, s->signer);
+    if (!kept || (kept->is_doubtful && *votes_kept_hash(votes, slot, kept) == votes_hash_signature(s)))
+        return true;
+    if (m->touched && s == m->statements && s->signature.len > 0 &&
+        votes->protocol->verify(votes->protocol, votes->env, s) == TC_ESIGNATURE) {
+        kept->has_forgery = true;
+        return false;
     }
+    if (kept->is_doubtful) {
+        kept->is_doubtful = false;
+        (void)tc_votes_verify(votes, slot, column, value, s->signer);
+    }
+    return true;
 }
 
 /* Records a new vote with a copy of its message. */
@@ -307,7 +323,7 @@ static uint32_t record_new_vote(struct tc_votes *votes, const struct tc_observat
     uint64_t *set = votes_set(votes, slot, VOTE_SIGNERS, column, value);
     bool had_quorum = is_at_quorum(votes, slot, column, value);
     set[s->signer / 64] |= UINT64_C(1) << (s->signer % 64);
-    keep_reference(votes, slot, column, value, s->signer, copy_current_frame(votes, o), o->message.delivered);
+    keep_reference(votes, o, s, slot, column, value);
     uint32_t flags = TC_VOTE_NEW;
     if (slot->value_count > 1 && !tc_votes_convicted(votes, slot, s->signer) &&
         has_signed_otherwise(votes, slot, column, value, s->signer))
@@ -367,7 +383,7 @@ static uint32_t record_statement(struct tc_votes *votes, const struct tc_observa
     uint32_t flags = 0;
     struct tc_slot *slot = put_slot(votes, s, o->time_ns, &flags);
     int value = put_slot_value(votes, slot, s);
-    if (value < 0)
+    if (value < 0 || !admit_copy(votes, m, s, slot, column, (uint8_t)value))
         return flags;
     const uint64_t *signers = votes_set(votes, slot, VOTE_SIGNERS, column, (uint8_t)value);
     if (!votes_bit(signers, s->signer))
@@ -378,8 +394,7 @@ static uint32_t record_statement(struct tc_votes *votes, const struct tc_observa
             spoken[s->signer / 64] |= UINT64_C(1) << (s->signer % 64);
             if (!(flags &
                   TC_VOTE_NEW)) /* first seen in another node's message: the signer's own copy is the better evidence */
-                keep_reference(votes, slot, column, (uint8_t)value, s->signer, copy_current_frame(votes, o),
-                               o->message.delivered);
+                keep_reference(votes, o, s, slot, column, (uint8_t)value);
             flags |= TC_VOTE_SPOKEN;
             if (s->kind == TC_KIND_PROPOSE && votes->protocol->may_share_slots)
                 note_proposer(votes, slot, column, (uint8_t)value, s->signer);

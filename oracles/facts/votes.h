@@ -3,7 +3,7 @@
  *
  * A *column* is a kind and phase of statement that names a value for a slot: in PBFT propose, prepare, commit and
  * checkpoint. For every signer the first two values of each column are kept with a copy of the message. Signatures are
- * verified only on request. Pure. */
+ * verified on request, and where turncoat has made a second copy of a vote. Pure. */
 #ifndef TC_VOTES_H
 #define TC_VOTES_H
 
@@ -132,6 +132,10 @@ bool tc_votes_reads_part(const struct tc_votes *votes, uint8_t type, enum tc_par
 /* Verifies any statement within the same budget: 0, TC_ESIGNATURE (also if it really lacks its signature), TC_EKEY,
  * TC_ELIMIT. */
 int tc_votes_check(struct tc_votes *votes, const struct tc_statement *s);
+
+/* As tc_votes_check, for a vote inside another message. It saves the verification if the signer has sent that vote
+ * with this very signature on its own link, and no forged copy of the vote was seen. */
+int tc_votes_check_carried(struct tc_votes *votes, const struct tc_statement *s);
 
 /* Marks the signer as convicted for this slot; returns whether it is. */
 void tc_votes_convict(struct tc_votes *votes, struct tc_slot *slot, uint16_t signer);

@@ -2,6 +2,7 @@
 #ifndef TC_VOTES_INTERNAL_H
 #define TC_VOTES_INTERNAL_H
 
+#include "proxy/base/random.h"
 #include "table.h"
 #include "views.h"
 #include "votes.h"
@@ -20,6 +21,7 @@
 struct checked {
     uint8_t bytes[CHECKED_SIZE]; /* the statement's body, and its signature */
     size_t body_len, signature_len;
+    uint64_t subject; /* a hash of slot and value, which a carried vote may take from its certificate */
     uint16_t signer;
     uint8_t type;
     int status;
@@ -39,8 +41,10 @@ struct vote_reference {
     uint64_t value : 8;
     /* the copy was delivered to a replica, not only sent and then replaced */
     uint64_t delivered : 1;
-    uint64_t is_lost : 1; /* its signer has lost its disk since */
-    uint64_t offered;     /* set of the receivers to which it was offered, in clusters of at most OFFERED_MAX */
+    uint64_t is_lost : 1;     /* its signer has lost its disk since */
+    uint64_t is_doubtful : 1; /* turncoat made the copy, and it is not verified yet */
+    uint64_t has_forgery : 1; /* turncoat has also made a copy with an invalid signature */
+    uint64_t offered;         /* set of the receivers to which it was offered, in clusters of at most OFFERED_MAX */
 };
 
 #define FRAME_MASK ((UINT64_C(1) << 48) - 1) /* frames count the bytes of a run, which stay below 2^48 */
@@ -50,7 +54,8 @@ enum vote_set { VOTE_SIGNERS, VOTE_SPOKEN, VOTE_SETS };
 /* The planes of one signer are adjacent, because every message reads both. A row is a struct tc_slot followed by
  *  - convicted: one set
  *  - sets: [values_max][columns][VOTE_SETS] of `words` words
- *  - references: [columns][n][2 planes] */
+ *  - references: [columns][n][2 planes]
+ *  - hashes of signatures: one for each reference */
 struct tc_votes {
     const struct tc_faults *faults; /* NULL: not known */
     struct tc_nodeset signed_for;   /* at any time of a recorded run */
@@ -63,8 +68,8 @@ struct tc_votes {
     bool has_many_proposers;           /* two correct replicas proposed different values in one slot */
     struct tc_views views;             /* of a described protocol */
     uint8_t parts_seen[UINT8_MAX + 1]; /* of a described protocol: enum tc_part bits, by type of statement */
-    size_t convicted_at, sets_at, references_at, row_size;
-    size_t row_used; /* row_size without padding to cache lines */
+    size_t convicted_at, sets_at, references_at, hashes_at, row_size;
+    size_t row_used; /* row_size without the hashes, and without padding to cache lines */
     struct tc_table *table;
     struct tc_frames *frames;
     struct tc_vote *current;
@@ -111,6 +116,30 @@ static inline struct vote_reference *votes_reference(const struct tc_votes *vote
     uint8_t *row = (uint8_t *)(uintptr_t)slot;
     return (struct vote_reference *)(void *)(row + votes->references_at) + 2 * ((size_t)column * votes->n + signer) +
            plane;
+}
+
+/* The reference to this signer's vote for the value; NULL: no copy of it is kept. */
+static inline struct vote_reference *votes_find_reference(const struct tc_votes *votes, const struct tc_slot *slot,
+                                                          uint8_t column, uint8_t value, uint16_t signer)
+{
+    struct vote_reference *planes = votes_reference(votes, slot, 0, column, signer);
+    for (uint32_t plane = 0; plane < 2; plane++)
+        if (planes[plane].frame != 0 && planes[plane].value == value)
+            return &planes[plane];
+    return NULL;
+}
+
+/* The hash of the signature in the signer's own copy of the vote, or else in the first copy. */
+static inline uint32_t *votes_kept_hash(const struct tc_votes *votes, struct tc_slot *slot,
+                                        const struct vote_reference *reference)
+{
+    uint32_t *hashes = (uint32_t *)(void *)((uint8_t *)slot + votes->hashes_at);
+    return &hashes[reference - votes_reference(votes, slot, 0, 0, 0)];
+}
+
+static inline uint32_t votes_hash_signature(const struct tc_statement *s)
+{
+    return (uint32_t)tc_random_fold_bytes(1, s->signature);
 }
 
 #endif

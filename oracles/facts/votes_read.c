@@ -19,8 +19,10 @@ void tc_votes_layout(struct tc_votes *votes)
         (offsetof(struct tc_slot, values) + votes->values_max * sizeof(struct tc_value) + 7) & ~(size_t)7;
     votes->sets_at = next_cache_line(votes->convicted_at + set_size);
     votes->references_at = votes->sets_at + (size_t)votes->values_max * votes->column_count * VOTE_SETS * set_size;
-    votes->row_size = votes->references_at + (size_t)2 * votes->column_count * votes->n * sizeof(struct vote_reference);
-    votes->row_used = votes->row_size - (votes->sets_at - votes->convicted_at - set_size);
+    const size_t references = (size_t)2 * votes->column_count * votes->n;
+    votes->hashes_at = votes->references_at + references * sizeof(struct vote_reference);
+    votes->row_size = votes->hashes_at + references * sizeof(uint32_t);
+    votes->row_used = votes->hashes_at - (votes->sets_at - votes->convicted_at - set_size);
 }
 
 void tc_votes_drop_stale(struct tc_votes *votes)
@@ -140,12 +142,8 @@ bool tc_votes_frame(const struct tc_votes *votes, const struct tc_slot *slot, ui
 {
     if (!tc_votes_knows(votes, slot, column, value, signer))
         return false;
-    for (uint32_t plane = 0; plane < 2; plane++) {
-        const struct vote_reference *at = votes_reference(votes, slot, plane, column, signer);
-        if (at->frame != 0 && at->value == value)
-            return tc_frames_get(votes->frames, at->frame, out);
-    }
-    return false;
+    const struct vote_reference *at = votes_find_reference(votes, slot, column, value, signer);
+    return at && tc_frames_get(votes->frames, at->frame, out);
 }
 
 bool tc_votes_offered(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t value,
@@ -153,12 +151,8 @@ bool tc_votes_offered(const struct tc_votes *votes, const struct tc_slot *slot, 
 {
     if (to >= votes->n || !tc_votes_knows(votes, slot, column, value, signer))
         return false;
-    for (uint32_t plane = 0; plane < 2; plane++) {
-        const struct vote_reference *at = votes_reference(votes, slot, plane, column, signer);
-        if (at->frame != 0 && at->value == value)
-            return votes->n <= OFFERED_MAX && (at->offered >> to & 1);
-    }
-    return false;
+    const struct vote_reference *at = votes_find_reference(votes, slot, column, value, signer);
+    return at && votes->n <= OFFERED_MAX && (at->offered >> to & 1);
 }
 
 bool tc_votes_keeps_offers(const struct tc_votes *votes)
@@ -178,13 +172,19 @@ static void forget_vote(struct tc_votes *votes, struct tc_slot *slot, uint8_t co
     }
 }
 
+static uint64_t hash_subject(const struct tc_statement *s)
+{
+    const struct tc_slice value = {s->value.bytes, s->value.state == TC_VALUE_BYTES ? TC_VALUE_SIZE : 0};
+    return tc_random_fold_bytes(tc_table_key(s->epoch, s->view, s->sequence), value);
+}
+
 static struct checked *find_checked(struct tc_votes *votes, const struct tc_statement *s)
 {
     for (uint32_t i = 0; i < CHECKED_MAX; i++) {
         struct checked *c = &votes->checked[i];
         if (c->signature_len == s->signature.len && c->body_len == s->body.len && c->signer == s->signer &&
             c->type == s->type && memcmp(c->bytes + c->body_len, s->signature.data, s->signature.len) == 0 &&
-            memcmp(c->bytes, s->body.data, s->body.len) == 0)
+            memcmp(c->bytes, s->body.data, s->body.len) == 0 && c->subject == hash_subject(s))
             return c;
     }
     return NULL;
@@ -203,6 +203,7 @@ static int verify_statement(struct tc_votes *votes, const struct tc_statement *s
     memcpy(c->bytes + s->body.len, s->signature.data, s->signature.len);
     c->body_len = s->body.len;
     c->signature_len = s->signature.len;
+    c->subject = hash_subject(s);
     c->signer = s->signer;
     c->type = s->type;
     c->status = status;
@@ -222,6 +223,18 @@ int tc_votes_check(struct tc_votes *votes, const struct tc_statement *s)
         return tc_votes_reads_part(votes, s->type, TC_PART_SIGNATURE) ? TC_ESIGNATURE : TC_EKEY;
     const struct checked *known = find_checked(votes, s);
     return known ? known->status : verify_statement(votes, s);
+}
+
+int tc_votes_check_carried(struct tc_votes *votes, const struct tc_statement *s)
+{
+    const uint8_t column = tc_votes_column(votes, s);
+    struct tc_slot *slot = column == TC_NO_COLUMN ? NULL : tc_votes_slot(votes, s);
+    const int value = slot ? tc_votes_value(slot, &s->value) : -1;
+    if (value < 0 || s->signature.len == 0 || !tc_votes_spoken(votes, slot, column, (uint8_t)value, s->signer))
+        return tc_votes_check(votes, s);
+    const struct vote_reference *own = votes_find_reference(votes, slot, column, (uint8_t)value, s->signer);
+    const bool is_same = own && !own->has_forgery && *votes_kept_hash(votes, slot, own) == votes_hash_signature(s);
+    return is_same ? 0 : tc_votes_check(votes, s);
 }
 
 /* The statement in the kept message that is this vote, or NULL. */

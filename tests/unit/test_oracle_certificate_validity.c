@@ -108,15 +108,39 @@ static void a_long_run_is_judged_to_its_end(void **state)
     }
 }
 
-static void a_vote_delivered_before_is_not_verified_again(void **state)
+static void a_genuine_vote_does_not_vouch_for_its_spoiled_copy(void **state)
 {
-    struct bench b;
-    struct toy s[8];
-    bench_open(&b, 4, 1, NAME);
-    struct toy delivered = {.type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = 2};
-    bench_message(&b, 2, 1, &delivered, 1);
-    bench_message(&b, 3, 1, s, view_change(s, 0xffff, 3, 2, true));
-    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+    for (int is_spoiled = 0; is_spoiled < 2; is_spoiled++) {
+        struct bench b;
+        struct toy s[8];
+        bench_open(&b, 4, 1, NAME);
+        struct toy delivered = {.type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = 2};
+        bench_message(&b, 2, 1, &delivered, 1);
+        bench_message(&b, 3, 1, s, view_change(s, 0xffff, 3, 2, is_spoiled));
+        assert_int_equal(bench_verdict(&b, NAME), is_spoiled ? TC_VIOLATED : TC_HOLDS);
+    }
+}
+
+/* Like a signature that covers the sequence number of the certificate around it. */
+static int verify_at_five(const struct tc_protocol *protocol, const struct tc_protocol_env *env,
+                          const struct tc_statement *s)
+{
+    return s->sequence == 5 ? 0 : TC_ESIGNATURE;
+}
+
+static void a_signature_is_verified_again_for_another_slot(void **state)
+{
+    static const uint8_t bytes[] = "the same in both";
+    const struct tc_cluster cluster = {.n = 4, .f = 1};
+    const struct tc_protocol_env env = {.cluster = &cluster};
+    struct tc_protocol protocol = toy_protocol;
+    protocol.verify = verify_at_five;
+    struct tc_votes *votes = tc_votes_new(&protocol, &env);
+    struct tc_statement s = {.type = TOY_COMMIT, .sequence = 5, .body = {bytes, 8}, .signature = {bytes, 8}};
+    assert_int_equal(tc_votes_check(votes, &s), 0);
+    s.sequence = 6;
+    assert_int_equal(tc_votes_check(votes, &s), TC_ESIGNATURE);
+    tc_votes_free(votes);
 }
 
 /* A new view of replica 1 for view 1 with `changes` view changes; if `bad`, the last one contains an invalid
@@ -225,7 +249,7 @@ static void offer_certificate(struct bench *b, uint16_t to, const char *signers)
     bench_message(b, 0, to, s, write_certificate(s, 0, signers));
 }
 
-enum extra { NOTHING, GOOD_ELSEWHERE, GOOD, VOTES, SHORT, TRANSFER, UNREAD, LATER_VOTES };
+enum extra { NOTHING, GOOD_ELSEWHERE, SPOILED_VOTE, GOOD, VOTES, SHORT, TRANSFER, UNREAD, LATER_VOTES };
 
 static void offer_extra(struct bench *b, enum extra extra)
 {
@@ -233,6 +257,12 @@ static void offer_extra(struct bench *b, enum extra extra)
         offer_certificate(b, extra == GOOD ? 2 : 3, "013");
     if (extra == SHORT) /* together with the padded one and its own vote */
         offer_certificate(b, 2, "3");
+    if (extra == SPOILED_VOTE) { /* only another replica gets the genuine one */
+        struct toy vote = {.type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = 3};
+        bench_message(b, 3, 1, &vote, 1);
+        vote.forged = true;
+        bench_message_as(b, 3, 2, &vote, 1, false, true, true);
+    }
     if (extra == VOTES)
         bench_broadcast(b, (struct toy){.type = TOY_PREPARE, .sequence = 5, .value = 'a', .signer = 3});
     for (uint16_t signer = 0; extra == LATER_VOTES && signer < 2; signer++) /* as their collector */
@@ -354,8 +384,9 @@ int main(void)
         cmocka_unit_test(sending_an_invalid_certificate_is_a_breach),
         cmocka_unit_test(relaying_an_unchecked_certificate_is_no_breach),
         cmocka_unit_test(a_valid_certificate_holds),
+        cmocka_unit_test(a_signature_is_verified_again_for_another_slot),
         cmocka_unit_test(a_long_run_is_judged_to_its_end),
-        cmocka_unit_test(a_vote_delivered_before_is_not_verified_again),
+        cmocka_unit_test(a_genuine_vote_does_not_vouch_for_its_spoiled_copy),
         cmocka_unit_test(entering_a_view_on_too_few_view_changes_is_a_breach),
         cmocka_unit_test(an_unread_message_may_be_the_good_new_view),
         cmocka_unit_test(an_invalid_certificate_in_a_new_view_is_a_breach),

@@ -150,6 +150,25 @@ static void a_forged_quorum_leaves_no_conflict_open(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
 }
 
+/* The spoiled copy of a vote comes before the genuine one, or is delivered in its place. */
+static void a_spoiled_copy_does_not_replace_the_proof(void **state)
+{
+    for (int is_first = 0; is_first < 2; is_first++) {
+        struct bench b;
+        bench_open(&b, 4, 1, NAME);
+        bench_traitor(&b, 0);
+        struct toy spoiled = make_second(), genuine = make_second();
+        spoiled.forged = true;
+        if (!is_first)
+            bench_message_as(&b, 0, 2, &genuine, 1, true, false, false);
+        bench_message_as(&b, 0, 2, &spoiled, 1, false, true, true);
+        bench_message_as(&b, 0, 3, &genuine, 1, false, true, true);
+        bench_message(&b, 0, 1, &first, 1);
+        assert_int_equal(bench_finish(&b, NAME)->finding_total, 1);
+        bench_close(&b);
+    }
+}
+
 static void a_forged_message_does_not_hide_a_valid_one(void **state)
 {
     struct bench b;
@@ -298,6 +317,7 @@ int main(void)
         cmocka_unit_test(faults_are_read_at_the_end),
         cmocka_unit_test(an_embedded_vote_convicts),
         cmocka_unit_test(a_forged_message_convicts_no_replica),
+        cmocka_unit_test(a_spoiled_copy_does_not_replace_the_proof),
         cmocka_unit_test(a_forged_quorum_leaves_no_conflict_open),
         cmocka_unit_test(a_forged_message_does_not_hide_a_valid_one),
         cmocka_unit_test(corrupted_values_do_not_fill_a_slot),
