@@ -20,8 +20,10 @@ struct tc_machine {
     uint64_t sync_ns; /* duration of fsync and its kin */
     bool sync_fails;  /* fsync and its kin return EIO */
     bool is_full;     /* writes to regular files return ENOSPC, except to standard output and standard error */
-    bool has_room;    /* with `is_full`: a part of the next write still fits */
-    bool is_watched;  /* no fault: the node stops at each crash point until the driver has seen it */
+    /* With `is_full`: only writes that need a new block fail. It is false only in replays of older recordings. */
+    bool keeps_blocks;
+    bool has_room;   /* in such a replay: a random part of the next write still fits */
+    bool is_watched; /* no fault: the node stops at each crash point until the driver has seen it */
 };
 
 enum tc_machine_part { TC_MACHINE_CLOCK, TC_MACHINE_PROCESSOR, TC_MACHINE_DISK, TC_MACHINE_PARTS };

@@ -148,10 +148,12 @@ enum tc_how {
     TC_HOW_QUERIES,
     /* TC_OUTAGE */
     TC_HOW_EXACT,
-    /* TC_FILL_DISK: a part of the next write still fits. Older recordings lack it. */
+    /* TC_FILL_DISK in older recordings */
     TC_HOW_PARTLY,
     /* TC_WATCH_WRITES */
     TC_HOW_OFF,
+    /* TC_FILL_DISK */
+    TC_HOW_NO_BLOCKS,
     TC_HOW_COUNT
 };
 

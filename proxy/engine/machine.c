@@ -110,6 +110,7 @@ static enum tc_machine_part apply_op(const struct tc_op *op, struct tc_machine *
         m->sync_fails = true;
         return TC_MACHINE_DISK;
     case TC_FILL_DISK:
+        m->keeps_blocks = op->how == TC_HOW_NO_BLOCKS;
         m->has_room = op->how == TC_HOW_PARTLY;
         m->is_full = true;
         return TC_MACHINE_DISK;
@@ -182,6 +183,10 @@ void tc_engine_machines_end(struct tc_engine *e)
         if ((m->state.sync_fails || m->state.sync_ns) && !(m->effect_parts & 1u << TC_MACHINE_DISK))
             tc_engine_note(e, TC_NOTE_NO_EFFECT, node, TC_NODE_NONE)->text =
                 "the replica whose fsync was to fail or to be slow did not call fsync during the attack";
+        if (m->state.keeps_blocks && !(m->effect_parts & 1u << TC_MACHINE_DISK))
+            tc_engine_note(e, TC_NOTE_NO_EFFECT, node, TC_NODE_NONE)->text =
+                "the replica whose disk was full needed no new block during the attack: use more load or a longer "
+                "attack";
         if (find_faulty_parts(&m->state) || m->state.is_watched)
             replace_machine(e, node, &(struct tc_machine){0});
         if (tc_nodeset_has(&e->restart_due, node))

@@ -106,6 +106,17 @@ static int check_recorded_scenario(const char *lua_dir, const char *path, const 
     return status;
 }
 
+/* Whether the recording has a fault that the same script would now make in another way. */
+static bool has_former_fault(const struct tc_tape *tape)
+{
+    for (uint32_t i = 0; i < tape->item_count; i++) {
+        const struct tc_tape_item *item = &tape->items[i];
+        if (item->kind == TC_TAPE_OP && item->op->verb == TC_FILL_DISK && item->op->how != TC_HOW_NO_BLOCKS)
+            return true;
+    }
+    return false;
+}
+
 /* Restores the scenario of a decisions file, and a request that repeats the run. `a` belongs to the command that reads
  * the file. TC_EUSAGE: recorded by another version or with another protocol; errors of tc_scenario_load,
  * tc_command_apply and tc_command_request. */
@@ -151,7 +162,7 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     if (decisions->end.virtual_record && !tc_arguments_has(a, TC_OPTION_PROGRAM)) /* another one may need more */
         request->variables = decisions->end.virtual_record->variables;
     /* Another build may send other values, for which only the script itself can sign. */
-    if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy)
+    if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy && !has_former_fault(&decisions->tape))
         request->replay = NULL;
     return tc_command_apply_virtual(&then, request, err);
 }

@@ -99,6 +99,13 @@ enum tc_warp_call_outcome { CALL_FAILED, CALL_DONE, CALL_OWES_SYNC };
 void tc_warp_begin_file_call(struct tc_warp_thread *t);
 enum tc_warp_call_outcome tc_warp_end_file_call(bool defers_sync);
 
+struct tc_warp_range {
+    off_t from, to;
+};
+/* The bytes that the thread's `call` would write or allocate in the regular file `copy`, also on a disk that is not
+ * tracked. Empty if it only frees space, or if the kernel would refuse it. */
+struct tc_warp_range tc_warp_find_filled_range(const struct tc_warp_thread *t, int copy, const struct stat *file);
+
 /* ---- disk_files.c ---- */
 
 /* NULL: the node's files are not tracked. */

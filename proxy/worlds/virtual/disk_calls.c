@@ -7,6 +7,7 @@
 #include "disk.h"
 #include "injectors/process/paths.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -137,30 +138,38 @@ static void begin_data(struct call *call, struct tc_warp_file *file, const struc
         call->change.file = NULL;
 }
 
+/* Empty if the kernel would refuse the write. */
+static struct tc_warp_range find_written_range(const struct call *call, int copy, const struct stat *status)
+{
+    const struct tc_warp_file_call *row = call->row;
+    const int mode = fcntl(copy, F_GETFL);
+    off_t offset = row->offset ? (off_t)get_argument(call, row->offset) : -1;
+    if (row->is_indirect && !tc_warp_peek(call->thread, (uint64_t)offset, &offset, sizeof offset))
+        offset = -1;
+    if (mode & O_APPEND || get_argument(call, row->flags) & RWF_APPEND)
+        offset = status->st_size;
+    else if (offset == -1)
+        offset = lseek(copy, 0, SEEK_CUR);
+    if ((mode & O_ACCMODE) == O_RDONLY || (uint64_t)offset >= SIZE_LIMIT)
+        return (struct tc_warp_range){0};
+    const off_t length = row->length ? get_size(call, row->length) : (off_t)tc_warp_count_bytes(call->thread);
+    return (struct tc_warp_range){offset, offset + MIN(length, INT_MAX)};
+}
+
 /* Standard output and standard error may be files of the run's directory. */
 static void begin_write(struct call *call)
 {
-    const struct tc_warp_file_call *row = call->row;
-    const int fd = (int)get_argument(call, row->fd);
+    const int fd = (int)get_argument(call, call->row->fd);
     struct stat status;
     struct tc_warp_file *file = fd == STDOUT_FILENO || fd == STDERR_FILENO ? NULL : find_subject(call, &status);
     if (!file)
         return;
     const int copy = tc_warp_borrow(call->thread->process, fd), mode = fcntl(copy, F_GETFL);
-    const uint64_t flags = get_argument(call, row->flags);
-    off_t offset = row->offset ? (off_t)get_argument(call, row->offset) : -1;
-    if (row->is_indirect && !tc_warp_peek(call->thread, (uint64_t)offset, &offset, sizeof offset))
-        offset = -1;
-    if (mode & O_APPEND || flags & RWF_APPEND)
-        offset = status.st_size;
-    else if (offset == -1)
-        offset = lseek(copy, 0, SEEK_CUR);
+    const struct tc_warp_range range = find_written_range(call, copy, &status);
     close(copy);
-    const off_t length = row->length ? get_size(call, row->length) : (off_t)tc_warp_count_bytes(call->thread);
-    if ((mode & O_ACCMODE) != O_RDONLY && (uint64_t)offset < SIZE_LIMIT)
-        begin_data(call, file, &status, offset, offset + MIN(length, INT_MAX));
+    begin_data(call, file, &status, range.from, range.to);
     call->change.is_write = true;
-    call->is_synchronous = mode & O_DSYNC || flags & (RWF_DSYNC | RWF_SYNC);
+    call->is_synchronous = mode & O_DSYNC || get_argument(call, call->row->flags) & (RWF_DSYNC | RWF_SYNC);
 }
 
 /* Also for an opening with O_TRUNC, which has no length in its row. */
@@ -441,6 +450,22 @@ const struct tc_warp_file_call *tc_warp_find_file_call(long number)
     }
     is_filled = true;
     return by_number[number];
+}
+
+struct tc_warp_range tc_warp_find_filled_range(const struct tc_warp_thread *t, int copy, const struct stat *file)
+{
+    struct call call = {.thread = t};
+    for (size_t i = 0; !call.row && i < COUNT(rows); i++)
+        if (strcmp(rows[i].name, t->call->name) == 0)
+            call.row = &rows[i];
+    if (!call.row) /* it takes only sockets */
+        return (struct tc_warp_range){0};
+    if (call.row->begin == begin_write)
+        return find_written_range(&call, copy, file);
+    assert(call.row->begin == begin_allocation);
+    const bool frees = get_argument(&call, call.row->flags) & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_COLLAPSE_RANGE);
+    const off_t from = get_size(&call, call.row->offset);
+    return (struct tc_warp_range){from, frees ? from : from + get_size(&call, call.row->length)};
 }
 
 static int add_rules(scmp_filter_ctx filter, const struct tc_warp_file_call *row)

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define SHARED_MEMORY "/dev/shm"
+#define MEMFD_PREFIX  "/memfd:" /* of its link in /proc */
 #define DEPTH_MAX     32
 #define ENTRIES_MAX   (1u << 20)
 #define SEVERAL_NODES TC_NODE_NONE
@@ -123,6 +124,22 @@ static bool is_machines(int folder)
     struct stat seen, own;
     return fstat(folder, &seen) || stat(SHARED_MEMORY, &own) ||
            (seen.st_dev == own.st_dev && seen.st_ino == own.st_ino);
+}
+
+bool tc_warp_is_shared_memory(const struct tc_warp_thread *t, int copy)
+{
+    char path[48], target[sizeof MEMFD_PREFIX] = "";
+    snprintf(path, sizeof path, "/proc/self/fd/%d", copy);
+    if (readlink(path, target, sizeof target - 1) > 0 && strcmp(target, MEMFD_PREFIX) == 0)
+        return true;
+    snprintf(path, sizeof path, "/proc/%d/root" SHARED_MEMORY, (int)t->tid);
+    const int folder = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0)
+        return false;
+    const uint64_t mount = read_mount(copy, "");
+    const bool is_inside = !is_machines(folder) && mount == read_mount(folder, "") && mount != read_mount(folder, "..");
+    close(folder);
+    return is_inside;
 }
 
 void tc_warp_lose_shared_memory(const struct tc_warp_disk *disk,

@@ -1,12 +1,13 @@
 /* Reading and writing. A call that would block waits in the scheduler. The scheduler itself writes to TCP connections,
  * and whatever does not fit at once. */
 #define _GNU_SOURCE
-#include "disk.h"
+#include "full_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -17,7 +18,7 @@
 #define PIECE_BYTES ((size_t)256 << 10)
 #define PARTS_MAX   1024 /* IOV_MAX, of buffers and of messages */
 
-static uint8_t piece[PIECE_BYTES];
+static _Alignas(DISK_PAGE_BYTES) uint8_t piece[PIECE_BYTES]; /* aligned for files with O_DIRECT */
 
 /* The buffers of a call, in the thread's memory. */
 struct buffers {
@@ -239,21 +240,39 @@ static bool is_synchronous(const struct tc_warp_thread *t, int copy)
     return t->call->buffer != NO_BUFFER && (fcntl(copy, F_GETFL) & O_DSYNC || get_flags(t) & (RWF_DSYNC | RWF_SYNC));
 }
 
-/* Writes a part of the call's bytes to the file, as much as the seed chooses. Their number; 0: none could be written.
- */
-static long write_part(struct tc_warp_thread *t, int copy)
+/* Writes the call's first `size` bytes to the file. Their number; 0: none could be written. */
+static long write_part(struct tc_warp_thread *t, int copy, uint64_t size)
 {
-    const struct buffers *b = t->call->buffer == NO_BUFFER ? NULL : read_buffers(t);
-    const ssize_t size =
-        b ? process_vm_readv(t->tid, &(struct iovec){piece, PIECE_BYTES}, 1, b->parts, b->count, 0) : 0;
-    if (size < 2)
+    struct buffers *b = size == 0 || t->call->buffer == NO_BUFFER ? NULL : read_buffers(t);
+    if (!b)
         return 0;
-    const struct iovec part = {piece, 1 + tc_warp_draw(&t->process->node->random) % (size_t)(size - 1)};
-    const bool has_offset = t->call->handle == tc_warp_on_disk_write;
+    const off_t offset = t->call->handle == tc_warp_on_disk_write ? (off_t)t->args[3] : -1;
+    long done = 0;
     tc_warp_begin_file_call(t);
-    const ssize_t written = pwritev2(copy, &part, 1, has_offset ? (off_t)t->args[3] : -1, get_flags(t));
+    while ((uint64_t)done < size) {
+        const struct iovec part = {piece, MIN(size - (uint64_t)done, PIECE_BYTES)};
+        const ssize_t wanted = (ssize_t)part.iov_len;
+        if (process_vm_readv(t->tid, &part, 1, b->parts + b->first, b->count - b->first, 0) != wanted ||
+            pwritev2(copy, &part, 1, offset < 0 ? offset : offset + done, get_flags(t)) != wanted)
+            break;
+        done += wanted;
+        skip_bytes(b, part.iov_len);
+    }
     (void)tc_warp_end_file_call(false);
-    return written > 0 ? written : 0;
+    return done;
+}
+
+/* Whether the node's full disk does not take the whole call. `room_bytes` is then set if it takes a part. */
+static bool lacks_room(const struct tc_warp_thread *t, int copy, const struct stat *file, uint64_t *room_bytes)
+{
+    struct tc_warp_node *node = t->process->node;
+    if (node->machine.keeps_blocks)
+        return tc_warp_needs_block(t, copy, file, room_bytes);
+    const uint64_t size = t->call->buffer == NO_BUFFER ? 0 : tc_warp_count_bytes(t);
+    if (node->machine.has_room && !node->has_used_room && size > 1)
+        *room_bytes = 1 + tc_warp_draw(&node->random) % (MIN(size, PIECE_BYTES) - 1);
+    node->has_used_room = true;
+    return true;
 }
 
 enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
@@ -266,11 +285,12 @@ enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
         return GO_ON;
     const int copy = tc_warp_borrow(t->process, fd);
     const bool is_file = fstat(copy, &file) == 0 && S_ISREG(file.st_mode), waits = is_file && is_synchronous(t, copy);
-    const long written = is_file && node->machine.has_room && !node->has_used_room ? write_part(t, copy) : 0;
+    uint64_t room_bytes = 0;
+    const bool is_refused = is_file && node->machine.is_full && lacks_room(t, copy, &file, &room_bytes);
+    const long written = is_refused ? write_part(t, copy, room_bytes) : 0;
     close(copy);
-    if (!is_file || !node->machine.is_full)
+    if (!is_refused)
         return waits ? wait_for_disk(t) : GO_ON;
-    node->has_used_room = true;
     tc_warp_count_effect(node, TC_MACHINE_DISK);
     return tc_warp_answer(t, written ? written : -ENOSPC);
 }

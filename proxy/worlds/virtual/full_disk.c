@@ -1,0 +1,43 @@
+#define _GNU_SOURCE
+#include "full_disk.h"
+
+#include "shared_memory.h"
+
+#include <assert.h>
+#include <linux/magic.h>
+#include <sys/param.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#define STAT_BLOCK_BYTES 512 /* the unit of st_blocks */
+
+static bool is_kernels(int copy)
+{
+    struct statfs system;
+    return fstatfs(copy, &system) == 0 &&
+           (system.f_type == PROC_SUPER_MAGIC || system.f_type == SYSFS_MAGIC || system.f_type == CGROUP2_SUPER_MAGIC);
+}
+
+/* The offset of the first block from `offset` on that the file lacks; it may be below `offset`. SEEK_HOLE takes
+ * preallocated space for a hole, so it is asked only if the file has fewer blocks than its size needs. */
+static off_t find_missing_block(int copy, const struct stat *file, off_t offset)
+{
+    const off_t allocated = file->st_blocks * STAT_BLOCK_BYTES;
+    if (allocated >= file->st_size)
+        return roundup(allocated, DISK_PAGE_BYTES);
+    const off_t position = lseek(copy, 0, SEEK_CUR); /* the node shares it */
+    const off_t hole = lseek(copy, offset - offset % DISK_PAGE_BYTES, SEEK_HOLE);
+    lseek(copy, position, SEEK_SET);
+    return hole < 0 ? 0 : roundup(hole, DISK_PAGE_BYTES);
+}
+
+bool tc_warp_needs_block(const struct tc_warp_thread *t, int copy, const struct stat *file, uint64_t *room_bytes)
+{
+    assert(S_ISREG(file->st_mode));
+    const struct tc_warp_range range = tc_warp_find_filled_range(t, copy, file);
+    if (range.from >= range.to || is_kernels(copy) || tc_warp_is_shared_memory(t, copy))
+        return false;
+    const off_t missing = find_missing_block(copy, file, range.from);
+    *room_bytes = (uint64_t)MAX(missing - range.from, 0);
+    return missing < range.to;
+}
