@@ -171,6 +171,7 @@ static void complete_finding(const struct tc_judge *judge, const struct subscrib
     place->faults = own->faults;
     place->undecided = own->decided + 1;
     place->order = judge->order;
+    tc_resets_explain(&own->resets, &own->env.protocol_env, place);
     if (subscriber->judgement.oracle == &tc_oracle_crashes && judge->place[0] &&
         tc_nodeset_has(&finding->suspects, judge->place_node))
         snprintf(place->because, sizeof place->because, "it was in %s", judge->place);

@@ -8,6 +8,7 @@
 #include "live.h"
 #include "oracles/facts/pace.h"
 #include "proxy/base/notes.h"
+#include "resets.h"
 
 #define SUBSCRIBERS_MAX (40 + TC_OWN_ORACLES_MAX)
 #define ASIDES_MAX      16 /* names by which findings are set aside */
@@ -75,6 +76,7 @@ struct tc_judge {
     void *listener_self;
     struct tc_excuses *excuses; /* owned; the oracles of a group use those of the cluster's judge */
     struct tc_pace pace;
+    struct tc_resets resets;
     size_t check_count, aside_count, claim_count;
     char discarded[1];
     /* placed last: tc_judge_new does not zero them */

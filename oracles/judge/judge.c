@@ -269,8 +269,14 @@ static void note_observation(struct tc_judge *judge, const struct tc_observation
             tc_votes_attacked(judge->env.votes);
         break;
     case TC_OBS_NODE_UP:
+        tc_votes_observe_start(judge->env.votes, observation);
+        break;
     case TC_OBS_LINK_UP:
         tc_votes_observe_start(judge->env.votes, observation);
+        tc_resets_observe(&judge->resets, observation);
+        break;
+    case TC_OBS_LINK_DOWN:
+        tc_resets_observe(&judge->resets, observation);
         break;
     case TC_OBS_CHECK:
         tc_judge_record_check(judge, observation);

@@ -336,6 +336,7 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
     uint32_t incarnation; /* process incarnation of `node`, from 1; 0 unknown */
     bool is_gap;          /* TC_OBS_SPLICED: bytes are missing in the capture, somewhere between gap_since_ns and now */
     bool not_carried; /* TC_OBS_OVERFLOW: turncoat ran out of a resource and therefore refused or cut a connection */
+    bool is_cut;      /* TC_OBS_LINK_DOWN: turncoat reset the connection because its link is cut; not recorded */
     uint64_t gap_since_ns;
     const char *text; /* complaint, note, overflow, spliced, log line of a crash; "" otherwise */
     union {

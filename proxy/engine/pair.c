@@ -378,7 +378,8 @@ void tc_engine_pair_down(struct tc_engine *e, uint32_t conn, bool close_near, bo
         e->mishaps.disconnects[pair->to]++;
     }
     if (pair->up && pair->lanes[0].shows != TC_SHOWS_SENT)
-        tc_engine_observe(e, TC_OBS_LINK_DOWN, pair->from, pair->to);
+        tc_engine_observe(e, TC_OBS_LINK_DOWN, pair->from, pair->to)->is_cut =
+            tc_links_has(&e->cut, pair->from, pair->to);
 }
 
 void tc_engine_unlink_pair(struct tc_engine *e, uint32_t conn)

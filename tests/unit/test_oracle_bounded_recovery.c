@@ -32,6 +32,32 @@ static void no_decision_in_time_is_a_breach(void **state)
     bench_close(&b);
 }
 
+/* The links between replicas 0, 1 and replicas 2, 3 go down, and some come back. */
+static void a_halt_names_connections_that_a_cut_has_reset(void **state)
+{
+    static const struct {
+        bool is_cut;
+        uint16_t back;
+        const char *cause;
+    } cases[] = {{true, 0, "not-reconnected"}, {true, 3, "late-decision"}, {false, 0, "late-decision"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bench b;
+        bench_open(&b, 4, 1, NAME);
+        for (uint16_t link = 0; link < 4; link++) {
+            const uint16_t from = link / 2, to = 2 + link % 2;
+            bench_observe(&b, (struct tc_observation){
+                                  .kind = TC_OBS_LINK_DOWN, .node = from, .peer = to, .is_cut = cases[i].is_cut});
+            if (link < cases[i].back)
+                bench_link_up(&b, to, from);
+        }
+        bench_request(&b, 128, 1, true);
+        bench_wait(&b, 2 * (uint64_t)BOUND);
+        bench_view(&b, 1, 1, false, 0);
+        assert_string_equal(bench_finish(&b, NAME)->findings[0].cause, cases[i].cause);
+        bench_close(&b);
+    }
+}
+
 static void a_decision_in_time_holds(void **state)
 {
     struct bench b;
@@ -477,6 +503,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_decision_in_time_is_a_breach),
+        cmocka_unit_test(a_halt_names_connections_that_a_cut_has_reset),
         cmocka_unit_test(a_decision_in_time_holds),
         cmocka_unit_test(healing_restarts_the_time_limit),
         cmocka_unit_test(timers_without_a_limit_get_three_times_the_stall),

@@ -1,0 +1,69 @@
+#include "resets.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "oracles/facts/oracles.h"
+
+/* The causes that say only that the cluster or a replica has halted. */
+static const char *const halts[] = {"late-decision", "not-deciding", "not-voting"};
+
+void tc_resets_observe(struct tc_resets *resets, const struct tc_observation *link)
+{
+    assert(link->kind == TC_OBS_LINK_UP || link->kind == TC_OBS_LINK_DOWN);
+    if (link->node >= TC_REPLICAS_MAX || link->peer >= TC_REPLICAS_MAX)
+        return;
+    if (link->kind == TC_OBS_LINK_UP) {
+        tc_nodeset_remove(&resets->lost[link->node], link->peer);
+        tc_nodeset_remove(&resets->lost[link->peer], link->node);
+    } else if (link->is_cut) {
+        tc_nodeset_add(&resets->lost[link->node], link->peer);
+        tc_nodeset_add(&resets->lost[link->peer], link->node);
+    }
+}
+
+static bool is_halt(const struct tc_finding *finding)
+{
+    for (size_t i = 0; i < sizeof halts / sizeof *halts; i++)
+        if (finding->property == TC_LIVENESS && strcmp(finding->cause, halts[i]) == 0)
+            return true;
+    return false;
+}
+
+/* The correct replicas that have lost so many correct peers that they reach no quorum. */
+static struct tc_nodeset find_stranded(const struct tc_resets *resets, const struct tc_protocol_env *env,
+                                       const struct tc_nodeset *faulty)
+{
+    struct tc_nodeset stranded = {0};
+    for (uint32_t node = 0; node < env->cluster->n; node++) {
+        struct tc_nodeset unreachable = resets->lost[node];
+        if (tc_nodeset_has(faulty, node) || tc_nodeset_subset(&unreachable, faulty))
+            continue;
+        tc_nodeset_union(&unreachable, faulty);
+        if (tc_bound_of(env, &unreachable, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND)
+            tc_nodeset_add(&stranded, node);
+    }
+    return stranded;
+}
+
+void tc_resets_explain(const struct tc_resets *resets, const struct tc_protocol_env *env, struct tc_finding *finding)
+{
+    if (!is_halt(finding))
+        return;
+    const struct tc_nodeset *faulty = &finding->faults.liveness;
+    const struct tc_nodeset stranded = find_stranded(resets, env, faulty);
+    struct tc_nodeset absent = stranded;
+    tc_nodeset_union(&absent, faulty);
+    const bool halts_all = tc_bound_of(env, &absent, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND;
+    const bool halts_suspects =
+        !tc_nodeset_empty(&finding->suspects) && tc_nodeset_subset(&finding->suspects, &stranded);
+    if (tc_nodeset_empty(&stranded) || !(halts_all || halts_suspects))
+        return;
+    char former[sizeof finding->because];
+    memcpy(former, finding->because, sizeof former);
+    tc_finding_set_cause(finding, "not-reconnected");
+    struct tc_text t = tc_text_begin(finding->because, sizeof finding->because);
+    tc_text_add(&t, "the attack reset connections when it cut their links, and ");
+    tc_text_whos(&t, &stranded);
+    tc_text_add(&t, " did not reconnect to a quorum%s%s", *former ? "; " : "", former);
+}
