@@ -305,6 +305,30 @@ static void a_validator_that_is_behind_is_inconclusive(void **state)
     }
 }
 
+static void validators_that_start_with_the_attack_are_not_behind(void **state)
+{
+    static const struct {
+        uint64_t before_ns, others_height;
+        bool is_behind;
+    } cases[] = {{0, 0, false}, {0, 9, true}, {1, 0, true}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct world w;
+        struct tc_verdict_summary summary;
+        const struct tc_rpc_identity starting = {.is_behind = true}, other = {.height = cases[i].others_height};
+        open_world(&w, false);
+        w.scenario.cluster.commands = true;
+        w.scenario.phase_ns[TC_RUN_BEFORE] = cases[i].before_ns;
+        tc_run_network(&w.run.checks)->identities[1] = &other;
+        tc_run_network(&w.run.checks)->identities[2] = &starting;
+        phase(&w, TC_RUN_DURING);
+        phase(&w, TC_RUN_ENDED);
+        bench_finish(&w.bench, "bounded-recovery");
+        tc_judge_summary(w.bench.judge, 0, &summary);
+        assert_int_equal(strstr(summary.sentence, "replica 2 was not yet voting") != NULL, cases[i].is_behind);
+        close_world(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +341,7 @@ int main(void)
         cmocka_unit_test(nodes_of_a_laboratory_may_dial_each_other),
         cmocka_unit_test(a_bypassing_connection_is_inconclusive),
         cmocka_unit_test(a_validator_that_is_behind_is_inconclusive),
+        cmocka_unit_test(validators_that_start_with_the_attack_are_not_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -255,6 +255,18 @@ static void check_hidden(const struct tc_run_checks *checks)
     }
 }
 
+/* Whether the attack begins with the nodes' start on purpose, and no node is ahead of this height. A node reports that
+ * it fetches blocks until it has compared its height with its peers'. Nodes that stopped together may differ by one. */
+static bool is_common_start(const struct tc_run_checks *checks, uint64_t height)
+{
+    for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
+        const struct tc_rpc_identity *other = checks->links->network.identities[node];
+        if (other && other->height > height + 1)
+            return false;
+    }
+    return checks->scenario->cluster.commands && checks->scenario->phase_ns[TC_RUN_BEFORE] == 0;
+}
+
 /* The run is inconclusive if a validator was still fetching blocks when the attack began: it does not vote, and not
  * because of the attack. */
 static void check_behind(const struct tc_run_checks *checks)
@@ -264,7 +276,7 @@ static void check_behind(const struct tc_run_checks *checks)
     for (uint16_t node = 0; node < checks->session->cluster.n; node++) {
         const struct tc_rpc_identity *identity = network->identities[node];
         const bool is_outdated = checks->is_brief && checks->first_senders[node].begun > 0; /* it is seldom queried */
-        if (!identity || !identity->is_behind || is_outdated ||
+        if (!identity || !identity->is_behind || is_outdated || is_common_start(checks, identity->height) ||
             (network->members.whole && !tc_nodeset_has(&network->members.listed, node)))
             continue;
         snprintf(
