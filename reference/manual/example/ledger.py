@@ -14,7 +14,7 @@ import time
 from network import FAULTY_MAX, PEERS, Message, Network, encode
 from signatures import Keys
 
-QUORUM = 2 * FAULTY_MAX + 1
+QUORUM = (len(PEERS) + FAULTY_MAX) // 2 + 1  # any two quorums share a correct replica
 VIEW_SECONDS = 0.3  # the wait for a leader; it doubles with each view change that brings no progress
 VIEW_SECONDS_MAX = 1.2
 WINDOW = 20  # messages for views and sequence numbers further ahead are ignored
@@ -72,7 +72,9 @@ class Replica:
 
     def persist(self, kind: str, content: Message) -> None:
         record = {"kind": kind, "content": content}
-        self.journal.write(encode(record) + b"\n")
+        unwritten = encode(record) + b"\n"
+        while unwritten:  # a full disk takes a part, and only the next write fails
+            unwritten = unwritten[self.journal.write(unwritten):]
         os.fsync(self.journal.fileno())
         self.apply(record)
 
