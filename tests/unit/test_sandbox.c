@@ -110,7 +110,10 @@ static void errors_about_removed_names_suggest_others(void **state)
     fails("os.exit(1)", TC_ESCRIPT, "'os' is not available");
     fails("io.open('x')", TC_ESCRIPT, "'io' is not available");
     fails("debug.sethook()", TC_ESCRIPT, "'debug' is not available");
-    fails("require 'x'", TC_ESCRIPT, "one file");
+    fails("require 'x'", TC_ESCRIPT, "library has no module 'x'");
+    fails("require '../tests/lib/pbft'", TC_ESCRIPT, "the name of a module");
+    fails("require '...tests.lib.pbft'", TC_ESCRIPT, "library has no module");
+    fails("error(require 'probes.lib.shape' == probe.use 'shape' and 'ran once' or 'twice')", TC_ESCRIPT, "ran once");
     fails("dofile 'x'", TC_ESCRIPT, "one file");
     fails("loadfile 'x'", TC_ESCRIPT, "one file");
     fails("load 'return 1'", TC_ESCRIPT, "'load' is not available");

@@ -4,6 +4,7 @@
 
 #include "gossip.h"
 #include "internal.h"
+#include "lua/host/sandbox/module.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -11,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MODULES     "tc.modules"     /* registry: path → what the file returned; false while it runs */
 #define OWN_MODULES "tc.own_modules" /* registry: the paths for tc_script_each_module, as a list and as keys */
 #define OWNER       "tc.owner"       /* registry: the frame of which a part is being loaded, as light userdata */
 #define NO_FLOOD    "tc.no_flood"    /* registry: true in a control run */
@@ -50,48 +50,10 @@ static const struct frame *get_frame(lua_State *L)
     return &frames[lua_tointeger(L, lua_upvalueindex(2))];
 }
 
-/* Pushes the file as a function, or an error's text. Returns TC_ENOT_FOUND, another negative code, or 0. */
-static int push_chunk(lua_State *L, const char *path)
-{
-    struct tc_source source;
-    struct tc_error err = {0};
-    char name[sizeof source.chunk + 1];
-    int rc = tc_source_read(path, &source, &err);
-    if (rc == 0) {
-        snprintf(name, sizeof name, "@%s", source.chunk);
-        rc = luaL_loadbufferx(L, source.text ? source.text : "", source.len, name, "t") == LUA_OK ? 0 : TC_ESCRIPT;
-    }
-    tc_source_free(&source);
-    if (err.code)
-        lua_pushstring(L, err.text);
-    return rc;
-}
-
-/* Pushes what the file returns; it runs once, with the environment in upvalue 1. False, with an error's text on top:
- * there is no such file. Raises on other errors. */
+/* As tc_lua_push_module, with the environment in upvalue 1. */
 static bool push_module(lua_State *L, const char *path)
 {
-    luaL_getsubtable(L, LUA_REGISTRYINDEX, MODULES);
-    const int modules = lua_gettop(L), type = lua_getfield(L, modules, path);
-    if (type == LUA_TBOOLEAN)
-        luaL_error(L, "%s uses itself, directly or through other files", path);
-    if (type != LUA_TNIL)
-        return true;
-    const int rc = push_chunk(L, path);
-    if (rc == TC_ENOT_FOUND)
-        return false;
-    if (rc < 0)
-        lua_error(L);
-    lua_pushboolean(L, 0);
-    lua_setfield(L, modules, path);
-    lua_pushvalue(L, lua_upvalueindex(1));
-    lua_setupvalue(L, -2, 1);
-    lua_call(L, 0, 1);
-    if (!lua_istable(L, -1) && !lua_isfunction(L, -1))
-        luaL_error(L, "%s: expected it to return a table or a function, found %s", path, tc_lua_found(L, -1));
-    lua_pushvalue(L, -1);
-    lua_setfield(L, modules, path);
-    return true;
+    return tc_lua_push_module(L, path, lua_upvalueindex(1));
 }
 
 static void list_own_module(lua_State *L, const char *path)

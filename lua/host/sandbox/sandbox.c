@@ -7,6 +7,7 @@
 #include "sandbox.h"
 
 #include "mistake.h"
+#include "module.h"
 
 #include <lualib.h>
 #include <stdio.h>
@@ -299,7 +300,6 @@ static const struct {
     {"io", "scripts do no input or output"},
     {"debug", "it would bypass the sandbox"},
     {"package", "a script is one file"},
-    {"require", "a script is one file"},
     {"dofile", "a script is one file"},
     {"loadfile", "a script is one file"},
     {"loadstring", "scripts cannot compile code"},
@@ -355,6 +355,7 @@ static int open_all(lua_State *L)
     tc_string_open(L);
     tc_declare_open(L);
     lua_settop(L, 2);
+    tc_module_open(L);
     if (tc_sandbox_of(L)->open_api)
         tc_sandbox_of(L)->open_api(L);
     return 0;

@@ -62,6 +62,7 @@ static const struct pair result_types[] = {
     {"boolean", "boolean"},
     {"table", "table"},
     {"node", "turncoat.Node"},
+    {"node or nil", "turncoat.Node?"},
     {"list of nodes", "turncoat.Node[]"},
     {"{ [node] = true }", "table<turncoat.Node, true>"},
     {"action", "turncoat.Verdict"},
@@ -90,9 +91,10 @@ static const struct pair table_types[] = {
 };
 
 /* Functions of Lua itself, which the language server knows. */
-static const char *const lua_globals[] = {
-    "math",  "string",   "table",  "utf8",   "assert", "error",  "getmetatable", "ipairs",   "next",     "pairs",
-    "pcall", "rawequal", "rawget", "rawlen", "rawset", "select", "setmetatable", "tonumber", "tostring", "type"};
+static const char *const lua_globals[] = {"math",         "string",   "table",  "utf8",    "assert", "error",
+                                          "getmetatable", "ipairs",   "next",   "pairs",   "pcall",  "rawequal",
+                                          "rawget",       "rawlen",   "rawset", "require", "select", "setmetatable",
+                                          "tonumber",     "tostring", "type"};
 
 /* Globals whose signatures are not those of functions with parameters. */
 static const struct pair declared_globals[] = {
@@ -173,6 +175,9 @@ static struct parameters read_parameters(const char *signature)
     bool is_optional = false;
     if (*at == '{') {
         add_parameter(&out, at, 1, true);
+        out.is_loose = strchr(at, '(') != NULL;
+        if (out.is_loose)
+            add_parameter(&out, "…", strlen("…"), true);
         return out;
     }
     for (at += *at != 0; *at && depth > 0; at++) {

@@ -43,6 +43,7 @@
 #include "host.h"
 
 #include "lua/host/api/plain.h"
+#include "lua/host/sandbox/module.h"
 #include "proxy/nodes/driver/launch_files.h"
 #include "reports/screen.h"
 
@@ -89,14 +90,7 @@ static int run_chunk(lua_State *L)
 static int use_module(lua_State *L)
 {
     const char *path = lua_pushfstring(L, "%s/init/%s.lua", tc_sandbox_of(L)->lua_dir, luaL_checkstring(L, 1));
-    if (lua_getfield(L, LUA_REGISTRYINDEX, path) != LUA_TNIL)
-        return 1;
-    if (luaL_loadfilex(L, path, "t") != LUA_OK)
-        return lua_error(L);
-    run_chunk(L);
-    lua_pushvalue(L, -1);
-    lua_setfield(L, LUA_REGISTRYINDEX, path);
-    return 1;
+    return tc_lua_push_module(L, path, lua_upvalueindex(2)) ? 1 : lua_error(L);
 }
 
 static int compile_text(lua_State *L)
