@@ -253,9 +253,11 @@ end
 local function find_nodes(project, plan, options)
   local containers = plan.containers
   local followers = assign(containers, options.followers, "follower")
-  local group, rivals, runners_up = roles.find_replicas(list_free(containers))
+  local group, rivals, runners_up, whole = roles.find_replicas(list_free(containers))
   if not options.replicas and (not group or rivals) then refuse_replicas(project, plan, group, rivals) end
-  plan.replicas = assign(containers, options.replicas, "replica") or followers and group or roles.find_voters(group)
+  plan.replicas = assign(containers, options.replicas, "replica")
+    or followers and group
+    or roles.find_voters(group, whole, options.stated)
   add_nodes(plan, plan.replicas, "replica", options)
   local candidates = options.has_addresses and options.replicas and {} or list_free(containers)
   plan.followers = followers or roles.find_followers(candidates, plan.replicas, group or {})
@@ -463,13 +465,38 @@ local function describe(project, plan, options)
   return notes
 end
 
+-- The settings that state the guessed roles. A stated load or side service is required, and excludes further ones. So
+-- these stay unstated if any is optional, or is one of several containers of a service.
+local function list_guesses(plan, options)
+  local settings, beside, is_loose = {}, {}, {}
+  local function add(key, value) settings[#settings + 1] = not options[key] and key .. " = " .. value or nil end
+  for _, container in ipairs(plan.containers) do
+    local first = of_service(plan.containers, container.service.name)[1]
+    if first.role ~= container.role and (first.sides or container.sides) then return {} end -- no name tells them apart
+    if container.role and (container.is_optional or container.service.scale > 1) then
+      is_loose[container.role] = true
+    end
+  end
+  for _, node in ipairs(plan.nodes) do
+    if #node.sides > 0 then table.insert(beside, ("[%q] = %s"):format(node.service.name, quote_names(node.sides))) end
+  end
+  add("replicas", quote_names(plan.replicas))
+  add("followers", #plan.followers > 0 and quote_names(plan.followers) or "false")
+  if #beside > 0 and not (is_loose.side or is_loose.replica or is_loose.follower) then
+    add("beside", ("{ %s }"):format(table.concat(beside, ", ")))
+  end
+  if plan.load and not (is_loose.load or is_loose.client) then add("load", ("%q"):format(plan.load.service.name)) end
+  return settings
+end
+
 ---@param given string|table the entry `compose`
 ---@param folder string of the cluster file
 ---@param has_addresses boolean the cluster file has the replicas' addresses
----@return { entries: table, plan: table, first: string, notes: string[], project: Project } # `first`: the first file,
----  as it is named
-return function(given, folder, has_addresses)
-  local options = nodes.copy(read_options(given, folder), { has_addresses = has_addresses })
+---@param stated compose.Stated
+---@return { entries: table, plan: table, first: string, notes: string[], roles: string[], project: Project } # `first`:
+---  the first file, as it is named
+return function(given, folder, has_addresses, stated)
+  local options = nodes.copy(read_options(given, folder), { has_addresses = has_addresses, stated = stated })
   local project = read_project(options)
   connect_services(project.services)
   for _, service in pairs(project.services) do
@@ -488,6 +515,7 @@ return function(given, folder, has_addresses)
     plan = plan,
     first = options.first,
     notes = describe(project, plan, options),
+    roles = list_guesses(plan, options),
     project = project,
   }
 end

@@ -5,6 +5,7 @@ local paths, copy = host.import("paths"), host.import("nodes").copy
 local LAYERS_MAX, REPLICAS_MAX = 8, 128
 local SECRET_BYTES_MIN = 5 -- shorter values are ids and ports
 local DIRECTORY_FILES = { "cluster.lua", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml" }
+local IDENTIFYING_KEYS = { "name", "address", "key", "public_key", "identity", "tls", "home", "log", "data" }
 
 ---@class Layer
 ---@field entries table what the file says
@@ -198,17 +199,39 @@ local function has_addresses(layers)
   return false
 end
 
+---@return compose.Stated
+local function read_stated(layers)
+  local stated = {}
+  for _, layer in ipairs(layers) do
+    stated.n = layer.entries.n or stated.n
+  end
+  function stated.list_texts(id)
+    local texts = {}
+    for _, layer in ipairs(layers) do
+      local own = index_replicas(layer.entries.replicas)[id] or {}
+      for _, key in ipairs(IDENTIFYING_KEYS) do
+        local value = own[key] or layer.entries[key]
+        if type(value) == "function" then value = ask_setting(value, id, true) end
+        if key == "tls" and type(value) == "table" then value = value.certificate end
+        if type(value) == "string" then table.insert(texts, value) end
+      end
+    end
+    return texts
+  end
+  return stated
+end
+
 local function add_compose_layer(layers, result)
   local base = layers[1]
   local settings = type(base.entries.compose) == "table" and base.entries.compose or { base.entries.compose }
   for i = 2, #layers do -- a later file may add settings, such as the port
     settings = copy(settings, layers[i].entries.compose)
   end
-  local made = host.import("cluster")(settings, base.folder, has_addresses(layers))
+  local made = host.import("cluster")(settings, base.folder, has_addresses(layers), read_stated(layers))
   local prefix = paths.join(base.prefix, paths.folder(made.first))
   table.insert(layers, 1, { entries = made.entries, prefix = prefix, folder = made.project.folder })
   table.move(made.project.files, 1, #made.project.files, #result.files + 1, result.files)
-  result.notes = made.notes
+  result.notes, result.roles = made.notes, made.roles
   for name, value in pairs(made.project.values) do
     if #value >= SECRET_BYTES_MIN then table.insert(result.secrets, name .. "=" .. value) end
     for word in value:gmatch("[^%s'\"\\;&|<>]+") do -- a command splits a value into words
@@ -257,10 +280,11 @@ end
 ---@param own table the cluster, which is changed in place
 ---@param file string the path of its file
 ---@param is_replica_key table<string, boolean> the keys that a cluster has on behalf of its replicas
----@return { bases: table[], files: string[], notes: string[], secrets: string[], refusal: string?, key: string? }
+---@return { bases: table[], files: string[], notes: string[], roles: string[], secrets: string[], refusal: string?,
+---  key: string? }
 --- A refusal without a key begins with its file and line
 return function(own, file, is_replica_key)
-  local result = { bases = {}, files = {}, notes = {}, secrets = {} }
+  local result = { bases = {}, files = {}, notes = {}, roles = {}, secrets = {} }
   local is_done, why = pcall(extend, own, file, is_replica_key, result)
   if not is_done and type(why) == "table" and why.text then
     result.refusal, result.key = why.text, why.key

@@ -3,7 +3,7 @@
 --  - Replicas are services whose names differ only in a number, or that have the same image and command. Services
 --    that mention each other are preferred. Ids follow the names, with node9 before node10.
 --  - Followers run the replicas' program, but do not vote. Only names show that, so a doubt remains unless the replicas
---    are called validators.
+--    are called validators. members.lua has the evidence that overrules a name.
 --  - The load has a name like client, load or bench. Otherwise it is the service that mentions or depends on the
 --    most replicas.
 --  - The port is the port with which other services mention the replica. Otherwise it comes from a setting like
@@ -13,6 +13,7 @@
 -- build context. sides.lua and steps.lua handle the remaining services.
 local host = ...
 local nodes, mentions = host.import("nodes"), host.import("mentions")
+local members = require "compose.members"
 local has_any = mentions.has_any
 
 local roles = {}
@@ -261,6 +262,7 @@ end
 ---@return Container[]? replicas
 ---@return Container[]? rivals others that fit as well
 ---@return Container[]? runners_up others that fit less well
+---@return Container[]? group the best one before names were weighed
 function roles.find_replicas(candidates)
   local groups, best, rival, best_rate = {}, nil, nil, 0
   candidates = filter(
@@ -293,16 +295,32 @@ function roles.find_replicas(candidates)
   end
   if rival or not best then return best, rival end
   local replicas, runners_up = weigh_others(drop_partners(best), groups)
-  return replicas, nil, runners_up
+  return replicas, nil, runners_up, best
 end
 
---- Those of a group of like services that seem to vote.
----@type fun(group: Container[]): Container[]
-function roles.find_voters(group)
+local function guess_voters(group)
   for _, voters in ipairs({ list_validators(group), subtract(group, list_called(group, FOLLOWER_WORDS)) }) do
     if #voters >= VOTERS_MIN then return voters end
   end
   return group
+end
+
+--- Those that seem to vote, from the first and the last result of find_replicas.
+---@type fun(replicas: Container[], group: Container[], stated: compose.Stated): Container[]
+function roles.find_voters(replicas, group, stated)
+  local voters = guess_voters(replicas)
+  if #subtract(group, voters) == 0 then return voters end
+  return members.do_all_vote(group, voters, stated, #list_validators(voters) == #voters) and group or voters
+end
+
+-- A service may have the replicas' image and a name like theirs, and yet be a web server.
+local function runs_as_node(container, replicas)
+  if has_alike(replicas, container, get_launch) or next(mentions.dialled(container, replicas)) then return true end
+  local program = members.find_program(container)
+  local is_called_node = program and (has_any(program, FOLLOWER_WORDS) or program:find("node"))
+  if not is_called_node and not has_alike(replicas, container, members.find_program) then return false end
+  local own, port = mentions.listening(container.service.process), replicas[1].port
+  return not next(own) or not port or own[port] ~= nil or port ~= replicas[2].port
 end
 
 --- The candidates that are nodes like the replicas, whose ports must be set. `group` has services of one kind.
@@ -312,7 +330,7 @@ function roles.find_followers(candidates, replicas, group)
   return filter(candidates, function(container)
     if container.service.lacks or container.service.network_of or container.is_like_setup then return false end
     if is_called_client(container) or not has_alike(replicas, container, get_program) then return false end
-    if has_alike(replicas, container, get_stem) then return true end
+    if has_alike(replicas, container, get_stem) then return runs_as_node(container, replicas) end
     local port = choose_port({ service = container.service, dialled = mentions.dialled(container, replicas) }, {})
     local is_in_group = has(group, container) and has(group, replicas[1])
     local is_alike = has_alike(replicas, container, get_launch) or port and port == replicas[1].port

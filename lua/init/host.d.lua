@@ -93,6 +93,7 @@
 ---@field [integer] Replica
 ---@field environment string[] turncoat's own, as NAME=value
 ---@field notes string[] what was inferred from a Compose file
+---@field roles string[] the settings of `compose` that would state the roles that were guessed
 ---@field fallback string? says that this machine's programs stand in for an image
 ---@field secrets string[] variables of a Compose file, as NAME=value, which no output may show
 ---@field has_commands boolean

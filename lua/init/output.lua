@@ -75,7 +75,7 @@ local function add_cluster(setup, model, add, protocol)
   local found = setup.facts
   local path, schemas = found.out .. "/cluster.lua", not model.stock and facts.find_schemas(found)
   local base = lists.join {
-    setup.base(found.out),
+    setup.base(found.out, model.project.cluster.roles),
     { not model.stock and "protocol = " .. code.quote(protocol) or nil },
     { schemas and schemas ~= found.out and "schemas = " .. code.quote(project.relate(found.out, schemas)) or nil },
   }

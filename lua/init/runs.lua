@@ -30,7 +30,7 @@ local WITHOUT_MESSAGES = lists.set { "decided", "decides", "sparse", "loss", "se
 local count = 0
 
 ---@class Setup how the cluster is run
----@field base fun(folder: string): string[] the entries that start it, for a cluster file in this folder
+---@field base fun(folder: string, roles?: string[]): string[] the entries that start it, for a file in this folder
 ---@field facts Facts
 ---@field folder string of the project
 ---@field origin string what the cluster comes from, for people

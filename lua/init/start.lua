@@ -123,11 +123,15 @@ local function list_files(options, found)
   return lists.map(files, project.make_absolute)
 end
 
-local function list_file_entries(setup, files, folder)
+local function list_file_entries(setup, files, folder, roles)
   local paths = lists.map(files, function(file) return code.quote(project.relate(folder, file)) end)
   local port = setup.has_compose and setup.change and setup.change.port
   local settings = lists.join {
     { setup.replicas and "replicas = " .. code.list(setup.replicas) },
+    lists.filter(
+      setup.has_compose and roles or {},
+      function(role) return not (setup.replicas and role:find("^replicas")) end
+    ),
     { port and (tonumber(port) and "port = %s" or "port = function(id) return %s end"):format(port) or nil },
   }
   if not is_compose(files[1]) then
@@ -148,7 +152,7 @@ end
 
 local function choose_base(setup, options, files)
   if #files > 0 then
-    return function(folder) return list_file_entries(setup, files, folder) end
+    return function(folder, roles) return list_file_entries(setup, files, folder, roles) end
   end
   if options.start then
     return make_base(options, options.address and write_template(options.address) or find_address(options), true)
@@ -188,8 +192,8 @@ function start.prepare(setup, options)
     or table.concat(lists.map(files[1] and files or { out .. "/cluster.lua" }, project.show), ", ")
   setup.has_compose = files[1] and not stated.compose and (is_compose(files[1]) or found.settings.compose ~= nil)
   local list_entries = choose_base(setup, options, files)
-  function setup.base(folder)
-    local entries = list_entries(folder)
+  function setup.base(folder, roles)
+    local entries = list_entries(folder, roles)
     return setup.change and not setup.has_compose and move_addresses(entries, setup.change) or entries
   end
   function setup.list_stated(setting)

@@ -217,6 +217,64 @@ static void settings_for_the_replicas_need_not_know_a_follower(void **state)
     assert_string_equal(spec.nodes[3].name, "n1");
 }
 
+/* A cluster file keeps the replicas and ids with which it worked in any release. */
+static void evidence_overrules_the_names_of_services(void **state)
+{
+#define PEERS(more, others)                                                                                            \
+    "services: {n1: &n {image: x, command: python3 a.py, environment: ['ALL=boot:7,n1:7,n2:7,n3:7,n4:7'" more          \
+    "]}, n2: *n, n3: *n, n4: *n, " others "}"
+#define STATED "compose = { 'a.yml', replicas = { 'n1', 'n2', 'n3', 'n4' } }"
+    static const char *const rows[][3] = {
+        {FOUR("boot: *n"), "compose = 'a.yml', key = function(id) return 'n' .. id .. '.key' end", "0 to 4: boot, n1,"},
+        {FOUR("boot: *n"), "compose = 'a.yml', key = function(id) return 'n' .. id + 1 end", "from id 4: boot"},
+        {FOUR("boot: {<<: *n, volumes: ['./k0:/k']}"),
+         "compose = 'a.yml', key = function(id) return 'k' .. id .. '/key' end", "0 to 4: boot, n1,"},
+        {PEERS("", "boot: *n"), "compose = 'a.yml'", "0 to 4: boot, n1,"},
+        {PEERS("", "boot: *n"), "compose = 'a.yml', n = 4", "from id 4: boot"},
+        {PEERS("", "boot: *n"), "compose = 'a.yml', key = function(id) return 'n' .. id + 1 end", "from id 4: boot"},
+        {PEERS(", 'VOTERS=n1,n2,n3,n4'", "boot: *n"), "compose = 'a.yml'", "from id 4: boot"},
+        {PEERS(", 'VOTERS=4'", "boot: *n"), "compose = 'a.yml'", "from id 4: boot"},
+        {PEERS("", "boot: {<<: *n, command: python3 a.py --follow}"), "compose = 'a.yml'", "from id 4: boot"},
+        {PEERS("", "n5: {<<: *n, command: python3 -m http.server 80}"), STATED, "not started: n5"},
+        {PEERS("", "n5: {<<: *n, command: python3 a.py web --port 80}"), STATED, "not started: n5"},
+        {PEERS("", "n5: {<<: *n, command: python3 a.py follow}"), STATED, "from id 4: n5"},
+    };
+    char text[200];
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        put("a.yml", rows[i][0]);
+        snprintf(text, sizeof text, "return cluster { %s }", rows[i][1]);
+        load_cluster(put("c.lua", text));
+        assert_part(tc_compose_join_notes(&spec), rows[i][2]);
+    }
+}
+
+/* init writes these settings into the cluster file. */
+static void stating_the_guessed_roles_changes_nothing(void **state)
+{
+    static const char *const rows[][2] = {
+        {FOUR("seed: *n, client: {image: c}"), "followers = { \"seed\" }, load = \"client\""},
+        {FOUR("client1: &c {image: c}, client2: *c"), "\"n4\" }, followers = false } }"},
+        {"services: {n: {image: x, expose: [7], scale: 4}}", "replicas = { \"n\" }"},
+        {"services: {node1: {image: x, expose: [7], command: 'app1:5'}, app1: &a {image: a},"
+         "node2: {image: x, expose: [7], command: 'app2:5'}, app2: *a}",
+         "beside = { [\"node1\"] = { \"app1\" }, "},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char guessed[600], text[600] = "return cluster { compose = { 'a.yml'";
+        load_cluster(put("a.yml", rows[i][0]));
+        snprintf(guessed, sizeof guessed, "%s", tc_compose_join_notes(&spec));
+        char *question = strstr(guessed, "; question");
+        if (question)
+            *question = '\0';
+        for (const char *role = spec.base_roles; *role; role += strlen(role) + 1)
+            snprintf(text + strlen(text), sizeof text - strlen(text), ", %s", role);
+        snprintf(text + strlen(text), sizeof text - strlen(text), " } }");
+        assert_part(text, rows[i][1]);
+        load_cluster(put("c.lua", text));
+        assert_string_equal(tc_compose_join_notes(&spec), guessed);
+    }
+}
+
 static void side_services_start_in_order(void **state)
 {
     static const char *const mistakes[][2] = {
@@ -341,6 +399,8 @@ int main(void)
         IN_FOLDER(mistakes_have_file_line_and_reason),
         IN_FOLDER(files_of_windows_are_read_and_values_hidden),
         IN_FOLDER(followers_sides_and_doubts_are_inferred),
+        IN_FOLDER(evidence_overrules_the_names_of_services),
+        IN_FOLDER(stating_the_guessed_roles_changes_nothing),
         IN_FOLDER(settings_for_the_replicas_need_not_know_a_follower),
         IN_FOLDER(side_services_start_in_order),
         IN_FOLDER(other_services_are_steps),

@@ -290,6 +290,7 @@ struct tc_cluster_spec {
     struct tc_signature_model signatures;
     struct tc_adapter_spec adapter;
     /* Of `extends` and `compose`. Each is a row of tc_start_keep that ends with an empty text; NULL = none. */
+    const char *base_roles;   /* the settings of `compose` that would state the guessed roles, as Lua */
     const char *base_notes;   /* what was inferred or ignored, in sentences */
     const char *base_files;   /* the files that were read */
     const char *base_secrets; /* values of variables, which no output may show */

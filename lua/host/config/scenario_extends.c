@@ -76,6 +76,7 @@ void tc_cluster_extend(struct tc_reader *r, int table, struct tc_cluster_spec *s
         return;
     }
     read_bases(r, result);
+    spec->base_roles = keep_texts(r, result, "roles");
     spec->base_notes = keep_texts(r, result, "notes");
     spec->base_files = keep_texts(r, result, "files");
     spec->base_secrets = keep_texts(r, result, "secrets");

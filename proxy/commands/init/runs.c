@@ -92,6 +92,7 @@ static int read_cluster(lua_State *L)
         return err.code == TC_EUSAGE ? tc_lua_refuse(L, err.text) : tc_init_fail(L, &err);
     tc_names_set_current(tc_cluster_names(spec));
     lua_newtable(L);
+    set_open_row(L, "roles", spec->base_roles);
     set_open_row(L, "notes", spec->base_notes);
     tc_init_set_text(L, "fallback", tc_images_note(spec));
     set_open_row(L, "secrets", spec->base_secrets);
