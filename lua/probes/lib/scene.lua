@@ -72,6 +72,7 @@ Scene.__index = Scene
 
 scene.author, scene.phase, scene.is_proposal, scene.compare =
   traffic.author, traffic.phase, traffic.is_proposal, traffic.compare
+scene.has_kind = shape.has_kind -- users' probes call it by this name
 
 local function is_between_replicas(c, m) return m.from < c.n and m.to < c.n end
 
