@@ -1,15 +1,12 @@
 /* Bounded recovery: while at most f nodes are faulty, a client's pending request leads to a new decision within
  * the time that the protocol's timers allow. oracles/facts/work.h defines what is pending.
  *
- * The clock restarts with every decision, when a node becomes faulty or unreachable that was neither since the clock
- * started, when the number of faulty nodes falls back to f, and when a request reaches an idle cluster. The bound is
- * three times the protocol's own bound for the view timer in force at that moment (so that back-off from before the
- * healing counts), and never shorter than a client's retry interval. The factor three allows for slow machines. Where
- * the longest wait between two decisions before the attack shows how slow the machine is, the bound is a quarter more
- * than the protocol's own, plus ten such waits and a client's retry interval, so that a halted cluster is recognised
- * within a run of ordinary length. A pause that the protocol makes between two decisions does not count as slowness. A
- * bound that the scenario sets is taken as it is. One that turncoat derives has an error (tc_pace_limit_ns), and the
- * judge follows up a wait that exceeds it.
+ * reference/manual/liveness.md says when the clock restarts, and how the bound is estimated. The estimate uses the view
+ * timer in force at the restart, so that back-off from before the healing counts, and is never shorter than a client's
+ * retry interval. Its factor three allows for slow machines. A measured pace replaces that factor, so that a halted
+ * cluster is recognised within a run of ordinary length. A pause that the protocol makes between two decisions does not
+ * count as slowness. A bound that the scenario sets is taken as it is. One that turncoat derives has an error
+ * (tc_pace_limit_ns), and the judge follows up a wait that exceeds it.
  *
  * A run that ends during a shorter wait holds, unless that wait is most of the time since the attack began. A chain
  * that decides without requests does not hold if, at the end, it has not decided for two view timers and ten such

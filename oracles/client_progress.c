@@ -1,16 +1,6 @@
-/* No client starves while others are served.
+/* No client starves while others are served. reference/manual/liveness.md has the conditions of a breach.
  *
- * A request is served once its value is executed, answered or part of a proposal. For each connection of a client the
- * oracle watches one request that is not, from when a correct replica receives it without an attack being active. A
- * single request may be invalid, or be shed under load. So a breach needs the bound, later requests that are served,
- * and a client that insists: it repeats the request, or sends several more of which none is served.
- *
- * Where clients need the answers of a quorum, an execution is not enough: facts/answers.h judges the replies.
- *
- * Five later requests must be served, and a client that does not repeat its request must send five more in vain. A
- * single request that is passed over leaves the claim open, unless its client was served afterwards. A client must
- * repeat what was dropped on its links: until then, nothing is due to a client that lost messages to more than f
- * replicas. */
+ * Where clients need the answers of a quorum, facts/answers.h judges the replies. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,14 +4,10 @@
  * owes nothing before the protocol's next checkpoint, for which the run waits, or once the others have no more work. It
  * owes no vote without voting power, while it asks for a later view than the others vote in, or while it catches up.
  *
- * A replica breaks its claim once the others have taken five steps and the protocol's bound is over. A scenario's
- * `recovery_bound` can only lengthen that bound. A replica that goes on but is more than a bound behind leaves the
- * claim open. Where votes are not seen, so does a replica that has not become level since a fault.
+ * reference/manual/liveness.md says when a replica breaks its claim, and when the claim stays open.
  *
- * No excuse renews itself. A replica that follows in batches and never votes again breaks its claim one bound after
- * it last came nearer than ever. The excuse for a checkpoint needs a `checkpoint` message or a
- * `checkpoint_interval`. After the attack, the run waits for a lagging replica if its machine will be correct again
- * within 30 s. */
+ * No excuse renews itself. The excuse for a checkpoint needs a `checkpoint` message or a `checkpoint_interval`. After
+ * the attack, the run waits for a lagging replica if its machine will be correct again within 30 s. */
 #include "replica_progress.h"
 
 #include <inttypes.h>

@@ -1,14 +1,4 @@
-/* The cause of a crash, by which a hunt tells crashes apart. It is the first of these that the replica's output has:
- *
- * - the three innermost frames of a stack trace of Go, Python, Java or Node.js, outside of the runtime and of
- *   loggers, as in "view.go:446 < :389 < loop.go:76";
- * - the file and line of a panic of Rust, with the name of the error;
- * - the file and line of a failed assert of C, or of a sanitizer's summary;
- * - the words of a message, without numbers and digests;
- * - the signal or exit code.
- *
- * One bug that is reached through different callers therefore has several causes, which a hunt joins if their faults
- * are alike. An exception counts only if the process ends right after it. */
+/* Finds the cause of a crash, by which a hunt tells crashes apart. reference/manual/formats.md defines it. */
 #include "cause.h"
 
 #include <stdio.h>

@@ -1,18 +1,5 @@
-/* Infers the value of a decision that was logged without one. It uses the proposals, votes and certificates with
- * that sequence number which the replica sent or received. The claim of safety then ends in "with values derived
- * from messages". A quorum here is a quorum of the last voting phase, or its certificate.
- *
- * - The replica received one quorum, either for the value that it last voted for or inside a `sync` message. It
- *   decided that value.
- * - The replica received only one value, or no quorum and only one proposal. It decided that value. This does not
- *   apply to a capture, where a log line may be ahead of the messages.
- * - The replica received quorums for two values, or only for a value other than its own. The value is unknown.
- * - The replica may have caught up by an unread message or a message of another kind. The value is unknown if
- *   another value has a quorum anywhere in the cluster.
- *
- * An unknown value is neither equal to another value nor different from it. Agreement is then inconclusive, unless
- * the decision has a `state` to compare. Only `state` exposes a replica that executes something other than what its
- * messages name. Scripts and records get the decision without a value. */
+/* Infers the value of a decision that was logged without one, from the messages that the replica sent or received.
+ * reference/manual/logs.md has the rules. */
 #include "derived.h"
 
 #include <stdlib.h>

@@ -1,25 +1,5 @@
-/* Counts the traffic between replicas that was not understood. The account lists 29 kinds with 64 links each, and
- * sums up the rest. A note names the kinds that may hold proposals or votes.
- *
- * - CometBFT: messages on unknown channels, of unknown types, or longer than 4 MiB (counted as 4 MiB). Those of the
- *   mempool, peer exchange and state sync hold no votes.
- * - Described protocols: frames that do not decode, messages and paths without an entry in `says`, and proposals and
- *   votes of which no field was read. A client's message counts if its path has an entry for votes. No votes are
- *   assumed in messages under 8 bytes, in answers unless an entry has votes in them, and in what an entry of another
- *   kind or `rules.ignore` names.
- * - Other protocols: frames that do not decode.
- * - All protocols: bytes outside of any frame, as the type `unframed`. Also `datagrams` that are not decoded, and
- *   TCP to `other ports`; these two may hold votes only in a described protocol.
- *
- * Unread traffic matters only where a replica's step seems to lack its grounds:
- *
- * - justification accuses no replica that was offered an unread message which can be about the step's sequence
- *   number. The oracle is then not judged and names the traffic, and safety stays open. It is not judged either if
- *   replicas decide blocks of which no proposal was seen.
- * - certificate-validity is inconclusive, since the message may have been a good certificate or new view.
- * - lock does not judge the vote, since the message may have held the quorum that releases the lock.
- * - participation does not judge a link with at least one unread message for ten missing votes.
- * - An open premise names the traffic, since the attack may have waited for one of these messages. */
+/* Counts the traffic between replicas that was not understood. reference/manual/unread.md says what counts, and how
+ * each oracle treats it. */
 #include "unread.h"
 
 #include <string.h>

@@ -4,18 +4,7 @@
  * charges is a property of the model. Rates are examined in windows, because a long stall would otherwise hide that all
  * decisions of a phase were made as fast as the model allows.
  *
- * Computing is the time in which any node waits for its processor. Within the metric's phase, these values are
- * modelled:
- *
- * - counts and ratios of counts, always;
- * - rates, if at most a fifth of the decisions fall in busy stretches (100 ms or more, over a fifth of it
- *   computing);
- * - latencies and quorum_time, if the rate is modelled and the computing per decision is at most a fifth of the
- *   value;
- * - recovery_time and recovery_pause, if at most a fifth of the value is computing.
- *
- * Near these limits the seed decides. Processor-bound values are left out of the table of phases, of trends and of
- * comparisons, and the oracle performance is not judged on such a rate. */
+ * reference/manual/thresholds.md lists the values that count as modelled. */
 #include "internal.h"
 
 #include <assert.h>

@@ -1,41 +1,5 @@
-/* Decides whether a premise that was not met accuses the replica, and words the finding.
- *
- * The rules raise no false alarm, for these reasons:
- *
- * - A message counts as offered to a replica if turncoat had begun to write it before it read the replica's step.
- *   That is more than the replica knows. An offer is never forgotten, not even after a restart, and a late log line
- *   only excuses more.
- * - A replica's own vote or proposal need not cross the wire. It counts if it was seen, or if the replica could
- *   rightly have cast it: it had the precondition, had no other lock, and was not seen to vote for another value.
- * - Duties such as locks follow only from what the replica was seen to send. They outlast a restart. A wiped replica
- *   is excused from them, and neither a lock nor an earlier vote rules out its unseen vote.
- * - A signed vote counts for its signer, whichever replica forwards it. An unsigned vote counts for the sender on
- *   its link.
- * - What cannot be verified counts in the replica's favour. A certificate that shows no signers is a quorum. So is
- *   the leader's new view, if no new view shows its view changes.
- * - A catch-up message excuses steps, but only for values that were proposed before it arrived.
- * - A vote with view = "of value" also counts in the view of a later proposal of its value.
- *
- * A step without its precondition is counted as not judged, and accuses no replica, in these cases:
- *
- * - After the proposal, a message between replicas had no entry in `says`, or had an undescribed field that looks
- *   like votes. Messages under 8 bytes do not count. The oracle is then not judged, and names the message. Outside
- *   the simulation, safety stays open too, unless the step changes the view or another replica decided that sequence
- *   number on grounds that were read.
- * - Such a message was not understood, an attack garbled it, or the adapter or a function of the protocol file
- *   failed.
- * - The sequence number began before the run, or a link that could have brought the precondition was never seen.
- * - The replica is a quorum by itself, and decided a value that no message has named yet.
- * - The leader is only guessed, or no proposal has shown a certificate yet. The same holds if a member, an ancestor
- *   or the decided value is unknown.
- * - The sequence number is no longer stored. 2,048 are kept, each with about 256 different proposals and votes.
- *
- * The members for a sequence number are those of the epoch that replicas name for it. If they name two epochs, too
- * few votes prove nothing. A vote counts whichever epoch it names, so only a probe finds a replica that counts a
- * vote of another epoch.
- *
- * In a capture, a log line may be ahead of the packets. So `check` and `watch` judge a decision only once a later
- * decision has its precondition. They miss a decision that merely came too early. */
+/* Decides whether a premise that was not met accuses the replica, and words the finding. To raise no false alarm, it
+ * counts every doubt in the replica's favour. reference/manual/justification.md lists the cases. */
 #include "parts.h"
 
 #include <inttypes.h>

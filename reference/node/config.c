@@ -1,22 +1,6 @@
 /* Configuration files. The same table of keys drives reading and writing, so that both always support the same keys.
  *
- * A `quorum` of 0 means the protocol's default, and `authentication` is "signature" or "mac". `cluster` is the `id`
- * of the cluster file. config.h shows a whole file.
- *
- * Every run of the reference replicas leaves their configurations and keys in nodes/. Clients are numbered from 128.
- * These commands start such a cluster by hand on fixed ports, and make it connect to turncoat:
- *
- *   turncoat run correct --during 1s
- *   cp -r out/correct/latest/nodes . && mkdir -p logs
- *   for i in 0 1 2 3; do sed -i "s/\"127.0.0.1:[0-9]*\"/\"127.0.0.1:700$i\"/" nodes/node$i.json; done
- *   sed -i -E 's/"127\.([1-9][0-9]*)\.([0-9]+)\.1:[0-9]+"/"127.\1.\2.1:1700\2"/' nodes/node*.json
- *   for i in 0 1 2 3; do
- *     turncoat replica --config nodes/node$i.json --id $i --key nodes/node$i.key --data data/$i >logs/node$i.out &
- *   done
- *   turncoat client --config nodes/node128.json --key-dir nodes --clients 4 >logs/clients.out &
- *   sleep 1    # until the replicas listen
- *   turncoat discover --write mine.lua
- *   turncoat run equivocate-half --cluster mine.lua */
+ * reference/manual/reference-replicas.md describes the keys. */
 #define _GNU_SOURCE
 #include "config.h"
 

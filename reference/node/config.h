@@ -1,13 +1,7 @@
 /* The configuration file of a reference node (JSON), and key files. `turncoat replica` and `turncoat client` read them;
  * `turncoat demo` and the launcher write them.
  *
- *   { "protocol": "pbft", "cluster": "demo", "n": 4, "f": 1, "quorum": 0, "clients": 2, "checkpoint_interval": 128,
- *     "window": 256, "batch_max": 64, "pipeline_max": 16, "view_timeout_ms": 500, "view_timeout_max_ms": 8000,
- *     "authentication": "signature", "listen": "127.0.0.1:7000",
- *     "nodes": [ { "id": 0, "public_key": "hex", "address": "127.0.0.1:7000" }, … clients without address ] }
- *
- * `address` is the one to which *this* node connects (the proxy's listener, if there is one). A key file holds the
- * secret seed as 64 hexadecimal digits. */
+ * reference/manual/reference-replicas.md has both formats. */
 #ifndef TC_CONFIG_H
 #define TC_CONFIG_H
 

@@ -1,17 +1,5 @@
-/* The JSON lines that replicas and clients print. Each observation is one line, written with one write(2):
- *
- *   {"e":"up","node":0,"protocol":"pbft"}
- *   {"e":"execute","node":0,"seq":41,"view":0,"digest":"9c41…","state":"77aa…","origin":"executed","ops":[{"client":128,"ts":17,"digest":"…","fresh":true}]}
- *   {"e":"view","node":0,"view":1,"active":true,"timeout_ns":400000000}
- *   {"e":"stable","node":0,"seq":128,"state":"…"}
- *   {"e":"member","node":0,"seq":9,"index":2,"count":4,"power":1,"member":2,"key":"…"}
- *   {"e":"complaint","node":0,"peer":2,"text":"bad signature on prepare"}
- *   {"e":"fact","node":0,"text":"{\"fact\":\"head\",\"height\":7}"}
- *   {"e":"request","node":128,"ts":17,"digest":"…","op":"<hex>"}
- *   {"e":"reply","node":128,"ts":17,"digest":"…","result":"<hex>","latency_ns":1200345,"ok":true}
- *
- * Other output of a node is kept in its log and ignored here. Foreign implementations may print the same lines with
- * other spacing or order of keys, digests in upper case or with 0x, and text before the object. */
+/* The JSON lines that replicas and clients print. Each observation is one line, written with one write(2).
+ * reference/manual/reference-replicas.md has the format. */
 #ifndef TC_LINES_H
 #define TC_LINES_H
 

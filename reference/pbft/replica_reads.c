@@ -1,24 +1,7 @@
 /* Reads without consensus (OSDI'99 §5.1), and what keeps them live. Their clients need the answers of a quorum, so
  * every correct replica must learn each decision, even if the primary leaves it out (Berger, Reiser, Bessani, SRDS'21).
  *
- * The cluster's `reads` says where a client sends a get:
- *
- * - "ordered" (the default): to the primary, which orders it. It needs f + 1 equal answers, and is linearizable.
- * - "quorum": to all replicas. It needs `read_quorum` equal answers, and other requests need `write_quorum`. Both
- *   are a quorum by default, which is linearizable.
- * - "sticky": to the replica that last answered this client. That keeps sessions if the replica is correct.
- * - "local": to each replica in turn. That keeps the level "prefix" if the replica is correct.
- *
- * Except with "quorum", other requests need f + 1 equal answers. A get fails if it lacks its answers after half a
- * view timer, or once all replicas have answered. It then counts in client_failures, and is repeated as an ordered
- * get.
- *
- * With "quorum", replicas forward proposals and commits to a replica that lags, and a transferred state includes the
- * last replies. `forwarding = false` turns both off. The oracle client-progress then finds the correct replica that
- * never answers an executed request.
- *
- * A single answer has no proof, so a traitor can invent the result of a local or sticky get. Answers are compared
- * only by value. So "no such key" from before a put and from after a delete can add up to a quorum. */
+ * reference/manual/reference-replicas.md describes the modes that the cluster's `reads` selects. */
 #include "replica_internal.h"
 
 bool tc_pbft_answer_read(struct pbft *r, const struct request *request)

@@ -1,5 +1,6 @@
-/* The member `reactions` of a probe's result: the cells of the map, and its findings. reports/formats.md lists their
- * keys. An *item* is a cell or a finding. Every function takes the whole result, which need not have that member. */
+/* The member `reactions` of a probe's result: the cells of the map, and its findings. reference/manual/formats.md
+ * lists their keys. An *item* is a cell or a finding. Every function takes the whole result, which need not have
+ * that member. */
 #ifndef TC_PROBE_REACTIONS_H
 #define TC_PROBE_REACTIONS_H
 

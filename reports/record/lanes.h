@@ -1,5 +1,6 @@
 /* What each replica did over the whole run, for the timeline of the report: counts in at most 256 bins of time, which
- * double in width as the run goes on, and a bounded list of events. reports/formats.md describes timeline.json.
+ * double in width as the run goes on, and a bounded list of events. reference/manual/formats.md describes
+ * timeline.json.
  */
 #ifndef TC_LANES_H
 #define TC_LANES_H

@@ -2,17 +2,7 @@
  * the others the one with the least product of its worth and the gap that it would leave is given up: what is equally
  * important is thereby spread evenly over the run.
  *
- * There are 96 blocks of 512 records. From 23 replicas on, a block has n² records, and from 41 on there are fewer
- * blocks: 16 at n = 100, which is some eight decisions. In the order of their worth:
- *
- * - 32 blocks before the first finding and 8 after it, or the latest 32 while there is no finding;
- * - the last 8 of the run;
- * - 12 after the start of the attack;
- * - one on each side of a cut, pause, exit, start, view change or further finding, of the first of a series of
- *   faults, and of the moment at which a replica ceases or begins to execute;
- * - all others.
- *
- * A run that passes without a finding writes a third of the blocks, and three with --drop-logs. */
+ * reference/manual/formats.md has the number of blocks, and the order of their worth. */
 #include "proxy/base/nodeset.h"
 #include "window_parts.h"
 

@@ -1,24 +1,5 @@
 /* Reads windows.csv, and the answers of the user's command. Both are untrusted.
- *
- * windows.csv has a row for each replica in each window, in any order. An empty field is unknown. A ballot is one
- * voting phase for one proposal. A window lasts a second, or longer until it has eight ballots. The columns are:
- *
- *   case, attack, run        the scenario with its arguments, the attack, and the seed
- *   window, begin_s, end_s   the window's number, and its times in seconds
- *   replica                  the replica's number
- *   due                      the ballots in which the replica should have voted
- *   absent                   the ballots whose proposal or votes did not reach the replica, so that no vote was due
- *   missing                  the share of its due votes that reached no replica within a second
- *   delay_ms, delay_p80_ms   how long its votes came after the median vote: the median and the 80th percentile
- *   skipped                  the share of its votes that left out a peer
- *   spread_ms                the time from the first copy of a vote to the last copy, beyond the usual time
- *   label                    1 if the replica is a traitor and a fault on it or its messages took effect in this
- *                            window, otherwise 0. It is empty if turncoat only watched.
- *
- * The command of --detector receives the columns from `window` to `spread_ms`. It may take 60 s (--budget) and print
- * 64 MiB. Instead of lines WINDOW,REPLICA it may print a CSV with the header `window`, `replica` and one new column.
- * That column says whether the row is an accusation, as 0 or 1, false or true, or no or yes. turncoat prints a note
- * that names the column that it used or ignored. */
+ * reference/manual/catalogue/windows.md lists the columns, and reference/manual/suspects.md the forms of an answer. */
 #define _GNU_SOURCE
 #include "score.h"
 

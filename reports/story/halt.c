@@ -1,20 +1,5 @@
 /* The description of a halt: which replicas wait, and of each its state, what it last sent, and what it lacks.
- *
- * It is made at the first finding of liveness, or at the end of a run that has not shown progress. It needs a
- * correct replica that has executed nothing for a second.
- *
- * - The state is the last execution, the view, a restart, and the latest vote of the last phase for the next
- *   sequence number. In most protocols that vote is the lock.
- * - The last two proposals, votes or view changes of different types are named, with their repeats and receivers.
- *   For a replica that is behind, so is its last message of the kind `sync`.
- * - A replica can lack view changes, or the proposal, votes or certificate for its next sequence number. Each
- *   missing message was not delivered, was sent only to others, or has a signer that is down or has moved on. The
- *   proposal of a proposer that never votes counts as its vote. In a chain of blocks, the next step is that of the
- *   newest block.
- *
- * Messages are counted for 32 sequence numbers beyond a replica's last execution, each with 16 combinations of step,
- * view and value. Beyond that, what a replica lacks is "not known". The same holds for DAGs and other protocols
- * whose votes are not numbered as their decisions are. Leaders are named only for built-in protocols. */
+ * reference/manual/formats.md defines these parts and their limits. */
 #include "lacks.h"
 
 #include <stdlib.h>

@@ -1,15 +1,4 @@
-/* Chooses the lines of the story. Each line has one of these roles:
- *
- * - fault: a fault that took effect before the finding, with the attack's reason. Up to 12 faults on messages and 12
- *   on links and processes are named. Beyond that, similar faults share a line, and those on the finding's sequence
- *   number are merged last. Up to 8 lines name the files that the last fault of a disk has changed.
- * - event: a replica exits, halts or panics by itself, or an earlier finding did not decide the verdict.
- * - programs: which replicas run which program, if one was upgraded before the finding.
- * - step: the last two messages of the replica that went wrong, among the evidence.
- * - wrong, stall: the finding of safety or of liveness that decided the verdict.
- * - outcome: the first findings of up to three other oracles, whether a halt ended, or that nothing else was
- *   violated.
- * - missed: a threshold with its measured value. */
+/* Chooses the lines of the story. reference/manual/formats.md lists their roles and limits. */
 #include "story.h"
 
 #include "disk.h"

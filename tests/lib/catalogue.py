@@ -66,12 +66,18 @@ def read_labelled(text: str, label: str) -> list[str]:
     return re.findall(rf"^{label} +(.*(?:\n {{10}}.*)*)", text, re.M)
 
 
+def read_argument(text: str) -> str:
+    """Adjacent strings are joined, without the macros among them. An argument without a string stays as it is written."""
+    strings = re.findall(STRING, text)
+    return "".join(map(ast.literal_eval, strings)) if strings else text.strip()
+
+
 @functools.cache
 def read_table(path: str, macro: str) -> list[list[str]]:
-    """The arguments of each use of the macro. Adjacent strings are joined, and other arguments stay as they are written."""
+    """The arguments of each use of the macro, which is a pattern for the start of a line."""
     rows = re.findall(rf'^{macro}\(((?:{STRING}|[^"()])*)\)', Path(path).read_text(), re.M)
     cells = [re.findall(rf'(?:{STRING}|[^",])+', row) for row in rows]
-    return [[ast.literal_eval(f"({cell})") if '"' in cell else cell.strip() for cell in row] for row in cells]
+    return [[read_argument(cell) for cell in row] for row in cells]
 
 
 def read_entries(kind: str, names: Iterable[str]) -> dict[str, str]:
@@ -222,6 +228,30 @@ def metrics() -> Blocks:
                      "Prometheus": "".join(f"`{series}`" for series in re.findall(r"--metrics: +(.*)", said))})
 
 
+def notes() -> Blocks:
+    table = Path("proxy/base/notes.def").read_text()
+    for group in table.split("\n\n"):
+        yield from (f"## {heading}" for heading in re.findall(r"^/\* (.*)\. \*/$", group, re.M))
+        kinds = re.findall(r'^TC_NOTE\(\w+, "(.*)"\) +/\* (.*) \*/$', group, re.M)
+        if len(kinds) != len(re.findall(r"^TC_NOTE", group, re.M)):
+            sys.exit("proxy/base/notes.def: each kind of note needs a comment on its line, which the manual shows")
+        yield definitions(kinds)
+
+
+def windows() -> Blocks:
+    yield "## What is measured of the replica"
+    yield definitions((column, meaning) for _, column, meaning in read_table("oracles/suspects/feature.h", " +X"))
+
+
+def schemes() -> Blocks:
+    rows = ["| scheme | bytes | µs to sign | µs to verify | ns for each further signer of an aggregate | measured with |",
+            "|---|--:|--:|--:|--:|---|"]
+    for name, size, sign, verify, further, source in read_table("injectors/signature_schemes.def", "TC_SIGNATURE_SCHEME"):
+        aggregate = "" if further == "0" else further
+        rows.append(f"| `{name}` | {size} | {sign} | {verify} | {aggregate} | {source} |")
+    yield "\n".join(rows)
+
+
 def library() -> Blocks:
     for kind in ("protocols", "models", "suites", "bugs"):
         yield from (f"## {kind.title()}", definitions(list_kind(kind).items()))
@@ -261,7 +291,7 @@ def keys(scopes: dict[str, str]) -> Blocks:
 
 def main() -> int:
     pages = {f"keys/{name}": keys(scopes) for name, scopes in KEYS.items()} | {"keys/commands": commands()}
-    for make in (strategies, rules, excuses, metrics, library, families, oracles, probes, attacks):
+    for make in (strategies, rules, excuses, metrics, notes, windows, schemes, library, families, oracles, probes, attacks):
         pages[f"catalogue/{make.__name__}"] = make()
     for name, blocks in pages.items():
         path = MANUAL / f"{name}.md"

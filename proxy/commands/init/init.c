@@ -1,44 +1,7 @@
 /* Opens the sandbox of lua/init, and calls a module.
  *
- * lua/init/main.lua is the command. facts.lua reads what a person has stated, survey.lua observes the cluster, and
- * learn.lua calls the steps of the inference, one file each. trials.lua orders the experiments, whose attack is
- * experiment.lua, and revises the choices by their results. output.lua writes the files. These modules run in the
- * sandbox of a protocol file, with the functions of this folder (lua/init/host.d.lua). A formula that they verify
- * therefore means the same in the file that they write. Do not teach them further formats: the user states those.
- *
- * Each experiment runs on a fresh cluster. It is stopped after a sixth of the budget, or after ten real minutes. Runs
- * that are recorded have a latency of at least 5 ms, which separates the voting phases. The experiments are:
- *  - "calm" injects no fault for 4 s, or for up to 120 s until there are 12 sequence numbers. It shows the framing,
- *    message types, proposals, votes, signers, digests and the log line.
- *  - "silent" silences the leader for up to 65 s, and then withholds all proposals for a while. It shows views, view
- *    changes, the order of leaders and the timeouts.
- *  - "prepared" drops the last votes of a sequence number and silences its leader. It shows what view changes and
- *    new views carry.
- *  - "deaf" keeps all messages from one replica for six sequence numbers. It shows catch-up and `loss`.
- *  - "restart" kills and restarts a replica. It shows `start_time`.
- *  - "resign" encodes and signs a vote that the quorum needs, first correctly and then wrongly. It tests `sign` and
- *    the keys.
- *  - "second" sends all backups a changed proposal, and tries up to five changes. It tests `second`.
- *
- * Finally, "prepared" and "deaf" are repeated with the complete protocol file, and the oracles judge them. If they
- * find anything, "watch" judges five sequence numbers without faults, once for each candidate that is tried.
- *
- * The inference recognises these formats:
- *  - Messages travel over HTTP, gRPC, WebSocket, UDP or TCP. On TCP they have a length (2, 4 or 8 bytes, a varint or
- *    digits), a delimiter, a connection each, or no framing. A header or trailer may surround the payload.
- *  - JSON and msgpack may be inside an envelope or a protobuf field. Protobuf is read with the project's .proto
- *    files. Without them it is read by field numbers, which are written to messages.proto.
- *  - RLP is read by the places of its items, which are written to messages.rs.
- *  - RLPx and libp2p are recognised by their first bytes (stacks.lua), and opened with keys from the project's files
- *    (identities.lua). Their payloads may be compressed.
- *  - If a built-in protocol fits (stock.lua), only "restart" follows, and "silent" if its timers are not known.
- *  - Votes go to all replicas or to a collector, and may be relayed.
- *  - The hashed or signed bytes are a field, a part of the message, or up to nine fields in a row. A part may omit
- *    members, and may be sorted or spaced. Fields in a row have a separator, are packed, or are in DER.
- *  - Signatures use the schemes and key files of proxy/wire/keys.
- *  - A decision is a line that all replicas print after the votes. It may contain the sequence number, the digest or
- *    its prefix, or the request, but need not. Without such a line, replies to clients are used if they contain the
- *    sequence number. */
+ * proxy/README.md describes the modules. reference/manual/init.md lists the experiments, and the formats that the
+ * inference recognises. */
 #define _GNU_SOURCE
 #include "host.h"
 

@@ -1,4 +1,5 @@
-/* Reads and writes the map of a replica's reactions, a text file that users commit. reports/formats.md has its format.
+/* Reads and writes the map of a replica's reactions, a text file that users commit. reference/manual/formats.md has its
+ * format.
  *
  * In memory a map is an array of cells: objects with the strings scene, type, field, variant and answer. */
 #ifndef TC_MAP_FILE_H

@@ -3,16 +3,7 @@
  * Reference replicas and models are simulated, and other programs run in virtual time where that is available. Such
  * runs execute in parallel. Live runs execute one after another, and so do runs that share the port of --metrics.
  *
- * A run that is refused at once ends the sweep. A later error marks only its point. An interrupt keeps the runs that
- * have ended. The sweep's notes say what the runs assumed, and which broken claims they waived. Its directory holds:
- *
- *   report.html, plots/   the plots, and each point with the commands that repeat its runs
- *   sweep.tsv             a row for each point and seed. Times are in seconds, and an unknown value is empty.
- *   junit.xml             a test for each point
- *   runs/N/               up to 16 runs that fail the sweep and 16 others that did not pass, or all with --verbose
- *   result.json           `points`, each with `values`, `verdict`, `runs` and `measures`. A run has `notes`, their
- *                         `note_kinds`, and the `note_keys` by which they are counted. `measures` has `median`,
- *                         `least` and `most` for each label. */
+ * reference/manual/formats.md describes the sweep's directory. */
 #define _GNU_SOURCE
 #include "sweep.h"
 

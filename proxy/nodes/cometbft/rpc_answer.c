@@ -1,19 +1,5 @@
 /* Converts the answers of a CometBFT node to observations, and counts what a node does not answer.
- *
- * /blockchain and /block give decisions and evidence. /block_results gives the application's hash, and /validators
- * gives the members and their powers. Missing and wrong answers are handled as follows:
- *  - A node without `log` that gives no valid answer for a second is named. Decisions are then also taken from the
- *    messages. If the node stays silent, the run is inconclusive, because its decisions are unknown.
- *  - A header must hash to its block's id, and evidence to the hash in its header. Anything else counts as omitted.
- *    A lying node can therefore neither invent evidence nor hide it unnoticed.
- *  - A node that omits members or evidence is noted. That has no effect while more than f other nodes report them,
- *    because one of those is correct. If at most f nodes reported everything, the run is inconclusive.
- *  - Missing application hashes are noted too. The report counts both kinds of omission for each node.
- *  - A node that hides its newest blocks looks as if it had not decided them.
- *  - With both `log` and `rpc`, a decision counts once. A node that logs one block and answers with another is
- *    named.
- *  - If turncoat lacks descriptors, memory or ports for a connection, the run is inconclusive. Recovery and
- *    participation are then not judged. */
+ * reference/manual/cometbft.md says how missing and wrong answers are handled. */
 #define _GNU_SOURCE
 #include "proxy/base/notes.h"
 #include "rpc_internal.h"

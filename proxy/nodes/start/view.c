@@ -1,19 +1,5 @@
-/* The files that replicas, clients and `stop` commands see in a laboratory. They write to copies, which are kept in
- * /dev/shm if that has 256 MB free. Each replica has private copies of its directories. All share the copies of
- * /tmp, /var/tmp, /run, /dev/shm, $TMPDIR and $XDG_RUNTIME_DIR, including Unix sockets. Programs outside see no
- * copy. A twin gets its own copy of every mount, even of shared volumes.
- *
- * A copy differs from the original in these ways:
- *  - A FIFO does not lead outside. A Unix socket does, if it was bound by an absolute path and is not in
- *    `directory`, `home` or `data`.
- *  - In a directory with a mount point below it, existing programs and files over 1 MB are read-only. Existing
- *    subdirectories cannot be removed there.
- *  - Without root, writing to another user's file or below another user's directory may fail with EOVERFLOW. Naming
- *    that directory as `home` or `data` avoids this.
- *  - Root can rename any directory. Other users can rename a directory from before the run only on Linux 6.6 or
- *    later. They must own it, and it must not be hidden. It must be at most four levels deep in the replica's
- *    private copy, and hold at most 256 entries, 4 MB and no program. All replicas together get 64 MB of such
- *    directories. Other renames fail with EXDEV.
+/* The files that replicas, clients and `stop` commands see in a laboratory. They write to copies.
+ * reference/manual/clusters.md says which copies are shared, and how a copy differs from the original.
  *
  * The copies guard against mistakes only. A replica that runs as root could undo the mounts. */
 #define _GNU_SOURCE

@@ -1,26 +1,5 @@
 /* The events that the command of --on-finding gets: their JSON, their number, and the queue to the agent.
- *
- * Every event has `event`, `run` (the run's directory), `time_ns`, `text` and `skipped`. All events except findings
- * have `state`, which is "began" or "ended". The other members depend on `event`:
- *
- *   stall       waiting_ns and limit_ns, when it begins
- *   slowdown    present_ns and usual_ns, when it begins
- *   partition   groups, as lists of replicas, when it begins
- *   suspect     suspects, and reason when it begins
- *   finding     oracle, rule, cause, unprovoked, property, because, suspects, view, sequence and evidence, as in
- *               the files of evidence/. Each message of the evidence has its `frame` in hexadecimal, up to 256 kB
- *               in all. `status` is what is known so far: violated, caught, expected, inconclusive or not judged.
- *
- * For each oracle and each other kind of event, the first 64 events are passed on, and then one a minute. At most
- * 256 events wait. `skipped` counts the events of the same kind that were left out since the previous call. The
- * oracle equivocation has at most 64 findings for one replica. In virtual time and in the simulation, times are not
- * real.
- *
- * Under `turncoat watch`, oracles that need all links report only at the end. Until then, turncoat cannot know
- * whether the capture included all links.
- *
- * When a call ends, every process that it started is killed. Failures, and the first 8 kB of a call's output, go to
- * standard error. Before it exits, turncoat waits up to 10 s for the remaining calls. */
+ * reference/manual/watch.md lists their members and limits. */
 #include "internal.h"
 #include "reports/json.h"
 #include "reports/record/evidence.h"

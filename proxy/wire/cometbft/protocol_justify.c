@@ -3,26 +3,7 @@
  *
  * Up to v0.40, CometBFT releases locks more freely than the paper (arXiv:1807.04938). v1.0 does not.
  *
- * Each proposal, prevote, precommit and decision of a correct validator must follow from what it sent and received
- * on any link. The rules cover the order of proposers, locks, proofs of lock, majorities, entering rounds and vote
- * extensions. Gossip has no order, so a height is judged as a whole, 32 to 64 heights later or at the end of the
- * run. A step is a violation only if no order and no subset of the received messages allows it. Votes for nil are
- * always allowed.
- *
- * Any validator may propose until the order of proposers is learnt from accepted blocks. With equal powers, that
- * takes as many heights as there are validators. The order is learnt again whenever the powers change.
- *
- * These are not judged:
- *  - the height at which the run began, and the next height
- *  - heights at which a replica's key or power is unknown
- *  - heights that a validator reached more than 32 heights after the others
- *  - the decision of a validator with more than two thirds of the power, until its votes are seen. It decides alone,
- *    and gossips afterwards.
- *  - whether a block is valid, whether the validator had all its parts, and the signature of an extension
- *
- * Forks of CometBFT may send proposals or votes on other channels, whose messages are counted and named. The run is
- * inconclusive if such a message may hold the missing grounds for a step. The same applies if several validators
- * prevote for a decided block whose proposal was not seen. */
+ * reference/manual/cometbft.md says what is judged, and when. */
 #include "protocol.h"
 #include "protocol_parts.h"
 #include "reference/tendermint/justify.h"

@@ -1,24 +1,7 @@
 /* Makes a struct tc_protocol from a description, and holds its rules: leaders, quorums, bounds.
  *
  * A protocol file does not state everything that the oracles depend on. They accuse a replica only of what the run
- * shows:
- *
- * - Views may restart with each sequence number. A lower view is a violation at the same or an earlier sequence
- *   number. At a later one, it is a violation only if the run shows that views last.
- * - Any replica may propose. Once two correct replicas have proposed for one view and sequence number, votes
- *   conflict only if their values come from the same proposer.
- * - A certificate without `signers` or `sign` is not verified. It is invalid only if it names too few different
- *   replicas.
- * - A vote or execution after an invalid certificate is a violation, unless the replica also received a valid
- *   certificate, a quorum of votes or a `sync` message. It is inconclusive if the replica received something that
- *   turncoat cannot read.
- * - A certificate is judged by the members of its epoch or sequence number. It is not judged if they are unknown.
- * - Clients' operations are judged only with `history`, in the order of the clients' own times.
- * - With `sparse`, replicas may report different samples. An omitted decision violates total-order only if it was
- *   proposed on the wire and at most f replicas omit any. Agreement is inconclusive if two sets of replicas each
- *   have five decisions since their last common decision.
- * - The protocol may gossip. Participation is not judged if replicas forward votes, and no vote is due to a peer
- *   that is behind or silent. */
+ * shows. reference/manual/coverage.md lists the designs that they allow. */
 #include "described.h"
 #include "inner.h"
 #include "justify.h"

@@ -1,29 +1,5 @@
 /* Calls the functions of a protocol file, and keeps what went wrong in them and in the adapter.
- *
- * A vote with an unknown view, sequence number or signer accuses no replica. In the following cases the claim
- * `safety` stays open (exit code 3), and the verdict names the cause:
- *
- * - No message has a field that an entry of `says` names, or the field has a form that turncoat cannot read.
- * - An entry for proposals, votes or certificates matches no message, while messages with its fields have no entry.
- * - Messages that may be votes exceed 64 MiB, use a compression other than HTTP's gzip or deflate, or follow an
- *   upgrade to something other than WebSocket.
- * - The bytes between two replicas do not fit `frame`.
- * - A function or the adapter fails on a message between replicas. The message is forwarded unchanged, and the
- *   verdict shows its first bytes.
- * - A message on the path of an entry for proposals or votes does not decode, or `decode` returns none of the
- *   entry's fields. This includes messages from clients.
- * - More than one message in twenty does not decode. Short or repeated messages, such as acknowledgements, do not
- *   count.
- * - No decision of a correct, reachable replica is read while other replicas decide.
- *
- * A halt accuses no replica after a function or the adapter has failed on such a message. The same holds if
- * `decided` fails, or if `size` finds no end of a frame for 2 s.
- *
- * The claim `description` stays open if a function fails while an attack changes a message, or if a message lacks
- * what a built-in attack needs. The message is then forwarded unchanged.
- *
- * A call may take a million steps, plus 64 for each byte. A function that exceeds this three times is not called
- * again. */
+ * reference/manual/unread.md says which claims stay open after each failure. */
 #include "parts.h"
 
 #include <stdio.h>

@@ -1,51 +1,7 @@
 /* Chooses the version of HTTP by the first bytes of a connection. A client of HTTP/2 begins with "PRI "; its server may
  * speak first, and begins with the length of a SETTINGS frame, of which the first byte is 0 (RFC 9113, 3.4).
  *
- * The links http, grpc and websocket each carry HTTP/1.0, HTTP/1.1, HTTP/2, gRPC and WebSocket. With TLS, the nodes
- * choose by ALPN as they would directly. The `path` of a message is the path of its request, its gRPC method, or the
- * path of the WebSocket's upgrade request. The upgrade request itself is no message. Entries of `says` match a
- * WebSocket message as they match a request.
- *
- * Compression:
- *
- * - gzip and deflate (Content-Encoding, grpc-encoding, permessage-deflate) are inflated for scripts and oracles. An
- *   unchanged message is forwarded with its original bytes.
- * - A changed HTTP body is compressed again. A changed gRPC or WebSocket message is sent uncompressed.
- * - Once a compressed WebSocket message was dropped, changed or overtaken, later messages in that direction are sent
- *   uncompressed.
- *
- * Faults (a gRPC call with one message counts as unary):
- *
- * - If a request or its answer is dropped, the caller waits until its own deadline. With HTTP/1.1, the caller gets
- *   no later answer on that connection, and does not see the target close it. Other calls of HTTP/2 go on.
- * - If a correct replica still waits for a dropped call when the run ends, a halt accuses no replica.
- * - A request that is repeated or sent by a script is a separate call. Its answer reaches no node. Scripts and
- *   oracles do get the answer to a script's call.
- * - A call gets only one answer. c:send replaces an answer that waits as hold("answer").
- * - In a gRPC stream or WebSocket, a dropped message is simply missing, and an added message joins the stream.
- * - During an attack, an HTTP/1.1 target gets a request only after it has answered the previous request. If it
- *   closes the connection after each answer, a repetition is lost. A script's request then gets a new connection, as
- *   it does if its link has none.
- *
- * Without an attack on messages, a body is forwarded as it arrives, and oracles see it when it is complete. During
- * such an attack, the body is collected for the script. These bodies are streamed even then, and no script sees them
- * or their events:
- *
- * - A body that began before the attack, or is incomplete when the attack ends.
- * - A body without Content-Length of the type text/event-stream, multipart/x-mixed-replace, application/x-ndjson,
- *   application/ndjson, application/jsonl, application/json-seq or application/stream+json.
- * - A body without Content-Length that answers a request which is still streaming, or of which more arrives after a
- *   second.
- *
- * Limits:
- *
- * - A message above 64 MiB less 65 KiB, before or after inflating, is forwarded undecoded. On a WebSocket, so is all
- *   that follows in its direction.
- * - Headers may have 64 KiB in HTTP/1.1 and 1 MiB in HTTP/2, and 1,024 requests may be pipelined. Beyond that, the
- *   connection is reset and the run is inconclusive.
- * - Beyond 16,384 open calls of HTTP/2, the caller waits.
- * - zstd, Brotli, Snappy, other upgrades (also h2c), CONNECT, other WebSocket extensions and WebSocket over HTTP/2
- *   are forwarded undecoded. If such messages may be votes, safety stays open. */
+ * reference/manual/http.md describes compression, faults, streamed bodies and the limits. */
 #include "call.h"
 #include "version.h"
 

@@ -1,28 +1,5 @@
 /* Reads the files that `key` and `public_key` name. The content decides how a file is read, not its name or PEM
- * label.
- *
- * - PEM or DER may hold PKCS#8, SEC1, PKCS#1, a public key or X.509 certificates. The secret key is used if there is
- *   one, then the public key, then the first certificate. The dates of a certificate are ignored.
- * - Encrypted PEM, encrypted DER and PKCS#12 need `key_password`. The empty password is always tried. If there are
- *   several keys, the first is used. RC2 and DES, as in older Java keystores, need OpenSSL's legacy provider.
- * - An Ethereum keystore (keystore.h) needs `key_password`, unless its password is empty.
- * - A raw key may stand alone or inside PEM. A secret key has 32 bytes, 48 for P-384, or 64 if Ed25519's public key
- *   follows. A public key is Ed25519's 32 bytes, or a compressed or uncompressed point.
- * - Each of these may be written as hexadecimal digits, base64 or a JSON list of bytes.
- * - FILE#FIELD selects a text or a list of bytes in JSON, YAML or TOML (fields.h), as in "all.json#nodes[1].key" or
- *   "all.json#nodes.1.key". Lists count from 0. YAML may have anchors and merges.
- *   "compose.yaml#services.a.environment.KEY" also finds KEY=… in a list.
- * - FILE#NAME selects a line `name = value` in a .env, INI or properties file, as in "node.ini#section.key". Quotes,
- *   escapes, comments and `export` are understood. Variables are not expanded.
- * - `public_key` may also be the key itself, in up to 511 characters.
- *
- * Files may have a byte-order mark, CRLF and indentation. A file has at most 1 MiB and 1024 certificates. A password
- * has at most 63 bytes, and is hashed at most 5 million times.
- *
- * A key that fits no scheme of the protocol file ends the run with exit code 64. If other users can access a secret
- * key without a password, a run or gate prints one note. The cluster.lua of a run directory has only the public keys.
- * With them, `turncoat check` can verify signatures on any machine. Long keys, such as RSA's, are in
- * protocol/replica-N.pub beside that file. */
+ * label. reference/manual/signatures.md lists the formats and limits. */
 #define _GNU_SOURCE
 #include "bundle.h"
 #include "fields.h"

@@ -1,39 +1,5 @@
-/* The encodings, and the schema of the codec.
- *
- * Rust types appear in Lua as follows:
- *
- * - Integers, NonZero…, Atomic…, Compact<T>, bool and String are plain values. u128 is 16 bytes. Lua cannot read f32
- *   and f64.
- * - [u8; N], Vec<u8> and Bytes are bytes. Other arrays, vectors and sets are lists. A map is a list of messages with
- *   `key` and `value`.
- * - A struct is a message. A tuple is a message with the fields _0, _1 and so on.
- * - Option<T> may be absent. A list or Option inside another is a message with the field `value`.
- * - Box, Arc, Mutex and similar wrappers, `struct Name(T)` and type aliases appear as T.
- * - An enum or Result is a message in which only the variant's field is present. An enum without any data is a
- *   number.
- * - Duration and SystemTime have `secs` and `nanos`. Range has `start` and `end`. IpAddr and SocketAddr have `V4` or
- *   `V6`, with `ip` and `port`.
- *
- * Types may have parameters and be in modules (votes::Vote). Lengths may be computed from constants.
- *
- * The attributes skip, skip_serializing, compact, index, use_discriminant, into and encoded_as are followed, as are
- * serde_bytes, serde_repr and serde-big-array. Names, defaults, bounds and the attributes of other crates change
- * nothing. For cfg and cfg_attr, `test` is off. The features std and serde (or borsh, or codec) are on, and so are
- * those under which the encoding is derived. The option `features` turns more features on, and all others off.
- *
- * A type is unknown in these cases:
- *
- * - It is not declared, or is declared twice.
- * - It has a handwritten impl of Serialize, BorshSerialize or Encode. Or it derives only other traits, while other
- *   types in its file derive this trait.
- * - It uses with, serialize_with, skip_serializing_if, flatten, tag, untagged or serde_as.
- * - A cfg that may or may not hold is on a field, or on a variant other than the last.
- * - It uses an associated type (T::Hash), a macro, char, or a length that a function computes.
- *
- * A message with a value of an unknown type does not decode. If that affects all messages, or all messages of an
- * entry for proposals, votes or certificates, the protocol file is refused with the type's name, line and reason.
- * Otherwise `turncoat protocol --trace` names the type. The fix is to redeclare the type after the files. A
- * declaration without any derive is trusted. An impl is not seen if a macro makes it or its file is not given. */
+/* The encodings, and the schema of the codec. reference/manual/rust-types.md lists the supported types and
+ * attributes, and how they appear in Lua. */
 #include "layout_parts.h"
 #include "proxy/base/clean.h"
 

@@ -1,18 +1,7 @@
 /* Checks that the logs of external nodes can be parsed. Otherwise a halted node or a fork would go unnoticed, so each
  * unusable log is reported before the attack begins.
  *
- * logfile.c and source.c read the logs by these rules:
- *  - A replica that turncoat starts finds its log empty, in its copy.
- *  - After a rotation or truncation, the new contents are read after the old contents.
- *  - If a file is rewritten, in place or by a rename, only new or changed decisions count. Decisions in a missed
- *    version are not taken for a gap. A `decided` function that keeps state sees the lines again.
- *  - A line ends with LF, CR or CR LF. A last line without an ending is read once the output ends or pauses for half
- *    a second. It is left out if it ends where a buffer would, or is shorter than the previous decision, because it
- *    may be incomplete. That does not apply if the writer was seen to close the file.
- *  - With a protocol file, a replica may print each decision to several streams.
- *  - Standard output is a terminal only with a protocol file. Statically linked programs, such as Go's, are told
- *    that it is no terminal, so they keep their log format. Colour codes hide neither a decision nor the text of
- *    `ready`. */
+ * logfile.c and source.c read the logs by the rules in reference/manual/logs.md. */
 #define _GNU_SOURCE
 #include "log.h"
 

@@ -3,8 +3,7 @@
  *
  * - The shape, "NAME=LENGTH " for each variable, is part of every recording. A replay takes all values from its own
  *   shell, so that it works on another machine.
- * - The listing is the file that `--environment` reads. After its heading it has a line "NAME=VALUE" for each variable
- *   that cannot be a secret, and "NAME LENGTH" for each other one. */
+ * - The listing is the file that `--environment` reads. reference/manual/formats.md has its format. */
 #ifndef TC_WARP_ENVIRONMENT_H
 #define TC_WARP_ENVIRONMENT_H
 

@@ -1,33 +1,5 @@
-/* Fills the run's struct tc_virtual.
- *
- * It becomes the member `virtual` of decisions.jsonl and result.json, which holds:
- *  - the date, the seed's choices, the events below, and the calls that are not faithful (trust.c)
- *  - a hash of the time, writer and bytes of every TCP write and datagram. For sendfile and splice, only the length
- *    counts.
- *  - a SHA-256 prefix of each program that a node executed and each file that it read, except system files. The
- *    first 256 are listed by name, and the rest are hashed together.
- *  - the names and lengths of the environment variables, because even a length changes the order of threads. A
- *    replay without --program passes only these variables. They have today's values, or filler of the recorded
- *    length if they no longer exist.
- *
- * After one of these events, a run may not repeat:
- *  - busy-loop: A thread spun in a loop that changes nothing. It is parked at a fixed instruction and checked every
- *    4 to 14 ms. Such runs usually repeat.
- *  - preempted: A thread computed for 2 s without a system call. It then gets slices of 2 ms, which cost the same
- *    virtual time, or ten times as much after 1,000 in a row. A thread that makes calls also pays for its computing
- *    once it has computed for 10 s while the clock moved less than 0.3 s. In that case the run is not faithful. The
- *    run prints a hint after 20 preemptions.
- *  - full-window: A reader fell behind its writer by more than the 4 MiB of buffers. The clock continues, as in a
- *    live run.
- *  - retransmitted: A connection attempt was lost, or bytes did not arrive within 3 real seconds. Until they arrive,
- *    the clock runs no faster than real time.
- *  - not-emulated: The program is 32-bit, or a thread blocked in a call that calls.c lacks. Examples are opening a
- *    FIFO and a futex with priority inheritance.
- *  - real-counter: A node has started a program on arm64 before Linux 6.12, where the counter register shows real time.
- *    Few programs read it, so such runs usually repeat.
- *
- * Some influences go unnoticed: the contents of /proc, device numbers, free disk space, and rdrand on processors
- * that cannot hide it. */
+/* Fills the run's struct tc_virtual, which becomes the member `virtual` of decisions.jsonl and result.json.
+ * reference/manual/virtual-machine.md lists its contents, and the events after which a run may not repeat. */
 #define _GNU_SOURCE
 #include "internal.h"
 #include "proc_files.h"

@@ -2,24 +2,7 @@
  * those that are listed here. A second filter traps every other call, flag and option. The kernel still executes it,
  * but the record counts it as not faithful. tests/unit/test_warp_differences.c compares calls with a direct run.
  *
- * result.json lists such calls under virtual.not_faithful. The run may still repeat. For example:
- *  - adjtimex, SO_TIMESTAMP and TCP_INFO show real time. The first TCP_INFO of a connection is not
- *    counted, because gRPC reads it for statistics.
- *  - Timeouts are real for futexes with priority inheritance, semtimedop, AIO, SO_LINGER, and any call that blocks
- *    in the kernel.
- *  - Timers of processor time and TFD_TIMER_CANCEL_ON_SET never fire.
- *  - TCP_CORK, MSG_MORE, TCP_DEFER_ACCEPT, TCP_CONGESTION and MSG_ZEROCOPY have no effect.
- *  - MSG_PEEK with MSG_WAITALL, and recvmmsg without MSG_WAITFORONE, wait only for the first byte or datagram.
- *  - A thread that must wait for a file lock retries, so there is no queue and no EDEADLK.
- *  - A bind without SO_REUSEADDR to a port on which the node has listened meets no TIME_WAIT.
- *  - waitpid with WUNTRACED does not see a pause. SIGTSTP does not stop a process, and only SIGSTOP does.
- *  - io_uring_setup and futex_waitv are refused, as by an old kernel. They are not counted if the process then waits
- *    with epoll.
- *
- * After a halt or crash in such a run, the claim `run` is open with the cause not-faithful, and there is no finding.
- * Only 'turncoat run' without --run-dir then repeats the attack live, unless the attack needs virtual time. If the
- * live run finds a violation, `latest` points to it. Other commands start no live run, because it might halt by
- * itself on busy processors. */
+ * reference/manual/virtual-machine.md has examples, and says how such a run is judged. */
 #define _GNU_SOURCE
 #include "internal.h"
 

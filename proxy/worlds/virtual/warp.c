@@ -10,27 +10,7 @@
  * traces every thread. A second filter passes it the calls that trust.c does not list. Ctrl-C and other signals act
  * in real time.
  *
- * Besides the list in reference/manual/virtual-time.md, every program meets these differences from a live run:
- *  - Futexes, sleeps, poll and its relatives, timerfd, alarm, setitimer, POSIX timers and the processor's counter
- * follow the virtual clock. Each program reads that clock through a vDSO (image.c), even if it is statically linked.
- *  - A node that never rests gets 5,000 turns per second after its first second. Clients are limited because a run
- *    with a client that never pauses would not end.
- *  - A thread polls if it waits repeatedly without reading or writing a socket. CometBFT has a ticker of 100
- *    microseconds and counts no ticks. Its --poll is therefore a sixtieth of timeout_propose, up to 50 ms. Its
- *    timers fire late by at most that time.
- *  - A timeout of epoll that is longer than a millisecond ends one millisecond late, and Go's monitor thread rests
- *    while it has nothing to do (monitor.c).
- *  - UDP and TCP are the kernel's. TCP lacks Nagle's algorithm, corking, delayed acknowledgements and TIME_WAIT.
- *    TCP_USER_TIMEOUT counts virtual time. Each connection that it ends costs about 0.2 real seconds, or as long as
- *    it was stuck in real time. Keep-alive probes are answered as in a live run, because a cut resets connections
- *    and loses no packets.
- *  - An attack on the disk slows or fails fsync, and writes with O_SYNC or O_DSYNC. For a loss of power see disk.h.
- *  - A pause ends epoll_wait, sigtimedwait and waits with a socket's timeout with EINTR, as on Linux. Other waits
- *    continue.
- *  - A JVM gets -Xbatch before its other options. Otherwise its compiler would get no turn, and it would interpret a
- *    hot loop for seconds.
- *  - The terminal for a replica's output is a pipe that fstat and ioctl show as a terminal.
- *  - Variables that describe the shell and its terminal are removed, for example PWD, SHLVL, TERM and SSH_TTY. */
+ * reference/manual/virtual-time.md and virtual-machine.md list the differences from a live run. */
 #define _GNU_SOURCE
 #define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method */
 #include "disk.h"
