@@ -1,6 +1,9 @@
 # Part of the installation: copies reference/manual from TC_SOURCE to TC_MANUAL, with its example project. Every other file that can
 # be reached by links goes to TC_MANUAL/source, and the links are rewritten to match. Of a linked folder, the files at its top are copied.
+# C files are not documentation, and stay out. The manual links to none, and such a link on another page becomes plain text.
 cmake_policy(VERSION 3.25)
+
+set(c_suffix "\\.(c|h|def)")
 
 # Sets `out` to the installed place of a path that is relative to TC_SOURCE.
 function(tc_manual_place path out)
@@ -18,6 +21,7 @@ function(tc_manual_link page folder)
   get_filename_component(origin "${TC_SOURCE}/${page}" DIRECTORY)
   get_filename_component(name "${page}" NAME)
   file(READ "${TC_SOURCE}/${page}" text)
+  string(REGEX REPLACE "\\[([^][]*)\\]\\([A-Za-z0-9_./-]+${c_suffix}\\)" "\\1" text "${text}")
   string(REPLACE "](" "<link>" text "${text}") # a bracket would join the elements of a list
   string(REGEX MATCHALL "<link>[A-Za-z0-9_./-]+[)#]" links "${text}")
   foreach(link IN LISTS links)
@@ -25,6 +29,7 @@ function(tc_manual_link page folder)
     set(end "${CMAKE_MATCH_2}")
     get_filename_component(target "${CMAKE_MATCH_1}" ABSOLUTE BASE_DIR "${origin}")
     file(GLOB found LIST_DIRECTORIES false RELATIVE "${TC_SOURCE}" "${target}" "${target}/*")
+    list(FILTER found EXCLUDE REGEX "${c_suffix}$")
     if(found)
       list(APPEND queue ${found})
       file(RELATIVE_PATH target "${TC_SOURCE}" "${target}")
