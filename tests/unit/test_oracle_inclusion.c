@@ -151,6 +151,25 @@ static void a_lone_holder_is_accused_only_without_a_fault(void **state)
     }
 }
 
+/* Under a steady load, all blocks are equally large, and so may be full. */
+static void full_blocks_do_not_excuse_a_node_that_never_gossips(void **state)
+{
+    for (int has_gossiped = 0; has_gossiped < 2; has_gossiped++) {
+        open_chain(NAME, has_gossiped ? "a" : "");
+        answer(0, TC_TRANSACTION_ACCEPTED, 'a');
+        for (char later[] = "A"; later[0] <= 'Z'; later[0]++) {
+            bench_wait(&bench, 8 * SECOND_NS);
+            gossip(later);
+            decide(later, 1);
+        }
+        list_mempools("a", 1, TC_TRANSACTION_ALL_LISTED);
+        if (has_gossiped)
+            assert_int_equal(bench_verdict(&bench, NAME), TC_NOT_JUDGED);
+        else
+            assert_finding("held");
+    }
+}
+
 /* At each sequence number, replica 0 accepts two transactions and replica 1 refuses five. */
 static void a_node_must_not_begin_to_refuse_all(void **state)
 {
@@ -270,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(mempools_tell_stuck_from_evicted),
         cmocka_unit_test(a_lone_holder_is_accused_only_without_a_fault),
+        cmocka_unit_test(full_blocks_do_not_excuse_a_node_that_never_gossips),
         cmocka_unit_test(a_node_must_not_begin_to_refuse_all),
         cmocka_unit_test(only_the_end_of_all_holders_excuses_a_loss),
         cmocka_unit_test(full_blocks_drain_a_backlog_in_any_order),
