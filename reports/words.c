@@ -15,11 +15,3 @@ void tc_words_add(struct tc_buf *out, const struct tc_protocol *protocol, const 
     tc_text_words(&t, protocol, text);
     tc_buf_add(out, words);
 }
-
-void tc_words_place(struct tc_buf *out, const struct tc_protocol *protocol, uint64_t view, uint64_t sequence)
-{
-    char words[96];
-    struct tc_text t = tc_text_begin(words, sizeof words);
-    tc_text_place(&t, protocol, view != TC_NEVER_NS ? &view : NULL, sequence != TC_NEVER_NS ? &sequence : NULL);
-    tc_buf_add(out, words);
-}

@@ -11,7 +11,4 @@ const struct tc_protocol *tc_words_protocol(const json_t *result);
 /* Adds a text of turncoat's own (at most 1 KB) in the protocol's words: see tc_text_words. Not escaped. */
 void tc_words_add(struct tc_buf *out, const struct tc_protocol *protocol, const char *text);
 
-/* Adds "view 3, sequence 41" or "height 41, round 3"; TC_NEVER_NS leaves one out. */
-void tc_words_place(struct tc_buf *out, const struct tc_protocol *protocol, uint64_t view, uint64_t sequence);
-
 #endif

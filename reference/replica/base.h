@@ -173,8 +173,6 @@ bool tc_replica_envelope_packed(struct tc_replica_base *base, uint32_t type, str
 struct tc_slice tc_replica_frame(struct tc_replica_base *base, const Wire__Envelope *envelope);
 struct tc_slice tc_replica_message(struct tc_replica_base *base, uint32_t type, const ProtobufCMessage *body,
                                    uint32_t client);
-struct tc_slice tc_replica_message_packed(struct tc_replica_base *base, uint32_t type, struct tc_slice body,
-                                          uint32_t client); /* packed as above */
 
 /* The reply to the client's latest executed request, as a frame; and the same, sent. */
 struct tc_slice tc_replica_reply(struct tc_replica_base *base, uint16_t client);

@@ -252,15 +252,6 @@ struct tc_slice tc_replica_message(struct tc_replica_base *base, uint32_t type, 
     return tc_replica_frame(base, &envelope);
 }
 
-struct tc_slice tc_replica_message_packed(struct tc_replica_base *base, uint32_t type, struct tc_slice body,
-                                          uint32_t client)
-{
-    Wire__Envelope envelope;
-    if (base->replaying || !tc_replica_envelope_packed(base, type, body, client, &envelope))
-        return (struct tc_slice){NULL, 0};
-    return tc_replica_frame(base, &envelope);
-}
-
 struct tc_slice tc_replica_reply(struct tc_replica_base *base, uint16_t client)
 {
     Wire__Reply body = WIRE__REPLY__INIT;

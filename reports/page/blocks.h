@@ -20,8 +20,6 @@ void tc_page_cell_rate(struct tc_doc *row, const json_t *object, const char *nam
 /* A plot as tc_plots_make describes it, with its title and text, or with the reason why there is no picture. */
 void tc_page_plot(struct tc_doc *parent, const char *dir, const json_t *made);
 
-/* Whether the result has a story or a halt. */
-bool tc_page_has_story(const json_t *result);
 /* The story of a result (may be NULL) and what each replica of its halt lacks. A terminal shortens both.
  * `has_timeline`: the times are links into the timeline of the same page. */
 void tc_page_story(struct tc_doc *parent, const json_t *result, bool has_timeline);

@@ -101,11 +101,6 @@ static void add_halt(struct tc_doc *parent, const json_t *halt)
     }
 }
 
-bool tc_page_has_story(const json_t *result)
-{
-    return json_array_size(json_object_get(result, "story")) > 0 || tc_json_has(result, "halt");
-}
-
 void tc_page_story(struct tc_doc *parent, const json_t *result, bool has_timeline)
 {
     const json_t *story = json_object_get(result, "story");
