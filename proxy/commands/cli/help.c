@@ -1,5 +1,6 @@
 /* turncoat help [NAME]: explains a command, an attack, a scenario, an oracle, a bug, a strategy, a protocol, or an
  * entry of the script API. */
+#define _GNU_SOURCE
 #include "command.h"
 #include "help_metrics.h"
 #include "manual.h"
@@ -9,6 +10,7 @@
 #include "lua/host/config/protocol_file.h"
 #include "lua/host/config/scenario.h"
 #include "lua/host/config/suite.h"
+#include "lua/host/sandbox/sandbox.h"
 #include "oracles/facts/oracles.h"
 #include "proxy/base/names.h"
 #include "proxy/commands/hunt/hunt.h"
@@ -233,6 +235,35 @@ static int print_file_help(const char *lua_dir, const char *path, struct tc_erro
     return rc;
 }
 
+/* Whether a line of the file returns something that is neither a protocol nor a model. This reads the text, because a
+ * file with a mistake cannot be run. */
+static bool is_other_than_protocol(const char *path)
+{
+    static const char *const starts[] = {"return scenario", "return suite",   "return attack",   "return schedule",
+                                         "return probe",    "return cluster", "return reference"};
+    struct tc_error ignored = {0};
+    struct tc_source source = {0};
+    bool is_other = false;
+    if (tc_source_read(path, &source, &ignored) == 0) {
+        for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
+            const char *at = memmem(source.text, source.len, starts[i], strlen(starts[i]));
+            is_other |= at && (at == source.text || at[-1] == '\n');
+        }
+    }
+    tc_source_free(&source);
+    return is_other;
+}
+
+/* Explains a file that did not load as a protocol, with the error `mistake`. That error does not show that the file is
+ * a protocol, because other files have globals that protocols lack, such as `parameter`. */
+static int explain_file(const char *lua_dir, const char *path, const struct tc_error *mistake, struct tc_error *err)
+{
+    const int status = print_file_help(lua_dir, path, err);
+    if (status == 0 || mistake->code == TC_ENOT_FOUND || mistake->code == TC_EUNSUPPORTED)
+        return status;
+    return is_other_than_protocol(path) ? status : tc_error_set(err, mistake->code, "%s", mistake->text);
+}
+
 /* The seeded bugs that this oracle is the first to find. */
 static void print_oracle_bugs(const char *oracle)
 {
@@ -385,12 +416,8 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     if (!query.found && !tc_script_is_path(query.name) &&
         tc_script_find(tc_command_lua_dir(a), "protocols", query.name, path, NULL) == 0)
         return tc_error_set(err, mistake.code, "%s", mistake.text);
-    /* A protocol file with a mistake; a file of another kind is TC_EUNSUPPORTED. */
-    if (!query.found && tc_script_is_path(query.name) && mistake.code != TC_ENOT_FOUND &&
-        mistake.code != TC_EUNSUPPORTED)
-        return tc_error_set(err, mistake.code, "%s", mistake.text);
     if (!query.found && tc_script_is_path(query.name))
-        return print_file_help(tc_command_lua_dir(a), query.name, err);
+        return explain_file(tc_command_lua_dir(a), query.name, &mistake, err);
     if (!query.found)
         return tc_error_set(err, TC_ENOT_FOUND,
                             "no command, attack, scenario, oracle, bug, strategy, protocol, API entry or word of a "
