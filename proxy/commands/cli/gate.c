@@ -263,6 +263,8 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
     if (!tc_arguments_has(a, TC_OPTION_QUIET))
         print_gate_head(p);
     status = tc_gate(request, &p->result, err);
+    if (status < 0 && p->result.run_count == 0) /* the plan is incomplete, for example because an image is missing */
+        return status;
     /* What has run is reported also if a later run could not be started. */
     struct tc_error writing = {0};
     const int reported = report_gate(a, &p->result, status < 0 ? &writing : err);
