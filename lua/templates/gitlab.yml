@@ -1,9 +1,11 @@
 # Gates your cluster with turncoat-suite.lua. Commit this file as .gitlab-ci.yml, or include it there; 'turncoat help ci' explains it.
 # Each replica gets a network of its own, so the container must be privileged. The hosted runners of GitLab.com are; a runner
-# of yours needs privileged = true under [runners.docker].
+# of yours needs privileged = true and volumes = ["/certs/client"] under [runners.docker].
+# If your cluster uses no images, you can delete `services`, `before_script` and the variables for Docker.
 # A scheduled pipeline runs the nightly.lua beside the suite, if there is one.
 turncoat:
-  image: debian:12
+  image: debian:13
+  services: ["docker:28-dind"]
   timeout: 90m
   variables:
     TURNCOAT_REPOSITORY: ""               # the git URL that you cloned turncoat from. Leave it empty if your repository has its sources
@@ -14,10 +16,18 @@ turncoat:
     REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare it with the base branch
     GIT_SUBMODULE_STRATEGY: recursive
     DEBIAN_FRONTEND: noninteractive
+    DOCKER_HOST: tcp://docker:2376
+    DOCKER_TLS_CERTDIR: /certs
+    DOCKER_TLS_VERIFY: "1"
+    DOCKER_CERT_PATH: /certs/client
   cache:
     key: turncoat
     paths: [.turncoat/package]
     when: always
+  before_script:
+    - apt-get update -q
+    - apt-get install -y -q --no-install-recommends ca-certificates docker-buildx docker-cli docker-compose
+    - docker info # ends the job if the engine cannot be reached
   script:
     - apt-get update -q
     - echo "$REPLICA_PACKAGES ${TURNCOAT_REPOSITORY:+git ca-certificates}" | xargs apt-get install -y -q --no-install-recommends ${REPLICA_PROGRAM:+git ca-certificates}
