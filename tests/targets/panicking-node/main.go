@@ -2,13 +2,18 @@
 //
 // With TARGET_BUG=panic in the environment, a node panics at the first greeting it receives. CometBFT recovers that, logs
 // "MConnection panicked" and closes the connection; the peers dial again.
+//
+// With TARGET_BUG=evidence, its application fails on a block with evidence, which halts the node.
 package main
 
 import (
+	"context"
+	"errors"
 	"os"
 	"sync"
 	"time"
 
+	abci "github.com/cometbft/cometbft/abci/types"
 	"github.com/cometbft/cometbft/cmd/cometbft/commands"
 	"github.com/cometbft/cometbft/config"
 	"github.com/cometbft/cometbft/libs/cli"
@@ -46,6 +51,24 @@ func (g *greeter) Receive(p2p.Envelope) {
 	}
 }
 
+type failingApplication struct {
+	abci.BaseApplication
+}
+
+func (a failingApplication) FinalizeBlock(ctx context.Context, block *abci.RequestFinalizeBlock) (*abci.ResponseFinalizeBlock, error) {
+	if len(block.Misbehavior) > 0 {
+		return nil, errors.New("this application cannot process evidence")
+	}
+	return a.BaseApplication.FinalizeBlock(ctx, block)
+}
+
+func chooseApplication(c *config.Config) proxy.ClientCreator {
+	if os.Getenv("TARGET_BUG") == "evidence" {
+		return proxy.NewLocalClientCreator(failingApplication{})
+	}
+	return proxy.DefaultClientCreator(c.ProxyApp, c.ABCI, c.DBDir())
+}
+
 func newNode(c *config.Config, logger log.Logger) (*node.Node, error) {
 	key, err := p2p.LoadNodeKey(c.NodeKeyFile())
 	if err != nil {
@@ -54,7 +77,7 @@ func newNode(c *config.Config, logger log.Logger) (*node.Node, error) {
 	g := &greeter{}
 	g.BaseReactor = *p2p.NewBaseReactor("Greeter", g)
 	return node.NewNode(c, privval.LoadFilePV(c.PrivValidatorKeyFile(), c.PrivValidatorStateFile()), key,
-		proxy.DefaultClientCreator(c.ProxyApp, c.ABCI, c.DBDir()), node.DefaultGenesisDocProviderFunc(c), config.DefaultDBProvider,
+		chooseApplication(c), node.DefaultGenesisDocProviderFunc(c), config.DefaultDBProvider,
 		node.DefaultMetricsProvider(c.Instrumentation), logger, node.CustomReactors(map[string]p2p.Reactor{"GREETER": g}))
 }
 
