@@ -272,7 +272,7 @@ install(FILES proxy/run/monitor/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(DIRECTORY lua/ DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat/lua FILES_MATCHING PATTERN "*.lua" PATTERN "*.proto" PATTERN "*.yml"
         PATTERN host EXCLUDE)
-install(FILES ${TC_SCHEMAS} lua/protocols/fabric.proto reference/node/lines.h DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat/schemas)
+install(FILES ${TC_SCHEMAS} lua/protocols/fabric.proto DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat/schemas)
 install(DIRECTORY reference/adapters DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat PATTERN target EXCLUDE PATTERN node_modules EXCLUDE
         PATTERN .gitignore EXCLUDE)
 # The manual is not in share/doc, which container images leave out.

@@ -2,7 +2,7 @@
 """changed_sources.py FILE…: prints the C files that differ from the commit in tests/tidy/analysed, or whose own header does.
 
 That commit has passed the analysers, which take most of an hour for all files. A file counts as unchanged if it was only moved.
-With --all, without the history, and after a change of the analysers' rules, every file is printed.
+With TC_ANALYSE_ALL=1, without the history, and after a change of the analysers' rules, every file is printed.
 """
 import io
 import os
@@ -24,7 +24,7 @@ def normalise(text: bytes) -> bytes:
 
 def read_analysed() -> set[bytes]:
     commit = Path("tests/tidy/analysed").read_text().split()[-1]
-    if os.environ.get("TC_ALL") == "1" or subprocess.run(["git", "diff", "--quiet", commit, "--", *RULES]).returncode != 0:
+    if os.environ.get("TC_ANALYSE_ALL") or subprocess.run(["git", "diff", "--quiet", commit, "--", *RULES]).returncode != 0:
         return set()
     with tarfile.open(fileobj=io.BytesIO(subprocess.check_output(["git", "archive", commit, "*.c", "*.h"]))) as archive:
         return {normalise(file.read()) for member in archive if (file := archive.extractfile(member))}

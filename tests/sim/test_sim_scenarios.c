@@ -79,8 +79,8 @@ static int compare_names(const void *a, const void *b)
 static void test_all_scenarios(void **state)
 {
     static char names[256][TC_NAME_MAX];
-    const char *all = getenv("TC_ALL"); /* tests/run --all */
-    const uint64_t seeds = all && strcmp(all, "1") == 0 ? 8 * SEEDS : SEEDS;
+    const char *repeats = getenv("TC_REPEATS");
+    const uint64_t seeds = repeats ? strtoull(repeats, NULL, 10) : SEEDS;
     size_t count = 0;
     DIR *dir = opendir(TC_SOURCE_LUA_DIR "/scenarios");
     assert_non_null(dir);

@@ -1,18 +1,7 @@
-/* Requests to the adapter, and its answers.
+/* Requests to the adapter, and its answers. reference/manual/adapters.md lists them, with deadlines and failures.
  *
- * reference/manual/adapters.md lists the requests. Further details:
- *
- * - The adapter has 60 s to answer `start`. An error in that answer ends the run with exit code 64. Up to 64 KiB of
- *   other lines before the first answer go to adapter.log.
- * - Each later answer is due within the cluster's `deadline`, which is 5 s by default and at most 9 s. An adapter
- *   that exits, misses the deadline or prints anything else is not asked again. The failure quotes its last output.
- * - After an error, the message is forwarded unchanged. The verdict names the request and its first bytes, and the
- *   claims that needed the message stay open.
  * - With link = adapter { }, the receiver gets every message from the adapter's encoder, so that the stream stays
  *   valid after a drop. trace.pcap then holds the JSON, and can be read without the adapter.
- * - After an error on such a link, a connection on which the adapter has written is reset. Later connections are
- *   forwarded unchanged, and are missing from trace.pcap. If `write` refuses a message that an attack changed, the
- *   message is lost and a note says why.
  * - In virtual time, the adapter runs under the scheduler too.
  * - Only a cluster file can name an adapter, and `turncoat report` never starts it. */
 #include "parts.h"
