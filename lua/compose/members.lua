@@ -12,6 +12,10 @@ local members = {}
 ---@field list_texts fun(id: integer): string[] the paths, the name and the address that they give this replica
 
 local LAUNCHERS = { "^%-", "^python[%d.]*$", "^b?a?sh$", "^exec$", "^env$", "^node$", "^java$" }
+local FOLLOWER_SETTINGS = { "non?%p?vot", "non?%p?valid", "follow", "observ", "learner", "mode", "role" }
+local VOTER_SETTINGS = { "vot", "valid", "mine", "mode", "role" }
+local COUNT_SETTINGS = { "vot", "valid", "replica", "node", "member", "committee", "cluster", "^%-*n[= ]" }
+local FILE_SETTINGS = { "conf", "home", "%.toml", "%.json", "%.ya?ml" } -- a node's own file may give it any role
 
 ---@param container Container
 ---@return string
@@ -73,12 +77,56 @@ local function list_settings(container)
   return settings
 end
 
----The settings without what tells the members of a group apart: their names, and numbers.
+---@param text string
+---@param patterns string[]
+---@return boolean
+local function matches_any(text, patterns)
+  for _, pattern in ipairs(patterns) do
+    if text:lower():find(pattern) then return true end
+  end
+  return false
+end
+
+---@param containers Container[]
+---@return table<string, integer> counts how many of them have each setting
+local function count_settings(containers)
+  local counts = {}
+  for _, container in ipairs(containers) do
+    for _, setting in ipairs(list_settings(container)) do
+      counts[setting] = (counts[setting] or 0) + 1
+    end
+  end
+  return counts
+end
+
+---Whether a setting gives the members of the group different roles, as --no-vote and VALIDATOR=1 do.
+---@param group Container[]
+---@param voters Container[] by their names
+---@return boolean
+local function has_role_setting(group, voters)
+  local of_voters = count_settings(voters)
+  for setting, count in pairs(count_settings(group)) do
+    if not of_voters[setting] and matches_any(setting, FOLLOWER_SETTINGS) then return true end
+    if of_voters[setting] == #voters and count < #group and matches_any(setting, VOTER_SETTINGS) then return true end
+  end
+  return false
+end
+
+---What a container starts with. A setting that only it has is taken for its id, and loses the number or the name.
 ---@param container Container
----@param blanks table<string, string> an empty text by the name of each member
+---@param counts table<string, integer> of the settings in its group
 ---@return string
-local function outline(container, blanks)
-  return (table.concat(list_settings(container), "\n"):gsub("[%w_-]+", blanks):gsub("%d", ""))
+local function outline(container, counts)
+  local lines = list_settings(container)
+  for place, setting in ipairs(lines) do
+    if counts[setting] == 1 and not matches_any(setting, FILE_SETTINGS) then
+      lines[place] = setting:gsub("[%w_-]+", { [container.service.name] = "" }):gsub("%d", "")
+    end
+  end
+  for _, mount in ipairs(container.service.process.mounts) do
+    table.insert(lines, mount.source or "")
+  end
+  return table.concat(lines, "\n")
 end
 
 ---Whether all of the group start alike, with a list of peers that has all of them and with no list or count of only
@@ -87,22 +135,18 @@ end
 ---@param voters Container[] by their names
 ---@return boolean
 local function are_equal_peers(group, voters)
-  local blanks, has_list = {}, false
+  local counts, has_list = count_settings(group), false
   for _, container in ipairs(group) do
-    blanks[container.service.name] = ""
-  end
-  local common = outline(group[1], blanks)
-  for _, container in ipairs(group) do
-    if outline(container, blanks) ~= common then return false end
+    if outline(container, counts) ~= outline(group[1], counts) then return false end
   end
   for _, setting in ipairs(list_settings(voters[1])) do
-    if setting:find("[= ]" .. #voters .. "$") then return false end
+    if setting:find("[= ]" .. #voters .. "$") and matches_any(setting, COUNT_SETTINGS) then return false end
     local others = 0
     for _, container in ipairs(group) do
       if container ~= voters[1] and is_named(setting, container) then others = others + 1 end
     end
     local is_whole = others == #group - 1
-    if others > 1 and not is_whole then return false end
+    if others > 0 and not is_whole then return false end
     has_list = has_list or is_whole
   end
   return has_list
@@ -116,6 +160,7 @@ end
 ---@return boolean
 function members.do_all_vote(group, voters, stated, are_validators)
   if stated.n == #voters and #group ~= #voters then return false end
+  if has_role_setting(group, voters) then return false end
   local count = math.min(#group, #voters)
   local of_group, of_voters = count_matches(group, count, stated), count_matches(voters, count, stated)
   if of_group ~= of_voters then return of_group > of_voters end
@@ -127,11 +172,7 @@ end
 ---@return string?
 function members.find_program(container)
   for word in join_command(container):gmatch("%S+") do
-    local is_launcher = false
-    for _, pattern in ipairs(LAUNCHERS) do
-      if word:find(pattern) then is_launcher = true end
-    end
-    if not is_launcher then return word end
+    if not matches_any(word, LAUNCHERS) then return word end
   end
   return nil
 end

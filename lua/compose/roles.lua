@@ -20,6 +20,8 @@ local roles = {}
 local CLIENT_WORDS = { "client", "load", "bench", "stress", "driver", "tester" }
 local REPLICA_WORDS = { "node", "replica", "validator", "orderer", "server" }
 local FOLLOWER_WORDS = { "rpc", "seed", "sentry", "full", "boot", "archive", "observer", "follower" }
+local WEB_WORDS =
+  { "http", "web", "api", "gateway", "dashboard", "explorer", "flask", "gunicorn", "uvicorn", "nginx", "sleep", "tail" }
 local SETUP_WORDS = { "init", "setup", "genesis", "keygen", "genkeys", "generat", "migrat" }
 local LEADER_WORDS = { "primary", "leader", "master" }
 local AUXILIARY_WORDS = { "registry", "discovery", "tracker", "directory", "database", "broker" }
@@ -316,11 +318,11 @@ end
 -- A service may have the replicas' image and a name like theirs, and yet be a web server.
 local function runs_as_node(container, replicas)
   if has_alike(replicas, container, get_launch) or next(mentions.dialled(container, replicas)) then return true end
-  local program = members.find_program(container)
-  local is_called_node = program and (has_any(program, FOLLOWER_WORDS) or program:find("node"))
-  if not is_called_node and not has_alike(replicas, container, members.find_program) then return false end
   local own, port = mentions.listening(container.service.process), replicas[1].port
-  return not next(own) or not port or own[port] ~= nil or port ~= replicas[2].port
+  if next(own) and port and port == replicas[2].port and not own[port] then return false end
+  if has_alike(replicas, container, members.find_program) then return true end
+  local has_peers = next(container.mentions) or choose_port({ service = container.service, dialled = {} }, {}) == port
+  return has_peers and not has_any(members.find_program(container) or "", WEB_WORDS)
 end
 
 --- The candidates that are nodes like the replicas, whose ports must be set. `group` has services of one kind.

@@ -237,6 +237,13 @@ static void evidence_overrules_the_names_of_services(void **state)
         {PEERS("", "boot: {<<: *n, command: python3 a.py --follow}"), "compose = 'a.yml'", "from id 4: boot"},
         {PEERS("", "n5: {<<: *n, command: python3 -m http.server 80}"), STATED, "not started: n5"},
         {PEERS("", "n5: {<<: *n, command: python3 a.py web --port 80}"), STATED, "not started: n5"},
+        {PEERS(", 'WORKERS=4'", "boot: *n"), "compose = 'a.yml'", "0 to 4: boot, n1,"},
+        {PEERS(", 'WATCHERS=boot'", "boot: *n"), "compose = 'a.yml'", "from id 4: boot"},
+        {PEERS(", 'X=1'", "boot: {<<: *n, environment: ['ALL=boot:7,n1:7,n2:7,n3:7,n4:7', 'X=0']}"),
+         "compose = 'a.yml'", "from id 4: boot"},
+        {FOUR("boot: {<<: *n, command: --no-vote}"), "compose = 'a.yml', log = function(id) return 'n' .. id end",
+         "from id 4: boot"},
+        {PEERS("", "n5: {<<: *n, command: python3 learner.py}"), STATED, "from id 4: n5"},
         {PEERS("", "n5: {<<: *n, command: python3 a.py follow}"), STATED, "from id 4: n5"},
     };
     char text[200];
