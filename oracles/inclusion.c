@@ -9,7 +9,7 @@
  * passed it over, and more than f replicas still list it, so that some of them have proposed. The limits of bytes and
  * gas are not known: a block has room if it holds no accepted transaction, or at most half as much as another block.
  * The same holds for a transaction that fewer nodes have, if each of them still lists it and follows the chain. If its
- * only holder has never gossiped it, every block with later transactions counts, with or without room.
+ * only holder does not vote and has never gossiped it, every block counts, with or without room.
  *
  * A second decision is a repeat if the built-in load sent the transaction, or no node gossiped it after the first one.
  * Gossip that begins again after a silence shows that a client sent it again. Other gossip leaves the claim open. */
@@ -51,10 +51,15 @@ static void begin_wait(struct row *row, uint64_t now_ns)
     row->witnesses = (struct tc_nodeset){0};
 }
 
-/* Whether the only node that has it has never passed it on. Full blocks of others do not explain its wait then. */
-static bool is_kept_back(const struct row *row)
+/* Whether only a node without a vote has it, and has never passed it on. Such a node proposes no block, so full blocks
+ * do not explain the wait. */
+static bool is_kept_back(const struct tc_oracle *o, const struct row *row)
 {
-    return row->gossiped_ns == 0 && tc_nodeset_count(&row->holders) == 1;
+    const struct tc_protocol_env *env = &o->env->protocol_env;
+    if (row->gossiped_ns > 0 || tc_nodeset_count(&row->holders) != 1)
+        return false;
+    const struct tc_power_set *set = env->powers ? tc_powers_at(env->powers, TC_SEQUENCE_LATEST) : NULL;
+    return set ? tc_powers_sum(set, &row->holders) == 0 : row->origin >= tc_cluster_voters(env->cluster);
 }
 
 /* The index of the oldest row that may wait. Most rows of a long run precede it, and need not be read for each block.
@@ -165,7 +170,7 @@ static void check_held(struct tc_oracle *o, const struct row *row, uint64_t now_
     tc_text_duration(&t, tc_since_ns(now_ns, row->since_ns));
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "no other node has it in its mempool, %s no attack was active (bound ",
-                is_kept_back(row) ? "since it was never passed on, although" : "although blocks had room and");
+                is_kept_back(o, row) ? "since it was never passed on, although" : "although blocks had room and");
     tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
     tc_text_add(&t, ")");
     o->env->report(o->env->judge, &f);
@@ -351,7 +356,7 @@ static void record_block(struct tc_oracle *o, uint64_t sequence, const struct tc
         row->missed++;
         if (oldest < row->number)
             begin_wait(row, now_ns);
-        else if (is_read && (has_room || is_kept_back(row)))
+        else if (is_read && (has_room || is_kept_back(o, row)))
             row->passed++;
         else
             row->passed -= row->passed > 0;

@@ -154,16 +154,18 @@ static void a_lone_holder_is_accused_only_without_a_fault(void **state)
 /* Under a steady load, all blocks are equally large, and so may be full. */
 static void full_blocks_do_not_excuse_a_node_that_never_gossips(void **state)
 {
-    for (int has_gossiped = 0; has_gossiped < 2; has_gossiped++) {
-        open_chain(NAME, has_gossiped ? "a" : "");
-        answer(0, TC_TRANSACTION_ACCEPTED, 'a');
+    for (int may_propose = 0; may_propose < 2; may_propose++) {
+        open_chain(NAME, "");
+        bench.cluster.follower_count = !may_propose;
+        answer(3, TC_TRANSACTION_ACCEPTED, 'a');
         for (char later[] = "A"; later[0] <= 'Z'; later[0]++) {
             bench_wait(&bench, 8 * SECOND_NS);
             gossip(later);
             decide(later, 1);
         }
-        list_mempools("a", 1, TC_TRANSACTION_ALL_LISTED);
-        if (has_gossiped)
+        bench_execute(&bench, 3, 0, height, 'B');
+        answer(3, TC_TRANSACTION_HELD, 'a');
+        if (may_propose)
             assert_int_equal(bench_verdict(&bench, NAME), TC_NOT_JUDGED);
         else
             assert_finding("held");
