@@ -77,10 +77,21 @@ static const struct pair result_types[] = {
     {"latency", "turncoat.Latency"},
 };
 static const struct pair parameter_types[] = {
-    {"c", "turncoat.Context"}, {"m", "turncoat.Message"},    {"e", "turncoat.Event"}, {"a", "table<string, any>"},
-    {"seconds", "number"},     {"window", "number"},         {"copies", "number"},    {"why", "string"},
-    {"text", "string?"},       {"name", "string"},           {"phase", "string"},     {"options", "table"},
-    {"node", "turncoat.Node"}, {"replica", "turncoat.Node"},
+    {"c", "turncoat.Context"},
+    {"m", "turncoat.Message"},
+    {"e", "turncoat.Event"},
+    {"a", "table<string, any>"},
+    {"seconds", "number"},
+    {"window", "number"},
+    {"copies", "number"},
+    {"why", "string"},
+    {"text", "string?"},
+    {"name", "string"},
+    {"phase", "string"},
+    {"options", "table"},
+    {"node", "turncoat.Node"},
+    {"replica", "turncoat.Node"},
+    {"timer", "string|fun(c: turncoat.Context, a: table<string, any>): any"},
 };
 
 /* Tables that have a class of their own, by the key in a scenario or cluster. */
@@ -159,10 +170,11 @@ static void add_parameter(struct parameters *out, const char *text, size_t len, 
     const bool is_table = *text == '{';
     const bool is_name = !is_table && !memchr(text, ' ', len) && isalpha((unsigned char)*text);
     snprintf(out->items[out->count].name, sizeof out->items[0].name, "%.*s", is_name ? (int)len : 31,
-             is_name                      ? text
-             : is_table                   ? "options"
-             : strncmp(text, "…", 3) == 0 ? "..."
-                                          : "value");
+             is_name                                       ? text
+             : is_table                                    ? "options"
+             : strncmp(text, "function or name", len) == 0 ? "timer"
+             : strncmp(text, "…", 3) == 0                  ? "..."
+                                                           : "value");
     out->items[out->count++].is_optional = is_optional;
 }
 
