@@ -183,10 +183,6 @@ void tc_engine_machines_end(struct tc_engine *e)
         if ((m->state.sync_fails || m->state.sync_ns) && !(m->effect_parts & 1u << TC_MACHINE_DISK))
             tc_engine_note(e, TC_NOTE_NO_EFFECT, node, TC_NODE_NONE)->text =
                 "the replica whose fsync was to fail or to be slow did not call fsync during the attack";
-        if (m->state.keeps_blocks && !(m->effect_parts & 1u << TC_MACHINE_DISK))
-            tc_engine_note(e, TC_NOTE_NO_EFFECT, node, TC_NODE_NONE)->text =
-                "the replica whose disk was full needed no new block during the attack: use more load or a longer "
-                "attack";
         if (find_faulty_parts(&m->state) || m->state.is_watched)
             replace_machine(e, node, &(struct tc_machine){0});
         if (tc_nodeset_has(&e->restart_due, node))
