@@ -32,8 +32,9 @@ endfunction()
 
 # ---- cmocka suites: the program `suites`, whose argument names one ----
 # A suite that puts stand-ins in the place of turncoat's functions, or that takes arguments, is a program of its own.
-set(TC_SUITE_NAMES "test_*" CACHE STRING "a pattern for the cmocka suites that are built")
-file(GLOB TC_SUITES CONFIGURE_DEPENDS unit/${TC_SUITE_NAMES}.c sim/${TC_SUITE_NAMES}.c)
+set(TC_SUITE_NAMES "test_*" CACHE STRING "patterns for the cmocka suites that are built")
+list(TRANSFORM TC_SUITE_NAMES REPLACE ".+" "unit/\\0.c;sim/\\0.c" OUTPUT_VARIABLE patterns)
+file(GLOB TC_SUITES CONFIGURE_DEPENDS ${patterns})
 add_custom_target(unit_tests DEPENDS suites)
 # The suites spend their time in turncoat's code, so optimising their own would only cost time.
 if(NOT TC_LTO)

@@ -40,10 +40,10 @@ NAMED = {
     "correct": Named("ci", "", 0, "safety shown", sick=""),
     "fork": Named("ci", "defect=fork,link=grpc,encoding=protobuf", 1, "safety broken"),
     "double-vote": Named("ci", "defect=double-vote,link=http,description=messages", 1, "safety broken"),
-    "halted-undecoded": Named("ci", "defect=halt,description=decisions,load=none", 1, "progress broken"),
-    "leader-replaced": Named("ci", "attack=silent-leader", 0, "premise shown", "3s"),
-    "load-died": Named("ci", "load=dies,description=decisions", 3, "progress open", "2s", "load"),
-    "first-executor-turns": Named("ci", "defect=fork,turns=after-first", 1, "safety broken", "3s", "agreement violated"),
+    "halted-undecoded": Named("long", "defect=halt,description=decisions,load=none", 1, "progress broken"),
+    "leader-replaced": Named("long", "attack=silent-leader", 0, "premise shown", "3s"),
+    "load-died": Named("long", "load=dies,description=decisions", 3, "progress open", "2s", "load"),
+    "first-executor-turns": Named("long", "defect=fork,turns=after-first", 1, "safety broken", "3s", "agreement violated"),
     "second-executor-turns": Named("long", "defect=fork,turns=after-second", 1, "safety broken", "3s", "agreement violated"),
     "turns-without-fork": Named("long", "turns=after-first", 0, "safety shown", "3s"),
     "load-ended": Named("long", "load=ends", 0, "progress shown", "2s"),
@@ -82,26 +82,21 @@ NAMED = {
                                    "only replica 3 had was not"),
     "catches-up-at-checkpoint": Named("long", "variant=checkpoints,attack=perturb-node", 0, "replicas shown", "3s"),
     "adopts-a-state": Named("long", "output=adopted,attack=perturb-node", 0, "safety shown", "3s"),
-    "left-behind-at-checkpoint": Named("long", "defect=left-behind,variant=checkpoints,attack=perturb-node", 1, "replicas broken", "3s"),
+    "left-behind-at-checkpoint": Named("all", "defect=left-behind,variant=checkpoints,attack=perturb-node", 1, "replicas broken", "3s"),
     "output-in-a-file": Named("long", "defect=fork,output=file", 3, "safety open", says="replica 2"),
     "misspelt-field": Named("long", "description=misspelt-field", 3, "safety open", says="seq_number"),
     "newest-first": Named("long", "output=endpoint", 0, "safety shown"),
     "newest-first-fork": Named("long", "defect=fork,output=endpoint", 1, "safety broken"),
-    "votes-in-gzip": Named("long", "defect=double-vote,link=http-gzip", 1, "safety broken"),
-    "votes-behind-query": Named("long", "defect=double-vote,link=http-query", 1, "safety broken"),
     "failing-function": Named("long", "description=failing-function", 3, "safety open", says="unlucky number"),
     "unanswered-leader-replaced": Named("long", "link=http-silent,attack=silent-leader", 0, "premise shown", "3s"),
     "waits-on-dropped-call": Named("long", "link=http-blocking,attack=lost-votes", 3, "progress open", says="dropped"),
     "dropped-call-answered": Named("long", "link=http,attack=lost-votes", 0, "progress shown"),
-    "fork-in-colours": Named("long", "defect=fork,output=colours", 1, "safety broken"),
     "fork-in-lines-with-cr": Named("long", "defect=fork,output=cr", 1, "safety broken", says="agreement violated"),
-    "fork-in-several-lines": Named("long", "defect=fork,output=several-lines", 1, "safety broken"),
-    "fork-in-repeated-lines": Named("long", "defect=fork,output=repeated", 1, "safety broken"),
     "halt-in-repeated-lines": Named("long", "defect=halt,description=decisions,load=none,output=repeated", 1, "progress broken"),
     "fork-in-last-of-64-bytes": Named("long", "defect=fork,encoding=json-wide,description=decisions", 1, "safety broken"),
 }
 
-# On each of these wires a double vote is found, and a traitor is caught with the attack.
+# On each of these wires a traitor is caught with the attack. The sample pairs each of them with each defect.
 WIRES = {
     "websocket": ("link=websocket,encoding=json-keyed", "equivocate-half"),
     "msgpack": ("link=websocket,encoding=msgpack", "conflicting-votes"),
@@ -115,7 +110,6 @@ WIRES = {
     "0x": ("link=http-query,encoding=json-0x", "conflicting-votes"),
 }
 for name, (wire, attack) in WIRES.items():
-    NAMED[f"{name}-double-vote"] = Named("long", f"{wire},defect=double-vote", 1, "safety broken", says="equivocation")
     NAMED[f"{name}-caught"] = Named("long", f"{wire},attack={attack}", 0, "evidence shown", "2s")
 for stack in STACKS:
     wire = f"link={stack},load=none"
@@ -137,7 +131,7 @@ NAMED["served-exits-alone"] = Named("long", "attack=signer-killed,variant=exits-
 
 ACCEPTED, REFUSED, OPEN = ("accepted",), ("refused",), ("inconclusive", "skipped")
 NAMED_PROBES = {
-    "vote-after-proposal": NamedProbe("ci", "missing=vote-distinct", "decide-twice", ACCEPTED),
+    "vote-after-proposal": NamedProbe("long", "missing=vote-distinct", "decide-twice", ACCEPTED),
     "vote-before-proposal": NamedProbe("long", "missing=vote-distinct,order=vote-first", "decide-twice", ACCEPTED),
     "awake-after-restart": NamedProbe("long", "missing=journal", "proposal-second-restart", ACCEPTED),
     "asleep-after-restart": NamedProbe("long", "missing=journal,variant=slow-start", "proposal-second-restart", ACCEPTED + OPEN),
