@@ -4,7 +4,7 @@ local scene, states, trial = probe.use "scene", probe.use "states", probe.use "t
 
 local lag = {}
 
-local MISSED = 4 -- decisions that the subject misses
+lag.MISSED = 4 -- decisions that the subject misses; users' probes read it too
 
 ---The transfer as the traitor would send it.
 ---@param m Message
@@ -51,7 +51,7 @@ function lag.fall_behind(c, s, route)
     if m.to ~= s.subject or m.kind == "request" then return end
     return not s:concerns(m) and state:loses(m) and "drop" or route(m)
   end)
-  c:await(function() return s.inbox[1] or lag.find_front(c, s) >= s.sequence + MISSED end, scene.patience(c))
+  c:await(function() return s.inbox[1] or lag.find_front(c, s) >= s.sequence + lag.MISSED end, scene.patience(c))
   local front = lag.find_front(c, s)
   state.missed = front - s.sequence + 1
   return front
