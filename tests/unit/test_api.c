@@ -79,7 +79,7 @@ static void rows_are_complete_and_grouped_by_scope(void **state)
         assert_true(row->text[0] && row->text[strlen(row->text) - 1] == '.');
     }
     for (int scope = 0; scope < TC_API_SCOPE_COUNT; scope++)
-        assert_true(tc_api_names((enum tc_api_scope)scope, NULL, 0) > 0);
+        assert_in_range(tc_api_names((enum tc_api_scope)scope, NULL, 0), 1, TC_API_NAMES_MAX);
 }
 
 /* The fields that on_decide and on_view receive, as text in alphabetical order. */

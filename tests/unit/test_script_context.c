@@ -3,6 +3,8 @@
 #include "injectors/network.h"
 #include "script_fixture.h"
 
+#include "lua/host/api/api.h"
+
 #include "proxy/base/random.h"
 
 static void timers_call_back(void **state)
@@ -170,6 +172,22 @@ static void arguments_are_typed(void **state)
     world_free(w);
 }
 
+static void every_name_of_the_context_is_suggested(void **state)
+{
+    struct world *w = world_new(4);
+    const struct tc_message *m = make_slot(w, "prepare", 0, 1, 0, 1, 1);
+    const char *names[TC_API_NAMES_MAX];
+    const size_t count = tc_api_names(TC_API_CONTEXT, names, TC_API_NAMES_MAX);
+    for (size_t i = 0; i < count; i++) {
+        char body[96], hint[96];
+        (void)snprintf(body, sizeof body, "return c.X%s", names[i]);
+        (void)snprintf(hint, sizeof hint, "did you mean '%s'?", names[i]);
+        with_handler(w, body);
+        raises(w, m, hint);
+    }
+    world_free(w);
+}
+
 static void attack_files_are_checked(void **state)
 {
     static const struct {
@@ -187,6 +205,8 @@ static void attack_files_are_checked(void **state)
         {"return attack 't' {\n summary = 's',\n on_view = 1 }", ":3: on_view: expected a function", TC_EUSAGE},
         {"return attack 't' {\n summary = 's',\n args = { x = 1 } }", ":3: args.x: expected { default", TC_EUSAGE},
         {"return attack 't' {\n summary = 's',\n traitors = 1 }", ":3: traitors: expected a function", TC_EUSAGE},
+        {"return attack 't' { summary = 's', h = 1, g = 1, f = 1, e = 1, a = 1, b = 1, c = 1, d = 1 }",
+         ":1: unknown key 'a' in an attack", TC_EUSAGE},
         {"return {}", "expected 'return attack", TC_EUSAGE},
         {"return attack", "expected 'return attack", TC_EUSAGE},
         {"return scenario 't' { summary = 's' }", "expected 'return attack", TC_EUSAGE},
@@ -313,6 +333,7 @@ int main(void)
         cmocka_unit_test(heard_counts_delivered_messages),
         cmocka_unit_test(heard_keeps_the_latest_messages),
         cmocka_unit_test(arguments_are_typed),
+        cmocka_unit_test(every_name_of_the_context_is_suggested),
         cmocka_unit_test(attack_files_are_checked),
         cmocka_unit_test(the_traitors_cannot_change_later),
         cmocka_unit_test(errors_about_unknown_nodes_name_the_place),

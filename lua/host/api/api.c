@@ -1,5 +1,7 @@
 #include "api.h"
 
+#include <assert.h>
+
 const struct tc_api_row tc_api_rows[] = {
 #define TC_API(scope, name, signature, gives, text) {TC_API_##scope, name, signature, gives, text},
 #include "api.def"
@@ -58,7 +60,8 @@ size_t tc_api_names(enum tc_api_scope scope, const char **names, size_t max)
     for (const struct tc_api_row *row = tc_api_rows; row->name; row++) {
         if (row->scope != scope)
             continue;
-        if (count < max)
+        assert(!names || count < max);
+        if (names)
             names[count] = row->name;
         count++;
     }

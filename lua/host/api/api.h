@@ -56,7 +56,10 @@ extern const struct tc_api_row tc_api_rows[];
 /* A heading for the scope: "the context c", static. */
 const char *tc_api_scope_title(enum tc_api_scope scope);
 
-/* Names of the scope's rows (static), at most `max`; returns how many there are. */
+#define TC_API_NAMES_MAX 256 /* room for the names of any scope */
+
+/* Writes the names of the scope's rows (static) to `names`, which must have room for all of them in its `max` elements.
+ * Returns how many there are. With NULL for `names`, it only counts them. */
 size_t tc_api_names(enum tc_api_scope scope, const char **names, size_t max);
 
 #endif

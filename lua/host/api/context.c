@@ -1,4 +1,5 @@
 /* The context `c`: the cluster, the view, the traitors, and deterministic random choices by key. */
+#include "api.h"
 #include "frame.h"
 #include "groups.h"
 #include "internal.h"
@@ -491,13 +492,8 @@ static int context_index(lua_State *L)
         push_context_field(L, tc_script_running(L), (enum field)lua_tointeger(L, -1));
         return 1;
     }
-    const char *words[96], *name = luaL_tolstring(L, 2, NULL);
-    size_t count = 0;
-    lua_pushnil(L);
-    while (lua_next(L, lua_upvalueindex(1)) && count < 96) {
-        lua_pop(L, 1);
-        words[count++] = lua_tostring(L, -1);
-    }
+    const char *words[TC_API_NAMES_MAX], *name = luaL_tolstring(L, 2, NULL);
+    const size_t count = tc_api_names(TC_API_CONTEXT, words, TC_API_NAMES_MAX);
     const char *near = tc_lua_nearest(name, words, count);
     if (near)
         return luaL_error(L, "the context has no '%s'; did you mean '%s'?", name, near);

@@ -215,7 +215,7 @@ void tc_lua_fill_settings(lua_State *L, const char *defaults, const struct tc_cl
     tc_lua_push_json(L, defaults);
     tc_lua_push_json(L, cluster ? cluster->settings : NULL);
     for (int from = known; from <= given; from++)
-        for (lua_pushnil(L); lua_next(L, from);) {
+        for (lua_pushnil(L); tc_lua_next(L, from);) {
             lua_pushvalue(L, -2);
             const bool is_known = lua_rawget(L, known) != LUA_TNIL;
             lua_pop(L, 1);

@@ -31,7 +31,7 @@ static int check_attack_keys(struct tc_script *script, struct tc_error *err)
     size_t key_count = tc_api_names(TC_API_ATTACK, keys, KEYS_MAX);
     key_count += tc_api_names(TC_API_HANDLER, keys + key_count, KEYS_MAX - key_count);
     lua_pushnil(L);
-    while (lua_next(L, script->at_attack)) {
+    while (tc_lua_next(L, script->at_attack)) {
         lua_pop(L, 1);
         const char *name = lua_type(L, -1) == LUA_TSTRING ? lua_tostring(L, -1) : NULL;
         bool known = false;

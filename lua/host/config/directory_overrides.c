@@ -21,7 +21,7 @@ static int read_overrides(lua_State *L)
     r->source = tc_sandbox_of(L)->source;
     r->line = 1;
     tc_overrides_write(r, 1, TC_OVERRIDE_CLUSTER);
-    for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
+    for (lua_pushnil(L); tc_lua_next(L, 1); lua_pop(L, 1)) {
         const char *key = lua_type(L, -2) == LUA_TSTRING ? lua_tostring(L, -2) : "";
         if (strcmp(key, "n") == 0 && lua_tointeger(L, -1) != job->spec->cluster.n)
             tc_read_fail(r, key, "n: the directory has %u nodes; give --set n=%u", job->spec->cluster.n,

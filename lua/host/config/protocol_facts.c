@@ -31,7 +31,7 @@ static struct tc_observation *add_observations(lua_State *L, size_t count, struc
 /* A misspelt key would silently change what the line says. */
 static void check_keys(lua_State *L, int table, const char *const *keys, size_t count)
 {
-    for (lua_pushnil(L); lua_next(L, table); lua_pop(L, 1)) {
+    for (lua_pushnil(L); tc_lua_next(L, table); lua_pop(L, 1)) {
         const char *key = lua_type(L, -2) == LUA_TSTRING ? lua_tostring(L, -2) : "";
         size_t i = 0;
         while (i < count && strcmp(key, keys[i]) != 0)

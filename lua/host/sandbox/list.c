@@ -137,36 +137,46 @@ static int base_pairs(lua_State *L)
     return 3;
 }
 
-/* next(t [, key]): the least key greater than `key`. Reads the whole table each time, so loops should use pairs. */
-static int base_next(lua_State *L)
+bool tc_lua_next(lua_State *L, int table)
 {
-    luaL_checktype(L, 1, LUA_TTABLE);
-    lua_settop(L, 2);
-    struct key from, best = {0}, key;
-    bool all = lua_isnil(L, 2), found = false;
-    if (!all)
-        read_lua_key(L, 2, &from);
-    lua_pushnil(L); /* 3: best key */
+    table = lua_absindex(L, table);
+    luaL_checkstack(L, 3, "next");
+    const int previous = lua_gettop(L), least = previous + 1;
+    const bool is_first = lua_isnil(L, previous);
+    struct key from = {0}, best = {0}, key;
+    bool found = false;
+    if (!is_first)
+        read_lua_key(L, previous, &from);
+    lua_pushnil(L); /* at `least` */
     lua_pushnil(L);
-    while (lua_next(L, 1)) {
+    while (lua_next(L, table)) {
         lua_pop(L, 1);
         tc_sandbox_charge(L, 1);
         read_lua_key(L, -1, &key);
-        if ((all || compare_lua_keys(&key, &from) > 0) && (!found || compare_lua_keys(&key, &best) < 0)) {
-            lua_pushvalue(L, -1);
-            lua_replace(L, 3);
+        if ((is_first || compare_lua_keys(&key, &from) > 0) && (!found || compare_lua_keys(&key, &best) < 0)) {
+            lua_copy(L, -1, least);
             best = key;
             found = true;
         }
     }
     if (!found) {
-        lua_pushnil(L);
-        return 1;
+        lua_pop(L, 2);
+        return false;
     }
-    lua_pushvalue(L, 3);
-    lua_pushvalue(L, 3);
-    lua_rawget(L, 1);
-    return 2;
+    lua_copy(L, least, previous);
+    lua_rawget(L, table);
+    return true;
+}
+
+/* next(t [, key]): the least key greater than `key`. Reads the whole table each time, so loops should use pairs. */
+static int base_next(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TTABLE);
+    lua_settop(L, 2);
+    if (tc_lua_next(L, 1))
+        return 2;
+    lua_pushnil(L);
+    return 1;
 }
 
 /* ---- stable sort ---- */
