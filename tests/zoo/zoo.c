@@ -3,7 +3,7 @@
  *
  *   zoo [--strategy NAME]… [--bug NAME]… [--seeds N] [--seconds S] [--runs N] [--decisions N] [--first SEED]
  *   zoo --look S …         every strategy for S seconds with one seed; then the best of them, with all seeds
- *   zoo --first-find …     all strategies for 1, then 8, then all seconds, until one has found the bug
+ *   zoo --first-find …     all strategies for 128, then 1,280, then 12,800 runs, until one has found the bug
  *   zoo --without BUG …    leaves one bug out
  *   zoo --performance S    the greedy search for what slows each protocol down most, over S seeds
  *   zoo --correct N        N runs of each correct protocol under each strategy: no violation

@@ -3,6 +3,7 @@
 
 #include "proxy/protocol/registry/registry.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,18 +89,19 @@ static struct zoo_hunt look(const struct zoo_options *options, const struct tc_s
     return h;
 }
 
-/* Tries every strategy for one second, then for eight, then for the whole budget: a strategy that finds the bug at once
- * ends the row early, where another may never find it. */
+/* Tries every strategy for few runs before any gets more: a strategy that finds the bug at once ends the row early,
+ * where another may never find it. The limits count runs, so that the outcome does not depend on the machine. */
 static bool first_find(const struct zoo_options *options, const struct tc_scenario *scenario,
                        const struct tc_bug_row *bug, struct zoo_hunt *hunts)
 {
-    const double steps[] = {1, 8, options->seconds};
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
+    static const uint64_t runs[] = {128, 1280, 12800};
+    struct zoo_options limited = *options;
+    for (size_t i = 0; i < sizeof runs / sizeof runs[0]; i++)
         for (size_t s = 0; tc_adversaries[s]; s++) {
-            if (!selected_strategy(options, s) || (i > 0 && steps[i] <= steps[i - 1]))
+            if (!selected_strategy(options, s))
                 continue;
-            const double seconds = steps[i] < options->seconds ? steps[i] : options->seconds;
-            hunts[s] = look(options, scenario, s, bug, seconds, options->seeds);
+            limited.runs = runs[i] < options->runs ? runs[i] : options->runs;
+            hunts[s] = look(&limited, scenario, s, bug, INFINITY, options->seeds);
             if (hunts[s].found)
                 return true;
         }
@@ -200,7 +202,12 @@ unsigned zoo_table(const struct zoo_options *options)
             missing += !print_row(options, &scenario, protocol, bug);
         }
     }
-    if (options->look > 0)
+    if (options->first_find)
+        printf(
+            "\nRuns / seconds of one core to the first find; — and the runs if there was none. *: only justification "
+            "spoke. %u rows without a find.\n",
+            missing);
+    else if (options->look > 0)
         printf("\nRuns / seconds of one core to the first find: one seed and at most %g s for each strategy (— and the "
                "runs "
                "if there was none), then the best of them, median of %llu seeds of at most %g s. The oracles are those "
