@@ -40,7 +40,7 @@ def read_arguments() -> argparse.Namespace:
 
 def run_anew(arguments: argparse.Namespace, case: space.Case, directory: Path, options: list[str]) -> rig.Outcome:
     shutil.rmtree(directory, ignore_errors=True)
-    outcome = rig.run(arguments.turncoat.resolve(), case, arguments.seed, directory, ["--world", arguments.world, *options])
+    outcome = rig.run(arguments.turncoat.resolve(), case, arguments.seed, directory, [*rig.choose_world(arguments.world), *options])
     if outcome.exit == laws.SKIPPED:
         print(outcome.why)
         sys.exit(laws.SKIPPED)

@@ -15,6 +15,7 @@ import checks  # noqa: E402
 import laws  # noqa: E402
 import probe_laws  # noqa: E402
 import probe_rig  # noqa: E402
+import rig  # noqa: E402
 import space  # noqa: E402
 from checks import Trial  # noqa: E402
 from named import NAMED_PROBES  # noqa: E402
@@ -58,7 +59,7 @@ def format_trial(trial: Trial) -> str:
 
 def run_anew(arguments: argparse.Namespace, trial: Trial, directory: Path) -> Answers:
     shutil.rmtree(directory, ignore_errors=True)
-    options = ["--world", arguments.world, "--seed", str(arguments.seed)] + ["--verbose"] * bool(arguments.case)
+    options = [*rig.choose_world(arguments.world), "--seed", str(arguments.seed)] + ["--verbose"] * bool(arguments.case)
     options += ["--lua-dir", str(arguments.lua_dir.resolve())] if arguments.lua_dir else []
     outcome = probe_rig.run(arguments.turncoat.resolve(), trial, directory, options, arguments.timeout)
     if outcome.exit == laws.SKIPPED:

@@ -20,6 +20,7 @@ from space import OPERATING, SERVING, TURNS, Case
 
 HERE = Path(__file__).resolve().parent
 HANG_S = 600
+DATE = "2060-01-01"  # of virtual runs; a certificate that is made today must be valid then
 
 FIELDS = {"view": "view", "sequence": "seq", "value": "digest", "signer": "node"}  # of a row → of a message
 ROWS = {  # kind → its row around the table, and the entries of that
@@ -180,7 +181,7 @@ def write_files(case: Case, directory: Path, files: dict[str, str]) -> None:
             (directory / f"{name}-{i}").touch(0o600)
             (directory / f"{name}-{i}").write_text(text)
     if LINKS[case["link"]].is_tls:
-        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout tls.key -out tls.crt -days 2 "
+        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout tls.key -out tls.crt -days 36500 "
                        "-subj /CN=replica -addext subjectAltName=DNS:replica".split(), cwd=directory, check=True, capture_output=True)
 
 
@@ -204,6 +205,11 @@ def name_attack(case: Case) -> list[str]:
         place = TURNS.index(case["turns"]) + 1
         return [str(HERE / "turn.lua"), "--arg", f"sequence={replica.LIES_FROM_UNDER_ATTACK}", "--arg", f"place={place}"]
     return ATTACKS.get(case["attack"], [case["attack"]])
+
+
+def choose_world(world: str) -> list[str]:
+    """The options for a world. A virtual run gets a fixed date, so that it is the same on every day."""
+    return ["--world", world, "--date", DATE] if world == "virtual" else ["--world", world]
 
 
 def run(turncoat: Path, case: Case, seed: int, directory: Path, options: Sequence[str] = ()) -> Outcome:
