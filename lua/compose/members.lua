@@ -48,22 +48,6 @@ local function is_mounted(path, container)
   return false
 end
 
----How many settings of the cluster files point at the container that has their id in this order.
----@param order Container[]
----@param count integer of the ids that are compared
----@param stated compose.Stated
----@return integer
-local function count_matches(order, count, stated)
-  local matches = 0
-  for place = 1, count do
-    for _, text in ipairs(stated.list_texts(place - 1)) do
-      if is_named(text, order[place]) then matches = matches + 1 end
-      if is_mounted(text, order[place]) then matches = matches + 1 end
-    end
-  end
-  return matches
-end
-
 ---@param container Container
 ---@return string[] settings each option and each variable
 local function list_settings(container)
@@ -75,6 +59,36 @@ local function list_settings(container)
     table.insert(settings, name .. "=" .. value)
   end
   return settings
+end
+
+---Whether the path has the number with which the container is started, as keys/2.key has for `--id 2`.
+---@param path string
+---@param container Container
+---@return boolean
+local function is_numbered(path, container)
+  local number = (path .. "/"):match(".*/(%d+)[./]")
+  if not number then return false end
+  for _, setting in ipairs(list_settings(container)) do
+    if setting:find("[= ]" .. number .. "$") then return true end
+  end
+  return false
+end
+
+---How many settings of the cluster files point at the container that has their id in this order.
+---@param order Container[]
+---@param count integer of the ids that are compared
+---@param stated compose.Stated
+---@return integer
+local function count_matches(order, count, stated)
+  local matches = 0
+  for place = 1, count do
+    for _, text in ipairs(stated.list_texts(place - 1)) do
+      if is_named(text, order[place]) then matches = matches + 1 end
+      if is_mounted(text, order[place]) then matches = matches + 1 end
+      if is_numbered(text, order[place]) then matches = matches + 1 end
+    end
+  end
+  return matches
 end
 
 ---@param text string
@@ -164,7 +178,8 @@ function members.do_all_vote(group, voters, stated, are_validators)
   local count = math.min(#group, #voters)
   local of_group, of_voters = count_matches(group, count, stated), count_matches(voters, count, stated)
   if of_group ~= of_voters then return of_group > of_voters end
-  return #group > #voters and not are_validators and are_equal_peers(group, voters)
+  if #group <= #voters or are_validators then return false end
+  return stated.n == #group or are_equal_peers(group, voters)
 end
 
 ---The first word of its command that is no interpreter, shell or option; nil if the image has the command.

@@ -223,12 +223,19 @@ static void evidence_overrules_the_names_of_services(void **state)
 #define PEERS(more, others)                                                                                            \
     "services: {n1: &n {image: x, command: python3 a.py, environment: ['ALL=boot:7,n1:7,n2:7,n3:7,n4:7'" more          \
     "]}, n2: *n, n3: *n, n4: *n, " others "}"
+#define NUMBERED                                                                                                       \
+    "services: {boot: &n {image: x, expose: [7], command: a 1}, n2: {<<: *n, command: a 2},"                           \
+    "n3: {<<: *n, command: a 3}, n4: {<<: *n, command: a 4}, n5: {<<: *n, command: a 5}}"
 #define STATED "compose = { 'a.yml', replicas = { 'n1', 'n2', 'n3', 'n4' } }"
     static const char *const rows[][3] = {
         {FOUR("boot: *n"), "compose = 'a.yml', key = function(id) return 'n' .. id .. '.key' end", "0 to 4: boot, n1,"},
         {FOUR("boot: *n"), "compose = 'a.yml', key = function(id) return 'n' .. id + 1 end", "from id 4: boot"},
         {FOUR("boot: {<<: *n, volumes: ['./k0:/k']}"),
          "compose = 'a.yml', key = function(id) return 'k' .. id .. '/key' end", "0 to 4: boot, n1,"},
+        {NUMBERED, "compose = 'a.yml', key = function(id) return 'k/' .. id + 1 .. '.key' end", "0 to 4: boot, n2,"},
+        {NUMBERED, "compose = 'a.yml', key = function(id) return 'k/' .. id + 2 .. '.key' end", "from id 4: boot"},
+        {NUMBERED, "compose = 'a.yml', n = 5", "0 to 4: boot, n2,"},
+        {NUMBERED, "compose = 'a.yml'", "from id 4: boot"},
         {PEERS("", "boot: *n"), "compose = 'a.yml'", "0 to 4: boot, n1,"},
         {PEERS("", "boot: *n"), "compose = 'a.yml', n = 4", "from id 4: boot"},
         {PEERS("", "boot: *n"), "compose = 'a.yml', key = function(id) return 'n' .. id + 1 end", "from id 4: boot"},
