@@ -184,6 +184,7 @@ static void tables_are_iterated_in_key_order(void **state)
         " assert(n == s .. 'nil ', n) assert(next({}) == nil)");
     check_runs("local t = { 1, 2, 3, a = 1, b = 2 } for k in pairs(t) do t[k] = nil end assert(next(t) == nil)");
     fails("for k in pairs({ [{}] = 1 }) do end", TC_ESCRIPT, "no order");
+    fails("next({ 1, [{}] = 1 })", TC_ESCRIPT, "no order");
     check_runs("local t = {} for i = 1, 200 do t[i] = { k = i % 7, i = i } end"
                " table.sort(t, function(a, b) return a.k < b.k end)"
                " for i = 2, 200 do assert(t[i-1].k < t[i].k or (t[i-1].k == t[i].k and t[i-1].i < t[i].i)) end");

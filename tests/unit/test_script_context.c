@@ -207,6 +207,7 @@ static void attack_files_are_checked(void **state)
         {"return attack 't' {\n summary = 's',\n traitors = 1 }", ":3: traitors: expected a function", TC_EUSAGE},
         {"return attack 't' { summary = 's', h = 1, g = 1, f = 1, e = 1, a = 1, b = 1, c = 1, d = 1 }",
          ":1: unknown key 'a' in an attack", TC_EUSAGE},
+        {"return attack 't' { summary = 's', [{}] = 1, [type] = 1 }", ":1: unknown key '(not a string)'", TC_EUSAGE},
         {"return {}", "expected 'return attack", TC_EUSAGE},
         {"return attack", "expected 'return attack", TC_EUSAGE},
         {"return scenario 't' { summary = 's' }", "expected 'return attack", TC_EUSAGE},

@@ -42,7 +42,7 @@ static int check_attack_keys(struct tc_script *script, struct tc_error *err)
         const char *near = name ? tc_lua_nearest(name, keys, key_count) : NULL;
         uint32_t line = tc_source_line(&script->source, name ? name : "", script->box.declared_line);
         return tc_error_set(err, TC_EUSAGE, "%s:%u: unknown key '%s' in an attack%s%s%s", script->source.chunk, line,
-                            name ? name : "(number)", near ? "; did you mean '" : "", near ? near : "",
+                            name ? name : "(not a string)", near ? "; did you mean '" : "", near ? near : "",
                             near ? "'?" : "");
     }
     return 0;

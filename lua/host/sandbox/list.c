@@ -38,6 +38,11 @@ static int compare_lua_keys(const void *a, const void *b)
     }
 }
 
+static bool has_order(lua_State *L, int index)
+{
+    return lua_isstring(L, index) || lua_isboolean(L, index); /* lua_isstring holds for numbers too */
+}
+
 static void read_lua_key(lua_State *L, int index, struct key *key)
 {
     switch (lua_type(L, index)) {
@@ -152,6 +157,11 @@ bool tc_lua_next(lua_State *L, int table)
     while (lua_next(L, table)) {
         lua_pop(L, 1);
         tc_sandbox_charge(L, 1);
+        if (!has_order(L, -1)) {
+            lua_replace(L, least);
+            found = true;
+            break;
+        }
         read_lua_key(L, -1, &key);
         if ((is_first || compare_lua_keys(&key, &from) > 0) && (!found || compare_lua_keys(&key, &best) < 0)) {
             lua_copy(L, -1, least);
@@ -173,10 +183,12 @@ static int base_next(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
-    if (tc_lua_next(L, 1))
-        return 2;
-    lua_pushnil(L);
-    return 1;
+    if (!tc_lua_next(L, 1)) {
+        lua_pushnil(L);
+        return 1;
+    }
+    read_lua_key(L, 2, &(struct key){0}); /* raises if the key has no order */
+    return 2;
 }
 
 /* ---- stable sort ---- */

@@ -169,7 +169,8 @@ size_t tc_lua_keys(lua_State *L, int index);
 
 /* Like lua_next, but in the order of the keys. The order of lua_next differs from process to process, so use this
  * function where the order shows, as in an error about the first unknown key. Each call reads the whole table, so use
- * tc_lua_keys to visit all of a large one. Raises on a key that cannot be ordered. */
+ * tc_lua_keys to visit all of a large one. A key that cannot be ordered, such as a table, comes first, so that the
+ * caller can refuse it like any unknown key. Raises if it is asked for the key after such a one. */
 bool tc_lua_next(lua_State *L, int table);
 
 /* Declared kind of the table at index ("attack" …), or NULL. */
