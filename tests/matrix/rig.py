@@ -208,7 +208,7 @@ def name_attack(case: Case) -> list[str]:
 
 
 def choose_world(world: str) -> list[str]:
-    """The options for a world. A virtual run gets a fixed date, so that it is the same on every day."""
+    """The options for a world. A virtual run gets a fixed date, so that the day of the test does not change it."""
     return ["--world", world, "--date", DATE] if world == "virtual" else ["--world", world]
 
 
