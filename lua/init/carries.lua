@@ -252,21 +252,27 @@ end
 -- Fields of a proposal that repeat the value before it are its parent, or the certificate for that.
 local function find_chain(model)
   local row, example = model.proposal, model.slots[#model.slots].proposal
+  local is_possible = #model.votes ~= 2 -- with two phases, such a proof only says that the parent was decided
   for _, field in ipairs(model.ancestors) do
     local root = example.parents[field]
     local is_own = values.is_block(model, (root:gsub("%.value$", "")))
     local path = not is_own and not root:find("%[") and code.path(root, "m")
     if is_own then row.parent = row.parent or field end
-    if path and #row.carries == 0 and #model.votes == 1 then
+    if path and #row.carries == 0 and is_possible then
       local value = carries.rebase(field, root)
       row.carries[1] = {
         path = path,
-        row = { kind = "certificate", phase = "prepare", value = value, signers = find_signers(model, example, root) },
+        row = {
+          kind = "certificate",
+          phase = model.votes[1].phase,
+          value = value,
+          signers = find_signers(model, example, root),
+        },
       }
       spread_certificate(model, row.carries[1].row, describe_shape(example.parts[root], model))
     end
   end
-  model.is_chain = #model.votes == 1
+  model.is_chain = is_possible
     and lists.find(row.carries, function(item) return item.row.kind == "certificate" end) ~= nil
 end
 
@@ -278,9 +284,9 @@ function carries.find(model)
     for _, row in ipairs(lists.filter(model.rows, function(row) return row.kind == kind end)) do
       row.carries = search(model, sample_shapes(lists.join { row.own, row.embedded or {} }), row, 1, "m")
       if kind == "sync" then place_transfer(model, row) end
-      if kind == "certificate" and #row.carries == 0 then
-        row.signers = find_signers(model, row.calm[#row.calm], "m")
-      end
+      local is_quorum = kind == "certificate" or (kind == "new_view" and model.has_block_views)
+      if is_quorum and #row.carries == 0 then row.signers = find_signers(model, row.own[#row.own], "m") end
+      if row.signers then row.signer = nil end
     end
   end
   find_chain(model)

@@ -10,6 +10,7 @@ local conflicts = {}
 ---@field question string? by default, whether that is a bug
 ---@field answer string sentences that say what the owner writes if the program is right
 ---@field samples string[]? messages or lines of the program; only for the terminal
+---@field needs_code boolean? a role or a field may be wrong, which the standard form would rule out
 
 ---Records a conflict. init then writes it into the protocol file as a comment, and ends with its question.
 ---@param model Model
@@ -23,6 +24,7 @@ function conflicts.add(model, conflict)
     samples = conflict.samples or {},
     weighed = {},
     conflict = conflict,
+    needs_code = conflict.needs_code,
     purpose = "The checks stay on. Fix your program or correct the description",
   })
 end

@@ -1,11 +1,11 @@
 -- From recordings to a model of the protocol. Each step needs the ones before it, and the model has as much as could be
 -- found.
 local carries, decisions, wires, lists = host.use "carries", host.use "decisions", host.use "wires", host.use "lists"
-local messages, recording, rules, signatures =
-  host.use "messages", host.use "recording", host.use "rules", host.use "signatures"
+local messages, recording, signatures = host.use "messages", host.use "recording", host.use "signatures"
 local signers, slots, stacks, values, views =
   host.use "signers", host.use "slots", host.use "stacks", host.use "values", host.use "views"
 local choices, facts = host.use "choices", host.use "facts"
+local families = require "init.families"
 local learn = {}
 
 ---@class Model
@@ -39,13 +39,17 @@ local learn = {}
 ---@field is_complete boolean? it is more than an outline
 ---@field is_judged boolean? the oracles have judged runs with this description
 ---@field report table<string, any>? what experiment.lua reported of the first such run
----@field refutations table<string, string[]>? by topic of a question: why the candidates were given up
 ---@field signing Signing?
 ---@field has_left_prepared boolean? a run made replicas change their view with a prepared value
 ---@field doubts Section[] what failed, and possible bugs
 ---@field seconds string[][] candidates
 ---@field second string[]?
----@field rules Rules?
+---@field has_rounds boolean? views begin again with each sequence number
+---@field has_block_views boolean? each slot has a view of its own
+---@field has_nil_votes boolean?
+---@field is_chain boolean? each proposal carries a certificate
+---@field fits Fit[]? one for each preset
+---@field rules Fit? the only one that fits; nil if the owner has stated rules
 ---@field tested table<string, string> what an experiment on the program has shown, by entry
 
 -- A step that others can do without. If it fails or takes too long, the file says so, and has what the others found.
@@ -150,21 +154,6 @@ function learn.read_log(project, runs) return add_outline(learn.begin(project, {
 ---@return Model
 function learn.revise(model, picks)
   if model.proposal then return add_outline(find_roles(model.reading, picks)) end
-  return learn.drop_roles(model, picks)
-end
-
----Gives up the model's line of a decision.
----@param model Model
-function learn.drop_decided(model)
-  attempt(model, "the log", decisions.guess, model.runs)
-  model.decided = false
-end
-
----The model without its proposals and votes.
----@param model Model
----@param picks? Picks
----@return Model
-function learn.drop_roles(model, picks)
   local plain = learn.begin(model.project, model.reading or model, picks)
   plain.decided = false
   if model.typing then messages.sort(plain, model.typing) end
@@ -182,7 +171,7 @@ function learn.complete(model)
   if not is_unsigned then attempt(model, "the signatures", signatures.find) end
   attempt(model, "the names of values", values.find_content)
   model.seconds = attempt(model, "second proposals", values.list_seconds) or {}
-  model.rules = rules.choose(model)
+  families.match(model)
 end
 
 return learn

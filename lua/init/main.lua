@@ -68,22 +68,38 @@ local function study(setup)
   setup.model = model.stock and model or trials.test(setup, model)
 end
 
--- The line of a decision comes first, since every test needs it.
-local function ask_question(setup, sections)
-  local open = lists.filter(sections, "question")
-  local section = lists.find(open, function(other) return other.label == "decisions" end) or open[1]
-  if not section then return nil end
+local function offer_standard_form(setup)
+  if setup.facts.is_standard then return end
+  writer.print_line("hint", "your own code can say what a message means, so that nothing is guessed. Run")
+  writer.print_line("", "'turncoat new adapter NAME.go' or NAME.rs, and see standard-form.md in the manual")
+end
+
+local function print_question(section, cluster)
   writer.print_line("question", section.question)
-  writer.print_samples("", section.samples, setup.model.project.cluster)
+  if section.conflict then writer.print_line("evidence", section.conflict.evidence) end
+  writer.print_samples("", section.samples, cluster)
   for i, candidate in ipairs(section.weighed) do
     writer.print_line(i == 1 and "weighed" or "", candidate)
   end
-  return section
+  if section.conflict then writer.print_line("answer", section.conflict.answer) end
+end
+
+-- Asks about one gap, since its answer may close the others, and about every conflict. The line of a decision comes
+-- first, since every test needs it. Returns the section of the first question.
+local function ask_questions(setup, sections)
+  local gaps = lists.filter(sections, function(section) return section.question and not section.conflict end)
+  local gap = lists.find(gaps, function(section) return section.label == "decisions" end) or gaps[1]
+  local asked = lists.join { { gap }, lists.filter(sections, "conflict") }
+  for _, section in ipairs(asked) do
+    print_question(section, setup.model.project.cluster)
+  end
+  if lists.find(sections, "needs_code") then offer_standard_form(setup) end
+  return asked[1]
 end
 
 local function report(options, setup, written, is_done)
   writer.print_summary(written.sections)
-  local gap = is_done and ask_question(setup, written.sections)
+  local gap = is_done and ask_questions(setup, written.sections)
   local _, mistake = host.cluster(options.out .. "/cluster.lua")
   if mistake then host.refuse(mistake) end
   local is_complete = is_done and not gap and setup.model.is_judged and not setup.is_overdue.second
@@ -142,6 +158,7 @@ return function(options)
       ("%s: `%s` does not fit: %s"):format(contradiction.place, contradiction.key, host.named(contradiction.reason))
     )
     writer.print_samples("", contradiction.samples, first.project.cluster)
+    if contradiction.key == "rules" then offer_standard_form(setup) end
     if contradiction.model then output.write(setup, contradiction.model, options.suite, 0) end
     return EXIT_CONTRADICTED
   end

@@ -20,6 +20,7 @@ local PATTERNS = {
     "^t$",
   },
   view = { "view", "round", "^term$", "ballot", "regency", "^epoch$", "^v$", "^r$" },
+  epoch = { "epoch" },
   sequence = {
     "seq",
     "height",

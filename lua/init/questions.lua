@@ -2,6 +2,7 @@
 -- bytes or lines, and the candidates that were weighed. Its entries are examples to fill in.
 local code, frames, lists, patterns = host.use "code", host.use "frames", host.use "lists", host.use "patterns"
 local recording, stacks = host.use "recording", host.use "stacks"
+local families = require "init.families"
 local questions = {}
 
 local SHOWN_MAX, TAIL_BYTES = 4, 4096 -- samples; of a side, that are tested for encryption
@@ -61,6 +62,7 @@ function questions.ask_messages(model)
     question = "How does a replica turn these bytes into messages?",
     weighed = { "JSON, msgpack, protobuf and RLP, behind a length or a varint, with a delimiter, or without a frame" },
     entries = lists.join { SCHEMAS, { "link = adapter {}" } },
+    needs_code = true,
     purpose = "To test traitors too, tell turncoat how to read the messages",
   }
   section.observed, section.samples = describe_traffic(model)
@@ -109,23 +111,21 @@ end
 ---@return Section
 function questions.ask_decisions(model)
   local candidates = lists.first(lists.map(lists.group(model.lines or {}, "pattern"), 1), SHOWN_MAX)
-  local refuted, samples = (model.refutations or {}).decided, questions.list_lines(model)
+  local samples = questions.list_lines(model)
   local entries = #candidates > 0 and lists.map(candidates, questions.write_decided) or { ANY_DECISION }
   local has_rpc = (model.sealed or model.project.stack or {}).maker == "rlpx"
   return {
     basis = "not known",
     label = "decisions",
     summary = "the log line of a decision",
-    observed = refuted and "runs refuted each candidate"
-      or #samples > 0 and "no line clearly reports one"
-      or "no output was seen",
+    observed = #samples > 0 and "no line clearly reports one" or "no output was seen",
     evidence = "Remove the dashes before the right entry, or write your own. If the replicas log to files, give `log` "
       .. "in cluster.lua"
       .. (has_rpc and ". If they serve Ethereum's JSON-RPC, give `rpc` there, and take the last entry" or ""),
     entries = lists.join { entries, { has_rpc and "decided = ethereum_blocks {}" or nil } },
     question = "Which line does a replica print when it has decided?",
     samples = samples,
-    weighed = refuted or lists.map(
+    weighed = lists.map(
       candidates,
       function(line) return patterns.show(line.pattern) .. " has a number that rises on all replicas" end
     ),
@@ -152,44 +152,49 @@ end
 ---@return Section
 function questions.ask_roles(model)
   local sent = lists.first(lists.rank(model.rows, function(row) return #row.calm > 0 and #row.calm end), 2 * SHOWN_MAX)
-  local refuted = (model.refutations or {}).roles
   local examples = lists.map(sent, function(row) return row.calm[#row.calm] end)
   return {
     basis = "not known",
     label = "proposal",
     summary = "which messages are proposals and votes",
-    observed = refuted and "runs refuted each candidate"
-      or "no type of message behaves like a proposal that gets votes",
+    observed = "no type of message behaves like a proposal that gets votes",
     evidence = not model.typing and "Name the field that holds the type of a message, or give a function"
       or 'In `says`, replace `other {}` by propose { sequence = "FIELD", value = "FIELD" } or vote("prepare", { … })',
     entries = { not model.typing and 'type = "kind"' or nil },
     question = model.typing and "Which of these messages is the proposal, and which are votes?"
       or "What tells the types of these messages apart?",
     samples = lists.map(model.typing and examples or lists.sample(model.messages, SHOWN_MAX), questions.show_message),
-    weighed = refuted or lists.map(
-      sent,
-      function(row)
-        return ("%s: %d messages from %d replicas"):format(row.name, #row.calm, #lists.distinct(row.calm, "from"))
-      end
-    ),
+    weighed = families.list_weighed(model),
+    needs_code = true,
     purpose = "To test equivocation and the rules too, tell turncoat what the messages mean",
   }
 end
 
----@param model Model whose rules a run without faults has refuted
+---@param model Model with `fits`, of which none or several fit
 ---@return Section
-function questions.ask_rules(model)
+function questions.ask_family(model)
+  local fitting = lists.filter(model.fits, function(fit) return not fit.lack end)
+  local verdicts = lists.map(
+    lists.group(model.fits, "lack"),
+    function(same) return ("%s would need %s"):format(table.concat(lists.map(same, "title"), ", "), same.key) end
+  )
   return {
     basis = "not known",
     label = "rules",
-    summary = "the rules",
-    observed = "a run without faults broke them with each candidate",
-    evidence = "Take the first entry if your program has a bug, and the second if it is meant to behave so",
-    entries = model.refuted_rules,
-    question = "Is this a bug of your program, or does your protocol allow it?",
+    summary = "the family of your protocol",
+    observed = fitting[1] and "several presets fit: " .. table.concat(lists.map(fitting, "title"), ", ")
+      or "no preset fits",
+    evidence = "Remove the dashes before your preset, and init matches the messages to its roles. If a row of `says` is "
+      .. "wrong, correct it. For a protocol of another family, see rules.md in the manual",
+    entries = lists.map(
+      fitting[1] and fitting or model.fits,
+      function(fit) return "rules = " .. families.write(fit) end
+    ),
+    question = "To which family does your protocol belong?",
     samples = {},
-    weighed = model.refutations.rules,
-    purpose = "To find missing checks too, tell turncoat which rules hold",
+    weighed = lists.join { verdicts, families.list_weighed(model) },
+    needs_code = true,
+    purpose = "To find small quorums and missing checks too, name a preset",
   }
 end
 

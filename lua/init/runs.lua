@@ -87,7 +87,8 @@ end
 -- The facts that a draft of the model has, or nil for all. Stated rules may name view changes, which an outline lacks.
 local function choose_facts(found, model)
   if not model.wire then return WITHOUT_MESSAGES end
-  if model.is_complete or not model.proposal then return nil end
+  if model.proposal and model.is_complete then return nil end
+  if not model.proposal and facts.has_roles(found) then return nil end
   return lists.set(lists.filter(lists.keys(found.entries), function(key) return key ~= "rules" end))
 end
 

@@ -1,12 +1,12 @@
 -- What a model says, as the sections of a protocol file. The file and the summary on the terminal are both made from
 -- them.
 local code, frames, lists, project = host.use "code", host.use "frames", host.use "lists", host.use "project"
-local rows, rules, signatures, stacks = host.use "rows", host.use "rules", host.use "signatures", host.use "stacks"
+local rows, signatures, stacks = host.use "rows", host.use "signatures", host.use "stacks"
 local facts, patterns, questions = host.use "facts", host.use "patterns", host.use "questions"
+local families = require "init.families"
 local sections = {}
 
 local ADDRESS_BYTES = 20
-local REPORT_BYTES_MIN = 16 -- numbers and signatures vary less in length
 
 ---@class Section
 ---@field basis "tested"|"seen"|"stated"|"guess"|"not known"|"possible bug" tested: the program accepted an
@@ -20,9 +20,18 @@ local REPORT_BYTES_MIN = 16 -- numbers and signatures vary less in length
 ---@field samples string[]? bytes or lines of the program; only for the terminal
 ---@field weighed string[]?
 ---@field purpose string? the beginning of the sentence that says what an answer gains
+---@field conflict Conflict? what the question is about
+---@field needs_code boolean? an adapter in the standard form would settle it
 
 local function describe_unknown(summary, evidence, ...)
   return { basis = "not known", summary = summary, evidence = evidence, entries = { ... } }
+end
+
+-- What only the owner's code knows for certain.
+local function describe_uncomputed(...)
+  local section = describe_unknown(...)
+  section.needs_code = true
+  return section
 end
 
 -- The section has the person's key, so that the file gets no comment for it.
@@ -139,11 +148,11 @@ local function describe_rows(model)
   entries[#entries + 1] = model.null and "null = " .. code.quote(model.null)
   entries[#entries + 1] = model.voters and #model.voters < declared and "members = " .. code.list(model.voters) or nil
   return {
-    basis = model.is_judged and "seen" or "guess",
+    basis = model.tested.roles and "tested" or model.is_judged and "seen" or "guess",
     label = "proposal",
     entries = entries,
     summary = ("%s; votes: %s"):format(name_row(model.proposal), table.concat(lists.map(model.votes, name_row), ", ")),
-    evidence = ("%d decisions went through these message types%s"):format(
+    evidence = model.tested.roles or ("%d decisions went through these message types%s"):format(
       #model.slots,
       model.is_judged and "" or ", but no run has tested these roles"
     ),
@@ -215,16 +224,6 @@ local function describe_changes(model)
   )
 end
 
--- Whether no view change grew by a report of the prepared value, in whatever form.
-local function hides_prepared(model)
-  local changes = lists.filter(model.rows, function(row) return row.kind == "view_change" end)
-  local function may_report(row)
-    local function differs(message) return math.abs(#message.c.bytes - #row.own[1].c.bytes) >= REPORT_BYTES_MIN end
-    return #(row.carries or {}) > 0 or lists.find(row.own, differs)
-  end
-  return model.has_left_prepared and #model.votes > 1 and #changes > 0 and not lists.find(changes, may_report)
-end
-
 -- A member that was always empty may hold statements in a situation that the runs did not reach.
 local function describe_unseen(model)
   local unseen = {}
@@ -251,15 +250,8 @@ local function describe_unseen(model)
   if #unseen == 0 then return nil end
   local names = table.concat(unseen, ", ")
   local advice = "If proposals or votes belong there, describe them with `carries`, as the manual's coverage.md shows"
-  if not hides_prepared(model) then
-    local when = model.has_left_prepared and ", even in a view change that interrupted a decision" or ""
-    return describe_unknown("the contents of " .. names, ("No run has shown any contents%s. %s"):format(when, advice))
-  end
-  return {
-    basis = "possible bug",
-    summary = ("%s stayed empty, although a value was prepared. The gate cannot test this yet"):format(names),
-    evidence = "A view change that hides a prepared value can cause a fork. " .. advice,
-  }
+  local when = model.has_left_prepared and ", even in a view change that interrupted a decision" or ""
+  return describe_unknown("the contents of " .. names, ("No run has shown any contents%s. %s"):format(when, advice))
 end
 
 local function describe_unmatched(model)
@@ -315,8 +307,7 @@ local function describe_decisions(model)
     }
   end
   local is_named_only = decided.is_named_only and not (decided.has_value and model.is_judged)
-  local evidence = decided.is_counted
-      and "the line has no sequence number, so lines are counted and the rule `decide` is off"
+  local evidence = decided.is_counted and "the line has no sequence number, so lines are counted"
     or is_named_only and "the line's text suggests a decision, and its number rises on all replicas"
     or decided.has_value and ("all replicas logged the same %d decisions"):format(decided.agreed)
     or ("all replicas logged %d decisions, whose values are taken from the votes"):format(decided.agreed)
@@ -346,6 +337,15 @@ local function describe_loss(model)
       "With this entry, turncoat reports a replica that " .. "never catches up",
       'loss = "retransmitted"'
     )
+  end
+  if transfers ~= "" then
+    return {
+      basis = "guess",
+      label = "catch-up",
+      summary = transfers,
+      entries = { 'loss = "retransmitted"' },
+      evidence = "replicas sent these after faults",
+    }
   end
   return {
     basis = "guess",
@@ -396,7 +396,7 @@ local function describe_unverified(model)
   local cause = model.key_count == 0 and "No key was found among the project's files: give `key` in the cluster file. "
     or "No key of the project verifies a usual encoding of these messages. "
   return row
-    and describe_unknown(
+    and describe_uncomputed(
       "how these messages are signed: " .. name_rows(model, is_open),
       cause .. "With this entry, turncoat can sign forged messages",
       ("sign = ed25519 { over = function(m) return … end, into = %s }"):format(
@@ -411,7 +411,7 @@ local function describe_inner(model)
     return field and ("%s of %s"):format(code.leaf(field), name_row(row)) or nil
   end)
   return #found > 0
-      and describe_unknown(
+      and describe_uncomputed(
         "the field " .. table.concat(found, ", "),
         "It looks like a second signature. Add `inner` "
           .. "to the vote's entry in `says`. Otherwise replicas may reject forged votes for this field alone, "
@@ -422,14 +422,14 @@ end
 
 local function describe_value(model)
   if not lists.all(model.votes, function(row) return row.value or (row.stated or {}).value end) then
-    return describe_unknown(
+    return describe_uncomputed(
       "the value that votes name",
       "No field of these votes matches the proposal. Add `value` to their entries in `says`, "
         .. "so that oracles can compare them"
     )
   end
   return not (model.proposal.value or model.proposal.computed_value or model.proposal.stated_value)
-      and describe_unknown(
+      and describe_uncomputed(
         "how to compute the value " .. "that votes name from a proposal",
         "Add value = function(m) return sha256(…) end to the proposal's entry in `says`. "
           .. "Both `rules` and `second` need it"
@@ -441,7 +441,7 @@ local function describe_second(model)
   local lines = model.second or model.refused_second
   local entry = write_function("second", "m, c", table.concat(lines or { "m.request = …", "m.digest = …" }, "\n"))
   if not model.second then
-    return describe_unknown(
+    return describe_uncomputed(
       "how a second proposal is made",
       (lines and model.second_refusal .. ". " or "")
         .. "To let a traitor equivocate, write a function `second` that turns the proposal m into another valid one",
@@ -459,37 +459,31 @@ local function describe_second(model)
 end
 
 local function describe_rules(model)
-  if model.refuted_rules then return questions.ask_rules(model) end
-  if not model.rules then
+  if not model.fits then
     return describe_unknown(
       "the rules",
-      (model.rules_refusal or "Rules need the sequence number and the value of proposals and votes")
-        .. ". With rules, probes can find missing checks",
+      "They depend on how views change, which no experiment has shown. With rules, probes can find missing checks",
       "rules = pbft {}"
     )
   end
-  local text = rules.write(model.rules)
+  if not model.rules then return questions.ask_family(model) end
+  local text = families.write(model.rules)
   return {
     basis = model.rules_evidence and "seen" or "guess",
     label = "rules",
     summary = text,
     entries = { "rules = " .. text },
-    evidence = model.rules_evidence or "no run was checked against these rules",
+    evidence = "only this preset fits, and " .. (model.rules_evidence or "no run was checked against it"),
   }
 end
 
-local function describe_broken(broken)
-  local consequence = ("If that is intended, add %s = false to the rules"):format(broken.rule)
-  if broken.variant == "false" then
-    consequence = "Some correct protocols allow that, so this file turns the rule off"
-  elseif broken.variant then
-    consequence = "Some correct protocols allow that, so this file uses a weaker form of the rule"
-  end
-  return {
-    basis = "possible bug",
-    summary = ("a replica broke the rule `%s`, although no message was forged"):format(broken.rule),
-    evidence = ("%s. %s"):format(broken.text:match("^[^;]*"), consequence),
-  }
+local function describe_additions(model)
+  local additions = families.write_additions(model)
+  return additions
+    and describe_unknown(
+      "whether your rules should have " .. additions,
+      "The traffic suggests it, but init does not change your line"
+    )
 end
 
 -- Makes a part give way to a person's entry.
@@ -524,11 +518,11 @@ function sections.list(model, folder)
       describe_inner,
       unless_stated("second", "forgery", describe_second),
       unless_stated("rules", "rules", describe_rules),
+      describe_additions,
     }
   end
   return lists.join {
     lists.map(parts, function(describe) return describe(model, folder) end),
-    lists.map(model.rules and model.rules.broken or {}, describe_broken),
     model.doubts,
   }
 end

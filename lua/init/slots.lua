@@ -3,9 +3,11 @@
 -- which separates the phases.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local choices, facts = host.use "choices", host.use "facts"
+local families = require "init.families"
 local slots = {}
 
 local MOST, SLOTS_MIN, REPEATS_MAX = 0.7, 3, 3
+local QUORUM_MIN, STEPS_MAX = 3, 8 -- signers of a certificate; types among which the votes are chosen
 ---Fewer voters tolerate no fault, so the silent replicas are more likely broken than meant not to vote.
 slots.VOTERS_MIN = 4
 local NO_STEP = { request = 1, reply = 1, routine = 1, view_change = 1, new_view = 1 }
@@ -140,14 +142,27 @@ local function is_inherited(row, key)
     end)
 end
 
--- The links for the sequence number or the value, one for each field. Stated fields leave no choice.
+-- The links for the sequence number or the value, one for each field. A field that the owner has stated for one of the
+-- two rows leaves no choice, and neither does the namesake of a field in another stated row.
 local function rank_links(model, rows, topic, links, score)
-  for side, row in pairs(rows) do
-    local stated = facts.express((row.stated or {})[topic], model.layer and model.layer.name)
-    local fitting = lists.filter(links, function(link) return link[side] and link[side].field == stated end)
+  local function narrow(selector)
+    local fitting = lists.filter(links, selector)
     if #fitting > 0 then links = fitting end
   end
+  for side, row in pairs(rows) do
+    local stated = facts.express((row.stated or {})[topic], model.layer and model.layer.name)
+    narrow(function(link) return link[side] and link[side].field == stated end)
+  end
+  local is_stated = families.list_stated_names(model, topic)
+  narrow(function(link) return is_stated[link.key.leaf] end)
   return lists.map(lists.group(lists.rank(links, score), "key"), 1)
+end
+
+local function holds_quorum(message)
+  return lists.find(
+    message.fields,
+    function(field) return message.kinds[field] == "list" and #message.parts[field] >= QUORUM_MIN end
+  )
 end
 
 -- How the row's messages follow the proposals; nil if they do not.
@@ -180,6 +195,8 @@ local function find_step(model, proposal, row)
     counter = counter,
     value = value,
     delay = main.delay,
+    matches = main.matches,
+    has_list = lists.share(row.calm, holds_quorum) > 0.5,
     candidates = { sequence = counters, value = values },
     senders = main.key.senders,
     -- All senders have the same bytes. If those of the first vote differ, this is more likely a certificate.
@@ -188,60 +205,112 @@ local function find_step(model, proposal, row)
   }
 end
 
--- The steps that at least so many replicas send are the votes. `certificates` has the step that announces each quorum.
-local function select_votes(steps, senders)
-  local function is_vote(step)
+local function list_leaves(step) return lists.map(step.row.calm[#step.row.calm].fields, code.leaf) end
+
+-- A vote speaks for one replica. Unlike the first vote, a certificate has a list of signers, or it has one signature
+-- and is the same from all senders.
+local function is_like_certificate(step, first)
+  local is_signed = lists.find(list_leaves(step), function(leaf) return names.suggests(leaf, "signature") end)
+  return step.value
+    and ((step.has_list and not first.has_list) or (step.is_copied and not first.is_copied and is_signed))
+end
+
+-- Sets `likeness` of the steps that may be votes, and returns them. It is positive for those that behave like one.
+local function rate_steps(steps)
+  local most = (lists.best(steps, "senders") or { senders = 0 }).senders
+  local possible = lists.filter(steps, function(step)
     if step.row.stated then return step.row.stated.made == "vote" end
-    return step.senders >= senders and not (step.is_copied and not steps[1].is_copied)
+    return step.senders > 1
+  end)
+  local first, has_committed = lists.find(possible, "value") or possible[1], false
+  for _, step in ipairs(possible) do
+    local is_named, is_shared = names.suggests(step.row.name, "commit"), lists.set(list_leaves(first))
+    local is_single = not (step.is_copied and not first.is_copied)
+      and (is_named or not is_like_certificate(step, first))
+    local is_plain = is_single and step.senders > most // 2 and (step.value or is_named or not first.value)
+    local is_vote = step.row.stated or (is_plain and not has_committed)
+    step.likeness = (is_vote and 1 or -2) + lists.share(list_leaves(step), function(leaf) return is_shared[leaf] end)
+    step.is_ruled_out = not is_vote and (not step.value or is_like_certificate(step, first))
+    has_committed = has_committed or (is_vote and is_named)
   end
-  local has_values = lists.find(steps, function(step) return is_vote(step) and step.value end)
-  local certificates = {}
-  local votes, is_complete = { certificates = certificates }, false
-  for _, step in ipairs(steps) do
-    local is_named = names.suggests(step.row.name, "commit")
-    local fits = step.row.stated or (not is_complete and (step.value or is_named or not has_values))
-    if is_vote(step) and fits and #votes < #PHASES then
-      votes[#votes + 1], is_complete = step, is_named
-    elseif not is_vote(step) and #votes > 0 and votes[#votes].is_collected then
-      certificates[votes[#votes]] = certificates[votes[#votes]] or step
+  return lists.first(lists.filter(possible, function(step) return not step.is_ruled_out end), STEPS_MAX)
+end
+
+-- All ways to choose so many of the steps from this place on, in their order.
+local function list_subsets(steps, count, from)
+  if count == 0 then return { {} } end
+  local subsets = {}
+  for place = from, #steps do
+    for _, rest in ipairs(list_subsets(steps, count - 1, place + 1)) do
+      subsets[#subsets + 1] = lists.join { { steps[place] }, rest }
     end
   end
-  local last = votes[#PHASES]
-  if
-    last
-    and certificates[votes[#PHASES - 1]]
-    and last.is_collected
-    and not certificates[last]
-    and not last.row.stated
-  then
-    votes[#PHASES] = nil -- the collector does nothing with them, so they only acknowledge its last certificate
+  return subsets
+end
+
+-- The step that announces the quorum of each vote. A quorum needs a link's latency to form.
+local function find_certificates(model, steps, votes)
+  local certificates, is_vote = {}, lists.set(votes)
+  for _, step in ipairs(steps) do
+    local vote = lists.best(
+      votes,
+      function(other)
+        return other.delay + (other.is_collected and 0 or (model.latency or 0) / 2) <= step.delay and other.delay
+      end
+    )
+    local fits = vote
+      and (step.row.stated or is_like_certificate(step, votes[1]) or (vote.is_collected and not step.is_collected))
+    if fits and not is_vote[step] then certificates[vote] = certificates[vote] or step end
   end
-  return votes
+  return certificates
 end
 
 local function name_votes(votes)
   return table.concat(lists.map(votes, function(step) return step.row.name end), ", ")
 end
 
--- The candidates for the votes on a proposal: what most replicas send, what several send, and each without one type.
+-- The candidates for the votes on a proposal, which all have the same number of phases. That is the number in the
+-- owner's rules, or else the number of types that behave like votes.
 local function list_votings(model, proposal, rows)
   local steps = lists.rank(
     lists.map(rows, function(row) return find_step(model, proposal, row) end),
     function(step) return -step.delay end
   )
-  local most = (lists.best(steps, "senders") or { senders = 0 }).senders
-  local senders = math.max(2, most // 2 + 1)
-  local votings = { select_votes(steps, senders), select_votes(steps, 2) }
-  for i = #votings[1], 1, -1 do
-    local others = lists.filter(steps, function(step) return step ~= votings[1][i] or step.row.stated end)
-    votings[#votings + 1] = select_votes(others, senders)
-  end
-  return lists.map(lists.group(lists.filter(votings, 1), name_votes), 1)
+  local possible, phases = rate_steps(steps), families.list_stated_phases(model)
+  local plain = lists.filter(possible, function(step) return step.likeness > 0 end)
+  local count = phases and math.min(#phases, #possible) or math.min(#plain, #PHASES)
+  return lists.rank(count > 0 and list_subsets(possible, count, 1) or {}, function(votes)
+    local score = 0
+    for place, step in ipairs(votes) do
+      local is_in_place = step.row.stated and step.row.stated[1] == (phases or PHASES[count])[place]
+      score = score + step.likeness + (step.row.stated and 10 or 0) + (is_in_place and 10 or 0) - step.delay
+    end
+    votes.certificates = find_certificates(model, steps, votes)
+    return score
+  end)
+end
+
+-- The owner's rules name the phases, unless one of the owner's rows has taken that name.
+local function name_phases(model, steps)
+  local first, last = steps[1].row, steps[#steps].row
+  local is_tendermint = names.suggests((first.stated or {})[1] or first.name, "prevote")
+    or (last.stated or {})[1] == "precommit"
+  local phases = families.list_stated_phases(model)
+    or #steps == 2 and is_tendermint and { "prevote", "precommit" }
+    or PHASES[#steps]
+  local is_taken = lists.set(lists.map(steps, function(step) return (step.row.stated or {})[1] end))
+  local free = lists.filter(phases, function(phase) return not is_taken[phase] end)
+  return lists.map(steps, function(step)
+    local stated = (step.row.stated or {})[1]
+    if type(stated) ~= "string" then return table.remove(free, 1) end
+    if not lists.set(phases)[stated] then table.remove(free, 1) end
+    return stated
+  end)
 end
 
 local function fill_row(step, kind, phase)
   local row = step.row
-  row.kind, row.phase, row.step = kind, row.stated and row.stated[1] or phase, step
+  row.kind, row.phase, row.step = kind, phase, step
   row.sequence, row.value = step.counter and step.counter.key.field, step.value and step.value.key.field
 end
 
@@ -253,7 +322,9 @@ local function fill_proposal(model)
       proposal.keys,
       function(key) return key.is_counter and key.is_dense and score_counter { key = key } end
     )
-  if key and value and names.suggests(key.leaf, "view") then -- votes name the view, and the block has a height
+  local is_stated = key and families.list_stated_names(model, "sequence")[key.leaf]
+  -- Votes may name only the view, while the block has a height.
+  if key and value and not is_stated and names.suggests(key.leaf, "view") then
     key = lists.find(
       proposal.keys,
       function(other) return other.is_dense and names.suggests(other.leaf, "sequence") end
@@ -320,8 +391,7 @@ function slots.find(model)
   for topic, links in pairs(steps[1].candidates) do
     choices.take(model, topic, links, function(link) return code.leaf(link.key.field) end)
   end
-  local phases = #steps == 2 and names.suggests(steps[1].row.name, "prevote") and { "prevote", "precommit" }
-    or PHASES[#steps]
+  local phases = name_phases(model, steps)
   for i, step in ipairs(steps) do
     fill_row(step, "vote", phases[i])
     step.certificate = steps.certificates[step]

@@ -1,6 +1,7 @@
 -- Tests a person's entries about meaning. Each check raises a Contradiction with what the program sent or printed.
 local code, facts, lists, misfits = host.use "code", host.use "facts", host.use "lists", host.use "misfits"
 local questions = host.use "questions"
+local families = require "init.families"
 local stated = {}
 
 local ITEMS = { "sequence", "value", "signer" } -- a view of 0 may be left out of every message
@@ -63,6 +64,8 @@ local function contradict_misfit(model, misfit)
   local text = misfit.finding
       and "in a run without faults, " .. misfit.text .. ". If the entry is right, your program has a bug"
     or misfit.text
+  local additions = misfit.key == "rules" and families.write_additions(model)
+  if additions then text = text .. ". The traffic suggests these entries for your rules: " .. additions end
   facts.contradict(found, keys, text, list_samples(model, misfit.key))
 end
 

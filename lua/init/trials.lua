@@ -1,11 +1,12 @@
 -- Learns a model from experiments, and tests its guesses on the program.
 local choices, facts, learn, lists = host.use "choices", host.use "facts", host.use "learn", host.use "lists"
-local misfits, rules, runs = host.use "misfits", host.use "rules", host.use "runs"
+local misfits, runs = host.use "misfits", host.use "runs"
 local stated = host.use "stated"
+local breaches, families = require "init.breaches", require "init.families"
 local trials = {}
 
 local EXIT_USAGE, UNAVAILABLE = 64, 503
-local ROUNDS_MAX, REVISIONS_MAX = 3, 10
+local REVISIONS_MAX = 10
 local LOG_SLACK = 8192 -- bytes that the disk may count beyond those of a log
 local TOPICS = { "votes", "decided", "value", "sequence", "proposal", "type" }
 local BLAMED =
@@ -108,7 +109,8 @@ function trials.disturb(setup, outline)
   else
     local deaf = made[3].report
     model.has_left_prepared = lists.find(made, function(run) return run.report.has_left_prepared end) ~= nil
-    model.has_caught_up, setup.catches_up = deaf.has_caught_up and not deaf.has_skipped, deaf.has_caught_up
+    model.has_caught_up, setup.catches_up =
+      deaf.has_caught_up and (model.is_sparse or not deaf.has_skipped), deaf.has_caught_up
     read_storage(setup, model, made[2])
   end
   note_errors(model, made)
@@ -163,13 +165,30 @@ local function has_entry(model, key)
   return model.proposal or facts.has_roles(model.project.facts)
 end
 
--- What a description lacks is a cost too. Otherwise the one that says least would win.
-local function weigh_gaps(model)
-  local has_rules = model.rules or model.project.facts.entries.rules
-  return (model.proposal and 0 or 2 * COSTS.says)
-    + (model.decided and 0 or 2 * COSTS.decided)
-    + (has_rules and 0 or 2 * COSTS.rules)
-    + ((model.decided or {}).is_counted and COSTS.rules or 0)
+-- How much a description checks, in each respect.
+local function measure_checks(model)
+  local votes, decided = model.votes or {}, model.decided or {}
+  local read = table.concat(decided.entries or {}, " ")
+  return {
+    #votes,
+    #lists.filter(votes, "value"),
+    #lists.filter(votes, "view"),
+    #lists.filter(votes, "sequence"),
+    #lists.filter(votes, "signing"),
+    model.rules and 1 or 0,
+    model.decided and 1 or 0,
+    decided.is_counted and 0 or 1,
+    read:find("value =") and 1 or 0,
+    read:find("state =") and 1 or 0,
+  }
+end
+
+local function checks_less(model, other)
+  local theirs = measure_checks(other)
+  for i, amount in ipairs(measure_checks(model)) do
+    if amount < theirs[i] then return true end
+  end
+  return false
 end
 
 ---@class Score how a description fared in runs without forged messages
@@ -179,21 +198,13 @@ end
 ---@field findings table[]
 ---@field cost number
 
--- Judges experiments by the whole description, until no rule is left to weaken.
+-- Judges experiments by the whole description.
 local function judge(setup, model, names)
-  local made, findings
-  for _ = 1, ROUNDS_MAX do
-    made = trials.make(setup, runs.draft(setup, model), names, true)
-    findings = runs.list_findings(made)
-    -- the rows lack something that the preset needs
-    if model.rules and made[1].exit == EXIT_USAGE and not made[1].start_ns then
-      model.rules, model.rules_refusal = nil, ("%s was refused: %s"):format(rules.write(model.rules), made[1].error)
-      return judge(setup, model, names)
-    end
-    local function weaken(finding)
-      return finding.oracle == "justification" and model.rules and rules.weaken(model, finding)
-    end
-    if #lists.filter(findings, weaken) == 0 then break end
+  local made = trials.make(setup, runs.draft(setup, model), names, true)
+  local findings = runs.list_findings(made)
+  if model.rules and made[1].exit == EXIT_USAGE and not made[1].start_ns then -- init then asks for the family
+    model.rules.lack, model.rules = "what this error names: " .. made[1].error, nil
+    return judge(setup, model, names)
   end
   local found = lists.filter(misfits.list(made), function(misfit)
     if misfit.key == "run" then return #findings == 0 end -- an early finding ends a run with an error
@@ -205,7 +216,7 @@ local function judge(setup, model, names)
         and { key = key, text = finding.text:match("^[^;]*"), rule = finding.rule, finding = finding }
       or nil
   end
-  local cost = weigh_gaps(model)
+  local cost = 0
   for _, misfit in ipairs(found) do
     cost = cost + COSTS[misfit.key]
   end
@@ -219,104 +230,51 @@ local function inherit(model, old)
   return model
 end
 
-local function describe_score(name, score)
-  return ("%s: %s"):format(name, score.misfits[1] and score.misfits[1].text or "it would leave more unchecked")
+-- The choices that may have caused the misfits. A fork or a double vote stands, since another log line or another field
+-- could only hide it.
+local function list_topics(score)
+  local topics = {}
+  for _, misfit in ipairs(score.misfits) do
+    if not misfit.finding then return TOPICS end
+    local oracle = misfit.finding.oracle
+    if oracle == "agreement" or oracle == "state-digest" or oracle == "equivocation" then return {} end
+    topics.votes, topics.proposal = topics.votes or misfit.key == "rules", topics.proposal or misfit.key == "rules"
+    topics.decided = topics.decided or misfit.key == "decided" or misfit.rule == "decide"
+  end
+  return lists.filter(TOPICS, function(topic) return topics[topic] end)
 end
 
--- Tries other candidates in the same experiments, one choice at a time, for as long as the best one has misfits.
+-- Tries the candidates that check as much in the same experiments, one choice at a time, while the best has misfits.
 local function revise(setup, best, names, topics)
-  local weighed, others = { describe_score("the first choice", best) }, choices.list_others(best.model, topics)
-  while #best.misfits > 0 and #others > 0 and #weighed <= REVISIONS_MAX do
+  local others = choices.list_others(best.model, topics)
+  for _ = 1, REVISIONS_MAX do
+    if #best.misfits == 0 or #others == 0 then break end
     local other = table.remove(others, 1)
     local model = inherit(learn.revise(best.model, other.picks), best.model)
-    local score = weigh_gaps(model) < best.cost and judge(setup, model, names)
-    if score then weighed[#weighed + 1] = describe_score(("%s %s"):format(other.topic, other.name), score) end
-    if score and score.cost < best.cost then
+    local score = not checks_less(model, best.model) and judge(setup, model, names)
+    if score and score.cost < best.cost and not checks_less(model, best.model) then -- its rules may have been refused
       topics = lists.filter(topics, function(topic) return topic ~= other.topic end)
       local same = lists.filter(others, function(rest) return rest.topic == other.topic end)
       best, others = score, lists.join { same, choices.list_others(model, topics) }
     end
   end
-  return best, weighed
-end
-
--- Takes out of a description what a run without faults has refuted, so that its gate reports no false violation.
-local function withdraw(score, weighed)
-  local model, refutations = score.model, score.model.refutations or {}
-  local misfit = lists.best(score.misfits, function(item) return COSTS[item.key] end)
-  if misfit.key == "rules" and model.rules then
-    local strict = "rules = " .. rules.write(model.rules)
-    for _, broken in ipairs(lists.filter(score.misfits, "rule")) do
-      model.rules.entries[broken.rule] = "false"
-    end
-    model.rules, model.refuted_rules, refutations.rules =
-      nil, { strict, "rules = " .. rules.write(model.rules) }, weighed
-  elseif misfit.key == "sign" and model.signing then
-    model.signing = nil
-    for _, row in ipairs(model.rows) do
-      row.signing = nil
-    end
-  elseif misfit.key == "decided" or (model.decided and not model.proposal) then
-    learn.drop_decided(model)
-    refutations.decided = weighed
-  elseif model.proposal then
-    model, refutations.roles = inherit(learn.drop_roles(model), model), weighed
-  else
-    host.refuse(misfit.text, score.made[1].exit)
-  end
-  model.refutations = refutations
-  return model
-end
-
--- Returns the best description that a run without faults does not refute.
-local function settle(setup, model, watched)
-  for _ in pairs(COSTS) do
-    local first = watched or judge(setup, model, { "watch" })
-    watched = nil
-    if #first.misfits == 0 or first.made[1].is_overdue then return model end
-    stated.check_reading(first)
-    local score, weighed = revise(setup, first, { "watch" }, model.refutations and {} or TOPICS)
-    if #score.misfits == 0 then return score.model end
-    stated.check_findings(score)
-    model = withdraw(score, weighed)
-    setup.keep(model)
-  end
-  return model
-end
-
-local function note_findings(model, findings)
-  for _, finding in ipairs(findings) do
-    if finding.oracle ~= "justification" or not model.rules then
-      add_doubt(
-        model,
-        "possible bug",
-        ("the cluster violated %s, although no message was forged"):format(finding.oracle),
-        ("In the experiment `%s`, %s. Either the program or this file is wrong%s"):format(
-          finding.run.name,
-          finding.text,
-          finding.oracle == "total-order"
-              and ". If decisions from a peer have another log line, `decided` must read it too"
-            or ""
-        )
-      )
-    end
-  end
+  return best
 end
 
 -- The experiments with faults begin without any, so a description that passes them needs no other run.
 local function choose_description(setup, model)
-  local function list_names(chosen)
-    return chosen.proposal and list_faults(setup)[1] and list_faults(setup) or { "watch" }
-  end
-  local score = judge(setup, model, list_names(model))
+  local names = model.proposal and list_faults(setup)[1] and list_faults(setup) or { "watch" }
+  local score = judge(setup, model, names)
   if #score.misfits == 0 then return score end
-  local settled = settle(setup, model, score.made[1].name == "watch" and score or nil)
-  if settled ~= model or settled.refutations then score = judge(setup, settled, list_names(settled)) end
-  local blames_log = lists.find(
-    score.misfits,
-    function(misfit) return misfit.key == "decided" or misfit.rule == "decide" end
-  )
-  return blames_log and not settled.refutations and revise(setup, score, list_names(settled), { "decided" }) or score
+  local watched = names[1] == "watch" and score or judge(setup, model, { "watch" })
+  if #watched.misfits > 0 and not watched.made[1].is_overdue then
+    stated.check_reading(watched)
+    watched = revise(setup, watched, { "watch" }, list_topics(watched))
+    stated.check_findings(watched)
+    if #watched.misfits > 0 then return watched end
+    score = judge(setup, watched.model, names)
+  end
+  return lists.set(list_topics(score)).decided and revise(setup, score, names, { "decided" }) or score
 end
 
 ---Chooses between the candidates, and tests signatures, second proposals and rules. Raises a Contradiction.
@@ -324,24 +282,28 @@ end
 ---@param model Model
 ---@return Model
 function trials.test(setup, model)
+  families.check_stated(model)
   if facts.has_signing(setup.facts) and not model.signing and not setup.has_keys then
     misfits.watch_with_keys(setup, model)
   end
   local score = choose_description(setup, model)
   local made, steps = score.made, 0
   model = score.model
-  note_errors(model, made)
-  note_findings(model, score.findings)
+  if #score.findings == 0 then note_errors(model, made) end
+  breaches.note(score)
   for _, oracle in ipairs(lists.join(lists.map(made, function(run) return run.result.oracles end))) do
     if oracle.name == "justification" then steps = steps + oracle.compared end
   end
-  model.rules_evidence = steps > 0 and ("%d steps were checked against these rules"):format(steps) or nil
+  model.rules_evidence = steps > 0 and ("%d steps were checked against it"):format(steps) or nil
+  if score.findings[1] and not made[1].report.has_begun then -- the finding ended the run, and the suite needs a report
+    made = trials.make(setup, runs.draft(setup, model), { "watch" }, false)
+  end
   model.report, model.open, model.is_judged = made[1].report, made[1].open, made[1].report.has_begun
   stated.confirm(score)
   setup.keep(model)
   if not (model.report.kinds or {}).propose then return model end
   -- The candidates are tried on a copy, so that the end of the budget leaves none of them in the files.
-  local trial = setmetatable({ rules = false, refuted_rules = false }, { __index = model })
+  local trial = setmetatable({ rules = false }, { __index = model })
   test_seconds(setup, trial)
   for _, name in ipairs { "second", "refused_second", "second_refusal", "second_evidence" } do
     model[name] = trial[name]

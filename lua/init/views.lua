@@ -2,6 +2,7 @@
 -- timers. The types that remain are requests, replies, catch-up or of no concern.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local messages, protobuf = host.use "messages", host.use "protobuf"
+local facts, families = require "init.facts", require "init.families"
 local views = {}
 
 -- The sums that may give the leader, each with its factors of the view and of the sequence number.
@@ -16,10 +17,31 @@ end
 
 local function read_view(row, message) return fields.number(message, row.view) or 0 end
 
--- The view is a number that is the same in all messages until the leader falls silent, and then rises.
+-- Whether the field counts the slots of the run without faults.
+local function is_counter(row, field)
+  return lists.find(row.keys, function(key) return key.field == field and key.is_counter and key.is_dense end) ~= nil
+end
+
+-- A counter of views leaves out that of a silent leader. A height does not, since the next leader proposes it again.
+local function has_gap(silent, field)
+  local numbers = lists.keys(lists.set(lists.map(silent, function(message)
+    local report = message.run.report
+    local is_lost = message.from == report.leader and message.time >= report.silent_at - 0.002
+    return not is_lost and fields.number(message, field) or nil
+  end)))
+  return #numbers > 0 and numbers[#numbers] - numbers[1] >= #numbers
+end
+
+-- The view is the number that rises when a silent leader is replaced. Otherwise it is constant, or counts the slots.
+-- Until a run has shown that, a field's name decides.
 local function find_view_field(model, row)
-  local silent = select_silent(row.own)
+  local silent, is_stated = select_silent(row.own), families.list_stated_names(model, "view")
+  local was_replaced = lists.find(
+    silent,
+    function(message) return message.time >= (message.run.report.replaced_at or math.huge) end
+  )
   local function rises(field)
+    if is_counter(row, field) then return was_replaced and has_gap(silent, field) end
     local first = fields.number(row.calm[#row.calm], field) or 0
     return lists.find(silent, function(message)
       local step = (fields.number(message, field) or 0) - first
@@ -43,9 +65,16 @@ local function find_view_field(model, row)
     -- Replicas that connect late may lose the first view.
     local settled = table.move(row.calm, #row.calm // 4 + 1, #row.calm, 1, {})
     local is_steady = #lists.distinct(settled, function(message) return read(message) or 0 end) == 1
-    local score = (is_named and 2 or 0) + (is_steady and rises(field) and 3 or 0)
-    return score > 0 and score - code.depth(field) - names.weigh(code.leaf(field), { signer = 1, parent = 1 })
+    local is_constant = #lists.distinct(row.own, function(message) return read(message) or 0 end) == 1
+    local score = (is_named and not (was_replaced and is_constant) and 2 or 0)
+      + ((is_steady or is_counter(row, field)) and rises(field) and 3 or 0)
+      + (is_stated[code.leaf(field)] and 10 or 0)
+    local weights = { signer = 1, parent = 1, epoch = 0.5 }
+    return score > 0 and score - code.depth(field) - names.weigh(code.leaf(field), weights)
   end)
+  if type((row.stated or {}).view) == "string" then
+    row.view = facts.express(row.stated.view, model.layer and model.layer.name)
+  end
   return row.view and rises(row.view)
 end
 
@@ -83,10 +112,15 @@ local function classify_change(model, row, silenced)
       and field ~= model.typing.field
       and not field:find("^c%.frame")
       and (fields.number(sent[1], field) or -2) - old
-    local is_view = names.suggests(code.leaf(field), "view")
+    local is_namesake = model.proposal.view
+      and not model.proposal.view:find("%.f%d+$")
+      and code.leaf(field) == code.leaf(model.proposal.view)
+    local is_view = is_namesake or names.suggests(code.leaf(field), "view")
     local is_plausible = step == 1 and (is_view or is_named or #lists.distinct(sent, fields.reader(field)) > 1)
-    local is_near = step and step >= 0 and step <= TERM_MAX and is_named and is_view -- a leader may have several views
-    return (is_plausible or is_near) and (step > 0 and 2 or 0) + (is_view and 3 or 0) - code.depth(field)
+    -- A timeout names the old view, and a leader may have several views.
+    local is_near = step and step >= 0 and step <= TERM_MAX and is_view and (is_named or model.has_block_views)
+    local score = (is_view and 3 or 0) + (is_namesake and 3 or 0) - code.depth(field)
+    return (is_plausible or is_near) and score + (step > 0 and 2 or 0)
   end)
   if not field then return end
   local view = fields.number(sent[1], field)
@@ -95,10 +129,12 @@ local function classify_change(model, row, silenced)
     lists.distinct(lists.join(lists.map(sent, function(message) return lists.keys(message.receivers) end)))
   if #peers == 1 and #receivers == 1 and not is_named then return end
   row.kind = (#peers > 1 or names.suggests(row.name, "view_change")) and "view_change" or "new_view"
-  row.view, row.view_offset = field, view == old and #row.calm == 0 and 1 or 0
+  row.view, row.view_offset = field, view == old and not is_usual and 1 or 0
+  row.first_time = sent[1].time
   local sequence = fields.number(silenced, model.proposal.sequence)
   row.sequence = row.kind == "view_change"
       and sequence
+      and not model.has_block_views
       and lists.best(sent[1].fields, function(other)
         local is_beside = other ~= field
           and other ~= row.signer
@@ -113,6 +149,17 @@ local function classify_change(model, row, silenced)
           and names.weigh(code.leaf(other), { sequence = 1 })
       end)
     or nil
+end
+
+-- A chain has one type of timeout. What replicas send after it is its certificate, even if all of them send that.
+local function place_timeout_certificates(model)
+  local sent = lists.rank(
+    model.rows,
+    function(row) return row.kind == "view_change" and row.first_time and -row.first_time end
+  )
+  for _, row in ipairs(sent) do
+    if row.first_time - sent[1].first_time > (model.latency or 0) / 2 then row.kind = "new_view" end
+  end
 end
 
 -- Votes of a slow path occur only with faults. They have the fields of the other votes, and carry nothing.
@@ -192,6 +239,9 @@ local function find_nil_votes(model)
   )
   if not nothing then return end
   model.has_nil_votes, model.null = true, nothing.key ~= "" and nothing.key or nil
+  if families.get_stated(model) or lists.find(model.rows, function(other) return other.phase and other.stated end) then
+    return
+  end
   for _, other in ipairs(lists.filter(model.rows, "phase")) do
     other.phase = ({ prepare = "prevote", commit = "precommit" })[other.phase] or other.phase
   end
@@ -260,8 +310,8 @@ local function find_timers(model, silenced)
   end
 end
 
----Gives every row a kind, and sets `has_view_changed`, `has_rounds`, `leader`, `timeout` and `timeout_max` of the
----model.
+---Gives every row a kind, and sets `has_view_changed`, `has_rounds`, `has_block_views`, `leader`, `timeout` and
+---`timeout_max` of the model.
 ---@param model Model
 function views.find(model)
   for _, row in ipairs(lists.filter(model.rows, "kind")) do
@@ -272,7 +322,8 @@ function views.find(model)
   for _, row in ipairs(lists.filter(model.rows, "step")) do
     if row.sequence == row.view and row.value and proposal.sequence ~= proposal.view then row.sequence = nil end
   end
-  model.has_rounds = has_rounds(model)
+  model.has_rounds = (families.get_stated(model) or {}).rounds == true or has_rounds(model)
+  model.has_block_views = is_counter(proposal, proposal.view)
   find_nil_votes(model)
   model.is_sparse = model.is_sparse or (proposal.view and proposal.view == proposal.sequence)
   model.leader = find_leader(model)
@@ -288,6 +339,7 @@ function views.find(model)
     if not row.kind and silenced then classify_change(model, row, silenced) end
     if not row.kind then classify_rest(model, row) end
   end
+  if model.has_block_views then place_timeout_certificates(model) end
   if silenced then find_timers(model, silenced) end
 end
 

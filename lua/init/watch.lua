@@ -40,8 +40,7 @@ return function(options)
   end
   learn.complete(model)
   -- Rules that fit one view would blame correct replicas in the next.
-  model.rules, model.rules_refusal =
-    nil, "Normal traffic does not show what a view change allows. 'turncoat init' learns that"
+  model.rules, model.fits = nil, nil
   model.second = model.seconds[1]
   local schema = options.name:gsub("%.lua$", model.wire.encoding == "rlp" and ".rs" or ".proto")
   if model.schema and model.schema.text then

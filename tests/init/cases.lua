@@ -188,8 +188,7 @@ function cases.log_lines()
   expect(
     { log = function(sequence) return ("12:00:%02d executed"):format(sequence) end },
     "sequence = c.state.count",
-    "Guess: the line",
-    "decide = false"
+    "Guess: the line"
   )
   -- "accepted" comes before the votes
   expect({ log = function() return "" end }, "Not known: the log line of a decision")
