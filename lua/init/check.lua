@@ -132,7 +132,8 @@ return function(setup, model)
         report.has_rules and "the replicas followed " .. "the rules" or "probes need `rules`"
       )
     end
-    if model.proposal then check_gaps(report, model, say) end
+    if model.steps then say("fits", "adapter", model.tested.steps) end
+    if model.proposal and not model.steps then check_gaps(report, model, say) end
   elseif exit == 0 then
     say("missing", "experiments", "the cluster made too few proposals")
   end

@@ -319,4 +319,6 @@ function families.check_stated(model)
   facts.contradict(model.project.facts, { "rules" }, table.concat(sentences, ". "), families.list_weighed(model))
 end
 
+families.needs_changes, families.add_leader_vote = needs_changes, add_leader_vote
+
 return families

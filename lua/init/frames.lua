@@ -220,8 +220,8 @@ end
 local function find_payload(lead, content) return lead ~= "word" and lead + 1 or content:match("^%w[^{]*(){") or 1 end
 
 -- How many bytes follow the payload that begins at `first`; nil if none begins there.
-local function measure_trailer(encoding, content, first)
-  if type(encoding) == "function" then return first <= #content and encoding(content:sub(first)) and 0 or nil end
+local function measure_trailer(encoding, content, first, path)
+  if type(encoding) == "function" then return first <= #content and encoding(content:sub(first), path) and 0 or nil end
   if encoding == "proto" then return first < #content and protobuf.parse(content:sub(first)) and 0 or nil end
   if encoding == "rlp" then return first + 8 < #content and items.parse(content:sub(first)) and 0 or nil end
   local length = content:find(encoding == "json" and "^[{[]" or "^[\129-\159\220-\223]", first)
@@ -271,7 +271,9 @@ local function fit_payloads(framing, encoding, samples)
   if can_wrap and encoding == "json" then leads[#leads + 1] = "word" end
   local best, best_count, few = nil, FIT * #samples, lists.sample(samples, 4)
   for _, lead in ipairs(leads) do
-    local function measure(frame) return measure_trailer(encoding, frame.content, find_payload(lead, frame.content)) end
+    local function measure(frame)
+      return measure_trailer(encoding, frame.content, find_payload(lead, frame.content), frame.path)
+    end
     local groups = lists.find(few, measure) and lists.group(samples, measure) or {}
     local fitting = lists.best(groups, function(group) return (can_wrap or group.key == 0) and #group end)
     if fitting and #fitting > best_count then
@@ -366,7 +368,10 @@ local function fit_name(stack, named, encodings)
         return lists.all(samples, function(frame) return decompress_content(format, frame.content) ~= "" end)
       end)
     or nil
-  samples = lists.map(samples, function(frame) return { content = decompress_content(compression, frame.content) } end)
+  samples = lists.map(
+    samples,
+    function(frame) return { content = decompress_content(compression, frame.content), path = frame.path } end
+  )
   local wire = fit_encodings(BY_PIECE, encodings or { "rlp", "json", "msgpack", "proto" }, samples)
   if wire then
     wire.stack, wire.compression, wire.name, wire.is_read = stack, compression, named.key, { [named.key] = true }

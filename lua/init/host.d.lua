@@ -41,6 +41,8 @@
 ---@field frame fun(bytes: string, at: integer): integer? the length of the whole frame that begins there
 ---@field open fun(frame: string): Opened[] its messages
 ---@field kind fun(frame: string): string? such as "vote"
+---@field preset fun(): string?, boolean what the reader's adapter names in the standard form, and whether it has a link
+---@field ask fun(request: string): string?, string? that adapter's answer to a line of JSON; or nil and the reason
 ---@field conformance fun(): ConformanceTest[] those of all presets, sorted by name
 ---
 ---@field codec fun(encoding: "json"|"msgpack"|"proto"|"rlp"|integer, schema: integer?) chooses what `decode` and

@@ -6,6 +6,7 @@ local signers, slots, stacks, values, views =
   host.use "signers", host.use "slots", host.use "stacks", host.use "values", host.use "views"
 local choices, facts = host.use "choices", host.use "facts"
 local families = require "init.families"
+local standard = require "init.standard"
 local learn = {}
 
 ---@class Model
@@ -26,6 +27,8 @@ local learn = {}
 ---@field layer { name: string, field: string, inner: string? }? the envelope
 ---@field typing Typing?
 ---@field rows Row[]
+---@field steps StepWords? what the adapter has described in the standard form
+---@field step_groups Message[][]? the messages, by what their steps have
 ---@field proposal Row? all that follows needs it
 ---@field votes Row[] by phase
 ---@field voters integer[]? nil: all replicas vote
@@ -81,6 +84,7 @@ end
 
 -- Tries what may name the types, from the picked candidate on. Returns the first model with a proposal, else the first.
 local function find_roles(reading, picks)
+  if reading.project.facts.is_standard then return standard.find_roles(learn.begin(reading.project, reading, picks)) end
   local first
   for place = picks.type or 1, #reading.typings do
     local model = learn.begin(reading.project, reading, setmetatable({ type = place }, { __index = picks }))
@@ -114,12 +118,12 @@ local function read_messages(base, runs)
 end
 
 local function add_outline(model)
-  if model.proposal then
+  if model.proposal and not model.steps then
     attempt(model, "the signers", signers.find)
     views.find(model)
     attempt(model, "the digest", values.find)
-    attempt(model, "the log", decisions.find, model.runs)
   end
+  if model.proposal then attempt(model, "the log", decisions.find, model.runs) end
   local is_stated = model.project.facts.entries.decided
   if not model.decided or is_stated then attempt(model, "the log", decisions.guess, model.runs) end
   model.pace = model.pace or (model.lines and model.lines[1] or {}).pace
@@ -165,6 +169,7 @@ end
 function learn.complete(model)
   model.is_complete = true
   if not model.proposal then return end
+  if model.steps then return standard.complete(model) end
   messages.use_codec(model)
   attempt(model, "what messages carry", carries.find)
   local is_unsigned = model.project.facts.entries.sign and not model.project.facts.values.sign

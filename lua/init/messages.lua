@@ -255,6 +255,8 @@ function messages.read(model, runs)
     return message.m and fields.flatten(message, model)
   end)
   model.decoded_count = #lists.filter(list, recording.is_between_replicas)
+  model.messages = list
+  if model.project.facts.is_standard then return end
   if model.wire.link == "grpc" then list = open_streams(model, list) end
   model.has_answers = lists.find(list, function(message) return message.c.is_answer end) ~= nil
   open_envelopes(model, list)

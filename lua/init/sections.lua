@@ -4,6 +4,7 @@ local code, frames, lists, project = host.use "code", host.use "frames", host.us
 local rows, signatures, stacks = host.use "rows", host.use "signatures", host.use "stacks"
 local facts, patterns, questions = host.use "facts", host.use "patterns", host.use "questions"
 local families = require "init.families"
+local standard = require "init.standard"
 local sections = {}
 
 local ADDRESS_BYTES = 20
@@ -473,7 +474,8 @@ local function describe_rules(model)
     label = "rules",
     summary = text,
     entries = { "rules = " .. text },
-    evidence = "only this preset fits, and " .. (model.rules_evidence or "no run was checked against it"),
+    evidence = (model.steps and "your adapter names it, and " or "only this preset fits, and ")
+      .. (model.rules_evidence or "no run was checked against it"),
   }
 end
 
@@ -499,7 +501,21 @@ end
 ---@return Section[]
 function sections.list(model, folder)
   local parts = { describe_decisions, describe_pace, describe_stack, describe_messages, describe_roles, describe_types }
-  if model.proposal then
+  if model.proposal and model.steps then
+    parts = {
+      describe_messages,
+      standard.describe_steps,
+      describe_gossip,
+      unless_stated("leader", "leader", describe_leader),
+      describe_decisions,
+      describe_pace,
+      unless_stated("loss", "catch-up", describe_loss),
+      standard.describe_signatures,
+      unless_stated("second", "forgery", standard.describe_second),
+      unless_stated("rules", "rules", describe_rules),
+      describe_additions,
+    }
+  elseif model.proposal then
     parts = {
       describe_messages,
       describe_rows,

@@ -2,6 +2,7 @@
 local code, facts, identities, learn = host.use "code", host.use "facts", host.use "identities", host.use "learn"
 local lists, project, runs, stock = host.use "lists", host.use "project", host.use "runs", host.use "stock"
 local slots, wires = host.use "slots", host.use "wires"
+local standard = require "init.standard"
 local survey = {}
 
 local PIECES_ENOUGH = 3000 -- of traffic, from which a longer run would show nothing new
@@ -178,11 +179,12 @@ end
 
 local function needs_adapter(setup, model)
   local stated = setup.facts.values
-  local has_use = stated.schema or stated.decode or wires.name_link(setup.facts) == "adapter"
+  local has_use = stated.schema or stated.decode or setup.facts.is_standard or wires.name_link(setup.facts) == "adapter"
   return model.project.cluster.has_adapter and not has_use and not model.proposal and not model.is_silent
 end
 
 local function find_stock(setup, model)
+  if setup.facts.is_standard then return nil end
   local is_described = lists.find(lists.keys(setup.facts.entries), function(key) return key ~= "link" end)
   return not setup.is_check and not is_described and stock.find(setup, model) or nil
 end
@@ -232,9 +234,12 @@ end
 function survey.make(setup)
   local model = setup.facts.whole and stock.test_stated(setup)
   if not model then
+    setup.facts.is_checked = setup.is_check
+    standard.detect(setup.facts, setup.model.project.cluster)
     model = observe(setup, setup.model.project)
     model = read_links(setup, setup.is_check and model or find_port(setup, model))
     if not setup.is_check then model = find_validators(setup, model) end
+    standard.check(model)
   end
   setup.idle = list_idle(model)
   return model

@@ -310,6 +310,21 @@ local function find_timers(model, silenced)
   end
 end
 
+local function find_silenced(proposal)
+  return lists.find(
+    select_silent(proposal.own),
+    function(message) return message.time >= (message.run.report.silent_at or math.huge) - 0.002 end
+  )
+end
+
+---Sets `leader`, `timeout` and `timeout_max` of a model whose rows have their kinds.
+---@param model Model
+function views.find_course(model)
+  local silenced = find_silenced(model.proposal)
+  model.leader = find_leader(model)
+  if silenced then find_timers(model, silenced) end
+end
+
 ---Gives every row a kind, and sets `has_view_changed`, `has_rounds`, `has_block_views`, `leader`, `timeout` and
 ---`timeout_max` of the model.
 ---@param model Model
@@ -326,11 +341,7 @@ function views.find(model)
   model.has_block_views = is_counter(proposal, proposal.view)
   find_nil_votes(model)
   model.is_sparse = model.is_sparse or (proposal.view and proposal.view == proposal.sequence)
-  model.leader = find_leader(model)
-  local silenced = lists.find(
-    select_silent(proposal.own),
-    function(message) return message.time >= (message.run.report.silent_at or math.huge) - 0.002 end
-  )
+  local silenced = find_silenced(proposal)
   for _, row in ipairs(model.rows) do
     local made = not row.kind and row.stated and row.stated.made
     if made then row.kind = STATED_KINDS[made] and #row.own > 0 and made or "other" end
@@ -340,7 +351,7 @@ function views.find(model)
     if not row.kind then classify_rest(model, row) end
   end
   if model.has_block_views then place_timeout_certificates(model) end
-  if silenced then find_timers(model, silenced) end
+  views.find_course(model)
 end
 
 return views

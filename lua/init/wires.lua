@@ -11,6 +11,7 @@ local HTTP_LINKS = lists.set { "http", "grpc", "websocket" }
 
 ---The keys of a protocol file that reading needs.
 wires.KEYS = lists.set {
+  "form",
   "link",
   "frame",
   "schema",
@@ -34,7 +35,8 @@ function wires.name_link(found)
 end
 
 local function has_decoder(found)
-  return found.assumed or found.values.schema or found.values.decode or wires.name_link(found) == "adapter"
+  local stated = found.values
+  return found.assumed or stated.form or stated.schema or stated.decode or wires.name_link(found) == "adapter"
 end
 
 ---The entries without which the facts about reading would not load.
@@ -66,6 +68,31 @@ local function open_facts(found, entry)
   if not schema then host.refuse(facts.relocate(found, why)) end
   host.codec(schema.id)
   return schema
+end
+
+local function quote_json(text)
+  return '"' .. text:gsub('[%c"\\\128-\255]', function(byte) return ("\\u%04x"):format(byte:byte()) end) .. '"'
+end
+
+---Makes a request of the open reader's adapter.
+---@param op string
+---@param bytes string
+---@param frame? { path: string?, is_answer: boolean?, head: table<string, string|integer>? } around the bytes
+---@param members? table<string, string|integer> further ones, as JSON
+---@return table<string, any>? answer
+---@return string? why there is none
+function wires.ask_adapter(op, bytes, frame, members)
+  frame, members = frame or {}, members or {}
+  local kind = (frame.head or {}).kind
+  members.op, members.bytes = quote_json(op), '"' .. base64(bytes) .. '"'
+  members.path, members.answer = frame.path and quote_json(frame.path), frame.path and (frame.is_answer and 1 or 0)
+  members.kind = type(kind) == "string" and quote_json(kind) or kind
+  local parts = lists.map(lists.keys(members), function(name) return '"' .. name .. '":' .. members[name] end)
+  local line, why = host.ask("{" .. table.concat(parts, ",") .. "}")
+  local is_json, answer = pcall(from_json, line)
+  if not is_json then return nil, why or "its answer is no JSON" end
+  if (answer.error or "") ~= "" then return nil, tostring(answer.error) end
+  return answer
 end
 
 ---Cuts with the open reader.
@@ -173,8 +200,11 @@ end
 local function find_frames(model, runs, sides)
   local found = model.project.facts
   local schema, failure = open_facts(found, PAYLOADS), nil
-  local function fits(payload)
+  local function fits(payload, path)
     return host.evaluate(function()
+      if path and found.is_standard then
+        return (wires.ask_adapter("decode", payload, { path = path }) or {}).message ~= nil
+      end
       local part = host.open(payload)[1]
       failure = failure or { bytes = payload, why = part.why }
       if not has_decoder(found) then return part.plain ~= payload end -- only the compression is stated
@@ -187,6 +217,10 @@ local function find_frames(model, runs, sides)
     local text = "it reads no message in any usual frame. If the frame is your own, state `frame` too"
     contradict_decoder(found, text, sides[1].bytes, failure.why)
     facts.contradict(found, { "compressed" }, text, { failure.bytes })
+  end
+  if found.is_standard and model.project.stack then -- `describe` gets the name, and reads all names that it can
+    local widest = lists.best(list, function(wire) return #lists.keys(wire.is_read) end)
+    return { attach_reader(widest, found, frames.write(widest)) }
   end
   return lists.map(list, function(wire)
     attach_reader(wire, found, PAYLOADS)

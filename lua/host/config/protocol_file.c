@@ -12,6 +12,8 @@
 #define MEMORY_MAX ((size_t)512 << 20) /* several copies of the longest frame */
 #define TEXTS_MAX  ((size_t)4 << 20)
 
+static const char require_key; /* registry key: the sandbox's function `require` */
+
 /* The string on top, which may be a key with zero bytes in it. */
 static struct tc_slice copy_name(struct tc_reader *r, struct tc_protocol_file *file)
 {
@@ -133,6 +135,25 @@ static void read_replicas(struct tc_reader *r, struct tc_protocol_file *file, in
                      name);
 }
 
+/* Adds the entries that follow from `form` and `steps` to the table. */
+static void expand_form(struct tc_reader *r, struct tc_protocol_file *file, int table)
+{
+    lua_State *L = r->L;
+    const int top = lua_gettop(L);
+    file->description.is_standard =
+        lua_getfield(L, table, "form") != LUA_TNIL || lua_getfield(L, table, "steps") != LUA_TNIL;
+    if (file->description.is_standard && !r->code) {
+        lua_rawgetp(L, LUA_REGISTRYINDEX, &require_key);
+        lua_pushliteral(L, "standard.form");
+        lua_call(L, 1, 1);
+        lua_pushvalue(L, table);
+        lua_call(L, 1, 2);
+        if (lua_isstring(L, -2))
+            tc_read_fail(r, lua_tostring(L, -2), "%s: %s", lua_tostring(L, -2), lua_tostring(L, -1));
+    }
+    lua_settop(L, top);
+}
+
 /* The arguments of the protected reading. */
 struct job {
     struct tc_reader *reader;
@@ -148,6 +169,7 @@ static int read_protocol(lua_State *L)
     r->L = L;
     r->source = tc_declared_source(L, 1, &r->line);
     tc_read_api_keys(r, 1, "", "a protocol", TC_API_PROTOCOL);
+    expand_form(r, file, 1);
     tc_read_string(r, 1, "", "summary", file->summary, sizeof file->summary);
     tc_settings_read(r, 1, file->settings);
     tc_protocol_compression(r, file, 1);
@@ -206,6 +228,8 @@ static int run_file(struct tc_protocol_file *file, struct tc_error *err)
     if (rc == 0) {
         snprintf(file->name, sizeof file->name, "%s", box->declared_name);
         tc_sandbox_arm(box);
+        lua_getfield(box->L, TC_AT_ENV, "require");
+        lua_rawsetp(box->L, LUA_REGISTRYINDEX, &require_key);
         rc = tc_config_read(box, read_protocol, &reader, &job, err);
     }
     file->description.settings = file->settings;

@@ -42,7 +42,7 @@ static int open_file(struct tc_init_host *host, const char *path, const char *sc
     if (protocol->settings && tc_protocol_apply_settings(protocol, &reader->cluster, err) != 0)
         return err->code;
     snprintf(log, sizeof log, "%s/adapter-%zu.log", host->directory, reader->file_count);
-    if (file->description.plain == TC_PLAIN_ADAPTER &&
+    if ((file->description.plain == TC_PLAIN_ADAPTER || file->description.is_standard) &&
         tc_adapter_start(&host->scenario->cluster, protocol, log, &reader->adapter, err) != 0)
         return err->code;
     reader->protocol = protocol;
@@ -211,6 +211,30 @@ static int name_kind(lua_State *L)
     return 1;
 }
 
+static int push_preset(lua_State *L)
+{
+    const struct tc_init_reader *reader = &tc_init_host_of(L)->reader;
+    const struct tc_described *described = find_described(reader);
+    lua_pushstring(L, tc_adapter_preset(reader->adapter));
+    lua_pushboolean(L, described && described->adapter.has_handshakes);
+    return 2;
+}
+
+static int ask_adapter(lua_State *L)
+{
+    struct tc_init_host *host = tc_init_host_of(L);
+    const struct tc_described *described = find_described(&host->reader);
+    struct tc_error err = {0};
+    struct tc_slice answer;
+    if (!described || !described->adapter.ask)
+        return luaL_error(L, "the reader has no adapter");
+    tc_arena_reset(&host->scratch);
+    if (described->adapter.ask(described->adapter.self, check_bytes(L), false, &host->scratch, &answer, &err) != 0)
+        return tc_lua_refuse(L, err.text);
+    lua_pushlstring(L, (const char *)answer.data, answer.len);
+    return 1;
+}
+
 static void append_test(void *self, const struct tc_script_info *info)
 {
     lua_State *L = self;
@@ -235,6 +259,13 @@ static int list_conformance(lua_State *L)
     return 1;
 }
 
-const luaL_Reg tc_init_readers[] = {
-    {"reader", open_reader}, {"protocols", list_protocols}, {"preamble", measure_preamble},    {"frame", measure_frame},
-    {"open", open_frame},    {"kind", name_kind},           {"conformance", list_conformance}, {NULL, NULL}};
+const luaL_Reg tc_init_readers[] = {{"reader", open_reader},
+                                    {"protocols", list_protocols},
+                                    {"preamble", measure_preamble},
+                                    {"frame", measure_frame},
+                                    {"open", open_frame},
+                                    {"kind", name_kind},
+                                    {"conformance", list_conformance},
+                                    {"preset", push_preset},
+                                    {"ask", ask_adapter},
+                                    {NULL, NULL}};

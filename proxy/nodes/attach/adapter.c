@@ -44,6 +44,7 @@ struct tc_adapter_process {
     size_t banner_left;        /* bytes of other lines that may still come before its first answer */
     bool has_log;              /* otherwise its standard error is turncoat's */
     bool has_handshakes;
+    char preset[TC_NAME_MAX]; /* of the standard form; empty without that form */
     uint64_t deadline_ns;
     pthread_mutex_t lock; /* of everything below */
     struct tc_bytes line;
@@ -306,6 +307,10 @@ static int greet(struct tc_adapter_process *a, uint32_t replicas)
     if (!answer || json_string_length(json_object_get(answer, "error")) > 0)
         rc = refuse_output(a, "a JSON object without \"error\"");
     a->has_handshakes = json_is_true(json_object_get(answer, "handshakes"));
+    const char *form = json_string_value(json_object_get(answer, "form"));
+    const char *preset = json_string_value(json_object_get(answer, "preset"));
+    if (form && strcmp(form, "standard") == 0)
+        snprintf(a->preset, sizeof a->preset, "%s", preset && preset[0] ? preset : "none");
     json_decref(answer);
     return rc;
 }
@@ -338,6 +343,11 @@ int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protoco
     protocol->set_adapter(protocol, (struct tc_adapter){.self = a, .ask = ask, .has_handshakes = a->has_handshakes});
     *out = a;
     return 0;
+}
+
+const char *tc_adapter_preset(const struct tc_adapter_process *adapter)
+{
+    return adapter && adapter->preset[0] ? adapter->preset : NULL;
 }
 
 void tc_adapter_stop(struct tc_adapter_process *adapter)

@@ -14,6 +14,10 @@ struct tc_adapter_process;
 int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protocol *protocol, const char *log,
                      struct tc_adapter_process **out, struct tc_error *err);
 
+/* The preset that an adapter of the standard form has named, unchecked and owned by the adapter. NULL for any other
+ * adapter, and for NULL. */
+const char *tc_adapter_preset(const struct tc_adapter_process *adapter);
+
 /* Takes it from the protocol, and kills it with its process group. No thread may still ask it. Safe on NULL. */
 void tc_adapter_stop(struct tc_adapter_process *adapter);
 

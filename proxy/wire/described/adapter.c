@@ -155,13 +155,21 @@ bool tc_described_needs_adapter(const struct tc_description *d)
     return signs || d->plain == TC_PLAIN_ADAPTER || d->transport == &tc_adapter_transport;
 }
 
+/* A format need not express every forged step, and the stranger's key is optional. */
+static int send_optional(struct tc_adapter_request *request)
+{
+    const int rc = tc_adapter_send(request, true);
+    const bool is_refused = rc != 0 && request->answer.base && request->is_forged;
+    return is_refused && request->p->description->is_standard ? TC_EUNSUPPORTED : rc;
+}
+
 /* ---- messages ---- */
 
 /* Tells what stands around the payload, since its type may depend on that. */
 static void add_surroundings(struct tc_adapter_request *request, const struct tc_parts *parts)
 {
     struct tc_field_value value;
-    if (parts->call.part != 0) {
+    if (parts->call.part != 0 || (request->p->description->is_standard && parts->call.path.len > 0)) {
         add_string(request, "path", parts->call.path);
         tc_adapter_add_number(request, "answer", parts->call.part == TC_CALL_ANSWER);
     }
@@ -196,8 +204,19 @@ int tc_adapter_encode(struct tc_described *p, const struct tc_parts *parts, stru
     tc_adapter_add_json(&request, "message", json);
     tc_adapter_add_bytes(&request, "bytes", parts->payload);
     add_surroundings(&request, parts);
-    const int rc = tc_adapter_send(&request, true);
+    const int rc = send_optional(&request);
     return rc != 0 ? rc : tc_adapter_take_bytes(&request, "bytes", payload);
+}
+
+int tc_adapter_rebuild(struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena,
+                       struct tc_slice *json)
+{
+    struct tc_parts built = {.is_forged = parts->is_forged};
+    int rc = tc_adapter_encode(p, &built, *json, arena, &built.payload);
+    if (rc == 0)
+        rc = tc_adapter_decode(p, &built, arena);
+    *json = built.plain;
+    return rc;
 }
 
 /* ---- signatures ---- */
@@ -216,7 +235,7 @@ int tc_adapter_sign(struct tc_described *p, uint16_t node, const char *type, str
     const char *op = node == TC_NODE_NONE ? "sign_as_stranger" : "sign";
     struct tc_adapter_request request = {.p = p, .arena = arena, .op = op, .about = bytes, .is_forged = true};
     add_signed(&request, node, type);
-    const int rc = tc_adapter_send(&request, true);
+    const int rc = node == TC_NODE_NONE ? send_optional(&request) : tc_adapter_send(&request, true);
     return rc != 0 ? rc : tc_adapter_take_bytes(&request, "signature", signature);
 }
 

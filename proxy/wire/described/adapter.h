@@ -12,12 +12,16 @@ struct tc_described;
 struct tc_parts;
 
 /* Each of these returns TC_ESCRIPT if the adapter fails or answers something else than was asked, with the reason kept
- * as by tc_described_fail. */
+ * as by tc_described_fail. In the standard form, its refusal of a forged step or of the stranger is TC_EUNSUPPORTED. */
 
 /* Sets parts->plain to the message as JSON. TC_EMALFORMED: the adapter says that the payload is no message. */
 int tc_adapter_decode(struct tc_described *p, struct tc_parts *parts, struct tc_arena *arena);
 int tc_adapter_encode(struct tc_described *p, const struct tc_parts *parts, struct tc_slice json,
                       struct tc_arena *arena, struct tc_slice *payload);
+/* Replaces a changed step of a link by the step of the message that the adapter builds from it, so that turncoat judges
+ * what the receiver gets. Errors as for the two above. */
+int tc_adapter_rebuild(struct tc_described *p, const struct tc_parts *parts, struct tc_arena *arena,
+                       struct tc_slice *json);
 
 /* `type`: the name of the message's row. TC_ESIGNATURE: the signature is wrong; TC_EKEY: the adapter cannot tell.
  * A failure to verify leaves safety open. To sign as a stranger, pass TC_NODE_NONE. */

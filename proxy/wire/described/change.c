@@ -313,6 +313,8 @@ int tc_described_perturb(const struct tc_protocol *self, const struct tc_protoco
     }
     if (rc == 0)
         rc = close_change(&c, proposal, out);
+    if (rc == TC_EUNSUPPORTED && c.p->description->is_standard)
+        return tc_error_set(err, rc, "%s", c.p->last.text);
     if (rc != 0)
         return tc_error_set(err, TC_ESCRIPT, "%s",
                             rc == TC_ESCRIPT ? c.p->last.text

@@ -164,6 +164,16 @@ int tc_described_write_nil(const struct tc_description *d, const struct tc_state
     return tc_path_set(path, s->parts, s->fields, &value, arena);
 }
 
+/* In the standard form, `build` ignores a value that follows from the message's content. */
+static int confirm_value(struct tc_edit *e)
+{
+    const struct tc_value before = e->m.statements[0].value;
+    const int rc = tc_edit_commit(e);
+    if (rc == 0 && memcmp(&before, &e->m.statements[0].value, sizeof before) == 0)
+        return tc_edit_refuse(e, "the adapter computes the value from the message's content");
+    return rc;
+}
+
 static int set_value(struct tc_edit *e, const struct tc_value *value)
 {
     const struct tc_statement *s = e->m.statements;
@@ -181,6 +191,8 @@ static int set_value(struct tc_edit *e, const struct tc_value *value)
     const int rc = value->state == TC_VALUE_NIL
                        ? tc_described_write_nil(tc_described_of(e->protocol)->description, s, e->arena)
                        : tc_described_write_digest(&says->value.path, s, value, &digest, e->arena);
+    if (rc == 0 && tc_described_of(e->protocol)->description->is_standard)
+        return confirm_value(e);
     return rc == TC_EUNSUPPORTED ? TC_ENOT_FOUND : rc;
 }
 
@@ -265,6 +277,9 @@ static int renew(struct tc_edit *e)
     struct tc_message made;
     if (!says || says->value.kind != TC_TERM_PATH)
         return 0;
+    const struct tc_description *d = tc_described_of(e->protocol)->description;
+    if (d->is_standard) /* `build` computes a value that is empty */
+        return tc_described_write_nil(d, e->m.statements, e->arena);
     const int rc = tc_described_perturb(e->protocol, e->env, &e->m, e->m.key, false, e->arena, &made, &err);
     return rc == TC_EUNSUPPORTED ? 0 : rc != 0 ? rc : tc_edit_open(e, made.frame);
 }

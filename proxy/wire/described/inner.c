@@ -141,16 +141,20 @@ int tc_inner_set(struct tc_edit *e, uint32_t index, struct tc_slice signature)
 int tc_inner_make(struct tc_edit *e, uint32_t index, uint16_t node, bool is_over_other, struct tc_slice *signature)
 {
     struct tc_described *p = tc_described_of(e->protocol);
-    uint8_t other[TC_VALUE_SIZE];
+    uint8_t other[TC_VALUE_SIZE] = {0};
     struct tc_signed what = {0};
     int rc = find_signed(p, e->env, e->m.statements, index, e->arena, &what);
     if (rc != 0)
         return rc == TC_EKEY ? tc_edit_refuse(e, "the bytes that this inner signature covers are unknown") : rc;
-    if (is_over_other) {
+    if (is_over_other && p->description->is_standard) { /* the adapter signs only steps; see lua/standard/form.lua */
+        rc = tc_signers_find_bytes(p, e->env, what.signing, e->m.statements, (struct tc_slice){other, sizeof other},
+                                   e->arena, &what.bytes);
+    } else if (is_over_other) {
         tc_digest(what.bytes, other);
         what.bytes = (struct tc_slice){other, sizeof other};
     }
-    rc = tc_signers_sign(p, e->env, node, &what, e->arena);
+    if (rc == 0)
+        rc = tc_signers_sign(p, e->env, node, &what, e->arena);
     *signature = what.signature;
     return rc == TC_EUNSUPPORTED ? tc_edit_refuse(e, "turncoat has no stranger's key for RSA or an adapter") : rc;
 }

@@ -63,7 +63,7 @@ uint32_t tc_described_row(const struct tc_description *d, const struct tc_field_
     const uint64_t number = value->type == TC_FIELD_INT ? (uint64_t)value->int_value : value->uint_value;
     for (uint32_t i = 0; i < d->says_count; i++) {
         const struct tc_saying *says = &d->says[i];
-        if (!says->type && !says->is_inline && says->is_answer == is_answer &&
+        if (!says->type && !says->is_inline && (says->is_answer == is_answer || d->is_standard) &&
             (is_text ? equals_text(says->call ? says->call : says->key, value->bytes)
                      : says->has_number && says->number == number))
             return i + 1;
@@ -297,6 +297,8 @@ int tc_parts_write(struct tc_described *p, const struct tc_parts *parts, struct 
         bytes = parts->payload; /* a translator may have several forms for one message */
     else if (rc == 0 && d->plain != TC_PLAIN_PAYLOAD)
         rc = tc_parts_translate_back(p, parts, bytes, arena, &bytes);
+    else if (rc == 0 && d->is_standard && !tc_slices_equal(bytes, parts->plain))
+        rc = tc_adapter_rebuild(p, parts, arena, &bytes);
     return rc != 0 ? rc : tc_parts_close(p, parts, bytes, arena, frame);
 }
 

@@ -4,6 +4,8 @@
 //		adapter.Serve(adapter.Adapter{Codec: adapter.Typed[Message](cbor.Unmarshal, cbor.Marshal)})
 //	}
 //
+// With [Standard], your code also says what each message means.
+//
 // A request for a part that you have not given is answered with an error. So is a request on which your code panics,
 // unless it does so in a goroutine that it has started itself.
 package adapter
@@ -24,6 +26,9 @@ const (
 
 // Adapter has the parts that your protocol needs. Leave the others out.
 type Adapter struct {
+	// Standard is for form = "standard". It replaces all other parts but Link.
+	Standard *Standard
+
 	// Codec is for schema = adapter {}, and for the messages of Link.
 	Codec Codec
 	// Link is for link = adapter {}.
@@ -51,6 +56,7 @@ type request struct {
 	Message, Kind          json.RawMessage
 	Connection, Stream     uint64
 	Node, From, To, Answer int
+	Replicas               int
 	Signers                []int
 	Shares                 []Share
 }
@@ -100,9 +106,10 @@ func (a *Adapter) dispatch(r request) (answer, error) {
 	signed := Signed{r.Bytes, r.Type}
 	switch {
 	case r.Op == "start":
-		return answer{"handshakes": a.Link != nil}, nil
+		return a.start(r.Replicas)
 	case r.Op == "decode" && a.Codec.Decode != nil:
-		return answer{"message": a.decode(r.Bytes, r.envelope())}, nil
+		message, err := a.decode(r.Bytes, r.envelope())
+		return answer{"message": message}, err
 	case r.Op == "encode" && a.Codec.Encode != nil:
 		data, err := a.encode(r.Message, r.envelope())
 		return answer{"bytes": toBase64(data)}, err
@@ -126,6 +133,15 @@ func (a *Adapter) dispatch(r request) (answer, error) {
 		return answerValidity(a.VerifyCertificate(r.Signers, signed, r.Signature))
 	}
 	return nil, fmt.Errorf("this adapter has no function for %q", r.Op)
+}
+
+func (a *Adapter) start(replicas int) (answer, error) {
+	result := answer{"handshakes": a.Link != nil}
+	if a.Standard == nil {
+		return result, nil
+	}
+	result["form"], result["preset"] = "standard", a.Standard.Preset
+	return result, a.Standard.install(a, replicas)
 }
 
 func catchPanic(work func() error) (err error) {

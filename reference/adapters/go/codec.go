@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"log"
 )
 
@@ -72,7 +73,7 @@ func (r request) envelope() Envelope {
 }
 
 // decode returns an object, spelled as in an answer, or nil if the bytes are no message.
-func (a *Adapter) decode(data []byte, envelope Envelope) json.RawMessage {
+func (a *Adapter) decode(data []byte, envelope Envelope) (json.RawMessage, error) {
 	var err error
 	message := json.RawMessage(data)
 	if a.Codec.Decode != nil {
@@ -85,19 +86,22 @@ func (a *Adapter) decode(data []byte, envelope Envelope) json.RawMessage {
 		message, err = json.Marshal(answer{wrapped: message})
 	}
 	if err == nil {
-		return message
+		return message, nil
 	}
 	if a.logged++; a.logged <= loggedMax {
 		log.Printf("%d bytes do not decode: %v", len(data), err)
 	}
-	return nil
+	if errors.As(err, new(stepError)) {
+		return nil, err
+	}
+	return nil, nil
 }
 
 // decodeOrWrap is for links, which must also carry what the decoder refuses.
 func (a *Adapter) decodeOrWrap(data []byte) (message json.RawMessage) {
-	_ = catchPanic(func() error {
-		message = a.decode(data, Envelope{})
-		return nil
+	_ = catchPanic(func() (err error) {
+		message, err = a.decode(data, Envelope{})
+		return err
 	})
 	if message == nil {
 		message, _ = json.Marshal(answer{undecoded: toBase64(data)})

@@ -6,7 +6,6 @@ import (
 
 	secp "github.com/decred/dcrd/dcrec/secp256k1/v4"
 	"github.com/decred/dcrd/dcrec/secp256k1/v4/ecdsa"
-	"github.com/libp2p/go-libp2p/core/crypto"
 	"golang.org/x/crypto/sha3"
 )
 
@@ -34,10 +33,6 @@ func keccak(parts ...[]byte) []byte {
 // The keys follow from the validator's number, so they are for tests only.
 func validatorKey(id int) *secp.PrivateKey {
 	return secp.PrivKeyFromBytes(keccak([]byte{'v', byte(id)}))
-}
-
-func identityKey(id int) crypto.PrivKey {
-	return must(crypto.UnmarshalSecp256k1PrivateKey(keccak([]byte{'i', byte(id)})))
 }
 
 func addressOf(key *secp.PublicKey) []byte { return keccak(key.SerializeUncompressed()[1:])[12:] }

@@ -33,6 +33,10 @@ func must[T any](value T, err error) T {
 
 func homeFile(id int, name string) string { return fmt.Sprintf("net/node%d/%s", id, name) }
 
+func identityKey(id int) crypto.PrivKey {
+	return must(crypto.UnmarshalSecp256k1PrivateKey(keccak([]byte{'i', byte(id)})))
+}
+
 func writeKey(name string, secret []byte) {
 	check(os.MkdirAll(path.Dir(name), 0o700))
 	check(os.WriteFile(name, []byte(hex.EncodeToString(secret)), 0o600))
