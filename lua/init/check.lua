@@ -3,6 +3,7 @@
 local lists, rows, runs, trials, writer =
   host.use "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
 local misfits = host.use "misfits"
+local protection = require "init.protection"
 
 local EXITS = { wrong = 1, missing = 3 }
 local LABELS = {
@@ -137,6 +138,7 @@ return function(setup, model)
   elseif exit == 0 then
     say("missing", "experiments", "the cluster made too few proposals")
   end
+  protection.print_table(setup, cluster)
   host.print(({
     [0] = "  The protocol file fits.",
     "  The protocol file and the program disagree.",

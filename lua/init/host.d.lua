@@ -14,6 +14,7 @@
 ---  given
 ---@field within fun(seconds: number, f: function, ...: any): boolean, any whether the function returned within this
 ---  processor time, which includes that of runs, and its result. Its errors pass through
+---@field spent fun(): number the processor seconds so far, with those of finished runs
 ---@field json fun(text: string): table? nil if the text is no JSON object
 ---
 ---@field read fun(path: string, size_max: integer?, offset: integer?): string? about `size_max` bytes at most, by

@@ -2,6 +2,7 @@
 local check, idle, learn, lists = host.use "check", host.use "idle", host.use "learn", host.use "lists"
 local output, start, stated, survey = host.use "output", host.use "start", host.use "stated", host.use "survey"
 local stock, trials, writer = host.use "stock", host.use "trials", host.use "writer"
+local protection = require "init.protection"
 
 local EXIT_CONTRADICTED, EXIT_INCOMPLETE, EXIT_UNREACHABLE = 1, 3, 69
 local LEARNING_SHARE = 0.92 -- of the budget; the rest is for stopping the runs and writing the files
@@ -99,6 +100,7 @@ end
 
 local function report(options, setup, written, is_done)
   writer.print_summary(written.sections)
+  if is_done then protection.print_table(setup, options.out .. "/cluster.lua", setup.model.stock) end
   local gap = is_done and ask_questions(setup, written.sections)
   local _, mistake = host.cluster(options.out .. "/cluster.lua")
   if mistake then host.refuse(mistake) end

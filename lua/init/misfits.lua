@@ -57,7 +57,10 @@ end
 ---@param model Model
 ---@return Run
 function misfits.watch_with_keys(setup, model)
-  local function watch() return runs.make(setup, { { name = "watch", cluster = runs.draft(setup, model) } })[1] end
+  local function watch()
+    local order = { name = "watch", cluster = runs.draft(setup, model), tests_protection = model.stock ~= nil }
+    return runs.make(setup, { order })[1]
+  end
   local function lacks_keys(run)
     if not run.start_ns or has_wrong_signature(run) then return true end
     return (run.report.unverified or 0) > 0

@@ -140,6 +140,8 @@ end
 ---@field name string of an experiment, or "calm"
 ---@field cluster string
 ---@field seconds number? of a calm run
+---@field options string[]? of another attack than the experiments
+---@field tests_protection boolean? the run writes protection.json
 ---@field is_judged boolean? the description is complete, so findings count
 
 local function write_command(setup, order, directory)
@@ -171,7 +173,8 @@ local function write_command(setup, order, directory)
       directory,
     },
     { "--lua-dir", host.library, "--no-report", "--quiet", "--before", "0.1s", "--after", "0.1s", "--max-wait", "0s" },
-    order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or experiment,
+    order.seconds and { "--attack", "none", "--during", order.seconds .. "s" } or order.options or experiment,
+    { order.tests_protection and "--protection" or nil },
     order.name == "restart" and { "--threshold", "disk_peak=value>=0" } or {}, -- so that the result has the value
     { "--waive", order.is_judged and "crashes" or table.concat(WAIVED, ",") }, -- a waived finding is still listed
   }

@@ -18,6 +18,7 @@ local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate r
 ---@field write fun(folder: string): string[] the entries of a cluster file in this folder
 ---@field has_timers boolean? the protocol knows the timers of its system
 ---@field evidence string?
+---@field run Run? without faults, in which it fitted
 
 local function find_library_file(name) return host.stat(("%s/protocols/%s.lua"):format(host.library, name)) end
 
@@ -133,6 +134,7 @@ local function try_stock(setup, base, candidate)
     return model, "most proposals came from another replica than `leader` names", run
   end
   model.report, model.is_judged, setup.pace = run.report, true, run.report.pace
+  candidate.run = run
   candidate.evidence = ("it read %d decisions, and verified %d signatures"):format(
     run.report.decisions,
     run.report.verified

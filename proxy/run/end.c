@@ -194,6 +194,16 @@ void tc_run_index(const char *out_dir)
         fprintf(stderr, "turncoat: the page of all runs is not up to date: %s\n", err.text);
 }
 
+static int write_files(struct tc_run *run, const struct tc_report_input *input, struct tc_error *err)
+{
+    int status = tc_report_write(run->recorder, input, err);
+    if (status == 0)
+        status = tc_measures_report(run->session.metrics, &run->scenario->sweep, run->dir, run->request->silent, err);
+    if (status == 0 && run->request->tests_protection)
+        status = tc_run_protection_write(run, input->info->partial, err);
+    return status;
+}
+
 void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, struct tc_run_result *result)
 {
     static char report_path[600], partial[TC_RUN_PARTIAL_MAX], unread[TC_UNREAD_SIZE];
@@ -239,10 +249,7 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
     input.suspects = tc_labels_finish(run->labels, run->suspects);
     input.stats = tc_engine_stats(run->session.engine);
     tc_run_decisions_end(run, &summary, info.exit_code);
-    int wrote = tc_report_write(run->recorder, &input, &writing);
-    if (wrote == 0)
-        wrote =
-            tc_measures_report(run->session.metrics, &run->scenario->sweep, run->dir, run->request->silent, &writing);
+    const int wrote = write_files(run, &input, &writing);
     input.recorder = run->recorder;
     snprintf(report_path, sizeof report_path, "%s/report.html", run->dir);
     if (!tc_run_is_quiet(run) && !run->request->verbose) {

@@ -2,6 +2,7 @@
 #ifndef TC_RUN_INTERNAL_H
 #define TC_RUN_INTERNAL_H
 
+#include "oracles/protection/protection.h"
 #include "proxy/base/shell.h"
 #include "proxy/nodes/diagnose/checks.h"
 #include "repeated_attack.h"
@@ -53,7 +54,8 @@ struct tc_run {
     struct tc_run_usage usage;
     struct tc_run_again again;
     struct tc_recorder *recorder;
-    struct tc_suspects *suspects; /* both NULL in a run without files */
+    struct tc_protection *protection; /* NULL: it was not requested, or memory ran out */
+    struct tc_suspects *suspects;     /* both NULL in a run without files */
     struct tc_labels *labels;
     char dir[512];
     uint64_t added_ns[TC_RUN_PHASE_COUNT];   /* by how much each phase was lengthened: length.c */
@@ -184,5 +186,10 @@ bool tc_run_is_interrupted(void *unused);
 
 /* Writes cluster.lua into the run directory: the cluster file with which `turncoat check` can judge trace.pcap. */
 int tc_run_describe_cluster(struct tc_run *run, struct tc_error *err);
+
+/* ---- protection.c ---- */
+
+/* Writes protection.json. `partial` says which links the run could not read; NULL: none. TC_EMEMORY, TC_EIO. */
+int tc_run_protection_write(struct tc_run *run, const char *partial, struct tc_error *err);
 
 #endif

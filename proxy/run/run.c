@@ -75,6 +75,8 @@ static void set_judge(void *self, struct tc_judge_config *config)
         tc_run_has_commands(&run->nodes) && run->scenario->cluster.network == TC_NETWORK_LAB;
     if (run->world->set_judge)
         run->world->set_judge(run, config);
+    if (run->request->tests_protection)
+        run->protection = tc_protection_new(config);
 }
 
 /* A strategy may dictate which replica leads: a replay of its decisions needs the same leaders. */
@@ -237,6 +239,7 @@ static void close_run(struct tc_run *run)
     tc_run_attack_close(run);
     tc_recorder_free(run->recorder);
     tc_labels_free(run->labels);
+    tc_protection_free(run->protection);
     tc_suspects_free(run->suspects);
     tc_session_close(&run->session);
     tc_adapter_stop(run->nodes.adapter);

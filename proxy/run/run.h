@@ -51,6 +51,7 @@ struct tc_run_request {
     bool interrupt_ends;       /* an interrupt is the normal end of this run (proxy without --duration) */
     bool silent;               /* print nothing */
     bool drop_logs;            /* if the run passes, delete observations.jsonl and trace.pcap */
+    bool tests_protection;     /* write protection.json */
     bool is_unrendered;        /* make no plots, page and junit.xml */
     bool is_lean;              /* the run leaves no file, and takes the same course as one that does */
     uint64_t start_timeout_ns; /* time limit for the cluster's first decision; 0: the default */

@@ -84,6 +84,8 @@ void tc_run_record_observation(void *self, const struct tc_observation *observat
     const struct tc_suspects_window *window = run->suspects ? tc_suspects_observe(run->suspects, observation) : NULL;
     if (window)
         pass_window(run, window);
+    if (run->protection)
+        tc_protection_observe(run->protection, observation);
     tc_recorder_observe(run->recorder, observation);
     tc_run_outcome_observe(run, observation);
     tc_run_again_observe(run, observation);

@@ -364,6 +364,7 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .metrics = a->values[TC_OPTION_METRICS],
         .on_finding = a->values[TC_OPTION_ON_FINDING],
         .drop_logs = tc_arguments_has(a, TC_OPTION_DROP_LOGS),
+        .tests_protection = tc_arguments_has(a, TC_OPTION_PROTECTION),
         .is_unrendered = tc_arguments_has(a, TC_OPTION_NO_REPORT),
         .bug = scenario->cluster.bug,
         .repeat_with = repeat_with,

@@ -104,4 +104,10 @@ static int call_within(lua_State *L)
     return 2;
 }
 
-const luaL_Reg tc_init_budget[] = {{"within", call_within}, {NULL, NULL}};
+static int get_spent(lua_State *L)
+{
+    lua_pushnumber(L, read_spent_s());
+    return 1;
+}
+
+const luaL_Reg tc_init_budget[] = {{"spent", get_spent}, {"within", call_within}, {NULL, NULL}};

@@ -1,0 +1,70 @@
+-- The table with which init ends: what misbehaviour the finished files would show. One more run is made with them, and
+-- oracles/protection judges edited copies of its recording.
+local lists, runs, writer = require "init.lists", require "init.runs", require "init.writer"
+
+---@class Protection
+local protection = {}
+
+---@class ProtectionRow a row of protection.json
+---@field name string of the misbehaviour
+---@field seen boolean an oracle reported it in an edited recording
+---@field text string that oracle or rule, or why there is none
+---@field gap string? that hides it, at least in part. The other fields are about this gap
+---@field file string
+---@field part string of the file; "": its outermost table
+---@field line string
+
+---@param row ProtectionRow
+---@return string
+local function describe_row(row)
+  if not row.gap then return (row.seen and "would be seen: " or "not shown: ") .. row.text end
+  local place = row.part == "" and row.file:match("[^/]*$") or "`" .. row.part .. "`"
+  return ("missing in %s: %s"):format(place, row.line)
+end
+
+---@param run Run
+---@return ProtectionRow[]?
+local function read_rows(run)
+  local file = not run.error and host.json(host.read(run.directory .. "/protection.json") or "")
+  return file and file.rows or nil
+end
+
+-- Whether a run with a view change could show more.
+---@param row ProtectionRow
+---@return boolean
+local function is_open(row) return not row.seen and not row.gap and row.name ~= "diverging state" end
+
+---@param setup Setup
+---@param cluster string
+---@return ProtectionRow[]? rows
+---@return string? why there are none
+local function test_files(setup, cluster)
+  local attack = host.library .. "/init/stall.lua"
+  local order = {
+    name = "protection",
+    cluster = cluster,
+    options = { "--attack", attack, "--during", "600s", "--arg", ("pace=%.3f"):format(setup.pace or 1) },
+    tests_protection = true,
+    is_judged = true,
+  }
+  local is_done, made = host.within(setup.budget - host.spent(), runs.make, setup, { order })
+  if not is_done then return nil, "no time was left. Give a larger --budget" end
+  return read_rows(made[1]), made[1].error or "the run left no result"
+end
+
+---Prints the table. A run that fails is no error of init.
+---@param setup Setup
+---@param cluster string the path of the cluster file
+---@param stock Stock? the protocol that it names, if a run has already tested that
+function protection.print_table(setup, cluster, stock)
+  local rows, why = stock and stock.run and read_rows(stock.run), nil
+  if not rows or lists.find(rows, is_open) then
+    rows, why = test_files(setup, cluster)
+  end
+  if not rows then writer.print_line("protection", "not shown: " .. why) end
+  for i, row in ipairs(rows or {}) do
+    writer.print_line(i == 1 and "protection" or "", ("%-28s %s"):format(row.name, describe_row(row)))
+  end
+end
+
+return protection
