@@ -8,6 +8,7 @@
 //!
 //! | In the protocol file  | Method of [`Adapter`]                                              |
 //! |-----------------------|--------------------------------------------------------------------|
+//! | `form = "standard"`   | [`standard`](Adapter::standard): your code also says what messages mean |
 //! | `schema = adapter {}` | [`codec`](Adapter::codec), or `protobuf` with the feature of that name |
 //! | `link = adapter {}`   | also [`link`](Adapter::link)                                       |
 //! | `sign = adapter {}`   | [`signer`](Adapter::signer)                                        |
@@ -22,14 +23,21 @@ mod codec;
 mod link;
 mod pipe;
 mod signer;
+mod standard;
+mod step;
+mod step_json;
 
 pub use codec::Envelope;
 pub use link::Role;
 pub use pipe::Pipe;
+#[doc(no_inline)]
+pub use serde_json::json;
 pub use signer::{Share, Signed};
+pub use standard::{Preset, Standard};
+pub use step::{Kind, STRANGER, Step, Vote};
 
 use base64::{Engine, engine::general_purpose::STANDARD};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::io::{self, BufRead, Read, Write};
 use std::os::fd::AsFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -50,6 +58,7 @@ pub struct Adapter<'a> {
     codec: Option<codec::Codec<'a>>,
     signer: signer::Signer<'a>,
     links: Option<link::Links<'a>>,
+    form: Option<std::rc::Rc<standard::Form<'a>>>,
 }
 
 impl Adapter<'_> {
@@ -82,12 +91,21 @@ impl Adapter<'_> {
     fn dispatch(&mut self, request: &Value) -> Result<Value> {
         let op = request["op"].as_str().ok_or("expected a request with \"op\"")?;
         match op {
-            "start" => Ok(json!({ "handshakes": self.links.is_some() })),
+            "start" => {
+                let mut answer = json!({ "handshakes": self.links.is_some() });
+                if let Some(form) = &self.form {
+                    form.start(request, &mut answer)?;
+                }
+                Ok(answer)
+            }
             "decode" | "encode" => require(self.codec.as_ref(), "codec")?.answer(op, request),
             "open" | "read" | "write" | "close" => {
                 require(self.links.as_mut(), "link")?.answer(op, request, require(self.codec.as_ref(), "codec")?)
             }
-            _ => self.signer.answer(op, request),
+            _ => match &self.form {
+                Some(form) => form.answer(op, request),
+                None => self.signer.answer(op, request),
+            },
         }
     }
 }

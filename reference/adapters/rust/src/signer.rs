@@ -70,7 +70,7 @@ impl<'a> Adapter<'a> {
     }
 }
 
-fn read_shares(request: &Value) -> Result<Vec<Share>> {
+pub(crate) fn read_shares(request: &Value) -> Result<Vec<Share>> {
     let read = |share| Ok(Share { node: read_number(share, "node")?, signature: read_bytes(share, "signature")? });
     request["shares"].as_array().ok_or("expected a list in \"shares\"")?.iter().map(read).collect()
 }
