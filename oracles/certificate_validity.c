@@ -16,6 +16,7 @@
 #include "oracles/facts/offers.h"
 #include "oracles/facts/table.h"
 #include "oracles/facts/unread.h"
+#include "proxy/base/noun.h"
 #include "proxy/base/random.h"
 #include "proxy/protocol/relay.h"
 
@@ -132,10 +133,10 @@ static void report_sent(struct tc_oracle *o, const struct tc_observation *observ
     f.sequence = judged->flaw.what.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, m->from);
-    tc_text_add(&t, " sent a %s with a bad certificate: %s", m->type, judged->flaw.text);
+    tc_text_add(&t, " sent a %s with a bad certificate: %s", tc_noun_of_type(m->type).text, judged->flaw.text);
     bool valid = m->statements[0].signature.len > 0 && tc_votes_check(o->env->votes, &m->statements[0]) == 0;
     t = tc_finding_message(&f, observation->time_ns, m->from, m->to, m->statements[0].signer, m->frame, valid);
-    tc_text_add(&t, "%s of replica %" PRIu16, m->type, m->from);
+    tc_text_add(&t, "%s of replica %" PRIu16, tc_noun_of_type(m->type).text, m->from);
     o->env->report(o->env->judge, &f);
 }
 
@@ -168,10 +169,10 @@ static void report_kept(struct tc_oracle *o, const struct sent *sent)
     f.sequence = sent->flaw.what.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, sent->from);
-    tc_text_add(&t, " sent a %s with a bad certificate: %s", sent->type, sent->flaw.text);
+    tc_text_add(&t, " sent a %s with a bad certificate: %s", tc_noun_of_type(sent->type).text, sent->flaw.text);
     tc_frames_get(o->frames, sent->frame, &kept);
     t = tc_finding_message(&f, sent->time_ns, sent->from, sent->to, TC_NODE_NONE, kept.bytes, false);
-    tc_text_add(&t, "%s of replica %" PRIu16, sent->type, sent->from);
+    tc_text_add(&t, "%s of replica %" PRIu16, tc_noun_of_type(sent->type).text, sent->from);
     o->env->report(o->env->judge, &f);
 }
 

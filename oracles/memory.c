@@ -17,6 +17,7 @@
 #include <stdio.h>
 
 #include "oracles/facts/oracles.h"
+#include "proxy/base/noun.h"
 
 #define FRAME_BYTES_MIN 4 /* growth for each frame that is reported */
 
@@ -53,7 +54,7 @@ static void report_growth(struct tc_oracle *o, const struct flood *flood, const 
     tc_text_add(&t, "the memory of replica %u grows by %" PRIu64 " bytes with each message", meter->node,
                 grown / (flood->frames / 2));
     if (meter->memory.type)
-        tc_text_add(&t, ", such as the %s from ", meter->memory.type);
+        tc_text_add(&t, ", such as the %s from ", tc_noun_of_type(meter->memory.type).text);
     else
         tc_text_add(&t, " from ");
     tc_text_who(&t, meter->memory.peer);

@@ -2,7 +2,7 @@
 -- protocol's types, and from what each kind of message carries. They use the scenes of the other probes, and leave out
 -- what those ask.
 local change, endurance, entry, heard = probe.use "change", probe.use "endurance", probe.use "entry", probe.use "heard"
-local shape = probe.use "shape"
+local nouns, shape = probe.use "nouns", probe.use "shape"
 local lag, lead, members, names = probe.use "lag", probe.use "lead", probe.use "members", probe.use "names"
 local offer, premises, scene, seals = probe.use "offer", probe.use "premises", probe.use "scene", probe.use "seals"
 local tally, traffic, trial = probe.use "tally", probe.use "traffic", probe.use "trial"
@@ -87,7 +87,7 @@ local function list_seal(c, list, row, name)
   local stage, series, first = stage_type(c, row), { series = row.name:lower() .. "-" .. name }, nil
   if not stage then
     return add_question(c, list, merge(stage_endurance(c, row.kind), series), "crash", {
-      text = ("a crash on a %s with a false %s"):format(row.name, name),
+      text = ("a crash on %s with a false %s"):format(nouns.of_type(row.name), name),
       fits = function(m) return m.type == row.name end,
       list_makers = function(_, o) return list_seal_makers(o.genuine, name) end,
     })
@@ -100,7 +100,7 @@ local function list_seal(c, list, row, name)
     end
     if stage.in_quorum or not doubt.in_quorum then
       local q = add_question(c, list, merge(stage, series), doubt.name, {
-        text = ("a %s with %s"):format(row.name, doubt.text:format(name)),
+        text = ("%s with %s"):format(nouns.of_type(row.name), doubt.text:format(name)),
         doubt = falsify,
         differs = { "content", "value" },
         unless = first,

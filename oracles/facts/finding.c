@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "oracles.h"
+#include "proxy/base/noun.h"
 
 void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle, uint64_t time_ns)
 {
@@ -101,8 +102,8 @@ void tc_finding_describe(struct tc_text *t, const struct tc_oracle_env *env, con
     uint8_t column = tc_votes_column(env->votes, s);
     struct tc_slot slot = {
         .view = s->view, .sequence = s->sequence, .has_view = s->has_view, .has_sequence = s->has_sequence};
-    add_vote_words(t, column == TC_NO_COLUMN ? name : tc_votes_column_name(env->votes, column), s->signer, &slot,
-                   &s->value);
+    add_vote_words(t, column == TC_NO_COLUMN ? tc_noun_of_type(name).text : tc_votes_column_name(env->votes, column),
+                   s->signer, &slot, &s->value);
 }
 
 void tc_finding_place(struct tc_finding *f, const struct tc_statement *s)

@@ -1,5 +1,6 @@
 #include "signatures.h"
 
+#include "proxy/base/noun.h"
 #include "proxy/run/session/trial.h"
 #include "reports/record/signatures.h"
 
@@ -106,8 +107,8 @@ static void add_gaps(const struct tc_run *run, const struct tc_signature_totals 
         if (totals->types[i].hidden == 0)
             continue;
         begin_gap(out);
-        tc_buf_format(out, "each %s counts with %u that turncoat does not decode", totals->protocol->rows[i].name,
-                      totals->types[i].hidden);
+        tc_buf_format(out, "each %s counts with %u that turncoat does not decode",
+                      tc_noun_of_type(totals->protocol->rows[i].name).text, totals->types[i].hidden);
     }
     if (totals->undecoded > 0) {
         begin_gap(out);

@@ -5,6 +5,7 @@
 #include "internal.h"
 #include "lua/host/steps/filter.h"
 #include "proxy/base/names.h"
+#include "proxy/base/noun.h"
 #include "sites.h"
 
 #include <stdio.h>
@@ -333,7 +334,7 @@ int tc_audit_report(struct tc_script *script, struct tc_error *err)
 static void describe_message(struct tc_text *t, const struct tc_protocol *protocol, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statement_count ? m->statements : NULL;
-    tc_text_add(t, ", on the %s from ", m->decoded ? m->type : "unreadable message");
+    tc_text_add(t, ", on the %s from ", tc_noun_of_type(m->decoded ? m->type : "unreadable message").text);
     tc_text_who(t, m->from);
     tc_text_add(t, " to ");
     tc_text_who(t, m->to);

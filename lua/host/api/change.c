@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include "injectors/forge.h"
+#include "proxy/base/noun.h"
 #include "proxy/base/random.h"
 #include "proxy/protocol/fields.h"
 #include <string.h>
@@ -284,7 +285,8 @@ static int message_relabel(lua_State *L)
         return 1;
     }
     lua_pushnil(L);
-    lua_pushfstring(L, "a %s cannot be passed on as '%s' in this protocol", m->type ? m->type : "message", name);
+    lua_pushfstring(L, "a %s cannot be passed on as '%s' in this protocol",
+                    tc_noun_of_type(m->type ? m->type : "message").text, name);
     return 2;
 }
 

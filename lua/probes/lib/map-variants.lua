@@ -3,6 +3,7 @@
 -- A variant's key, such as "proofs[].signature\twrong", must mean the same in each run. So one element of each list is
 -- changed, which is chosen by the role of its signer, and a field that names a replica gets the names of roles. A
 -- number of 1 has no "-1", and a list of one element no "shortened": those would be "zero" and "empty" this time.
+local nouns = probe.use "nouns"
 local names, trial = probe.use "names", probe.use "trial"
 
 local variants = {}
@@ -395,7 +396,7 @@ local function spell_field(name) return (name:find "%]$" and "entry of " or "") 
 ---@return string
 function variants.describe(type, key)
   local field, variant = variants.split(key)
-  local text = (spell(type):find "^[aeiou]" and "an " or "a ") .. spell(type)
+  local text = nouns.of_type(spell(type))
   if field == "-" then return text end
   if find_whole(key) then return text .. " " .. find_whole(key).text end
   local holder, leaf = field:match "([^.]*)%.([^.]*)$"
