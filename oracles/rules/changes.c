@@ -3,6 +3,7 @@
 #include "proxy/base/random.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #define CLAIMS_MAX 2048 /* of one view change */
 
@@ -181,16 +182,31 @@ static bool is_open(struct tc_justifier *j, const struct place *at, uint64_t seq
     return decided == TC_NO && j->replicas[at->replica].catch_up_at <= tc_rules_since(j, &decision);
 }
 
+/* Judges a view change in which a due report was not read. True: it breaks the rule `reports`. If the report may stand
+ * in an undescribed field, neither that rule nor `adopts` can be judged, and safety stays open. */
+static bool is_omission(struct tc_justifier *j, const struct place *at)
+{
+    char name[TC_RULES_NAME_MAX];
+    if (j->rules->has_reports || j->has_claims || !j->reader->name_report(j->protocol, at->message, name)) {
+        j->applied[USE_REPORTS]++;
+        return j->rules->reports && tc_rules_is_breach(j, at, TC_NO);
+    }
+    if (j->unexplained++ == 0)
+        memcpy(j->undescribed, name, sizeof name);
+    j->unjudged++;
+    return false;
+}
+
 static void judge_reported_certificate(struct tc_justifier *j, const struct place *at, const struct change *change)
 {
     const struct block_lock *extended = &j->replicas[at->replica].extended;
     const bool is_due = extended->view > 0 && extended->voted_view < at->view;
-    enum tc_truth truth = !is_due ? TC_YES : j->has_claims ? TC_NO : TC_MAYBE;
+    bool is_kept = !is_due;
     for (uint32_t i = 0; i < change->claim_count; i++)
-        if (!change->claims[i].has_view || change->claims[i].view >= extended->view)
-            truth = TC_YES;
-    j->applied[USE_REPORTS] += is_due && truth != TC_MAYBE;
-    if (tc_rules_is_breach(j, at, truth))
+        is_kept |= !change->claims[i].has_view || change->claims[i].view >= extended->view;
+    j->applied[USE_REPORTS] += is_due && is_kept;
+    j->judged += is_kept && j->rules->reports;
+    if (!is_kept && is_omission(j, at))
         tc_rules_report(j, at, "reports", "true",
                         "it had voted for a block with a certificate of %s %" PRIu64 ", and reports none as new",
                         tc_rules_view_word(j), extended->view);
@@ -207,12 +223,13 @@ void tc_rules_judge_reports(struct tc_justifier *j, const struct place *at, cons
     const uint64_t count = j->rules->has_rounds ? 1 : TC_RULES_SLOTS;
     for (uint64_t back = 0; back < count && back <= high && (!has_base || high - back > at->sequence); back++) {
         const struct tc_ballot *commit = find_commit(j, at, high - back);
-        j->applied[USE_REPORTS] += commit != NULL;
-        if (!commit || is_reported(change, high - back, commit) || !is_open(j, at, high - back))
+        if (!commit || is_reported(change, high - back, commit) || !is_open(j, at, high - back)) {
+            j->applied[USE_REPORTS] += commit != NULL;
             continue;
+        }
         struct place omitted = *at;
         omitted.number = high - back;
-        if (tc_rules_is_breach(j, &omitted, j->rules->has_reports || j->has_claims ? TC_NO : TC_MAYBE))
+        if (is_omission(j, &omitted))
             tc_rules_report(j, at, "reports", "true",
                             "it had voted to commit %s at sequence %" PRIu64 " in %s %" PRIu64
                             ", and reports neither that nor a newer value",
@@ -220,7 +237,7 @@ void tc_rules_judge_reports(struct tc_justifier *j, const struct place *at, cons
                             commit->key.view);
         return;
     }
-    j->judged++;
+    j->judged += j->rules->reports;
 }
 
 /* ---- adopts ---- */

@@ -51,7 +51,8 @@ bool tc_rules_is_breach(struct tc_justifier *j, const struct place *at, enum tc_
     const struct replica *r = &j->replicas[at->replica];
     const uint64_t since = truth == TC_YES ? 0 : tc_rules_since(j, at);
     const bool is_late = truth != TC_YES && is_early(j, at), is_hidden = !is_late && r->hidden_at > since;
-    const bool rests_on_hidden = is_hidden && truth == TC_NO;
+    const bool rests_on_proof = !is_late && truth == TC_MAYBE && j->proof_needed_at == j->events;
+    const bool rests_on_hidden = rests_on_proof || (is_hidden && truth == TC_NO);
     if (at->is_decision && !rests_on_hidden && at->number > j->explained)
         j->explained = at->number;
     if (truth == TC_YES || ((at->is_decision || at->is_entry) && r->catch_up_at > since)) {
@@ -60,8 +61,8 @@ bool tc_rules_is_breach(struct tc_justifier *j, const struct place *at, enum tc_
     }
     /* In a slot that another replica has decided on known grounds, the hidden message only serves to catch up. */
     j->unexplained += rests_on_hidden && !at->is_entry && !at->needs_changes && at->number > j->explained;
-    if (is_hidden && !j->undescribed[0])
-        memcpy(j->undescribed, r->hidden, sizeof j->undescribed);
+    if ((is_hidden || rests_on_proof) && !j->undescribed[0])
+        memcpy(j->undescribed, rests_on_proof ? j->proof : r->hidden, sizeof j->undescribed);
     const bool is_open = truth == TC_MAYBE || is_late || is_hidden || r->unread_at > since ||
                          j->reader->has_failed(j->protocol) || (j->partial_epochs >> j->epoch % 64 & 1) ||
                          (at->step != TC_STEP_NEW_VIEW && !tc_ballots_is_complete(j->votes, at->number));

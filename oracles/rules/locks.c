@@ -42,7 +42,7 @@ void tc_rules_note_lock(struct tc_justifier *j, const struct place *at)
     const struct tc_rules *rules = j->rules;
     const enum tc_phase phase = rules->lock_depth > 0 ? rules->first : rules->lock_phase;
     struct block_lock lock = {.voted_view = at->view, .view = at->view, .value = at->value};
-    if (rules->has_blocks && rules->reports && at->step == first_step(j))
+    if (rules->has_blocks && (rules->reports || rules->adopts) && at->step == first_step(j))
         note_extended(j, at);
     if (!rules->has_blocks || phase == TC_PHASE_NONE || at->step != TC_STEP(TC_KIND_VOTE, phase))
         return;

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#define PROOF_VIEWS_MAX 16 /* of a chain, between a quorum and the proposal that carries it */
+
 void tc_rules_note_link(struct tc_justifier *j, const struct tc_message *m)
 {
     struct replica *to = m->to < j->n && m->from < j->n ? &j->replicas[m->to] : NULL;
@@ -53,6 +55,52 @@ void tc_rules_note_undecoded(struct tc_justifier *j, const struct tc_observation
         return;
     j->replicas[observation->peer].hidden_at = j->events;
     memcpy(j->replicas[observation->peer].hidden, type, strlen(type) + 1);
+}
+
+/* ---- undescribed proofs in proposals ---- */
+
+/* Adds the authors of the proposals with such a proof that the replica was offered, and that come after the step. */
+static void add_provers(const struct tc_justifier *j, const struct place *at, uint32_t step,
+                        struct justify_set *provers)
+{
+    const uint64_t first = j->rules->has_blocks ? at->view : at->sequence;
+    const uint64_t reach = j->rules->has_blocks ? PROOF_VIEWS_MAX : 1;
+    for (uint64_t ahead = 0; ahead <= reach; ahead++) {
+        const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, first + ahead);
+        for (const struct tc_ballot *b = slot ? slot->newest : NULL; b; b = b->older) {
+            const struct block *block = b->data;
+            const bool is_later =
+                ahead > 0 || b->key.view > at->view || (b->key.view == at->view && is_change_step(step));
+            if (b->key.step == TC_STEP_PROPOSAL && is_later && justify_has(&block->briefed, at->replica))
+                join_sets(provers, &b->offered[at->replica]);
+        }
+    }
+}
+
+/* A proof can hold only statements that exist: those that crossed any link, and its author's own. So a payload that
+ * merely looks like a proof does not excuse a step for which no quorum has voted. */
+bool tc_rules_may_have_proof(struct tc_justifier *j, const struct place *at, const struct tc_ballot_slot *slot,
+                             uint32_t step, const struct tc_value *value)
+{
+    struct voices voices = {0};
+    if (j->proof[0])
+        add_provers(j, at, step, &voices.signers);
+    if (justify_count(&voices.signers) == 0)
+        return false;
+    const bool counts_proposal = step == first_step(j) && j->rules->is_proposal_vote;
+    for (const struct tc_ballot *b = slot ? slot->newest : NULL; b; b = b->older) {
+        const bool is_step = step == 0 || b->key.step == step || (counts_proposal && b->key.step == TC_STEP_PROPOSAL);
+        if (!is_step || b->key.view != at->view || (value && !tc_ballots_is_same_value(&b->key.value, value)))
+            continue;
+        join_sets(&voices.signers, &b->sent);
+        voices.is_vague |= justify_count(&b->strange) > 0;
+        for (uint32_t i = 0; i < j->n; i++)
+            join_sets(&voices.signers, &b->offered[i]);
+    }
+    if (tc_rules_is_quorum(j, slot, step, &voices) == TC_NO)
+        return false;
+    j->proof_needed_at = j->events;
+    return true;
 }
 
 /* ---- statements ---- */
@@ -124,6 +172,8 @@ static void offer_proposal(struct tc_justifier *j, uint16_t replica, const struc
     if (justify_count(&b->offered[replica]) == 0 && !justify_has(&b->strange, replica) &&
         has_left(j, &j->replicas[replica], s))
         justify_add(&block->late, replica);
+    if (s == m->statements && j->reader->name_proof(j->protocol, m, j->proof))
+        justify_add(&block->briefed, replica);
 }
 
 static void offer_change(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, uint32_t index,

@@ -51,7 +51,8 @@ struct block {
     uint64_t proof_view;
     struct tc_value parent, proof_value;
     struct justify_set proof_signers;
-    struct justify_set late; /* replicas that had left its view when it was first offered to them */
+    struct justify_set late;    /* replicas that had left its view when it was first offered to them */
+    struct justify_set briefed; /* replicas that were offered it with an undescribed proof */
 };
 
 /* A value that a view change reports as prepared. */
@@ -187,6 +188,8 @@ struct tc_justifier {
     bool has_proofs, has_carried_changes, has_claims, has_claim_proofs, has_proposed_values, has_decided_values;
     bool has_named_parents;              /* the digest of some parent was the value of a proposal */
     char undescribed[TC_RULES_NAME_MAX]; /* the first name by which a step was not judged */
+    char proof[TC_RULES_NAME_MAX];       /* the latest undescribed proof in a proposal; "": none was seen */
+    uint64_t proof_needed_at;            /* the latest event at which only such a proof could complete a quorum */
     bool lacks_names;                    /* a replica has itself voted for a name that no proposal has */
     struct early_vote early[EARLY_KEPT]; /* a ring */
     uint64_t early_count;
@@ -290,6 +293,11 @@ void tc_rules_note_undecoded(struct tc_justifier *j, const struct tc_observation
 /* Counts the votes that came before this new proposal of their value as votes of its view. */
 void tc_rules_place_early_votes(struct tc_justifier *j, struct tc_ballot_slot *slot, const struct tc_ballot *proposal);
 
+/* Whether an undescribed proof in a later proposal may have brought the replica a quorum of the step in the place's
+ * view. `slot` holds these statements, and may be NULL. `value` NULL: for any value. */
+bool tc_rules_may_have_proof(struct tc_justifier *j, const struct place *at, const struct tc_ballot_slot *slot,
+                             uint32_t step, const struct tc_value *value);
+
 /* ---- premises.c ---- */
 
 /* Whether these are a quorum for the step in the slot, which may be NULL. */
@@ -359,7 +367,8 @@ struct change *tc_rules_change(struct tc_justifier *j, const struct tc_message *
 /* The signers of the view changes for the place's view that came to the replica inside a new view or proposal. */
 struct voices tc_rules_carried_changes(const struct tc_justifier *j, const struct place *at);
 
-/* Judge a view change by `reports`, and a proposal or first vote by `adopts`. */
+/* Judge a view change by `reports`, and a proposal or first vote by `adopts`. The first also notes a report that
+ * `adopts` needs and cannot read. */
 void tc_rules_judge_reports(struct tc_justifier *j, const struct place *at, const struct change *change);
 enum tc_truth tc_rules_adopts(struct tc_justifier *j, const struct place *at, const struct claim **newest);
 

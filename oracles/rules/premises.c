@@ -323,7 +323,7 @@ static enum tc_truth count_quorum(struct tc_justifier *j, const struct place *at
     }
     if (best == TC_NO && add_unheard(j, at->replica, &voices))
         best = truth_min(TC_MAYBE, tc_rules_is_quorum(j, slot, step, &voices));
-    return best;
+    return best == TC_NO && tc_rules_may_have_proof(j, at, slot, step, search.value) ? TC_MAYBE : best;
 }
 
 enum tc_truth tc_rules_had_quorum(struct tc_justifier *j, const struct place *at, uint32_t step)

@@ -108,6 +108,12 @@ struct tc_rules_reader {
     /* The name of the message, or of a field in it, if that has no row and could carry votes. False: there is none. */
     bool (*name_hidden)(const struct tc_protocol *protocol, const struct tc_message *m,
                         char name[static TC_RULES_NAME_MAX]);
+    /* The same for a field of a view change that could hold a report, and for a field of a proposal that looks like
+     * votes or view changes. Both leave out what the rules ignore. */
+    bool (*name_report)(const struct tc_protocol *protocol, const struct tc_message *m,
+                        char name[static TC_RULES_NAME_MAX]);
+    bool (*name_proof)(const struct tc_protocol *protocol, const struct tc_message *m,
+                       char name[static TC_RULES_NAME_MAX]);
     /* What rules->justify leads to in a proposal: a message (`fields`), or else a number. False: nothing. */
     bool (*justify)(const struct tc_protocol *protocol, const struct tc_statement *proposal, const void **fields,
                     int64_t *number);

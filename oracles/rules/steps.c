@@ -183,7 +183,7 @@ static void judge_view_change(struct tc_justifier *j, const struct place *step, 
         at.number = j->top_number;
     judge_rule(j, &at, &j->rules->view_change, USE_VIEW_CHANGE);
     const struct change *change = j->rules->needs_changes ? tc_rules_change(j, m, 0, at.replica) : NULL;
-    if (change && j->rules->reports)
+    if (change && (j->rules->reports || j->rules->adopts))
         tc_rules_judge_reports(j, step, change);
 }
 

@@ -138,6 +138,8 @@ static const struct history histories[] = {
     {"nil is free", TENDERMINT, "1>* " NIL("prepare", 0, 1) "1>* " NIL("commit", 0, 1), NULL},
     {"a round after a quorum of precommits", TENDERMINT, LOCKED "1>* " PROPOSE(1, 1, b) "2>* " PREPARE(1, 1, b), NULL},
     {"a round without one", TENDERMINT, "0>* " PROPOSE(0, 1, a) "0>* " NIL("commit", 0, 1) "1>* " PROPOSE(1, 1, b), "enter"},
+    {"a round on a timer, by design", "rules = tendermint { phases = { 'prepare', 'commit' }, enter = false }",
+     "0>* " PROPOSE(0, 1, a) "1>* " PROPOSE(1, 1, b), NULL},
     {"a round that f + 1 are in", TENDERMINT,
      "0>* " PROPOSE(0, 1, a) "0!1 " NIL("prepare", 5, 1) "2!1 " NIL("prepare", 6, 1) "1>* " PROPOSE(5, 1, b), NULL},
     {"a prevote against the lock", TENDERMINT, LOCKED "1>* " PROPOSE(1, 1, b) "3>* " PREPARE(1, 1, b), "lock"},

@@ -375,16 +375,22 @@ static bool has_sequences(const struct tc_description *d)
     return false;
 }
 
-/* Whether the row is known to hold proposals, votes or certificates: by `carries`, or in a field of such a type. */
-static bool holds_reports(const struct tc_description *d, uint32_t row)
+/* Votes of a later phase prove the sender's last decision, and report nothing. */
+static bool is_report(const struct tc_rules *rules, const struct tc_message_row *row)
+{
+    return row->kind == TC_KIND_PROPOSE || (tc_kind_is_vital(row->kind) && row->phase == rules->first);
+}
+
+/* Whether the row is known to hold reports: by `carries`, or in a field of such a type. */
+static bool holds_reports(const struct tc_rules *rules, const struct tc_description *d, uint32_t row)
 {
     const ProtobufCMessageDescriptor *type = d->rows[row].descriptor;
     bool holds = false;
     for (const struct tc_carried *carried = d->says[row - 1].carried; carried; carried = carried->next)
-        holds |= tc_kind_is_vital(d->rows[carried->row].kind);
+        holds |= is_report(rules, &d->rows[carried->row]);
     for (uint32_t inner = 1; type && inner <= d->says_count; inner++)
         for (unsigned i = 0; d->says[inner - 1].type && i < type->n_fields; i++)
-            holds |= type->fields[i].descriptor == d->says[inner - 1].type && tc_kind_is_vital(d->rows[inner].kind);
+            holds |= type->fields[i].descriptor == d->says[inner - 1].type && is_report(rules, &d->rows[inner]);
     return holds;
 }
 
@@ -420,7 +426,7 @@ static void read_entries(struct job *job)
     rules->adopts = read_carried(job, "adopts", TC_KIND_NEW_VIEW, &has_orders);
     rules->needs_changes |= rules->reports || rules->adopts;
     for (uint32_t row = 1; row <= d->says_count; row++)
-        rules->has_reports |= d->rows[row].kind == TC_KIND_VIEW_CHANGE && holds_reports(d, row);
+        rules->has_reports |= d->rows[row].kind == TC_KIND_VIEW_CHANGE && holds_reports(rules, d, row);
     d->has_rounds = rules->has_rounds;
 }
 

@@ -1,35 +1,19 @@
-/* Connects a description to the justifier of oracles/rules, and finds what the description leaves out: messages and
- * fields that could carry votes. */
+/* Connects a description to the justifier of oracles/rules, and finds what the description leaves out: messages
+ * that could carry votes. */
 #include "justify.h"
 #include "named.h"
-#include "proxy/base/nodeset.h"
 #include "proxy/protocol/fields.h"
+#include "undescribed.h"
 
-#include <inttypes.h>
 #include <protobuf-c/protobuf-c.h>
 #include <stdio.h>
 
-#define VOTE_BYTES_MIN      8 /* a shorter message holds no vote */
-#define SIGNATURE_BYTES_MIN 16
-#define LOWER_CASE          0x20 /* the bit in which ASCII letters differ */
-#define FRONT_BYTES_MAX     2    /* that name a channel; more may hold a counter */
-#define DEPTH_MAX           5
-#define FIELDS_MAX          64 /* of a vote, that are searched */
-#define ELEMENTS_MAX        4  /* of a list, that are searched; the others are taken to be alike */
+#define VOTE_BYTES_MIN  8    /* a shorter message holds no vote */
+#define LOWER_CASE      0x20 /* the bit in which ASCII letters differ */
+#define FRONT_BYTES_MAX 2    /* that name a channel; more may hold a counter */
+#define DEPTH_MAX       5
 
 /* ---- messages without a row ---- */
-
-static void write_value(const struct tc_field_value *value, char name[static TC_RULES_NAME_MAX])
-{
-    size_t len = 0;
-    for (; len < value->bytes.len && len + 1 < TC_RULES_NAME_MAX && value->bytes.data[len] != '?'; len++)
-        name[len] =
-            (char)(value->bytes.data[len] > ' ' && value->bytes.data[len] < 0x7f ? value->bytes.data[len] : '_');
-    name[len] = '\0';
-    if (value->type == TC_FIELD_INT || value->type == TC_FIELD_UINT)
-        snprintf(name, TC_RULES_NAME_MAX, "%" PRIu64,
-                 value->type == TC_FIELD_INT ? (uint64_t)value->int_value : value->uint_value);
-}
 
 /* The type of the innermost message that is the only content of those around it. */
 static const char *find_type_name(struct tc_fields fields)
@@ -66,7 +50,7 @@ static void name_message(const struct tc_description *d, const struct tc_parts *
         (void)tc_path_get(&by->path, parts, last.base ? last : parts->head, &value);
     else if (d->message_by.kind == TC_TERM_PATH && !last.base)
         (void)tc_path_get(&d->message_by.path, parts, parts->head, &value);
-    write_value(&value, name);
+    tc_undescribed_write_type(&value, name);
     if (d->type.kind == TC_TERM_NONE && last.base && !d->codec->describes_itself)
         snprintf(name, TC_RULES_NAME_MAX, "%s", find_type_name(last));
     if (d->message_by.kind == TC_TERM_PATH && !last.base && (value.uint_value | LOWER_CASE) >= 'a' &&
@@ -76,119 +60,6 @@ static void name_message(const struct tc_description *d, const struct tc_parts *
         snprintf(name, TC_RULES_NAME_MAX, "answers");
     if (!name[0])
         snprintf(name, TC_RULES_NAME_MAX, "undecoded");
-}
-
-/* ---- fields without a row ---- */
-
-static bool contains(const char *name, const char *word)
-{
-    for (; *name; name++) {
-        size_t i = 0;
-        while (word[i] && (name[i] | LOWER_CASE) == word[i])
-            i++;
-        if (!word[i])
-            return true;
-    }
-    return false;
-}
-
-static size_t count_votes(struct tc_fields fields, int depth, const char **name);
-
-/* A signature counts as one vote, and so does a message in a field that is named after votes. */
-static size_t count_in_field(struct tc_fields fields, const char *field, int depth)
-{
-    const size_t length = tc_fields_length(fields, field);
-    size_t count = 0, i = 0;
-    for (; i < length && i < ELEMENTS_MAX; i++) {
-        struct tc_field_value value;
-        const char *inner;
-        if (tc_fields_get(fields, field, i, &value) != 0)
-            continue;
-        if (!value.message.base) {
-            count += value.bytes.len >= SIGNATURE_BYTES_MIN && contains(field, "sig") &&
-                     (depth > 0 || tc_fields_repeated(fields, field));
-            continue;
-        }
-        const size_t nested = depth < DEPTH_MAX ? count_votes(value.message, depth + 1, &inner) : 0;
-        count += nested > 0 ? nested : tc_fields_repeated(fields, field) && contains(field, "vote");
-    }
-    return count;
-}
-
-/* *name: the field with the most. */
-static size_t count_votes(struct tc_fields fields, int depth, const char **name)
-{
-    size_t all = 0, most = 0;
-    for (size_t i = 0; i < tc_fields_count(fields); i++) {
-        const char *field = tc_fields_name(fields, i);
-        const size_t count = count_in_field(fields, field, depth);
-        all += count;
-        if (count > most) {
-            most = count;
-            *name = field;
-        }
-    }
-    return all;
-}
-
-/* Whether a nested message has the type of a row of proposals, votes or certificates, in the field that names types. */
-static bool has_vote_type(const struct tc_description *d, const struct tc_parts *parts, struct tc_fields nested)
-{
-    const struct tc_term *by = tc_described_chooser(d);
-    struct tc_field_value type;
-    char name[TC_RULES_NAME_MAX];
-    if (by->path.root != TC_PATH_MESSAGE || tc_path_get(&by->path, parts, nested, &type) != 0)
-        return false;
-    write_value(&type, name);
-    for (size_t row = 1; row <= d->says_count; row++)
-        if (tc_kind_is_vital(d->rows[row].kind) && strcmp(d->rows[row].name, name) == 0)
-            return true;
-    return false;
-}
-
-/* The field in which a vote, or a message of a row `other` or `sync`, has further votes that no row reads; NULL: none.
- * In a vote only a list counts, since a single message may be the vote's own body. */
-static const char *find_nested_vote(const struct tc_description *d, const struct tc_message *m)
-{
-    const struct tc_statement *s = m->statements;
-    if ((s->kind != TC_KIND_VOTE && s->kind != TC_KIND_OTHER && s->kind != TC_KIND_SYNC) || m->statement_count > 1 ||
-        !s->fields.base || tc_described_chooser(d)->kind != TC_TERM_PATH)
-        return NULL;
-    for (size_t i = 0; i < tc_fields_count(s->fields) && i < FIELDS_MAX; i++) {
-        const char *field = tc_fields_name(s->fields, i);
-        struct tc_field_value value;
-        if (tc_fields_get(s->fields, field, 0, &value) == 0 && value.message.base &&
-            has_vote_type(d, m->parts, value.message) &&
-            (s->kind != TC_KIND_VOTE || tc_fields_repeated(s->fields, field)))
-            return field;
-    }
-    return NULL;
-}
-
-/* Whether the message holds more that looks like votes than it has embedded statements. */
-static bool name_field(const struct tc_description *d, const struct tc_message *m, char name[static TC_RULES_NAME_MAX])
-{
-    const struct tc_statement *s = m->statements;
-    const char *field = "", *nested = find_nested_vote(d, m);
-    if (nested) {
-        snprintf(name, TC_RULES_NAME_MAX, "%.23s.%.23s", m->type, nested);
-        return true;
-    }
-    const bool is_vote = s->kind == TC_KIND_VOTE || s->kind == TC_KIND_REQUEST || s->kind == TC_KIND_REPLY ||
-                         (s->kind == TC_KIND_PROPOSE && (s->phase == TC_PHASE_NONE || s->phase == d->rules->first));
-    if (s->type > 0 && d->rules->is_catch_up[s->type] && d->says[s->type - 1].is_undecoded) {
-        snprintf(name, TC_RULES_NAME_MAX, "%s", m->type);
-        return true;
-    }
-    if (is_vote || !s->fields.base || !tc_nodeset_empty(&s->signers))
-        return false;
-    size_t known = s->signature.len > 0 && d->says[s->type - 1].signing.into.count > 1;
-    for (uint32_t i = 1; i < m->statement_count; i++)
-        known += 1 + tc_nodeset_count(&s[i].signers) * (i + 1 == m->statement_count || s[i + 1].parent != i);
-    if (count_votes(s->fields, 0, &field) <= known)
-        return false;
-    snprintf(name, TC_RULES_NAME_MAX, "%.23s.%.23s", m->type, field);
-    return true;
 }
 
 static bool is_plumbing(const struct tc_description *d, const struct tc_parts *parts)
@@ -208,7 +79,7 @@ static bool name_hidden(const struct tc_protocol *protocol, const struct tc_mess
     }
     const bool is_wrapped = d->type.kind != TC_TERM_NONE && parts->row == 0 && parts->slot;
     if (m->statements[0].type > 0 && !is_wrapped)
-        return name_field(d, m, name);
+        return tc_undescribed_name_votes(d, m, name);
     if (parts->payload.len < VOTE_BYTES_MIN || is_plumbing(d, parts))
         return false;
     name_message(d, parts, name);
@@ -343,8 +214,12 @@ static bool has_failed(const struct tc_protocol *protocol)
 
 static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_fn *sink, void *self)
 {
-    static const struct tc_rules_reader reader = {
-        .name_hidden = name_hidden, .justify = read_justify, .lacks_view = lacks_view, .has_failed = has_failed};
+    static const struct tc_rules_reader reader = {.name_hidden = name_hidden,
+                                                  .name_report = tc_undescribed_name_report,
+                                                  .name_proof = tc_undescribed_name_proof,
+                                                  .justify = read_justify,
+                                                  .lacks_view = lacks_view,
+                                                  .has_failed = has_failed};
     return tc_rules_create(tc_described_of(env->protocol)->description->rules, &reader, env, sink, self);
 }
 
