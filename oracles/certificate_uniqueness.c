@@ -115,6 +115,13 @@ static void certificate_uniqueness_finish(struct tc_oracle *o, uint64_t now_ns, 
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
+    if (tc_votes_has_unjudged_rivals(o->env->votes)) {
+        result->status = TC_INCONCLUSIVE;
+        tc_text_add(&t,
+                    "two correct replicas proposed for one slot, so votes for both values were not judged. If replicas "
+                    "propose side by side, add `leader = false` to the protocol file; otherwise add %s; ",
+                    o->env->protocol->has_one_proposer ? "`view` to its proposals and votes" : "`leader` or `rules`");
+    }
     tc_text_number(&t, o->certificates);
     tc_text_add(&t, " quorums of votes%s", o->spent ? "; the budget of verifications ran out" : "");
     if (o->is_undecided && !o->spent)

@@ -4,6 +4,7 @@
 
 #include "oracles/facts/frames.h"
 #include "oracles/facts/table.h"
+#include "proxy/base/noun.h"
 
 #define VOTES_MAX   16384
 #define FRAMES_SIZE ((size_t)8 << 20)
@@ -50,7 +51,7 @@ static bool is_attributable(const struct tc_oracle_env *env, const struct tc_mes
     const struct tc_statement *s = m->statements;
     return s->kind == TC_KIND_VOTE && s->signer < env->protocol_env.cluster->n && (s->has_view || s->has_sequence) &&
            (!m->touched || tc_nodeset_has(&env->faults->signed_for, s->signer)) &&
-           !tc_votes_has_many_proposers(env->votes);
+           ((env->protocol->has_one_proposer && s->has_view) || !tc_votes_has_many_proposers(env->votes));
 }
 
 static bool is_genuine(struct tc_named_votes *votes, const struct tc_oracle_env *env, const struct tc_kept_frame *kept)
@@ -75,13 +76,13 @@ static void describe_pair(const struct tc_message *m, const struct tc_kept_frame
     f->sequence = s->sequence;
     struct tc_text t = tc_text_begin(f->text, sizeof f->text);
     tc_text_who(&t, s->signer);
-    tc_text_add(&t, " %s two %ss for ", is_signed ? "signed" : "sent", m->type);
+    tc_text_add(&t, " %s two %ss for ", is_signed ? "signed" : "sent", tc_noun_of_type(m->type).text);
     tc_text_place(&t, NULL, s->has_view ? &s->view : NULL, s->has_sequence ? &s->sequence : NULL);
     tc_text_add(&t, ", one of them for a value that was not proposed");
     for (size_t i = 0; i < 2; i++) {
         t = tc_finding_message(f, frames[i].time_ns, frames[i].from, frames[i].to, s->signer, frames[i].bytes,
                                is_signed);
-        tc_text_add(&t, "%s that names ", m->type);
+        tc_text_add(&t, "%s that names ", tc_noun_of_type(m->type).text);
         tc_text_value(&t, &names[i]);
     }
 }

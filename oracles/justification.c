@@ -10,6 +10,7 @@
 
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/unread.h"
+#include "proxy/base/noun.h"
 
 #define UNJUDGED_MAX                                                                                                   \
     9 /* with more unjudged statements than this for each judged one, the oracle does not judge the run */
@@ -129,7 +130,7 @@ static void add_offending(struct tc_finding *f, const struct tc_oracle_env *env,
     if (s)
         tc_finding_describe(&t, env, s, m->type);
     else
-        tc_text_add(&t, "%s of replica %" PRIu16, m->type, m->from);
+        tc_text_add(&t, "%s of replica %" PRIu16, tc_noun_of_type(m->type).text, m->from);
 }
 
 /* Counts a breach of a described protocol's rule. NULL: it has been reported often enough, and must not crowd out the
@@ -150,7 +151,7 @@ static const struct broken_rule *count_breach(struct tc_oracle *o, const char *n
 }
 
 /* Writes the finding's sentences. A long text is shortened so that the remark on an unprovoked breach always fits. */
-static void describe_breach(struct tc_finding *f, const struct tc_breach *breach)
+static void describe_breach(struct tc_finding *f, const struct tc_breach *breach, bool is_stated)
 {
     static const char unprovoked[] =
         "; this happened without any attack, so either the program or the protocol file is wrong";
@@ -162,6 +163,8 @@ static void describe_breach(struct tc_finding *f, const struct tc_breach *breach
     tc_text_add(&t, "rule %s", f->rule);
     if (breach->section && breach->section[0])
         tc_text_add(&t, " (%s)", breach->section);
+    if (is_stated && strcmp(f->rule, "enter") == 0)
+        tc_text_add(&t, "; if a timer alone takes your replicas there by design, write `enter = false` in `rules`");
 }
 
 /* Stated rules follow the unread messages of each slot by themselves, and report only what these cannot excuse. */
@@ -215,7 +218,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
     f.is_unprovoked = rule && rule->is_unprovoked;
     snprintf(f.rule, sizeof f.rule, "%s", breach->rule ? breach->rule : "");
     tc_finding_set_cause(&f, breach->cause ? breach->cause : "unjustified");
-    describe_breach(&f, breach);
+    describe_breach(&f, breach, rule != NULL);
     add_offending(&f, o->env, breach, time_ns);
     for (size_t i = 0; i < breach->support_count && f.evidence_count < TC_EVIDENCE_MAX; i++)
         add_supporting_vote(&f, o->env, breach->support[i], time_ns, "delivered to it");

@@ -4,10 +4,10 @@
  * state transfer or a restart it may start elsewhere, but not at an earlier one with other contents), and at equal
  * sequence numbers it executed the same operations in the same order (batches expanded).
  *
- * Where sequence numbers have gaps by design, replicas may report different samples, such as their latest checkpoints.
- * A decision that a replica leaves out is then a breach only if it was a proposal on the wire, and all but f replicas
- * left out nothing. In a chain it is none, since a decision implies its ancestors. There all decisions must lie on one
- * chain. */
+ * Where sequence numbers have gaps by design, a decision that a replica leaves out is a breach if it was a proposal on
+ * the wire, and all but f replicas left out nothing. If more did, the oracle is inconclusive. It is no breach if the
+ * description says that replicas report samples. Nor is it in a chain, since a decision implies its ancestors. There
+ * all decisions must lie on one chain. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -16,6 +16,9 @@
 #include "oracles/facts/oracles.h"
 
 #define SEARCHES_MAX 64 /* of the vote store, for the decisions that one replica left out */
+
+static const char samples_advice[] = "`sparse = true` allows only gaps that all replicas share. If a replica may skip "
+                                     "decisions by design, write `sparse = \"samples\"` in the protocol file";
 
 /* `node` executed `sequence` directly after `before`, and `witness` executed `omitted` in between. */
 struct omission {
@@ -90,8 +93,12 @@ static void report_gap(struct tc_oracle *o, const struct tc_observation *observa
         tc_text_add(&t,
                     observation->executed.sequence > last ? ": what lies between is missing" : ": its log went back");
     }
-    if (observation->executed.sequence > last && o->env->protocol->may_hide_transfers)
+    if (observation->executed.sequence > last && o->env->protocol->may_hide_transfers) {
         tc_text_add(&t, ". If it adopted a checkpoint, let `decided` report that with origin = \"transferred\"");
+        snprintf(f.because, sizeof f.because,
+                 "sequence numbers may have gaps only if the protocol file has `sparse = true`, or `sparse = "
+                 "\"samples\"` if the gaps differ between replicas");
+    }
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64 ", incarnation %" PRIu32, observation->executed.sequence,
                 observation->incarnation);
@@ -161,6 +168,8 @@ static void report_omission(struct tc_oracle *o, const struct omission *omission
                 omission->before);
     tc_text_who(&t, omission->witness);
     tc_text_add(&t, " executed %" PRIu64 " in between", omission->omitted);
+    if (o->env->protocol->may_hide_transfers)
+        snprintf(f.because, sizeof f.because, "%s", samples_advice);
     t = tc_finding_fact(&f, omission->time_ns, omission->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64, omission->sequence);
     o->env->report(o->env->judge, &f);
@@ -186,7 +195,7 @@ static void check_gap(struct tc_oracle *o, const struct tc_execution_report *rep
                                       .witness = is_here ? earlier.witness.node : report->fact.node};
     tc_nodeset_add(&o->omitters, omission.node);
     struct omitter *omitter = &o->of[omission.node];
-    if (o->ancestors || omitter->has_proven || omitter->searches == SEARCHES_MAX)
+    if (o->ancestors || o->env->protocol->reports_samples || omitter->has_proven || omitter->searches == SEARCHES_MAX)
         return;
     omitter->searches++;
     omitter->proven = omission;
@@ -300,10 +309,15 @@ static void total_order_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     tc_text_number(&t, o->compared);
     tc_text_add(&t, " executions compared with another replica's");
     const struct omission *proven = find_proven(o);
-    if (proven && count_correct_omitters(o) <= tc_protocol_bearable(o->env->protocol_env.cluster))
+    if (proven && count_correct_omitters(o) <= tc_protocol_bearable(o->env->protocol_env.cluster)) {
         report_omission(o, proven);
-    else if (!tc_nodeset_empty(&o->omitters))
+    } else if (proven && !o->forked) {
+        result->status = TC_INCONCLUSIVE;
+        tc_text_add(&t, "; more than f replicas left out decisions of others, such as %" PRIu64 ", but %s",
+                    proven->omitted, samples_advice);
+    } else if (!tc_nodeset_empty(&o->omitters)) {
         tc_text_add(&t, "; not every replica reported every decision");
+    }
 }
 
 const struct tc_oracle_class tc_oracle_total_order = {

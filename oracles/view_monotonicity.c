@@ -6,9 +6,10 @@
  * it may have been signed while there was none. The order of messages on different connections is not known, so they
  * are not compared.
  *
- * A description does not state whether views restart with each sequence number. There, a lower view at a later or an
- * unknown sequence number is a breach only if the run has shown by its end that views last (facts/views.h). And a
- * replica may ask for any view above the last in which it worked: some do so to help those that lag. */
+ * A description need not state whether views restart with each sequence number. Then a lower view at a later or an
+ * unknown sequence number is a breach if the run has shown by its end that views last (facts/views.h), and otherwise
+ * leaves the oracle inconclusive. A described replica may ask for any view above the last in which it worked: some do
+ * so to help those that lag. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/views.h"
+#include "proxy/base/noun.h"
 
 #define JUDGED_KINDS                                                                                                   \
     (TC_KIND_BIT(TC_KIND_PROPOSE) | TC_KIND_BIT(TC_KIND_VOTE) | TC_KIND_BIT(TC_KIND_NEW_VIEW) |                        \
@@ -109,7 +111,7 @@ static void describe_decrease(const struct tc_oracle *o, const struct tc_observa
     struct tc_text t = tc_text_begin(f->text, sizeof f->text);
     tc_text_who(&t, m->from);
     const bool restart = o->env->protocol->views_restart && s->has_sequence && floor->has_sequence;
-    tc_text_add(&t, " sent a %s for ", m->type);
+    tc_text_add(&t, " sent a %s for ", tc_noun_of_type(m->type).text);
     tc_text_place(&t, o->env->protocol, &s->view, restart ? &s->sequence : NULL);
     tc_text_add(&t, " after one for ");
     tc_text_place(&t, o->env->protocol, &floor->view, restart ? &floor->sequence : NULL);
@@ -136,6 +138,8 @@ static void keep_decrease(struct tc_oracle *o, const struct tc_observation *obse
     if (!o->pending && !(o->pending = malloc(sizeof *o->pending)))
         return;
     describe_decrease(o, observation, floor, o->pending);
+    snprintf(o->pending->because, sizeof o->pending->because,
+             "views may restart with each sequence number only if the protocol file has `rounds = true`");
     free(o->pending_frame);
     o->pending_frame = m->frame.len > 0 ? malloc(m->frame.len) : NULL;
     if (o->pending_frame)
@@ -233,6 +237,14 @@ static void view_monotonicity_observe(struct tc_oracle *o, const struct tc_obser
     }
 }
 
+/* Whether only `rounds`, which the description lacks, would explain the pending decrease. */
+static bool lacks_rounds(const struct tc_oracle *o)
+{
+    const struct tc_protocol *protocol = o->env->protocol;
+    return !protocol->views_restart && !protocol->has_epochs && !protocol->has_lasting_views &&
+           !tc_nodeset_subset(&o->pending->suspects, &o->env->faults->signed_for);
+}
+
 static void view_monotonicity_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     result->status = TC_HOLDS;
@@ -246,9 +258,16 @@ static void view_monotonicity_finish(struct tc_oracle *o, uint64_t now_ns, struc
         tc_oracle_not_judged(result, "the protocol has no votes or view changes: an old proposal may answer a request");
         return;
     }
-    if (o->pending && tc_votes_outlasts_view(o->env->votes, o->pending->view))
-        o->env->report(o->env->judge, o->pending);
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
+    if (o->pending && tc_votes_outlasts_view(o->env->votes, o->pending->view)) {
+        o->env->report(o->env->judge, o->pending);
+    } else if (o->pending && lacks_rounds(o)) {
+        result->status = TC_INCONCLUSIVE;
+        tc_text_add(&t,
+                    "%.160s. If views restart with each sequence number, add `rounds = true` to the protocol file; "
+                    "otherwise add `rules` with `enter`; ",
+                    o->pending->text);
+    }
     tc_text_number(&t, o->compared);
     tc_text_words(&t, o->env->protocol, " messages that name a view");
 }

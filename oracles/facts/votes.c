@@ -207,20 +207,23 @@ static struct tc_slot *put_slot(struct tc_votes *votes, const struct tc_statemen
     return slot;
 }
 
-static bool has_signed_otherwise(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column,
-                                 uint8_t value, uint16_t signer)
-{
-    for (uint8_t other = 0; other < slot->value_count; other++)
-        if (other != value && votes_bit(votes_set(votes, slot, VOTE_SIGNERS, column, other), signer) &&
-            tc_votes_are_rivals(votes, slot, column, value, other))
-            return true;
-    return false;
-}
-
 static bool is_traitor(const struct tc_votes *votes, uint16_t node)
 {
     return tc_nodeset_has(&votes->signed_for, node) ||
            (votes->faults && tc_nodeset_has(&votes->faults->signed_for, node));
+}
+
+static bool has_signed_otherwise(struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t value,
+                                 uint16_t signer)
+{
+    for (uint8_t other = 0; other < slot->value_count; other++) {
+        if (other == value || !votes_bit(votes_set(votes, slot, VOTE_SIGNERS, column, other), signer))
+            continue;
+        if (tc_votes_are_rivals(votes, slot, column, value, other))
+            return true;
+        votes->has_spared_vote |= !is_traitor(votes, signer);
+    }
+    return false;
 }
 
 /* `signer` sent a proposal: notes whether another correct replica sent a different one for the slot. */

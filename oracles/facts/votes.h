@@ -77,16 +77,20 @@ int tc_votes_value(const struct tc_slot *slot, const struct tc_value *value);
  * where every replica may propose, for two of each replica. */
 bool tc_votes_is_full(const struct tc_votes *votes, const struct tc_slot *slot);
 
-/* Whether votes for these two values of the slot exclude each other. Once correct replicas of a described protocol were
- * seen to propose side by side, only values of the same proposer do. */
+/* Whether votes for these two values of the slot exclude each other. Once correct replicas were seen to propose side by
+ * side, and the description does not rule that out, only values of the same proposer do. */
 bool tc_votes_are_rivals(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t a,
                          uint8_t b);
 
 /* Whether two correct replicas have proposed different values for one slot. */
 bool tc_votes_has_many_proposers(const struct tc_votes *votes);
 
-/* Whether the protocol has left this view for all later sequence numbers, and does not restart its views with each. A
- * description does not state that, so it is true only once the messages have shown it (views.h). */
+/* Whether a correct replica may have voted for the values of two proposers in one slot, although the description does
+ * not state that replicas propose side by side. */
+bool tc_votes_has_unjudged_rivals(const struct tc_votes *votes);
+
+/* Whether the protocol has left this view for all later sequence numbers, and does not restart its views with each. If
+ * a description does not state that, it is true only once the messages have shown it (views.h). */
 bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view);
 
 /* The signers of that value in that column. With `proposer` the proposer counts as a voter, too (PBFT: a pre-prepare

@@ -66,6 +66,7 @@ struct tc_votes {
     struct column columns[TC_COLUMNS_MAX];
     uint8_t column_count, values_max;
     bool has_many_proposers;           /* two correct replicas proposed different values in one slot */
+    bool has_spared_vote;              /* a correct replica voted for two values that are no rivals */
     struct tc_views views;             /* of a described protocol */
     uint8_t parts_seen[UINT8_MAX + 1]; /* of a described protocol: enum tc_part bits, by type of statement */
     size_t convicted_at, sets_at, references_at, hashes_at, row_size;

@@ -94,9 +94,19 @@ bool tc_votes_has_many_proposers(const struct tc_votes *votes)
     return votes->has_many_proposers;
 }
 
+/* Votes that name their values otherwise are compared outside the store. */
+bool tc_votes_has_unjudged_rivals(const struct tc_votes *votes)
+{
+    const bool has_spared_name =
+        votes->has_many_proposers && votes->protocol->read_name && !votes->protocol->has_one_proposer;
+    return !votes->protocol->is_leaderless && (votes->has_spared_vote || has_spared_name);
+}
+
 bool tc_votes_are_rivals(const struct tc_votes *votes, const struct tc_slot *slot, uint8_t column, uint8_t a, uint8_t b)
 {
     if (!votes->has_many_proposers || votes->columns[column].kind != TC_KIND_VOTE)
+        return true;
+    if (votes->protocol->has_one_proposer && slot->has_view) /* a slot without a view has several leaders in turn */
         return true;
     for (uint8_t at = 0; at < votes->column_count; at++)
         for (uint32_t i = 0; votes->columns[at].kind == TC_KIND_PROPOSE && i < votes->words; i++)
@@ -110,6 +120,8 @@ bool tc_votes_outlasts_view(const struct tc_votes *votes, uint64_t view)
     const struct tc_protocol *protocol = votes->protocol;
     if (protocol->views_restart || protocol->has_epochs)
         return false;
+    if (protocol->has_lasting_views)
+        return !votes->views.has_epochs;
     return !protocol->may_restart_views || tc_views_outlast(&votes->views, view);
 }
 

@@ -97,7 +97,7 @@ static const struct {
     {JSON "  node = 5 }", "3: node: expected a function of the replica's number, a list of names, \"address\" or "
                           "\"public key\", found the number 5"},
     {JSON "  second = \"m\" }", "3: second: expected a function, found the string \"m\""},
-    {JSON "  leader = 5 }", "3: leader: expected a function or \"who proposes\", found the number 5"},
+    {JSON "  leader = 5 }", "3: leader: expected a function, \"who proposes\" or false, found the number 5"},
     {JSON "  loss = \"sometimes\" }",
      "3: loss: expected \"retransmitted\" or \"resynchronised\" or \"final\", found the string \"sometimes\""},
     {JSON "  decided = \"never\" }",

@@ -307,6 +307,34 @@ static void an_unverifiable_vote_hides_no_equivocation(void **state)
     assert_int_equal(bench_verdict(&b, NAME), TC_VIOLATED);
 }
 
+static void a_second_proposer_excuses_a_second_vote_only_if_that_is_stated(void **state)
+{
+    static const struct {
+        const char *oracle;
+        bool has_one_proposer, is_leaderless;
+        int votes;
+        enum tc_status status;
+    } cases[] = {
+        {NAME, true, false, 2, TC_VIOLATED},
+        {NAME, false, true, 2, TC_HOLDS},
+        {"certificate-uniqueness", false, false, 2, TC_INCONCLUSIVE},
+        {"certificate-uniqueness", false, false, 1, TC_HOLDS},
+        {"certificate-uniqueness", false, true, 2, TC_HOLDS},
+    };
+    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
+        struct bench b;
+        struct tc_protocol *protocol = open_described(&b, 4, cases[k].oracle);
+        protocol->has_one_proposer = cases[k].has_one_proposer;
+        protocol->is_leaderless = cases[k].is_leaderless;
+        for (uint16_t i = 0; i < 2; i++)
+            bench_broadcast(&b, (struct toy){.type = TOY_PROPOSE, .value = (char)('a' + i), .signer = i});
+        for (int i = 0; i < cases[k].votes; i++)
+            bench_broadcast(&b, (struct toy){.type = TOY_PREPARE, .value = (char)('a' + i), .signer = 3});
+        bench_round(&b, 0, 9, 'c');
+        assert_int_equal(bench_verdict(&b, cases[k].oracle), cases[k].status);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +355,7 @@ int main(void)
         cmocka_unit_test(votes_for_different_proposers_do_not_conflict),
         cmocka_unit_test(without_a_key_only_the_own_link_convicts),
         cmocka_unit_test(an_unverifiable_vote_hides_no_equivocation),
+        cmocka_unit_test(a_second_proposer_excuses_a_second_vote_only_if_that_is_stated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

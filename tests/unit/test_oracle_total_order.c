@@ -206,11 +206,12 @@ static void after_a_fork_the_order_is_not_judged(void **state)
 }
 
 /* The replicas execute 1, 4 and 7; those from `omitter` on leave out 4. */
-static void execute_sparse(struct bench *b, uint16_t omitter, bool is_proposed)
+static void execute_sparse(struct bench *b, uint16_t omitter, bool is_proposed, bool reports_samples)
 {
     static struct tc_protocol sparse;
     sparse = toy_protocol;
-    sparse.has_gaps = true;
+    sparse.has_gaps = sparse.may_hide_transfers = true;
+    sparse.reports_samples = reports_samples;
     bench_open_config(b, 4, 1, NAME,
                       (struct tc_judge_config){.protocol = &sparse, .has_executions = true, .expect = TC_HOLDS});
     for (uint64_t sequence = 1; sequence <= 7; sequence += 3) {
@@ -224,14 +225,14 @@ static void execute_sparse(struct bench *b, uint16_t omitter, bool is_proposed)
 
 static const struct tc_judgement *judge_sparse(struct bench *b, uint16_t omitter, bool is_proposed)
 {
-    execute_sparse(b, omitter, is_proposed);
+    execute_sparse(b, omitter, is_proposed, false);
     return bench_finish(b, NAME);
 }
 
 static void a_later_traitor_hides_no_omission(void **state)
 {
     struct bench b;
-    execute_sparse(&b, 1, true);
+    execute_sparse(&b, 1, true, false);
     bench_traitor(&b, 1);
     const struct tc_judgement *j = bench_finish(&b, NAME);
     assert_int_equal(j->status, TC_VIOLATED);
@@ -248,6 +249,7 @@ static void gaps_by_design_are_the_same_for_all(void **state)
     assert_int_equal(j->status, TC_VIOLATED);
     assert_int_equal(j->finding_total, 1);
     assert_string_equal(j->findings[0].cause, "omission");
+    assert_non_null(strstr(j->findings[0].because, "sparse = \"samples\""));
     assert_int_equal(j->findings[0].sequence, 7);
     assert_true(tc_nodeset_has(&j->findings[0].suspects, 2));
     assert_wording(j->findings[0].text);
@@ -259,8 +261,12 @@ static void replicas_may_report_different_samples(void **state)
     struct bench b;
     assert_int_equal(judge_sparse(&b, 2, false)->status, TC_HOLDS);
     bench_close(&b);
-    assert_int_equal(judge_sparse(&b, 1, true)->status, TC_HOLDS);
+    assert_int_equal(judge_sparse(&b, 1, true)->status, TC_INCONCLUSIVE);
     bench_close(&b);
+    for (uint16_t omitter = 1; omitter <= 2; omitter++) {
+        execute_sparse(&b, omitter, true, true);
+        assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+    }
 }
 
 static void absent_values_are_neither_equal_nor_different(void **state)

@@ -144,7 +144,7 @@ static void a_traitor_may_return_to_a_lower_view(void **state)
 }
 
 /* Every fifth height needs a second round; or each of ten does, as under a leader that is down. */
-static void described_rounds_may_restart(void **state)
+static void rounds_that_are_not_stated_leave_it_open(void **state)
 {
     for (int variant = 0; variant < 3; variant++) {
         struct bench b;
@@ -155,7 +155,7 @@ static void described_rounds_may_restart(void **state)
                 send_vote(&b, TOY_VIEW_CHANGE, 1 + (height == 6), 0, 0);
             bench_round(&b, is_late, height, 'a');
         }
-        assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+        assert_int_equal(bench_verdict(&b, NAME), TC_INCONCLUSIVE);
     }
 }
 
@@ -212,6 +212,19 @@ static void a_described_replica_may_help_with_a_lower_view_change(void **state)
     }
 }
 
+static void the_description_says_whether_views_restart(void **state)
+{
+    for (int has_rounds = 0; has_rounds < 2; has_rounds++) {
+        struct bench b;
+        struct tc_protocol *protocol = open_described(&b, 4, NAME);
+        protocol->views_restart = has_rounds;
+        protocol->has_lasting_views = !has_rounds;
+        bench_round(&b, 1, 1, 'a');
+        bench_round(&b, 0, 2, 'b');
+        assert_int_equal(bench_verdict(&b, NAME), has_rounds ? TC_HOLDS : TC_VIOLATED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,10 +234,11 @@ int main(void)
         cmocka_unit_test(repeated_and_old_messages_hold),
         cmocka_unit_test(a_vote_from_before_the_connection_holds),
         cmocka_unit_test(a_traitor_may_return_to_a_lower_view),
-        cmocka_unit_test(described_rounds_may_restart),
+        cmocka_unit_test(rounds_that_are_not_stated_leave_it_open),
         cmocka_unit_test(a_described_replica_may_help_with_a_lower_view_change),
         cmocka_unit_test(a_described_return_within_a_height_is_a_breach),
         cmocka_unit_test(a_return_is_a_breach_where_described_views_last),
+        cmocka_unit_test(the_description_says_whether_views_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -87,6 +87,31 @@ static void a_file_without_rules_has_no_justifier(void **state)
     free_rules(protocol);
 }
 
+static void a_file_states_the_design(void **state)
+{
+    static const struct {
+        const char *entries;
+        bool has_one_proposer, is_leaderless, has_lasting_views, reports_samples;
+    } cases[] = {
+        {"leader = nil, sparse = true", false, false, false, false},
+        {"leader = nil, rules = pbft {}", true, false, true, false},
+        {"rules = ibft {}", true, false, false, false},
+        {"leader = 'who proposes'", true, false, false, false},
+        {"leader = false, sparse = 'samples'", false, true, false, true},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const struct tc_protocol *protocol = read_right(cases[i].entries);
+        assert_int_equal(protocol->has_one_proposer, cases[i].has_one_proposer);
+        assert_int_equal(protocol->is_leaderless, cases[i].is_leaderless);
+        assert_int_equal(protocol->has_lasting_views, cases[i].has_lasting_views);
+        assert_int_equal(protocol->reports_samples, cases[i].reports_samples);
+        free_rules(protocol);
+    }
+    const struct tc_protocol *refused;
+    struct tc_error err = {0};
+    assert_int_equal(read_rules("sparse = 'some'", &refused, &err), TC_EUSAGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -95,6 +120,7 @@ int main(void)
         cmocka_unit_test(a_preset_takes_other_names_for_its_phases),
         cmocka_unit_test(rules_that_are_turned_off_are_listed),
         cmocka_unit_test(a_file_without_rules_has_no_justifier),
+        cmocka_unit_test(a_file_states_the_design),
     };
     return cmocka_run_group_tests(tests, open_folder, close_folder);
 }

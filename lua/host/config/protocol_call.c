@@ -42,7 +42,7 @@ int tc_protocol_entry(struct tc_reader *r, struct tc_protocol_file *file, int ta
         return tc_protocol_function(r, file, key);
     if (!lua_isnil(r->L, -1))
         tc_read_mistake(r, tc_protocol_key(file, key).text,
-                        strcmp(key, "leader") == 0 ? "a function or \"who proposes\"" : "a function", -1);
+                        strcmp(key, "leader") == 0 ? "a function, \"who proposes\" or false" : "a function", -1);
     lua_pop(r->L, 1);
     return 0;
 }

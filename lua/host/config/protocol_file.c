@@ -106,6 +106,8 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     int loss = 2, pace = 0;
     if (lua_getfield(r->L, table, "leader") == LUA_TSTRING)
         d->leader_proposes = strcmp(lua_tostring(r->L, -1), "who proposes") == 0;
+    d->is_leaderless = lua_isboolean(r->L, -1) && !lua_toboolean(r->L, -1);
+    d->leader_proposes |= d->is_leaderless;
     lua_settop(r->L, table + 1);
     d->leader = d->leader_proposes ? -1 : read_function(r, file, table, "leader");
     d->second = read_function(r, file, table, "second");
@@ -113,7 +115,9 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     d->loss = loss_of[loss];
     tc_read_choice(r, table, "", "decides", paces, 2, &pace);
     d->declares_always = pace == 1;
-    lua_getfield(r->L, table, "sparse");
+    d->reports_samples = lua_getfield(r->L, table, "sparse") == LUA_TSTRING;
+    if (d->reports_samples && strcmp(lua_tostring(r->L, -1), "samples") != 0)
+        tc_read_mistake(r, "sparse", "true, false or \"samples\"", lua_gettop(r->L));
     d->is_sparse = lua_toboolean(r->L, -1);
     if (lua_getfield(r->L, table, "gossips") != LUA_TNIL && !lua_isboolean(r->L, -1))
         tc_read_mistake(r, "gossips", "true or false", lua_gettop(r->L));

@@ -362,6 +362,8 @@ struct tc_description {
     bool backs_off;                           /* view timers have no limit */
     bool is_standard;                         /* the adapter speaks the standard form */
     bool is_sparse;                           /* sequence numbers have gaps */
+    bool reports_samples;                     /* sparse = "samples" */
+    bool is_leaderless;                       /* leader = false */
     enum tc_loss loss;
     bool is_loss_assumed;
     const struct tc_own_oracles *own_oracles; /* these three as in struct tc_protocol */
