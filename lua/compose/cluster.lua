@@ -461,7 +461,9 @@ local function describe(project, plan, options)
   add("also read: ", options.added or "")
   add("variables that are not set: ", table.concat(list_keys(project.unset), ", "))
   add("ignored: ", (table.concat(list_keys(ignored), ", "):gsub("%c", "?")))
-  add("question: ", make_question(plan, options))
+  local question = make_question(plan, options)
+  add("question: ", question)
+  notes.has_question = question ~= ""
   return notes
 end
 

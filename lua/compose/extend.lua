@@ -232,6 +232,7 @@ local function add_compose_layer(layers, result)
   table.insert(layers, 1, { entries = made.entries, prefix = prefix, folder = made.project.folder })
   table.move(made.project.files, 1, #made.project.files, #result.files + 1, result.files)
   result.notes, result.roles = made.notes, made.roles
+  result.has_question = made.notes.has_question
   for name, value in pairs(made.project.values) do
     if #value >= SECRET_BYTES_MIN then table.insert(result.secrets, name .. "=" .. value) end
     for word in value:gmatch("[^%s'\"\\;&|<>]+") do -- a command splits a value into words

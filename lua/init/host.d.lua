@@ -44,6 +44,7 @@
 ---@field kind fun(frame: string): string? such as "vote"
 ---@field preset fun(): string?, boolean what the reader's adapter names in the standard form, and whether it has a link
 ---@field ask fun(request: string): string?, string? that adapter's answer to a line of JSON; or nil and the reason
+---@field has_times fun(): boolean its decisions have times
 ---@field conformance fun(): ConformanceTest[] those of all presets, sorted by name
 ---
 ---@field codec fun(encoding: "json"|"msgpack"|"proto"|"rlp"|integer, schema: integer?) chooses what `decode` and
@@ -103,6 +104,7 @@
 ---@field [integer] Replica
 ---@field environment string[] turncoat's own, as NAME=value
 ---@field notes string[] what was inferred from a Compose file
+---@field has_question boolean the last note asks which services vote
 ---@field roles string[] the settings of `compose` that would state the roles that were guessed
 ---@field fallback string? says that this machine's programs stand in for an image
 ---@field secrets string[] variables of a Compose file, as NAME=value, which no output may show

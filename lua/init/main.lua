@@ -28,9 +28,10 @@ local function print_cluster(setup, model)
     evidence = "seen: who dials whom, but not who votes"
   end
   writer.print_line("cluster", ("%s, from %s"):format(join_words(parts), setup.origin), evidence)
-  for _, note in ipairs(lists.join { cluster.notes, { cluster.fallback } }) do
-    local is_answered = note:find("^question: ") and (model.proposal or model.stock)
-    if not is_answered then writer.print_line("note", note) end
+  local is_answered = cluster.has_question and (model.proposal or model.stock)
+  local notes = is_answered and lists.first(cluster.notes, #cluster.notes - 1) or cluster.notes
+  for _, note in ipairs(lists.join { notes, { cluster.fallback } }) do
+    writer.print_line("note", note)
   end
   if setup.change then
     writer.print_line("port", setup.change.port, "seen: the replicas connect to each other there")

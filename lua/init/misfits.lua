@@ -20,7 +20,7 @@ function misfits.add_up(made, name)
 end
 
 -- A run ends at the first signature that does not verify with a key that it has.
-local function has_wrong_signature(run) return (run.error or ""):find("the signature of its", 1, true) ~= nil end
+local function has_wrong_signature(run) return run.result.error_cause == "signature" end
 
 ---What speaks against the entries `says`, `sign` and `decided`.
 ---@param made Run[]

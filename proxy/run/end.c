@@ -45,8 +45,8 @@ static int judge_thresholds(struct tc_run *run, struct tc_report_input *input, u
  * precedence, except over an interrupt, a mistake in a file, and a cluster that never began. */
 static int choose_exit_code(int ended, const struct tc_verdict_summary *summary)
 {
-    if (ended == 0 ||
-        (summary->status == TC_VIOLATED && ended != TC_EINTERRUPTED && ended != TC_EUSAGE && ended != TC_EUNREACHABLE))
+    if (ended == 0 || (summary->status == TC_VIOLATED && ended != TC_EINTERRUPTED && ended != TC_EUSAGE &&
+                       ended != TC_ESIGNATURE && ended != TC_EUNREACHABLE))
         return summary->exit_code;
     return tc_error_exit(ended);
 }
@@ -100,6 +100,7 @@ static void fill_info(const struct tc_run *run, int ended, const struct tc_error
         .args = args,
         .arg_count = scenario->arg_count,
         .error = error,
+        .error_code = ended < 0 ? ended : 0,
         .duration_ns = now_ns,
         .processor_ns = run->nodes.processor_ns,
     };

@@ -44,6 +44,7 @@ struct tc_run_info {
     struct tc_run_note notes[TC_RUN_NOTES_MAX];
     size_t note_count;
     const char *error;   /* the error that ended the run; "" none */
+    int error_code;      /* its TC_E…; 0: none */
     const char *partial; /* which messages were not read, as a sentence; NULL or "": all were read */
     int exit_code;
     uint64_t duration_ns;

@@ -442,6 +442,8 @@ static void set_verdict(json_t *result, const struct tc_report_input *input)
     /* A violation stays the verdict if an error ended the run later. */
     bool violated = input->summary && input->summary->status == TC_VIOLATED;
     bool failed = info->error && *info->error && !violated;
+    if (info->error_code == TC_ESIGNATURE)
+        tc_json_set(result, "error_cause", tc_json_text("signature"));
     tc_json_set(result, "verdict",
                 tc_json_text(failed           ? "error"
                              : input->summary ? tc_status_name(input->summary->status)

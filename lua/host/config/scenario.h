@@ -294,6 +294,7 @@ struct tc_cluster_spec {
     const char *base_notes;   /* what was inferred or ignored, in sentences */
     const char *base_files;   /* the files that were read */
     const char *base_secrets; /* values of variables, which no output may show */
+    bool has_base_question;   /* the last of base_notes asks which services vote */
 };
 
 /* The simulated world of a scenario. Values that are not given are the simulation's defaults (tc_sim_defaults). The

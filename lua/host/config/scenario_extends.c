@@ -80,6 +80,8 @@ void tc_cluster_extend(struct tc_reader *r, int table, struct tc_cluster_spec *s
     spec->base_notes = keep_texts(r, result, "notes");
     spec->base_files = keep_texts(r, result, "files");
     spec->base_secrets = keep_texts(r, result, "secrets");
+    lua_getfield(L, result, "has_question");
+    spec->has_base_question = lua_toboolean(L, -1);
     const bool has_key = lua_getfield(L, result, "key") == LUA_TSTRING;
     const bool is_refused = lua_getfield(L, result, "refusal") == LUA_TSTRING;
     if (is_refused && has_key)

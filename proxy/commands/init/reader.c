@@ -259,6 +259,12 @@ static int list_conformance(lua_State *L)
     return 1;
 }
 
+static int has_times(lua_State *L)
+{
+    lua_pushboolean(L, check_protocol(L)->may_time_decisions);
+    return 1;
+}
+
 const luaL_Reg tc_init_readers[] = {{"reader", open_reader},
                                     {"protocols", list_protocols},
                                     {"preamble", measure_preamble},
@@ -266,6 +272,7 @@ const luaL_Reg tc_init_readers[] = {{"reader", open_reader},
                                     {"open", open_frame},
                                     {"kind", name_kind},
                                     {"conformance", list_conformance},
+                                    {"has_times", has_times},
                                     {"preset", push_preset},
                                     {"ask", ask_adapter},
                                     {NULL, NULL}};

@@ -94,6 +94,7 @@ static int read_cluster(lua_State *L)
     lua_newtable(L);
     set_open_row(L, "roles", spec->base_roles);
     set_open_row(L, "notes", spec->base_notes);
+    set_flag(L, "has_question", spec->has_base_question);
     tc_init_set_text(L, "fallback", tc_images_note(spec));
     set_open_row(L, "secrets", spec->base_secrets);
     set_flag(L, "has_start_time", spec->start_time_ns > 0);

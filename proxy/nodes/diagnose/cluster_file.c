@@ -77,7 +77,7 @@ static void check_key(struct tc_run_checks *checks, const struct tc_message *m)
         return;
     tc_nodeset_add(&checks->keys_checked, m->from);
     if (wrong)
-        reject_cluster(checks, TC_EUSAGE,
+        reject_cluster(checks, TC_ESIGNATURE,
                        "replica %u: the signature of its %s does not verify: its key (or public_key) or %s is wrong",
                        m->from, m->type,
                        checks->session->protocol->has_partial_signatures
