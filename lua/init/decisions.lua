@@ -2,6 +2,7 @@
 local code, fields, lists, names, patterns =
   host.use "code", host.use "fields", host.use "lists", host.use "names", host.use "patterns"
 local choices = host.use "choices"
+local divergence = require "init.divergence"
 local decisions = {}
 
 local SCORE_MARGIN, LINES_MIN = 2.5, 5
@@ -19,6 +20,10 @@ local SAMPLES, GROUPS_MAX, RECENT_SLOTS, SLACK = 80, 60, 24, 0.002
 ---@field reply Row? in place of all else: its messages are the decisions
 ---@field is_sparse boolean? its numbers have gaps
 ---@field pace number? seconds between two lines, if no slots were found
+---@field is_execution boolean? its words say that the decision was executed
+---@field is_partial boolean? some replica never prints it
+---@field skips boolean? its numbers do not always rise by one
+---@field divergence Divergence?
 ---@field score number
 
 -- The ways in which a line may show a slot's value. Each has the text for a slot, and the expression that reads it.
@@ -92,16 +97,20 @@ local function match_group(group, marks)
     lists.map(marks, "name")
 end
 
--- The usual time from a slot's proposal to its line; nil unless nearly all lines follow a slot of their own.
+local function group_by_node(items)
+  return lists.group(items, function(item) return item.line.node end)
+end
+
+-- The usual time from a slot's proposal to its line; nil unless nearly all lines follow a slot of their own. Half of
+-- the replicas suffice for that, since the others may have forked.
 local function measure_delay(items, find_slot)
-  local placed = lists.filter(items, function(item)
+  local function is_placed(item)
     item.slot = find_slot(item)
     return item.slot and (item.line.time or math.huge) + SLACK >= item.slot.proposal.time
-  end)
-  local logs = lists.group(placed, function(item) return item.line.node end)
-  if #placed < 0.85 * #items or not lists.all(logs, function(own) return #lists.distinct(own, "slot") > 1 end) then
-    return nil
   end
+  local function fits(own) return lists.share(own, is_placed) >= 0.85 and #lists.group(own, "slot") > 1 end
+  if #items == 0 or lists.share(group_by_node(items), fits) < 0.5 then return nil end
+  local placed = lists.filter(items, is_placed)
   return lists.median(
     placed,
     function(item) return (item.line.time or item.slot.proposal.time) - item.slot.proposal.time end
@@ -182,8 +191,9 @@ local function find_sequence(model, group, value)
   return lists.best(marks, "score")
 end
 
--- A further digest that all replicas print alike for a sequence number.
+-- A further digest that all replicas should print alike for a sequence number. One in which they differ comes first.
 local function find_state(group, sequence, value)
+  local agreed
   for _, word in ipairs(patterns.split(group.example.text)) do
     local label = read_label(group.example.text, word.first)
     local is_meant = names.suggests(label, "state")
@@ -195,9 +205,15 @@ local function find_state(group, sequence, value)
       and { name = "state", first = word.first + #lead, last = word.last, capture = "(%x+)" }
     local items = mark and select(2, match_group(group, { mark, sequence, value }))
     local slots = lists.group(items or {}, "sequence")
-    local agree = lists.all(slots, function(same) return #lists.distinct(same, "state") == 1 end)
-    if agree and #slots < #items and #lists.distinct(items, "state") > 1 then return mark end
+    if items and #slots < #items and #lists.distinct(items, "state") > 1 then
+      if lists.all(slots, function(same) return #lists.distinct(same, "state") == 1 end) then
+        agreed = agreed or mark
+      elseif divergence.is_digest(items, label) then
+        return mark
+      end
+    end
   end
+  return agreed
 end
 
 -- A part of the proposal that the line shows. Replicas that have decided the same print it alike.
@@ -263,32 +279,44 @@ local function write_entries(model, decided, sequence, value, state)
     lists.join { { "sequence = " .. number, value and "value = " .. value.read }, { state and "state = state" } }
 end
 
--- Whether the lines of the runs with faults keep their order, and whether replicas show the same content in them. A
--- program may print one line when a slot is committed, in any order, and another when it is executed.
+-- Whether the lines of all runs keep their order, and where replicas first differ in them. A program may print one line
+-- when a slot is committed, in any order, and another when it is executed.
 local function examine_faults(group, marks, runs)
   local pattern, _, captures = match_group(group, marks)
-  local is_ordered, is_alike = true, true
+  local is_ordered, differing = true, nil
   for _, run in ipairs(pattern and runs or {}) do
-    local latest, contents = {}, {}
+    local latest, items = {}, {}
     for _, line in ipairs(run.name ~= "restart" and run.lines or {}) do
-      local found, item = line.text:find(group.key, 1, true) and { line.text:match(pattern) }, {}
+      local found, item = line.text:find(group.key, 1, true) and { line.text:match(pattern) }, { line = line }
       if found and found[1] then
         for i, name in ipairs(captures) do
           item[name] = found[i]
         end
         local sequence = tonumber(item.sequence)
         local step = sequence - (latest[line.node] or sequence)
-        latest[line.node], contents[sequence] = sequence, contents[sequence] or item.state
-        is_ordered, is_alike = is_ordered and (step == 0 or step == 1), is_alike and contents[sequence] == item.state
+        latest[line.node], items[#items + 1] = sequence, item
+        is_ordered = is_ordered and (step == 0 or step == 1)
       end
     end
+    differing = differing or divergence.find(items)
   end
-  return is_ordered, is_alike
+  return is_ordered, differing
+end
+
+-- The group's example may be of a replica that has forked, so that of another replica is tried too.
+local function find_marks(model, group)
+  local forms, numbered = list_forms(model), nil
+  for _, example in ipairs(lists.join { { group.example }, { group.other_example } }) do
+    group.example = example
+    numbered = find_sequence(model, group)
+    local value = numbered and find_value(model, group, forms, { numbered.slot }) or find_value(model, group, forms)
+    if value then return numbered, value end
+  end
+  return numbered, nil
 end
 
 local function examine_group(model, group, runs)
-  local numbered, forms = find_sequence(model, group), list_forms(model)
-  local value = numbered and find_value(model, group, forms, { numbered.slot }) or find_value(model, group, forms)
+  local numbered, value = find_marks(model, group)
   local sequence = value and find_sequence(model, group, value)
   if numbered and not sequence and (not value or numbered.score > 0) then
     sequence, value = numbered, nil
@@ -297,8 +325,12 @@ local function examine_group(model, group, runs)
   local is_repeated = #group > 1.3 * model.n * #model.slots
   local state = sequence and find_state(group, sequence, value)
     or not value and not is_repeated and find_content(model, group, sequence)
-  local is_ordered, is_alike = examine_faults(group, { sequence, sequence and state or nil }, sequence and runs or {})
-  if not state or (state.key and not is_alike) then state = nil end
+  local marks = lists.join { { sequence }, { state or nil }, { value } }
+  local is_ordered, differing = examine_faults(group, marks, sequence and runs or {})
+  if differing and state and state.key and #state.key.groups <= model.n then -- it is the leader's name or the view
+    state, differing = nil, nil
+  end
+  state = state or nil
   local pattern, _, captures = match_group(group, lists.join { { sequence }, { state }, { value } })
   if not delay or not pattern then return nil end
   local words = table.concat(lists.keys(group.is_constant), "x")
@@ -311,9 +343,11 @@ local function examine_group(model, group, runs)
   end
   local decided =
     { pattern = pattern, captures = captures, agreed = math.min(#fewest, #model.slots), has_value = value ~= nil }
+  decided.divergence, decided.is_partial, decided.skips = differing, group.is_partial, not is_ordered
+  decided.is_execution = is_late and not is_repeated and group.is_execution
   decided.score = (is_late and 4 or 0)
     + (is_repeated and -5 or 0)
-    + (value and 2 or state and 1.5 or 0)
+    + ((value or differing) and 2 or state and 1.5 or 0)
     + (sequence and 2 or 0)
     + (is_ordered and 0 or -1.9)
     + names.weigh(words, { decision = 3, commit = 0.5, reply = 1, progress = -2 })
@@ -321,7 +355,8 @@ local function examine_group(model, group, runs)
   return decided
 end
 
--- The kinds of lines that every replica prints at least this often.
+-- The kinds of lines that every replica prints at least this often. For a line about an execution, most replicas
+-- suffice, since the others may have halted.
 local function list_groups(model, lines, least)
   local is_variable = lists.set(lists.map(lists.keys(model.called or {}), function(id) return model.called[id] end))
   local output = table.concat(lists.map(lines, "text"), "\n")
@@ -334,17 +369,21 @@ local function list_groups(model, lines, least)
     end
   end
   local count = model.voters and #model.voters or model.n
-  local groups = lists.rank(
-    patterns.group(lines, count * least, is_variable),
-    function(group) return #lists.distinct(group, "node") >= count and -#group end
-  )
+  local groups = lists.rank(patterns.group(lines, count * least, is_variable), function(group)
+    local printers = #lists.distinct(group, "node")
+    if 3 * printers <= 2 * count then return nil end
+    group.is_constant, group.is_partial = patterns.list_constants(group), printers < count
+    group.is_execution = names.suggests(table.concat(lists.keys(group.is_constant), "x"), "execution")
+    return (group.is_execution or not group.is_partial) and -#group
+  end)
   local kinds = lists.map(lists.group(lines, function(line) return table.concat(line.words, " ") end), 1)
   return lists.map(lists.first(groups, GROUPS_MAX), function(group)
     local is_member, by_node = lists.set(group), lists.group(group, "node")
     group.samples =
       lists.join(lists.map(by_node, function(own) return lists.first(own, math.max(8, SAMPLES // model.n)) end))
-    group.example, group.is_constant =
-      by_node[1][math.min(12, #by_node[1] * 3 // 4 + 1)], patterns.list_constants(group)
+    local examples = lists.map(by_node, function(own) return own[math.min(12, #own * 3 // 4 + 1)] end)
+    group.example = examples[1]
+    group.other_example = names.suggests(group.example.text, "decision") and examples[#examples] or nil
     group.others = lists.first(lists.filter(kinds, function(line) return not is_member[line] end), 500)
     return group
   end)
@@ -373,11 +412,19 @@ local function find_reply(model)
   end
 end
 
--- A line that scores far below the best is no candidate: it could pass a test only by showing less.
+-- A line that scores far below the best is no candidate: it could pass a test only by showing less. Nor does another
+-- line replace that of the execution, in which a skipped decision or a fork would show.
 local function choose_line(model, candidates)
+  local is_whole = lists.find(candidates, function(line) return line.is_execution and not line.is_partial end)
+  candidates = lists.filter(candidates, function(line) return not (is_whole and line.is_partial) end)
   local ranked = lists.map(lists.group(lists.rank(candidates, "score"), "pattern"), 1)
   local near = lists.filter(ranked, function(line) return line.score >= ranked[1].score - SCORE_MARGIN end)
+  local executions = lists.filter(near, "is_execution")
+  local suspect = lists.find(executions, function(line) return line.divergence or line.is_partial or line.skips end)
+  if suspect or (near[1] or {}).is_execution then near = executions end
+  if suspect and suspect.divergence then near = { suspect } end
   model.decided = choices.take(model, "decided", near, function(line) return patterns.show(line.pattern) end)
+  if model.decided and not model.project.facts.entries.decided then divergence.ask(model, model.decided) end
 end
 
 ---Sets `decided` of the model, if a line or a reply fits.
@@ -394,14 +441,16 @@ function decisions.find(model, runs)
   model.decided = model.decided or find_reply(model)
 end
 
--- Whether the number rises on each replica, and the replicas print the same numbers. Also whether it has gaps.
+-- Whether the number rises on each replica, and the replicas print the same numbers. Also whether it has gaps that
+-- all replicas share.
 local function examine_number(items)
-  local logs, has_gaps = lists.group(items, function(item) return item.line.node end), false
+  local logs, has_gaps = group_by_node(items), false
+  local is_printed = lists.set(lists.map(items, function(item) return tonumber(item.sequence) end))
   for _, own in ipairs(logs) do
     for i = 2, #own do
       local step = tonumber(own[i].sequence) - tonumber(own[i - 1].sequence)
       if step < 1 then return false end
-      has_gaps = has_gaps or step > 1
+      has_gaps = has_gaps or (step > 1 and not is_printed[tonumber(own[i].sequence) - 1])
     end
   end
   return lists.share(lists.group(items, "sequence"), function(same) return #same == #logs end) > 0.6, has_gaps
@@ -415,12 +464,15 @@ local function guess_number(group, word)
   local by_label = names.weigh(read_label(text, word.first), { sequence = 0.4, view = 0.2, time = -1, parent = -1 })
   if not rises or (has_gaps and by_label <= 0) then return nil end
   local state = find_state(group, mark)
-  local pattern, _, captures = match_group(group, { mark, state })
+  local pattern, items, captures = match_group(group, { mark, state })
   local own = lists.group(group, "node")[1]
   return {
     pattern = pattern,
     captures = captures,
     is_named_only = true,
+    is_execution = group.is_execution,
+    is_partial = group.is_partial,
+    divergence = divergence.find(items or {}),
     has_value = state ~= nil,
     is_sparse = has_gaps or by_label == 0.2, -- a view may end without a decision
     agreed = #own,

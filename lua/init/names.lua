@@ -87,6 +87,7 @@ local PATTERNS = {
   routine = { "status", "heartbeat", "ping", "pong", "checkpoint", "ckpt", "hello", "alive" },
   transfer = { "sync", "fetch", "catchup", "transfer" },
   -- lines of a log
+  execution = { "execut", "applied" },
   decision = {
     "committed",
     "commited",

@@ -1,6 +1,7 @@
 -- Finds the key files, the scheme and the signed bytes, by verifying the signatures that replicas sent.
 local code, fields, formulas, lists = host.use "code", host.use "fields", host.use "formulas", host.use "lists"
 local names, project, values = host.use "names", host.use "project", host.use "values"
+local conflicts = require "init.conflicts"
 local signatures = {}
 
 -- verifications in the search for one row; keys in it; messages that must verify
@@ -253,7 +254,9 @@ local function search_signing(search, row)
           end
         ),
         function(signing)
-          return lists.all(samples, function(message) return verifies(search, signing, message) end)
+          local failure = lists.find(samples, function(message) return not verifies(search, signing, message) end)
+          search.failures[row.name] = failure and { from = failure.from, over = signatures.write_over(signing) }
+          return not failure
         end
       )
     end
@@ -305,6 +308,17 @@ local function find_fill(model, row)
   return digest and field .. " = " .. digest.written
 end
 
+-- A run ends at a signature that does not verify, so the row cannot keep a formula that fits only some messages.
+local function ask_about_failure(model, row, failure)
+  if model.project.facts.entries.sign or (row.stated or {}).sign ~= nil then return end
+  conflicts.add(model, {
+    summary = ("only some signatures of the type %s are valid"):format(row.name),
+    evidence = ("Some verify over %s, but one of replica %d does not"):format(failure.over, failure.from),
+    question = "Is this a bug of your program, or does that message have another key or other signed bytes?",
+    answer = "If the signature is right, state `sign`, and `key` in the cluster file",
+  })
+end
+
 ---Sets `signature`, the field, and `signing` of the rows, and `keys` by replica, `key_count` and `verified` of the
 ---model.
 ---@param model Model
@@ -315,7 +329,8 @@ function signatures.find(model)
   end)
   local earlier = model.project.signings -- the search is long, so a revised model does not repeat it
   local search = { model = model, keys = #rows > 0 and project.list_keys(model.project) or {}, known = earlier or {} }
-  model.project.signings = search.known
+  search.failures = model.project.signing_failures or {} -- by the name of a row
+  model.project.signings, model.project.signing_failures = search.known, search.failures
   model.keys, model.key_count, model.verified = {}, #search.keys, 0
   for i, row in ipairs(rows) do
     row.signing = reuse_signing(search, row)
@@ -324,6 +339,8 @@ function signatures.find(model)
       search.known[#search.known + 1] = row.signing
       if row.signing then row.signing.fill = find_fill(model, row) end
     end
+    local failure = row.step and not row.signing and search.failures[row.name]
+    if failure then ask_about_failure(model, row, failure) end
     if row.signing then model.verified = model.verified + #sample_signed(row) end
     model.signing = model.signing or row.signing
   end
