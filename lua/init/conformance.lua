@@ -12,12 +12,22 @@ local PLACEHOLDER = "conformance" -- names the line that keeps the place of the 
 
 ---@param setup Setup
 ---@param model Model
----@return ConformanceTest[]
-local function list_tests(setup, model)
+---@return boolean is_open the host now reads with the model's protocol
+local function open_protocol(setup, model)
   local stock = model.stock
   local file = stock and stock.file or runs.draft(setup, model):gsub("cluster%.lua$", "protocol.lua")
   local schemas = stock and stock.schemas or facts.find_schemas(setup.facts)
-  return wires.open(file, function() return file, schemas end) and host.conformance() or {}
+  return wires.open(file, function() return file, schemas end) and true or false
+end
+
+---Whether the decisions of the model's protocol have times. A learned `decided` reads none.
+---@param setup Setup
+---@param model Model
+---@return boolean
+function conformance.has_times(setup, model)
+  local is_stated = model.decided and setup.facts.entries.decided
+  if not model.stock and not is_stated then return false end
+  return open_protocol(setup, model) and host.has_times()
 end
 
 ---@param setup Setup
@@ -25,7 +35,7 @@ end
 ---@return ConformanceCase[] cases at least one
 function conformance.list_cases(setup, model)
   local preset, cases = model.is_judged and model.report.preset, {}
-  for _, test in ipairs(preset and list_tests(setup, model) or {}) do
+  for _, test in ipairs(preset and open_protocol(setup, model) and host.conformance() or {}) do
     local case = { test.name, "decisions", "spare", "wide_load", "view_change" }
     case.reason = test.lacks and "it needs " .. test.lacks
     if test.signs then table.insert(case, "changes") end

@@ -104,6 +104,7 @@ function output.write(setup, model, template, least)
   local is_usable = can_load(found, model)
   local measured = add_cluster(setup, model, add, is_usable and "protocol.lua" or "tcp")
   local tested = is_usable and model or learn.begin(model.project)
+  setup.has_times = conformance.has_times(setup, tested)
   local tests = conformance.list_cases(setup, tested)
   local function add_suite(kind)
     local path = found.out .. "/" .. kind.file

@@ -56,6 +56,7 @@ local count = 0
 ---@field pace number? seconds from one proposal to the next
 ---@field timer number? seconds until the replicas react to a silent leader; nil: they do not
 ---@field has_keys boolean? its own file names them
+---@field has_times boolean? the protocol reads the times of decisions
 ---@field stores_data boolean? a replica wrote to its disk
 ---@field catches_up boolean? a replica that had missed decisions reached the others
 ---@field is_isolated boolean? two runs at a time do not disturb each other

@@ -1,7 +1,7 @@
 -- Writes two suites: a short one for each commit, and a long one for nights. They have each case that can run with
 -- what is known, and the others as comments with their reasons.
 local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "lists", host.use "sheets"
-local conformance = require "init.conformance"
+local conflicts, conformance = require "init.conflicts", require "init.conformance"
 local suite = {}
 
 local REASONS = {
@@ -55,6 +55,7 @@ local LATER_CASES = {
   { "planned-upgrade", "upgrade", "decisions", is_nightly = true },
   { "long-outage", "decisions", is_nightly = true },
   { "request-burst", "requests", is_nightly = true },
+  { "lone-request", "requests", "roles", "decisions", "view_change", is_nightly = true },
   { "flood", "roles", is_nightly = true },
   { "wrong-time", "time", is_nightly = true },
   { "side-service", "sides", "decisions", is_nightly = true, entry = SIDE_SERVICE },
@@ -107,6 +108,14 @@ suite.NIGHTLY = {
   },
 }
 
+-- A replica that did not catch up keeps these cases if the description says that it should.
+local function should_catch_up(setup, model, kinds)
+  local loss = setup.facts.values.loss
+  if setup.catches_up ~= false then return setup.catches_up end
+  if loss then return loss ~= "final" end
+  return kinds.sync or lists.find(model.rows, "is_transfer")
+end
+
 local function list_abilities(setup, model)
   local report, stated, cluster = model.report or {}, setup.facts.values, model.project.cluster
   local kinds = model.is_judged and report.kinds or {}
@@ -116,7 +125,8 @@ local function list_abilities(setup, model)
   return {
     virtual = setup.world == "virtual",
     disk = setup.stores_data,
-    catch_up = setup.catches_up,
+    catch_up = should_catch_up(setup, model, kinds),
+    time = setup.has_times,
     upgrade = cluster.has_upgrade,
     sides = cluster.has_sides,
     names = cluster.has_names,
@@ -129,9 +139,25 @@ local function list_abilities(setup, model)
     punishes = not (model.stock and table.concat(cluster[1].command):find("kvstore")),
     second = model.stock or model.second or stated.second,
     rules = report.has_rules,
-    view_change = setup.is_leader_replaced ~= false, -- nil: the timers were known, so it was not tried
+    -- nil: the timers were known, so it was not tried
+    view_change = setup.is_leader_replaced ~= false or kinds.view_change or model.has_rounds,
     wide_load = setup.is_leader_replaced or not setup.is_load_narrow,
   }
+end
+
+---Asks if the replicas have a view change, and yet did not replace a silent leader. Its tests stay in the suites.
+---@param setup Setup
+---@param model Model
+function suite.ask_about_halt(setup, model)
+  local has = list_abilities(setup, model)
+  if setup.is_leader_replaced ~= false or model.project.cluster.has_timer then return end
+  if not (has.view_change and has.wide_load and has.spare) then return end
+  conflicts.add(model, {
+    summary = "the replicas did not replace a silent leader",
+    evidence = "In the experiment `silent`, no other replica proposed",
+    question = "Is this a bug of your program, or does its view change take longer?",
+    answer = "If it is a bug, the gate will report it. Otherwise state `view_timeout` in the cluster file",
+  })
 end
 
 -- What no run can show with this description is waived, so that the gate judges the rest.

@@ -1,7 +1,7 @@
 -- Learns a model from experiments, and tests its guesses on the program.
 local choices, facts, learn, lists = host.use "choices", host.use "facts", host.use "learn", host.use "lists"
 local misfits, runs = host.use "misfits", host.use "runs"
-local stated = host.use "stated"
+local stated, suite = host.use "stated", host.use "suite"
 local breaches, families = require "init.breaches", require "init.families"
 local trials = {}
 
@@ -300,6 +300,7 @@ function trials.test(setup, model)
   end
   model.report, model.open, model.is_judged = made[1].report, made[1].open, made[1].report.has_begun
   stated.confirm(score)
+  suite.ask_about_halt(setup, model)
   setup.keep(model)
   if not (model.report.kinds or {}).propose then return model end
   -- The candidates are tried on a copy, so that the end of the budget leaves none of them in the files.
