@@ -104,7 +104,7 @@
 ---@field [integer] Replica
 ---@field environment string[] turncoat's own, as NAME=value
 ---@field notes string[] what was inferred from a Compose file
----@field has_question boolean the last note asks which services vote
+---@field has_question boolean the last note asks which services vote, or on which port
 ---@field roles string[] the settings of `compose` that would state the roles that were guessed
 ---@field fallback string? says that this machine's programs stand in for an image
 ---@field secrets string[] variables of a Compose file, as NAME=value, which no output may show

@@ -54,6 +54,7 @@ local SOURCES = lists.set {
 ---@field step_seconds number? the processor time of one search
 ---@field dropped integer? the status of a dropped HTTP call, if the replicas must see an error
 ---@field signings Signing[]? those that an earlier model has found
+---@field signing_failures table<string, { from: integer, over: string }>? by row: a signature that did not verify
 ---@field stack Stack? its runs record the opened connections of this stack
 
 ---@param path string

@@ -195,6 +195,10 @@ static void followers_sides_and_doubts_are_inferred(void **state)
          "s2: {image: s, command: 'node2:7'}}",
          "load: s1; with the load: s2"},
     };
+    load_cluster(put("a.yml", FOUR("seed: *n")));
+    assert_true(spec.has_base_question);
+    load_cluster(put("a.yml", FOUR("")));
+    assert_false(spec.has_base_question);
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         load_cluster(put("a.yml", rows[i][0]));
         assert_part(tc_compose_join_notes(&spec), rows[i][1]);

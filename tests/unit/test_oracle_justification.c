@@ -21,6 +21,7 @@ static struct {
     uint64_t told_ns;
     uint64_t judged, unjudged, late; /* for fake_counts; 0: 12003, 4 and none */
     bool binds_wiped;                /* for the breach of a prepare */
+    const char *rule;                /* the same; NULL: "prepare-without-proposal" */
     uint8_t support[512];
     struct tc_slice slice;
 } calls;
@@ -52,7 +53,7 @@ static void fake_sent(struct tc_justifier *j, uint16_t replica, const struct tc_
     memcpy(calls.support, m->frame.data, m->frame.len);
     calls.slice = (struct tc_slice){.data = calls.support, .len = m->frame.len};
     struct tc_breach breach = {.replica = replica,
-                               .rule = "prepare-without-proposal",
+                               .rule = calls.rule ? calls.rule : "prepare-without-proposal",
                                .section = "toy 1",
                                .text = "replica 1 prepared what nobody proposed",
                                .message = m,

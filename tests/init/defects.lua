@@ -1,0 +1,168 @@
+-- The cases of tests/unit/test_init_defects.c. A defect of the program must lead to a question, and not to a weaker
+-- description or suite. Each defect has a correct twin, about which init must not ask.
+local facts, learn, lists = require "init.facts", require "init.learn", require "init.lists"
+local project, suite = require "init.project", require "init.suite"
+local nouns = require "probes.lib.nouns"
+
+local SLOTS, LATENCY = 12, 0.005
+local cases = {}
+
+local function digest(...) return hex(sha256(table.concat({ ... }, " "))) end
+
+-- HMAC-SHA256 (RFC 2104) with the replica's key.
+local function sign(node, text)
+  local function pad(mask)
+    return (("c64"):pack("secret-phrase-" .. node):gsub(".", function(byte) return string.char(byte:byte() ~ mask) end))
+  end
+  return hex(sha256(pad(0x5c) .. sha256(pad(0x36) .. text)))
+end
+
+-- Four replicas log "committed" with the right value, and then what `log` returns.
+local function make_run(log, signer)
+  local run, links = { name = "calm", sides = {}, lines = {}, latency = LATENCY, report = {} }, {}
+  local function broadcast(from, time, kind, at)
+    local text = ('{"type":"%s","view":0,"seq":%d,"digest":"%s","node":%d}'):format(kind, at, digest(at), from)
+    if signer then text = ('%s,"sig":"%s"}'):format(text:sub(1, -2), signer(from, text)) end
+    for to = 0, 3 do
+      local side = links[4 * from + to] or { from = from, to = to, is_dialler = true, is_http = false, pieces = {} }
+      if not side.bytes and to ~= from then table.insert(run.sides, side) end
+      side.bytes = (side.bytes or "") .. text .. "\n"
+      side.size, links[4 * from + to] = #side.bytes, side
+      table.insert(side.pieces, { last = side.size, time = time })
+    end
+  end
+  for at = 1, SLOTS do
+    broadcast(0, at, "propose", at)
+    for node = 0, 3 do
+      broadcast(node, at + LATENCY, "prepare", at)
+      broadcast(node, at + 2 * LATENCY, "commit", at)
+      for _, text in ipairs { ("committed seq=%d digest=%s"):format(at, digest(at)), log(node, at) } do
+        table.insert(run.lines, { node = node, time = at + 3 * LATENCY, text = text })
+      end
+    end
+  end
+  return run
+end
+
+local function make_project()
+  local replica, folder = { command = {}, environment = {}, mounts = {} }, facts.name_draft()
+  for node = 0, 3 do
+    host.create(folder, node .. ".key", "secret-phrase-" .. node)
+  end
+  return project.read({ replica, replica, replica, replica, environment = {} }, folder, facts.make_empty())
+end
+
+local function execute(at, value) return ("executed seq=%d digest=%s"):format(at, value or digest(at)) end
+
+-- `question` is a part of the only question's summary, or nil if there must be none.
+local function expect_question(model, question)
+  local asked = table.concat(lists.map(model.doubts, "summary"), "; ")
+  assert(#model.doubts == (question and 1 or 0) and asked:find(question or ""), "init asked: " .. asked)
+end
+
+local function expect(log, pattern, question)
+  local model = learn.outline(make_project(), { make_run(log) })
+  assert(model.decided.pattern:find(pattern), model.decided.pattern)
+  expect_question(model, question)
+  return model
+end
+
+function cases.states()
+  local function with(word)
+    return function(node, at) return execute(at) .. " " .. word(node, at) end
+  end
+  local model = expect(with(function(node, at) return "root=" .. digest(at, node) end), "root=", "different states")
+  assert(#model.doubts[1].samples == 4)
+  expect(with(function(node, at) return "state=" .. digest(at, node * at // 30) end), "state=", "different states")
+  expect(with(function(_, at) return "state=" .. digest(at, "all") end), "state=")
+  for _, word in ipairs {
+    function(node) return node == 0 and "state=leader" or "state=backup" end,
+    function(node) return "app=node" .. node end,
+    function(node) return "app=" .. digest("name", node) end,
+    function(node, at) return "state_at=" .. 1700000000000 + 10 * at + node end,
+    function(node, at) return "app_trace=" .. digest(at, node) end,
+  } do
+    expect(with(word), "digest=%b()$")
+  end
+end
+
+function cases.forks()
+  for forker = 0, 3, 3 do
+    local function log(node, at) return execute(at, node == forker and digest(at, "other")) end
+    assert(expect(log, "^executed", "different values").decided.has_value)
+  end
+end
+
+function cases.skips_and_halts()
+  local function skip(node, at) return (node ~= 2 or at ~= 5) and execute(at) or nil end
+  assert(#expect(skip, "^executed").candidates.decided == 1) -- the oracle total-order then finds the gap
+  expect(function(node, at) return node ~= 2 and execute(at) or nil end, "^executed", "never logged")
+  local function is_sparse(log)
+    local run = make_run(log)
+    run.lines = lists.filter(run.lines, function(line) return line.text:find "^executed" end)
+    return learn.read_log(make_project(), { run }).decided.is_sparse
+  end
+  assert(not is_sparse(skip))
+  assert(is_sparse(function(_, at) return at ~= 5 and execute(at) or nil end))
+end
+
+function cases.signatures()
+  local function complete(signer)
+    local model = learn.outline(make_project(), { make_run(function() return nil end, signer) })
+    learn.complete(model)
+    return model
+  end
+  local correct = complete(sign)
+  assert(correct.signing)
+  expect_question(correct, nil)
+  local function spoil(node, text) return sign(node, node == 1 and text:find "commit" and text .. "x" or text) end
+  expect_question(complete(spoil), "signatures of the type commit")
+end
+
+-- A cluster and a protocol that have all that any case needs.
+local function make_able()
+  local setup =
+    { world = "virtual", facts = facts.make_empty(), stores_data = true, catches_up = true, has_times = true }
+  local cluster = { has_upgrade = true, has_sides = true, has_names = true, has_load = true }
+  local model = { n = 4, project = { cluster = cluster }, rows = {}, doubts = {}, decided = {}, second = {} }
+  model.is_judged, model.decoded_count = true, 1
+  model.report = { has_rules = true, kinds = lists.set { "request", "propose", "view_change", "sync" } }
+  return setup, model
+end
+
+local function list_left_out(setup, model)
+  local template, names = assert(host.read(host.library .. "/templates/turncoat-suite.lua")), {}
+  for name in suite.write(suite.NIGHTLY, template, setup, model, {}):gmatch '\n    %-%- [{ ]*"([%w-]+)"' do
+    table.insert(names, name)
+  end
+  return table.concat(names, " ")
+end
+
+function cases.each_need_can_be_met()
+  local setup, model = make_able()
+  assert(list_left_out(setup, model) == "", list_left_out(setup, model))
+  setup.has_times = false
+  assert(list_left_out(setup, model) == "wrong-time")
+end
+
+function cases.halts_keep_their_cases()
+  local setup, model = make_able()
+  suite.ask_about_halt(setup, model)
+  expect_question(model, nil)
+  setup.catches_up, setup.is_leader_replaced = false, false
+  assert(list_left_out(setup, model) == "")
+  suite.ask_about_halt(setup, model)
+  expect_question(model, "silent leader")
+  setup.facts.values.loss = "final"
+  assert(list_left_out(setup, model) == "damaged-disk late-join")
+end
+
+function cases.nouns()
+  assert(nouns.of_type "1" == "a type-1 message")
+  assert(nouns.of_type "echo" == "an echo")
+end
+
+return function(options)
+  cases[options.name]()
+  return 0
+end

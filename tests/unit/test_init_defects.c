@@ -1,0 +1,56 @@
+/* What 'turncoat init' makes of programs with defects. The cases are in tests/init/defects.lua. */
+#include "proxy/base/noun.h"
+#include "proxy/commands/init/init.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+static void run_case(const char *name)
+{
+    char options[128];
+    struct tc_error err = {0};
+    snprintf(options, sizeof options, "{\"name\": \"%s\"}", name);
+    const struct tc_init_request request = {
+        .lua_dir = TC_SOURCE_LUA_DIR, .module = "../../tests/init/defects", .options = options, .jobs = 1};
+    if (tc_init_run(&request, &err) != 0)
+        fail_msg("%s: %s", name, err.text);
+}
+
+static void a_defect_keeps_its_line(void **state)
+{
+    run_case("states");
+    run_case("forks");
+    run_case("skips_and_halts");
+}
+
+static void a_wrong_signature_is_a_question(void **state)
+{
+    run_case("signatures");
+}
+
+static void the_suite_has_each_case_that_can_run(void **state)
+{
+    run_case("each_need_can_be_met");
+    run_case("halts_keep_their_cases");
+}
+
+static void a_numeric_type_has_a_noun(void **state)
+{
+    assert_string_equal(tc_noun_of_type("1").text, "type-1 message");
+    assert_string_equal(tc_noun_of_type("echo").text, "echo");
+    run_case("nouns");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_defect_keeps_its_line),
+        cmocka_unit_test(a_wrong_signature_is_a_question),
+        cmocka_unit_test(the_suite_has_each_case_that_can_run),
+        cmocka_unit_test(a_numeric_type_has_a_noun),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
