@@ -2,7 +2,7 @@
 -- description or suite. Each defect has a correct twin, about which init must not ask.
 local facts, learn, lists = require "init.facts", require "init.learn", require "init.lists"
 local project, suite = require "init.project", require "init.suite"
-local nouns = require "probes.lib.nouns"
+local conformance, nouns = require "init.conformance", require "probes.lib.nouns"
 
 local SLOTS, LATENCY = 12, 0.005
 local cases = {}
@@ -141,7 +141,8 @@ end
 function cases.each_need_can_be_met()
   local setup, model = make_able()
   assert(list_left_out(setup, model) == "", list_left_out(setup, model))
-  setup.has_times = false
+  assert(conformance.has_times(setup, { stock = { file = "cometbft" } }))
+  setup.has_times = conformance.has_times(setup, { stock = { file = "teaching-pbft" } })
   assert(list_left_out(setup, model) == "wrong-time")
 end
 

@@ -152,6 +152,19 @@ static void a_breach_has_message_rule_and_support(void **state)
     bench_close(&b);
 }
 
+static void a_stated_rule_enter_names_the_line_for_timers(void **state)
+{
+    for (int is_stated = 0; is_stated < 2; is_stated++) {
+        struct bench b;
+        open_fake(&b);
+        fake_protocol.has_stated_rules = is_stated;
+        calls.rule = "enter";
+        bench_message(&b, 1, 3, &prepare, 1);
+        assert_int_equal(strstr(bench_finish(&b, NAME)->findings[0].because, "enter = false") != NULL, is_stated);
+        bench_close(&b);
+    }
+}
+
 static void what_is_judged_at_the_end_has_its_own_time(void **state)
 {
     struct bench b;
@@ -400,6 +413,7 @@ int main(void)
         cmocka_unit_test(a_breach_about_a_slot_lists_the_votes_of_that_slot),
         cmocka_unit_test(forged_votes_are_not_listed),
         cmocka_unit_test(forged_votes_do_not_hide_the_support),
+        cmocka_unit_test(a_stated_rule_enter_names_the_line_for_timers),
         cmocka_unit_test(what_is_judged_at_the_end_has_its_own_time),
         cmocka_unit_test(the_broken_rule_precedes_its_consequence),
         cmocka_unit_test(the_judgement_copies_its_evidence),
