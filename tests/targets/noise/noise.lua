@@ -13,7 +13,7 @@ return protocol "noise" {
   says = { Proposal = propose(slot), Vote = vote("commit", slot) },
   second = function(m) m.block[8] = 0 end,
   leader = function() return 0 end,
-  sparse = true,
+  sparse = "samples", -- a replica never fetches a decision that it has missed
   decides = "always",
   decided = log("decided (%d+) (%x+)", read_decision),
 }
