@@ -7,6 +7,7 @@ local misfits = {}
 ---@field text string
 ---@field is_missing boolean? nothing was read, as opposed to something wrong
 ---@field rule string? that was broken
+---@field finding { oracle: string, rule: string?, text: string, run: Run }? if an oracle has reported it
 
 ---@param made Run[]
 ---@param name string of a count in their reports
