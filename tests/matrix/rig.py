@@ -111,6 +111,11 @@ def describe_leader(case: Case) -> str:
     return f'function(view, _, seq) return (view{" + seq" * (case["variant"] == "rotates")}) % {replica.VOTERS} end'
 
 
+def add_time(decided: str) -> str:
+    """Without a load, the digests of operated.py begin with a time."""
+    return decided.replace("value =", "time = tonumber(digest:sub(1, 12), 16) / 1000, value =")
+
+
 def describe(case: Case) -> str:
     """The protocol file."""
     link, encoding, description = LINKS[case["link"]], ENCODINGS[case["encoding"]], case["description"]
@@ -123,7 +128,7 @@ def describe(case: Case) -> str:
     if description != "messages":
         decided = {"endpoint": FROM_ENDPOINT, "several-lines": FROM_LINES, "adopted": FROM_ADOPTED}.get(case["output"], FROM_LOG)
         if case["attack"] == "wrong-time":
-            decided = decided.replace("value =", "time = tonumber(digest:sub(1, 12), 16) / 1000, value =")
+            decided = add_time(decided)
         entries.append("decided = " + (decided.replace("^decided", "^decidde") if description == "misspelt-log" else decided))
     if description != "decisions":
         kinds = ("propose", *VOTES) if description == "votes" else ROWS
