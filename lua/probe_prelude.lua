@@ -194,6 +194,12 @@ local function describe_answer(answer, details)
 end
 
 local function report_answer(c, q, answer, details)
+  local is_finding = answer == "accepted" or answer == "stuck"
+  local mark = is_finding and c:unconfirmed() and c:unconfirmed(table.unpack(q.given.roles or {}))
+  if mark then
+    details.text = ("%s, so this may be no bug: %s"):format(mark, details.text or "the answer was " .. answer)
+    answer, details.reason = "inconclusive", "description"
+  end
   local report, note = describe_answer(answer, details)
   if answer == "accepted" and type(q.given.advice) == "string" then
     report.advice = repair_utf8(format_line(q.given.advice))

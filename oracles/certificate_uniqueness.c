@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "oracles/facts/oracles.h"
+#include "proxy/protocol/roles.h"
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
@@ -54,6 +55,7 @@ static void report_two_certificates(struct tc_oracle *o, const struct tc_vote *v
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_uniqueness, now_ns);
     tc_finding_set_cause(&f, "two-quorums");
+    f.roles = tc_roles_of(tc_votes_column_kind(votes, vote->column), tc_votes_column_phase(votes, vote->column));
     f.has_view = slot->has_view;
     f.view = slot->view;
     f.has_sequence = slot->has_sequence;

@@ -10,6 +10,7 @@
 #include "equivocation_names.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/proofs.h"
+#include "proxy/protocol/roles.h"
 
 #define PROVEN_MAX TC_FINDINGS_MAX /* proofs against one identity; later conflicts are counted without verification */
 
@@ -37,6 +38,7 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_equivocation, observation->time_ns);
     tc_finding_set_cause(&f, "two-values");
+    f.roles = tc_roles_of(tc_votes_column_kind(votes, vote->column), tc_votes_column_phase(votes, vote->column));
     tc_nodeset_add(&f.suspects, vote->signer);
     f.binds_wiped = tc_votes_is_remembered(votes, slot, vote->column, value, vote->signer) &&
                     tc_votes_is_remembered(votes, slot, vote->column, vote->value, vote->signer);

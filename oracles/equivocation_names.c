@@ -5,6 +5,7 @@
 #include "oracles/facts/frames.h"
 #include "oracles/facts/table.h"
 #include "proxy/base/noun.h"
+#include "proxy/protocol/roles.h"
 
 #define VOTES_MAX   16384
 #define FRAMES_SIZE ((size_t)8 << 20)
@@ -69,6 +70,7 @@ static void describe_pair(const struct tc_message *m, const struct tc_kept_frame
     const bool is_signed = s->signature.len > 0;
     tc_finding_begin(f, &tc_oracle_equivocation, frames[1].time_ns);
     tc_finding_set_cause(f, "two-values");
+    f->roles = tc_roles_of(s->kind, s->phase);
     tc_nodeset_add(&f->suspects, s->signer);
     f->has_view = s->has_view;
     f->view = s->view;

@@ -11,6 +11,7 @@
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/unread.h"
 #include "proxy/base/noun.h"
+#include "proxy/protocol/roles.h"
 
 #define UNJUDGED_MAX                                                                                                   \
     9 /* with more unjudged statements than this for each judged one, the oracle does not judge the run */
@@ -202,6 +203,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
     tc_nodeset_add(&f.suspects, breach->replica);
     f.binds_wiped = binds_wiped;
     if (s) {
+        f.roles = tc_roles_of(s->kind, s->phase);
         f.has_view = s->has_view;
         f.view = s->view;
         f.has_sequence = s->has_sequence;

@@ -9,6 +9,7 @@ local function list_series(c, list, phase, step)
   local function add(name, text, q)
     if phase:match("^[aeiou]") then text = text:gsub("a %%s", "an %%s") end
     q.name, q.text, q.phase, q.step, q.limit = series .. "-" .. name, text:format(phase), phase, step, 300 * c.slowness
+    q.roles = { "propose", phase, step or "certificate" }
     q.series = q.by_heads and q.name or series
     q.unless = name ~= "too-few" and series .. "-too-few" or nil
     list[#list + 1] = q

@@ -6,6 +6,7 @@
 
 #include "oracles.h"
 #include "proxy/base/noun.h"
+#include "proxy/protocol/roles.h"
 
 void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle, uint64_t time_ns)
 {
@@ -108,6 +109,7 @@ void tc_finding_describe(struct tc_text *t, const struct tc_oracle_env *env, con
 
 void tc_finding_place(struct tc_finding *f, const struct tc_statement *s)
 {
+    f->roles = tc_roles_of(s->kind, s->phase);
     f->has_view = true;
     f->view = s->view;
     f->has_sequence = s->has_sequence;

@@ -80,6 +80,7 @@ struct tc_finding {
     /* TC_VIOLATED or TC_EXPECTED where the oracle knows whether the faults exceed the protocol's bound; else 0, and
      * the judge weighs the faulty replicas */
     enum tc_status stated;
+    uint32_t roles; /* of the messages for which it blames a replica (proxy/protocol/roles.h); 0: none */
     uint64_t view, sequence;
     struct tc_miss miss;
     struct tc_evidence evidence[TC_EVIDENCE_MAX];

@@ -17,7 +17,7 @@
  *   states came true.
  * - A check of the attack has the outcome of its last report, but a broken check stays broken.
  * - An optional oracle is a claim of its own, which is made only if it is required.
- * - run is listed only if it is open.
+ * - run and roles are listed only if they are open.
  *
  * A required oracle or check must be judged and hold, and an unknown required name stays open. A note lists the
  * waivers that matched nothing. */
@@ -30,6 +30,7 @@
 #include "oracles/facts/derived.h"
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/unread.h"
+#include "proxy/protocol/roles.h"
 
 /* ---- names that the user gives ---- */
 
@@ -262,6 +263,19 @@ static void add_run(struct tc_judge *judge)
         }
 }
 
+/* The findings of oracles and of steps that rest on a mark. They explain other open claims, and so precede them. */
+static void add_roles(struct tc_judge *judge)
+{
+    for (const struct subscriber *s = judge->subscribers; s < judge->subscribers + judge->subscriber_count; s++)
+        if (s->marked[0]) {
+            struct tc_text t = add_outcome(judge, TC_ROLES_CLAIM, TC_OPEN, s->judgement.oracle->name);
+            tc_text_add(&t, "%s", s->marked);
+        }
+    const struct tc_claim *check = find_claim(judge->checks, &judge->check_count, judge->check_count, TC_ROLES_CLAIM);
+    if (check && check->outcome == TC_OPEN)
+        add_text(judge, check->name, TC_OPEN, check->text);
+}
+
 /* A script knows only the messages that were read. If others kept safety open, its reason for an open premise may be
  * false, so this one comes first. */
 static void add_unread_premise(struct tc_judge *judge, const struct tc_claim *check)
@@ -335,7 +349,7 @@ static void add_judgement(struct tc_judge *judge, const char *name, const struct
     const enum tc_status status = judgement->status;
     const bool is_broken = (status == TC_VIOLATED || status == TC_EXPECTED) && judgement->finding_count > 0;
     const bool is_doubt = status == TC_INCONCLUSIVE && judgement->oracle->property != TC_DETECTOR &&
-                          !is_advisory(judge, judgement->oracle);
+                          !is_advisory(judge, judgement->oracle) && !subscriber->marked[0];
     const bool is_shown_anyway = status == TC_NOT_JUDGED && result->shown[0] && judgement->finding_count == 0 &&
                                  strcmp(name, judgement->oracle->name) != 0;
     const bool is_shown = (status == TC_HOLDS || status == TC_CAUGHT || is_shown_anyway) && !result->untested[0];
@@ -505,8 +519,8 @@ static void add_asides(struct tc_judge *judge)
 
 static bool is_known_name(const struct tc_judge *judge, const char *name)
 {
-    bool is_known =
-        is_listed("safety,progress,replicas,clients,evidence,premise,run", name) || find_oracle(judge, name);
+    bool is_known = is_listed("safety,progress,replicas,clients,evidence,premise,run," TC_ROLES_CLAIM, name) ||
+                    find_oracle(judge, name);
     for (size_t i = 0; i < judge->check_count; i++)
         is_known |= strcmp(judge->checks[i].name, name) == 0;
     for (size_t i = 0; i < judge->aside_count; i++)
@@ -547,6 +561,7 @@ void tc_judge_list_claims(struct tc_judge *judge)
 {
     judge->claim_count = 0;
     add_run(judge);
+    add_roles(judge);
     add_open_steps(judge);
     add_premise_and_checks(judge);
     add_safety(judge);

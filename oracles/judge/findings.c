@@ -218,10 +218,16 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
     if ((finding->property == TC_SAFETY && is_among_traitors(judge, subscriber->judgement.oracle, finding)) ||
         tc_judge_set_aside(judge, subscriber, finding))
         return;
+    struct tc_finding whole;
+    const char *mark = tc_judge_find_mark(judge, subscriber, finding);
+    if (mark) {
+        complete_finding(judge, subscriber, finding, &whole);
+        if (tc_judge_keep_marked(judge, subscriber, &whole, mark))
+            return;
+    }
     store_finding(judge, subscriber, finding);
     tc_judge_recount(judge);
     if (judge->listener && tc_judge_is_final(judge, subscriber)) {
-        struct tc_finding whole;
         complete_finding(judge, subscriber, finding, &whole);
         tc_judge_announce(judge, subscriber, &whole);
     }
@@ -339,6 +345,8 @@ void tc_judge_settle(struct tc_judge *judge)
             tc_judge_settle_spliced(judge, judgement);
         else if (judgement->oracle->property == TC_DETECTOR && judgement->finding_count > 0)
             judgement->status = TC_CAUGHT;
+        else if (subscriber->marked[0])
+            tc_judge_settle_marked(subscriber);
         else if (subscriber->set_aside > 0)
             settle_aside(subscriber);
         else if (subscriber->has_noted)

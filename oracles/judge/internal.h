@@ -23,6 +23,7 @@ struct subscriber {
     uint64_t set_aside;            /* findings that the user has waived */
     bool has_noted;                /* it is optional and not required, and has found something */
     struct tc_nodeset named;       /* detectors: all nodes ever named */
+    char marked[544];              /* its first finding that rests on a mark, with that mark; "": none */
 };
 
 #define WANTS_MAX 32 /* bits of an oracle's `kinds` */
@@ -118,6 +119,17 @@ void tc_judge_record_check(struct tc_judge *judge, const struct tc_observation *
 bool tc_judge_set_aside(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding);
 /* Fills judge->claims, once all oracles are settled. */
 void tc_judge_list_claims(struct tc_judge *judge);
+
+/* ---- marks.c ---- */
+
+/* The mark on which the finding rests, as tc_audit_find_mark gives it; NULL: none. */
+const char *tc_judge_find_mark(const struct tc_judge *judge, const struct subscriber *subscriber,
+                               const struct tc_finding *finding);
+/* Keeps a complete finding as a doubt if it would be a violation. False: it accuses no replica anyway. */
+bool tc_judge_keep_marked(const struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding,
+                          const char *mark);
+/* Makes an oracle with such a doubt inconclusive. */
+void tc_judge_settle_marked(struct subscriber *subscriber);
 
 /* ---- groups.c ---- */
 

@@ -73,11 +73,15 @@ struct tc_auditor {
     uint64_t (*count)(const struct tc_protocol *self, uint32_t row);
     /* Whether a function of the user's finds the ends of frames, and so may hold bytes back for ever. */
     bool (*may_stall)(const struct tc_protocol *self);
+    /* A clause that names the file and line of a mark `unconfirmed` on one of these roles (roles.h), or on one that the
+     * rule of this name reads ("": no rule). NULL: there is no such mark. Valid as long as the protocol. */
+    const char *(*find_mark)(const struct tc_protocol *self, uint32_t roles, const char *rule);
 };
 
 /* The auditor's answers. A protocol without an auditor has nothing to report. */
 const char *tc_audit_ask(const struct tc_protocol *protocol, enum tc_audit_question question,
                          char text[static TC_AUDIT_TEXT_SIZE]);
 struct tc_audit_failures tc_audit_get_failures(const struct tc_protocol *protocol);
+const char *tc_audit_find_mark(const struct tc_protocol *protocol, uint32_t roles, const char *rule);
 
 #endif

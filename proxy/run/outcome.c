@@ -3,6 +3,7 @@
 
 #include "internal.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/protocol/roles.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -268,15 +269,23 @@ static bool is_slow_to_start(const struct tc_run *run)
     return protocol->recovery_bound_ns && first_ns > protocol->recovery_bound_ns(protocol, &run->session.cluster, 0);
 }
 
-static const char *find_doubt(const struct tc_verdict_summary *summary)
+static const struct tc_claim *find_open_claim(const struct tc_verdict_summary *summary, const char *name)
 {
     for (size_t i = 0; i < summary->claim_count && summary->status != TC_VIOLATED; i++) {
         const struct tc_claim *claim = &summary->claims[i];
-        if (claim->outcome == TC_OPEN && !claim->is_waived &&
-            (strcmp(claim->name, "safety") == 0 || strcmp(claim->name, "run") == 0))
-            return claim->text;
+        if (claim->outcome == TC_OPEN && !claim->is_waived && strcmp(claim->name, name) == 0)
+            return claim;
     }
-    return "";
+    return NULL;
+}
+
+static void set_doubt(const struct tc_verdict_summary *summary, const char *error, struct tc_run_outcome *out)
+{
+    const struct tc_claim *open = find_open_claim(summary, TC_ROLES_CLAIM);
+    out->is_unconfirmed = open && !*error;
+    open = open ? open : find_open_claim(summary, "run");
+    open = open ? open : find_open_claim(summary, "safety");
+    snprintf(out->doubt, sizeof out->doubt, "%.*s", (int)sizeof out->doubt - 1, *error || !open ? error : open->text);
 }
 
 void tc_run_outcome_finish(struct tc_run *run, const struct tc_verdict_summary *summary, const char *error)
@@ -288,7 +297,7 @@ void tc_run_outcome_finish(struct tc_run *run, const struct tc_verdict_summary *
     out->awaited_next = run->again.has_waited;
     end_wait(out, out->duration_ns);
     out->status = summary->status;
-    snprintf(out->doubt, sizeof out->doubt, "%s", *error ? error : find_doubt(summary));
+    set_doubt(summary, error, out);
     add_up_faults(run, out);
     out->is_slow_to_start = is_slow_to_start(run);
     out->slowdown = find_slowdown(out);

@@ -88,11 +88,14 @@ static bool can_do_nothing(const struct tc_hunt_result *r)
 
 const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
 {
-    enum { NO_STRATEGY, NO_VERDICT, MISSING_SHARD, CUT_SHARD, CUT, NO_RUN, NO_EFFECT };
+    enum { NO_STRATEGY, UNCONFIRMED, NO_VERDICT, MISSING_SHARD, CUT_SHARD, CUT, NO_RUN, NO_EFFECT };
     static const struct tc_hunt_doubt doubts[] = {
         [NO_STRATEGY] = {"no strategy can do anything with this cluster: nothing was tested",
                          "no chosen strategy can attack this cluster, so nothing was tested",
                          "Choose another --strategy, or add what the strategy needs to the cluster or protocol file."},
+        [UNCONFIRMED] = {"a finding rests on an unconfirmed line of the protocol file",
+                         "a finding rests on a line of the protocol file that no test has confirmed",
+                         "Delete that line's `unconfirmed` if it is right, or correct it, and hunt again."},
         [NO_VERDICT] = {"more than half of the runs ended without a verdict",
                         "more than half of the runs ended without a verdict",
                         "Fix the error that ended the first of these runs, and hunt again."},
@@ -115,6 +118,8 @@ const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
         return NULL;
     if (can_do_nothing(r))
         return &doubts[NO_STRATEGY];
+    if (r->unconfirmed[0])
+        return &doubts[UNCONFIRMED];
     if (has_failed_mostly(r))
         return &doubts[NO_VERDICT];
     if (r->shards_merged > 0 && r->shards_merged < r->shards)
@@ -358,6 +363,8 @@ static void merge_reach(struct tc_hunt_result *into, const struct tc_hunt_result
     into->failed_runs += from->failed_runs;
     if (!into->failure[0])
         memcpy(into->failure, from->failure, sizeof into->failure);
+    if (!into->unconfirmed[0])
+        memcpy(into->unconfirmed, from->unconfirmed, sizeof into->unconfirmed);
     add_items(&into->types, &from->types);
     add_items(&into->rules, &from->rules);
     merge_points(into, from);

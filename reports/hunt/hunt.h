@@ -155,10 +155,11 @@ struct tc_hunt_result {
     uint64_t pairs,
         pairs_of;   /* of a kind of fault and an event at which it took effect; all that exist. Merged: likewise */
     uint64_t lives; /* clusters that were started for the runs; 0: not counted */
-    uint64_t corpus_size; /* schedules in the corpus */
-    char corpus[512];     /* its directory; "": there is none */
-    uint64_t failed_runs; /* runs that ended without a verdict; the sums of the strategies count them as runs */
-    char failure[512];    /* the reason of the first */
+    uint64_t corpus_size;  /* schedules in the corpus */
+    char corpus[512];      /* its directory; "": there is none */
+    uint64_t failed_runs;  /* runs that ended without a verdict; the sums of the strategies count them as runs */
+    char failure[512];     /* the reason of the first */
+    char unconfirmed[512]; /* the first finding that rests on a mark of the protocol file; "": none */
     struct tc_reach_list types, rules;
     struct tc_hunt_code code;
     uint32_t point_count;

@@ -224,6 +224,8 @@ static json_t *result_json(const struct tc_hunt_result *r)
     tc_json_set(o, "violations_lost", tc_json_count(r->groups_lost));
     tc_json_set(o, "failed_runs", tc_json_count(r->failed_runs));
     tc_json_set(o, "failure", tc_json_text(r->failure));
+    if (r->unconfirmed[0])
+        tc_json_set(o, "unconfirmed", tc_json_text(r->unconfirmed));
     add_coverage(o, r);
     if (r->code.program_count > 0)
         tc_json_set(o, "code_coverage", code_json(&r->code));
@@ -454,6 +456,7 @@ static void read_hunt(const json_t *o, struct tc_hunt_result *r)
     copy_member(o, "cluster", r->cluster, sizeof r->cluster);
     tc_hunt_set_names(r, tc_names_of(o));
     copy_member(o, "failure", r->failure, sizeof r->failure);
+    copy_member(o, "unconfirmed", r->unconfirmed, sizeof r->unconfirmed);
     r->failed_runs = read_count_member(o, "failed_runs");
     read_lists(o, r);
     read_coverage(o, r);

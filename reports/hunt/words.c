@@ -115,6 +115,10 @@ static void send_lacks(struct teller *t, const struct tc_hunt_result *r, uint32_
 void tc_hunt_notes(const struct tc_hunt_result *r, tc_hunt_note_fn *note, void *self)
 {
     struct teller t = {.note = note, .self = self};
+    if (r->unconfirmed[0]) {
+        tc_buf_add(&t.text, r->unconfirmed);
+        send_note(&t, "unconfirmed");
+    }
     if (r->failed_runs > 0) {
         add_share(&t.text, r->failed_runs, tc_hunt_total(r).runs, " runs");
         tc_buf_format(&t.text, "%s%s", r->failure[0] ? "; the first: " : "", r->failure);

@@ -4,6 +4,8 @@
 #include "internal.h"
 
 #include "proxy/base/names.h"
+#include "proxy/protocol/auditor.h"
+#include "proxy/protocol/roles.h"
 #include "rules.h"
 #include <string.h>
 
@@ -55,6 +57,21 @@ void tc_lua_push_rules(lua_State *L)
     tc_rules_push(L, tc_script_of(L)->protocol->rules);
     lua_pushvalue(L, -1);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &rules_key);
+}
+
+/* c:unconfirmed([role, …]) */
+static int context_unconfirmed(lua_State *L)
+{
+    uint32_t roles = lua_gettop(L) < 2 ? TC_ROLES_CONSENSUS : 0;
+    for (int arg = 2; arg <= lua_gettop(L); arg++) {
+        const int kind = tc_kind_parse(luaL_checkstring(L, arg));
+        if (kind < 0)
+            roles |= TC_ROLE_VOTE(tc_lua_phase(L, arg));
+        else
+            roles |= kind == TC_KIND_VOTE ? TC_ROLES_VOTES : TC_ROLE(kind);
+    }
+    lua_pushstring(L, tc_audit_find_mark(tc_script_of(L)->protocol, roles, ""));
+    return 1;
 }
 
 /* The statements that the word at `arg` names: votes of a phase, or view changes. */
@@ -238,10 +255,18 @@ static int context_others(lua_State *L)
 
 void tc_api_member_methods(lua_State *L)
 {
-    static const luaL_Reg methods[] = {
-        {"power", context_power},         {"others", context_others},           {"carries", context_carries},
-        {"quorum_of", context_quorum_of}, {"is_quorum", context_is_quorum},     {"decided", context_decided},
-        {"view_of", context_view_of},     {"betray", context_betray},           {"is_upgraded", context_is_upgraded},
-        {"crashes", context_crashes},     {"disconnects", context_disconnects}, {NULL, NULL}};
+    static const luaL_Reg methods[] = {{"power", context_power},
+                                       {"others", context_others},
+                                       {"carries", context_carries},
+                                       {"quorum_of", context_quorum_of},
+                                       {"is_quorum", context_is_quorum},
+                                       {"decided", context_decided},
+                                       {"view_of", context_view_of},
+                                       {"betray", context_betray},
+                                       {"is_upgraded", context_is_upgraded},
+                                       {"crashes", context_crashes},
+                                       {"disconnects", context_disconnects},
+                                       {"unconfirmed", context_unconfirmed},
+                                       {NULL, NULL}};
     tc_lua_register(L, methods);
 }

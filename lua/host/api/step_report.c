@@ -2,6 +2,8 @@
 #include "steps.h"
 
 #include "proxy/base/names.h"
+#include "proxy/protocol/auditor.h"
+#include "proxy/protocol/roles.h"
 #include "sites.h"
 
 #include <inttypes.h>
@@ -117,6 +119,33 @@ static bool has_declined(const struct tc_script *script)
         if (strcmp(script->checks[i].name, "applicable") == 0)
             return script->checks[i].outcome == TC_OPEN && !script->steps->stopper;
     return false;
+}
+
+/* The roles of the messages that a pattern names. A pattern with only nodes, or with an event, names none. */
+static uint32_t find_named_roles(const struct tc_protocol *protocol, const struct tc_filter *f)
+{
+    uint32_t roles = 0;
+    for (size_t i = 0; f && f->name_count > 0 && i < protocol->row_count; i++) {
+        const struct tc_message_row *row = &protocol->rows[i];
+        const struct tc_sighting s = {.kind = (uint8_t)row->kind, .phase = (uint8_t)row->phase, .type = (uint16_t)i};
+        if (tc_filter_has_name(f, &s))
+            roles |= tc_roles_of(row->kind, row->phase);
+    }
+    return roles;
+}
+
+/* A failed assertion rests on the proposal of the slot under test, and on all messages that the steps have named. */
+static enum tc_outcome weigh_failure(lua_State *L, const struct tc_script *script, const char *why)
+{
+    uint32_t roles = TC_ROLE(TC_KIND_PROPOSE) | TC_ROLE_PARENT;
+    for (uint32_t i = 0; i < script->steps->count; i++)
+        roles |= find_named_roles(script->protocol, script->steps->all[i]->filter);
+    const char *mark = tc_audit_find_mark(script->protocol, roles, "");
+    if (!mark)
+        return TC_BROKEN;
+    tc_plan_check(L, TC_ROLES_CLAIM, TC_OPEN, lua_pushfstring(L, "%s, so this may be no bug: %s", mark, why));
+    lua_pop(L, 1);
+    return TC_OPEN;
 }
 
 static enum tc_outcome judge_steps(struct tc_script *script, struct tc_text *t)
@@ -273,7 +302,9 @@ void tc_steps_report(lua_State *L, struct tc_steps *steps)
         if (tc_step_is_fault(step) && step->count == 0 && !step->is_optional && !step->why[0])
             explain_idle_fault(steps, step);
     }
-    const enum tc_outcome outcome = judge_steps(script, &t);
+    enum tc_outcome outcome = judge_steps(script, &t);
+    if (outcome == TC_BROKEN)
+        outcome = weigh_failure(L, script, text);
     for (uint32_t i = 0; outcome == TC_OPEN && i < steps->count; i++)
         if (steps->all[i]->outcome == TC_BROKEN)
             steps->all[i]->outcome = TC_OPEN;

@@ -381,4 +381,5 @@ const struct tc_auditor tc_protocol_file_auditor = {
     .front = get_front,
     .count = count_statements,
     .may_stall = may_stall,
+    .find_mark = tc_protocol_find_mark,
 };

@@ -29,6 +29,7 @@ static int make_table(lua_State *L)
     }
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_setfield(L, count + 1, "made");
+    tc_protocol_locate_mark(L, count + 1);
     return 1;
 }
 

@@ -42,6 +42,8 @@ struct tc_protocol_file {
     struct tc_arena judging;      /* of a call of their handlers */
     char settings[TC_SETTINGS_SIZE];
 
+    struct tc_protocol_mark *marks; /* a list in `texts`; NULL: no entry is unconfirmed */
+
     double defaults_s[TC_DEFAULTS_COUNT]; /* in the order of protocol_defaults.c; 0: not given */
 
     struct tc_described *protocol; /* made from the description; NULL: a clone's is its owner's */
@@ -120,6 +122,15 @@ void tc_protocol_carries(struct tc_reader *r, struct tc_protocol_file *file, int
 void tc_protocol_set_parent(struct tc_reader *r, struct tc_protocol_file *file, const char *key, int table);
 void tc_protocol_set_carries(struct tc_reader *r, struct tc_protocol_file *file, const char *key, const char *path,
                              enum tc_kind carrier, enum tc_kind carried);
+
+/* ---- protocol_marks.c ---- */
+
+/* If the entry at `table` has `unconfirmed`, stores in it the line of the Lua code that is making it. */
+void tc_protocol_locate_mark(lua_State *L, int table);
+/* Reads `unconfirmed` of the entry at `table`, which has the rows from `row` to the latest. */
+void tc_protocol_read_marks(struct tc_reader *r, struct tc_protocol_file *file, int table, uint32_t row);
+/* tc_auditor.find_mark */
+const char *tc_protocol_find_mark(const struct tc_protocol *self, uint32_t roles, const char *rule);
 
 /* ---- protocol_members.c ---- */
 

@@ -419,6 +419,7 @@ uint32_t tc_protocol_saying(struct tc_reader *r, struct tc_protocol_file *file, 
     fill_row(says, &d->rows[row]);
     if (!r->code)
         tc_protocol_variants(r, file, table);
+    tc_protocol_read_marks(r, file, table, row);
     return r->code ? 0 : row;
 }
 

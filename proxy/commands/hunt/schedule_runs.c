@@ -340,6 +340,8 @@ static void count_run(struct tc_search *s, uint64_t index, const struct tc_searc
                                     .busy_ns = run->took_ns};
     tc_hunt_add_sum(&r->strategies[tc_hunt_strategy(s->request, index)].sum, &sum);
     r->lives += run->life == index;
+    if (outcome->is_unconfirmed && !r->unconfirmed[0])
+        tc_search_abridge(r->unconfirmed, sizeof r->unconfirmed, outcome->doubt);
     if ((!*doubt && outcome->is_finished) || sum.violated || r->failed_runs++ > 0)
         return;
     struct tc_buf text = {0};

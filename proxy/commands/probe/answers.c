@@ -9,6 +9,7 @@
 #include "probe.h"
 
 #include "proxy/base/names.h"
+#include "proxy/protocol/roles.h"
 #include "reports/result_read.h"
 
 #include <stdio.h>
@@ -224,7 +225,8 @@ static void read_findings(struct reading *r, json_t *others)
     }
 }
 
-/* The claims that say that the description failed, or that the run was not carried out as planned. */
+/* The claims that say that the description failed, or that the run was not carried out as planned. An oracle's finding
+ * that rests on a mark keeps the run's last question open. */
 static void read_doubts(const struct reading *r, json_t **notes)
 {
     const json_t *claim;
@@ -232,8 +234,13 @@ static void read_doubts(const struct reading *r, json_t **notes)
     json_array_foreach(json_object_get(r->result, "claims"), i, claim)
     {
         const char *name = tc_json_string(claim, "name");
-        if (strcmp(tc_json_string(claim, "outcome"), "open") == 0 && !tc_json_true(claim, "waived") &&
-            (strcmp(name, "description") == 0 || strcmp(name, "run") == 0))
+        const bool is_marked = strcmp(name, TC_ROLES_CLAIM) == 0;
+        json_t *last = r->count > 0 ? r->spans[r->count - 1].answer : NULL;
+        if (strcmp(tc_json_string(claim, "outcome"), "open") != 0 || tc_json_true(claim, "waived"))
+            continue;
+        if (is_marked && last && tc_answer_of(last) <= TC_ANSWER_REFUSED)
+            tc_probe_leave_open(last, TC_REASON_DESCRIPTION, tc_json_string(claim, "text"));
+        else if (is_marked || strcmp(name, "description") == 0 || strcmp(name, "run") == 0)
             tc_probe_note(notes, "%s: %s", name, tc_json_string(claim, "text"));
     }
 }
