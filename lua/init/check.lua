@@ -4,6 +4,7 @@ local lists, rows, runs, trials, writer =
   host.use "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
 local misfits = host.use "misfits"
 local protection = require "init.protection"
+local confirmation, facts = require "init.confirmation", require "init.facts"
 
 local EXITS = { wrong = 1, missing = 3 }
 local LABELS = {
@@ -73,6 +74,35 @@ local function check_lies(setup, cluster, honest, model, say)
   end
 end
 
+-- The model with the file's rows in place of the learned ones. It has none unless both decode messages in the same way.
+-- A schema's fields are checked when the file is loaded.
+local function adopt_rows(cluster, model)
+  local found = facts.make_empty()
+  found.out = cluster:match("^(.*)/")
+  facts.complete(found, cluster)
+  local entries, stated = found.values, facts.list_rows(found)
+  local is_alike = not (model.schema or model.layer or entries.layers or entries.decode)
+    and type(entries.schema) == "table"
+    and entries.schema.made == (model.wire or {}).encoding
+  local adopted = lists.map(
+    is_alike and model.rows or {},
+    function(row) return stated[row.key] and setmetatable({ stated = stated[row.key] }, { __index = row }) end
+  )
+  return setmetatable({ rows = adopted }, { __index = model })
+end
+
+local function check_roles(setup, cluster, honest, model, say)
+  local certificates = lists.join(lists.map(honest, function(run) return lists.keys(run.report.certificates or {}) end))
+  setup.is_leader_replaced = honest[1].report.replaced_at ~= nil
+  local report = confirmation.stage(setup, cluster, lists.distinct(certificates))
+  local disputes = confirmation.list_disputes(adopt_rows(cluster, model), report)
+  local shown = confirmation.summarise(report)
+  for _, dispute in ipairs(disputes) do
+    say("wrong", "roles", ("the %s of %s: %s"):format(dispute.item, dispute.subject, dispute.evidence))
+  end
+  if #disputes == 0 then say(shown and "fits" or "not tested", "roles", shown or "not all votes could be withheld") end
+end
+
 -- What the runs show, and the description lacks.
 local function check_gaps(report, model, say)
   if not report.gossips and lists.find(model.rows, rows.is_gossiped) then
@@ -123,6 +153,7 @@ return function(setup, model)
   end
   local report = honest[1].report
   if report.has_begun and report.proposals > 0 then
+    check_roles(setup, cluster, honest, model, say)
     check_lies(setup, cluster, honest, model, say)
     if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
       say("wrong", "rules", "the leader also votes for its proposal: add proposal_votes = false")

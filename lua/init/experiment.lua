@@ -1,5 +1,7 @@
 -- The experiments of 'turncoat init' on a running cluster. They use only the kinds of messages, so they work with any
 -- description.
+local stages = require "init.stages"
+
 local PATIENCE, STARVING_MAX = 65, 120 -- seconds: for a view change or a start; without proposals
 local SLOTS = 3 -- that a step of an experiment lasts
 
@@ -14,10 +16,12 @@ local report = {
   unverified = 0,
   decisions = 0,
   strange = 0,
+  certificates = {}, -- the set of the types that were sent alone
 }
 local voters, has_voted, is_asked = {}, {}, {} -- in order; by replica; by replica, whether a client sends to it
 local proposed, decided = {}, {} -- the values that were proposed; by replica, the sequence numbers that it decided
-local rule -- the present step's action for a message
+local rule, on_decision -- the present step's action for a message; what it does with a decision
+local phases = {} -- in the order of voting
 local last_phase, wait -- the phase of the last votes; seconds for a few slots
 local is_described, is_signed = {}, {} -- by type
 
@@ -58,6 +62,7 @@ local function observe(c, m)
     count("votes", true)
     count("unmatched", m:has("value") and m.value ~= NIL and not proposed[m.value])
   end
+  if m.kind == "certificate" then report.certificates[m.type] = true end
   if m.kind == "vote" or m.kind == "propose" then has_voted[get(m, "signer") or m.from] = true end
   if is_signed[m.type] and (m.kind == "vote" or m.kind == "propose") and report.verified + report.unverified < 100 then
     count(m:verify() and "verified" or "unverified", true)
@@ -247,6 +252,26 @@ function experiments.second(c, _, latest)
   } ~= nil
 end
 
+-- Whether votes, certificates and views do what their roles say.
+function experiments.roles(c, _, latest)
+  local bench = {
+    c = c,
+    wait = wait,
+    pace = math.max(c.args.pace, report.pace),
+    timer = c.args.timer,
+    patience = c.args.patience,
+    phases = c.rules and c.rules.phases or phases,
+    certificates = "," .. c.args.certificates .. ",",
+    has_decisions = report.decisions > 0,
+    watch = function(...)
+      rule, on_decision = ...
+    end,
+    await_slots = function(slots) return await_slots(c, slots) end,
+    find_backup = find_backup,
+  }
+  report.roles = stages.play(bench, latest, c.args.skipped)
+end
+
 local function describe_protocol(c)
   if report.kinds then return end
   report.kinds, report.carried, report.has_rules = {}, {}, c.rules ~= nil
@@ -271,6 +296,9 @@ return attack "experiment" {
     pace = { 0.1, "seconds from one proposal to the next" },
     timer = { 0.5, "seconds in which a silent leader is replaced" },
     idle = { "", "the numbers of the replicas that do not vote" },
+    patience = { 0.0, "for `roles`: seconds to wait for the next leader" },
+    certificates = { "", "for `roles`: the types of certificates that are sent alone, with commas between them" },
+    skipped = { "", "for `roles`: the stages that an earlier run has played" },
   },
   expect = { safety = true },
   processes = function(a) return a.name == "restart" and { "kill", "restart" } or {} end,
@@ -286,6 +314,7 @@ return attack "experiment" {
     decided[e.node][e.sequence] = true
     count("decisions", true)
     count("strange", e.reported and not proposed[e.reported])
+    if on_decision then on_decision(e) end
   end,
 
   run = function(c, a)
@@ -294,15 +323,16 @@ return attack "experiment" {
     for id = 0, c.n - 1 do
       voters[#voters + 1] = not a.idle:find("%f[%d]" .. id .. "%f[%D]") and id or nil
     end
-    local first, phases = not report.kinds.propose or c:await { kind = "propose", timeout = PATIENCE }, {}
+    local first, is_listed = not report.kinds.propose or c:await { kind = "propose", timeout = PATIENCE }, {}
     local since = c.now
     rule = function(m)
       local is_new_phase = report.kinds.propose
         and m.kind == "vote"
-        and not phases[m.phase]
+        and not is_listed[m.phase]
         and get(m, "sequence") == get(first, "sequence")
       if is_new_phase then
-        last_phase, phases[m.phase] = m.phase, true
+        last_phase, is_listed[m.phase] = m.phase, true
+        table.insert(phases, m.phase)
       end
     end
     local latest = first and await_slots(c, SLOTS + 2)

@@ -46,7 +46,7 @@ end
 
 local function add_protocol(found, model, add)
   local folder = project.folder_of(found.target)
-  local described = sections.list(model, folder)
+  local described = sections.list(setmetatable({ shows_marks = true }, { __index = model }), folder)
   if facts.is_edited(found, found.target) then found.source = found.target end
   local sheet = check_sheet(facts.read_protocol(found), found.source)
   local text, record = sheets.merge(sheet, writer.write_protocol(described), "protocol")

@@ -4,6 +4,7 @@ local names, signatures, values = host.use "names", host.use "signatures", host.
 local rows = {}
 
 local WIDTH = 110 -- of a row on one line
+local TESTED = lists.set { "propose", "vote", "certificate", "view_change", "new_view" }
 
 local function write_term(model, expression) return code.term(expression, model.layer and model.layer.name) end
 
@@ -66,6 +67,13 @@ local function is_recovered(row)
   return signing and (signing.scheme[3] or ""):find("^recoverable") and signing.scheme[1] == "secp256k1"
 end
 
+-- Until the tests of confirmation.lua have been made, no role is confirmed.
+local function write_mark(model, row)
+  if not model.marks then return row.key and TESTED[row.kind] and '"role"' end
+  local words = model.marks[row]
+  return words and (#words == 1 and code.quote(words[1]) or code.list(words))
+end
+
 local function list_entries(model, row)
   local entries, proposal = {}, model.proposal
   local function add(name, text) entries[#entries + 1] = text and name .. " = " .. text or nil end
@@ -75,6 +83,7 @@ local function list_entries(model, row)
     and not row.key == not row.step
     and #(row.carries or {}) == 0
     and '"of value"'
+  add("unconfirmed", model.shows_marks and write_mark(model, row))
   add("message", row.message and code.quote(row.message))
   add("answer", row.is_answer and "true")
   add_term("view", row.view and code.plus(row.view, row.view_offset or 0))

@@ -3,6 +3,7 @@ local choices, facts, learn, lists = host.use "choices", host.use "facts", host.
 local misfits, runs = host.use "misfits", host.use "runs"
 local stated, suite = host.use "stated", host.use "suite"
 local breaches, families = require "init.breaches", require "init.families"
+local confirmation = require "init.confirmation"
 local trials = {}
 
 local EXIT_USAGE, UNAVAILABLE = 64, 503
@@ -303,6 +304,8 @@ function trials.test(setup, model)
   suite.ask_about_halt(setup, model)
   setup.keep(model)
   if not (model.report.kinds or {}).propose then return model end
+  confirmation.test(setup, model)
+  setup.keep(model)
   -- The candidates are tried on a copy, so that the end of the budget leaves none of them in the files.
   local trial = setmetatable({ rules = false }, { __index = model })
   test_seconds(setup, trial)

@@ -24,6 +24,7 @@ struct subscriber {
     bool has_noted;                /* it is optional and not required, and has found something */
     struct tc_nodeset named;       /* detectors: all nodes ever named */
     char marked[544];              /* its first finding that rests on a mark, with that mark; "": none */
+    uint64_t marked_ns;            /* the time of that finding */
 };
 
 #define WANTS_MAX 32 /* bits of an oracle's `kinds` */

@@ -59,6 +59,8 @@ static void withdraw_findings(struct subscriber *subscriber, uint64_t since_ns)
     struct tc_judgement *judgement = &subscriber->judgement;
     size_t kept = 0;
     subscriber->violations = subscriber->expected = 0;
+    if (subscriber->marked_ns >= since_ns)
+        subscriber->marked[0] = '\0';
     for (size_t i = 0; i < judgement->finding_count; i++) {
         if (subscriber->findings[i].time_ns >= since_ns) {
             tc_judge_finding_free(&subscriber->findings[i]);

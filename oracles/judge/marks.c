@@ -46,6 +46,7 @@ bool tc_judge_keep_marked(const struct tc_judge *judge, struct subscriber *subsc
     if (!subscriber->marked[0]) {
         struct tc_text t = tc_text_begin(subscriber->marked, sizeof subscriber->marked);
         tc_text_add(&t, "%s, so this may be no bug: %s", mark, finding->text);
+        subscriber->marked_ns = finding->time_ns;
     }
     return true;
 }
