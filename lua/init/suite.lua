@@ -67,14 +67,6 @@ local LATER_CASES = {
   { "probe", "roles", "rules", "changes", entry = '{ "probe", waive = {} }', better = PROBE_WITH_MAP },
   { "hunt", "decisions", "fields", entry = '{ "hunt", runs = RUNS, waive = {} }' },
 }
-local OF_VOTES = {
-  "equivocation",
-  "certificate-validity",
-  "certificate-uniqueness",
-  "view-monotonicity",
-  "accountability",
-  "justification",
-}
 
 ---@class SuiteKind
 ---@field file string
@@ -173,7 +165,6 @@ local function write_waivers(model, has)
   elseif not has.roles and not model.stock and (model.open or { safety = not model.decided.has_value }).safety then
     waive("forks are found only if `decided` returns a value", { "safety" })
   end
-  if model.proposal and not has.roles then waive("no run has tested the roles", OF_VOTES) end
   return ("  waive = %s,%s\n"):format(code.list(names), reasons[1] and " -- " .. table.concat(reasons, "; ") or "")
 end
 
