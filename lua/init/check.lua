@@ -100,7 +100,9 @@ local function check_roles(setup, cluster, honest, model, say)
   for _, dispute in ipairs(disputes) do
     say("wrong", "roles", ("the %s of %s: %s"):format(dispute.item, dispute.subject, dispute.evidence))
   end
-  if #disputes == 0 then say(shown and "fits" or "not tested", "roles", shown or "not all votes could be withheld") end
+  if #disputes == 0 then
+    say(shown and "fits" or "not tested", "roles", shown or report.error or "not all votes could be withheld")
+  end
 end
 
 -- What the runs show, and the description lacks.

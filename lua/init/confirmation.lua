@@ -26,6 +26,7 @@ local SHOWN = {
 ---@field rows Row[] the rows of init that it is about; none: it is about a person's row
 
 ---@param setup Setup
+---@return number seconds
 local function choose_patience(setup)
   if setup.is_leader_replaced then return PATIENCE end
   return 2 * (setup.timer or 0)
@@ -33,11 +34,13 @@ end
 
 -- The name under which scripts see the row's messages.
 ---@param row Row
+---@return string
 local function name_type(row)
   return tonumber(row.key) and row.message and row.message:match("[^.]*$") or tostring(row.key)
 end
 
 ---@param row Row
+---@return boolean
 local function is_certificate(row) return (row.stated and row.stated.made or row.kind) == "certificate" end
 
 ---Makes the experiment.
@@ -54,24 +57,27 @@ function confirmation.stage(setup, cluster, certificates)
       { "--arg", "certificates=" .. table.concat(certificates, ",") },
       { "--arg", "skipped=" .. table.concat(all.tried, " ") },
     }
-    ---@type RoleReport?
-    local report = runs.make(setup, { { name = "roles", cluster = cluster, options = options } })[1].report.roles
+    local run = runs.make(setup, { { name = "roles", cluster = cluster, further_options = options } })[1]
+    local report = run.report.roles ---@type RoleReport?
+    all.error = run.error
     if not report then break end
     for _, shown in ipairs(SHOWN) do
       for name, outcome in pairs(report[shown[1]]) do
         all[shown[1]][name] = outcome
       end
     end
-    all.tried, all.is_done = lists.join { all.tried, report.tried }, report.is_done
+    all.tried = lists.join { all.tried, report.tried }
     if report.is_done then break end
   end
   return all
 end
 
+-- In the standard form, the owner's code states all roles.
 ---@param model Model
 ---@return Row[]
 local function list_learned(model)
-  return lists.filter(model.proposal and model.rows or {}, function(row) return not row.stated end)
+  if not model.proposal or model.steps then return {} end
+  return lists.filter(model.rows, function(row) return not row.stated end)
 end
 
 ---What the experiment and the recorded messages contradict.
@@ -90,7 +96,7 @@ function confirmation.list_disputes(model, report)
   add(report.votes, "role", "the %s votes", function(row) return row.kind == "vote" and row.phase end)
   add(report.certificates, "role", "`%s`", name_type)
   add(report.views, "view", "`%s`", name_type)
-  for _, field in ipairs(presence.list_missing(model)) do
+  for _, field in ipairs(model.steps and {} or presence.list_missing(model)) do
     table.insert(disputes, {
       item = field.item,
       subject = ("`%s`"):format(field.top.name),
@@ -176,11 +182,15 @@ function confirmation.test(setup, model)
   if #untested > 0 then
     table.insert(model.doubts, {
       basis = "guess",
-      summary = "no test has confirmed " .. table.concat(untested, ", "),
+      summary = "no test has confirmed "
+        .. table.concat(untested, ", ")
+        .. (report.error and ": " .. report.error or ""),
       evidence = "Findings that rest on such an entry are inconclusive. If it is right, delete its `unconfirmed`",
     })
   end
-  model.marks, model.tested.roles = marks, #disputes == 0 and confirmation.summarise(report) or nil
+  local shown = confirmation.summarise(report)
+  if shown and #disputes == 0 then model.tested.roles = shown end
+  model.marks = marks
 end
 
 return confirmation

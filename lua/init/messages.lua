@@ -18,6 +18,7 @@ local FRAMES_MAX, ROWS_MAX = 15000, 40 -- of one recording; of a protocol
 ---@field sequence string?
 ---@field value string?
 ---@field signer string?
+---@field message string? the type of its innermost layer
 ---@field stated table? the row that a person wrote for it
 
 -- One message for the frames in which a node sent the same bytes.

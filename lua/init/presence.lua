@@ -42,9 +42,10 @@ end
 
 -- A person's row in the form of a learned one. Its functions are left to the runs, which report what they cannot read.
 ---@param model Model
+---@param stated table<string|integer, unknown>
 ---@return Row
 local function translate(model, stated)
-  local row = { kind = stated.made, carries = {} }
+  local row = { kind = stated.made, carries = {} } ---@type table<string, unknown>
   for _, item in ipairs(ITEMS) do
     if type(stated[item]) == "string" then row[item] = facts.express(stated[item], model.layer and model.layer.name) end
   end
@@ -56,13 +57,12 @@ local function translate(model, stated)
   return row
 end
 
----@param expression string
----@param message Message
 local function has_field(expression, message) return code.evaluate(expression .. " ~= nil", message) == true end
 
 -- Protobuf and Go's `omitempty` leave zeros out, so a number that was always 0 is in no message.
 ---@param model Model
 ---@param item string
+---@return boolean?
 local function may_be_omitted(model, item)
   if model.wire.encoding == "proto" then return NUMBERS[item] end
   if item ~= "view" then return item == "epoch" end

@@ -144,7 +144,7 @@ end
 ---@field options string[]? of another attack than the experiments
 ---@field tests_protection boolean? the run writes protection.json
 ---@field is_judged boolean? the description is complete, so findings count
----@field options string[]? further ones of `turncoat run`
+---@field further_options string[]? of `turncoat run`
 
 local function write_command(setup, order, directory)
   local experiment = {
@@ -179,7 +179,7 @@ local function write_command(setup, order, directory)
     { order.tests_protection and "--protection" or nil },
     order.name == "restart" and { "--threshold", "disk_peak=value>=0" } or {}, -- so that the result has the value
     { "--waive", order.is_judged and "crashes" or table.concat(WAIVED, ",") }, -- a waived finding is still listed
-    order.options or {},
+    order.further_options or {},
   }
 end
 

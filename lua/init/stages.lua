@@ -17,7 +17,7 @@ local HOLD_MIN, HOLD_PACES = 0.1, 1.5 -- seconds, and times from one proposal to
 ---@field phases string[] in the order of voting
 ---@field certificates string the types of those that are sent alone, each between commas
 ---@field has_decisions boolean
----@field watch fun(on_message?: (fun(m: turncoat.Message): unknown), on_decide?: fun(e: turncoat.Event))
+---@field watch fun(on_message?: (fun(m: turncoat.Message): unknown?), on_decide?: fun(e: turncoat.Event))
 ---@field await_slots fun(slots: integer): turncoat.Message?
 ---@field find_backup fun(leader: integer): integer
 
@@ -31,6 +31,7 @@ local HOLD_MIN, HOLD_PACES = 0.1, 1.5 -- seconds, and times from one proposal to
 ---@field views table<string, RoleOutcome> by type
 ---@field tried string[] the names of the stages that have begun
 ---@field is_done boolean? no stage is left
+---@field error string? why the last run failed
 
 ---@class RoleSlots the slots under test: that of one new proposal, and all later ones
 ---@field latest turncoat.Message the proposal before them
@@ -39,16 +40,20 @@ local HOLD_MIN, HOLD_PACES = 0.1, 1.5 -- seconds, and times from one proposal to
 
 ---@param m turncoat.Message
 ---@param name string
+---@return unknown
 local function get(m, name) return m:has(name) and m[name] or nil end
 
 ---@param m turncoat.Message
+---@return boolean
 local function is_proposal(m) return m.kind == "propose" and is_own(m) end
 
 ---@param s turncoat.Message
+---@return boolean
 local function is_ballot(s) return s.kind == "vote" or s.kind == "certificate" end
 
 ---@param c turncoat.Context
 ---@param m turncoat.Message
+---@return boolean
 local function is_between_replicas(c, m) return m.decoded and m.from and m.from < c.n and m.to and m.to < c.n end
 
 -- How many slots `s` lies after `other`; nil if they have no number in common.
@@ -93,6 +98,7 @@ end
 -- The log may number its decisions otherwise than the messages do, so a value counts first, unless it repeats.
 ---@param slots RoleSlots
 ---@param e turncoat.Event
+---@return boolean
 local function is_decision_of(slots, e)
   local first = slots.first
   if not first then return false end
@@ -102,9 +108,11 @@ end
 
 ---@param bench RoleBench
 ---@param phase string
+---@return integer
 local function rank(bench, phase) return premises.rank({ phases = bench.phases }, phase) or 0 end
 
 ---@param bench RoleBench
+---@return number
 local function get_hold_seconds(bench) return math.max(HOLD_MIN, HOLD_PACES * bench.pace) end
 
 -- No replica gets a vote of the phase, so no replica can certify a value or help another one to catch up. A quorum that
@@ -192,6 +200,7 @@ local function replace_leader(bench, slots, outcomes)
   local c, has_voted = bench.c, false
   local successor ---@type turncoat.Message?
   ---@param m turncoat.Message
+  ---@return boolean
   local function is_of_next_view(m)
     if m.kind == "view_change" or m.kind == "new_view" then return true end
     if not successor or not (is_proposal(m) or is_ballot(m)) then return false end

@@ -209,7 +209,7 @@ function standard.describe_steps(model)
     basis = model.tested.steps and "tested" or "seen",
     label = "steps",
     summary = table.concat(lists.keys(model.steps), ", "),
-    evidence = model.tested.steps or "your adapter described these",
+    evidence = table.concat({ model.tested.steps or "your adapter described these", model.tested.roles }, "; "),
     entries = { steps.write(model.steps), #code.list_lines(unread) > 2 and unread or nil },
   }
 end
