@@ -18,7 +18,6 @@ local EMPTY = 'return protocol "learned" {\n}\n'
 ---@field assumed string? an entry that is tried like a fact, since the cluster has an adapter
 ---@field is_standard boolean? the adapter speaks the standard form
 ---@field preset string? that it names
----@field is_checked boolean? the files are tested as they are, by `init --check`
 ---@field note string? for the terminal
 ---@field whole string? a protocol to which init cannot add: a built-in name, or the path of a file that is computed
 

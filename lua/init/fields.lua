@@ -5,7 +5,7 @@ local fields = {}
 local DEPTH_MAX, FIELDS_MAX, TUPLE_MAX = 6, 160, 10
 
 ---@class Message what one node sent, to one receiver or several
----@field m userdata its fields, as the functions of a protocol file get them
+---@field m any its fields, as the functions of a protocol file get them
 ---@field c table their context: bytes, frame, envelope, path, is_answer
 ---@field fields string[] expressions, in the order of the message
 ---@field values table<string, string|integer|boolean> by field; of an object, its encoding; of a list, nothing

@@ -121,3 +121,6 @@
 
 ---@type Host
 host = nil -- luacheck: globals host
+
+---@type fun(text: string): string, fun(text: string): string
+from_hex, from_base64 = nil, nil -- luacheck: globals from_hex from_base64

@@ -28,6 +28,9 @@ local learn = {}
 ---@field typing Typing?
 ---@field rows Row[]
 ---@field steps StepWords? what the adapter has described in the standard form
+---@field messages Message[]
+---@field message_count integer between replicas, decoded or not
+---@field undecoded Message[]? those that a stated decoder has refused
 ---@field step_groups Message[][]? the messages, by what their steps have
 ---@field proposal Row? all that follows needs it
 ---@field votes Row[] by phase
@@ -47,6 +50,8 @@ local learn = {}
 ---@field doubts Section[] what failed, and possible bugs
 ---@field seconds string[][] candidates
 ---@field second string[]?
+---@field refused_second string[]? the first candidate, if no replica voted for any
+---@field second_refusal string? why not
 ---@field has_rounds boolean? views begin again with each sequence number
 ---@field has_block_views boolean? each slot has a view of its own
 ---@field has_nil_votes boolean?

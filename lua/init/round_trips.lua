@@ -1,5 +1,6 @@
 -- Tries the functions of an adapter in the standard form on recorded messages. Each check raises a Contradiction.
-local facts, lists, steps, wires = require "init.facts", require "init.lists", require "init.steps", require "init.wires"
+local facts, lists, steps, wires =
+  require "init.facts", require "init.lists", require "init.steps", require "init.wires"
 local expand, kinds = require "standard.form", require "standard.kinds"
 
 ---@class RoundTrips
@@ -12,18 +13,47 @@ local SHOWN_MAX, BYTES_SHOWN = 70, 12 -- characters of a member; bytes from the 
 ---@field model Model
 ---@field message Message
 
+---Raises a Contradiction about the adapter.
+---@param found Facts
+---@param text string
+---@param samples? string[]
+function round_trips.blame(found, text, samples)
+  facts.contradict(found, { "adapter", "form" }, text, samples)
+  host.refuse("the adapter does not fit: " .. text) -- its entry is in a file that init cannot read
+end
+
+---Each message between replicas must have a step. A response may only acknowledge its call.
+---@param model Model whose messages were read
+function round_trips.check_described(model)
+  local unnamed = lists.filter(model.messages, function(message) return not message.m.kind end)
+  local refused = lists.filter(
+    lists.join { model.undecoded or {}, unnamed },
+    function(message) return message.from and message.to and not message.is_answer end
+  )
+  if #refused == 0 then return end
+  local wrapped = refused[1].m and refused[1].m._undecoded -- as the libraries forward it on a link
+  local bytes = wrapped and from_base64(wrapped) or refused[1].bytes
+  local answer, why = wires.ask_adapter("decode", bytes, refused[1])
+  why = why or answer and answer.reason or "it returns no step"
+  local format =
+    "`describe` fails on %d of %d messages, such as this one: %s. A message without a role has the kind other"
+  round_trips.blame(model.project.facts, format:format(#refused, model.message_count, why), { bytes })
+end
+
 ---@param trip Trip
+---@param format string
+---@param ... unknown
 local function fail(trip, format, ...)
   local message = trip.message
   local text = ("on a message of the kind %s, %s"):format(message.m.kind, format:format(...))
   local short = message.payload:gsub('"(%x%x%x%x%x%x%x%x)%x+"', '"%1…"')
   local bytes = message.bytes ~= message.payload and message.bytes or nil
-  facts.contradict(trip.model.project.facts, { "adapter", "form" }, text, { short, bytes })
-  host.refuse("the adapter does not fit: " .. text) -- its entry is in a file that init cannot read
+  round_trips.blame(trip.model.project.facts, text, { short, bytes })
 end
 
 ---Builds a step, and describes the result.
 ---@param trip Trip
+---@param step Step
 ---@return Step?
 ---@return string bytes or why there is no step
 local function rebuild(trip, step)
@@ -32,6 +62,7 @@ local function rebuild(trip, step)
   local bytes = from_base64(built.bytes)
   local described, failure = wires.ask_adapter("decode", bytes, trip.message)
   if described and described.message then return described.message, bytes end
+  failure = failure or described and described.reason
   return nil, "`describe` refuses what `build` makes" .. (failure and ": " .. failure or "")
 end
 
@@ -84,15 +115,18 @@ local function check_inverse(trip)
   if not again then fail(trip, "%s", bytes) end
   local difference, original = find_difference(trip.message.m, again, ""), trip.message.bytes
   if difference then fail(trip, "`build` does not reverse `describe`: %s", difference) end
-  local is_recorded = wires.name_link(trip.model.project.facts) ~= "adapter"
-  if not is_recorded or bytes == original or is_reordered(bytes, original) then return end
+  local found = trip.model.project.facts
+  local is_recorded = wires.name_link(found) ~= "adapter"
+  if not is_recorded or found.values.canonical == false or bytes == original or is_reordered(bytes, original) then
+    return
+  end
   local at = 1
   while bytes:byte(at) == original:byte(at) do
     at = at + 1
   end
   local function quote(text) return ("%d bytes with '%s'"):format(#text, hex(text:sub(at, at + BYTES_SHOWN - 1))) end
   local format = "the step lacks a part of the message: it had %s at offset %d, and `build` makes %s. "
-    .. "Keep that part in `fields`"
+    .. "Keep that part in `fields`. If both mean the same, add canonical = false to the protocol file"
   fail(trip, format, quote(original), at - 1, quote(bytes))
 end
 
@@ -117,6 +151,8 @@ local function verify(trip, step, signing, node, signature)
 end
 
 ---@param trip Trip
+---@param step Step
+---@param sender integer?
 local function check_signatures(trip, step, sender)
   local row, signer = describe_alone(step), step.signer or sender
   if trip.model.steps[step.kind].signature and not step.signature then
@@ -125,8 +161,8 @@ local function check_signatures(trip, step, sender)
   if step.signature and step.kind:find("^request") then fail(trip, "a client's signature belongs in `fields`") end
   if step.signature and not signer then fail(trip, "the signed step %s needs a `signer`", step.kind) end
   if step.seal and signer then verify(trip, step, row.inner[1], signer, step.seal) end
-  if step.signature then return verify(trip, step, row.sign, signer, step.signature) end
-  for i = 1, row.sign and not step.aggregate and #step.votes or 0 do
+  if step.signature then verify(trip, step, row.sign, signer, step.signature) end
+  for i = 1, row.sign and not step.aggregate and not step.signature and #step.votes or 0 do
     local vote = step.votes[i]
     verify(trip, step, row.sign, vote.signer, vote.seal or vote.signature)
   end
@@ -134,13 +170,18 @@ end
 
 -- ---- changed messages ----
 
+local function flip(digits) return digits:sub(1, -2) .. (digits:find("0$") and "1" or "0") end
+
 local function change(trip, member, value)
   local step = decode(trip.message.payload)
   step[member] = value
   return decode(encode(step))
 end
 
----@return string? why the member of the step does not come back
+---@param trip Trip
+---@param step Step
+---@param member string
+---@return string? why the member does not come back
 local function find_loss(trip, step, member)
   local again, why = rebuild(trip, step)
   if not again then return ("after `%s` is changed to %s, %s"):format(member, show(step[member]), why) end
@@ -172,6 +213,20 @@ local function check_signer(trip)
   fail(trip, "%s", why)
 end
 
+-- If `build` signed by itself, or copied a proof from `fields`, a probe's invalid message would arrive as a valid one.
+local function check_spoiled(trip, place)
+  local whole = decode(trip.message.payload)
+  local step = steps.list_within(whole)[place]
+  local holder = not step.aggregate and step.votes and step.votes[1] or step
+  local member = lists.find({ "aggregate", "seal", "signature" }, function(name) return holder[name] end)
+  if not member then return end
+  holder[member] = flip(holder[member])
+  local again = rebuild(trip, whole)
+  if again and not find_difference(trip.message.m, again, "") then
+    fail(trip, "`build` ignores a changed `%s` in the step %s. It must copy signatures as they are", member, step.kind)
+  end
+end
+
 local function check_digest(trip)
   local value = trip.message.m.value
   local again, why = rebuild(trip, change(trip, "value", ""))
@@ -183,7 +238,6 @@ end
 ---A quorum of whole steps may take its own members from them, and a chain may have one field for view and sequence.
 ---@param trip Trip
 local function check_changes(trip)
-  ---@type Step
   local step = trip.message.m
   local kind = assert(kinds.find(step.kind))
   local is_consensus = kind.phase or kind.counts or kind.entry == "propose" or kind.entry == "view_change"
@@ -192,7 +246,7 @@ local function check_changes(trip)
   local changes = {
     view = step.view and step.view + 1,
     sequence = step.sequence ~= step.view and step.sequence and step.sequence + 1,
-    value = kind.phase and value ~= "" and value:sub(1, -2) .. (value:find("0$") and "1" or "0"),
+    value = kind.phase and value ~= "" and flip(value),
   }
   local is_computed = step.payload or step.reference -- the vote has the content, which turncoat copies with the value
   for member, other in pairs(changes) do
@@ -204,6 +258,7 @@ local function check_changes(trip)
 end
 
 ---@param trip Trip
+---@param step Step
 local function check_members(trip, step)
   if not kinds.find(step.kind) then fail(trip, "the kind %s is none of the standard form", step.kind) end
   for _, member in ipairs { "value", "parent", "alias", "signature", "seal", "aggregate" } do
@@ -236,6 +291,11 @@ function round_trips.check(model)
       check_signatures(trip, step, place == 1 and not message.is_relayed and message.from or nil)
     end
     check_changes(trip)
+    local is_tried = {}
+    for place, step in ipairs(within) do
+      if not is_tried[step.kind] then check_spoiled(trip, place) end
+      is_tried[step.kind] = true
+    end
   end
   return #samples
 end

@@ -3,7 +3,7 @@
 local code, facts, lists, wires = require "init.code", require "init.facts", require "init.lists", require "init.wires"
 local families, messages, rows = require "init.families", require "init.messages", require "init.rows"
 local kinds, round_trips, steps = require "standard.kinds", require "init.round_trips", require "init.steps"
-local sheets, views = require "init.sheets", require "init.views"
+local views = require "init.views"
 
 ---@class Standard
 local standard = {}
@@ -12,10 +12,7 @@ local PRESETS = { "pbft", "ibft", "tendermint", "hotstuff", "diem", "simplex" }
 local FORM = 'form = "standard"'
 local SLOTS_MIN = 3
 
-local function contradict(found, text, samples)
-  facts.contradict(found, { "adapter", "form" }, text, samples)
-  host.refuse("the adapter does not fit: " .. text)
-end
+local contradict = round_trips.blame
 
 ---Asks the cluster's adapter for its form, and sets `is_standard`, `preset` and `assumed`. Raises a Contradiction.
 ---@param found Facts
@@ -23,10 +20,13 @@ end
 function standard.detect(found, cluster)
   if not cluster.has_adapter and not found.values.form then return end
   local entries = { "schema = adapter {}", "frame = connection {}" }
-  local is_open, why = wires.open(FORM, function() return facts.draft(found, facts.name_draft(), entries, {}) end)
+  local _, why = wires.open(
+    "the adapter alone",
+    function() return facts.draft(found, facts.name_draft(), entries, {}) end
+  )
   local preset, has_link = host.preset()
   if not preset and found.values.form then
-    contradict(found, is_open and "its answer to `start` does not name the standard form" or facts.relocate(found, why))
+    contradict(found, facts.relocate(found, why or "its answer to `start` does not name the standard form"))
   end
   if not preset then return end
   if not lists.set(PRESETS)[preset] then
@@ -36,6 +36,7 @@ function standard.detect(found, cluster)
   found.assumed = has_link and "link = adapter {},\n" .. FORM or FORM
 end
 
+---@param model Model
 ---@return Rules
 local function get_rules(model)
   local stated = families.get_stated(model)
@@ -59,13 +60,19 @@ end
 
 -- Pairs each proposal of the run without faults with the row's votes for it.
 local function match_votes(proposal, row)
-  local function name_block(message) return ("%s %s"):format(message.m.view, message.m.alias or message.m.value) end
+  local function name_block(message)
+    local step = message.m
+    return ("%s %s %s"):format(row.view and step.view, row.sequence and step.sequence, step.alias or step.value)
+  end
   local _, by_block = lists.group(row.calm, name_block)
   local matches = lists.map(
     lists.group(proposal.calm, name_block),
     function(same) return by_block[same.key] and { proposal = same[1], group = by_block[same.key] } end
   )
-  local delay = lists.median(matches, function(match) return lists.median(match.group, "time") - match.proposal.time end)
+  local delay = lists.median(
+    matches,
+    function(match) return lists.median(match.group, "time") - match.proposal.time end
+  )
   return { row = row, matches = matches, delay = delay or 0 }
 end
 
@@ -73,7 +80,7 @@ local function add_slots(model, proposal, votes)
   for _, row in ipairs(votes) do
     row.step = match_votes(proposal, row)
   end
-  if #votes[1].step.matches < SLOTS_MIN then return end
+  if #votes[1].step.matches < SLOTS_MIN or not (proposal.view or proposal.sequence) then return end
   local rules = get_rules(model)
   model.has_rounds, model.has_block_views = rules.rounds, rules.blocks
   model.proposal, model.votes, model.ancestors, model.is_sparse = proposal, votes, {}, not proposal.sequence
@@ -91,6 +98,7 @@ end
 ---@param model Model
 ---@return Model
 function standard.find_roles(model)
+  round_trips.check_described(model)
   messages.sort(model, { field = "m.kind", body = "return m.kind" })
   model.typing = nil -- the form implies the entry `type`
   model.step_groups = steps.group(model.messages)
@@ -107,9 +115,10 @@ end
 -- ---- checks ----
 
 local function has_word(model, entry, pattern)
-  return lists.find(lists.keys(model.steps), function(name)
-    return kinds.find(name).entry == entry and steps.spell(model.steps[name]):find(pattern)
-  end)
+  return lists.find(
+    lists.keys(model.steps),
+    function(name) return kinds.find(name).entry == entry and steps.spell(model.steps[name]):find(pattern) end
+  )
 end
 
 local function find_missing_kind(model, rules)
@@ -117,10 +126,11 @@ local function find_missing_kind(model, rules)
   local phase = lists.find(rules.phases, function(name) return not find_row(model, "vote", name) end)
   if phase then return "a step of the kind " .. phase end
   if not model.proposal then
-    return ("%d proposals with votes that have the same `view`, and the same `value` or `alias`"):format(SLOTS_MIN)
+    return ("%d proposals with votes that have the same `view`, `sequence` and `value` (or `alias`)"):format(SLOTS_MIN)
   end
   if model.is_complete and families.needs_changes(rules) and not find_row(model, "view_change") then
-    return "a step of the kind timeout or view_change when the leader is silent"
+    return "a step of the kind timeout or view_change when the leader is silent. If your protocol has none, turn off "
+      .. "the rules that need it, as in rules = pbft { enter = false }"
   end
   return nil
 end
@@ -130,6 +140,9 @@ local function find_missing_member(model, rules)
     local is_placed = row.kind == "propose" or row.kind == "vote" or (row.kind == "view_change" and rules.rounds)
     return is_placed and not rules.blocks and not model.steps[row.key].sequence
   end)
+  if (rules.blocks or rules.rounds or find_row(model, "view_change")) and not model.proposal.view then
+    return "`view` in a proposal"
+  end
   if unplaced then return "`sequence` in the step " .. unplaced.name end
   if rules.preset == "simplex" then
     return not has_word(model, "propose", "parent") and "`parent` or `parent_view` in a proposal" or nil
@@ -157,14 +170,12 @@ local function check_timeouts(model, row)
   contradict(model.project.facts, format:format(row.name, last.m.view, replacement.m.view, advice), { last.payload })
 end
 
--- `init --check` also tests the entry that an earlier init wrote.
-local function check_listed(model, is_check)
+local function check_listed(model)
   local found = model.project.facts
-  local written = is_check and sheets.index(found.protocol, true).steps
-  local listed = found.values.steps or (written and facts.evaluate(written))
+  local listed = found.values.steps
   local missing = type(listed) == "table" and steps.list_missing(model.steps, listed) or {}
   if #missing == 0 then return end
-  facts.contradict(found, { "steps", "adapter" }, "the replicas sent steps that need these lines in `steps`", missing)
+  facts.contradict(found, { "steps" }, "the replicas sent steps that need these lines in `steps`", missing)
 end
 
 ---Checks the adapter, and that the steps fill the roles of the rules. Raises a Contradiction.
@@ -182,7 +193,7 @@ function standard.check(model)
   for _, row in ipairs(rules.enter and model.rows or {}) do
     if row.kind == "view_change" then check_timeouts(model, row) end
   end
-  if model.is_complete then check_listed(model, found.is_checked) end
+  if model.is_complete then check_listed(model) end
 end
 
 ---Checks the runs with faults too, and sets the rules. Raises a Contradiction.
@@ -192,7 +203,7 @@ function standard.complete(model)
   local found = model.project.facts
   local fit = { title = found.preset, preset = found.preset, entries = {} }
   families.add_leader_vote(model, families.evaluate(fit), fit.entries)
-  if fit.preset == "pbft" then
+  if fit.preset == "pbft" and find_row(model, "view_change") then
     fit.entries.reports, fit.entries.adopts = "true", "true"
   end
   model.fits, model.rules = { fit }, not found.entries.rules and fit or nil

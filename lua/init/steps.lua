@@ -44,9 +44,14 @@ function steps.group(messages)
     local nothing = step.value == "" and " nil " or " "
     return tostring(step.kind) .. nothing .. table.concat(steps.list_words(step), " ")
   end
-  return (lists.group(messages, function(message)
-    return message.m.kind and table.concat(lists.distinct(steps.list_within(message.m), describe), ",")
-  end))
+  return (
+    lists.group(
+      messages,
+      function(message)
+        return message.m.kind and table.concat(lists.distinct(steps.list_within(message.m), describe), ",")
+      end
+    )
+  )
 end
 
 ---@param groups Message[][] from `group`
@@ -72,7 +77,7 @@ function steps.spell(has)
   return table.concat(lists.join { lists.filter(kinds.WORDS, function(word) return has[word] end), carried }, " ")
 end
 
-local function write_line(seen, name) return ("%s = %s,"):format(code.key(name), code.quote(steps.spell(seen[name]))) end
+local function write_line(seen, name) return code.key(name) .. " = " .. code.quote(steps.spell(seen[name])) .. "," end
 
 ---@param seen StepWords
 ---@return string entry

@@ -234,8 +234,11 @@ end
 function survey.make(setup)
   local model = setup.facts.whole and stock.test_stated(setup)
   if not model then
-    setup.facts.is_checked = setup.is_check
     standard.detect(setup.facts, setup.model.project.cluster)
+    if setup.is_check and setup.facts.is_standard then -- nothing is learned anew, so each line counts as stated
+      setup.facts.out = facts.name_draft()
+      facts.complete(setup.facts, project.make_absolute(setup.origin))
+    end
     model = observe(setup, setup.model.project)
     model = read_links(setup, setup.is_check and model or find_port(setup, model))
     if not setup.is_check then model = find_validators(setup, model) end

@@ -177,7 +177,9 @@ local function fit_frames(found, wire, samples)
     samples,
     function(frame) return not frame.is_answer and not is_read(found, wire.schema, frame.m, frame.payload) end
   )
-  if #unread > FIT * #lists.filter(samples, function(frame) return not frame.is_answer end) then
+  if
+    not found.is_standard and #unread > FIT * #lists.filter(samples, function(frame) return not frame.is_answer end)
+  then
     local text = ("%d of %d sampled messages do not decode, such as this one"):format(#unread, #samples)
     contradict_decoder(found, text, unread[1].bytes, unread[1].why)
   end
@@ -212,6 +214,8 @@ local function find_frames(model, runs, sides)
     end)
   end
   local list = frames.list_wires(model, runs, sides, { fits })
+  local cutting = found.is_standard and model.cutting -- its frames show which messages `describe` refuses
+  if #list == 0 and cutting and cutting.framing then list = { cutting } end
   if #list == 0 then
     failure = failure or { bytes = sides[1].bytes }
     local text = "it reads no message in any usual frame. If the frame is your own, state `frame` too"

@@ -1,9 +1,11 @@
--- Turns `form = "standard"` and `steps` into the ordinary entries of a protocol file. Only the listed steps get an entry
--- in `says`, because probes, attacks and the list of gaps take each entry for a message that the program sends.
+-- Turns `form = "standard"` and `steps` into the ordinary entries of a protocol file. Only the listed steps get an
+-- entry in `says`, because probes, attacks and the list of gaps take each entry for a message that the program sends.
 local kinds = require "standard.kinds"
 
 local REPEATED = { "parent", "parent_view", "payload", "reference" } -- what a vote may repeat of its proposal
 local OTHER_VALUE = ("\0"):rep(32) -- as c.value, it asks for a seal of another value; see proxy/wire/described/inner.c
+
+---@alias FileEntry table<string|integer, any> as a word of a protocol file makes it, with that word in `made`
 
 ---@class StepShape an entry of `steps`
 ---@field name string
@@ -17,6 +19,8 @@ local OTHER_VALUE = ("\0"):rep(32) -- as c.value, it asks for a seal of another 
 
 local function fail(path, format, ...) error { path = path, text = format:format(...) } end
 
+---@param steps table<string, string>
+---@param name string
 ---@return StepShape
 local function read_shape(steps, name)
   local path, kind = "steps." .. tostring(name), kinds.find(name)
@@ -37,6 +41,7 @@ local function read_shape(steps, name)
   return shape
 end
 
+---@param steps table<string, string>
 ---@return StepShapes
 local function read_shapes(steps)
   local shapes = { by_name = {}, proposed = {} }
@@ -56,24 +61,32 @@ local function write_signed(step, is_seal) return '{"step":' .. step .. ',"seal"
 
 local function prepend(name, text, object) return ('{"%s":"%s",'):format(name, text) .. object:sub(2) end
 
-local function spell_step(m) return write_signed(encode(m, { without = "signature" }), false) end
+local function spell_step(step) return write_signed(encode(step, { without = "signature" }), false) end
 
-local function spell_seal(m, c)
-  local value = m.value or ""
+---@param step Step
+---@param c { value: string? }
+---@return string
+local function spell_seal(step, c)
+  local value = step.value or ""
   if c.value == OTHER_VALUE then value = (value:find("^00") and "01" or "00") .. value:sub(3) end
-  return write_signed(prepend("value", value, encode(m, { without = { "signature", "seal", "value" } })), true)
+  return write_signed(prepend("value", value, encode(step, { without = { "signature", "seal", "value" } })), true)
 end
 
-local function sign_into(field, over) return adapter { over = over, into = field, as = "hex", stranger = true } end
+local function sign_into(field, over, name)
+  return { made = "adapter", name = name, over = over, into = field, as = "hex", stranger = true }
+end
 
 ---@param shape StepShape
+---@return FileEntry|false
 local function describe_signing(shape)
   local has = shape.has
-  local function spell_vote(m)
-    local vote = encode(m, { without = { "kind", "signer", "votes", "aggregate", "carries" } })
+  local function spell_vote(step)
+    local vote = encode(step, { without = { "kind", "signer", "votes", "aggregate", "carries" } })
     return write_signed(prepend("kind", shape.kind.counts, vote), has["votes.seal"])
   end
-  if has.aggregate then return adapter { over = spell_vote, into = "aggregate", as = "hex", aggregate = true } end
+  if has.aggregate then
+    return { made = "adapter", over = spell_vote, into = "aggregate", as = "hex", aggregate = true }
+  end
   if has["votes.seal"] then return sign_into("votes[].seal", spell_vote) end
   if has["votes.signature"] then return sign_into("votes[].signature", spell_vote) end
   return has.signature and sign_into("signature", spell_step)
@@ -81,12 +94,13 @@ end
 
 -- ---- entries of `says` ----
 
-local function read_next_view(m) return m.view and m.view + 1 end
+local function read_next_view(step) return step.view and step.view + 1 end
 
-local function read_signer(m) return m.signer end
+local function read_signer(step) return step.signer end
 
 ---@param shapes StepShapes
 ---@param shape StepShape
+---@return FileEntry
 local function describe_items(shapes, shape)
   local has, kind = shape.has, shape.kind
   local row = { kind.phase, made = kind.entry, sign = describe_signing(shape) }
@@ -96,14 +110,16 @@ local function describe_items(shapes, shape)
   if kind.ends_view then row.view = read_next_view end
   if has.recovered then row.signer = read_signer end -- attacks do not change what a function reads
   if has["votes.signer"] then row.signers = "votes[].signer" end
-  if has.seal then row.inner = { adapter(sign_into("seal", spell_seal), { name = "seal" }) } end
+  if has.seal then row.inner = { sign_into("seal", spell_seal, "seal") } end
   if has.parent and (kind.entry == "propose" or kind.entry == "sync") then row.parent = "parent" end
   if has.alias and kind.entry == "propose" then row.names = { alias = "alias" } end
   if kind.phase and shapes.proposed.alias then row.named = "alias" end
   if kind.entry == "propose" or kind.entry == "certificate" then row.null = "" end
-  if kind.phase and shapes.proposed.epoch then row.epoch = row.epoch or "of value" end
-  if (kind.phase or kind.entry == "propose") and not has.sequence then
-    row.sequence = shapes.proposed.sequence and "of value" or "view"
+  if kind.phase or kind.entry == "propose" then
+    for _, item in ipairs { "view", "sequence", "epoch" } do
+      row[item] = row[item] or shapes.proposed[item] and "of value"
+    end
+    row.sequence = row.sequence or row.view
   end
   row.handshake = shape.name:find("^hello") and true
   return row
@@ -113,6 +129,7 @@ end
 ---@param shapes StepShapes
 ---@param shape StepShape
 ---@param is_open table<string, boolean> the steps around it
+---@return FileEntry
 local function describe_step(shapes, shape, is_open)
   local row = describe_items(shapes, shape)
   row.carries, is_open[shape.name] = {}, true
@@ -130,17 +147,18 @@ end
 
 -- ---- the other entries ----
 
-local function ask_for_second(m) m.second = true end
+local function ask_for_second(step) step.second = true end
 
-local function vote_for(m, proposal)
-  m.value = proposal.alias or proposal.value
+local function vote_for(step, proposal)
+  step.value = proposal.alias or proposal.value
   for _, member in ipairs(REPEATED) do
-    if proposal[member] and (m[member] or member == "reference") then m[member] = proposal[member] end
+    if proposal[member] and (step[member] or member == "reference") then step[member] = proposal[member] end
   end
 end
 
 ---Adds the keys that only say where something stands in a step.
 ---@param shapes StepShapes
+---@param rules Rules
 local function complete_rules(shapes, rules)
   local proposed = shapes.proposed
   if proposed.valid_round and rules.justify == nil then rules.justify = "valid_round" end
@@ -168,7 +186,7 @@ local function expand(file)
     if type(file[key] or {}) ~= "table" then fail(key, "expected a table") end
   end
   local shapes = read_shapes(file.steps or {})
-  file.schema, file.type, file.says = adapter {}, "kind", file.says or {}
+  file.schema, file.type, file.says = { made = "adapter" }, "kind", file.says or {}
   if file.second == nil then file.second = ask_for_second end
   file.second, file.vote_for = file.second or nil, file.vote_for or vote_for
   for name, shape in pairs(shapes.by_name) do

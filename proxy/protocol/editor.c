@@ -239,6 +239,8 @@ static int read_entries(struct tc_edit *e, struct tc_quorum quorum, struct entri
         if (!tc_place_find(e->protocol, &e->m, at, &entry->place))
             return refuse_place(e);
         entry->is_listed = tc_fields_repeated(entry->place.holder, entry->place.name);
+        if (out->first_listed && e->m.statements[at].kind == TC_KIND_PROPOSE) /* it may have a list of its own */
+            entry->is_listed &= strcmp(entry->place.name, out->first_listed->place.name) == 0;
         if (entry->is_listed && !out->first_listed)
             out->first_listed = entry;
     }

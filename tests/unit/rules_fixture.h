@@ -11,6 +11,7 @@
 #define TC_RULES_FIXTURE_H
 
 #include "lua/host/config/protocol_read.h"
+#include "proxy/protocol/powers.h"
 #include "proxy/wire/described/parts.h"
 
 #include "described_fixture.h" /* last: its `arena` would be shadowed */
@@ -49,6 +50,7 @@ struct outcome {
 struct trial {
     const struct tc_protocol *protocol;
     struct tc_protocol_env env;
+    struct tc_powers *powers;
     struct tc_justifier *justifier;
     struct outcome outcome;
 };
@@ -104,6 +106,8 @@ static inline void trial_begin(struct trial *t, const char *entries, bool is_sta
 {
     *t = (struct trial){.protocol = read_right(entries)};
     t->env = (struct tc_protocol_env){.cluster = &cluster, .protocol = t->protocol, .is_passive = is_passive};
+    assert_int_equal(tc_powers_open(t->protocol, &cluster, NULL, &t->powers), 0);
+    t->env.powers = t->powers;
     t->justifier = t->protocol->justifier->create(&t->env, note_breach, &t->outcome);
     assert_non_null(t->justifier);
     for (uint16_t node = 0; is_started && node < (uint16_t)cluster.n; node++)
@@ -165,6 +169,7 @@ static inline struct outcome trial_end(struct trial *t)
     snprintf(t->outcome.undescribed, sizeof t->outcome.undescribed, "%s", undescribed ? undescribed : "");
     t->outcome.unexplained = ops->unexplained(t->justifier);
     ops->destroy(t->justifier);
+    tc_powers_free(t->powers);
     free_rules(t->protocol);
     return t->outcome;
 }

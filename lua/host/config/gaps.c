@@ -137,6 +137,20 @@ static const struct {
                "start = function(id) return \"COMMAND \" .. id end"},
 };
 
+#define BY_ADAPTER " -- describe that in your adapter; init then writes this line"
+
+/* In the standard form, these lines of `steps` take the place of those above. */
+static const char *const step_lines[GAP_COUNT] = {
+    [SIGN] = "KIND = \"… signature\"" BY_ADAPTER,
+    [CERTIFICATES] = "KIND = \"… votes.signer\"" BY_ADAPTER,
+    [CERTIFICATE_SIGNATURES] = "KIND = \"… votes.signature\"" BY_ADAPTER,
+    [VIEW_CHANGES] = "view_change = \"view …\"" BY_ADAPTER,
+    [NEW_VIEW_PROOFS] = "new_view = \"… carries.view_change\"" BY_ADAPTER,
+    [REPORTED] = "view_change = \"… carries.prepare_certificate\"" BY_ADAPTER,
+    [CATCH_UP] = "sync = \"sequence value …\"" BY_ADAPTER,
+    [CATCH_UP_PROOFS] = "sync = \"sequence value …\"" BY_ADAPTER,
+};
+
 struct search {
     const struct tc_protocol *protocol;
     const struct tc_description *d;
@@ -343,6 +357,10 @@ void tc_gaps_each_of_run(const struct tc_protocol *protocol, const struct tc_clu
         snprintf(part, sizeof part, "%s%s%s", table[i].part, s.rows[i] ? "." : "", s.rows[i] ? s.rows[i] : "");
         const char *file = spec && i >= KEY ? spec->path : protocol->files.path;
         const char *line = i == QUORUM ? s.quorum : table[i].line;
+        if (s.d && s.d->is_standard && step_lines[i]) {
+            line = step_lines[i];
+            snprintf(part, sizeof part, "steps");
+        }
         each(self, &(struct tc_gap){table[i].name, table[i].bugs, file ? file : "", part, line, table[i].hides});
     }
 }

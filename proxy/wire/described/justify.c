@@ -62,8 +62,23 @@ static void name_message(const struct tc_description *d, const struct tc_parts *
         snprintf(name, TC_RULES_NAME_MAX, "undecoded");
 }
 
+/* Whether a step of the standard form holds no vote and no decision, so that it needs no row. */
+static bool is_harmless_step(struct tc_fields step)
+{
+    static const char *const kinds[] = {"other", "fetch", "hello", "request", "checkpoint"};
+    struct tc_field_value kind;
+    if (tc_fields_get(step, "kind", 0, &kind) != 0 || tc_fields_length(step, "carries") > 0)
+        return false;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (kind.bytes.len >= strlen(kinds[i]) && memcmp(kind.bytes.data, kinds[i], strlen(kinds[i])) == 0)
+            return true;
+    return false;
+}
+
 static bool is_plumbing(const struct tc_description *d, const struct tc_parts *parts)
 {
+    if (d->is_standard && parts->layer_count > 0)
+        return is_harmless_step(parts->layers[0].fields);
     return d->frame.kind == TC_FRAME_PIECE && !parts->named && tc_named_is_plumbing(parts->call.path);
 }
 

@@ -108,8 +108,7 @@ func (a *Adapter) dispatch(r request) (answer, error) {
 	case r.Op == "start":
 		return a.start(r.Replicas)
 	case r.Op == "decode" && a.Codec.Decode != nil:
-		message, err := a.decode(r.Bytes, r.envelope())
-		return answer{"message": message}, err
+		return a.answerDecoding(a.decode(r.Bytes, r.envelope()))
 	case r.Op == "encode" && a.Codec.Encode != nil:
 		data, err := a.encode(r.Message, r.envelope())
 		return answer{"bytes": toBase64(data)}, err

@@ -42,14 +42,14 @@ const (
 	voteJSON = `{"View":18446744073709551615,"Time":-9223372036854775808,"Block":"AP8="}`
 )
 
-type Vote struct {
+type Ballot struct {
 	View  uint64
 	Time  int64
 	Block []byte
 }
 
 func TestIntegersAndBytesSurvive(t *testing.T) {
-	a := &Adapter{Codec: Typed[Vote](json.Unmarshal, json.Marshal)}
+	a := &Adapter{Codec: Typed[Ballot](json.Unmarshal, json.Marshal)}
 	expect(t, a, "{'op':'decode','bytes':"+quoted(voteJSON)+"}", voteJSON)
 	expect(t, a, "{'op':'encode','message':"+voteJSON+"}", quoted(voteJSON))
 	expect(t, a, "{'op':'decode','bytes':''}", "{'message':null}")
@@ -85,7 +85,7 @@ func TestSignersGetTheirArguments(t *testing.T) {
 			return len(signers) == 2, nil
 		},
 	}
-	expect(t, a, "{'op':'sign','node':2,'type':'Vote','bytes':'CQ=='}", quoted("2 {[9] Vote}"))
+	expect(t, a, "{'op':'sign','node':2,'type':'Ballot','bytes':'CQ=='}", quoted("2 {[9] Ballot}"))
 	expect(t, a, "{'op':'sign_as_stranger'}", "{'signature':''}")
 	expect(t, a, "{'op':'aggregate','shares':[{'node':3,'signature':'CQ=='}]}", quoted("[{3 [9]}]"))
 	expect(t, a, "{'op':'verify','node':9,'signature':'CQ=='}", "{'valid':true}")
@@ -172,7 +172,7 @@ func TestTheAdapterOutlivesPanicsAndFailedHandshakes(t *testing.T) {
 }
 
 func TestGobStaysValidAfterADrop(t *testing.T) {
-	gob.Register(Vote{})
+	gob.Register(Ballot{})
 	encode := func(values ...any) string {
 		var wire bytes.Buffer
 		encoder := gob.NewEncoder(&wire)
@@ -184,11 +184,11 @@ func TestGobStaysValidAfterADrop(t *testing.T) {
 		return wire.String()
 	}
 	a := &Adapter{Link: func(conn net.Conn, _ Role) (Stream, error) {
-		return Variants(gob.NewDecoder(conn).Decode, gob.NewEncoder(conn).Encode, Vote{}), nil
+		return Variants(gob.NewDecoder(conn).Decode, gob.NewEncoder(conn).Encode, Ballot{}), nil
 	}}
-	vote, message := Vote{math.MaxUint64, math.MinInt64, []byte{0, 255}}, "{'type':'Vote','body':"+voteJSON+"}"
+	vote, message := Ballot{math.MaxUint64, math.MinInt64, []byte{0, 255}}, "{'type':'Ballot','body':"+voteJSON+"}"
 	expect(t, a, opening, "'pending':false")
-	expect(t, a, read(6, encode(Vote{}, vote)), "},"+message+"]")
+	expect(t, a, read(6, encode(Ballot{}, vote)), "},"+message+"]")
 	expect(t, a, write("{'type':'Other'}"), "{'error':'the examples")
 	expect(t, a, write(message), quoted(encode(vote)))
 	expect(t, a, closing, "{}")

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"log"
 )
 
@@ -72,7 +71,7 @@ func (r request) envelope() Envelope {
 	return Envelope{kind, r.Path, r.Answer == 1}
 }
 
-// decode returns an object, spelled as in an answer, or nil if the bytes are no message.
+// decode returns an object, spelled as in an answer, or an error if the bytes are no message.
 func (a *Adapter) decode(data []byte, envelope Envelope) (json.RawMessage, error) {
 	var err error
 	message := json.RawMessage(data)
@@ -91,10 +90,15 @@ func (a *Adapter) decode(data []byte, envelope Envelope) (json.RawMessage, error
 	if a.logged++; a.logged <= loggedMax {
 		log.Printf("%d bytes do not decode: %v", len(data), err)
 	}
-	if errors.As(err, new(stepError)) {
-		return nil, err
+	return nil, err
+}
+
+// answerDecoding gives the reason for bytes that are no step, so that init can show it.
+func (a *Adapter) answerDecoding(message json.RawMessage, err error) (answer, error) {
+	if err == nil || a.Standard == nil {
+		return answer{"message": message}, nil
 	}
-	return nil, nil
+	return answer{"message": nil, "reason": err.Error()}, nil
 }
 
 // decodeOrWrap is for links, which must also carry what the decoder refuses.

@@ -27,6 +27,7 @@ type Standard struct {
 	Sign func(key int, step Step) ([]byte, error)
 
 	// Verify is needed if Sign is randomised. Without it, the step is signed again, and the results are compared.
+	// It returns false for a malformed signature, and no error.
 	Verify func(key int, step Step, signature []byte) (bool, error)
 	// Seal and VerifySeal are Sign and Verify for the Seal of a vote.
 	Seal       func(key int, step Step) ([]byte, error)
@@ -39,9 +40,6 @@ type Standard struct {
 	// VerifyAggregate gets no signers if the certificate does not name them.
 	VerifyAggregate func(signers []int, vote Step, aggregate []byte) (bool, error)
 }
-
-// stepError is a mistake of Describe, as opposed to bytes that are no message.
-type stepError struct{ error }
 
 // install gives the adapter the codec and the signer of the standard form, for n replicas.
 func (s *Standard) install(a *Adapter, n int) error {
@@ -76,7 +74,7 @@ func (s *Standard) decode(data []byte, envelope Envelope, stranger int) (json.Ra
 	}
 	written, err := writeStep(step, stranger)
 	if err != nil {
-		return nil, stepError{err}
+		return nil, err
 	}
 	return json.Marshal(written)
 }

@@ -42,9 +42,7 @@ func (k Kind) isAmong(kinds ...Kind) bool { return slices.Contains(kinds, k) }
 func (k Kind) isVote() bool               { return k.isAmong(Prepare, Commit, Prevote, Precommit) }
 func (k Kind) hasValue() bool             { return k == Propose || k.isVote() || k.isCertificate() }
 func (k Kind) holdsQuorum() bool          { return k.isCertificate() || k.isAmong(TimeoutCertificate, NewView) }
-func (k Kind) hasView() bool {
-	return k.hasValue() || k.holdsQuorum() || k.isAmong(Timeout, ViewChange)
-}
+func (k Kind) changesView() bool          { return k.isAmong(Timeout, ViewChange, TimeoutCertificate, NewView) }
 
 func (k Kind) isCertificate() bool {
 	return k.isAmong(PrepareCertificate, CommitCertificate, PrevoteCertificate, PrecommitCertificate)
@@ -124,11 +122,11 @@ func (s Step) name() string {
 func (s Step) check() error {
 	hasQuorum := len(s.Votes) > 0 || len(s.Aggregate) > 0
 	switch {
-	case !s.Kind.hasView() && !s.Kind.isAmong(Request, Checkpoint, Fetch, Sync, Hello, Other):
+	case !s.Kind.hasValue() && !s.Kind.changesView() && !s.Kind.isAmong(Request, Checkpoint, Fetch, Sync, Hello, Other):
 		return errors.New("its Kind is none of the standard form")
 	case !variantPattern.MatchString(s.Variant):
 		return errors.New("a Variant has up to 24 letters, digits and underscores")
-	case s.Kind.hasView() && s.View == nil:
+	case s.Kind.changesView() && s.View == nil:
 		return errors.New("it needs a View")
 	case s.Kind == Checkpoint && s.Sequence == nil:
 		return errors.New("it needs a Sequence")

@@ -1,0 +1,7 @@
+module standard
+
+go 1.24
+
+require turncoat/adapter v0.0.0
+
+replace turncoat/adapter => ../../../../reference/adapters/go
