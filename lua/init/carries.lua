@@ -2,6 +2,7 @@
 -- changes.
 local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
 local items, values = host.use "items", host.use "values"
+local protobuf = require "init.protobuf"
 local carries = {}
 
 local DEPTH_MAX, SAMPLES = 4, 60
@@ -180,6 +181,9 @@ function search(model, list, carrier, depth, body)
     if known and known.row ~= carrier then
       local is_whole = known.root == "m" and not model.layer
       found[#found + 1] = { path = objects.key, row = is_whole and known.row or rebase(known.row, known.root) }
+      for _, term in ipairs(model.schema and model.schema.text and { "view", "sequence", "signer" } or {}) do
+        protobuf.declare_number(model.schema, host.type_of(objects[1].m), found[#found].row[term])
+      end
       if not is_whole and known.row.kind == "view_change" then
         found[#found].row.carries = search(model, objects, known.row, depth + 1, known.root)
       end

@@ -224,4 +224,19 @@ function protobuf.find_schema(groups, files, is_grpc)
   return is_grpc and load_files(lists.join(lists.map(lists.distinct(groups, find_for), "files"))) or main
 end
 
+---Adds a number to a type in the text of an inferred schema, which lacks it if it was 0 in all recorded messages.
+---@param schema Schema
+---@param type_name string
+---@param expression string? such as "m.f2"
+function protobuf.declare_number(schema, type_name, expression)
+  local number = (expression or ""):match("^m%.f(%d+)$")
+  if not number then return end
+  schema.text = schema.text:gsub(
+    "(message " .. type_name .. " {[^}]*)}",
+    function(body)
+      return not body:find(" f" .. number .. " =") and ("%s  uint64 f%s = %s;\n}"):format(body, number, number)
+    end
+  )
+end
+
 return protobuf
