@@ -29,7 +29,7 @@ local HOLD_MIN, HOLD_PACES = 0.1, 1.5 -- seconds, and times from one proposal to
 ---@field votes table<string, RoleOutcome> by phase
 ---@field certificates table<string, RoleOutcome> by type
 ---@field views table<string, RoleOutcome> by type
----@field tried string[] the names of the stages that have begun
+---@field tried string[] the names of the stages that need no further run
 ---@field is_done boolean? no stage is left
 ---@field error string? why the last run failed
 
@@ -196,8 +196,11 @@ end
 ---@param bench RoleBench
 ---@param slots RoleSlots
 ---@param outcomes table<string, RoleOutcome> by type
+---@return boolean is_replaced
 local function replace_leader(bench, slots, outcomes)
   local c, has_voted = bench.c, false
+  -- A timeout may name the view that it ends, where no rule reads it.
+  local may_name_old_view = c.rules and c.rules.blocks and not premises.counts_view_changes(c.rules)
   local successor ---@type turncoat.Message?
   ---@param m turncoat.Message
   ---@return boolean
@@ -218,7 +221,8 @@ local function replace_leader(bench, slots, outcomes)
     has_voted = has_voted or (m.kind == "vote" and m.phase == bench.phases[#bench.phases])
     if not m:has("view") then return nil end
     local old = get(silenced, "view") or 0
-    if m.view > old then
+    local is_change = m.kind == "view_change" or m.kind == "new_view"
+    if m.view > old or (m.view == old and is_change and may_name_old_view) then
       outcomes[m.type] = { is_confirmed = true }
     elseif not outcomes[m.type] then
       local text = "replica %d fell silent as the leader of view %d, but these messages then still named view %d"
@@ -226,11 +230,12 @@ local function replace_leader(bench, slots, outcomes)
     end
   end)
   if c:await(function() return has_voted end, bench.wait + bench.patience) then c:await(get_hold_seconds(bench)) end
+  return has_voted
 end
 
 ---@param bench RoleBench
 ---@param report RoleReport
----@return { name: string, play: fun(slots: RoleSlots) }[]
+---@return { name: string, play: fun(slots: RoleSlots): boolean? }[] stages `play` returns true if it got stuck
 local function list_stages(bench, report)
   local list = {}
   for i, phase in ipairs(bench.phases) do
@@ -243,7 +248,7 @@ local function list_stages(bench, report)
       table.insert(list, { name = "certificate" .. i, play = play })
     end
   end
-  local function play(slots) replace_leader(bench, slots, report.views) end
+  local function play(slots) return not replace_leader(bench, slots, report.views) end
   if bench.patience > 0 then table.insert(list, { name = "views", play = play }) end
   return list
 end
@@ -259,8 +264,9 @@ function stages.play(bench, latest, skipped)
     if not skipped:find(stage.name .. "%f[%W]") then
       latest = latest or bench.await_slots(2)
       if not latest then return report end
+      local is_stuck = stage.play { latest = latest, values = {} }
+      if is_stuck and #report.tried > 0 then return report end -- an earlier stage may be the cause
       table.insert(report.tried, stage.name)
-      stage.play { latest = latest, values = {} }
       bench.watch()
       bench.c:release(HELD)
       latest = nil
