@@ -220,7 +220,7 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
         return;
     struct tc_finding whole;
     const char *mark = tc_judge_find_mark(judge, subscriber, finding);
-    if (mark) {
+    if (mark && !judge->config.ignores_marks) {
         complete_finding(judge, subscriber, finding, &whole);
         if (tc_judge_keep_marked(judge, subscriber, &whole, mark))
             return;

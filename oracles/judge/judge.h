@@ -35,6 +35,7 @@ struct tc_judge_config {
     /* the faulty nodes are not known (a capture): findings of detectors and liveness oracles are shown, but not
      * judged */
     bool faults_unknown;
+    bool ignores_marks; /* a finding counts even if it rests on an unconfirmed entry: see tc_judge_get_mark */
     /* Of a recorded run: the nodes that turncoat signed for at any time. Between a capture's clock and the run's, a
      * message may precede the change of the faulty nodes that it caused. */
     struct tc_nodeset signed_for;
@@ -171,6 +172,10 @@ const char *tc_judge_noted_findings(const struct tc_judge *judge);
  * Borrowed until free. */
 size_t tc_judge_count(const struct tc_judge *judge);
 const struct tc_judgement *tc_judge_get(const struct tc_judge *judge, size_t index);
+
+/* A clause that names the unconfirmed entry on which this finding of the index-th oracle rests; NULL: none. It is valid
+ * as long as the protocol. */
+const char *tc_judge_get_mark(const struct tc_judge *judge, size_t index, const struct tc_finding *finding);
 
 /* The verdict over all oracles. thresholds_missed comes from metrics. */
 void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out);

@@ -35,6 +35,11 @@ const char *tc_judge_find_mark(const struct tc_judge *judge, const struct subscr
     return tc_audit_find_mark(judge->config.protocol, roles, oracle == &tc_oracle_justification ? finding->rule : "");
 }
 
+const char *tc_judge_get_mark(const struct tc_judge *judge, size_t index, const struct tc_finding *finding)
+{
+    return tc_judge_find_mark(judge, &judge->subscribers[index], finding);
+}
+
 bool tc_judge_keep_marked(const struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding,
                           const char *mark)
 {

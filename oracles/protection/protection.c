@@ -28,6 +28,12 @@ struct drill {
     bool is_of_last_phase;
 };
 
+/* What has reported an edit. */
+struct witness {
+    char name[TC_NAME_MAX]; /* "rule `lock`" */
+    const char *mark;       /* as tc_judge_get_mark */
+};
+
 /* The rules of the protocols in C that need a quorum. Those of a file are named after their phases. */
 static const char *const vote_rules[NAMES_MAX] = {"precommit-without-prevotes", "commit-without-prepared",
                                                   "vote-without-certificate"};
@@ -73,7 +79,7 @@ struct tc_protection {
     struct tc_judge_config config;
     const char *disabled[ORACLES_MAX + 1];
     struct tc_arena arena; /* of the messages */
-    bool is_full, lacks_memory, has_view_change;
+    bool is_full, lacks_memory, has_reports;
     enum tc_phase phases[TC_PHASE_COUNT]; /* of the protocol's votes, in their order */
     uint32_t phase_count;
     bool is_signed[TC_PHASE_COUNT];
@@ -115,6 +121,7 @@ struct tc_protection *tc_protection_new(const struct tc_judge_config *config)
     p->config.disabled = p->disabled;
     p->config.forged = NULL;
     p->config.waive = NULL;
+    p->config.ignores_marks = true;
     tc_arena_init(&p->arena, RECORDING_BYTES);
     list_phases(p);
     return p;
@@ -139,7 +146,7 @@ static const struct tc_message *keep_message(struct tc_protection *p, const stru
     *kept = (struct tc_message){.from = m->from, .to = m->to, .touched = m->touched, .conn = m->conn, .key = m->key};
     if (tc_protocol_decode(p->config.protocol, &p->config.env, frame, &p->arena, kept) != 0 && m->decoded)
         return NULL;
-    p->has_view_change |= kept->statement_count > 0 && kept->statements->kind == TC_KIND_VIEW_CHANGE;
+    p->has_reports |= kept->statement_count > 1 && kept->statements->kind == TC_KIND_VIEW_CHANGE;
     return kept;
 }
 
@@ -199,9 +206,9 @@ static const char *match_finding(const struct tc_protection *p, const struct tc_
     return strcmp(f->rule, next) == 0 ? next : match_name(f, vote_rules);
 }
 
-/* Whether the judge has a violation that shows the drill. `by` then gets its oracle or rule. */
+/* Whether the judge has a violation that shows the drill. `by` is then set. */
 static bool find_witness(const struct tc_protection *p, const struct tc_judge *judge, const struct drill *drill,
-                         uint32_t step, char by[static TC_NAME_MAX])
+                         uint32_t step, struct witness *by)
 {
     for (size_t i = 0; i < tc_judge_count(judge); i++) {
         const struct tc_judgement *judgement = tc_judge_get(judge, i);
@@ -209,7 +216,8 @@ static bool find_witness(const struct tc_protection *p, const struct tc_judge *j
             const char *name = match_finding(p, &judgement->findings[k], drill, step);
             if (!name)
                 continue;
-            snprintf(by, TC_NAME_MAX, "%s `%s`", judgement->findings[k].rule[0] ? "rule" : "oracle", name);
+            by->mark = tc_judge_get_mark(judge, i, &judgement->findings[k]);
+            snprintf(by->name, sizeof by->name, "%s `%s`", judgement->findings[k].rule[0] ? "rule" : "oracle", name);
             return true;
         }
     }
@@ -218,7 +226,7 @@ static bool find_witness(const struct tc_protection *p, const struct tc_judge *j
 
 /* A rule may bind only some replicas, such as a leader, so they misbehave in turn. */
 static enum tc_sighting_outcome run_drills(struct tc_protection *p, const struct drill *drills, uint32_t step,
-                                           char by[static TC_NAME_MAX])
+                                           struct witness *by)
 {
     enum tc_sighting_outcome outcome = TC_SIGHTING_NO_OCCASION;
     for (const struct drill *drill = drills; drill->edit; drill++) {
@@ -230,7 +238,7 @@ static enum tc_sighting_outcome run_drills(struct tc_protection *p, const struct
             const bool is_seen = e.has_changed && find_witness(p, e.judge, drill, step, by);
             tc_judge_free(e.judge);
             if (is_seen)
-                return TC_SIGHTING_SEEN;
+                return by->mark ? TC_SIGHTING_UNCONFIRMED : TC_SIGHTING_SEEN;
             if (e.has_changed)
                 outcome = TC_SIGHTING_MISSED;
         }
@@ -239,25 +247,27 @@ static enum tc_sighting_outcome run_drills(struct tc_protection *p, const struct
 }
 
 static void explain_outcome(const struct tc_protection *p, enum tc_misbehaviour which, enum tc_phase phase,
-                            const char *by, struct tc_sighting *out)
+                            const struct witness *by, struct tc_sighting *out)
 {
     struct tc_text t = tc_text_begin(out->text, sizeof out->text);
     if (out->outcome == TC_SIGHTING_MASKED)
-        tc_text_add(&t, "the unedited run already violates the %s", by);
+        tc_text_add(&t, "the unedited run already violates the %s", by->name);
+    else if (out->outcome == TC_SIGHTING_UNCONFIRMED)
+        tc_text_add(&t, "the %s would be inconclusive: %s", by->name, by->mark);
     else if (out->outcome == TC_SIGHTING_NO_OCCASION)
         tc_text_add(&t, "the run had no %s", misbehaviours[which].occasion);
-    else if ((which == TC_IGNORED_LOCK || which == TC_LOST_VALUE) && !p->has_view_change)
-        tc_text_add(&t, "no rule reported the edit, and the run had no view change");
+    else if ((which == TC_IGNORED_LOCK || which == TC_LOST_VALUE) && !p->has_reports)
+        tc_text_add(&t, "no oracle reported the edit, and no view change of the run carried a value");
     else
         tc_text_add(&t, "no oracle reported the edit");
-    if (misbehaviours[which].scope != ONCE && phase != TC_PHASE_NONE && out->outcome != TC_SIGHTING_MASKED)
+    if (misbehaviours[which].scope != ONCE && phase != TC_PHASE_NONE && out->outcome <= TC_SIGHTING_MISSED)
         tc_text_add(&t, " in the phase `%s`", tc_protocol_phase_name(p->config.protocol, phase));
 }
 
 static void test_misbehaviour(struct tc_protection *p, enum tc_misbehaviour which, struct tc_sighting *out)
 {
     const struct misbehaviour *what = &misbehaviours[which];
-    char by[TC_NAME_MAX] = "";
+    struct witness by = {0};
     *out = (struct tc_sighting){.name = what->name};
     struct tc_text t = tc_text_begin(out->text, sizeof out->text);
     enum tc_phase phase = TC_PHASE_NONE;
@@ -265,14 +275,14 @@ static void test_misbehaviour(struct tc_protection *p, enum tc_misbehaviour whic
         if (what->scope == EACH_SIGNED_PHASE && !p->is_signed[p->phases[step]])
             continue;
         phase = p->phases[step];
-        out->outcome = run_drills(p, what->drills, step, by);
+        out->outcome = run_drills(p, what->drills, step, &by);
         if (out->outcome != TC_SIGHTING_SEEN)
             break;
-        if (!strstr(out->text, by))
-            tc_text_add(&t, "%s%s", out->text[0] ? ", " : "", by);
+        if (!strstr(out->text, by.name))
+            tc_text_add(&t, "%s%s", out->text[0] ? ", " : "", by.name);
     }
     if (out->outcome != TC_SIGHTING_SEEN)
-        explain_outcome(p, which, phase, by, out);
+        explain_outcome(p, which, phase, &by, out);
 }
 
 int tc_protection_test(struct tc_protection *p, struct tc_sighting out[static TC_MISBEHAVIOUR_COUNT])

@@ -19,18 +19,18 @@ enum tc_misbehaviour {
     TC_MISBEHAVIOUR_COUNT
 };
 
-/* From the least evidence to the most. */
 enum tc_sighting_outcome {
     TC_SIGHTING_NO_OCCASION = 0, /* the recording has nothing that could be edited so */
     TC_SIGHTING_MISSED,          /* no oracle reported the edit */
     TC_SIGHTING_MASKED,          /* the unedited recording has the same finding */
+    TC_SIGHTING_UNCONFIRMED,     /* the finding rests on a marked entry, so a run would be inconclusive */
     TC_SIGHTING_SEEN
 };
 
 struct tc_sighting {
     const char *name; /* of the misbehaviour: "small quorum"; static */
     enum tc_sighting_outcome outcome;
-    char text[320]; /* the oracles and rules that saw it, or else why it was not shown */
+    char text[640]; /* the oracles and rules that saw it, or else why it was not shown */
 };
 
 /* An empty recording of a run with this judge. The configuration is copied, and its pointers are borrowed until free.
