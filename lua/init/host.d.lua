@@ -82,7 +82,8 @@
 ---@field head userdata?
 ---@field envelope userdata?
 ---@field m userdata?
----@field why string? it does not decode
+---@field is_refused boolean? it does not decode, although the file says that it should
+---@field why string? the reason for that
 
 ---@class Replica
 ---@field name string?

@@ -243,7 +243,7 @@ function messages.read(model, runs)
     if not model.schema then return end
   end
   messages.use_codec(model)
-  model.undecoded = lists.filter(list, function(message) return not message.m end)
+  model.undecoded = lists.filter(list, "is_refused")
   list = lists.filter(list, function(message)
     if model.project.facts.is_standard and not message.m then return false end
     message.m = message.m

@@ -133,6 +133,7 @@ local function translate_frame(frame, takes_payload, is_decoded)
       payload = part.plain,
       m = is_decoded and part.m or nil,
       envelope = is_decoded and part.envelope or nil,
+      is_refused = part.is_refused,
       why = part.why,
     }
   end)

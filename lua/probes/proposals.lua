@@ -51,7 +51,7 @@ local function restore_digests(second, o)
   local m, fields = nil, names.read_fields(second)
   for path, bytes in pairs(names.read_fields(o.genuine)) do
     local is_digest = type(bytes) == "string" and #bytes >= DIGEST_BYTES_MIN and #bytes <= DIGEST_BYTES_MAX
-    local changed = (is_digest or path == "alias") -- of the standard form
+    local changed = is_digest
       and fields[path] ~= bytes
       and (m or second):alter(path, { like = o.genuine, by = o.traitor })
     if changed and changed.value == second.value and names.read_fields(changed)[path] == bytes then m = changed end

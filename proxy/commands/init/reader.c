@@ -154,6 +154,8 @@ static void set_failure(lua_State *L, const struct tc_described *p, const struct
     if (!why.code && has_type && d->codec->explain && parts->layer_count == 0 && d->plain == TC_PLAIN_PAYLOAD)
         (void)d->codec->explain(d->schema, d->layers[0].type, parts->plain, &why);
     tc_init_set_text(L, "why", why.text);
+    lua_pushboolean(L, true);
+    lua_setfield(L, -2, "is_refused");
 }
 
 static void push_opened(lua_State *L, struct tc_described *p, struct tc_slice frame, struct tc_arena *arena)

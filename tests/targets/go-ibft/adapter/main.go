@@ -23,7 +23,7 @@ var types = map[adapter.Kind]pb.MessageType{
 // header has what remains of a proposed block.
 type header struct {
 	Number, Time, Round uint64
-	Seal                adapter.Bytes
+	Seal, Hash          []byte
 }
 
 func describe(m *pb.Message) adapter.Step {
@@ -33,8 +33,9 @@ func describe(m *pb.Message) adapter.Step {
 	case pb.MessageType_PREPREPARE:
 		data := m.GetPreprepareData()
 		b := decodeBlock(data.Proposal.RawProposal)
-		s.Kind, s.Value, s.Alias = adapter.Propose, b.hash(), data.ProposalHash
-		s.Parent, s.Payload, s.Fields = b.parent, b.vanity, header{b.number, b.time, data.Proposal.Round, b.seal}
+		s.Kind, s.Value, s.Alias = adapter.Propose, b.hash(), b.hashInRound(data.Proposal.Round)
+		s.Parent, s.Payload = b.parent, b.vanity
+		s.Fields = header{b.number, b.time, data.Proposal.Round, b.seal, data.ProposalHash}
 		s.Carries = convert(data.Certificate.GetRoundChangeMessages(), describe)
 	case pb.MessageType_PREPARE:
 		s.Kind, s.Value = adapter.Prepare, m.GetPrepareData().ProposalHash
@@ -84,9 +85,9 @@ func buildProposal(s adapter.Step) *pb.PrePrepareMessage {
 		b.seal = sign(*s.Signer, b.hash())
 	}
 	if len(s.Value) == 0 || rest.Round != *s.View {
-		s.Alias = b.hashInRound(*s.View)
+		rest.Hash = b.hashInRound(*s.View)
 	}
-	data := &pb.PrePrepareMessage{Proposal: &pb.Proposal{RawProposal: b.encode(), Round: *s.View}, ProposalHash: s.Alias}
+	data := &pb.PrePrepareMessage{Proposal: &pb.Proposal{RawProposal: b.encode(), Round: *s.View}, ProposalHash: rest.Hash}
 	if len(s.Carries) > 0 {
 		data.Certificate = &pb.RoundChangeCertificate{RoundChangeMessages: convert(s.Carries, build)}
 	}
