@@ -229,11 +229,13 @@ end
 -- All backups get a second proposal in place of the next one.
 function experiments.second(c, _, latest)
   local second, slot, leader
+  local function is_new(m) -- an earlier proposal may be sent again, when its slot has its votes already
+    if not m:has("sequence") or not latest:has("sequence") then return true end
+    return m.slot ~= latest.slot and m.sequence >= latest.sequence
+  end
   c:await(0.001)
   rule = function(m)
-    if is_proposal(m) and not leader and (m.slot ~= latest.slot or not m:has("sequence")) and c:betray(m.from) then
-      leader = m.from
-    end
+    if is_proposal(m) and not leader and is_new(m) and c:betray(m.from) then leader = m.from end
     if not is_proposal(m) or m.from ~= leader then return end
     if not second then
       second, report.why = call(m, "perturb")
