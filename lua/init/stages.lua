@@ -78,7 +78,7 @@ local function follow_slots(slots, m)
   if not slots.first or not value or value == NIL then return end
   local distance = measure_distance(m, slots.first)
   if is_proposal(m) and (distance or 0) >= 0 then slots.values[value] = true end
-  if m.kind == "vote" and (distance or -1) >= 0 then slots.values[value] = true end
+  if m.kind == "vote" and not slots.first:has("value") and (distance or -1) >= 0 then slots.values[value] = true end
 end
 
 -- The votes and certificates in a message that support a value of the slots.

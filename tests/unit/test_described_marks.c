@@ -8,11 +8,12 @@ enum { PROPOSAL = 4, PREPARE, COMMIT, DECIDED, CHANGE, REPORT }; /* the lines of
 static int read_marked(int line, const char *mark, const char *preset, const struct tc_protocol **protocol,
                        struct tc_error *err)
 {
+    static unsigned count; /* a name can be used once */
     char text[1024];
     snprintf(text, sizeof text,
              "local slot = { view = 'v', sequence = 's', value = 'x' }\n"
              "local function at(line) return line == %d and { unconfirmed = %s } or {} end\n"
-             "return protocol 'marked' { schema = json {}, frame = delimited '\\n', type = 't', says = {\n"
+             "return protocol 'marked%u' { schema = json {}, frame = delimited '\\n', type = 't', says = {\n"
              "  p = propose(slot, { parent = 'on' }, at(4)),\n"
              "  prepare = vote('prepare', slot, at(5)),\n"
              "  commit = vote('commit', slot, at(6)),\n"
@@ -20,7 +21,7 @@ static int read_marked(int line, const char *mark, const char *preset, const str
              "  vc = view_change(at(8), { view = 'v', carries = {\n"
              "    qc = certificate('prepare', slot, { signers = 'by[]' }, at(9)) } }),\n"
              "}, leader = function(view, n) return view %% n end, rules = %s {} }",
-             line, mark, preset);
+             line, mark, ++count, preset);
     return read_protocol(text, NULL, protocol, err);
 }
 
