@@ -1,5 +1,5 @@
 //! Converts messages between their bytes and JSON.
-use crate::{Adapter, Error, Result, catch_panic, read_bytes, step_json::WrongStep, to_base64};
+use crate::{Adapter, Error, Result, catch_panic, read_bytes, to_base64};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::cell::Cell;
@@ -108,12 +108,13 @@ impl Codec<'_> {
         }
     }
 
-    pub fn answer(&self, op: &str, request: &Value) -> Result<Value> {
+    /// With `gives_reason`, the answer says why bytes are no message, so that init can show it.
+    pub fn answer(&self, op: &str, request: &Value, gives_reason: bool) -> Result<Value> {
         let path = request["path"].as_str().unwrap_or_default().into();
         let envelope = Envelope { kind: request["kind"].clone(), path, is_answer: request["answer"] == 1 };
         Ok(match op {
             "decode" => match self.decode(&read_bytes(request, "bytes")?, &envelope) {
-                Err(why) if why.is::<WrongStep>() => return Err(why),
+                Err(why) if gives_reason => json!({ "message": null, "reason": why.to_string() }),
                 message => json!({ "message": message.ok() }),
             },
             _ => json!({ "bytes": to_base64(&self.encode(&request["message"], &envelope)?) }),

@@ -98,7 +98,7 @@ impl Adapter<'_> {
                 }
                 Ok(answer)
             }
-            "decode" | "encode" => require(self.codec.as_ref(), "codec")?.answer(op, request),
+            "decode" | "encode" => require(self.codec.as_ref(), "codec")?.answer(op, request, self.form.is_some()),
             "open" | "read" | "write" | "close" => {
                 require(self.links.as_mut(), "link")?.answer(op, request, require(self.codec.as_ref(), "codec")?)
             }

@@ -42,7 +42,7 @@ pub trait Standard {
         report_missing(step, "sign")
     }
 
-    /// Signs again, and compares. Replace it if `sign` is randomised.
+    /// Signs again, and compares. Replace it if `sign` is randomised. A malformed signature is `Ok(false)`.
     fn verify(&self, key: usize, step: &Step, signature: &[u8]) -> Result<bool> {
         Ok(self.sign(key, step)? == signature)
     }
@@ -113,7 +113,7 @@ impl Form<'_> {
 
     fn decode(&self, bytes: &[u8], envelope: &Envelope) -> Result<Value> {
         let step = catch_panic(|| self.program.describe(bytes, envelope))?;
-        Ok(step_json::write(&step, self.replicas.get())?)
+        step_json::write(&step, self.replicas.get())
     }
 
     fn encode(&self, message: &Value) -> Result<Vec<u8>> {

@@ -103,8 +103,8 @@ impl Kind {
         self.is_certificate() || matches!(self, Self::TimeoutCertificate | Self::NewView)
     }
 
-    fn has_view(self) -> bool {
-        self.has_value() || self.has_quorum() || matches!(self, Self::Timeout | Self::ViewChange)
+    fn changes_view(self) -> bool {
+        matches!(self, Self::Timeout | Self::ViewChange | Self::TimeoutCertificate | Self::NewView)
     }
 }
 
@@ -221,7 +221,7 @@ impl Step {
         let is_word = self.variant.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
         if !is_word || self.variant.len() > VARIANT_BYTES_MAX {
             Some("a variant has up to 24 letters, digits and underscores")
-        } else if self.kind.has_view() && self.view.is_none() {
+        } else if self.kind.changes_view() && self.view.is_none() {
             Some("it needs a view")
         } else if self.kind == Kind::Checkpoint && self.sequence.is_none() {
             Some("it needs a sequence")

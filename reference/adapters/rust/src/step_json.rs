@@ -2,19 +2,7 @@
 use crate::{Kind, Result, STRANGER, Step, Vote};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
-use std::{collections::BTreeMap, fmt};
-
-/// A mistake of `describe`, as opposed to bytes that are no message.
-#[derive(Debug)]
-pub struct WrongStep(String);
-
-impl fmt::Display for WrongStep {
-    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        self.0.fmt(formatter)
-    }
-}
-
-impl std::error::Error for WrongStep {}
+use std::collections::BTreeMap;
 
 fn to_hex(bytes: &[u8]) -> Option<String> {
     let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
@@ -29,9 +17,9 @@ fn omit_nulls(mut object: Value) -> Value {
 }
 
 /// `stranger` is the number that replaces [`STRANGER`].
-pub fn write(step: &Step, stranger: usize) -> Result<Value, WrongStep> {
+pub fn write(step: &Step, stranger: usize) -> Result<Value> {
     if let Some(mistake) = step.find_mistake() {
-        return Err(WrongStep(format!("the step {:?} is wrong: {mistake}", step.name())));
+        return Err(format!("the step {:?} is wrong: {mistake}", step.name()).into());
     }
     let write_signer = |signer| if signer == STRANGER { stranger } else { signer };
     let write_vote = |vote: &Vote| {

@@ -10,7 +10,7 @@ struct Echo(RefCell<Step>);
 
 impl Standard for &Echo {
     fn describe(&self, bytes: &[u8], _: &Envelope) -> Result<Step> {
-        assert!(bytes.is_empty());
+        assert!(bytes.is_empty(), "boom");
         Ok(self.0.borrow().clone())
     }
 
@@ -91,7 +91,7 @@ fn every_member_survives() {
         "carries": {
             "commit": [
                 { "kind": "commit", "view": 2, "value": "", "seal": "08" },
-                { "kind": "commit", "view": 1, "value": "09" },
+                { "kind": "commit", "value": "09" },
             ],
             "new_view": [{ "kind": "new_view", "view": 1, "aggregate": "0a", "votes": [
                 { "signer": 0 }, { "signer": 0, "signature": "0b" }, { "signer": 2, "seal": "0c" },
@@ -124,7 +124,7 @@ fn a_second_proposal_has_other_content_and_no_value() {
 }
 
 #[test]
-fn a_wrong_step_is_an_error_but_wrong_bytes_are_no_message() {
+fn wrong_steps_and_wrong_bytes_are_refused_with_a_reason() {
     for (message, words) in [
         (json!({ "kind": "sync:a b" }), "a variant has"),
         (json!({ "kind": "sync:".to_owned() + &"a".repeat(25) }), "a variant has"),
@@ -134,11 +134,12 @@ fn a_wrong_step_is_an_error_but_wrong_bytes_are_no_message() {
         (json!({ "kind": "sync", "votes": [{ "signer": 1 }] }), "belong in a certificate"),
         (json!({ "kind": "new_view", "view": 1, "aggregate": "01", "signature": "02" }), "belong in carries"),
     ] {
-        assert_error(describe(build(&message)), words);
+        let answer = describe(build(&message));
+        assert!(answer["message"].is_null() && answer["reason"].as_str().unwrap().contains(words), "{answer}");
     }
     let request = json!({ "op": "decode", "bytes": "AA==" });
-    assert_eq!(ask(&Echo::default(), request.clone()), json!({ "message": null }));
-    assert_eq!(ask(Signing, request), json!({ "message": null }));
+    assert_eq!(ask(&Echo::default(), request.clone()), json!({ "message": null, "reason": "panic: boom" }));
+    assert_eq!(ask(Signing, request), json!({ "message": null, "reason": "no message" }));
 }
 
 #[test]
