@@ -2,10 +2,12 @@
 //!
 //!     hotstuff-rs-replica keygen KEYS REPLICAS         makes a directory with a key pair for each
 //!     hotstuff-rs-replica run ID KEYS DATA ADDRESS…    one replica; prints a line for each decision
+//!     hotstuff-rs-replica adapter KEYS REPLICAS        an adapter for turncoat, in the standard form
 //!
 //! Replicas are numbered from 1, in the order of the addresses. Leaders take turns, and each proposes a text of its own, so there
 //! are no clients. A block needs the next three leaders: four replicas decide nothing while one is down, five do.
 
+mod adapter;
 mod keys;
 mod network;
 mod store;
@@ -34,10 +36,11 @@ fn main() {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let result = match words[..] {
         ["keygen", keys, replicas] => keys::generate(Path::new(keys), replicas),
+        ["adapter", keys, replicas] => adapter::serve(Path::new(keys), replicas),
         ["run", id, keys, data, ref addresses @ ..] if !addresses.is_empty() => {
             run(id, Path::new(keys), Path::new(data), addresses)
         }
-        _ => Err("usage: keygen KEYS REPLICAS, or run ID KEYS DATA ADDRESS…".into()),
+        _ => Err("usage: keygen|adapter KEYS REPLICAS, or run ID KEYS DATA ADDRESS…".into()),
     };
     if let Err(error) = result {
         eprintln!("hotstuff-rs-replica: {error}");

@@ -2,6 +2,7 @@
 //!
 //! A frame is a 4-byte little-endian length, then that many bytes: in Borsh's encoding, the sender's number (one byte) and a
 //! `hotstuff_rs::networking::messages::Message`. Each replica dials each one, itself too, and sends to it on that connection alone.
+//! If the variable BARE_TIMEOUTS is set, timeouts are sent without their optional certificate.
 
 use std::{
     io::{self, Read, Write},
@@ -16,7 +17,11 @@ use std::{
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use hotstuff_rs::{
-    networking::{messages::Message, network::Network},
+    networking::{
+        messages::{Message, ProgressMessage},
+        network::Network,
+    },
+    pacemaker::messages::PacemakerMessage::TimeoutVote,
     types::{crypto_primitives::VerifyingKey, update_sets::ValidatorSetUpdates, validator_set::ValidatorSet},
 };
 
@@ -57,7 +62,12 @@ impl Tcp {
         })
     }
 
-    fn frame(&self, message: Message) -> Vec<u8> {
+    fn frame(&self, mut message: Message) -> Vec<u8> {
+        if let Message::ProgressMessage(ProgressMessage::PacemakerMessage(TimeoutVote(vote))) = &mut message {
+            if std::env::var_os("BARE_TIMEOUTS").is_some() {
+                vote.highest_tc = None;
+            }
+        }
         let body = (self.id, message).try_to_vec().unwrap();
         body.try_to_vec().unwrap() // Borsh puts the length before a vector
     }
