@@ -87,6 +87,8 @@ function facts.read_protocol(found)
   local stated, own = sheets.index(sheet, false), sheets.index(sheet, true)
   local made = own.schema and own.schema.value:match('"(messages%.%a+)"')
   local depends = stated.message or stated.layers or stated.prefix or stated.method or stated.decode
+  -- A schema that is inferred anew lacks the fields that only runs with faults show, such as a view other than 0.
+  depends = depends or (stated.says and made == "messages.proto")
   if depends or (made and facts.is_edited(found, project.folder_of(found.source) .. "/" .. made)) then
     for _, entry in pairs { own.schema, own.frame, own.link, own.compressed } do
       entry.block.is_own = false
