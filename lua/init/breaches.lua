@@ -43,7 +43,9 @@ local function ask_about_rules(model, findings)
   local has_quorum = lists.find(rules, function(rule) return is_about_quorum(model, rule) end)
   local remedy = has_quorum and "state `members`, `powers` or `quorum`, or correct `says`" or "check `says`"
   conflicts.add(model, {
-    summary = ("a replica broke the rule `%s`, although no message was forged"):format(table.concat(rules, "` and `")),
+    summary = ("a replica broke the rule `%s`, although no message was forged"):format(
+      table.concat(rules, "` and the rule `")
+    ),
     evidence = table.concat(lists.map(findings, describe_finding), ". "),
     question = has_quorum and "Is this a bug of your program, or does it have other members or another quorum?" or nil,
     answer = ("If it is a bug, the gate will report it. Otherwise %s. If your protocol allows the step, write rules = %s"):format(
@@ -87,7 +89,7 @@ local function ask_about_reports(model)
 end
 
 local function ask_about_loss(model)
-  local transfers = lists.filter(model.rows, function(row) return row.kind == "sync" or row.is_transfer end)
+  local transfers = lists.filter(model.rows, "is_remedy")
   if model.has_caught_up ~= false or #transfers == 0 or model.project.facts.entries.loss then return end
   conflicts.add(model, {
     summary = "a replica that had lost messages did not report the decisions that it had missed",

@@ -44,7 +44,9 @@ local function recognise(model, objects, carrier)
         row.own,
         function(message) return encoded[root == "m" and message.c.bytes or message.values[root] or ""] end
       )
+      local value = row.kind == "certificate" and row.value and carries.rebase(row.value, root)
       local is_alike = part
+        and (not value or lists.find(objects, fields.reader(value))) -- not another variant of the same enum
         and host.type_of(part)
         and describe_shape(part, model) == describe_shape(objects[1].m, model)
       local expected = carrier.phase or (carrier.kind == "sync" and model.votes[#model.votes] or model.votes[1]).phase

@@ -78,6 +78,7 @@ local ROLES = {
     name = "a sequence number and a value in each vote",
     is_needed = function() return true end,
     is_filled = has_slots,
+    is_stated = function(_, row) return row.made == "vote" end,
   },
   {
     name = "the value of a proposal, as votes name it",
@@ -85,6 +86,8 @@ local ROLES = {
     is_filled = function(model)
       return model.proposal.value or model.proposal.computed_value or model.proposal.stated_value
     end,
+    is_stated = function(_, row) return row.made == "propose" end,
+    advice = "If replicas compute the value, give that row value = function(m) return sha256(…) end",
   },
   {
     name = "a view that rises with each block",
@@ -145,14 +148,19 @@ function families.list_stated_phases(model)
   return is_valid and phases or nil
 end
 
----Whether no view change grew by a report of the prepared value, in whatever form.
+---Whether no view change named the prepared value, or grew by a report of it in another form.
 ---@param model Model
 ---@return boolean
 function families.hides_prepared(model)
   local changes = lists.filter(list_changes(model), function(row) return row.own[1] end)
+  local vote = model.votes[1]
+  local is_voted = lists.set(lists.map(vote.own, function(message) return message.values[vote.value or ""] end))
+  local function names_value(message)
+    return lists.find(message.fields, function(field) return is_voted[message.values[field] or false] end)
+  end
   local function may_report(row)
     local function differs(message) return math.abs(#message.c.bytes - #row.own[1].c.bytes) >= REPORT_BYTES_MIN end
-    return #row.carries > 0 or lists.find(row.own, differs)
+    return #row.carries > 0 or lists.find(row.own, differs) or lists.find(row.own, names_value)
   end
   return model.has_left_prepared == true and #changes > 0 and not lists.find(changes, may_report)
 end
@@ -181,7 +189,7 @@ local function add_duties(model, entries)
     entries.reports, entries.adopts = "true", "true"
   end
   if #changes == 0 and not model.proposal.view and model.leader.leaders == 1 then -- there are no views to check
-    entries.enter, entries.leaves = "false", "false"
+    entries.enter = "false"
   end
 end
 
@@ -205,7 +213,8 @@ local function adapt(model, preset)
   end
   local fit = { title = preset.title, preset = preset.preset, entries = entries }
   local rules, phases = families.evaluate(fit), code.list(lists.map(model.votes, "phase"))
-  if #rules.phases == #model.votes and code.list(rules.phases) ~= phases then entries.phases = phases end
+  local has_own_names = lists.find(model.votes, "stated") and code.list(rules.phases) ~= phases
+  if has_own_names and #rules.phases == #model.votes then entries.phases = phases end
   add_leader_vote(model, rules, entries)
   if fit.preset == "pbft" then add_duties(model, entries) end
   local parent_view = mentions(rules, "word", "extends") and not model.proposal.parent and find_parent_view(model)
@@ -226,6 +235,31 @@ local function find_lack(model, rules)
   return role and role.name
 end
 
+---@param model Model
+---@return Fit[] fits those of which all roles are filled
+function families.list_fitting(model)
+  return lists.filter(model.fits or {}, function(fit) return not fit.lack end)
+end
+
+local function rename_phases(row, names, is_done)
+  if is_done[row] then return end
+  row.phase, is_done[row] = names[row.phase or false], true
+  for _, item in ipairs(row.carries or {}) do
+    rename_phases(item.row, names, is_done)
+  end
+end
+
+-- The rows take the preset's names for their phases.
+local function adopt_phases(model)
+  local names, is_done = {}, {}
+  for place, phase in ipairs(families.evaluate(model.rules).phases) do
+    names[model.votes[place].phase] = phase
+  end
+  for _, row in ipairs(model.rows) do
+    rename_phases(row, names, is_done)
+  end
+end
+
 ---Sets `fits` of a model with a proposal. Also sets `rules` if exactly one preset fits and the owner has stated none.
 ---@param model Model
 function families.match(model)
@@ -234,8 +268,9 @@ function families.match(model)
     fit.lack = find_lack(model, families.evaluate(fit))
     return fit
   end)
-  local fitting = lists.filter(model.fits, function(fit) return not fit.lack end)
+  local fitting = families.list_fitting(model)
   model.rules = #fitting == 1 and not model.project.facts.entries.rules and fitting[1] or nil
+  if model.rules then adopt_phases(model) end
 end
 
 ---The entries that the traffic suggests for the owner's preset, and that the owner's line does not mention.
@@ -258,7 +293,8 @@ function families.list_weighed(model)
   local sent = lists.rank(model.rows, function(row) return row.own[1] and #row.calm end)
   return lists.map(lists.first(sent, TYPES_SHOWN), function(row)
     local role = model.proposal and row.kind and ", read as " .. row.kind .. (row.phase and " " .. row.phase or "")
-    local count = ("%d messages from %d replicas"):format(#row.own, #lists.distinct(row.own, "from"))
+    local senders = #lists.distinct(row.own, "from")
+    local count = ("%d sent by %s"):format(#row.own, senders == 1 and "one replica" or senders .. " replicas")
     return ("type %s: %s%s%s"):format(row.name, count, row.calm[1] and "" or ", only after faults", role or "")
   end)
 end
@@ -309,11 +345,11 @@ function families.check_stated(model)
   if not rules or not model.typing then return end
   local lack, advice = find_stated_lack(model, rules)
   if not lack then return end
-  local additions = families.write_additions(model)
+  local fitting = lists.map(families.list_fitting(model), function(fit) return "rules = " .. families.write(fit) end)
   local sentences = lists.join {
     { "no type or field of the messages fills this role: " .. lack },
     { "If one does, write its row in `says`", advice },
-    { additions and "The traffic suggests these entries for your rules: " .. additions },
+    { fitting[1] and "The traffic would fit " .. table.concat(fitting, " or ") },
     { "These types were weighed:" },
   }
   facts.contradict(model.project.facts, { "rules" }, table.concat(sentences, ". "), families.list_weighed(model))

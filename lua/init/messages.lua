@@ -19,6 +19,9 @@ local FRAMES_MAX, ROWS_MAX = 15000, 40 -- of one recording; of a protocol
 ---@field value string?
 ---@field signer string?
 ---@field message string? the type of its innermost layer
+---@field parent string?
+---@field computed_value string? of a proposal that has no field with its value
+---@field stated_value string? the same, by the owner's function
 ---@field stated table? the row that a person wrote for it
 
 -- One message for the frames in which a node sent the same bytes.

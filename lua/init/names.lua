@@ -37,6 +37,7 @@ local PATTERNS = {
   },
   value = { "digest", "hash", "^d$", "^value$", "^blockid$" },
   parent = { "prev", "parent", "last", "justify", "qc$", "locked", "proof" },
+  proof = { "qc$", "cert", "proof", "aggregate", "bitmap" },
   state = { "state", "root", "app" },
   secret = { "priv", "secret", "seed", "sk$" },
   public = { "pub", "genesis", "pk$" },
@@ -79,12 +80,12 @@ local PATTERNS = {
   -- types of messages
   proposal = { "preprep", "propos" },
   commit = { "^commit", "[^e]commit" },
-  prevote = { "prevote" },
   view_change = { "viewchange", "roundchange", "changeview", "timeout", "viewdata", "nullify" },
   new_view = { "newview" },
   request = { "^request", "^req$", "clientreq", "transaction", "^tx", "forward", "submit" },
   reply = { "reply", "result", "clientresp" },
   routine = { "status", "heartbeat", "ping", "pong", "checkpoint", "ckpt", "hello", "alive" },
+  query = { "req", "^get", "fetch", "missing" },
   transfer = { "sync", "fetch", "catchup", "transfer" },
   -- lines of a log
   execution = { "execut", "applied" },

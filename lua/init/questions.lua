@@ -173,7 +173,7 @@ end
 ---@param model Model with `fits`, of which none or several fit
 ---@return Section
 function questions.ask_family(model)
-  local fitting = lists.filter(model.fits, function(fit) return not fit.lack end)
+  local fitting = families.list_fitting(model)
   local verdicts = lists.map(
     lists.group(model.fits, "lack"),
     function(same) return ("%s would need %s"):format(table.concat(lists.map(same, "title"), ", "), same.key) end

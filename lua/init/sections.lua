@@ -145,7 +145,7 @@ local function describe_rows(model)
         or "node = " .. code.list { called[0], table.unpack(called) }
     )
   end
-  entries[#entries + 1] = (model.has_rounds or model.votes[1].phase == "prevote") and "rounds = true" or nil
+  entries[#entries + 1] = model.has_rounds and "rounds = true" or nil
   entries[#entries + 1] = model.null and "null = " .. code.quote(model.null)
   entries[#entries + 1] = model.voters and #model.voters < declared and "members = " .. code.list(model.voters) or nil
   return {
@@ -339,7 +339,7 @@ local function describe_loss(model)
       'loss = "retransmitted"'
     )
   end
-  if transfers ~= "" then
+  if lists.find(model.rows, "is_remedy") then
     return {
       basis = "guess",
       label = "catch-up",

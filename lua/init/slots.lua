@@ -248,6 +248,13 @@ local function list_subsets(steps, count, from)
   return subsets
 end
 
+-- Whether the step has a field for a proof that the vote lacks.
+local function has_proof(step, vote)
+  local is_shared = lists.set(list_leaves(vote))
+  return step.value
+    and lists.find(list_leaves(step), function(leaf) return not is_shared[leaf] and names.suggests(leaf, "proof") end)
+end
+
 -- The step that announces the quorum of each vote. A quorum needs a link's latency to form.
 local function find_certificates(model, steps, votes)
   local certificates, is_vote = {}, lists.set(votes)
@@ -259,7 +266,12 @@ local function find_certificates(model, steps, votes)
       end
     )
     local fits = vote
-      and (step.row.stated or is_like_certificate(step, votes[1]) or (vote.is_collected and not step.is_collected))
+      and (
+        step.row.stated
+        or is_like_certificate(step, votes[1])
+        or has_proof(step, vote)
+        or (vote.is_collected and not step.is_collected)
+      )
     if fits and not is_vote[step] then certificates[vote] = certificates[vote] or step end
   end
   return certificates
@@ -293,8 +305,7 @@ end
 -- The owner's rules name the phases, unless one of the owner's rows has taken that name.
 local function name_phases(model, steps)
   local first, last = steps[1].row, steps[#steps].row
-  local is_tendermint = names.suggests((first.stated or {})[1] or first.name, "prevote")
-    or (last.stated or {})[1] == "precommit"
+  local is_tendermint = (first.stated or {})[1] == "prevote" or (last.stated or {})[1] == "precommit"
   local phases = families.list_stated_phases(model)
     or #steps == 2 and is_tendermint and { "prevote", "precommit" }
     or PHASES[#steps]

@@ -3,7 +3,7 @@ local code, fields, lists, names = host.use "code", host.use "fields", host.use 
 local facts = host.use "facts"
 local types = {}
 
-local TYPES_MAX, SUBTYPES_MAX, VARIANT_DEPTH_MAX, CANDIDATES_MAX = 32, 8, 3, 4
+local TYPES_MAX, VARIANT_DEPTH_MAX, CANDIDATES_MAX = 32, 3, 4
 
 -- Whether the groups only tell which replica sends or receives.
 local function follows_replica(groups, messages, side)
@@ -72,7 +72,7 @@ local function find_subtype(messages)
   return #messages >= 6
     and lists.find(list_type_fields(messages), function(field)
       if names.suggests(code.leaf(field), "signer") then return false end -- as of a message that is relayed in this one
-      if #lists.distinct(messages, fields.reader(field)) > SUBTYPES_MAX then return false end
+      if names.suggests(code.leaf(field), "value") then return false end -- as of a few requests that are repeated
       return lists.find(fields.list_common(messages, 0.9), function(counter)
         local read = fields.reader(counter)
         if #lists.distinct(messages, read) < 3 or is_like_type(messages, read) then return false end

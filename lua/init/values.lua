@@ -143,7 +143,13 @@ end
 local function find_request_value(model, row)
   local is_value = lists.set(lists.map(model.slots, function(slot) return (fields.decode_text(slot.value)) end))
   local asked = lists.filter(row.all, function(message) return message.run.name == "calm" and not message.from end)
-  for _, formula in ipairs(#asked > 0 and formulas.list_simple(model, asked[#asked // 2 + 1]) or {}) do
+  local is_voted = lists.set(lists.map(model.slots, "value"))
+  for _, field in ipairs(fields.list_common(asked, 1)) do
+    if lists.share(asked, function(message) return is_voted[message.values[field] or false] end) > 0.7 then
+      return field
+    end
+  end
+  for _, formula in ipairs(#asked > 0 and model.digest and formulas.list_simple(model, asked[#asked // 2 + 1]) or {}) do
     local expression = model.digest.hashing:format(formula.expression)
     local function is_proposed(message) return is_value[code.evaluate(expression, message) or false] end
     if is_proposed(asked[#asked // 2 + 1]) and lists.share(asked, is_proposed) > 0.7 then return expression end
@@ -171,8 +177,8 @@ function values.find(model)
     lists.map(model.slots, function(slot) return { message = slot.proposal, digest = slot.value } end),
     row.value
   )
-  if not model.digest then return end
-  row.computed_value = not row.value and model.digest.expression or nil
+  if type(example.value) ~= "string" then return end
+  row.computed_value = not row.value and model.digest and model.digest.expression or nil
   for _, other in ipairs(model.rows) do
     if other.kind == "request" then other.value = find_request_value(model, other) end
   end
@@ -205,6 +211,7 @@ end
 function values.find_content(model)
   local row = model.proposal
   if not (row.view and row.value and row.sequence) or (model.decided or {}).has_value then return end
+  if model.has_block_views then return end -- a chain never proposes a block again
   for _, same in
     ipairs(
       lists.group(row.own, function(message) return message.run.name .. tostring(message.values[row.sequence]) end)

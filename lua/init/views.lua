@@ -211,6 +211,10 @@ local function classify_rest(model, row)
     and (names.suggests(row.name, "transfer") or not is_routine and (#row.calm == 0 or holds_decisions(model, row)))
   then
     row.kind = "sync"
+    if row.is_like_vote and not names.suggests(row.name, "query") then -- it names a decision as a vote does
+      local vote = model.votes[1]
+      row.sequence, row.value = row.own[1].values[vote.sequence or ""] and vote.sequence, vote.value
+    end
   else
     row.kind = "other"
   end
@@ -228,7 +232,7 @@ local function has_rounds(model)
   return false
 end
 
--- Where replicas leave a round by voting for nothing, the phases are prevote and precommit.
+-- Replicas may leave a round by voting for nothing.
 local function find_nil_votes(model)
   local row = model.votes[1]
   if not model.has_rounds or #model.votes ~= 2 or not row.value then return end
@@ -239,12 +243,6 @@ local function find_nil_votes(model)
   )
   if not nothing then return end
   model.has_nil_votes, model.null = true, nothing.key ~= "" and nothing.key or nil
-  if families.get_stated(model) or lists.find(model.rows, function(other) return other.phase and other.stated end) then
-    return
-  end
-  for _, other in ipairs(lists.filter(model.rows, "phase")) do
-    other.phase = ({ prepare = "prevote", commit = "precommit" })[other.phase] or other.phase
-  end
 end
 
 local function find_leader(model)
@@ -349,6 +347,7 @@ function views.find(model)
     if not row.kind then classify_handover(row) end
     if not row.kind and silenced then classify_change(model, row, silenced) end
     if not row.kind then classify_rest(model, row) end
+    row.is_remedy = row.kind == "sync" and #row.calm < #model.slots -- not just a part of each slot
   end
   if model.has_block_views then place_timeout_certificates(model) end
   views.find_course(model)

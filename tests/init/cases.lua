@@ -93,7 +93,7 @@ function cases.frames()
   local function packed(format)
     return function(payload) return format:pack(payload) end
   end
-  expect({}, 'frame = delimited "\\n"', VOTE, 'return "n" .. id + 1', "proposal_votes = false")
+  expect({}, 'frame = delimited "\\n"', VOTE, 'return "n" .. id + 1')
   expect({ frame = packed ">s4" }, "length { bytes = 4 }", VOTE)
   expect({ frame = packed ">s8" }, "length { bytes = 8 }", VOTE)
   expect({ frame = packed "<s4" }, 'length { bytes = 4, order = "little" }', VOTE)
@@ -236,8 +236,7 @@ function cases.chain()
     { phases = { "echo" }, extra = write_proof },
     'parent = "up"',
     'qc = certificate("prepare"',
-    'signers = "ids[]"',
-    "rules = hotstuff {}"
+    'signers = "ids[]"'
   )
   host.cluster(cluster)
 end
