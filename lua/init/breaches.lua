@@ -48,10 +48,9 @@ local function ask_about_rules(model, findings)
     ),
     evidence = table.concat(lists.map(findings, describe_finding), ". "),
     question = has_quorum and "Is this a bug of your program, or does it have other members or another quorum?" or nil,
-    answer = ("If it is a bug, the gate will report it. Otherwise %s. If your protocol allows the step, write rules = %s"):format(
-      remedy,
-      families.write(model.rules, changes)
-    ),
+    answer = ("If it is a bug, fix your program. Otherwise %s. "):format(remedy)
+      .. "If your protocol allows the step, write rules = "
+      .. families.write(model.rules, changes),
     needs_code = true,
   })
 end
@@ -63,7 +62,7 @@ local function ask_about_misfit(model, misfit)
       or ("`%s` does not fit a run of correct replicas"):format(misfit.key),
     evidence = finding and describe_finding(finding) or misfit.text,
     question = ("Is this a bug of your program, or is `%s` wrong?"):format(misfit.key),
-    answer = "If it is a bug, the gate will report it. Otherwise " .. ADVICE[misfit.key],
+    answer = "If it is a bug, fix your program. Otherwise " .. ADVICE[misfit.key],
     needs_code = misfit.key ~= "decided",
   })
 end
@@ -91,11 +90,21 @@ end
 local function ask_about_loss(model)
   local transfers = lists.filter(model.rows, "is_remedy")
   if model.has_caught_up ~= false or #transfers == 0 or model.project.facts.entries.loss then return end
+  local deaf = lists.find(model.runs, function(run) return run.name == "deaf" end)
+  local crash = deaf and lists.find(deaf.exits, function(exit) return exit.node < model.n and not exit.asked end)
+  if crash then
+    return conflicts.add(model, {
+      summary = "a replica crashed, although messages were only lost",
+      evidence = ("In the experiment `deaf`, replica %d ended by itself"):format(crash.node),
+      question = "Why did the replica end?",
+      answer = "Run init with --verbose, and read its log in the folder of that experiment",
+    })
+  end
   conflicts.add(model, {
     summary = "a replica that had lost messages did not report the decisions that it had missed",
-    evidence = ("In the experiment `deaf`, a replica did not report the decisions that it had missed. The types for catching up seem to be %s"):format(
-      table.concat(lists.map(transfers, "name"), ", ")
-    ),
+    evidence = "In the experiment `deaf`, a replica did not report the decisions that it had missed. "
+      .. "The types for catching up seem to be "
+      .. table.concat(lists.map(transfers, "name"), ", "),
     answer = 'If your protocol does not promise that, write loss = "final"',
   })
 end

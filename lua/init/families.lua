@@ -217,7 +217,7 @@ local function adapt(model, preset)
   if has_own_names and #rules.phases == #model.votes then entries.phases = phases end
   add_leader_vote(model, rules, entries)
   if fit.preset == "pbft" then add_duties(model, entries) end
-  local parent_view = mentions(rules, "word", "extends") and not model.proposal.parent and find_parent_view(model)
+  local parent_view = mentions(rules, "word", "extends") and find_parent_view(model)
   if parent_view then entries.parent_view = code.term(parent_view) end
   local transfers = lists.filter(model.rows, function(row) return row.kind == "sync" or row.has_inner end)
   if lists.find(transfers, function(row) return row.kind ~= "sync" end) then -- unread bytes may hold decisions

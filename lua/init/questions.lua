@@ -184,8 +184,8 @@ function questions.ask_family(model)
     summary = "the family of your protocol",
     observed = fitting[1] and "several presets fit: " .. table.concat(lists.map(fitting, "title"), ", ")
       or "no preset fits",
-    evidence = "Remove the dashes before your preset, and init matches the messages to its roles. If a row of `says` is "
-      .. "wrong, correct it. For a protocol of another family, see rules.md in the manual",
+    evidence = "Remove the dashes before your preset, and init matches the messages to its roles. "
+      .. "If a row of `says` is wrong, correct it. For another family, see rules.md in the manual",
     entries = lists.map(
       fitting[1] and fitting or model.fits,
       function(fit) return "rules = " .. families.write(fit) end
