@@ -305,9 +305,9 @@ end
 -- The owner's rules name the phases, unless one of the owner's rows has taken that name.
 local function name_phases(model, steps)
   local first, last = steps[1].row, steps[#steps].row
-  local is_tendermint = (first.stated or {})[1] == "prevote" or (last.stated or {})[1] == "precommit"
+  local has_prevotes = (first.stated or {})[1] == "prevote" or (last.stated or {})[1] == "precommit"
   local phases = families.list_stated_phases(model)
-    or #steps == 2 and is_tendermint and { "prevote", "precommit" }
+    or #steps == 2 and has_prevotes and { "prevote", "precommit" }
     or PHASES[#steps]
   local is_taken = lists.set(lists.map(steps, function(step) return (step.row.stated or {})[1] end))
   local free = lists.filter(phases, function(phase) return not is_taken[phase] end)
