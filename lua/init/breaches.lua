@@ -88,8 +88,7 @@ local function ask_about_reports(model)
 end
 
 local function ask_about_loss(model)
-  local transfers = lists.filter(model.rows, "is_remedy")
-  if model.has_caught_up ~= false or #transfers == 0 or model.project.facts.entries.loss then return end
+  if model.has_caught_up ~= false or model.project.facts.entries.loss then return end
   local deaf = lists.find(model.runs, function(run) return run.name == "deaf" end)
   local crash = deaf and lists.find(deaf.exits, function(exit) return exit.node < model.n and not exit.asked end)
   if crash then
@@ -100,6 +99,8 @@ local function ask_about_loss(model)
       answer = "Run init with --verbose, and read its log in the folder of that experiment",
     })
   end
+  local transfers = lists.filter(model.rows, "is_remedy")
+  if #transfers == 0 then return end
   conflicts.add(model, {
     summary = "a replica that had lost messages did not report the decisions that it had missed",
     evidence = "In the experiment `deaf`, a replica did not report the decisions that it had missed. "

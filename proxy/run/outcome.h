@@ -34,10 +34,10 @@ struct tc_outcome_mark {
 };
 
 struct tc_run_outcome {
-    bool is_finished; /* the run came to its end, and the rest is filled in */
-    enum tc_status status;
-    char doubt[512];     /* why the run says nothing: an error, or safety was not judged; "": it has a verdict */
+    bool is_finished;    /* the run came to its end, and the rest is filled in */
     bool is_unconfirmed; /* the doubt is a finding that rests on a mark of the protocol file */
+    enum tc_status status;
+    char doubt[512]; /* why the run says nothing: an error, or safety was not judged; "": it has a verdict */
     /* The violations that may be different bugs, earliest first. Left out: those that follow from a fork or a crash,
      * and those that say the same in other words. */
     uint32_t finding_count;

@@ -96,7 +96,7 @@ static void a_file_states_the_design(void **state)
         {"leader = nil, sparse = true", false, false, false, false},
         {"leader = nil, rules = pbft {}", true, false, true, false},
         {"rules = ibft {}", true, false, false, false},
-        {"leader = 'who proposes'", true, false, false, false},
+        {"leader = 'who proposes'", false, false, false, false},
         {"leader = false, sparse = 'samples'", false, true, false, true},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -283,7 +283,7 @@ static void add_stated_capabilities(struct tc_protocol *base, const struct tc_de
     base->reports_samples = d->reports_samples;
     /* A family has its own notion of proposers. */
     base->is_leaderless = d->is_leaderless || (d->own_oracles && !d->rules && d->leader <= 0);
-    base->has_one_proposer = !base->is_leaderless && (d->rules || d->leader > 0 || d->leader_proposes || d->has_rounds);
+    base->has_one_proposer = !base->is_leaderless && (d->rules || d->leader > 0 || d->has_rounds);
     base->has_lasting_views = d->rules && d->rules->enter.premise && !d->has_rounds;
     base->gossips = d->gossips;
     base->backs_off = d->backs_off;

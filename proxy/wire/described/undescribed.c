@@ -182,7 +182,7 @@ static bool is_read(const struct search *search, struct tc_fields holder, const 
                                            &says->signer.path,  &says->sender.path,   &says->phase.path,
                                            &says->signing.into, &says->signing.into_s};
     bool is_found = false;
-    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
         is_found |= ends_at(paths[i], parts, s->fields, holder, field);
     for (const struct tc_carried *carried = says->carried; carried; carried = carried->next)
         is_found |= ends_at(&carried->path, parts, s->fields, holder, field);
