@@ -122,7 +122,7 @@ static void certificate_uniqueness_finish(struct tc_oracle *o, uint64_t now_ns, 
         tc_text_add(&t,
                     "two correct replicas proposed for one slot, so votes for both values were not judged. If replicas "
                     "propose side by side, add `leader = false` to the protocol file; otherwise add %s; ",
-                    o->env->protocol->has_one_proposer ? "`view` to its proposals and votes" : "`leader` or `rules`");
+                    o->env->protocol->has_one_proposer ? "`view` to its proposals and votes" : "`rules`");
     }
     tc_text_number(&t, o->certificates);
     tc_text_add(&t, " quorums of votes%s", o->spent ? "; the budget of verifications ran out" : "");
