@@ -1,4 +1,6 @@
 /* What the rules make of fields that a description does not read: reports in view changes, and proofs in proposals. */
+#include "proxy/wire/described/undescribed.h"
+
 #include "rules_fixture.h"
 
 #define REPORTS(more)    "rules = pbft { reports = true, adopts = true, " more " }"
@@ -58,6 +60,24 @@ static void a_due_report_is_missing_or_its_field_is_named(void **state)
     judge_all(histories, sizeof histories / sizeof *histories);
 }
 
+/* Field 9 is not in the schema, and may be the report. */
+static void a_report_may_be_in_a_field_that_the_schema_lacks(void **state)
+{
+    const struct tc_protocol *protocol =
+        describe("local slot = { view = 'v', sequence = 's', value = 'x' }"
+                 "return protocol 'old' { schema = proto 'types.proto', frame = length { bytes = 1 }, message = 'M',"
+                 "  type = 't', rules = pbft {}, says = { p = propose(slot), a = vote('prepare', slot),"
+                 "  b = vote('commit', slot), c = view_change { view = 'v' } } }",
+                 "syntax = 'proto3'; message Extra { uint32 known = 1; }"
+                 "message M { uint32 v = 1; Extra extra = 2; string t = 3; uint32 s = 4; bytes x = 5; }");
+    char name[TC_RULES_NAME_MAX];
+    const struct tc_message empty = decode_from(protocol, read_hex("07080112001a0163"), 1);
+    assert_false(tc_undescribed_name_report(protocol, &empty, name));
+    const struct tc_message nested = decode_from(protocol, read_hex("090801120248071a0163"), 1);
+    assert_true(tc_undescribed_name_report(protocol, &nested, name));
+    assert_string_equal(name, "c.extra");
+}
+
 static void a_proof_in_a_proposal_is_named(void **state)
 {
     static const struct history histories[] = {
@@ -89,6 +109,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_due_report_is_missing_or_its_field_is_named),
+        cmocka_unit_test(a_report_may_be_in_a_field_that_the_schema_lacks),
         cmocka_unit_test(a_proof_in_a_proposal_is_named),
         cmocka_unit_test(a_payload_or_a_quorum_that_never_voted_excuses_nothing),
     };

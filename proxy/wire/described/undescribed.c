@@ -248,12 +248,18 @@ static bool name_heaviest(const struct search *search, size_t least, char name[s
 
 /* ---- reports in a view change ---- */
 
+static bool has_unknown_fields(const struct tc_description *d, struct tc_fields fields)
+{
+    const ProtobufCMessage *message = fields.base;
+    return message && !d->codec->describes_itself && message->n_unknown_fields > 0;
+}
+
 /* A function does not show which field it reads. A timeout names the view before the one that it asks for. */
 static size_t weigh_report(const struct search *search, const char *field, const struct tc_field_value *value)
 {
     const struct tc_statement *s = search->m->statements;
     if (value->type != TC_FIELD_INT && value->type != TC_FIELD_UINT)
-        return value->bytes.len;
+        return value->bytes.len + has_unknown_fields(search->d, value->message);
     if (value->type == TC_FIELD_INT && value->int_value < 0)
         return 0;
     const uint64_t number = value->type == TC_FIELD_INT ? (uint64_t)value->int_value : value->uint_value;
@@ -262,10 +268,13 @@ static size_t weigh_report(const struct search *search, const char *field, const
 }
 
 /* An adapter, the function `decode` or a schema may leave out what the message holds. */
-static bool may_be_incomplete(const struct tc_description *d, const struct tc_statement *s)
+static bool may_be_incomplete(const struct tc_description *d, const struct tc_message *m)
 {
-    const ProtobufCMessage *message = s->fields.base;
-    return d->plain != TC_PLAIN_PAYLOAD || !message || (!d->codec->describes_itself && message->n_unknown_fields > 0);
+    const struct tc_parts *parts = m->parts;
+    for (uint32_t i = 0; i < parts->layer_count; i++)
+        if (has_unknown_fields(d, parts->layers[i].fields))
+            return true;
+    return d->plain != TC_PLAIN_PAYLOAD || !m->statements->fields.base || has_unknown_fields(d, m->statements->fields);
 }
 
 bool tc_undescribed_name_report(const struct tc_protocol *protocol, const struct tc_message *m,
@@ -275,7 +284,7 @@ bool tc_undescribed_name_report(const struct tc_protocol *protocol, const struct
     if (name_heaviest(&search, 1, name))
         return true;
     snprintf(name, TC_RULES_NAME_MAX, "%s", m->type);
-    return may_be_incomplete(search.d, m->statements) && !tc_rules_is_ignored(search.d->rules, name);
+    return may_be_incomplete(search.d, m) && !tc_rules_is_ignored(search.d->rules, name);
 }
 
 /* ---- proofs in a proposal ---- */
