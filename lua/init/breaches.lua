@@ -27,15 +27,24 @@ local function describe_finding(finding)
 end
 
 local function is_about_quorum(model, rule)
-  return rule == "decide" or (rule ~= model.votes[1].phase and lists.set(lists.map(model.votes, "phase"))[rule])
+  local phases = families.list_stated_phases(model) or lists.map(model.votes or {}, "phase")
+  return rule == "decide" or (rule ~= phases[1] and lists.set(phases)[rule])
+end
+
+-- The owner's line may have any form, so init names only the entries for it.
+local function offer_rules(model, changes)
+  if model.rules then return "write rules = " .. families.write(model.rules, changes) end
+  local entries = lists.map(lists.keys(changes), function(key) return key .. " = " .. changes[key] end)
+  return "give your `rules` the entries " .. table.concat(entries, ", ")
 end
 
 -- One question covers all broken rules, since one line answers it.
 local function ask_about_rules(model, findings)
   local changes, rules = {}, lists.map(findings, "rule")
+  local preset = (model.rules or families.get_stated(model) or {}).preset
   for _, rule in ipairs(rules) do
-    local has_variants = findings[1].run.name ~= "watch" or model.rules.preset == "hotstuff" -- the others need a fault
-    local variant = has_variants and (VARIANTS[model.rules.preset] or {})[rule]
+    local has_variants = findings[1].run.name ~= "watch" or preset == "hotstuff" -- the others need a fault
+    local variant = has_variants and (VARIANTS[preset] or {})[rule]
     for key, text in pairs(variant or { [rule == "leader" and "propose" or rule] = "false" }) do
       changes[key] = text
     end
@@ -49,8 +58,8 @@ local function ask_about_rules(model, findings)
     evidence = table.concat(lists.map(findings, describe_finding), ". "),
     question = has_quorum and "Is this a bug of your program, or does it have other members or another quorum?" or nil,
     answer = ("If it is a bug, fix your program. Otherwise %s. "):format(remedy)
-      .. "If your protocol allows the step, write rules = "
-      .. families.write(model.rules, changes),
+      .. "If your protocol allows the step, "
+      .. offer_rules(model, changes),
     needs_code = true,
   })
 end
@@ -80,25 +89,29 @@ local function ask_about_reports(model)
       or "No field of the type %s was recognised as a proposal or a certificate"
     ):format(names),
     question = "Is this a bug of your program, or where does a view change report what was prepared?",
-    answer = "Describe the report with `carries`, as the manual's coverage.md shows. If your protocol has none, write "
-      .. "rules = "
-      .. families.write(model.rules, variants.reports or { reports = "false", adopts = "false" }),
+    answer = "Describe the report with `carries`, as the manual's coverage.md shows. If your protocol has none, "
+      .. offer_rules(model, variants.reports or { reports = "false", adopts = "false" }),
     needs_code = true,
   })
 end
 
+local function ask_about_crash(model, findings)
+  local finding = lists.find(findings, function(finding) return finding.oracle == "crashes" end)
+  local deaf = model.has_caught_up == false and lists.find(model.runs, function(run) return run.name == "deaf" end)
+  local exit = deaf and lists.find(deaf.exits, function(exit) return exit.node < model.n and not exit.asked end)
+  if not finding and not exit then return false end
+  conflicts.add(model, {
+    summary = "a replica crashed, although no message was forged",
+    evidence = exit and ("In the experiment `deaf`, replica %d ended by itself"):format(exit.node)
+      or describe_finding(finding),
+    question = "Why did the replica end?",
+    answer = "Run init with --verbose, and read its log in the folder of that experiment",
+  })
+  return true
+end
+
 local function ask_about_loss(model)
   if model.has_caught_up ~= false or model.project.facts.entries.loss then return end
-  local deaf = lists.find(model.runs, function(run) return run.name == "deaf" end)
-  local crash = deaf and lists.find(deaf.exits, function(exit) return exit.node < model.n and not exit.asked end)
-  if crash then
-    return conflicts.add(model, {
-      summary = "a replica crashed, although messages were only lost",
-      evidence = ("In the experiment `deaf`, replica %d ended by itself"):format(crash.node),
-      question = "Why did the replica end?",
-      answer = "Run init with --verbose, and read its log in the folder of that experiment",
-    })
-  end
   local transfers = lists.filter(model.rows, "is_remedy")
   if #transfers == 0 then return end
   conflicts.add(model, {
@@ -110,34 +123,26 @@ local function ask_about_loss(model)
   })
 end
 
--- The owner has answered the question by stating the entry.
+-- A misfit that is no finding only says that init may have chosen badly, which the owner's entry settles.
 local function is_answered(model, key)
   if key == "says" then return facts.has_roles(model.project.facts) end
   return model.project.facts.entries[key] ~= nil
 end
 
----Adds a question or a possible bug to the model for each misfit and finding.
+---Adds a question to the model for each misfit and finding.
 ---@param score Score of the final description
 function breaches.note(score)
-  local model, broken, is_asked = score.model, {}, {}
+  local model, broken = score.model, {}
   for _, misfit in ipairs(score.misfits) do
-    if misfit.key == "rules" and model.rules then
-      broken[#broken + 1], is_asked[misfit.finding] = misfit.finding, true
-    elseif ADVICE[misfit.key] and not is_answered(model, misfit.key) then
-      is_asked[misfit.finding or misfit] = true
+    if misfit.key == "rules" then
+      table.insert(broken, misfit.finding)
+    elseif ADVICE[misfit.key] and (misfit.finding or not is_answered(model, misfit.key)) then
       ask_about_misfit(model, misfit)
     end
   end
-  for _, finding in ipairs(lists.filter(score.findings, function(finding) return not is_asked[finding] end)) do
-    table.insert(model.doubts, {
-      basis = "possible bug",
-      summary = ("the cluster violated %s, although no message was forged"):format(finding.oracle),
-      evidence = describe_finding(finding),
-    })
-  end
   if #broken > 0 then ask_about_rules(model, broken) end
   if model.rules and not lists.set(lists.map(broken, "rule")).reports then ask_about_reports(model) end
-  ask_about_loss(model)
+  if not ask_about_crash(model, score.findings) then ask_about_loss(model) end
 end
 
 return breaches

@@ -327,7 +327,7 @@ local function examine_group(model, group, runs)
     or not value and not is_repeated and find_content(model, group, sequence)
   local marks = lists.join { { sequence }, { state or nil }, { value } }
   local is_ordered, differing = examine_faults(group, marks, sequence and runs or {})
-  if differing and state and state.key and #state.key.groups <= model.n then -- it is the leader's name or the view
+  if differing and state and state.key and divergence.is_of_leader(model, state.key) then
     state, differing = nil, nil
   end
   state = state or nil

@@ -40,6 +40,18 @@ function divergence.is_digest(readings, label)
   return lists.share(lists.group(readings, "sequence"), is_shared) > 0.5
 end
 
+---Whether a field of proposals is the view or the leader's name. Replicas may decide one value under different leaders.
+---@param model Model
+---@param key { field: string, groups: Message[][] } the field, and the proposals without faults by its values
+---@return boolean
+function divergence.is_of_leader(model, key)
+  local row = assert(model.proposal)
+  if key.field == row.view or key.field == row.signer then return true end
+  local by_value = lists.group(row.own, function(message) return message.values[key.field] end)
+  if #key.groups > model.n or #by_value < 2 then return false end
+  return lists.all(by_value, function(same) return #lists.distinct(same, "from") == 1 end)
+end
+
 ---Asks about a chosen line in which the replicas differ, or which some of them never print.
 ---@param model Model
 ---@param decided Decided

@@ -126,6 +126,10 @@ function facts.complete(found, base)
     end
   elseif type(name) == "string" and (name ~= "tcp" or is_named_here) then
     found.whole = name
+  elseif not name and found.settings.protocol then
+    found.note = ("%s computes its `protocol`, so init starts without that description. "):format(
+      project.show(found.settings.protocol.file)
+    ) .. "To keep your entries, write its name or path as a plain string"
   end
   if found.whole or not (host.read(found.source) or ""):find("%S") then return end
   local sheet = facts.read_protocol(found)

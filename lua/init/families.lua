@@ -182,10 +182,11 @@ end
 ---@return Rules
 function families.evaluate(fit) return host.compile("return " .. families.write(fit)) end
 
--- PBFT's preset leaves the duties of a view change off, since they need its contents.
+-- PBFT's preset leaves the duties of a view change off, since they need its contents. Once a report was due, they are
+-- on, and init asks for contents that it cannot read.
 local function add_duties(model, entries)
   local changes = list_changes(model)
-  if lists.find(changes, function(row) return row.carries[1] end) or families.hides_prepared(model) then
+  if lists.find(changes, function(row) return row.carries[1] end) or (changes[1] and model.has_left_prepared) then
     entries.reports, entries.adopts = "true", "true"
   end
   if #changes == 0 and not model.proposal.view and model.leader.leaders == 1 then -- there are no views to check

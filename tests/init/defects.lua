@@ -3,6 +3,7 @@
 local facts, learn, lists = require "init.facts", require "init.learn", require "init.lists"
 local project, suite = require "init.project", require "init.suite"
 local conformance, nouns = require "init.conformance", require "probes.lib.nouns"
+local divergence = require "init.divergence"
 
 local SLOTS, LATENCY = 12, 0.005
 local cases = {}
@@ -91,6 +92,20 @@ function cases.forks()
     local function log(node, at) return execute(at, node == forker and digest(at, "other")) end
     assert(expect(log, "^executed", "different values").decided.has_value)
   end
+end
+
+-- A log line shows a field of the proposal, and replicas differ in it. That is harmless only if it names the leader.
+function cases.few_contents()
+  local function is_of_leader(...)
+    local own = {}
+    for from, text in ipairs { ... } do
+      own[from] = { from = from, values = { ["m.text"] = text } }
+    end
+    return divergence.is_of_leader({ n = 4, proposal = { own = own } }, { field = "m.text", groups = { own } })
+  end
+  assert(is_of_leader("node1", "node2"))
+  assert(not is_of_leader("increment"))
+  assert(not is_of_leader("increment", "decrement", "increment"))
 end
 
 function cases.skips_and_halts()

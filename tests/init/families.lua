@@ -111,6 +111,11 @@ function cases.one_preset()
   expect_fits(TENDERMINT, "tendermint {}", 'a = vote("prevote"', 'b = vote("precommit"')
   expect_fits(SIMPLEX, "simplex {}", 'view = "round", sequence = "seq", value = "d", parent = "up"', "m.round + 1")
   expect_fits(HOTSTUFF, "hotstuff {}", 'qc = certificate("prepare"')
+  local unread = study(PBFT) -- a report was due, and one view change has grown by bytes that init cannot read
+  local change = lists.find(unread.rows, function(row) return row.kind == "view_change" end).own[1]
+  unread.has_left_prepared, change.c.bytes = true, change.c.bytes .. ("?"):rep(64)
+  families.match(unread)
+  expect_parts(families.write(unread.rules), "adopts = true", "reports = true")
 end
 
 function cases.no_single_preset()

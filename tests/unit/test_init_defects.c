@@ -23,6 +23,7 @@ static void a_defect_keeps_its_line(void **state)
 {
     run_case("states");
     run_case("forks");
+    run_case("few_contents");
     run_case("skips_and_halts");
 }
 
