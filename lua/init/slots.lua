@@ -23,6 +23,14 @@ local function count_steps(group)
   return most
 end
 
+local function count_senders(group) return #lists.distinct(group, "from") end
+
+-- If most messages have a value that several replicas send, a value of one replica is a stray vote and not a slot.
+local function count_slots(row, groups)
+  local shared = lists.filter(groups, function(group) return count_senders(group) > 1 end)
+  return #lists.join(shared) >= MOST * #row.calm and #shared or #groups
+end
+
 -- The fields that have a new value for each slot, with the row's messages grouped by it.
 local function list_keys(row)
   return lists.map(fields.list_common(row.calm, 0.6), function(field)
@@ -51,7 +59,8 @@ local function list_keys(row)
       kind = groups[1][1].kinds[field],
       is_counter = rises >= 0.6 * (#groups - 1),
       is_dense = steps >= 0.4 * (#groups - 1),
-      senders = lists.median(groups, function(group) return #lists.distinct(group, "from") end),
+      senders = lists.median(groups, count_senders),
+      slot_count = count_slots(row, groups),
     }
   end)
 end
@@ -70,7 +79,7 @@ local function make_link(source, key, find)
     local proposal = find(group)
     return proposal and proposal.time <= group[1].time + 0.002 and { proposal = proposal, group = group } or nil
   end)
-  if #lists.distinct(matches, "proposal") < math.max(SLOTS_MIN, MOST * #key.groups, MOST * #source.groups) then
+  if #lists.distinct(matches, "proposal") < math.max(SLOTS_MIN, MOST * key.slot_count, MOST * #source.groups) then
     return nil
   end
   local delay = lists.median(matches, function(match)
