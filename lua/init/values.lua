@@ -314,6 +314,8 @@ function values.list_seconds(model)
   local is_opaque = not model.digest and row.value and example.kinds[row.value] ~= "object" and #borrowed > 1
   if #borrowed > 0 then
     table.insert(changes, is_opaque and 1 or math.min(#changes + 1, 3), lists.join { find_other, borrowed, renewal })
+  elseif is_derived[row.value] and example.kinds[row.value] == "string" then -- the digest is all that can differ
+    table.insert(changes, { write_change(example, row.value) })
   end
   return changes
 end
