@@ -25,6 +25,9 @@ local REASONS = {
 }
 local PROBE_WITH_MAP = { "probe", "fields", "changes", entry = '{ "probe", map = "reactions.tsv", waive = {} }' }
 local SIDE_SERVICE = '{ "side-service", args = { how = { "kill", "pause", "cut" } } }'
+local DAMAGED_DISK = '{ "damaged-disk", args = { how = { "truncate", "flip", "wipe", "restore" } } }'
+local LONE_RESTART = { "lone-request", "requests", "roles", "decisions", "view_change", "spare", "disk", "catch_up" }
+LONE_RESTART.entry = '{ "lone-request", args = { restart = { -1, 3 } } }'
 -- Comments, and cases with what they need. `tests` is for the sentence on the terminal. A case is replaced by its
 -- `better` form if that can run. A live suite keeps the cases that need virtual time, so that its gate lists them as
 -- not tested.
@@ -48,14 +51,14 @@ local LATER_CASES = {
   { "lost-fsync", "disk", "roles", "changes", "second", is_nightly = true },
   { "blackout", "disk", "decisions", tests = "lost power", is_virtual = true },
   { "crash-points", "disk", "decisions" },
-  { "damaged-disk", "disk", "catch_up", is_nightly = true },
+  { "damaged-disk", "disk", "catch_up", is_nightly = true, entry = DAMAGED_DISK },
   { "late-join", "catch_up", is_nightly = true },
   { "rolling-upgrade", "upgrade", "decisions", is_nightly = true },
   { "mixed-versions", "upgrade", "roles", is_nightly = true },
   { "planned-upgrade", "upgrade", "decisions", is_nightly = true },
   { "long-outage", "decisions", is_nightly = true },
   { "request-burst", "requests", is_nightly = true },
-  { "lone-request", "requests", "roles", "decisions", "view_change", is_nightly = true },
+  { "lone-request", "requests", "roles", "decisions", "view_change", is_nightly = true, better = LONE_RESTART },
   { "flood", "roles", is_nightly = true },
   { "wrong-time", "time", is_nightly = true },
   { "side-service", "sides", "decisions", is_nightly = true, entry = SIDE_SERVICE },

@@ -8,7 +8,8 @@ local divergence = require "init.divergence"
 local SLOTS, LATENCY = 12, 0.005
 local cases = {}
 
-local function digest(...) return hex(sha256(table.concat({ ... }, " "))) end
+-- The first word is the view.
+local function digest(...) return hex(sha256(table.concat({ 0, ... }, " "))) end
 
 -- HMAC-SHA256 (RFC 2104) with the replica's key.
 local function sign(node, text)
@@ -18,11 +19,12 @@ local function sign(node, text)
   return hex(sha256(pad(0x5c) .. sha256(pad(0x36) .. text)))
 end
 
--- Four replicas log "committed" with the right value, and then what `log` returns.
-local function make_run(log, signer)
+-- Four replicas log "committed" with the right value, and then what `log` returns. `liar` prepares two values.
+local function make_run(log, signer, liar)
   local run, links = { name = "calm", sides = {}, lines = {}, latency = LATENCY, report = {} }, {}
-  local function broadcast(from, time, kind, at)
-    local text = ('{"type":"%s","view":0,"seq":%d,"digest":"%s","node":%d}'):format(kind, at, digest(at), from)
+  local function broadcast(from, time, kind, at, lie)
+    local value = lie or digest(at)
+    local text = ('{"type":"%s","view":0,"seq":%d,"digest":"%s","node":%d}'):format(kind, at, value, from)
     if signer then text = ('%s,"sig":"%s"}'):format(text:sub(1, -2), signer(from, text)) end
     for to = 0, 3 do
       local side = links[4 * from + to] or { from = from, to = to, is_dialler = true, is_http = false, pieces = {} }
@@ -36,6 +38,7 @@ local function make_run(log, signer)
     broadcast(0, at, "propose", at)
     for node = 0, 3 do
       broadcast(node, at + LATENCY, "prepare", at)
+      if node == liar then broadcast(node, at + LATENCY, "prepare", at, digest(at, "other")) end
       broadcast(node, at + 2 * LATENCY, "commit", at)
       for _, text in ipairs { ("committed seq=%d digest=%s"):format(at, digest(at)), log(node, at) } do
         table.insert(run.lines, { node = node, time = at + 3 * LATENCY, text = text })
@@ -134,6 +137,18 @@ function cases.signatures()
   expect_question(complete(spoil), "signatures of the type commit")
 end
 
+function cases.double_votes()
+  local model = learn.outline(make_project(), { make_run(function() return nil end, nil, 2) })
+  assert(#model.votes == 2 and model.votes[1].value == "m.digest")
+end
+
+-- The digest of these proposals covers only their view and sequence number.
+function cases.second_without_content()
+  local model = learn.outline(make_project(), { make_run(function() return nil end) })
+  learn.complete(model)
+  assert(model.digest and model.seconds[1][1]:find "^m.digest = m.digest")
+end
+
 -- A cluster and a protocol that have all that any case needs.
 local function make_able()
   local setup =
@@ -145,9 +160,14 @@ local function make_able()
   return setup, model
 end
 
+local function write_nightly(setup, model)
+  local template = assert(host.read(host.library .. "/templates/turncoat-suite.lua"))
+  return (suite.write(suite.NIGHTLY, template, setup, model, {}))
+end
+
 local function list_left_out(setup, model)
-  local template, names = assert(host.read(host.library .. "/templates/turncoat-suite.lua")), {}
-  for name in suite.write(suite.NIGHTLY, template, setup, model, {}):gmatch '\n    %-%- [{ ]*"([%w-]+)"' do
+  local names = {}
+  for name in write_nightly(setup, model):gmatch '\n    %-%- [{ ]*"([%w-]+)"' do
     table.insert(names, name)
   end
   return table.concat(names, " ")
@@ -159,6 +179,13 @@ function cases.each_need_can_be_met()
   assert(conformance.has_times(setup, { stock = { file = "cometbft" } }))
   setup.has_times = conformance.has_times(setup, { stock = { file = "teaching-pbft" } })
   assert(list_left_out(setup, model) == "wrong-time")
+end
+
+function cases.restart_needs_a_disk()
+  local setup, model = make_able()
+  assert(write_nightly(setup, model):find '\n    { "lone%-request", args = { restart')
+  setup.stores_data = false
+  assert(write_nightly(setup, model):find '\n    "lone%-request",')
 end
 
 function cases.halts_keep_their_cases()

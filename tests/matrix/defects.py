@@ -14,7 +14,7 @@ TWIN = "none"  # the name of a shape's program without a defect
 FORGING = ("probe", "power-loss", "lost-fsync", "flood")
 SIMPLEX_VARIANTS = ("quiet", "multi-signature", "slow-start")  # those that a defect needs of the replicas
 SIMPLEX_RULES = 'rules = simplex { parent_view = "parent", lazy = { "proposal" } }'
-UNSIGNED = ('type = "kind"', "rules = pbft { proposal_votes = false, reports = false, adopts = false }")  # its locks have no proofs
+UNSIGNED = ("rules = pbft { proposal_votes = false, reports = false, adopts = false }",)  # its locks have no proofs
 
 
 class Shape(NamedTuple):

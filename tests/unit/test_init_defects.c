@@ -25,6 +25,7 @@ static void a_defect_keeps_its_line(void **state)
     run_case("forks");
     run_case("few_contents");
     run_case("skips_and_halts");
+    run_case("double_votes");
 }
 
 static void a_wrong_signature_is_a_question(void **state)
@@ -35,6 +36,8 @@ static void a_wrong_signature_is_a_question(void **state)
 static void the_suite_has_each_case_that_can_run(void **state)
 {
     run_case("each_need_can_be_met");
+    run_case("second_without_content");
+    run_case("restart_needs_a_disk");
     run_case("halts_keep_their_cases");
 }
 
