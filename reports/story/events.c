@@ -387,13 +387,17 @@ static int add_sources(struct tc_run_events *events, const json_t *result, const
         json_array_append(list, json_array_get(recorded, i));
     const size_t count = json_array_size(list);
     uint64_t exits_ns[TC_NODES_MAX] = {0};
+    const uint64_t after_ns = tc_json_ns(json_array_get(phases, TC_RUN_AFTER), "begin_ns");
     struct source *sources = malloc((count + 1) * sizeof *sources);
     for (size_t i = 0; sources && i < count; i++)
         sources[i] = (struct source){json_array_get(list, i), i, is_late(json_array_get(list, i), exits_ns)};
     if (sources)
         qsort(sources, count, sizeof *sources, compare_sources);
-    for (size_t i = 0; sources && i < count && tc_json_ns(sources[i].json, "t") != TC_NEVER_NS; i++)
+    for (size_t i = 0; sources && i < count && tc_json_ns(sources[i].json, "t") != TC_NEVER_NS; i++) {
         add_source(events, sources[i].json, tc_json_true(lanes, "unobserved"));
+        if (tc_json_ns(sources[i].json, "t") == after_ns) /* faults of that instant are sorted behind the phase */
+            end_states(events, BIT(CUT) | BIT(PAUSE) | BIT(MACHINE), TC_NODE_NONE, after_ns);
+    }
     end_states(events, ~0u, TC_NODE_NONE, events->end_ns);
     const int rc = sources ? 0 : TC_EMEMORY;
     free(sources);

@@ -69,8 +69,8 @@ static void the_first_and_the_last_events_are_kept(void **state)
 /* The record is not in the order of time, because a decision is written when its effect is known. */
 static void events_become_states_with_their_ends(void **state)
 {
-    json_t *result =
-        parse("{'attack':'a','duration_ns':100,'cluster':{'replicas':6},'phases':[{'name':'after','begin_ns':80}]}");
+    json_t *result = parse("{'attack':'a','duration_ns':100,'cluster':{'replicas':6},"
+                           "'phases':[{'name':'before'},{'name':'during'},{'name':'after','begin_ns':80}]}");
     json_t *lanes =
         parse("{'events':[{'what':'heal','t':20},{'what':'partition','t':10,'blocks':[[1,5]]},"
               "{'what':'node_exit','t':30,'node':2,'status':-9,'asked':true},{'what':'kill','t':30,'node':2},"
@@ -78,6 +78,7 @@ static void events_become_states_with_their_ends(void **state)
               "{'what':'kill','t':43,'node':2},{'what':'node_up','t':45,'node':2},{'what':'restart','t':45,'node':2},"
               "{'what':'sever','t':50,'from':3,'to':0},{'what':'sever','t':50,'from':3,'to':4},"
               "{'what':'pause','t':60,'node':1},{'what':'wipe','t':70,'node':0},"
+              "{'what':'sever','t':80,'from':1,'to':2},"
               "{'what':'node_exit','t':90,'node':5,'status':-11,'text':'boom'}]}");
     struct tc_run_events events;
     struct tc_buf lines = {0};
@@ -96,6 +97,7 @@ static void events_become_states_with_their_ends(void **state)
                                             "60-80 replica 1 is paused [8 0 2]\n"
                                             "70-100 replica 0 is killed, its disk wiped [8 1 2]\n"
                                             "80-80 the attack ends, all faults are lifted [0 1 0]\n"
+                                            "80-80 cut: 1 ↔ 2 [0 1 0]\n"
                                             "90-100 replica 5 exits by signal 11: boom [0 21 0]\n");
     tc_buf_free(&lines);
     free(events.items);
