@@ -40,6 +40,9 @@ end
 
 local function describe_content(m)
   local parts = { m:text() }
+  for _, field in ipairs(m:paths()) do -- the text has only the beginning of a long field
+    if not field.path:find("^envelope%.") then parts[#parts + 1] = field.bytes end
+  end
   for _, part in ipairs(m.statements) do
     parts[#parts + 1] = part:has("value") and tostring(part.value) or nil
   end
