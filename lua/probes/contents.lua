@@ -126,7 +126,8 @@ local function find_proof(c, stage, s, m)
   while holder:has("carrier") and holder.kind ~= "view_change" do
     holder = statements[holder.carrier]
   end
-  return #places == 1 and holder.kind ~= "view_change" and places[1] or nil
+  if #places == 1 and holder.kind ~= "view_change" then return places[1] end
+  return nil, "a carried view change or a second certificate proves the prepared value"
 end
 
 -- An edit of a proposal calls `second`, since a block's digest may cover its certificate. A prepared value must stay as
@@ -150,9 +151,13 @@ local function change_proof(stage, make)
         return nil, absent[stage.series]
       end
     end
-    which = which or find_proof(c, stage, o.s, genuine)
+    local obstacle
     if not which then
-      absent[stage.series] = "the protocol file describes no such proof in this message (see `carries` and `signers`)"
+      which, obstacle = find_proof(c, stage, o.s, genuine)
+    end
+    if not which then
+      absent[stage.series] = obstacle
+        or "the protocol file describes no such proof in this message (see `carries` and `signers`)"
       return nil, absent[stage.series]
     end
     local m, why = make { c = c, m = genuine, which = which, s = o.s, traitor = o.traitor }
