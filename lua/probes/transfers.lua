@@ -5,6 +5,7 @@ local lag, premises, proofs = probe.use "lag", probe.use "premises", probe.use "
 
 local TIMERS_MAX = 400 -- view timers until transfers must come
 local is_absent = false -- none came
+local needs_next = false -- a replica did not act on a transfer that skips decisions
 
 -- The types of messages that tell a replica what was decided, as a set.
 local function find_types(c)
@@ -20,7 +21,9 @@ end
 local function fall_behind(c, s)
   local types, missed = find_types(c), nil
   function s.concerns(_, m)
-    return types[m.type] and m:has("sequence") and m:has("value") and m.sequence > (c:decided(s.subject) or -1)
+    if not (types[m.type] and m:has("sequence") and m:has("value")) then return false end
+    local ahead = m.sequence - (c:decided(s.subject) or -1)
+    return ahead == 1 or ahead > 1 and not needs_next
   end
   missed = lag.fall_behind(c, s, function(m)
     if not missed then return "drop" end
@@ -97,6 +100,10 @@ local function attempt(c, q, doubt)
   end)
   local is_believed = doubt and c.state.decided[s.subject .. " " .. s.sequence] == m.value
   c.state.decided = nil
+  if outcome == "never" and not doubt and s.sequence > (c:decided(s.subject) or -1) + 1 then
+    needs_next = true
+    return "again", s, "the replica did not act on a transfer that skips decisions"
+  end
   s.step = is_believed and ("replica %d took the false value for sequence %d"):format(s.subject, s.sequence) or nil
   -- A replica may prove the transfer by its content, and pay no heed to the value that it names.
   if doubt and outcome == "early" and not is_believed then
