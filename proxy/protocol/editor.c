@@ -74,6 +74,15 @@ uint32_t tc_quorum_next(const struct tc_message *m, struct tc_quorum quorum, uin
     return after;
 }
 
+/* A single statement in a view change is no quorum, and neither is the leader's vote for the proposal around it. */
+static bool is_senders_own(const struct tc_statement *carrier, const struct tc_statement *s)
+{
+    if (carrier->kind != TC_KIND_PROPOSE)
+        return carrier->kind == TC_KIND_VIEW_CHANGE;
+    return carrier->phase == TC_PHASE_NONE && s->kind == TC_KIND_VOTE && s->view == carrier->view &&
+           s->sequence == carrier->sequence;
+}
+
 bool tc_quorum_at(const struct tc_protocol *protocol, const struct tc_message *m, uint32_t index, struct tc_quorum *out)
 {
     static const enum tc_kind carried[] = {TC_KIND_VIEW_CHANGE, TC_KIND_VOTE};
@@ -87,8 +96,7 @@ bool tc_quorum_at(const struct tc_protocol *protocol, const struct tc_message *m
     for (size_t i = 0; i < sizeof carried / sizeof *carried; i++) {
         out->kind = carried[i];
         const uint32_t first = tc_quorum_next(m, *out, index);
-        /* A single one in a view change is its sender's own. */
-        if (first > 0 && (s->kind != TC_KIND_VIEW_CHANGE || tc_quorum_next(m, *out, first) > 0))
+        if (first > 0 && (!is_senders_own(s, &m->statements[first]) || tc_quorum_next(m, *out, first) > 0))
             return true;
     }
     return false;

@@ -387,6 +387,18 @@ static void described_certificates_are_changed(void **state)
           EXPECT "expect({ 3, 1 }, '1 3', '01,03') expect({}, '', '') expect({ 3, 3, 6 }, '0 3 6', '03,03,00')");
 }
 
+static void a_bare_bitmap_beside_the_leaders_vote_is_changed(void **state)
+{
+    struct world *w = *state;
+    describe(w, JSON "says = { p = propose { view = 'v', value = 'x', signer = 'own.by', carries = {"
+                     " own = vote('prepare', { view = 'of carrier', value = 'of carrier', signer = 'by' }),"
+                     " tc = new_view { view = 'of carrier', signers = bitmap 'by' } } } },"
+                     " second = function(m) m.x = m.x .. '!' end");
+    check(w, RECEIVE(w, "{\"t\":\"p\",\"v\":5,\"x\":\"b\",\"own\":{\"by\":0},\"tc\":{\"by\":7}}\n"),
+          "assert(#m:certificates() == 1 and m:with_signers { 0, 1 }.fields.tc.by == 3)\n"
+          "assert(refused('cannot repeat', m:with_signers { 0, 1, 1 }))");
+}
+
 static void options_of_borsh_are_emptied(void **state)
 {
     struct world *w = *state;
@@ -448,6 +460,7 @@ int main(void)
         TEST(a_vote_without_its_field_gets_a_value),
         TEST(a_carried_json_object_gets_another_name),
         TEST(described_certificates_are_changed),
+        TEST(a_bare_bitmap_beside_the_leaders_vote_is_changed),
         TEST(options_of_borsh_are_emptied),
         TEST(attacks_work_where_the_file_has_the_parts),
     };

@@ -103,7 +103,8 @@ static const struct {
                    "exclusive = { \"PHASE\", \"view_change\" }"},
     [EXTENDS] = {"extends", "rules", VALUES, "blocks that skip a certified block", "propose = extends \"PHASE\""},
     [CERTIFICATES] = {"certificates", "says", QUORUMS,
-                      "certificates that are accepted with too few or repeated signers", "signers = \"FIELD[].FIELD\""},
+                      "certificates that are accepted with too few or repeated signers",
+                      "signers = \"FIELD[].FIELD\" -- or bitmap \"FIELD\""},
     [CERTIFICATE_SIGNATURES] = {"certificate-signatures", "says", SIGNATURES,
                                 "forged certificates, because turncoat cannot verify their signatures",
                                 "sign = adapter { aggregate = true, over = FUNCTION, into = \"FIELD\" } -- or any "

@@ -231,6 +231,9 @@ int tc_described_set_signers(struct tc_edit *e, uint32_t index, const uint16_t *
         return rc;
     if (count > 0 && c.first == NO_ENTRY)
         return tc_edit_refuse(e, "the certificate has no entry that could be copied");
+    /* The bit of an absent signer alone is no repeat, and may even restore the genuine certificate. */
+    if (c.column_count == 0 && !c.says->signing.is_aggregate && memcmp(spread, signers, count * sizeof *spread) != 0)
+        return tc_edit_refuse(e, "a bitmap cannot repeat a signer unless `sign` describes its signatures");
     for (size_t i = 0; i < count; i++)
         picks[i] = c.entry_of[signers[i]] != NO_ENTRY ? c.entry_of[signers[i]] : c.first;
     return c.by_place || c.says->bitmap.order != TC_BITS_NONE ? set_placed(&c, spread, picks, count)
