@@ -176,6 +176,16 @@ static void offer_proposal(struct tc_justifier *j, uint16_t replica, const struc
         justify_add(&block->briefed, replica);
 }
 
+/* A proposal that catch-up brings may have a signature that is not described. It can only stand for one that exists. */
+static void offer_fetched(struct tc_justifier *j, uint16_t replica, const struct tc_statement *s)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, j->rules->has_blocks ? s->view : s->sequence);
+    const struct place at = {.view = s->view, .value = s->value};
+    for (struct tc_ballot *b = slot ? slot->newest : NULL; b; b = b->older)
+        if (tc_rules_is_proposal_of(b, &at))
+            justify_add(&b->strange, replica);
+}
+
 static void offer_change(struct tc_justifier *j, uint16_t replica, const struct tc_message *m, uint32_t index,
                          const struct voices *voices)
 {
@@ -238,8 +248,11 @@ static void offer_statement(struct tc_justifier *j, uint16_t replica, struct rea
     struct voices voices = tc_rules_voices(j, r, index);
     if (step == TC_STEP_NEW_VIEW)
         offer_new_view(j, replica, r, index, &voices);
-    if (step == TC_STEP_PROPOSAL && voices.is_vague && index > 0) /* an unsigned report, and no proposal */
+    if (step == TC_STEP_PROPOSAL && voices.is_vague && index > 0) { /* an unsigned report, and no proposal */
+        if (r->m->statements[0].kind == TC_KIND_SYNC)
+            offer_fetched(j, replica, s);
         return;
+    }
     struct tc_ballot *b = tc_rules_ballot(j, r, index, step);
     if (!b)
         return;

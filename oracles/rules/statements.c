@@ -129,6 +129,13 @@ struct voices tc_rules_new_view_voices(struct tc_justifier *j, struct reading *r
 
 /* ---- proposals ---- */
 
+/* A leader may send its vote for a proposal inside that proposal. */
+static bool is_vote_for(const struct tc_justifier *j, const struct tc_statement *s, const struct tc_statement *proposal)
+{
+    return s->kind == TC_KIND_VOTE && s->has_view && s->view == proposal->view &&
+           (j->rules->has_blocks || s->sequence == proposal->sequence);
+}
+
 /* The certificate that rules->justify names; else the newest one of first votes, or else the newest such vote. 0: none.
  */
 static uint32_t find_proof(const struct tc_justifier *j, const struct tc_message *m, uint32_t index, const void *named)
@@ -140,7 +147,7 @@ static uint32_t find_proof(const struct tc_justifier *j, const struct tc_message
         if (named && s->fields.base == named)
             return i;
         if (!named && s->parent == index && tc_rules_step(j, s) == first_step(j) &&
-            (best == 0 || s->view > m->statements[best].view))
+            !is_vote_for(j, s, &m->statements[index]) && (best == 0 || s->view > m->statements[best].view))
             best = i;
     }
     return best;

@@ -20,6 +20,18 @@
 #define BY_VALUE                                                                                                       \
     "says = { p = propose(slot, { carries = { qc = 'qc' } }), prepare = vote('prepare', slot), qc = certificate("      \
     "'prepare', { view = 'of value', sequence = 'of value', value = 'x', signers = 'by[]' }) }, " HOTSTUFF
+/* Proposals carry their leader's vote. */
+#define OWN_VOTES                                                                                                      \
+    "says = { p = propose(slot, { carries = { qc = 'qc', own = vote('prepare', slot, { signer = 'by' }) } }),"         \
+    " prepare = vote('prepare', slot), qc = certificate('prepare', slot, { signers = 'by[]' }) }, " HOTSTUFF
+#define VOTED(v, x) STATEMENT("p", v, v, x) ",'own':" STATEMENT("prepare", v, v, x) ",'by':" #v "}"
+/* Catch-up carries proposals without signatures. */
+#define FETCHING                                                                                                       \
+    "says = { p = propose(slot, { carries = { qc = 'qc' } }), state = sync { carries = { p = 'p' } },"                 \
+    " prepare = vote('prepare', slot), qc = certificate('prepare', slot, { signers = 'by[]' }) }, " HOTSTUFF
+#define FETCHED(x)                                                                                                     \
+    CHAIN "0-2 " BLOCK(4, d, 3, c, "0,1,2") "0>2 " PREPARE(3, 3, c) "3>2 {'t':'state','p':" STATEMENT("p", 4, 4,       \
+                                                                                                      x) "}}\n"
 /* A block of view v that carries the votes of `by` for the block of view u. */
 #define BLOCK(v, x, u, y, by) STATEMENT("p", v, v, x) ",'qc':" STATEMENT("qc", u, u, y) ",'by':[" by "]}}\n"
 
@@ -159,6 +171,12 @@ static const struct history histories[] = {
      "0>* " PROPOSE(0, 1, a) "2>* " ROUND(1, 1) "3>* " ROUND(1, 2) "1>* " PROPOSE(1, 1, b), "enter"},
 
     {"three certified blocks", HOTSTUFF, CHAIN "0>* " BLOCK(4, d, 3, c, "0,1,3") "1= 1 a\n", NULL},
+    {"the leader's own vote is not its certificate", OWN_VOTES,
+     "1>* " VOTED(1, a) "}\n2>* " VOTED(2, b) ",'qc':" STATEMENT("qc", 1, 1, a) ",'by':[0,1,2]}}\n", NULL},
+    {"the leader's own vote beside a short certificate", OWN_VOTES,
+     "1>* " VOTED(1, a) "}\n2>* " VOTED(2, b) ",'qc':" STATEMENT("qc", 1, 1, a) ",'by':[0,1]}}\n", "propose"},
+    {"a vote for a fetched block", FETCHING, FETCHED(d) "2>1 " PREPARE(4, 4, d), "?"},
+    {"a vote for a fetched block that was never proposed", FETCHING, FETCHED(e) "2>1 " PREPARE(4, 4, e), "prepare"},
     {"two certified blocks", HOTSTUFF, CHAIN "1= 1 a\n", "decide"},
     {"the collector has the third", HOTSTUFF, CHAIN "1>0 " PREPARE(3, 3, c) "2>0 " PREPARE(3, 3, c) "0= 1 a\n", NULL},
     {"a gap in the chain", HOTSTUFF,
