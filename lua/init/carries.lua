@@ -44,9 +44,11 @@ local function recognise(model, objects, carrier)
         row.own,
         function(message) return encoded[root == "m" and message.c.bytes or message.values[root] or ""] end
       )
-      local value = row.kind == "certificate" and row.value and carries.rebase(row.value, root)
+      local needs_value = row.kind == "certificate" or (row.kind == "vote" and carrier.kind == "view_change")
+      local value = needs_value and row.value and carries.rebase(row.value, root)
+      local function has_value(object) return (fields.reader(value)(object) or "") ~= "" end
       local is_alike = part
-        and (not value or lists.find(objects, fields.reader(value))) -- not another variant of the same enum
+        and (not value or lists.find(objects, has_value)) -- not another variant of an enum, or a timeout's signature
         and host.type_of(part)
         and describe_shape(part, model) == describe_shape(objects[1].m, model)
       local expected = carrier.phase or (carrier.kind == "sync" and model.votes[#model.votes] or model.votes[1]).phase
@@ -259,23 +261,21 @@ end
 local function find_chain(model)
   local row, example = model.proposal, model.slots[#model.slots].proposal
   local is_possible = #model.votes ~= 2 -- with two phases, such a proof only says that the parent was decided
+  local function may_be_proof(item) return item.row.kind ~= "vote" or item.path:find("%[%]") end
   for _, field in ipairs(model.ancestors) do
     local root = example.parents[field]
     local is_own = values.is_block(model, (root:gsub("%.value$", "")))
     local path = not is_own and not root:find("%[") and code.path(root, "m")
     if is_own then row.parent = row.parent or field end
-    if path and #row.carries == 0 and is_possible then
-      local value = carries.rebase(field, root)
-      row.carries[1] = {
-        path = path,
-        row = {
-          kind = "certificate",
-          phase = model.votes[1].phase,
-          value = value,
-          signers = find_signers(model, example, root),
-        },
+    if path and not lists.find(row.carries, may_be_proof) and is_possible then
+      local certificate = {
+        kind = "certificate",
+        phase = model.votes[1].phase,
+        value = carries.rebase(field, root),
+        signers = find_signers(model, example, root),
       }
-      spread_certificate(model, row.carries[1].row, describe_shape(example.parts[root], model))
+      table.insert(row.carries, { path = path, row = certificate })
+      spread_certificate(model, certificate, describe_shape(example.parts[root], model))
     end
   end
   model.is_chain = is_possible

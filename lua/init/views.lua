@@ -120,6 +120,8 @@ local function classify_change(model, row, silenced)
     -- A timeout names the old view, and a leader may have several views.
     local is_near = step and step >= 0 and step <= TERM_MAX and is_view and (is_named or model.has_block_views)
     local score = (is_view and 3 or 0) + (is_namesake and 3 or 0) - code.depth(field)
+    -- Only the silent leader may have had the votes of the view before, so that the others time out in that view.
+    if step == -1 and is_view and model.has_block_views then return score - 4 end
     return (is_plausible or is_near) and score + (step > 0 and 2 or 0)
   end)
   if not field then return end
@@ -129,7 +131,7 @@ local function classify_change(model, row, silenced)
     lists.distinct(lists.join(lists.map(sent, function(message) return lists.keys(message.receivers) end)))
   if #peers == 1 and #receivers == 1 and not is_named then return end
   row.kind = (#peers > 1 or names.suggests(row.name, "view_change")) and "view_change" or "new_view"
-  row.view, row.view_offset = field, view == old and not is_usual and 1 or 0
+  row.view, row.view_offset = field, view <= old and not is_usual and 1 or 0
   row.first_time = sent[1].time
   local sequence = fields.number(silenced, model.proposal.sequence)
   row.sequence = row.kind == "view_change"

@@ -36,10 +36,20 @@ local function make_run(shape, name)
   local function write_slot(number, height, digest)
     return ('"%s":%d,"seq":%d,"d":"%s"'):format(shape.view_field or "round", number, height, digest)
   end
+  local function write_own_vote(node, ...)
+    return shape.embeds_votes and (',"own":{"epoch":0,"type":"a","by":%d,%s}'):format(node, write_slot(...)) or ""
+  end
   local function propose(height)
     local digest = hex(sha256(view .. " " .. height))
     local leader = shape.views == "restart" and (view + height) % 4 or view % 4
-    send(leader, 0, "p", write_slot(view, height, digest) .. (shape.link or ""):format(parent))
+    send(
+      leader,
+      0,
+      "p",
+      write_slot(view, height, digest)
+        .. (shape.link or ""):format(parent)
+        .. write_own_vote(leader, view, height, digest)
+    )
     return digest, leader
   end
   for height = 1, SLOTS do
@@ -47,7 +57,7 @@ local function make_run(shape, name)
     if name == "silent" and height == SILENT_SLOT then
       run.report = { silent_at = now, replaced_at = now + 1.1, leader = select(2, propose(height)) }
       now = now + 1
-      local asked = write_slot(shape.views == "rise" and view or view + 1, height, "")
+      local asked = write_slot(shape.views == "rise" and view - (shape.lag or 0) or view + 1, height, "")
       if shape.change then send_all(0, shape.change, asked) end
       if shape.proof then send_all(1, shape.proof, asked .. SIGNERS) end
       for _, step in ipairs(shape.votes_nil and shape.steps or {}) do
@@ -120,6 +130,9 @@ end
 
 function cases.no_single_preset()
   expect_fits(vary(HOTSTUFF, { change = "timeout" }), "hotstuff {} or diem {}")
+  -- The leader votes inside its proposal, and the others time out in the view before that of the silent leader.
+  local jolteon = vary(HOTSTUFF, { change = "timeout", embeds_votes = true, lag = 1 })
+  expect_fits(jolteon, "hotstuff {} or diem {}", 'own = "a"', 'qc = certificate("prepare"', "m.round + 1")
   expect_fits(vary(TENDERMINT, { change = "timeout" }), "ibft {} or tendermint {}")
   expect_fits(vary(IBFT, { steps = { { "a", 1 } } }), "")
   expect_fits(vary(PBFT, { change = false }), "")
