@@ -15,7 +15,7 @@ return attack "diem-carry-over" {
     c:drop { "propose", view = 1, to = leader }
     c:drop { "prepare", view = 1 }
     local first = chains.given(c, 1)
-    local child = c:given { "prepare", view = 1, by = c:others(leader) }
+    local child = c:given { "prepare", view = 1, by = c:others(c:leader(1), leader) }
     local function keeps_block(m) return m.parent == first.value or m.parent == child.value end
     c:must({ "propose", view = 2 }, { where = keeps_block })
   end,

@@ -12,7 +12,7 @@ return attack "diem-low-parent" {
   run = function(c)
     c:drop { "prepare", view = 1 }
     local first = chains.given(c, 1)
-    c:given { "prepare", view = 1, by = c:others(c:leader(2)) }
+    c:given { "prepare", view = 1, by = c:others(c:leader(1), c:leader(2)) }
     local rival = chains.forge_rival(c, 2, first)
     c:never { "prepare", value = rival.value, within = c.view_timeout / 2 }
   end,

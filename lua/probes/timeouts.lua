@@ -43,10 +43,19 @@ local function of_earlier_view(_, o)
   return o.genuine:spoil() and m:sign(o.traitor) or m
 end
 
--- The certificate in a block from before the last two is lower than what any timeout reports.
+-- The view of a block whose certificate is lower than one that the timeouts report. The newest is best, since a replica
+-- refuses a rival of a decided block anyway. The leader's timeout reports the certificate in its lost proposal.
+local function find_reported_view(c, o)
+  local held = certificate_of(o.s.proposal)
+  for _, node in ipairs(proofs.find(c, o.genuine, "view_change").signers) do
+    if held and node == o.s.leader then return held.view end
+  end
+  return math.max(o.s.view - 2, 0)
+end
+
 local function with_low_certificate(c, o)
-  local older = c:heard { kind = "propose", view = math.max(o.s.view - 2, 0), limit = 1 }[1]
-  if not older then return nil, "the view before the last had no proposal" end
+  local older = c:heard { kind = "propose", view = find_reported_view(c, o), limit = 1 }[1]
+  if not older then return nil, "the reported view had no proposal" end
   local m, why = o.genuine:perturb { extends = older }
   return m and m:sign(o.traitor), why
 end

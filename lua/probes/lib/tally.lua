@@ -58,7 +58,8 @@ end
 
 -- Whether the proposal counts as the leader's vote, and the line of rules that says so if the description does not.
 local function read_leaders_habit(c, q, b)
-  if q.phase ~= c.rules.phases[1] or b.is_collected then return false end
+  if q.phase ~= c.rules.phases[1] then return false end
+  if b.is_collected then return c.rules.proposal_votes and traffic.habit(q.phase).has_other_collector end
   local sends_vote = traffic.habit(q.phase).has_leaders_vote or false
   local variant = sends_vote == c.rules.proposal_votes
     and traffic.spell_variant(c, "proposal_votes = " .. tostring(not sends_vote))
@@ -106,7 +107,11 @@ local function route(c, s, q, b, m)
   return (premises.rank(c.rules, scene.phase(c, m)) or rank) < rank and not is_spared and "pass" or "keep"
 end
 
+-- Whether the leader's vote came inside its proposal, or before it.
 local function has_early_vote(s, q)
+  for _, part in ipairs(s.proposal.statements) do
+    if s:is_vote(part, q.phase) then return true end
+  end
   for _, m in ipairs(s.early) do
     if s:is_vote(m, q.phase) and (not s.subject or m.to == s.subject) then return true end
   end
