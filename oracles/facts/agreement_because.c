@@ -52,6 +52,34 @@ static void describe_side(struct tc_text *t, const struct tc_oracle_env *env, co
     }
 }
 
+/* The only replica that was offered these votes; TC_NODE_NONE if there were none or several. */
+static uint16_t find_collector(const struct tc_oracle_env *env, const struct side *side, uint8_t column)
+{
+    const uint32_t n = env->protocol_env.cluster->n;
+    uint16_t collector = TC_NODE_NONE;
+    for (uint16_t to = 0; to < n; to++)
+        for (uint16_t signer = 0; signer < n && collector != to; signer++) {
+            if (!tc_votes_offered(env->votes, side->slot, column, side->value, signer, to))
+                continue;
+            if (collector != TC_NODE_NONE)
+                return TC_NODE_NONE;
+            collector = to;
+        }
+    return collector;
+}
+
+/* The signers, and the proposer if it collects their votes: its own vote then crosses no link. */
+static struct tc_nodeset list_voters(const struct tc_oracle_env *env, const struct side *side, uint8_t column)
+{
+    struct tc_nodeset voters = tc_votes_signers(env->votes, side->slot, column, side->value, true);
+    const uint16_t collector = find_collector(env, side, column);
+    for (uint8_t other = 0; other < tc_votes_column_count(env->votes); other++)
+        if (tc_votes_column_kind(env->votes, other) == TC_KIND_PROPOSE &&
+            tc_votes_knows(env->votes, side->slot, other, side->value, collector))
+            tc_nodeset_add(&voters, collector);
+    return voters;
+}
+
 /* Names the phase in which this side lacks a quorum, and the replicas that voted for the other value in it. False if
  * no phase lacks one. */
 static bool describe_missing(struct tc_text *t, const struct tc_oracle_env *env, const struct side *side,
@@ -62,7 +90,8 @@ static bool describe_missing(struct tc_text *t, const struct tc_oracle_env *env,
             continue;
         struct tc_nodeset signers = tc_votes_signers(env->votes, side->slot, column, side->value, true);
         uint32_t count = tc_nodeset_count(&signers);
-        if (tc_votes_is_quorum(env->votes, side->slot, column, &signers))
+        const struct tc_nodeset voters = list_voters(env, side, column);
+        if (tc_votes_is_quorum(env->votes, side->slot, column, &voters))
             continue;
         const uint32_t quorum = tc_protocol_quorum_of(env->protocol, env->protocol_env.cluster, TC_KIND_VOTE,
                                                       tc_votes_column_phase(env->votes, column));
@@ -99,8 +128,8 @@ static void describe_double_voters(struct tc_text *t, const struct tc_oracle_env
     for (uint8_t column = 0; column < tc_votes_column_count(env->votes); column++) {
         if (!is_vote_column(env, column))
             continue;
-        struct tc_nodeset left = tc_votes_signers(env->votes, a->slot, column, a->value, true);
-        struct tc_nodeset right = tc_votes_signers(env->votes, b->slot, column, b->value, true);
+        struct tc_nodeset left = list_voters(env, a, column);
+        struct tc_nodeset right = list_voters(env, b, column);
         for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
             twice.words[i] |= left.words[i] & right.words[i];
     }

@@ -75,6 +75,22 @@ static void replicas_that_signed_both_values_are_named(void **state)
     bench_close(&b);
 }
 
+static void a_collector_counts_its_own_vote(void **state)
+{
+    struct bench b;
+    bench_open(&b, 3, 0, NAME);
+    b.cluster.quorum = 2;
+    for (uint16_t backup = 1; backup <= 2; backup++) {
+        const char value = backup == 1 ? 'a' : 'b';
+        vote(&b, TOY_PROPOSE, 0, backup, value);
+        vote(&b, TOY_PREPARE, backup, 0, value);
+        vote(&b, TOY_COMMIT, backup, 0, value);
+        bench_execute(&b, backup, 0, 41, value);
+    }
+    assert_wording(bench_finish(&b, NAME)->findings[0].because);
+    bench_close(&b);
+}
+
 static void evidence_shows_what_was_delivered(void **state)
 {
     struct bench b;
@@ -279,6 +295,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_fork_is_reported_with_reason_and_votes),
         cmocka_unit_test(replicas_that_signed_both_values_are_named),
+        cmocka_unit_test(a_collector_counts_its_own_vote),
         cmocka_unit_test(evidence_shows_the_proposals_of_the_executing_replicas),
         cmocka_unit_test(evidence_shows_what_was_delivered),
         cmocka_unit_test(different_views_and_repeated_lines_hold),
