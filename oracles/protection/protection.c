@@ -30,8 +30,9 @@ struct drill {
 
 /* What has reported an edit. */
 struct witness {
-    char name[TC_NAME_MAX]; /* "rule `lock`" */
-    const char *mark;       /* as tc_judge_get_mark */
+    char name[TC_NAME_MAX];        /* "rule `lock`" */
+    const char *mark;              /* as tc_judge_get_mark */
+    char undescribed[TC_NAME_MAX]; /* the message or field that kept the rules from judging; "": none */
 };
 
 /* The rules of the protocols in C that need a quorum. Those of a file are named after their phases. */
@@ -224,6 +225,17 @@ static bool find_witness(const struct tc_protection *p, const struct tc_judge *j
     return false;
 }
 
+static void note_undescribed(const struct tc_protection *p, const struct tc_judge *judge, struct witness *by)
+{
+    const struct tc_justifier_ops *ops = p->config.protocol->justifier;
+    for (size_t i = 0; i < tc_judge_count(judge); i++) {
+        const struct tc_justifier *justifier = tc_judge_get(judge, i)->result.justifier;
+        const char *name = justifier && ops->undescribed ? ops->undescribed(justifier) : NULL;
+        if (name)
+            snprintf(by->undescribed, sizeof by->undescribed, "%s", name);
+    }
+}
+
 /* A rule may bind only some replicas, such as a leader, so they misbehave in turn. */
 static enum tc_sighting_outcome run_drills(struct tc_protection *p, const struct drill *drills, uint32_t step,
                                            struct witness *by)
@@ -236,6 +248,8 @@ static enum tc_sighting_outcome run_drills(struct tc_protection *p, const struct
         for (uint16_t replica = 0; replica < p->config.env.cluster->n; replica++) {
             const struct tc_edit e = judge_edited(p, drill->edit, replica, p->phases[edited]);
             const bool is_seen = e.has_changed && find_witness(p, e.judge, drill, step, by);
+            if (e.has_changed)
+                note_undescribed(p, e.judge, by);
             tc_judge_free(e.judge);
             if (is_seen)
                 return by->mark ? TC_SIGHTING_UNCONFIRMED : TC_SIGHTING_SEEN;
@@ -256,12 +270,14 @@ static void explain_outcome(const struct tc_protection *p, enum tc_misbehaviour 
         tc_text_add(&t, "the %s would be inconclusive: %s", by->name, by->mark);
     else if (out->outcome == TC_SIGHTING_NO_OCCASION)
         tc_text_add(&t, "the run had no %s", misbehaviours[which].occasion);
-    else if ((which == TC_IGNORED_LOCK || which == TC_LOST_VALUE) && !p->has_reports)
+    else if ((which == TC_IGNORED_LOCK || which == TC_LOST_VALUE) && !p->has_reports && !by->undescribed[0])
         tc_text_add(&t, "no oracle reported the edit, and no view change of the run carried a value");
     else
         tc_text_add(&t, "no oracle reported the edit");
     if (misbehaviours[which].scope != ONCE && phase != TC_PHASE_NONE && out->outcome <= TC_SIGHTING_MISSED)
         tc_text_add(&t, " in the phase `%s`", tc_protocol_phase_name(p->config.protocol, phase));
+    if (out->outcome == TC_SIGHTING_MISSED && by->undescribed[0])
+        tc_text_add(&t, ". '%s' could carry votes: describe it in `says`, or name it in rules.ignore", by->undescribed);
 }
 
 static void test_misbehaviour(struct tc_protection *p, enum tc_misbehaviour which, struct tc_sighting *out)
