@@ -130,6 +130,12 @@ local function name_row(model, key, example)
   return model.wire.link == "grpc" and tostring(key):match("[^/]*$") or tostring(key)
 end
 
+-- The name of the type that this field holds, if it is the value of a google.protobuf.Any.
+local function read_type_url(message, field)
+  local holder = message.parts[message.parents[field] or ""]
+  return holder and host.type_of(holder) == "google.protobuf.Any" and holder.type_url:match("[^/]*$") or nil
+end
+
 -- If nearly all messages are envelopes around the bytes of another one, that one takes their place.
 local function open_envelopes(model, list)
   local calm, found = lists.filter(list, is_calm), model.project.facts
@@ -138,22 +144,28 @@ local function open_envelopes(model, list)
   local has_paths = found.values.type or next(facts.list_rows(found)) -- a new layer would change their meaning
   if opened or (has_paths and not found.values.layers and not sheets.index(found.protocol, true).layers) then return end
   local field = lists.find(fields.list_common(calm, 0.9), function(field)
-    return code.depth(field) == 1
+    return (code.depth(field) == 1 or read_type_url(calm[1], field))
       and lists.share(calm, function(message) return messages.find_inner(model, message, field) end) > 0.9
   end)
   if not field then return end
   local function find_inner(message) return (messages.find_inner(model, message, field)) end
+  local path = code.depth(field) > 1 and code.path(field, "m") or code.leaf(field)
+  model.layer = { field = path, name = calm[1].type_name or "envelope" }
+  for _, message in ipairs(list) do
+    message.c.envelope = message.m -- a stated `type` may read it
+  end
   model.typing = model.schema and types.list(calm, model)[1]
-  model.layer = { field = code.leaf(field), name = calm[1].type_name or "envelope" }
   for _, group in
     ipairs(lists.group(list, function(message) return not model.typing or code.run(model.typing.body, message) end))
   do
-    local name = model.schema
-      and protobuf.find_type(model.schema, lists.map(group, find_inner), name_row(model, group.key, group[1]))
+    local name = read_type_url(group[1], field)
+    if model.schema and not model.schema.types[name] then
+      name = protobuf.find_type(model.schema, lists.map(group, find_inner), name_row(model, group.key, group[1]))
+    end
     if not model.typing then model.layer.inner = name end
     for _, message in ipairs(group) do
       local bytes = (name or not model.schema) and find_inner(message)
-      message.c.envelope, message.c.bytes = message.m, bytes or message.c.bytes
+      message.c.bytes = bytes or message.c.bytes
       message.m, message.inner_type = bytes and messages.decode(name, bytes) or message.m, model.typing and name
       message.key, message.outer = model.typing and group.key, nil
       fields.flatten(message, model)

@@ -58,6 +58,8 @@ end
 local function count_explained(schema, name, bytes, depth)
   local declared, fields, count, previous = schema.types[name], protobuf.parse(bytes), 0, nil
   if not fields then return nil end
+  -- A schema does not list Google's types. Many others have two strings too, but only Any explains the URL.
+  if name == "google.protobuf.Any" and bytes:find("^\n.[%w.-]*/[%a_]") then return #fields + 1 end
   if not declared or depth > DEPTH_MAX then return 0 end
   for _, field in ipairs(fields) do
     local known = declared[field.number]
@@ -206,6 +208,16 @@ local function make_schema(groups, is_grpc)
   return schema
 end
 
+-- The file with an Any need not import the types that its URLs name.
+local function add_named_types(main, schemas, frames)
+  local function find_name(frame) return frame.payload:match("type%.googleapis%.com/([%w_.]+)") end
+  local files = lists.map(lists.distinct(frames, find_name), function(name)
+    local schema = not main.types[name] and lists.find(schemas, function(other) return other.types[name] end)
+    return schema and schema.files[1] or nil
+  end)
+  return load_files(lists.join { main.files, lists.distinct(files) }) or main
+end
+
 ---The schema for groups of frames, each of one type. The largest group comes first.
 ---@param groups table[] with gRPC, their keys are paths
 ---@param files string[] the project's .proto files
@@ -221,7 +233,8 @@ function protobuf.find_schema(groups, files, is_grpc)
   end
   local main = find_for(groups[1])
   if not main then return make_schema(groups, is_grpc) end
-  return is_grpc and load_files(lists.join(lists.map(lists.distinct(groups, find_for), "files"))) or main
+  if not is_grpc then return add_named_types(main, schemas, groups[1]) end
+  return load_files(lists.join(lists.map(lists.distinct(groups, find_for), "files"))) or main
 end
 
 ---Adds a number to a type in the text of an inferred schema, which lacks it if it was 0 in all recorded messages.

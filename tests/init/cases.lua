@@ -112,7 +112,39 @@ function cases.frames()
   expect({ frame = function(payload) return "\22\3\1" .. sha256(payload) end }, "Not known: the messages inside TLS")
 end
 
+-- Entry reads the same bytes as Frame, and all steps look alike.
+local FRAME_PROTO = [[syntax = "proto3"; import "google/protobuf/any.proto";
+  message Pair { bytes key = 1; bytes value = 2; }
+  message Entry { Pair pair = 1; }
+  message Frame { google.protobuf.Any payload = 1; uint32 sender = 2; }]]
+local STEP_PROTO = 'syntax = "proto3"; message %s { uint64 seq = 1; string d = 2; }'
+
+local function wrap_in_any(kind, members)
+  local body = ("BBBs1"):pack(8, tonumber(members:match('"seq":(%d+)')), 18, members:match('"d":"(%x+)"'))
+  return ("Bs1"):pack(10, ("Bs1Bs1"):pack(10, "type.googleapis.com/" .. kind, 18, body))
+end
+
+local function expect_opened_any(stated)
+  local folder, replica = facts.name_draft(), { command = {}, environment = {}, mounts = {} }
+  local schemas = { host.create(folder, "frame.proto", FRAME_PROTO) }
+  for _, kind in ipairs { "offer", "echo", "ready" } do
+    schemas[#schemas + 1] = host.create(folder, kind .. ".proto", STEP_PROTO:format(kind))
+  end
+  host.create(folder, "protocol.lua", ('return protocol "mine" {\n%s\n}\n'):format(stated))
+  local found = facts.read_folder(folder)
+  facts.complete(found)
+  local files = project.read({ replica, replica, replica, replica, environment = {} }, folder, found)
+  files.schemas = schemas
+  local run = make_run { wrap = wrap_in_any, frame = function(payload) return (">s4"):pack(payload) end }
+  local model = learn.outline(files, { run })
+  assert(model.layer.name == "Frame" and model.layer.field == "payload.value")
+  assert(model.proposal.message == "offer" and model.votes[2].message == "ready")
+end
+
 function cases.types()
+  expect_opened_any("")
+  expect_opened_any([[schema = proto { "frame.proto", "offer.proto", "echo.proto", "ready.proto" },
+    layers = { "Frame.payload.value" }, type = "Frame.payload.type_url",]])
   expect({
     wrap = function(kind, members) return ("Bs1"):pack(10, kind) .. proto_field("\18\0", 2, "{" .. members .. "}") end,
     frame = function(payload) return (">s4"):pack(payload) end,
