@@ -94,6 +94,7 @@ local ROLES = {
     is_needed = function(rules) return rules.blocks end,
     is_filled = function(model) return model.has_block_views end,
     is_stated = function(_, row) return row.made == "propose" and row.view end,
+    advice = 'If views begin again with each sequence number, see "HotStuff with rounds" in rules.md of the manual',
   },
   {
     name = "a round that begins again with each sequence number",

@@ -183,7 +183,9 @@ void tc_protocol_rules_check(struct tc_reader *r, const struct tc_description *d
     if (rules->parent_view && !rules->has_blocks)
         refuse(&c, "parent_view", "it is about a chain of blocks: expected blocks = true");
     if (rules->has_rounds && rules->has_blocks)
-        refuse(&c, "rounds", "the rules contradict each other: views cannot restart where blocks form a chain by view");
+        refuse(&c, "rounds",
+               "the rules contradict each other: views cannot restart where blocks form a chain by view; "
+               "see \"HotStuff with rounds\" in the manual's rules.md");
     if (rules->has_epochs && !rules->has_blocks)
         refuse(&c, "epochs", "it is about a chain of blocks: expected blocks = true");
     if (rules->unlocks && rules->lock_phase == TC_PHASE_NONE)
