@@ -129,6 +129,18 @@ static const char *warn(void)
 
 /* ---- quorums ---- */
 
+static void test_the_genesis_block_needs_no_signers(void **state)
+{
+    open_run(4, "says = { q = certificate('commit', { sequence = 's', value = 'x', signers = 'by[]' }) }");
+    for (int is_genesis = 0; is_genesis < 2; is_genesis++) {
+        begin_run(4);
+        send_json(0, "{'t':'q','s':2,'x':'b','by':[0,1,2]}"); /* shows that this type has signers */
+        send_json(0, is_genesis ? "{'t':'q','s':0,'x':'a','by':[]}" : "{'t':'q','s':1,'x':'a','by':[]}");
+        assert_int_equal(finish("certificate-validity")->status == TC_VIOLATED, !is_genesis);
+    }
+    assert_true(is_flawed("{'t':'q','s':0,'x':'a','by':[0]}"));
+}
+
 static void test_each_phase_has_its_quorum(void **state)
 {
     open_run(
@@ -468,6 +480,7 @@ static void test_a_key_that_is_never_idle(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_the_genesis_block_needs_no_signers, end_run),
         cmocka_unit_test_teardown(test_each_phase_has_its_quorum, end_run),
         cmocka_unit_test_teardown(test_small_quorums_get_a_warning, end_run),
         cmocka_unit_test_teardown(test_powers_count_in_quorums_and_the_bound, end_run),

@@ -301,20 +301,22 @@ static int add_signed(struct tc_builder *b, uint32_t certificate, const struct s
 }
 
 /* Adds the statement of a certificate, and those of the signatures in it. That of the first block, which needs no
- * signatures, says nothing: *index is -1. It is for view 0, or its value is none. */
+ * signatures, says nothing: *index is -1. It is for view 0, for sequence 0 if it names no view, or its value is none.
+ */
 __attribute__((noinline)) static int add_certificate(struct tc_builder *b, uint32_t row, struct tc_fields message,
                                                      uint32_t parent, int *index)
 {
     const struct tc_saying *says = &b->p->description->says[row - 1];
     struct signed_list list;
     struct tc_item_source from = make_source(b, row, message);
-    uint64_t view;
+    const bool has_view = says->view.kind == TC_TERM_PATH || says->view.kind == TC_TERM_FUNCTION;
+    uint64_t number;
     *index = -1;
     read_signatures(b, says, message, &list);
     count_signers(&from, says, &list);
     const bool is_threshold = says->signing.is_aggregate && says->signers.count == 0;
     if (list.count == 0 && !says->carried && !(is_threshold && parent == TC_PARENT_NONE) &&
-        tc_item_number(&from, TC_ITEM_VIEW, &view) && view == 0)
+        tc_item_number(&from, has_view ? TC_ITEM_VIEW : TC_ITEM_SEQUENCE, &number) && number == 0)
         return 0;
     const int added = add_statement(b, row, says, message, parent);
     if (added < 0)
