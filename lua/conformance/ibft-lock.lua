@@ -13,7 +13,7 @@ return attack "ibft-lock" {
     local locked = quorums.spare(c, c:others(c:leader(1)))[1]
     c:hold { "prepare", view = 0, to = c:others(locked) }
     local first = c:given { "commit", view = 0, by = locked }
-    c:hold { "view_change", view = 1, by = locked }
+    c:hold { "view_change", view = 1, by = locked, optional = true } -- in dBFT, it stays in its round
     c:hold { "vote", view = 1, to = locked } -- a newer quorum may end the lock
     local second = c:given { "propose", view = 1, unlike = first.value }
     c:never { "prepare", view = 1, by = locked, value = second.value, within = c.view_timeout / 4 }
