@@ -81,6 +81,8 @@ local function ask_about_reports(model)
   local changes = lists.filter(model.rows, function(row) return row.kind == "view_change" end)
   local is_read = lists.find(changes, function(row) return row.carries[1] or (row.stated or {}).carries end)
   if is_read or not families.evaluate(model.rules).reports then return end
+  local remedy = model.steps and "Let your adapter's view change carry a prepare_certificate"
+    or "Describe the report with `carries`, as the manual's coverage.md shows"
   local names, variants = table.concat(lists.map(changes, "name"), ", "), VARIANTS[model.rules.preset] or {}
   conflicts.add(model, {
     summary = "no view change was seen to report a prepared value",
@@ -89,8 +91,10 @@ local function ask_about_reports(model)
       or "No field of the type %s was recognised as a proposal or a certificate"
     ):format(names),
     question = "Is this a bug of your program, or where does a view change report what was prepared?",
-    answer = "Describe the report with `carries`, as the manual's coverage.md shows. If your protocol has none, "
-      .. offer_rules(model, variants.reports or { reports = "false", adopts = "false" }),
+    answer = remedy .. ". If your protocol has none, " .. offer_rules(
+      model,
+      variants.reports or { reports = "false", adopts = "false" }
+    ) .. ". If a replica goes on voting after it has asked for another view, also add complains = true",
     needs_code = true,
   })
 end
