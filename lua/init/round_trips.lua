@@ -140,12 +140,32 @@ local function describe_alone(step)
   return file.says[step.kind]
 end
 
+---The values that a seal may be for. A vote without one is for some proposal of its slot.
+---@param trip Trip
+---@param step Step
+---@return string[]
+local function list_sealed(trip, step)
+  if trip.model.steps[step.kind].value then return { "" } end
+  local proposals = lists.filter(trip.model.messages, function(message)
+    local other = message.m
+    return message.run == trip.message.run
+      and (other.kind or ""):find("^propose")
+      and other.view == (step.view or other.view)
+      and other.sequence == (step.sequence or other.sequence)
+  end)
+  return lists.distinct(proposals, function(message) return (from_hex(message.m.value or "")) end)
+end
+
 local function verify(trip, step, signing, node, signature)
   local members = { node = node, signature = '"' .. base64(from_hex(signature or "")) .. '"' }
-  local answer, why = wires.ask_adapter("verify", signing.over(step, {}), nil, members)
   local subject = ("`%s` of replica %d in the step %s"):format(signing.into, node, step.kind)
-  if not answer then return fail(trip, "%s cannot be verified: %s", subject, why) end
-  if answer.valid ~= false then return end
+  local values = signing.into == "seal" and list_sealed(trip, step) or { "" }
+  if #values == 0 then return end -- its proposal was not recorded
+  for _, value in ipairs(values) do
+    local answer, why = wires.ask_adapter("verify", signing.over(step, { value = value }), nil, members)
+    if not answer then return fail(trip, "%s cannot be verified: %s", subject, why) end
+    if answer.valid ~= false then return end
+  end
   local advice = "Check the signed bytes, and that signers count from 0. Randomised signatures need `verify`"
   fail(trip, "%s does not verify. %s", subject, advice)
 end
@@ -159,6 +179,10 @@ local function check_signatures(trip, step, sender)
     fail(trip, "the step %s has no signature, although others of its kind have one. Give it a variant", step.kind)
   end
   if step.signature and step.kind:find("^request") then fail(trip, "a client's signature belongs in `fields`") end
+  local is_bare = step.seal and not trip.model.steps[step.kind].value
+  if is_bare and not step.signer then
+    fail(trip, "the step %s has a seal and no value, so it needs a `signer`", step.kind)
+  end
   if step.signature and not signer then fail(trip, "the signed step %s needs a `signer`", step.kind) end
   if step.seal and signer then verify(trip, step, row.inner[1], signer, step.seal) end
   if step.signature then verify(trip, step, row.sign, signer, step.signature) end

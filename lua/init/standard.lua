@@ -59,10 +59,11 @@ local function find_row(model, kind, phase)
 end
 
 -- Pairs each proposal of the run without faults with the row's votes for it.
-local function match_votes(proposal, row)
+local function match_votes(proposal, row, has)
   local function name_block(message)
     local step = message.m
-    return ("%s %s %s"):format(row.view and step.view, row.sequence and step.sequence, step.alias or step.value)
+    local value = not has.unaliased and step.alias or step.value
+    return ("%s %s %s"):format(row.view and step.view, row.sequence and step.sequence, has.value and value)
   end
   local _, by_block = lists.group(row.calm, name_block)
   local matches = lists.map(
@@ -78,7 +79,7 @@ end
 
 local function add_slots(model, proposal, votes)
   for _, row in ipairs(votes) do
-    row.step = match_votes(proposal, row)
+    row.step = match_votes(proposal, row, model.steps[row.key])
   end
   if #votes[1].step.matches < SLOTS_MIN or not (proposal.view or proposal.sequence) then return end
   local rules = get_rules(model)

@@ -28,6 +28,7 @@ function steps.list_words(step)
   local words = lists.filter(kinds.WORDS, function(word)
     local member = word:match("^votes%.(.*)")
     if member then return vote[member] end
+    if word == "value" and step.seal and step.value == "" then return false end -- only the seal may tell it
     return step[word]
   end)
   for name in pairs(step.carries or {}) do
@@ -54,14 +55,29 @@ function steps.group(messages)
   )
 end
 
+---The values of the proposals that have a different alias.
+---@param groups Message[][]
+---@return table<string, boolean>
+local function collect_aliased(groups)
+  local is_aliased = {}
+  for _, group in ipairs(groups) do
+    for _, message in ipairs(group[1].m.alias and group or {}) do
+      local step = message.m
+      if step.value and step.value ~= step.alias then is_aliased[step.value] = true end
+    end
+  end
+  return is_aliased
+end
+
 ---@param groups Message[][] from `group`
 ---@return StepWords
 function steps.collect(groups)
-  local seen = {}
+  local seen, is_aliased = {}, collect_aliased(groups)
   for _, group in ipairs(groups) do
     for place, step in ipairs(steps.list_within(group[1].m)) do
       local has = seen[tostring(step.kind)] or { carried = true }
       seen[tostring(step.kind)], has.carried = has, has.carried and place > 1
+      if is_aliased[step.value] and (kinds.find(step.kind) or {}).phase then has.unaliased = true end
       for _, word in ipairs(steps.list_words(step)) do
         has[word] = true
       end

@@ -63,14 +63,24 @@ local function prepend(name, text, object) return ('{"%s":"%s",'):format(name, t
 
 local function spell_step(step) return write_signed(encode(step, { without = "signature" }), false) end
 
+local function write_sealed(step, value)
+  return write_signed(prepend("value", value, encode(step, { without = { "signature", "seal", "value" } })), true)
+end
+
 ---@param step Step
 ---@param c { value: string? }
 ---@return string
 local function spell_seal(step, c)
   local value = step.value or ""
   if c.value == OTHER_VALUE then value = (value:find("^00") and "01" or "00") .. value:sub(3) end
-  return write_signed(prepend("value", value, encode(step, { without = { "signature", "seal", "value" } })), true)
+  return write_sealed(step, value)
 end
+
+---For a vote without a value, turncoat tries that of each proposal.
+---@param step Step
+---@param c { value: string? }
+---@return string
+local function spell_bare_seal(step, c) return write_sealed(step, hex(c.value or "")) end
 
 local function sign_into(field, over, name)
   return { made = "adapter", name = name, over = over, into = field, as = "hex", stranger = true }
@@ -110,10 +120,12 @@ local function describe_items(shapes, shape)
   if kind.ends_view then row.view = read_next_view end
   if has.recovered then row.signer = read_signer end -- attacks do not change what a function reads
   if has["votes.signer"] then row.signers = "votes[].signer" end
-  if has.seal then row.inner = { sign_into("seal", spell_seal, "seal") } end
+  local is_bare = kind.entry == "vote" and has.seal and not has.value
+  if is_bare then row.value = "of seal" end
+  if has.seal then row.inner = { sign_into("seal", is_bare and spell_bare_seal or spell_seal, "seal") } end
   if has.parent and (kind.entry == "propose" or kind.entry == "sync") then row.parent = "parent" end
   if has.alias and kind.entry == "propose" then row.names = { alias = "alias" } end
-  if kind.phase and shapes.proposed.alias then row.named = "alias" end
+  if kind.phase and shapes.proposed.alias and not (is_bare or has.unaliased) then row.named = "alias" end
   if kind.entry == "propose" or kind.entry == "certificate" then row.null = "" end
   if kind.phase or kind.entry == "propose" then
     for _, item in ipairs { "view", "sequence", "epoch" } do
@@ -149,8 +161,13 @@ end
 
 local function ask_for_second(step) step.second = true end
 
-local function vote_for(step, proposal)
-  step.value = proposal.alias or proposal.value
+---@param shapes StepShapes
+---@param step Step
+---@param proposal Step
+local function vote_for(shapes, step, proposal)
+  local shape = shapes.by_name[step.kind] -- nil if only the file's own `says` has the step
+  local alias = not (shape and shape.has.unaliased) and proposal.alias
+  step.value = alias or proposal.value
   for _, member in ipairs(REPEATED) do
     if proposal[member] and (step[member] or member == "reference") then step[member] = proposal[member] end
   end
@@ -188,7 +205,8 @@ local function expand(file)
   local shapes = read_shapes(file.steps or {})
   file.schema, file.type, file.says = { made = "adapter" }, "kind", file.says or {}
   if file.second == nil then file.second = ask_for_second end
-  file.second, file.vote_for = file.second or nil, file.vote_for or vote_for
+  file.second = file.second or nil
+  file.vote_for = file.vote_for or function(step, proposal) vote_for(shapes, step, proposal) end
   for name, shape in pairs(shapes.by_name) do
     if not shape.has.carried then file.says[name] = file.says[name] or describe_step(shapes, shape, {}) end
   end

@@ -28,10 +28,11 @@ for _, phase in ipairs { "prepare", "commit", "prevote", "precommit" } do
   KINDS[phase .. "_certificate"] = { entry = "certificate", phase = phase, counts = phase }
 end
 
----The words of an entry of `steps`, beside "carries.NAME". All but the first two are members of the step.
+---The words of an entry of `steps`, beside "carries.NAME". All but the first three are members of the step.
 kinds.WORDS = {
   "carried", -- it occurs only inside other steps
   "recovered", -- its signer follows from its signature
+  "unaliased", -- it holds the `value` of its proposal, although that has an alias
   "view",
   "sequence",
   "epoch",

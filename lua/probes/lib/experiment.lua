@@ -112,6 +112,8 @@ local function list_allowed(doubt, new, old)
   if (allowed.signer or allowed.view) and IS_BALLOT[doubt.m.kind] and IS_BALLOT[doubt.genuine.kind] then
     allowed.type = allowed.type or doubt.m.kind ~= doubt.genuine.kind
   end
+  -- A value that only a seal tells is unknown if the signer is no member.
+  if allowed.signer and new.value == nil and doubt.genuine:signatures()[1] then allowed.value = true end
   if allowed.slot then
     allowed.epoch, allowed.view, allowed.sequence, allowed.value = true, true, true, true
   end
