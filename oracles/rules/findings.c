@@ -18,6 +18,8 @@ static const struct slot_notes *find_notes(const struct tc_ballots *store, uint6
 uint64_t tc_rules_since(const struct tc_justifier *j, const struct place *at)
 {
     const struct shortfall *lack = &j->shortfall;
+    if (at->since > 0)
+        return at->since;
     if (lack->premise && lack->premise->word == TC_WORD_EXTENDS) {
         const struct slot_notes *then = find_notes(j->votes, lack->view);
         return then ? then->proposed : 0;

@@ -142,3 +142,20 @@ enum tc_truth tc_rules_is_unlocked(struct tc_justifier *j, const struct place *a
         return TC_YES;
     return is_outvoted(j, slot, at, lock);
 }
+
+/* Votes for a value follow its first proposal. That proposal was missed if a vote came first, and may have been missed
+ * if any value was not read. */
+uint64_t tc_rules_unlockable_since(const struct tc_justifier *j, const struct place *at)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
+    if (!slot || j->rules->has_blocks || j->rules->unlocks)
+        return 0;
+    const struct block *first = NULL;
+    for (const struct tc_ballot *b = slot->newest; b; b = b->older) {
+        if (b->key.value.state == TC_VALUE_ABSENT && !is_change_step(b->key.step))
+            return 0;
+        if (tc_ballots_is_same_value(&b->key.value, &at->value))
+            first = b->key.step == TC_STEP_PROPOSAL ? b->data : NULL;
+    }
+    return first ? first->born : 0;
+}

@@ -30,6 +30,7 @@ struct place {
     uint64_t time_ns;          /* of a decision; else 0 */
     bool is_decision, is_entry;
     bool needs_changes; /* it is judged by the view changes for its view */
+    uint64_t since;     /* event before which no message can justify it; 0: that follows from its slot */
 };
 
 /* The signers of equal statements. */
@@ -40,6 +41,7 @@ struct voices {
 
 /* tc_ballot.data of a proposal. Proposals of one value that differ in these members have different ballots. */
 struct block {
+    uint64_t born;   /* event of its first statement */
     uint16_t leader; /* of its view; TC_NODE_NONE: not known */
     bool has_parent, has_parent_view;
     int64_t parent_view;    /* negative: it is the first block */
@@ -358,6 +360,9 @@ void tc_rules_note_lock(struct tc_justifier *j, const struct place *at);
 
 /* Whether the replica's lock lets it propose the value, or cast its first vote for it. `lock` is set for TC_NO. */
 enum tc_truth tc_rules_is_unlocked(struct tc_justifier *j, const struct place *at, struct block_lock *lock);
+
+/* The event before which no votes can exist that free the replica for the place's value; 0: not known. */
+uint64_t tc_rules_unlockable_since(const struct tc_justifier *j, const struct place *at);
 
 /* ---- changes.c: view changes ---- */
 

@@ -270,6 +270,7 @@ struct tc_ballot *tc_rules_ballot(struct tc_justifier *j, struct reading *r, uin
     if (!b)
         return NULL;
     *kept = block;
+    kept->born = j->events;
     kept->leader = tc_rules_leader(j, s->view, s->sequence);
     b->data = kept;
     tc_rules_place_early_votes(j, slot, b);

@@ -117,7 +117,11 @@ static void judge_lock(struct tc_justifier *j, const struct place *at)
     char text[TC_NAME_MAX + 2];
     const enum tc_truth is_free = tc_rules_is_unlocked(j, at, &lock);
     j->applied[USE_LOCK] += lock.value.state != TC_VALUE_ABSENT && is_free != TC_MAYBE;
-    if (is_free == TC_YES || !tc_rules_is_breach(j, at, is_free))
+    if (is_free == TC_YES)
+        return;
+    struct place locked = *at;
+    locked.since = tc_rules_unlockable_since(j, at);
+    if (!tc_rules_is_breach(j, &locked, is_free))
         return;
     if (j->rules->lock_depth > 0)
         snprintf(text, sizeof text, "%" PRIu32, j->rules->lock_depth);

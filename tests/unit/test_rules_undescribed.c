@@ -19,6 +19,7 @@
 #define LOCKED       PREPARED "3>* " COMMIT(0, 1, a) GIVE_UP(0)
 #define MISSED       "1>* " PROPOSE(1, 1, b) "0>2 " PREPARE(1, 1, b) "1>2 " PREPARE(1, 1, b) "2>0 " PREPARE(1, 1, b)
 #define TURNS(proof) GIVE_UP(1) "2>* " STATEMENT("p", 2, 1, b) proof "}\n3>* " PREPARE(2, 1, b)
+#define BUNDLE       "1>3 {'t':'bundle'}\n"
 #define SIGNED       "[{'sig':'0123456789abcdefg'},{'sig':'123456789abcdefgh'}]"
 /* Only the next leader gets the view changes. */
 #define FOLLOWS(proof)                                                                                                 \
@@ -105,6 +106,18 @@ static void a_payload_or_a_quorum_that_never_voted_excuses_nothing(void **state)
     judge_all(histories, sizeof histories / sizeof *histories);
 }
 
+static void a_message_holds_no_votes_for_a_value_that_is_proposed_later(void **state)
+{
+    static const struct history histories[] = {
+        {TENDERMINT(""), LOCKED BUNDLE TURNS(""), "lock", "", false},
+        {TENDERMINT(""), LOCKED BUNDLE GIVE_UP(1) GIVE_UP(2) "3>* " PROPOSE(3, 1, b), "lock", "", false},
+        {TENDERMINT(""), LOCKED "1>0 " PROPOSE(1, 1, b) BUNDLE TURNS(""), "", "bundle", true},
+        {TENDERMINT(""), LOCKED BUNDLE "0!2 " PREPARE(1, 1, b) TURNS(""), "", "bundle", true},
+        {TENDERMINT("unlocks = true"), LOCKED BUNDLE TURNS(""), "", "bundle", true},
+    };
+    judge_all(histories, sizeof histories / sizeof *histories);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -112,6 +125,7 @@ int main(void)
         cmocka_unit_test(a_report_may_be_in_a_field_that_the_schema_lacks),
         cmocka_unit_test(a_proof_in_a_proposal_is_named),
         cmocka_unit_test(a_payload_or_a_quorum_that_never_voted_excuses_nothing),
+        cmocka_unit_test(a_message_holds_no_votes_for_a_value_that_is_proposed_later),
     };
     return cmocka_run_group_tests(tests, open_folder, close_folder);
 }
