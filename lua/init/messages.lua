@@ -144,7 +144,8 @@ local function open_envelopes(model, list)
   local has_paths = found.values.type or next(facts.list_rows(found)) -- a new layer would change their meaning
   if opened or (has_paths and not found.values.layers and not sheets.index(found.protocol, true).layers) then return end
   local field = lists.find(fields.list_common(calm, 0.9), function(field)
-    return (code.depth(field) == 1 or read_type_url(calm[1], field))
+    local is_single_any = read_type_url(calm[1], field) and not field:find("%[%d") -- a list holds attachments
+    return (code.depth(field) == 1 or is_single_any)
       and lists.share(calm, function(message) return messages.find_inner(model, message, field) end) > 0.9
   end)
   if not field then return end

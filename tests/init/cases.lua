@@ -124,9 +124,9 @@ local function wrap_in_any(kind, members)
   return ("Bs1"):pack(10, ("Bs1Bs1"):pack(10, "type.googleapis.com/" .. kind, 18, body))
 end
 
-local function expect_opened_any(stated)
+local function study_any(frame_proto, stated)
   local folder, replica = facts.name_draft(), { command = {}, environment = {}, mounts = {} }
-  local schemas = { host.create(folder, "frame.proto", FRAME_PROTO) }
+  local schemas = { host.create(folder, "frame.proto", frame_proto) }
   for _, kind in ipairs { "offer", "echo", "ready" } do
     schemas[#schemas + 1] = host.create(folder, kind .. ".proto", STEP_PROTO:format(kind))
   end
@@ -136,12 +136,17 @@ local function expect_opened_any(stated)
   local files = project.read({ replica, replica, replica, replica, environment = {} }, folder, found)
   files.schemas = schemas
   local run = make_run { wrap = wrap_in_any, frame = function(payload) return (">s4"):pack(payload) end }
-  local model = learn.outline(files, { run })
+  return learn.outline(files, { run })
+end
+
+local function expect_opened_any(stated)
+  local model = study_any(FRAME_PROTO, stated)
   assert(model.layer.name == "Frame" and model.layer.field == "payload.value")
   assert(model.proposal.message == "offer" and model.votes[2].message == "ready")
 end
 
 function cases.types()
+  assert(not study_any(FRAME_PROTO:gsub("{ google", "{ repeated google"), "").layer)
   expect_opened_any("")
   expect_opened_any([[schema = proto { "frame.proto", "offer.proto", "echo.proto", "ready.proto" },
     layers = { "Frame.payload.value" }, type = "Frame.payload.type_url",]])
