@@ -79,7 +79,7 @@ static void count_message(struct tc_oracle *o, const struct tc_observation *obse
 static bool is_failure(const struct tc_oracle *o, const struct tc_observation *observation)
 {
     const bool rotates = o->env->protocol->parent != NULL; /* its views change without failures */
-    if (observation->view.view == 0 || observation->view.view == o->view)
+    if (observation->view.view <= o->env->protocol->first_round || observation->view.view == o->view)
         return false;
     return !observation->view.active || (o->slots > 0 && !rotates);
 }

@@ -106,7 +106,7 @@ return attack "silent-leader" {
     if stays or skips or (s.led and s.sequence > 0 and e.sequence > s.sequence) then
       is_replaced(c, ("the others decided sequence %d without it"):format(e.sequence))
     else
-      goes_on(c, s.proposes or (view == s.view and view > 0))
+      goes_on(c, s.proposes or (view == s.view and view > c.first_round))
     end
     s.decided, s.last = e.sequence, view
   end,

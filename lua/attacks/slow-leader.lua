@@ -49,7 +49,7 @@ return attack "slow-leader" {
     if not m:has("view") then return end
     if c.gossips and c.rounds then -- each height has rounds and a leader of its own: the one that proposes
       if m.kind ~= "propose" then return end
-      if m.view > 0 then c.state.changes = c.state.changes + 1 end
+      if m.view > c.first_round then c.state.changes = c.state.changes + 1 end
     elseif m.from ~= c:leader(m.view) then
       return
     end

@@ -80,7 +80,8 @@ static void add_positions(struct tc_coverage *c)
         }
         counts[at]++;
     }
-    uint64_t sum = clamp_lag(top.view, c->protocol->views_restart ? 0 : c->decided_view, FAILED_MAX);
+    uint64_t sum =
+        clamp_lag(top.view, c->protocol->views_restart ? c->protocol->first_round : c->decided_view, FAILED_MAX);
     for (uint32_t i = 0; i < count; i++) /* a sum does not depend on the order */
         sum += tc_random_mix(positions[i], (uint64_t)(counts[i] > f) + (counts[i] >= c->n - f));
     add_state(c, SORT_POSITIONS, sum);

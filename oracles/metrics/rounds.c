@@ -58,7 +58,8 @@ void tc_metrics_round(struct tc_metrics *m, const struct tc_observation *observa
     }
     if (!later)
         return;
-    if (r->known && s->view > 0) /* rounds that failed before the first message are not counted */
+    if (r->known &&
+        s->view > m->protocol->first_round) /* rounds that failed before the first message are not counted */
         tc_metrics_view_changed(m, observation->time_ns);
     m->view = s->view > m->view ? s->view : m->view;
     r->known = true;

@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-/* Whether each sequence number begins with view 0, and passes the turn on as a failed view does. */
+/* Whether each sequence number begins with the first view, and passes the turn on as a failed view does. */
 static bool has_rounds(const struct tc_leaders *leaders, const struct tc_protocol *protocol)
 {
     return protocol->views_restart || leaders->rotates;
@@ -26,7 +26,7 @@ static bool advance(struct tc_leaders *leaders, const struct tc_protocol *protoc
 {
     const struct tc_turn *latest = &leaders->latest;
     leaders->rotates |= is_at(latest, turn->view, turn->sequence - 1) && latest->leader != turn->leader;
-    if (turn->view == 0 && is_at(latest, 0, turn->sequence - 1)) {
+    if (turn->view == protocol->first_round && is_at(latest, turn->view, turn->sequence - 1)) {
         leaders->has_stayed |= latest->leader == turn->leader;
         leaders->has_moved |= latest->leader != turn->leader;
     }
@@ -140,7 +140,7 @@ uint16_t tc_leaders_find(const struct tc_leaders *leaders, const struct tc_proto
     const struct tc_turn *turn = &leaders->turns[(view + sequence) % TC_TURNS_KEPT];
     const bool is_sticky = rounds && !powers && leaders->has_stayed && !leaders->has_moved;
     if (is_sticky && !is_at(turn, view, sequence)) {
-        const uint64_t begun = sequence == leaders->latest.sequence ? leaders->latest.view : 0;
+        const uint64_t begun = sequence == leaders->latest.sequence ? leaders->latest.view : protocol->first_round;
         return count_on(NULL, n, leaders->latest.leader, (int64_t)(view - begun));
     }
     if (!is_at(turn, view, sequence))

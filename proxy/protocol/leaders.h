@@ -21,7 +21,7 @@ struct tc_leaders {
     uint64_t decided;  /* 1 + the highest sequence number decided */
     uint64_t epoch;    /* the highest of a proposal; views may restart with it */
     bool rotates;      /* two sequence numbers in a row had different leaders in one view */
-    bool has_stayed, has_moved; /* two in a row had the same leader in view 0; different ones */
+    bool has_stayed, has_moved; /* two in a row had the same leader in the first view; different ones */
     struct tc_turn latest;
     struct tc_turn turns[TC_TURNS_KEPT]; /* by view + sequence */
 };

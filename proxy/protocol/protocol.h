@@ -224,6 +224,7 @@ struct tc_protocol {
 #define CAPABILITY(name) bool name;
 #include "capabilities.def"
 #undef CAPABILITY
+    uint8_t first_round; /* the view with which each sequence number begins, 0 or 1; 0 unless `views_restart` */
 
     const char *view_word, *sequence_word;  /* the protocol's own terms ("round"); NULL: "view", "sequence" */
     const char *prepare_word, *commit_word; /* its names of these phases ("prevote"); NULL: "prepare", "commit" */

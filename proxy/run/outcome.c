@@ -18,7 +18,7 @@ static bool is_view_change(const struct tc_protocol *protocol, const struct tc_m
     const struct tc_statement *s = m->statements;
     return m->statement_count > 0 &&
            (s->kind == TC_KIND_VIEW_CHANGE ||
-            (protocol->views_restart && s->kind == TC_KIND_VOTE && s->has_view && s->view > 0));
+            (protocol->views_restart && s->kind == TC_KIND_VOTE && s->has_view && s->view > protocol->first_round));
 }
 
 static void note_sent(struct tc_outcome_wait *wait, const struct tc_protocol *protocol, const struct tc_message *m)

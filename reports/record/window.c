@@ -170,7 +170,7 @@ static void observe_fact(struct tc_window *w, const struct tc_observation *o)
         r.view = o->view.view;
         r.active = o->view.active;
         put_record(w, &r);
-        if (!r.active || (w->protocol && w->protocol->views_restart && r.view > 0))
+        if (!r.active || (w->protocol && w->protocol->views_restart && r.view > w->protocol->first_round))
             tc_window_raise(w, TC_WINDOW_EVENT);
         return;
     default:

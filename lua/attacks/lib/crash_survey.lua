@@ -113,12 +113,12 @@ function Survey:note_decision(c, e)
     if self:get_situation(e.node) == "catch-up" then self:enter(e.node, "catch-up") end
     return
   end
-  local is_late_round = c.rounds and not e.view_unknown and e.view > 0
+  local is_late_round = c.rounds and not e.view_unknown and e.view > c.first_round
   for _, sighting in ipairs(is_late_round and {} or r.sightings) do
     self:add_crashes(c, sighting)
   end
   r.is_restarted = false
-  local leads = c:leader(c.rounds and 0 or c.view, e.sequence + 1) == e.node
+  local leads = c:leader(c.rounds and c.first_round or c.view, e.sequence + 1) == e.node
   self:enter(e.node, leads and r.is_voter and "proposal" or "decision")
 end
 

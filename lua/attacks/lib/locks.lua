@@ -83,7 +83,7 @@ end
 -- of it if it can.
 local function choose_group(c, s, leader, round)
   local group, rest =
-    { [leader] = true }, list_except(c, { [leader] = true, [c:leader(round + 1, s.height)] = true }, s.groups[0] or {})
+    { [leader] = true }, list_except(c, { [leader] = true, [c:leader(c.first_round + round + 1, s.height)] = true }, s.groups[0] or {})
   for i = 1, math.min(c.n - c.f - c.quorum, #rest) do
     group[rest[i]] = true
   end
@@ -132,7 +132,7 @@ local function crash_others(c, s)
 end
 
 local function handle_round(c, s, m, signer)
-  local round = m.view
+  local round = m.view - c.first_round
   if m.kind == "view_change" then
     return round == 1 and s.groups[0] and s.groups[0][signer] and hold(HELD, "round 1 is not to hear of the first lock")
       or nil
@@ -177,7 +177,7 @@ function locks.handle_message(c, s, m)
   if m.sequence > s.height then return end_try(c, s, "the height was decided all the same") end
   if m.sequence < s.height then return end
   local signer = m:has("signer") and m.signer or m.from
-  if m.view <= 1 then return handle_round(c, s, m, signer) end
+  if m.view <= c.first_round + 1 then return handle_round(c, s, m, signer) end
   s.left[signer] = true
   if #list_except(c, s.left, s.down or {}) == 0 then end_try(c, s, "too few replicas voted to commit in round 1") end
 end

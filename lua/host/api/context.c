@@ -31,6 +31,7 @@ enum field {
     F_TRACKS_PEERS,
     F_AUTHENTICATED,
     F_ROUNDS,
+    F_FIRST_ROUND,
     F_PHASE,
     F_TYPES,
     F_RULES,
@@ -62,6 +63,7 @@ static const struct {
               {"tracks_peers", F_TRACKS_PEERS},
               {"authenticated", F_AUTHENTICATED},
               {"rounds", F_ROUNDS},
+              {"first_round", F_FIRST_ROUND},
               {"phase", F_PHASE},
               {"types", F_TYPES},
               {"rules", F_RULES},
@@ -487,6 +489,9 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
         break;
     case F_ROUNDS:
         lua_pushboolean(L, script->protocol->views_restart);
+        break;
+    case F_FIRST_ROUND:
+        lua_pushinteger(L, script->protocol->first_round);
         break;
     case F_RULES:
         tc_lua_push_rules(L);

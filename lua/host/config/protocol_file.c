@@ -128,6 +128,7 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     d->authenticates_links = lua_toboolean(r->L, -1);
     lua_getfield(r->L, table, "rounds");
     d->has_rounds = lua_toboolean(r->L, -1);
+    tc_read_integer(r, table, "", "first_round", 0, 1, &d->first_round);
     lua_settop(r->L, table + 1);
 }
 

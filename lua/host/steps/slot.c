@@ -97,7 +97,7 @@ static bool take_proposal(struct tc_slot_search *search, const struct tc_protoco
     *slot = (struct tc_tested_slot){.view = turn.view, .sequence = turn.sequence, .has_sequence = s->has_sequence};
     if (protocol->views_restart) {
         slot->shape = TC_SLOT_IN_ROUNDS;
-        return turn.view == 0 && (!protocol->gather || search->proposals > GATHERED_SKIPS);
+        return turn.view == protocol->first_round && (!protocol->gather || search->proposals > GATHERED_SKIPS);
     }
     slot->epoch = s->epoch;
     slot->has_epoch = s->has_epoch;
@@ -120,8 +120,10 @@ bool tc_slot_choose(struct tc_slot_search *search, const struct tc_protocol *pro
     if (call->kind == TC_CALL_BEGIN)
         *search = (struct tc_slot_search){.latest = leaders->latest, .begun_ns = call->now_ns};
     if (call->kind == TC_CALL_DECIDE && protocol->views_restart && is_between_heights(env, &leaders->latest, progress))
-        *slot = (struct tc_tested_slot){
-            .sequence = leaders->latest.sequence + 1, .shape = TC_SLOT_IN_ROUNDS, .has_sequence = true};
+        *slot = (struct tc_tested_slot){.view = protocol->first_round,
+                                        .sequence = leaders->latest.sequence + 1,
+                                        .shape = TC_SLOT_IN_ROUNDS,
+                                        .has_sequence = true};
     else if (call->kind != TC_CALL_MESSAGE || !take_proposal(search, protocol, call, slot))
         return false;
     for (uint32_t node = 0; node < env->cluster->n; node++)

@@ -2,6 +2,7 @@
 #include "filter.h"
 
 #include "proxy/base/names.h"
+#include "proxy/base/noun.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -15,7 +16,7 @@ static void add_noun(struct tc_text *t, const char *word)
     for (size_t i = 0; i < sizeof nouns / sizeof *nouns; i++)
         if (strcmp(word, nouns[i][0]) == 0)
             word = nouns[i][1];
-    tc_text_add(t, "%s %s", strchr("aeiouAEIOU", word[0]) ? "an" : "a", word);
+    tc_text_add(t, "%s %s", strchr("aeiouAEIOU", word[0]) ? "an" : "a", tc_noun_of_type(word).text);
 }
 
 static void add_number(struct tc_text *t, const char *before, uint64_t number, uint64_t origin)

@@ -233,11 +233,12 @@ function ballots.is_vouched_for(rules, step, doubt)
 end
 
 ---The traitor's vote, signed for the view before its own.
+---@param c turncoat.Context
 ---@param b Ballot
 ---@return Message? vote
 ---@return string? why if there is none
-function ballots.from_earlier_view(_, b)
-  if b.vote:has("view") and b.vote.view == 0 then return nil, "the slot is in the first view" end
+function ballots.from_earlier_view(c, b)
+  if b.vote:has("view") and b.vote.view == c.first_round then return nil, "the slot is in the first view" end
   return change(b, "view", b.vote:has("view") and b.vote.view - 1 or 0)
 end
 

@@ -16,7 +16,7 @@ function change.open(c, suits, is_prepared)
   local calm = 0 -- slots in a row that were proposed in view 0
   local s = not is_absent
     and scene.open(c, function(s)
-      calm = s.view == 0 and calm + 1 or 0
+      calm = s.view == c.first_round and calm + 1 or 0
       -- A failed round may shift the order of leaders, which c:leader then learns anew.
       if c.rules.rounds and traffic.has_shifted and calm < c.n then return false end
       s.next_view, s.next_leader, s.loses_proposal = s.view + 1, c:leader(s.view + 1, s.sequence), not is_prepared

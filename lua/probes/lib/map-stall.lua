@@ -197,7 +197,8 @@ local function await_slot(c, take)
   function on_proposal(m, leaders_votes)
     if traffic.count < mesh_until and c.now < began + 3 * c.view_timeout and not has_mesh(c) then return end
     local slot = traffic.get_place(m)
-    if traffic.count < (first_slot or 2) or not has_everyone(c) or shape.of(c).rounds and slot.view > 0 then return end
+    local is_late_round = shape.of(c).rounds and slot.view > c.first_round
+    if traffic.count < (first_slot or 2) or not has_everyone(c) or is_late_round then return end
     if slot.view >> 62 ~= 0 or slot.sequence >> 62 ~= 0 then return end -- the cluster has followed a variant there
     slot.value, slot.leader, slot.early = m.value, traffic.author(m), leaders_votes
     if take(slot) then on_proposal = nil end

@@ -173,7 +173,7 @@ end
 ---@return integer
 function scene.foresee_leader(c, views)
   if not shape.of(c).rounds then return c:leader(c.view + views) end
-  return c:leader(views, find_front(c) + (traffic.is_calm and 1 or 2))
+  return c:leader(c.first_round + views, find_front(c) + (traffic.is_calm and 1 or 2))
 end
 
 -- Waits for the condition, but not for long once the cluster has gone on by so many slots. Those may also show only in

@@ -165,10 +165,10 @@ local function note_proposal(c, m)
     and newest
     and m:has("sequence")
     and m.sequence == newest.sequence + 1
-    and m.view == 0
+    and m.view == c.first_round
   traffic.has_shifted = traffic.has_shifted or is_next and newest.successor ~= traffic.author(m)
   newest = get_place(m)
-  newest.successor = shape.of(c).rounds and c:leader(0, math.max(newest.sequence + 1, 0))
+  newest.successor = shape.of(c).rounds and c:leader(c.first_round, math.max(newest.sequence + 1, 0))
   newest.author, newest.value = traffic.author(m), m.value
   local early, later, is_fresh = {}, {}, true
   for _, vote in ipairs(ahead) do

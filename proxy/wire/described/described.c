@@ -288,6 +288,7 @@ static void add_stated_capabilities(struct tc_protocol *base, const struct tc_de
     base->gossips = d->gossips;
     base->backs_off = d->backs_off;
     base->views_restart = d->has_rounds;
+    base->first_round = d->has_rounds ? (uint8_t)d->first_round : 0;
     base->only_complains = d->rules && d->rules->complains;
     base->is_undecoded = d->frame.kind == TC_FRAME_RAW;
     base->is_whole_connection = d->frame.kind == TC_FRAME_CONNECTION;

@@ -327,6 +327,7 @@ struct tc_description {
     uint8_t phase_order[TC_PHASE_COUNT];         /* empty: not stated */
     const char *value_names[TC_VALUE_NAMES_MAX]; /* the keys of `names` in proposals; NULL: no more */
     bool has_rounds;                             /* views restart with each sequence number */
+    uint64_t first_round;                        /* tc_protocol.first_round */
     const struct tc_rules *rules;                /* NULL: none */
     /* What replicas are called on the wire: a number or a text for each; none: their own numbers. */
     bool has_names;
