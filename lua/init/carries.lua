@@ -181,7 +181,8 @@ function search(model, list, carrier, depth, body)
   for _, objects in ipairs(depth <= DEPTH_MAX and list_parts(model, lists.sample(list, SAMPLES)) or {}) do
     local field = body and body .. "." .. objects.key
     local is_own_body = field and lists.set(list_roots(carrier))[field]
-    local known = not is_own_body and recognise(model, objects, carrier)
+    local holds_type = field and code.is_within(model.typing.field or "", field) -- so it is no message of another type
+    local known = not is_own_body and not holds_type and recognise(model, objects, carrier)
     if known and known.row ~= carrier then
       local is_whole = known.root == "m" and not model.layer
       found[#found + 1] = { path = objects.key, row = is_whole and known.row or rebase(known.row, known.root) }

@@ -63,7 +63,7 @@ function confirmation.stage(setup, cluster, certificates)
     if not report then break end
     for _, shown in ipairs(SHOWN) do
       for name, outcome in pairs(report[shown[1]]) do
-        all[shown[1]][name] = outcome
+        all[shown[1]][tostring(name)] = outcome -- host.json turns a numeric type into a number
       end
     end
     all.tried = lists.join { all.tried, report.tried }

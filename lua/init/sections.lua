@@ -3,7 +3,7 @@
 local code, frames, lists, project = host.use "code", host.use "frames", host.use "lists", host.use "project"
 local rows, signatures, stacks = host.use "rows", host.use "signatures", host.use "stacks"
 local facts, patterns, questions = host.use "facts", host.use "patterns", host.use "questions"
-local families = require "init.families"
+local families, fields = require "init.families", require "init.fields"
 local standard = require "init.standard"
 local sections = {}
 
@@ -278,6 +278,20 @@ local function describe_slow_path(model)
     or nil
 end
 
+local function describe_first_round(model)
+  local row = model.proposal
+  if not model.has_rounds or not row.view then return nil end
+  local is_proposed = lists.set(lists.map(row.own, function(message) return fields.number(message, row.view) or 0 end))
+  if is_proposed[0] or not is_proposed[1] then return nil end
+  return {
+    basis = "seen",
+    label = "rounds",
+    summary = "counted from 1",
+    evidence = ("none of %d proposals was for round 0"):format(#row.own),
+    entries = { "first_round = 1" },
+  }
+end
+
 local function describe_leader(model)
   local leader = model.leader
   local parameters = (leader.formula or ""):find("sequence") and "view, n, sequence" or "view, n"
@@ -406,6 +420,39 @@ local function describe_unverified(model)
     )
 end
 
+-- Whether an entry inside the owner's row has a signer, but no `sign`.
+local function carries_unsigned(stated)
+  return lists.find(lists.keys(stated.carries or {}), function(path)
+    local inner = stated.carries[path]
+    if type(inner) ~= "table" or not inner.made then return false end
+    return (inner.signer and inner.sign == nil) or carries_unsigned(inner)
+  end)
+end
+
+-- The owner's `sign` names a field of the whole message, so it does not apply to a part that is carried alone.
+local function describe_carried_signatures(model)
+  local into = (model.project.facts.values.sign or {}).into
+  if type(into) ~= "string" then return nil end
+  local function is_signed_part(item)
+    local root = item.row.root or "m"
+    if root ~= "m" and code.is_within("m." .. into, root) then return true end
+    return not item.row.key and lists.find(item.row.carries or {}, is_signed_part)
+  end
+  local open = name_rows(
+    model,
+    function(row)
+      return lists.find(row.carries or {}, is_signed_part) and (not row.stated or carries_unsigned(row.stated))
+    end
+  )
+  if open == "" then return nil end
+  return describe_unknown(
+    ("how the messages inside %s are signed"):format(open),
+    ("They have no field %s. Give each entry in `carries` its own `sign`, or forged proofs have wrong signatures"):format(
+      into
+    )
+  )
+end
+
 local function describe_inner(model)
   local found = lists.map(model.votes, function(row)
     local field = signatures.find_inner(row)
@@ -506,6 +553,7 @@ function sections.list(model, folder)
       describe_messages,
       standard.describe_steps,
       describe_gossip,
+      unless_stated("first_round", "rounds", describe_first_round),
       unless_stated("leader", "leader", describe_leader),
       describe_decisions,
       describe_pace,
@@ -525,12 +573,14 @@ function sections.list(model, folder)
       describe_unseen,
       describe_unmatched,
       describe_slow_path,
+      unless_stated("first_round", "rounds", describe_first_round),
       unless_stated("leader", "leader", describe_leader),
       describe_decisions,
       describe_pace,
       unless_stated("loss", "catch-up", describe_loss),
       unless_stated("sign", "signatures", describe_signatures),
       describe_unverified,
+      describe_carried_signatures,
       describe_inner,
       unless_stated("second", "forgery", describe_second),
       unless_stated("rules", "rules", describe_rules),

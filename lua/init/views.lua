@@ -142,7 +142,8 @@ local function classify_change(model, row, silenced)
           and other ~= row.signer
           and other ~= model.typing.field
           and sent[1].parents[other] == sent[1].parents[field]
-        if is_beside and model.has_rounds and other == model.votes[1].sequence then return 2 end
+        local is_as_in_votes = model.has_rounds and other == model.votes[1].sequence
+        if is_as_in_votes and (is_beside or field == model.votes[1].view) then return 2 end
         return is_beside
           and lists.all(
             peers,

@@ -32,6 +32,14 @@ static void test_families_are_matched(void **state)
         run_case("../../tests/init/families", names[i]);
 }
 
+static void test_nested_bodies_are_read(void **state)
+{
+    (void)state;
+    const char *const names[] = {"first_round", "roles", "carried_signatures", "numeric_types"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        run_case("../../tests/init/nested", names[i]);
+}
+
 #define CASE(text)                                                                                                     \
     {                                                                                                                  \
         .name = (text), .test_func = test_case_passes, .initial_state = (char[])                                       \
@@ -43,6 +51,7 @@ static void test_families_are_matched(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_families_are_matched),
+                                       cmocka_unit_test(test_nested_bodies_are_read),
                                        CASE("frames"),
                                        CASE("types"),
                                        CASE("digests"),
