@@ -1,6 +1,7 @@
 -- Writes the entries `says` and `sign` of a protocol file.
 local carries, code, lists = host.use "carries", host.use "code", host.use "lists"
 local names, signatures, values = host.use "names", host.use "signatures", host.use "values"
+local facts = require "init.facts"
 local rows = {}
 
 local WIDTH = 110 -- of a row on one line
@@ -38,9 +39,20 @@ function rows.find_common_signing(model)
   return (lists.best(lists.group(model.rows, "signing"), function(same) return #same > 1 and #same end) or {}).key
 end
 
+-- Whether the step lacks the signature that votes have. Without a schema its row must say so, or it cannot be forged.
+local function is_unsigned_step(model, row, field)
+  if model.schema or not TESTED[row.kind] or not row.all or row.signature then return false end
+  if not field or field ~= model.votes[1].signature then return false end
+  return not lists.find(row.all, function(message) return message.values[field] end)
+end
+
 local function write_own_signing(model, row)
-  if model.project and model.project.facts.entries.sign then return nil end
+  if model.project and model.project.facts.entries.sign then
+    local stated = model.project.facts.values.sign
+    return type(stated) == "table" and is_unsigned_step(model, row, facts.express(stated.into)) and "false" or nil
+  end
   local common, signing = rows.find_common_signing(model), (row.base or row).signing
+  if common and is_unsigned_step(model, row, common.into) then return "false" end
   if signing and signing == common and not row.base then return nil end
   local has_field = common
     and (

@@ -1,7 +1,7 @@
 -- The cases of tests/unit/test_init_defects.c. A defect of the program must lead to a question, and not to a weaker
 -- description or suite. Each defect has a correct twin, about which init must not ask.
 local facts, learn, lists = require "init.facts", require "init.learn", require "init.lists"
-local project, suite = require "init.project", require "init.suite"
+local project, rows, suite = require "init.project", require "init.rows", require "init.suite"
 local conformance, nouns = require "init.conformance", require "probes.lib.nouns"
 local divergence = require "init.divergence"
 
@@ -25,7 +25,8 @@ local function make_run(log, signer, liar)
   local function broadcast(from, time, kind, at, lie)
     local value = lie or digest(at)
     local text = ('{"type":"%s","view":0,"seq":%d,"digest":"%s","node":%d}'):format(kind, at, value, from)
-    if signer then text = ('%s,"sig":"%s"}'):format(text:sub(1, -2), signer(from, text)) end
+    local signature = signer and signer(from, text)
+    if signature then text = ('%s,"sig":"%s"}'):format(text:sub(1, -2), signature) end
     for to = 0, 3 do
       local side = links[4 * from + to] or { from = from, to = to, is_dialler = true, is_http = false, pieces = {} }
       if not side.bytes and to ~= from then table.insert(run.sides, side) end
@@ -135,6 +136,9 @@ function cases.signatures()
   expect_question(correct, nil)
   local function spoil(node, text) return sign(node, node == 1 and text:find "commit" and text .. "x" or text) end
   expect_question(complete(spoil), "signatures of the type commit")
+  local function sign_votes(node, text) return not text:find "propose" and sign(node, text) end
+  assert(rows.write(complete(sign_votes)):find "propose {[^\n]*sign = false")
+  assert(not rows.write(correct):find "sign = false")
 end
 
 function cases.double_votes()
