@@ -441,10 +441,8 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
     const struct tc_cluster *cluster = script->env.cluster;
     switch (field) {
     case F_N:
-        lua_pushinteger(L, cluster->n);
-        break;
     case F_F:
-        lua_pushinteger(L, cluster->f);
+        lua_pushinteger(L, field == F_N ? cluster->n : cluster->f);
         break;
     case F_QUORUM:
         tc_lua_push_quorum(L, script);
