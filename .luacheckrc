@@ -9,7 +9,7 @@ read_globals = {    -- of protocol files (reference/manual/protocol.md)
   "tcp", "http", "grpc", "websocket", "length", "varint", "delimited", "connection", "custom", "proto", "json", "msgpack", "layout",
   "adapter", "ed25519", "ecdsa", "rsa", "hmac", "endpoint", "call", "log", "from_hex", "base64", "from_base64", "sha256", "crc32",
   "rlp", "from_rlp", "rlp_number", "compress", "decompress", "json_rpc", "ethereum_blocks",
-  "from_der", "bitmap", "settings",
+  "from_der", "bitmap", "settings", "unconfirmed",
   "proposal", "quorum", "some", "previous", "later", "carried", "chain", "any", "all", "preset", "pbft", "ibft", "hotstuff", "tendermint",
   "consecutive", "locked", "diem", "extends", "simplex",
 }

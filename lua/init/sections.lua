@@ -295,6 +295,8 @@ end
 local function describe_leader(model)
   local leader = model.leader
   local parameters = (leader.formula or ""):find("sequence") and "view, n, sequence" or "view, n"
+  local rule = leader.formula and ("function(%s) return %s end"):format(parameters, leader.formula)
+  if rule and model.shows_marks then rule = ("unconfirmed(%s)"):format(rule) end -- the order may change later
   return {
     basis = leader.leaders > 1 and "seen" or "guess",
     label = "leader",
@@ -302,9 +304,7 @@ local function describe_leader(model)
     evidence = leader.leaders > 1
         and ("this fits %d proposals from %d leaders"):format(leader.proposals, leader.leaders)
       or "only one leader was seen",
-    entries = {
-      leader.formula and write_function("leader", parameters, "return " .. leader.formula) or 'leader = "who proposes"',
-    },
+    entries = { "leader = " .. (rule or '"who proposes"') },
   }
 end
 

@@ -35,6 +35,12 @@ struct listener {
     struct tc_oracle *oracle;
 };
 
+/* What the run has shown about a function `leader` that is marked as unconfirmed. */
+struct leader_watch {
+    enum { LEADER_UNMARKED, LEADER_FITS, LEADER_CONTRADICTED } state;
+    uint64_t next_view, next_sequence; /* a proposal below both is not the first of its slot */
+};
+
 struct tc_judge {
     const char *speed_ignored; /* the reason of tc_judge_ignore_speed; NULL: none */
     struct tc_judge_config config;
@@ -79,6 +85,7 @@ struct tc_judge {
     struct tc_excuses *excuses; /* owned; the oracles of a group use those of the cluster's judge */
     struct tc_pace pace;
     struct tc_resets resets;
+    struct leader_watch leader;
     size_t check_count, aside_count, claim_count;
     char discarded[1];
     /* placed last: tc_judge_new does not zero them */
@@ -123,6 +130,8 @@ void tc_judge_list_claims(struct tc_judge *judge);
 
 /* ---- marks.c ---- */
 
+/* Compares a message that a node has sent with the marked function `leader`. Call it before the oracles get it. */
+void tc_judge_watch_leader(struct tc_judge *judge, const struct tc_message *m);
 /* The mark on which the finding rests, as tc_audit_find_mark gives it; NULL: none. */
 const char *tc_judge_find_mark(const struct tc_judge *judge, const struct subscriber *subscriber,
                                const struct tc_finding *finding);

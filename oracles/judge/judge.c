@@ -10,7 +10,9 @@
 #include "oracles/facts/proofs.h"
 #include "oracles/facts/unread.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/protocol/auditor.h"
 #include "proxy/protocol/relay.h"
+#include "proxy/protocol/roles.h"
 
 static bool is_oracle_disabled(const struct tc_judge_config *config, const struct tc_oracle_class *oracle)
 {
@@ -96,6 +98,8 @@ struct tc_judge *tc_judge_new(const struct tc_judge_config *config)
     judge->n = config->env.cluster->n;
     judge->f = tc_protocol_bearable(config->env.cluster);
     judge->faults.healed_ns = 0;
+    if (tc_audit_find_mark(config->protocol, TC_ROLE_LEADER, ""))
+        judge->leader.state = LEADER_FITS;
     tc_pace_state(&judge->pace, config->pace_ns);
     judge->env = (struct tc_oracle_env){.protocol = config->protocol,
                                         .protocol_env = config->env,
@@ -197,6 +201,8 @@ static void feed_message(struct tc_judge *judge, const struct tc_observation *ob
         return;
     if (observation->message.sent)
         tc_nodeset_add(&judge->spoken, observation->message.message->from);
+    if (judge->leader.state == LEADER_FITS && observation->message.sent && !judge->groups)
+        tc_judge_watch_leader(judge, observation->message.message);
     uint32_t wanted = message_kinds(observation->message.message);
     uint32_t flags = judge->groups ? 0 : tc_votes_observe(judge->env.votes, observation);
     uint64_t listening = 0;

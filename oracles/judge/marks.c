@@ -14,15 +14,33 @@ static const struct {
     const char *cause; /* NULL: any */
     uint32_t roles;
 } grounds[] = {
-    {&tc_oracle_lock, NULL, TC_ROLES_CONSENSUS},
+    {&tc_oracle_justification, NULL, TC_ROLE_LEADER},
+    {&tc_oracle_lock, NULL, TC_ROLES_CONSENSUS | TC_ROLE_LEADER},
     {&tc_oracle_accountability, NULL, TC_ROLES_CONSENSUS},
-    {&tc_oracle_certificate_validity, NULL, TC_ROLES_VOTES | TC_ROLES_CHANGES | TC_ROLE(TC_KIND_CERTIFICATE)},
+    {&tc_oracle_certificate_validity, NULL,
+     TC_ROLES_VOTES | TC_ROLES_CHANGES | TC_ROLE(TC_KIND_CERTIFICATE) | TC_ROLE_LEADER},
     {&tc_oracle_certificate_uniqueness, NULL, TC_ROLE(TC_KIND_CERTIFICATE)},
     {&tc_oracle_durability, "broken-promise", TC_ROLE(TC_KIND_VIEW_CHANGE)},
     {&tc_oracle_participation, NULL, TC_ROLES_VOTES},
     {&tc_oracle_replica_progress, "not-voting", TC_ROLES_VOTES},
     {&tc_oracle_replica_progress, "joined-not-voting", TC_ROLES_VOTES},
 };
+
+/* Only the first proposal of a slot counts. A later one may be a relayed copy, or compete with that of the leader. */
+void tc_judge_watch_leader(struct tc_judge *judge, const struct tc_message *m)
+{
+    const struct tc_protocol *protocol = judge->config.protocol;
+    const struct tc_statement *s = m->statements;
+    struct leader_watch *watch = &judge->leader;
+    if (m->statement_count == 0 || s->kind != TC_KIND_PROPOSE || s->signer != m->from || m->from >= judge->n)
+        return;
+    if (s->view < watch->next_view && s->sequence < watch->next_sequence)
+        return;
+    watch->next_view = s->view + 1;
+    watch->next_sequence = s->sequence + 1;
+    if (protocol->proposer(protocol, &judge->config.env, s->view, s->sequence) != s->signer)
+        watch->state = LEADER_CONTRADICTED;
+}
 
 const char *tc_judge_find_mark(const struct tc_judge *judge, const struct subscriber *subscriber,
                                const struct tc_finding *finding)
@@ -32,6 +50,8 @@ const char *tc_judge_find_mark(const struct tc_judge *judge, const struct subscr
     for (size_t i = 0; i < sizeof grounds / sizeof *grounds; i++)
         if (grounds[i].oracle == oracle && (!grounds[i].cause || strcmp(grounds[i].cause, finding->cause) == 0))
             roles |= grounds[i].roles;
+    if (judge->leader.state != LEADER_CONTRADICTED)
+        roles &= ~TC_ROLE_LEADER;
     return tc_audit_find_mark(judge->config.protocol, roles, oracle == &tc_oracle_justification ? finding->rule : "");
 }
 

@@ -109,7 +109,7 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     d->is_leaderless = lua_isboolean(r->L, -1) && !lua_toboolean(r->L, -1);
     d->leader_proposes |= d->is_leaderless;
     lua_settop(r->L, table + 1);
-    d->leader = d->leader_proposes ? -1 : read_function(r, file, table, "leader");
+    d->leader = d->leader_proposes ? -1 : tc_protocol_read_leader(r, file, table);
     d->second = read_function(r, file, table, "second");
     d->is_loss_assumed = !tc_read_choice(r, table, "", "loss", losses, 3, &loss);
     d->loss = loss_of[loss];

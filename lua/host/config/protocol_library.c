@@ -147,6 +147,7 @@ void tc_protocol_open_api(lua_State *L)
                                          {"decode", decode_fields},
                                          {"prefix", make_prefix},
                                          {"from_json", read_json},
+                                         {"unconfirmed", tc_protocol_mark_function},
                                          {NULL, NULL}};
     tc_api_open(L);
     lua_settop(L, 2);

@@ -1,4 +1,4 @@
-/* Reads the marks `unconfirmed` in the entries of `says`, and tells which roles each rule reads. */
+/* Reads the marks `unconfirmed` in the entries of `says` and on `leader`, and tells which roles each rule reads. */
 #include "protocol_read.h"
 
 #include "oracles/facts/text.h"
@@ -46,6 +46,20 @@ static bool is_markable(const char *word)
     return strcmp(word, "role") == 0;
 }
 
+static void append_mark(struct tc_reader *r, struct tc_protocol_file *file, uint32_t roles, const char *text)
+{
+    struct tc_protocol_mark *mark = tc_arena_alloc(&file->texts, sizeof *mark);
+    if (!mark) {
+        tc_read_fail(r, MARK_KEY, MARK_KEY ": out of memory");
+        return;
+    }
+    *mark = (struct tc_protocol_mark){.roles = roles, .text = tc_protocol_text(r, file, text)};
+    struct tc_protocol_mark **end = &file->marks;
+    while (*end)
+        end = &(*end)->next;
+    *end = mark;
+}
+
 /* Adds the word on top as a mark of the rows from `row` on. */
 static void add_mark(struct tc_reader *r, struct tc_protocol_file *file, const char *place, uint32_t row)
 {
@@ -56,11 +70,6 @@ static void add_mark(struct tc_reader *r, struct tc_protocol_file *file, const c
                         "\"role\", or keys of the entry such as { \"view\", \"parent\" }", -1);
         return;
     }
-    struct tc_protocol_mark *mark = tc_arena_alloc(&file->texts, sizeof *mark);
-    if (!mark) {
-        tc_read_fail(r, MARK_KEY, "says: out of memory");
-        return;
-    }
     char text[TC_AUDIT_TEXT_SIZE];
     struct tc_text t = tc_text_begin(text, sizeof text);
     tc_text_add(&t, "%sthe %s of `%.60s` is unconfirmed (if the line is right, delete its `" MARK_KEY "`)", place,
@@ -68,13 +77,10 @@ static void add_mark(struct tc_reader *r, struct tc_protocol_file *file, const c
                 : strcmp(word, "carries") == 0 ? "content"
                                                : word,
                 d->rows[row].name);
-    *mark = (struct tc_protocol_mark){.text = tc_protocol_text(r, file, text)};
+    uint32_t roles = 0;
     for (; row <= d->says_count; row++)
-        mark->roles |= find_marked_roles(&d->rows[row], word);
-    struct tc_protocol_mark **end = &file->marks;
-    while (*end)
-        end = &(*end)->next;
-    *end = mark;
+        roles |= find_marked_roles(&d->rows[row], word);
+    append_mark(r, file, roles, text);
 }
 
 void tc_protocol_read_marks(struct tc_reader *r, struct tc_protocol_file *file, int table, uint32_t row)
@@ -91,6 +97,35 @@ void tc_protocol_read_marks(struct tc_reader *r, struct tc_protocol_file *file, 
         lua_pop(r->L, 1);
     }
     lua_settop(r->L, top);
+}
+
+int tc_protocol_mark_function(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TFUNCTION);
+    lua_newtable(L);
+    lua_pushvalue(L, 1);
+    lua_setfield(L, -2, MARK_KEY);
+    tc_protocol_locate_mark(L, lua_gettop(L));
+    return 1;
+}
+
+int tc_protocol_read_leader(struct tc_reader *r, struct tc_protocol_file *file, int table)
+{
+    const int top = lua_gettop(r->L), entry = top + 1;
+    int function;
+    if (!r->code && lua_getfield(r->L, table, "leader") == LUA_TTABLE &&
+        lua_rawgeti(r->L, entry, PLACE_INDEX) == LUA_TSTRING && lua_getfield(r->L, entry, MARK_KEY) == LUA_TFUNCTION) {
+        char text[TC_AUDIT_TEXT_SIZE];
+        struct tc_text t = tc_text_begin(text, sizeof text);
+        tc_text_add(&t, "%s`leader` is unconfirmed and does not fit this run (if it is right, delete `" MARK_KEY "`)",
+                    lua_tostring(r->L, -2));
+        function = tc_protocol_function(r, file, "leader");
+        append_mark(r, file, TC_ROLE_LEADER, text);
+    } else {
+        function = tc_protocol_entry(r, file, table, "leader");
+    }
+    lua_settop(r->L, top);
+    return function > 0 ? function : -1;
 }
 
 /* ---- what the rules read ---- */

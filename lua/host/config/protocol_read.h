@@ -129,6 +129,10 @@ void tc_protocol_set_carries(struct tc_reader *r, struct tc_protocol_file *file,
 void tc_protocol_locate_mark(lua_State *L, int table);
 /* Reads `unconfirmed` of the entry at `table`, which has the rows from `row` to the latest. */
 void tc_protocol_read_marks(struct tc_reader *r, struct tc_protocol_file *file, int table, uint32_t row);
+/* unconfirmed(function): a table with the function and the line of the call. */
+int tc_protocol_mark_function(lua_State *L);
+/* Reads the function `leader` of the file at `table`, and its mark. Returns the function's number; -1: none. */
+int tc_protocol_read_leader(struct tc_reader *r, struct tc_protocol_file *file, int table);
 /* tc_auditor.find_mark */
 const char *tc_protocol_find_mark(const struct tc_protocol *self, uint32_t roles, const char *rule);
 
