@@ -277,7 +277,9 @@ static void explain_outcome(const struct tc_protection *p, enum tc_misbehaviour 
     if (misbehaviours[which].scope != ONCE && phase != TC_PHASE_NONE && out->outcome <= TC_SIGHTING_MISSED)
         tc_text_add(&t, " in the phase `%s`", tc_protocol_phase_name(p->config.protocol, phase));
     if (out->outcome == TC_SIGHTING_MISSED && by->undescribed[0])
-        tc_text_add(&t, ". '%s' could carry votes: describe it in `says`, or name it in rules.ignore", by->undescribed);
+        tc_text_add(
+            &t, ". '%s' could carry votes: describe it with `sign` or `carries` in `says`, or name it in rules.ignore",
+            by->undescribed);
 }
 
 static void test_misbehaviour(struct tc_protection *p, enum tc_misbehaviour which, struct tc_sighting *out)
