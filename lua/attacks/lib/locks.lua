@@ -83,7 +83,8 @@ end
 -- of it if it can.
 local function choose_group(c, s, leader, round)
   local group, rest =
-    { [leader] = true }, list_except(c, { [leader] = true, [c:leader(c.first_round + round + 1, s.height)] = true }, s.groups[0] or {})
+    { [leader] = true },
+    list_except(c, { [leader] = true, [c:leader(c.first_round + round + 1, s.height)] = true }, s.groups[0] or {})
   for i = 1, math.min(c.n - c.f - c.quorum, #rest) do
     group[rest[i]] = true
   end
