@@ -447,9 +447,8 @@ local function describe_carried_signatures(model)
   if open == "" then return nil end
   return describe_unknown(
     ("how the messages inside %s are signed"):format(open),
-    ("They have no field %s. Give each entry in `carries` its own `sign`, or forged proofs have wrong signatures"):format(
-      into
-    )
+    ("They have no field %s. "):format(into)
+      .. "Give each entry in `carries` its own `sign`, or forged proofs have wrong signatures"
   )
 end
 
