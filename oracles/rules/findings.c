@@ -15,6 +15,18 @@ static const struct slot_notes *find_notes(const struct tc_ballots *store, uint6
     return slot ? slot->data : NULL;
 }
 
+/* Whether nothing of this sequence number's earlier rounds was read. What ended them precedes its first proposal. */
+static bool follows_empty_rounds(const struct tc_justifier *j, const struct place *at)
+{
+    const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
+    if (!j->rules->has_rounds || !slot)
+        return false;
+    for (const struct tc_ballot *b = slot->newest; b; b = b->older)
+        if (b->key.view < at->view)
+            return false;
+    return true;
+}
+
 uint64_t tc_rules_since(const struct tc_justifier *j, const struct place *at)
 {
     const struct shortfall *lack = &j->shortfall;
@@ -25,7 +37,8 @@ uint64_t tc_rules_since(const struct tc_justifier *j, const struct place *at)
         return then ? then->proposed : 0;
     }
     const bool is_about_view = (at->is_entry || at->needs_changes) && j->changes != j->votes;
-    const bool is_ahead = at->step == TC_STEP_PROPOSAL || (at->is_entry && j->rules->has_blocks);
+    const bool is_ahead =
+        at->step == TC_STEP_PROPOSAL || (at->is_entry && (j->rules->has_blocks || follows_empty_rounds(j, at)));
     const struct slot_notes *notes =
         is_about_view ? find_notes(j->changes, at->view) : find_notes(j->votes, at->number - is_ahead);
     return !notes ? 0 : is_about_view ? notes->born : notes->proposed;

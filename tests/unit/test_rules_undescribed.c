@@ -118,6 +118,19 @@ static void a_message_holds_no_votes_for_a_value_that_is_proposed_later(void **s
     judge_all(histories, sizeof histories / sizeof *histories);
 }
 
+#define ENTERS "1>* " PROPOSE(1, 2, b) "3>* " PREPARE(1, 2, b)
+#define TO_ALL "0>* {'t':'bundle'}\n"
+
+static void a_round_may_end_before_the_first_proposal(void **state)
+{
+    static const struct history histories[] = {
+        {TENDERMINT(""), PREPARED TO_ALL ENTERS, "", "bundle", false},
+        {TENDERMINT(""), TO_ALL PREPARED ENTERS, "enter", "", false},
+        {TENDERMINT(""), PREPARED TO_ALL "0>* " PROPOSE(0, 2, a) ENTERS, "enter", "bundle", false},
+    };
+    judge_all(histories, sizeof histories / sizeof *histories);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +139,7 @@ int main(void)
         cmocka_unit_test(a_proof_in_a_proposal_is_named),
         cmocka_unit_test(a_payload_or_a_quorum_that_never_voted_excuses_nothing),
         cmocka_unit_test(a_message_holds_no_votes_for_a_value_that_is_proposed_later),
+        cmocka_unit_test(a_round_may_end_before_the_first_proposal),
     };
     return cmocka_run_group_tests(tests, open_folder, close_folder);
 }
