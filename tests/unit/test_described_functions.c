@@ -196,6 +196,33 @@ static void a_signature_may_be_a_list_of_bytes(void **state)
     tc_keyring_free(with_keys.keys);
 }
 
+static void a_new_signature_keeps_the_alphabet_and_padding_of_base64(void **state)
+{
+    static const struct {
+        const char *present, *foreign;
+        size_t len;
+    } forms[] = {{"a+/w", "-_", 88}, {"a+8", "-_=", 86}, {"a-8=", "+/", 88}, {"a_8", "+/=", 86}, {"", "-_", 88}};
+    const struct tc_protocol *p = &describe_with(LINES "type = 't', says = { v = vote('commit', { view = 'v' }) },\n"
+                                                       "sign = ed25519 { over = 't', into = 's', as = 'base64' }")
+                                       ->base;
+    struct tc_protocol_env with_keys = {.cluster = &cluster, .keys = tc_keyring_new(TC_SCHEME_ED25519)};
+    assert_int_equal(tc_keyring_add_foreign(with_keys.keys, 1, slice_of(A32), NULL), 0);
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        char text[128];
+        struct tc_message made = {0};
+        snprintf(text, sizeof text, "{\"t\":\"v\",\"v\":1,\"s\":\"%s\"}\n", forms[i].present);
+        const struct tc_message m = decode_from(p, tc_arena_copy(&arena, slice_of(text)), 1);
+        assert_int_equal(p->sign(p, &with_keys, &m, 1, &arena, &made), 0);
+        assert_int_equal(p->verify(p, &with_keys, &made.statements[0]), 0);
+        const struct tc_slice signature = made.statements[0].signature;
+        assert_int_equal(signature.len, forms[i].len);
+        snprintf(text, sizeof text, "%.*s", (int)signature.len, signature.data);
+        assert_non_null(strpbrk(text, "+/-_"));
+        assert_null(strpbrk(text, forms[i].foreign));
+    }
+    tc_keyring_free(with_keys.keys);
+}
+
 /* ---- failures ---- */
 
 /* Why the frame was not read. */
@@ -359,6 +386,7 @@ int main(void)
         cmocka_unit_test(the_type_may_be_the_only_key),
         cmocka_unit_test(votes_name_digests_of_any_length_in_their_own_form),
         cmocka_unit_test(a_signature_may_be_a_list_of_bytes),
+        cmocka_unit_test(a_new_signature_keeps_the_alphabet_and_padding_of_base64),
         cmocka_unit_test(a_failure_names_the_function_and_the_bytes),
         cmocka_unit_test(a_failure_shows_text_as_text),
         cmocka_unit_test(a_wrong_size_ends_the_framing),
