@@ -206,6 +206,9 @@ local function read_outcome(run)
     2,
     lists.group(run.result.claims or {}, function(claim) return claim.outcome == "open" and claim.name or nil end)
   )
+  -- An experiment stops without an error if the protocol file or the adapter cannot make its message.
+  local stop = run.open.description and run.open.description[1]
+  run.error = run.error or stop and (stop.text:gsub("^init/%S+:%d+: ", ""))
 end
 
 ---Makes the runs, side by side where that is possible.
@@ -234,8 +237,8 @@ function runs.make(setup, orders)
           and "the run took too long, and was stopped. A larger --budget gives it more time"
         or ending.error and ending.error:match("^(.-)\nstack traceback")
         or ending.error
-      batch[i].error = batch[i].error and facts.relocate(setup.facts, batch[i].error)
       read_outcome(batch[i])
+      batch[i].error = batch[i].error and facts.relocate(setup.facts, batch[i].error)
       setup.is_overdue[batch[i].name] = ending.is_overdue
     end
   end

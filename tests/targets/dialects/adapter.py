@@ -1,4 +1,7 @@
-"""Reads node.py's dialect "backwards": adapter.py schema|link|crash|hang. The last two fail at their first message."""
+"""Reads node.py's dialect "backwards": adapter.py schema|link|crash|hang [read-only].
+
+crash and hang fail at their first message. With read-only, the adapter refuses to encode.
+"""
 import base64
 import json
 import signal
@@ -17,6 +20,8 @@ for line in sys.stdin:
         if MODE == "hang":
             signal.pause()
         sys.exit(1)
+    elif request["op"] == "encode" and "read-only" in sys.argv:
+        answer = {"error": "the class Vote has no encoder"}
     elif (MODE, request["op"]) == ("schema", "decode"):
         answer = {"message": json.loads(data[::-1]) if data.startswith(b"}") and data.count(b"{") == 1 == data.endswith(b"{") else None}
     elif (MODE, request["op"]) == ("schema", "encode"):
