@@ -201,7 +201,8 @@ static struct tc_message make_rival(struct tc_edit *e, const struct tc_observati
     return m;
 }
 
-/* The leader of the further view may be unknown, so the proposal comes from each replica. */
+/* The leader of the further view may be unknown, so the proposal comes from each replica. A known leader is the
+ * first, or the edit would contradict an unconfirmed function `leader`. */
 static void append_rival(struct tc_edit *e, bool is_voted)
 {
     const struct tc_observation *vote = find_earlier_vote(e);
@@ -212,8 +213,12 @@ static void append_rival(struct tc_edit *e, bool is_voted)
     tc_edit_nothing(e);
     struct tc_message m = make_rival(e, proposal, view);
     m.to = e->replica;
-    for (uint16_t leader = 0; leader < e->config->env.cluster->n; leader++) {
-        m.from = m.statements->signer = leader;
+    const struct tc_protocol *p = e->config->protocol;
+    const struct tc_protocol_env *env = &e->config->env;
+    const uint16_t leader = p->proposer ? p->proposer(p, env, view, m.statements->sequence) : TC_NODE_NONE;
+    const uint32_t first = leader == TC_NODE_NONE ? 0 : leader;
+    for (uint32_t i = 0; i < env->cluster->n; i++) {
+        m.from = m.statements->signer = (uint16_t)((first + i) % env->cluster->n);
         pass_message(e, e->end - 1, &m, !is_voted, is_voted);
     }
     m = make_rival(e, vote, view);
