@@ -236,7 +236,9 @@ local function describe_unseen(model)
       last.fields,
       function(field) return last.kinds[field] == "list" and last.parents[field] == "m" end
     )
-    for name in (last.c.bytes:match("^{(.*)}") or ""):gsub("%b{}", ""):gmatch('"([%w_]+)":%s*null') do
+    local is_union = last.kinds["m." .. row.name] == "object" -- its null members are the other types
+    local body = not is_union and last.c.bytes:match("^{(.*)}") or ""
+    for name in body:gsub("%b{}", ""):gmatch('"([%w_]+)":%s*null') do
       members[#members + 1] = "m." .. name
     end
     for _, field in ipairs(members) do

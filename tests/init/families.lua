@@ -2,8 +2,10 @@
 -- which preset and which roles init finds in them.
 local facts, families, learn = require "init.facts", require "init.families", require "init.learn"
 local lists, project, rows = require "init.lists", require "init.project", require "init.rows"
+local sections = require "init.sections"
 
 local SLOTS, SILENT_SLOT, LATENCY = 12, 6, 0.005
+local ENVELOPE = '{"type":"%s","epoch":0,"by":%d,%s}\n'
 local SIGNERS = ',"signers":[0,1,2]'
 
 -- A step is a type, the number of latencies after the proposal, and further members. `views` says what happens to the
@@ -23,7 +25,7 @@ local function make_run(shape, name)
     for to = 0, 3 do
       local side = sides[4 * from + to] or { from = from, to = to, is_dialler = true, is_http = false, pieces = {} }
       if not side.bytes and to ~= from then table.insert(run.sides, side) end
-      side.bytes = (side.bytes or "") .. ('{"type":"%s","epoch":0,"by":%d,%s}\n'):format(kind, from, members)
+      side.bytes = (side.bytes or "") .. (shape.envelope or ENVELOPE):format(kind, from, members)
       side.size, sides[4 * from + to] = #side.bytes, side
       table.insert(side.pieces, { last = side.size, time = now + delay * LATENCY })
     end
@@ -143,6 +145,16 @@ end
 function cases.nameless_view()
   expect_fits(vary(SIMPLEX, { view_field = "x" }), "simplex {}", 'a = vote("prepare", { view = "x", sequence = "seq"')
   expect_fits(vary(IBFT, { view_field = "x" }), "ibft {}", 'a = vote("prepare", { view = "x", sequence = "seq"')
+end
+
+-- Go writes the unused alternatives of a union as null. They are no members of the view change.
+function cases.null_members()
+  local function has_unseen(envelope)
+    local described = sections.list(study(vary(SIMPLEX, { envelope = envelope })), ".")
+    return lists.find(described, function(section) return (section.summary or ""):find("c.spare", 1, true) end)
+  end
+  assert(has_unseen '{"type":"%s","spare":null,"by":%d,%s}\n')
+  assert(not has_unseen '{"spare":null,"%s":{"by":%d,%s}}\n')
 end
 
 function cases.relayed_certificates()

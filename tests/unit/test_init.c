@@ -26,8 +26,8 @@ static void test_case_passes(void **state)
 static void test_families_are_matched(void **state)
 {
     (void)state;
-    const char *const names[] = {"one_preset",           "no_single_preset", "nameless_view",
-                                 "relayed_certificates", "stated_roles",     "missing_roles"};
+    const char *const names[] = {"one_preset",   "no_single_preset", "nameless_view", "relayed_certificates",
+                                 "stated_roles", "missing_roles",    "null_members"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         run_case("../../tests/init/families", names[i]);
 }
