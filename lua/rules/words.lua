@@ -165,6 +165,17 @@ return {
     if rules.phases == nil or type(rules.phases) == "table" then result.phases = list_phases(rules) end
     return result
   end,
+  -- The field that the proposals in `says` name as their `parent`; nil unless they name the same one.
+  parent = function(protocol)
+    local field
+    for _, entry in pairs(protocol.says or {}) do
+      if entry.made == "propose" and entry.parent then
+        if type(entry.parent) ~= "string" or (field and field ~= entry.parent) then return nil end
+        field = entry.parent
+      end
+    end
+    return field
+  end,
   -- The names of the rules that are turned off.
   off = function(rules)
     local names = {}

@@ -439,6 +439,17 @@ static const char *keep_text(struct job *job, const char *part, int index)
     return text;
 }
 
+/* Scripts change a block's parent through c.rules.parent, wherever the file at `table` names that field. */
+static void inherit_parent(struct job *job, int table)
+{
+    lua_State *L = job->r->L;
+    if (lua_getfield(L, job->table, "parent") == LUA_TNIL) {
+        call_part(L, "parent", table);
+        lua_setfield(L, job->table, "parent");
+    }
+    lua_pop(L, 1);
+}
+
 void tc_protocol_rules(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
     if (!tc_read_table(r, table, "", "rules", "a preset like pbft { … }, or a table of steps"))
@@ -454,6 +465,7 @@ void tc_protocol_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
         tc_protocol_rules_check(r, &file->description, job.rules);
     }
     if (!r->code) {
+        inherit_parent(&job, table);
         job.rules->text = keep_text(&job, "text", job.table);
         job.rules->off = keep_text(&job, "off", written);
         file->description.rules = job.rules;
