@@ -1,5 +1,6 @@
 -- The next leader gets one timeout too few. For all it knows, the other replicas have notarized a block in that view.
 -- The test uses view 1, because a replica may have given up view 0 before its proposal was sent.
+-- The leader of view 1 is among the unheard replicas, because it may have no timer in its own view.
 local applies = require "conformance.lib.applies"
 local quorums = require "conformance.lib.quorums"
 
@@ -12,7 +13,7 @@ return attack "simplex-timeout-quorum" {
   brief = true,
   run = function(c)
     applies.if_needed(c, "enter", "quorum view_change", "previous prepare", "previous commit")
-    local unheard = quorums.blocking(c, c:others(c:leader(1), c:leader(2)))
+    local unheard = quorums.blocking(c, { c:leader(1), table.unpack(c:others(c:leader(1), c:leader(2))) })
     local few = c:others(unheard)
     c:hold { view = { min = 1 }, from = unheard, to = few }
     c:hold { "sync", to = few, optional = true }

@@ -20,7 +20,7 @@ local function open(c, q, traitor)
     if q.carrier == "propose" then
       s.subject = s.next_leader == traitor and s.leader ~= traitor and s.leader -- a member, even where members change
     else
-      s.subject = s.next_leader ~= traitor and s.next_leader
+      s.subject = s.next_leader ~= traitor and s.leader ~= traitor and s.next_leader -- a leader may have no timer
     end
     return s.view >= (q.view_least or 0) and s.subject
   end)

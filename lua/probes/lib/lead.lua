@@ -13,11 +13,10 @@ local function open(c, q)
   local has_stable_leader = not c.rules.rounds and not c.rules.blocks
   if has_stable_leader and c:leader(c.view + 1) == traitor then change.pass_view(c) end
   if has_stable_leader and q.proves_slot and c:leader() == traitor then change.pass_view(c) end
+  local needs_correct_leader = q.prepared == "leader" or q.proves_slot or c.rules.blocks
   local s = change.open(c, function(s)
     s.subject, s.misses_slot = s.next_leader, q.proves_slot
-    return s.subject ~= traitor
-      and s.subject ~= s.leader
-      and (q.prepared ~= "leader" and not q.proves_slot or s.leader ~= traitor)
+    return s.subject ~= traitor and s.subject ~= s.leader and not (needs_correct_leader and s.leader == traitor)
   end, q.prepared)
   -- A replica that hears a quorum before its timer expires may follow without a view change of its own. In a chain
   -- that is the old leader, and with rounds any replica that began the slot late.
@@ -35,9 +34,12 @@ end
 
 -- Waits for the view changes of all others. Where they come in steps, such as a complaint and then the data for the
 -- leader, the subject gets all steps but the last. Gives the type of that.
+-- In a chain, the old leader may have no timer.
 local function collect(c, s, traitor)
   for _, node in ipairs(scene.members(c, s.height)) do
-    if node ~= s.subject and not s:await(is_from(node)) then return nil end
+    local is_optional = c.rules.blocks and node == s.leader
+    local seconds = is_optional and 2 * c.view_timeout or nil
+    if node ~= s.subject and not s:await(is_from(node), seconds) and not is_optional then return nil end
   end
   c:await(c.view_timeout / 16)
   local last
@@ -58,6 +60,7 @@ local function divide(c, s, q, b, type)
   local chosen = ballots.fall_short(c, is_quorum, counted, voters, b.traitor)
   if not chosen then return false end
   b.vote, b.absent = s:find(is_from(b.traitor, type)), voters[#voters]
+  if not s:find(is_from(s.leader)) then b.absent = s.leader end
   for _, node in ipairs(ballots.join(chosen, { counted[2] })) do
     b.counted = s:find(is_from(node, type))
     if b.counted then s:give(b.counted) end
@@ -140,7 +143,10 @@ function lead.attempt(c, q, doubt)
   if why then return "skipped", s, why end
   local outcome = trial.observe(s, q, function()
     if doubt then
-      return s:give_all(function(m) return m.kind == "view_change" and scene.author(m) ~= traitor end)
+      local needs_traitor = not s:find(is_from(s.leader))
+      return s:give_all(
+        function(m) return m.kind == "view_change" and (needs_traitor or scene.author(m) ~= traitor) end
+      )
     end
     s:discard(b.vote)
     s:give(q.proves_slot and trial.make(q.remake, c, b) or trial.make(b.vote.sign, b.vote, traitor) or b.vote, traitor)

@@ -58,6 +58,11 @@ class Replica:
         is_skipped |= bool(SWITCHES & {"skips-views", "forks"})
         return parent < self.view and is_skipped and (self.is_certified(parent) or "any-parent" in SWITCHES)
 
+    def find_parent(self, proposal: Message) -> int:
+        if "digests" not in SWITCHES:
+            return int(proposal["parent"])
+        return next((m["view"] for m in self.certificates.values() if m.get("value") == proposal["parent_value"]), 0)
+
     def propose(self) -> None:
         highest = (0 if "digests" in SWITCHES else 18) if "forks" in SWITCHES and self.view == 20 else self.view - 1
         parent = next(view for view in range(highest, -1, -1) if self.is_certified(view))
@@ -70,7 +75,7 @@ class Replica:
         if self.view > 0 and self.view % REPLICAS == self.me:
             self.propose()
         proposal = self.proposals.get(self.view)
-        if proposal and self.can_extend(proposal["parent"]):
+        if proposal and self.can_extend(self.find_parent(proposal)):
             self.say("notarize", self.view, value=proposal["value"])
             if "finalizes-early" in SWITCHES and self.me == self.view == 2:
                 self.say("finalize", self.view, value=proposal["value"])
@@ -83,7 +88,7 @@ class Replica:
 
     def accept(self, kind: str, certificate: Message) -> None:
         view = certificate["view"]
-        if (kind, view) in self.certificates:
+        if (kind, view) in self.certificates or ("needs-block" in SWITCHES and kind != "nullify" and view not in self.proposals):
             return
         self.certificates[kind, view] = certificate
         if "quiet" not in SWITCHES:
@@ -140,7 +145,8 @@ class Replica:
             if view >= (self.finalized if m["type"] in VOTES else self.view):
                 self.broadcast(m)
                 self.own.append(m)
-        if ("finalize", self.view) not in self.said:
+        is_patient = "patient-leader" in SWITCHES and ("propose", self.view) in self.said
+        if ("finalize", self.view) not in self.said and not is_patient:
             self.say("nullify", self.view)
 
     def run(self) -> None:
