@@ -156,7 +156,7 @@ local function withhold_votes(bench, slots, phase)
 end
 
 -- One backup gets certificates of this type, but nothing else of their phase or a later one. In a chain it needs the
--- later proposals for any step.
+-- later proposals for any step. It also needs the block, even if the leader's vote for that is inside the proposal.
 ---@param bench RoleBench
 ---@param slots RoleSlots
 ---@param row { name: string, phase: string }
@@ -170,7 +170,8 @@ local function offer_certificate(bench, slots, row)
     local is_ground = false
     for _, s in ipairs(list_ballots(slots, m)) do
       local lead = rank(bench, s.phase) - rank(bench, row.phase)
-      is_ground = is_ground or lead >= 0
+      local is_proposers = m.kind == "propose" and s.kind == "vote" and get(s, "value") == get(m, "value")
+      is_ground = is_ground or (lead >= 0 and not is_proposers)
       if lead > 0 and m.kind == "vote" and m.from == victim and is_own(m) then has_stepped = true end
     end
     if not is_ground or not is_holding or m.to ~= victim then return nil end
