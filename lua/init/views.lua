@@ -235,15 +235,15 @@ local function has_rounds(model)
   return false
 end
 
+-- Nothing, the word nil, or zeros as bytes, digits or base64.
+local function is_nothing(text) return text:find("^A+=*$") or text:lower():gsub("[0\0x]", ""):gsub("^nil$", "") == "" end
+
 -- Replicas may leave a round by voting for nothing.
 local function find_nil_votes(model)
   local row = model.votes[1]
   if not model.has_rounds or #model.votes ~= 2 or not row.value then return end
   local groups = lists.group(select_silent(row.own), function(message) return message.values[row.value] or "" end)
-  local nothing = lists.find(
-    groups,
-    function(same) return tostring(same.key):lower():gsub("[0\0x]", ""):gsub("^nil$", "") == "" end
-  )
+  local nothing = lists.find(groups, function(same) return is_nothing(tostring(same.key)) end)
   if not nothing then return end
   model.has_nil_votes, model.null = true, nothing.key ~= "" and nothing.key or nil
 end

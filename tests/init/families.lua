@@ -63,7 +63,7 @@ local function make_run(shape, name)
       if shape.change then send_all(0, shape.change, asked) end
       if shape.proof then send_all(1, shape.proof, asked .. SIGNERS) end
       for _, step in ipairs(shape.votes_nil and shape.steps or {}) do
-        send_all(step[2], step[1], write_slot(view, height, ""))
+        send_all(step[2], step[1], write_slot(view, height, shape.null or ""))
       end
       view, now = view + 1, now + 0.1
     end
@@ -121,6 +121,9 @@ function cases.one_preset()
   expect_fits(PBFT, "pbft { proposal_votes = false }", 'b = vote("commit", { view = "round", sequence = "seq"')
   expect_fits(IBFT, "ibft {}", 'c = view_change { view = "round", sequence = "seq"')
   expect_fits(TENDERMINT, "tendermint {}", 'a = vote("prevote"', 'b = vote("precommit"')
+  for _, null in ipairs { ("0"):rep(64), ("A"):rep(43), ("A"):rep(43) .. "=" } do
+    assert(study(vary(TENDERMINT, { null = null })).null == null, null)
+  end
   expect_fits(SIMPLEX, "simplex {}", 'view = "round", sequence = "seq", value = "d", parent = "up"', "m.round + 1")
   expect_fits(HOTSTUFF, "hotstuff {}", 'qc = certificate("prepare"')
   local unread = study(PBFT) -- a report was due, and one view change has grown by bytes that init cannot read
