@@ -1,6 +1,7 @@
 -- Only the next proposer sees a quorum of prevotes, as in tendermint-lock. It cannot know how many validators have
 -- locked that block, and those would refuse a new one.
 local quorums = require "conformance.lib.quorums"
+local rounds = require "conformance.lib.rounds"
 
 return attack "tendermint-carry-over" {
   summary = "A proposer that has locked a block proposes it again.",
@@ -11,8 +12,7 @@ return attack "tendermint-carry-over" {
   brief = true,
   run = function(c)
     local proposer = quorums.spare(c, { c:leader(1) })[1]
-    c:hold { "propose", view = 0, to = quorums.spare(c, c:others(c:leader(0), proposer), "prepare") }
-    c:hold { "prepare", view = 0, by = proposer }
+    rounds.lock_alone(c, proposer)
     local first = c:given { "commit", view = 0, by = proposer, unlike = NIL }
     c:must({ "propose", view = 1, by = proposer }, { value = first.value })
   end,

@@ -1,6 +1,7 @@
--- Exactly a quorum prevotes the first block. One validator's prevote is kept back, so only that validator sees the
--- quorum and locks the block. The next proposer knows of no lock, and proposes another block.
+-- One validator sees a quorum of prevotes for the first block, and locks it. The next proposer knows of no lock, and
+-- proposes another block.
 local quorums = require "conformance.lib.quorums"
+local rounds = require "conformance.lib.rounds"
 
 return attack "tendermint-lock" {
   summary = "A locked validator does not prevote another block.",
@@ -10,9 +11,8 @@ return attack "tendermint-lock" {
   phases = { before = 0.1, during = 0.1, after = 0.1 },
   brief = true,
   run = function(c)
-    local locked = quorums.spare(c, c:others(c:leader(1)))[1]
-    c:hold { "propose", view = 0, to = quorums.spare(c, c:others(c:leader(0), locked), "prepare") }
-    c:hold { "prepare", view = 0, by = locked }
+    local locked = quorums.spare(c, c:others(c:leader(1), rounds.list_collectors(c)))[1]
+    rounds.lock_alone(c, locked)
     local first = c:given { "commit", view = 0, by = locked, unlike = NIL }
     c:hold { "vote", view = 1, to = locked, optional = true } -- a newer quorum would end the lock
     local second = c:given { "propose", view = 1, unlike = first.value }

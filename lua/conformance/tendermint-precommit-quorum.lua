@@ -2,6 +2,7 @@
 -- locked to keep every other block from being decided.
 local applies = require "conformance.lib.applies"
 local quorums = require "conformance.lib.quorums"
+local rounds = require "conformance.lib.rounds"
 
 return attack "tendermint-precommit-quorum" {
   summary = "No validator decides a block that lacks one precommit for a quorum.",
@@ -14,8 +15,8 @@ return attack "tendermint-precommit-quorum" {
     applies.if_needed(c, "decide", "quorum commit")
     local cut_off = quorums.blocking(c, c:others(c:leader(0)), "commit")
     c:hold { "commit", by = cut_off }
-    c:hold { "commit", to = cut_off }
-    c:given { "commit", view = 0, by = c:others(cut_off), unlike = NIL }
+    c:hold { "commit", to = cut_off, optional = true } -- a collector has nothing to send them
+    c:given { "commit", view = 0, by = c:others(cut_off, rounds.list_collectors(c)), unlike = NIL }
     c:never { "decide", within = c.view_timeout / 4 }
     c:heal()
     c:must { "decide" }

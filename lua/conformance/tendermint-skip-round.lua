@@ -2,6 +2,7 @@
 -- validators into a later round. CometBFT follows only a quorum, so this test shows it the prevotes of all others.
 local applies = require "conformance.lib.applies"
 local quorums = require "conformance.lib.quorums"
+local rounds = require "conformance.lib.rounds"
 
 return attack "tendermint-skip-round" {
   summary = "A validator that is stuck in a round joins the later round of the others.",
@@ -12,6 +13,7 @@ return attack "tendermint-skip-round" {
   brief = true,
   run = function(c)
     applies.if_views_are_skipped(c)
+    rounds.if_broadcast(c)
     local behind = quorums.spare(c, c:others(c:leader(0), c:leader(1)))[1]
     c:hold { "propose", view = 0 }
     c:hold { "vote", to = behind }

@@ -1,6 +1,6 @@
 -- Where rounds end by votes, as in Tendermint: when does a replica enter the next round, and what does its lock forbid?
 local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
-local experiment, states = probe.use "experiment", probe.use "states"
+local experiment, states, traffic = probe.use "experiment", probe.use "states", probe.use "traffic"
 
 local TRIES = 4 -- heights, until the proposals of two rounds differ
 
@@ -8,6 +8,11 @@ local TRIES = 4 -- heights, until the proposals of two rounds differ
 ---@field proposal? Message
 ---@field parts Message[]
 ---@field votes table<string, table<integer, Message>> by phase and signer
+
+local function is_collected(c)
+  local habit = traffic.habit(c.rules.phases[1])
+  return habit and not habit.is_broadcast and not c.gossips
+end
 
 -- Records the rounds of the scene's height from all links, and lets `route` treat the proposals and votes that the
 -- plans do not lose.
@@ -28,7 +33,7 @@ local function follow(c, s, plans, route)
     if m.kind == "sync" then
       if not c.tracks_peers or #m.statements > 1 then return "drop" end -- it may bring the votes that are withheld
       round.parts[#round.parts + 1] = m:copy()
-    elseif m.kind == "certificate" and not c.tracks_peers then
+    elseif m.kind == "certificate" and not c.tracks_peers and not is_collected(c) then
       return "drop"
     elseif m.kind == "propose" then
       round.proposal = round.proposal or m:copy()
@@ -75,6 +80,7 @@ local function attempt_entry(c, q)
     return s.subject and (c:view_of(s.subject) or 0) == 0
   end)
   if not s then return "unasked", nil, "no height came that suits the question" end
+  if is_collected(c) then return "skipped", s, "the votes go to a collector" end
   local rounds = follow(c, s, { {} }, function(m)
     if m.to == s.subject and m.view == 0 and m.phase == c.rules.phases[1] then return "pass" end
   end)
@@ -106,6 +112,7 @@ end
 -- The round's proposal gets a quorum of first votes. The subject sees it if it "locks", and no replica does otherwise.
 -- A value that "overtakes" the subject's lock lacks the subject's vote.
 local function plan_round(c, s, view, kind)
+  if is_collected(c) then return { prepares = { [s.subject] = true, [c:leader(view, s.sequence)] = true } } end
   for _, absent in ipairs(kind == "overtakes" and { s.subject } or all_but(c, s.subject, c:leader(view, s.sequence))) do
     local plan = states.plan_prepared(c, s, view, kind == "locks" and s.subject or nil, absent)
     if plan then return plan end
@@ -138,7 +145,7 @@ local function open_rounds(c, q)
         c:send(vote, { from = s.subject, to = all_but(c, s.subject, scene.author(vote)) })
       end
     end
-    if m.view < last then return "pass" end
+    if m.view < last or m.view == last and m.kind == "view_change" then return "pass" end
     if m.kind == "propose" and q.proof then return "drop" end
   end)
   return s, rounds
@@ -168,6 +175,7 @@ local function ask_lock(c, q)
     experiment.begin(c, q)
     local s, rounds = open_rounds(c, q)
     if not s then return "skipped", "the rounds cannot be arranged with these leaders and powers" end
+    if is_collected(c) and (q.proof or states.ends_by_votes(c)) then return "skipped", "the votes go to a collector" end
     local precommits = rounds[last - 1].votes[c.rules.lock]
     if not await_votes(c, precommits, { s.subject }) then
       return "inconclusive", trial.explain(c, "the rounds did not go as planned")

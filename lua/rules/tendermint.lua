@@ -3,7 +3,7 @@
 -- quorum of prevotes ends a lock.
 return preset "tendermint" {
   phases = { "prevote", "precommit" },
-  prevote = proposal,
+  prevote = any { proposal, locked "precommit" }, -- before that paper, a locked replica prevoted its own block
   precommit = quorum "prevote",
   decide = quorum "precommit",
   enter = any { previous "precommit", some "anything" },

@@ -188,6 +188,16 @@ local function complete_rules(shapes, rules)
   end
 end
 
+---Where rounds end by votes, `some "anything"` also covers a quorum of timeouts, but not for a heavy replica.
+---@param says table<string, FileEntry>
+---@param rules Rules
+local function allow_timeouts(says, rules)
+  local enter = rules.rounds and (says.timeout or says.view_change) and rules.enter
+  if type(enter) ~= "table" or enter.word ~= "any" or #enter ~= 2 then return end
+  local function has(i, key, text) return type(enter[i]) == "table" and enter[i][key] == text end
+  if has(1, "word", "previous") and has(2, "of", "anything") then enter[3] = { word = "quorum", of = "view_change" } end
+end
+
 local function expand(file)
   if file.form ~= "standard" then fail("form", 'expected form = "standard"') end
   for _, key in ipairs { "type", "sign", "node", "decode", "layers" } do
@@ -210,7 +220,9 @@ local function expand(file)
   for name, shape in pairs(shapes.by_name) do
     if not shape.has.carried then file.says[name] = file.says[name] or describe_step(shapes, shape, {}) end
   end
-  if file.rules then complete_rules(shapes, file.rules) end
+  if not file.rules then return end
+  complete_rules(shapes, file.rules)
+  allow_timeouts(file.says, file.rules)
 end
 
 ---@param file table<string, unknown> the table of a protocol file, which is changed

@@ -21,6 +21,8 @@
 #define COMPLAINS  PBFT ", rules = pbft { complains = true, enter = false }"
 #define UNALIASED  FORM("propose = '" SLOT " alias', prepare = '" SLOT "', commit = 'unaliased " SLOT "'") "rules = pbft { enter = false }"
 #define WEIGHTS    PBFT ", powers = { 1, 1, 1, 4 }"
+#define TIMEOUTS   FORM("propose = '" SLOT "', prevote = '" SLOT "', precommit = '" SLOT "', timeout = 'view sequence'") \
+    "rules = tendermint {}, powers = { 2, 4, 1, 3 }"
 #define MEMBERS    FORM("propose = 'epoch " SLOT "', prepare = 'epoch " SLOT "', commit = '" SLOT "'") \
     "rules = pbft { enter = false }, members = { [0] = { 0, 1, 2 }, [1] = { 0, 1, 3 } }, quorum = function() return 3 end"
 
@@ -58,6 +60,8 @@ static const struct pair {
     {COMPLAINS, "leaves", "1>* " ASK(view_change, 1, 0, ""), PREPARED(2, a, ""), "1>* " STEP(propose, 1, b, "") PREPARED(2, a, "")},
     {UNALIASED, "commit", PREPARED(2, x, ",'alias':'x'"), "1>* " STEP(commit, 0, a, ""), "1>* " STEP(commit, 0, b, "")},
     {WEIGHTS, "commit", "", LOCKED(3, a, ""), LOCKED(2, a, "")},
+    {TIMEOUTS, "enter", "0>* " STEP(propose, 0, a, "") "0>* " ASK(timeout, 0, 1, "") "1>* " ASK(timeout, 0, 1, ""),
+        "2>* " ASK(timeout, 0, 1, "") "1>* " STEP(propose, 1, b, ""), "1>* " STEP(propose, 1, b, "")},
     {MEMBERS, "commit", "", LOCKED(2, a, ",'epoch':0"), LOCKED(2, a, ",'epoch':1")},
     {MEMBERS, "commit", "", LOCKED(3, a, ",'epoch':1"), LOCKED(3, a, ",'epoch':0")},
 };
