@@ -55,7 +55,7 @@ local function check_lies(setup, cluster, honest, model, say)
   elseif sign.error then
     say("missing", "signatures", sign.error)
   elseif sign.report.is_undecided then
-    say("fits", "signatures", "genuine signatures verify. A re-signed vote was not tested, since the leader changes")
+    say("fits", "signatures", "genuine signatures verify. A re-signed vote was not tested, since no quorum needed it")
   elseif sign.report.accepts_wrong then
     say("wrong", "signatures", "the program accepted a vote with a wrong signature")
   else

@@ -194,14 +194,34 @@ local function completes_slot(c, witness)
   return c:await(function() return (c:decided(witness) or -1) >= sequence end, wait) ~= nil
 end
 
+-- Returns the voters that a quorum with the leader and the traitor can do without, or nil if it needs no traitor.
+local function find_spare(c, leader, traitor)
+  local is_spare = {}
+  local function is_quorum_without(absent)
+    local rest = {}
+    for _, id in ipairs(voters) do
+      rest[#rest + 1] = id ~= absent and not is_spare[id] and id or nil
+    end
+    return c:is_quorum(rest)
+  end
+  for distance = 1, #voters - 1 do
+    local id = find_backup(leader, distance)
+    is_spare[id] = id ~= traitor and is_quorum_without(id)
+  end
+  return not is_quorum_without(traitor) and is_spare or nil
+end
+
 -- So many votes are lost that the traitor's are needed. They are encoded and signed again; then, as the control, signed
 -- wrongly.
 function experiments.resign(c, leader)
   local traitor, is_control, has_rotated = find_backup(leader), false, false
-  local is_spare = {}
-  for distance = 1, #voters - c.quorum do
-    is_spare[find_backup(leader, distance)] = true
+  for distance = 1, #voters - 1 do
+    local id = find_backup(leader, distance)
+    if c:traitor(id) == id then traitor = id end
   end
+  local is_spare = find_spare(c, leader, traitor)
+  report.is_undecided = not is_spare
+  if not is_spare then return end
   assert(c:betray(traitor))
   rule = function(m)
     local author = m.kind == "vote" and (get(m, "signer") or m.from)

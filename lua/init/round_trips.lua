@@ -206,9 +206,10 @@ end
 ---@param step Step
 ---@param member string
 ---@return string? why the member does not come back
+---@return boolean? is_refused the adapter made no such message
 local function find_loss(trip, step, member)
   local again, why = rebuild(trip, step)
-  if not again then return ("after `%s` is changed to %s, %s"):format(member, show(step[member]), why) end
+  if not again then return ("after `%s` is changed to %s, %s"):format(member, show(step[member]), why), true end
   if again[member] == step[member] then return nil end
   local format = "`build` ignores a changed `%s`: it was set to %s, and comes back as %s"
   return format:format(member, show(step[member]), show(again[member]))
@@ -269,13 +270,16 @@ local function check_changes(trip)
   local value = step.value or ""
   local changes = {
     view = step.view and step.view + 1,
-    sequence = step.sequence ~= step.view and step.sequence and step.sequence + 1,
-    value = kind.phase and value ~= "" and flip(value),
+    sequence = step.sequence ~= step.view and step.sequence and step.sequence + 1 or nil,
+    value = kind.phase and value ~= "" and flip(value) or nil,
   }
   local is_computed = step.payload or step.reference -- the vote has the content, which turncoat copies with the value
+  local stated = trip.model.project.facts.values
+  local may_leave = stated.members or stated.epochs -- the wire may have no number for a signer in the next slot
   for member, other in pairs(changes) do
-    local why = other and find_loss(trip, change(trip, member, other), member)
-    if why and not (member == "value" and is_computed) then fail(trip, "%s", why) end
+    local why, is_refused = find_loss(trip, change(trip, member, other), member)
+    local is_excused = member == "value" and is_computed or member ~= "value" and is_refused and may_leave
+    if why and not is_excused then fail(trip, "%s", why) end
   end
   if step.signer then check_signer(trip) end
   if kind.entry == "propose" and value ~= "" then check_digest(trip) end

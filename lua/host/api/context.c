@@ -373,10 +373,11 @@ static int context_traitor(lua_State *L)
     lua_pushinteger(L, wanted >= voters && wanted < n ? voters - 1 : wanted);
     for (uint32_t i = 0; set && i < n; i++) {
         const uint32_t node = (wanted + i) % n;
-        const bool lacks_key = script->env.keys && !tc_keyring_has_secret(script->env.keys, node);
+        const bool lacks_key =
+            !script->protocol->signs_without_keys && script->env.keys && !tc_keyring_has_secret(script->env.keys, node);
         if (!can_be_traitor(set, node) || (needs_key && lacks_key))
             continue;
-        script->has_keyless_traitor |= lacks_key && !script->protocol->signs_without_keys;
+        script->has_keyless_traitor |= lacks_key;
         lua_pushinteger(L, node);
         break;
     }
