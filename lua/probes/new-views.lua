@@ -97,9 +97,7 @@ local function list_questions(c)
     "a new view with a wrong signature",
     { differs = { "signature" }, leads = true, make = function(_, o) return o.genuine:spoil() end }
   )
-  if rules.leaves and not rules.complains then
-    add("left", "a proposal of the view that it has left", { attempt = attempt_left })
-  end
+  if rules.leaves then add("left", "a proposal of the view that it has left", { attempt = attempt_left }) end
   if rules.leaves and not rules.rounds then add("old", "the new view of a past view", { attempt = attempt_rewind }) end
   if premises.find(rules.enter, "proposal") then return list end -- backups take the leader's word
   for i, doubt in ipairs(proofs.doubts) do

@@ -316,8 +316,7 @@ static void judge_step(struct tc_justifier *j, struct place *at, struct reading 
     } else if (at->step == TC_STEP_NEW_VIEW && !j->rules->has_blocks) {
         judge_entry(j, at);
     }
-    const bool is_complaint = j->rules->complains && at->step == TC_STEP_VIEW_CHANGE;
-    if (j->rules->leaves && !is_complaint)
+    if (j->rules->leaves)
         note_left(j, at);
 }
 

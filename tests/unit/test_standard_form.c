@@ -18,7 +18,6 @@
 #define HOTSTUFF   FORM(BLOCKS) "rules = hotstuff {}"
 #define DIEM       FORM(BLOCKS) "rules = diem {}"
 #define SIMPLEX    FORM("propose = 'view value parent_view', prepare = 'view value', commit = 'value', timeout = 'view'") "rules = simplex {}"
-#define COMPLAINS  PBFT ", rules = pbft { complains = true, enter = false }"
 #define UNALIASED  FORM("propose = '" SLOT " alias', prepare = '" SLOT "', commit = 'unaliased " SLOT "'") "rules = pbft { enter = false }"
 #define WEIGHTS    PBFT ", powers = { 1, 1, 1, 4 }"
 #define TIMEOUTS   FORM("propose = '" SLOT "', prevote = '" SLOT "', precommit = '" SLOT "', timeout = 'view sequence'") \
@@ -57,7 +56,6 @@ static const struct pair {
     {DIEM, "reports", VOTED, "1>* " ASK(timeout, 2, 0, PROOF(1, a)), "1>* " ASK(timeout, 2, 0, "")},
     {SIMPLEX, "exclusive", NOTARIZED "1>* {'kind':'commit','value':'a'}\n", "1>* " ASK(timeout, 2, 0, ""), "1>* " ASK(timeout, 1, 0, "")},
     {SIMPLEX, "propose", NOTARIZED, "2>* " BLOCK(2, b, ",'parent_view':1"), "2>* " BLOCK(2, b, ",'parent_view':0")},
-    {COMPLAINS, "leaves", "1>* " ASK(view_change, 1, 0, ""), PREPARED(2, a, ""), "1>* " STEP(propose, 1, b, "") PREPARED(2, a, "")},
     {UNALIASED, "commit", PREPARED(2, x, ",'alias':'x'"), "1>* " STEP(commit, 0, a, ""), "1>* " STEP(commit, 0, b, "")},
     {WEIGHTS, "commit", "", LOCKED(3, a, ""), LOCKED(2, a, "")},
     {TIMEOUTS, "enter", "0>* " STEP(propose, 0, a, "") "0>* " ASK(timeout, 0, 1, "") "1>* " ASK(timeout, 0, 1, ""),
