@@ -26,19 +26,34 @@ static const struct {
     {&tc_oracle_replica_progress, "joined-not-voting", TC_ROLES_VOTES},
 };
 
+/* The sender's own proposal, which is the message or a part of its new view; NULL: none. */
+static const struct tc_statement *find_proposal(const struct tc_message *m)
+{
+    const struct tc_statement *first = m->statements;
+    if (m->statement_count == 0 || first->signer != m->from)
+        return NULL;
+    for (uint32_t i = 1; first->kind == TC_KIND_NEW_VIEW && i < m->statement_count; i++) {
+        const struct tc_statement *s = &first[i];
+        if (s->kind == TC_KIND_PROPOSE && s->parent == 0 && s->view == first->view &&
+            (s->signer == m->from || s->signer == TC_NODE_NONE))
+            return s;
+    }
+    return first->kind == TC_KIND_PROPOSE ? first : NULL;
+}
+
 /* Only the first proposal of a slot counts. A later one may be a relayed copy, or compete with that of the leader. */
 void tc_judge_watch_leader(struct tc_judge *judge, const struct tc_message *m)
 {
     const struct tc_protocol *protocol = judge->config.protocol;
-    const struct tc_statement *s = m->statements;
+    const struct tc_statement *s = find_proposal(m);
     struct leader_watch *watch = &judge->leader;
-    if (m->statement_count == 0 || s->kind != TC_KIND_PROPOSE || s->signer != m->from || m->from >= judge->n)
+    if (!s || m->from >= judge->n)
         return;
     if (s->view < watch->next_view && s->sequence < watch->next_sequence)
         return;
     watch->next_view = s->view + 1;
     watch->next_sequence = s->sequence + 1;
-    if (protocol->proposer(protocol, &judge->config.env, s->view, s->sequence) != s->signer)
+    if (protocol->proposer(protocol, &judge->config.env, s->view, s->sequence) != m->from)
         watch->state = LEADER_CONTRADICTED;
 }
 
