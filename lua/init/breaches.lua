@@ -15,6 +15,7 @@ local VARIANTS = {
   tendermint = { lock = { unlocks = "true" } },
   hotstuff = { decide = { decide = "chain(2)", lock = "1" }, lock = { lock = "1" } },
 }
+local VOTES_ON = "If a replica goes on voting after its view change, also add leaves = false, complains = true"
 local ADVICE = { -- by the entry that is most likely wrong
   says = "correct the roles and fields in `says`",
   sign = "correct `sign` or the keys",
@@ -28,7 +29,7 @@ end
 
 local function is_about_quorum(model, rule)
   local phases = families.list_stated_phases(model) or lists.map(model.votes or {}, "phase")
-  return rule == "decide" or (rule ~= phases[1] and lists.set(phases)[rule])
+  return rule == "decide" or rule == "enter" or (rule ~= phases[1] and lists.set(phases)[rule])
 end
 
 -- The owner's line may have any form, so init names only the entries for it.
@@ -84,6 +85,7 @@ local function ask_about_reports(model)
   local remedy = model.steps and "Let your adapter's view change carry a prepare_certificate"
     or "Describe the report with `carries`, as the manual's coverage.md shows"
   local names, variants = table.concat(lists.map(changes, "name"), ", "), VARIANTS[model.rules.preset] or {}
+  local weaker = offer_rules(model, variants.reports or { reports = "false", adopts = "false" })
   conflicts.add(model, {
     summary = "no view change was seen to report a prepared value",
     evidence = (
@@ -91,10 +93,7 @@ local function ask_about_reports(model)
       or "No field of the type %s was recognised as a proposal or a certificate"
     ):format(names),
     question = "Is this a bug of your program, or where does a view change report what was prepared?",
-    answer = remedy .. ". If your protocol has none, " .. offer_rules(
-      model,
-      variants.reports or { reports = "false", adopts = "false" }
-    ) .. ". If a replica goes on voting after it has asked for another view, also add complains = true",
+    answer = ("%s. If your protocol has none, %s. %s"):format(remedy, weaker, VOTES_ON),
     needs_code = true,
   })
 end

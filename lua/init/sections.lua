@@ -280,11 +280,25 @@ local function describe_slow_path(model)
     or nil
 end
 
+-- Whether a message of the row is a vote of round 0, or asks to end that round.
+local function shows_round_zero(row)
+  local view = row.view and ({ vote = 0, view_change = 1 - (row.view_offset or 0) })[row.kind]
+  return view and lists.find(row.own, function(message) return (fields.number(message, row.view) or 0) == view end)
+end
+
 local function describe_first_round(model)
   local row = model.proposal
   if not model.has_rounds or not row.view then return nil end
   local is_proposed = lists.set(lists.map(row.own, function(message) return fields.number(message, row.view) or 0 end))
   if is_proposed[0] or not is_proposed[1] then return nil end
+  local witness = lists.find(model.rows, shows_round_zero)
+  if witness then
+    local evidence = ("The type %s shows a round 0, but no leader proposed in it"):format(witness.name)
+    local section = describe_unknown("the first round", evidence, "first_round = 1")
+    section.question = evidence .. ". Is this a bug of your program, or do its rounds begin at 1?"
+    section.samples, section.weighed, section.purpose = {}, {}, "Fix your program or state `first_round`"
+    return section
+  end
   return {
     basis = "seen",
     label = "rounds",

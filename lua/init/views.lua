@@ -236,7 +236,10 @@ local function has_rounds(model)
 end
 
 -- Nothing, the word nil, or zeros as bytes, digits or base64.
-local function is_nothing(text) return text:find("^A+=*$") or text:lower():gsub("[0\0x]", ""):gsub("^nil$", "") == "" end
+local function is_nothing(text)
+  local rest = text:lower():gsub("[0\0x]", "")
+  return rest == "" or rest == "nil" or text:find("^A+=*$")
+end
 
 -- Replicas may leave a round by voting for nothing.
 local function find_nil_votes(model)

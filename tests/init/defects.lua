@@ -3,7 +3,7 @@
 local facts, learn, lists = require "init.facts", require "init.learn", require "init.lists"
 local project, rows, suite = require "init.project", require "init.rows", require "init.suite"
 local conformance, nouns = require "init.conformance", require "probes.lib.nouns"
-local divergence = require "init.divergence"
+local breaches, divergence = require "init.breaches", require "init.divergence"
 
 local SLOTS, LATENCY = 12, 0.005
 local cases = {}
@@ -202,6 +202,16 @@ function cases.halts_keep_their_cases()
   expect_question(model, "silent leader")
   setup.facts.values.loss = "final"
   assert(list_left_out(setup, model) == "damaged-disk late-join")
+end
+
+-- Heavy replicas may be a quorum of view changes, too, so the answer names the missing fact before the weaker rule.
+function cases.weights()
+  for _, rule in ipairs { "commit", "decide", "enter" } do
+    local model = learn.outline(make_project(), { make_run(function() return nil end) })
+    local finding = { rule = rule, text = "it had too few", run = { name = "deaf" } }
+    breaches.note { model = model, findings = { finding }, misfits = { { key = "rules", finding = finding } } }
+    assert(model.doubts[1].conflict.answer:find("`powers`.* " .. rule .. " = false"), rule)
+  end
 end
 
 function cases.nouns()

@@ -65,6 +65,9 @@ local cases = {}
 function cases.first_round()
   assert(find_section(study(1), "counted from").entries[1] == "first_round = 1")
   assert(not find_section(study(0), "counted from"))
+  local broken = study(1) -- a replica asks for round 1, so there is a round 0 without proposals
+  lists.find(broken.rows, function(row) return row.kind == "view_change" end).own[1].values["m.body.round"] = 1
+  assert(find_section(broken, "the first round").question and not find_section(broken, "counted from"))
 end
 
 function cases.roles()

@@ -41,6 +41,11 @@ static void the_suite_has_each_case_that_can_run(void **state)
     run_case("halts_keep_their_cases");
 }
 
+static void a_short_quorum_may_be_a_matter_of_weights(void **state)
+{
+    run_case("weights");
+}
+
 static void a_numeric_type_has_a_noun(void **state)
 {
     assert_string_equal(tc_noun_of_type("1").text, "type-1 message");
@@ -54,6 +59,7 @@ int main(void)
         cmocka_unit_test(a_defect_keeps_its_line),
         cmocka_unit_test(a_wrong_signature_is_a_question),
         cmocka_unit_test(the_suite_has_each_case_that_can_run),
+        cmocka_unit_test(a_short_quorum_may_be_a_matter_of_weights),
         cmocka_unit_test(a_numeric_type_has_a_noun),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
