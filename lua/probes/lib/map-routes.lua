@@ -124,6 +124,7 @@ end
 local function may_pass(s, m)
   if m.kind == "sync" and s.has_restart then return IS_STATEMENT[s.kind] end -- a start may wait for them
   if m.kind ~= "other" or steps.get_type(m) == s.type then return false end
+  if m.decoded and #m.statements > 1 then return false end -- it may wrap the messages that are withheld
   if s.c:is_answer(m) then return true end
   if not s.state then return not m.decoded end
   if s.c.gossips and s.is_asked[m.from] and m.decoded and m:has "sequence" then return false end
