@@ -34,6 +34,7 @@ struct offer {
     uint64_t frame; /* reference to the copy of the first flawed message */
     uint64_t time_ns;
     char text[256]; /* its flaw */
+    const char *defect;
     uint16_t node;
     bool good, flawed, reported;
 };
@@ -120,12 +121,19 @@ static const struct judged *judge_message(struct tc_oracle *o, const struct tc_m
     return judged;
 }
 
+static void set_cause(struct tc_finding *f, const char *cause, const char *defect)
+{
+    struct tc_text t = tc_text_begin(f->signature, sizeof f->signature);
+    tc_finding_set_cause(f, cause);
+    tc_text_add(&t, "%s/%s", cause, defect);
+}
+
 static void report_sent(struct tc_oracle *o, const struct tc_observation *observation, const struct judged *judged)
 {
     const struct tc_message *m = observation->message.message;
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
-    tc_finding_set_cause(&f, "sent");
+    set_cause(&f, "sent", judged->flaw.defect);
     tc_nodeset_add(&f.suspects, m->from);
     f.has_view = m->statements[0].has_view;
     f.view = m->statements[0].view;
@@ -161,7 +169,7 @@ static void report_kept(struct tc_oracle *o, const struct sent *sent)
     struct tc_finding f;
     struct tc_kept_frame kept = {.bytes = {NULL, 0}};
     tc_finding_begin(&f, &tc_oracle_certificate_validity, sent->time_ns);
-    tc_finding_set_cause(&f, "sent");
+    set_cause(&f, "sent", sent->flaw.defect);
     tc_nodeset_add(&f.suspects, sent->from);
     f.has_view = sent->flaw.what.has_view;
     f.view = sent->flaw.what.view;
@@ -195,6 +203,7 @@ static void record_offer(struct tc_oracle *o, const struct tc_observation *obser
         offer->good = true;
     } else if (!offer->flawed) {
         offer->flawed = true;
+        offer->defect = judged->flaw.defect;
         offer->time_ns = observation->time_ns;
         memcpy(offer->text, judged->flaw.text, sizeof offer->text);
         offer->frame = tc_frames_put(o->frames, observation->time_ns, m->from, m->to, m->frame);
@@ -218,7 +227,7 @@ static void check_entered_view(struct tc_oracle *o, const struct tc_observation 
     }
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
-    tc_finding_set_cause(&f, "entered-view");
+    set_cause(&f, "entered-view", offer->defect);
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_view = true;
     f.view = view;

@@ -23,17 +23,19 @@
 
 #include "oracles/facts/cause.h"
 #include "oracles/facts/excuses.h"
+#include "oracles/facts/log_line.h"
 #include "oracles/facts/oracles.h"
 #include "proxy/base/notes.h"
 #include "proxy/base/random.h"
 #include "refusal.h"
 
-#define NO_EXCUSE TC_EXCUSE_KINDS
+#define NO_EXCUSE  TC_EXCUSE_KINDS
+#define TEXT_BYTES 199 /* of the output before an exit that count for its cause and its incident */
 
-/* What a replica reported when its present incarnation halted. At most one of the texts is set. */
+/* What a replica reported when its present incarnation halted. */
 struct halt {
-    char place[TC_CRASH_MESSAGE_MAX];
-    char message[TC_CRASH_MESSAGE_MAX];
+    char place[TC_LOG_LINE_SIZE];
+    char message[TC_LOG_LINE_SIZE];
 };
 
 /* A stop of a replica that is no bug. */
@@ -73,19 +75,18 @@ static void remember_halt(struct halt *halt, const struct tc_crash *crash)
 {
     if (halt->place[0] || halt->message[0])
         return;
-    if (crash->place[0])
-        snprintf(halt->place, sizeof halt->place, "%s", crash->place);
-    else
-        snprintf(halt->message, sizeof halt->message, "%s", crash->message);
+    snprintf(halt->place, sizeof halt->place, "%s", crash->place);
+    snprintf(halt->message, sizeof halt->message, "%s", crash->message);
 }
 
-/* Sets the finding's cause and reason. An exit after a halt has those of the halt, unless both are one panic, whose
- * place only the exit knows. */
+/* Sets the finding's cause, signature, last words and reason. An exit after a halt has those of the halt, unless both
+ * are one panic, whose place only the exit knows. */
 static void explain_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *text,
                           struct tc_finding *f)
 {
     struct halt *halt = &o->halts[observation->node];
     struct tc_crash crash = {.place = "", .message = text};
+    const char *words = text;
     struct tc_text t = tc_text_begin(f->because, sizeof f->because);
     if (observation->kind != TC_OBS_COMPLAINT && observation->exit.place)
         crash.place = observation->exit.place;
@@ -95,25 +96,31 @@ static void explain_crash(struct tc_oracle *o, const struct tc_observation *obse
         const bool is_same_panic = crash.place[0] && text[0] && strstr(halt->message, text);
         crash.has_status = true;
         crash.status = observation->exit.status;
+        if (observation->exit.message && strstr(observation->exit.message, text))
+            words = observation->exit.message; /* it is cut later than the text */
         if (halt->place[0]) {
+            words = halt->message;
             crash.place = halt->place;
         } else if (halt->message[0] && !is_same_panic) {
             crash.place = "";
-            crash.message = halt->message;
-            tc_text_add(&t, "it had reported: %s", halt->message);
+            words = crash.message = halt->message;
+            tc_text_add(&t, "it had reported: %.*s", TC_CRASH_MESSAGE_MAX - 1, halt->message);
         }
     }
     if (crash.place[0])
         tc_text_add(&t, "it failed at %s", crash.place);
     tc_crash_cause(&crash, f->cause);
+    crash.message = words;
+    tc_crash_signature(&crash, f->signature, sizeof f->signature);
+    tc_crash_quote(words, f->last_words, sizeof f->last_words);
 }
 
 /* A panic in a replica's log and the exit that follows it have the same incarnation and the same words. Never 0. */
 static uint64_t identify_incident(const struct tc_observation *observation, const char *text)
 {
     struct tc_slice words = {(const uint8_t *)text, strlen(text)};
-    if (words.len > TC_CRASH_MESSAGE_MAX)
-        words.len = TC_CRASH_MESSAGE_MAX;
+    if (words.len > TEXT_BYTES)
+        words.len = TEXT_BYTES;
     return tc_random_mix_bytes(tc_random_mix(0, observation->incarnation), words) | 1;
 }
 
@@ -125,9 +132,15 @@ static void report_crash(struct tc_oracle *o, const struct tc_observation *obser
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, observation->node);
     const char *text = observation->text ? observation->text : "";
-    if (!*text && observation->kind == TC_OBS_NODE_EXIT && observation->exit.message)
-        text = observation->exit.message;
-    tc_text_add(&t, " %s%s%.200s", what, *text ? ": " : "", text);
+    const char *quote = text;
+    char output[TEXT_BYTES + 1], quoted_output[TEXT_BYTES + 1];
+    if (!*text && observation->kind == TC_OBS_NODE_EXIT && observation->exit.message) {
+        snprintf(output, sizeof output, "%s", observation->exit.message);
+        tc_crash_quote(observation->exit.message, quoted_output, sizeof quoted_output);
+        text = output;
+        quote = quoted_output;
+    }
+    tc_text_add(&t, " %s%s%.200s", what, *quote ? ": " : "", quote);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "incarnation %" PRIu32 "%s%s", observation->incarnation, *text ? ": " : "", text);
     explain_crash(o, observation, text, &f);

@@ -46,7 +46,9 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     f.view = slot->view;
     f.has_sequence = slot->has_sequence;
     f.sequence = slot->sequence;
-    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
+    struct tc_text t = tc_text_begin(f.signature, sizeof f.signature);
+    tc_text_add(&t, "%s", tc_votes_column_name(votes, vote->column));
+    t = tc_text_begin(f.text, sizeof f.text);
     const bool is_signed = tc_votes_column_signed(votes, vote->column);
     tc_text_who(&t, vote->signer);
     tc_text_add(&t, is_signed ? " signed two %ss for " : " sent two %ss on its own link for ",

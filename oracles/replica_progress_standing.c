@@ -388,10 +388,16 @@ static bool may_end_excuse(const struct tc_oracle *o, uint32_t node, enum standi
            now_ns - asked_ns <= get_bound_ns(o, &o->replicas[node]);
 }
 
+/* Waiting for a replica that has exited can settle a claim, but shows no further finding. */
+static bool is_worth_waiting(const struct tc_oracle *o, uint32_t node)
+{
+    return !o->env->is_past_finding || !o->replicas[node].has_left;
+}
+
 bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
 {
     for (uint32_t node = 0; phase == TC_RUN_AFTER && o->env->has_claims && node < count_replicas(o); node++)
-        for (enum duty duty = 0; duty < DUTY_COUNT; duty++) {
+        for (enum duty duty = 0; duty < DUTY_COUNT && is_worth_waiting(o, node); duty++) {
             const enum standing standing = weigh_track(o, node, duty, now_ns);
             if (standing == UNSETTLED || (standing == LAGS && o->replicas[node].tracks[duty].own_ns < asked_ns) ||
                 may_end_excuse(o, node, standing, now_ns, asked_ns) || tc_progress_suspects_refusal(o, node, now_ns) ||

@@ -81,6 +81,8 @@ static void report_gap(struct tc_oracle *o, const struct tc_observation *observa
     struct tc_finding f;
     begin_order_finding(&f, observation);
     tc_finding_set_cause(&f, name_disorder(observation->executed.sequence, last));
+    if (observation->executed.sequence <= last) /* how far it goes back is chance */
+        snprintf(f.signature, sizeof f.signature, "executed-again");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, observation->node);
     tc_text_add(&t, " executed sequence ");

@@ -189,7 +189,7 @@ struct tc_shrink_result {
 /* Delta debugging (Zeller and Hildebrandt, TSE'02), and pairs once few choices remain: omits as many of `count` choices
  * as possible while `fails` returns 1, for each order from the beginning, and keeps the smallest result. left_out[k] is
  * input and output; the initial set must fail already. 0, TC_EMEMORY or the error of `fails` (left_out is then the best
- * result of the completed orders). */
+ * result of the completed orders). TC_EINTERRUPTED from `fails` only ends the search, as tried_max does. */
 int tc_shrink(uint32_t count, bool *left_out, const struct tc_shrink_search *how, tc_shrink_fails_fn *fails, void *self,
               struct tc_shrink_result *out);
 

@@ -33,6 +33,10 @@ static int run_trial(struct shrink *s)
 {
     s->tried++;
     const int fails = s->fails(s->self, s->trial, s->count);
+    if (fails == TC_EINTERRUPTED) {
+        s->tried_max = s->tried;
+        return 0;
+    }
     if (fails <= 0)
         return fails;
     memcpy(s->left_out, s->trial, s->count * sizeof *s->trial);

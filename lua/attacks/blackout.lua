@@ -1,3 +1,4 @@
+local Trail = require "attacks.lib.trail"
 local cuts = schedule.use "power_cuts"
 
 return attack "blackout" {
@@ -6,7 +7,7 @@ return attack "blackout" {
   source   = "Alagappan et al., Correlated crash vulnerabilities, OSDI'16",
   tags     = { "durability", "operations", "disk", "machine" },
   kinds    = "all",
-  args     = {
+  args     = Trail.add_args {
     lose  = { "", "which unsynced data is lost: \"all\", \"suffix\" or \"torn\". By default all at first, and then the seed decides" },
     down  = { 0.1, "how long the replicas stay down, in seconds", min = 0 },
     times = { 2, "how many times the replicas lose power", min = 1 },
@@ -16,8 +17,12 @@ return attack "blackout" {
   verdict  = "holds  durability  8 restarts, 412 acknowledged operations",
 
   processes = function() return { "power_off", "restart", "watch_writes" } end,
-  on_start = function(c) cuts.start(c, c.replicas) end,
+  on_start = function(c)
+    cuts.follow_trail(c, peer_of(c, c:leader(c.view)), c.replicas)
+    cuts.start(c, c.replicas)
+  end,
   on_message = cuts.on_message,
   on_decide = cuts.on_decide,
   on_write = cuts.on_write,
+  on_end = cuts.report_trail,
 }

@@ -1,3 +1,4 @@
+local Trail = require "attacks.lib.trail"
 local Walk = schedule.use "crash_walk"
 
 local function note_decision(c, e) c.state.walk.survey:note_decision(c, e) end
@@ -9,9 +10,9 @@ return attack "crash-points" {
     .. "bugs with bounded black-box crash testing, OSDI'18",
   tags = { "safety", "durability", "operations", "disk", "machine" },
   kinds = "all",
-  args = {
+  args = Trail.add_args {
     only = { "", 'try only the crashes whose names contain this text, such as "recovery" or "wal"' },
-    skip = { "", "leave out the crashes whose names contain this text, for example to get past a known bug" },
+    skip = { "", "leave out the crashes whose names contain this text; `skipped` in result.json lists them" },
     every = { false, "also try the crashes that leave the same state as another one" },
     patience = { 20, "how many decisions the walk waits for a new or a rare point", min = 2 },
   },
@@ -21,11 +22,14 @@ return attack "crash-points" {
   verdict = "violated  crashes  replica 2 cannot start after it lost power just after its write to data/journal",
 
   processes = function() return { "watch_writes", "kill", "power_off", "restart" } end,
-  on_start = function(c) c.state.walk = Walk.new(c) end,
+  on_start = function(c, a) c.state.walk = Walk.new(c, Trail.new(a)) end,
   run = function(c) c.state.walk:run(c) end,
   on_write = function(c, e) c.state.walk:handle_point(c, e) end,
   on_message = function(c, m) return c.state.walk:handle_message(c, m) end,
   on_decide = note_decision,
   on_transfer = note_decision,
-  on_end = function(c) c.state.walk:report(c) end,
+  on_end = function(c)
+    c.state.walk:report(c)
+    c.state.walk:report_trail(c)
+  end,
 }

@@ -1,3 +1,5 @@
+local Trail = require "attacks.lib.trail"
+
 local SAMPLES, FIELDS_MAX = 8, 256 -- messages of a sender and type that are compared; fields of all types
 local REPEATS = 2 -- messages in a row with the same change
 
@@ -11,6 +13,7 @@ local function compare(s, m)
     local key, content = m.type .. " " .. found.path, found.bytes or found.value
     if content and not found.absent and not s.fields[key] and #s.list < FIELDS_MAX then
       s.fields[key] = { type = m.type, path = found.path, is_text = found.bytes ~= nil, first = {}, senders = 0, count = 0 }
+      s.fields[key].name = key
       table.insert(s.list, s.fields[key])
     end
     local field = content and s.fields[key]
@@ -37,7 +40,7 @@ local function list_candidates(c, a)
   local list = {}
   for _, field in ipairs(c.state.list) do
     local is_wanted = (a.field == "" and field.varies or a.field == field.path) and (a.type == "" or a.type == field.type)
-    field.rate, list[#list + 1] = rate(c, field), is_wanted and field or nil
+    field.rate, list[#list + 1] = rate(c, field), is_wanted and c.state.trail:is_wanted(field.name) and field or nil
   end
   table.sort(list, function(x, y) return x.rate > y.rate or (x.rate == y.rate and x.type < y.type) end)
   return list
@@ -45,6 +48,9 @@ end
 
 local function take_next_field(c)
   local s = c.state
+  s.rounds = (s.rounds or 0) + (s.place == #s.candidates and 1 or 0)
+  local is_done = s.trail.is_continued and s.rounds >= 1 or s.trail.is_aimed and s.rounds >= Trail.ROUNDS
+  if is_done and s.has_lied then c:finish() end
   s.place = s.place % #s.candidates + 1
   s.field, s.changed, s.deadline = s.candidates[s.place], 0, c.now + math.max(1, 2 * c.n * c.pace)
 end
@@ -53,7 +59,8 @@ local function begin(c, a)
   local s = c.state
   s.candidates, s.place = list_candidates(c, a), 0
   if #s.candidates == 0 then return end
-  assert(c:betray(c:traitor(s.candidates[1].sender)))
+  s.traitor = c:traitor(s.candidates[1].sender)
+  assert(c:betray(s.traitor))
   take_next_field(c)
 end
 
@@ -66,8 +73,18 @@ local function change(c, m)
     return nil
   end
   if not s.has_lied then premise_shown(c, "replica %d changed %s of %s for replica %d", m.from, s.field.path, m.type, m.to) end
-  s.has_lied = true
+  if s.tried ~= s.field then s.trail:begin(c, s.field.name) end
+  s.has_lied, s.tried = true, s.field
   return replace(lie, "changed " .. s.field.path)
+end
+
+-- Only the types that the traitor sends count, because no run changes the others.
+local function list_untried(s)
+  local names = {}
+  for _, field in ipairs(s.candidates or {}) do
+    if field.first[s.traitor] and not s.trail:is_tried(field.name) then table.insert(names, field.name) end
+  end
+  return names
 end
 
 return attack "one-field" {
@@ -77,7 +94,7 @@ return attack "one-field" {
   tags = { "safety", "equivocation" },
   kinds = "all",
   always = true,
-  args = {
+  args = Trail.add_args {
     field = { "", "the path of the only field to change (default: each field whose content varies)" },
     type = { "", "the only type of message to change" },
   },
@@ -86,6 +103,7 @@ return attack "one-field" {
 
   on_start = function(c, a)
     premise_open(c, "no replica sent a decoded message with %s", a.field == "" and "a field that varies" or a.field)
+    c.state.trail = Trail.new(a)
   end,
 
   on_message = function(c, m, a)
@@ -96,9 +114,16 @@ return attack "one-field" {
     end
     if not s.field and compare(s, m) and c.phase == "during" then begin(c, a) end
     if not s.field or c.phase ~= "during" then return end
+    if s.has_lied and c:crashes(s.receiver) > 0 then return c:finish() end
     if s.changed >= REPEATS or c.now > s.deadline then take_next_field(c) end
     if m.type ~= s.field.type or not c:is_traitor(m.from) or not is_own(m) then return end
     s.receiver = s.receiver or m.to
     return m.to == s.receiver and change(c, m) or nil
+  end,
+
+  on_end = function(c)
+    local s = c.state
+    if s.trail.is_continued and s.candidates then premise_shown(c, "earlier runs have changed the fields") end
+    s.trail:report(c, s.trail:has_crashed(c) and list_untried(s) or {})
   end,
 }

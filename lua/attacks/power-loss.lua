@@ -1,3 +1,4 @@
+local Trail = require "attacks.lib.trail"
 local amnesia, cuts = schedule.use "amnesia", schedule.use "power_cuts"
 
 local function stop(c, victim)
@@ -22,7 +23,7 @@ return attack "power-loss" {
   source   = "Pillai et al., All file systems are not created equal, OSDI'14",
   tags     = { "safety", "durability", "operations", "disk", "machine" },
   kinds    = { "propose", "vote?", "view_change?", "sync?", "request?", "reply?" },
-  args     = {
+  args     = Trail.add_args {
     after = { "vote", "when the replica loses power: after its \"vote\", its \"timeout\", or its \"reply\" to a client" },
     lose  = { "", "which unsynced data is lost: \"all\", \"suffix\" or \"torn\". By default all at first, and then the seed decides" },
     down  = { 0.02, "how long the replica stays down, in seconds", min = 0 },
@@ -37,17 +38,22 @@ return attack "power-loss" {
   processes = function() return { "power_off", "restart", "watch_writes" } end,
   on_start = function(c, a)
     assert(a.after == "vote" or a.after == "timeout" or a.after == "reply", 'after: expected "vote", "timeout" or "reply"')
-    if a.after == "reply" then return cuts.start(c, { peer_of(c, c:leader(c.view)) }) end
+    local victim = a.after == "reply" and peer_of(c, c:leader(c.view)) or peer_of(c, c.traitors[1], 2)
+    cuts.follow_trail(c, victim, { victim })
+    if a.after == "reply" then return cuts.start(c, { victim }) end
     amnesia.start(c, a, hooks)
   end,
   on_message = function(c, m, a)
     if a.after == "reply" then return cuts.on_message(c, m) end
-    if m.kind ~= "reply" then return amnesia.on_message(c, m, a) end
+    if m.kind ~= "reply" and not c.state.is_inside_only then return amnesia.on_message(c, m, a) end
   end,
   on_decide = function(c, e, a)
     if a.after == "reply" then return cuts.on_decide(c, e) end
     if c.state.inside then c.state.inside:handle_decision(c, e) end
   end,
   on_write = cuts.on_write,
-  on_end = amnesia.on_end,
+  on_end = function(c)
+    amnesia.on_end(c)
+    cuts.report_trail(c)
+  end,
 }

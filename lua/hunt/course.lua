@@ -274,6 +274,7 @@ function course.begin(c, declared, faults, survey, is_older)
   end
   for i, f in ipairs(faults) do
     reset_state(f, i, form.find_kind(f[1]), run.is_flooding)
+    if run.is_written then schedule.use "fit".watch(f) end
     f.state.handler = make_handler(c, run, f)
     f.state.stop = function(c) end_fault(c, run, f) end
     f.state.announce, f.state.is_alone = announce, is_alone(faults, f)

@@ -15,6 +15,7 @@ local new_random = schedule.use "random"
 ---@field announce fun(c: table, subject: integer?) makes the event "scene" happen
 ---@field is_alone boolean its part has no other fault, apart from the setup
 ---@field has_acted boolean? it had an effect
+---@field refusal string? why a lie of a written schedule could not be made
 ---@field due number? the time at which it begins or ends, in seconds
 ---@field left integer? how many messages it may still affect
 ---@field begun integer? the decisions before it began

@@ -222,9 +222,12 @@ end
 ---@param declared table
 function form.check(where, declared)
   if not is_within(declared.decisions, 0, math.huge) then error(where .. ": decisions: expected a number", 0) end
+  for _, name in ipairs(form.as_list(declared.signed)) do
+    if type(name) ~= "string" then error(where .. ": signed: expected a list of message types", 0) end
+  end
   check_parts(where, declared)
   form.check_faults(where, declared, 128)
-  local known = make_key_set(form.KEYS, { "draw", "decisions" })
+  local known = make_key_set(form.KEYS, { "draw", "decisions", "signed" })
   for key in pairs(declared) do
     if type(key) == "string" and not known[key] then
       error(("%s: unknown key '%s' in a schedule"):format(where, key), 0)

@@ -1,5 +1,7 @@
 -- What the kinds of lie share: the traitor's memory, the messages that it may call its own, and its second proposals.
 
+---@class ScheduleTraitor
+---@field refusal string? why the latest call of `try` that failed did so; fit.lua reads it
 local traitor = {}
 
 local KEPT_MAX = 24 -- messages of one type or kind
@@ -11,7 +13,12 @@ local SLOTS_MAX = 64 -- second proposals of one fault
 ---@param method string
 ---@return any result nil if there is none
 function traitor.try(object, method, ...)
-  local is_done, result = pcall(object[method], object, ...)
+  local is_done, result, why = pcall(object[method], object, ...)
+  if not is_done then
+    traitor.refusal = tostring(result)
+  elseif result == nil and type(why) == "string" then
+    traitor.refusal = why
+  end
   return is_done and result or nil
 end
 

@@ -59,14 +59,28 @@ local function make_pattern(choice, name)
   return { name, kind = choice.kind, phase = choice.phase, type = choice.type, optional = true }
 end
 
+---@param c turncoat.Context
+---@param pattern turncoat.Pattern
+---@return string?
+local function find_refusal(c, pattern)
+  local is_right, why = pcall(c.matcher, c, pattern)
+  return not is_right and tostring(why):match "matcher: (.*)" or nil
+end
+
 ---What is wrong with the names of a fault or an event in this protocol; nil if nothing is.
 ---@param c turncoat.Context
 ---@param choice ScheduleChoice
 ---@param name string?
 ---@return string?
-function matching.find_mistake(c, choice, name)
-  local is_right, why = pcall(c.matcher, c, make_pattern(choice, name))
-  return not is_right and tostring(why):match "matcher: (.*)" or nil
+function matching.find_mistake(c, choice, name) return find_refusal(c, make_pattern(choice, name)) end
+
+---The same, but the protocol must have each kind, phase and type that is named.
+---@param c turncoat.Context
+---@param choice ScheduleChoice
+---@param name string?
+---@return string?
+function matching.find_lack(c, choice, name)
+  return find_refusal(c, { name, kind = choice.kind, phase = choice.phase, type = choice.type })
 end
 
 ---@param nodes table<integer, true>

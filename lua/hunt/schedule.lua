@@ -43,6 +43,19 @@ local function begin_plan(c, where, declared)
   return plan
 end
 
+---Leaves the run inconclusive if a fault does not fit. It is called after the last part, because an open claim would
+---make later parts longer.
+local function check_fit(c, declared)
+  for number, f in ipairs(declared) do
+    local reason = f.state and schedule.use "fit".find_misfit(c, f, form.as_list(declared.signed))
+    if reason then
+      local name = f.field and ("%s %s"):format(f[1], f.field) or f[1]
+      local text = "fault %d (%s) does not fit: %s. Correct the schedule or the protocol file"
+      return c:check("faults-fit", nil, text:format(number, name, reason))
+    end
+  end
+end
+
 ---Adds what turncoat must know of the faults before it starts the cluster. A drawn run does without what the cluster
 ---does not allow.
 local function declare_faults(made, declared)
@@ -90,7 +103,11 @@ return function(name, declared, where, is_older)
     on_end = function(c)
       course.finish(c, run)
       schedule.use "report"(c, run, plan)
-      if plan.parts[plan.at + 1] then c:again() end
+      if plan.parts[plan.at + 1] then
+        c:again()
+      elseif run.is_written and not is_older then
+        check_fit(c, declared)
+      end
     end,
     on_decide = function(c, e) course.handle_decision(c, run, e) end,
     on_write = function(c, e) course.handle_point(c, run, e) end,

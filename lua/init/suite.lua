@@ -2,6 +2,7 @@
 -- what is known, and the others as comments with their reasons.
 local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "lists", host.use "sheets"
 local conflicts, conformance = require "init.conflicts", require "init.conformance"
+local project = require "init.project"
 local suite = {}
 
 local REASONS = {
@@ -23,7 +24,7 @@ local REASONS = {
   view_change = "the replicas were not seen to replace a silent leader",
   wide_load = "the client reaches only one replica, so the others have no reason to replace it",
 }
-local PROBE_WITH_MAP = { "probe", "fields", "changes", entry = '{ "probe", map = "reactions.tsv", waive = {} }' }
+local PROBE_WITH_MAP = { "probe", "fields", "changes", entry = '{ "probe", map = "reactions.tsv" }' }
 local SIDE_SERVICE = '{ "side-service", args = { how = { "kill", "pause", "cut" } } }'
 local DAMAGED_DISK = '{ "damaged-disk", args = { how = { "truncate", "flip", "wipe", "restore" } } }'
 local LONE_RESTART = { "lone-request", "requests", "roles", "decisions", "view_change", "spare", "disk", "catch_up" }
@@ -65,10 +66,9 @@ local LATER_CASES = {
   { "new-address", "names", "decisions", "spare", is_nightly = true },
   "",
   "-- The probe sends invalid messages. The hunt tries random faults, and `runs` is the number of its tries.",
-  "-- To accept a finding, add the name of the probe's question or of the hunt's oracle to `waive`.",
   "-- When the probe first passes, it records the replicas' reactions in the file `map`. Commit that file.",
-  { "probe", "roles", "rules", "changes", entry = '{ "probe", waive = {} }', better = PROBE_WITH_MAP },
-  { "hunt", "decisions", "fields", entry = '{ "hunt", runs = RUNS, waive = {} }' },
+  { "probe", "roles", "rules", "changes", better = PROBE_WITH_MAP },
+  { "hunt", "decisions", "fields", entry = '{ "hunt", SETTINGS }' },
 }
 
 ---@class SuiteKind
@@ -76,6 +76,7 @@ local LATER_CASES = {
 ---@field is_nightly boolean?
 ---@field runs integer of the hunt
 ---@field slow_runs integer the same if a run takes many seconds, as that of a whole blockchain node does
+---@field corpus string? the hunt's directory, from the top of the project; the workflows keep it
 ---@field salt string for fingerprints, so that a line counts as a person's if it was copied from the other suite
 ---@field edits string[][] patterns in the template, and their replacements
 
@@ -93,11 +94,14 @@ suite.NIGHTLY = {
   is_nightly = true,
   runs = 1000,
   slow_runs = 200,
+  corpus = ".turncoat/corpus",
   salt = "nightly",
   edits = {
     { "What CI runs", "What a scheduled CI job runs" },
     { "a short hunt", "a long hunt" },
-    { "suite%.lua('? +runs)", "nightly.lua%1" },
+    { "suite%.lua('?  +runs)", "nightly.lua%1" },
+    { "suite%.lua('? %-%-accept)", "nightly.lua%1" },
+    { "\n  partial =", "\n  fresh_seeds = true, -- each gate draws and prints a new seed, unless you give --seed%0" },
     { 'suite "ci"', 'suite "nightly"' },
     { "budget = %d+", "budget = 4800" },
   },
@@ -184,13 +188,17 @@ end
 ---@return string[] subjects what it tests, for people
 function suite.write(kind, template, setup, model, tests)
   local has, subjects = list_abilities(setup, model), {}
-  local hunt_runs = (model.stock or setup.is_costly) and kind.slow_runs or kind.runs
+  local hunt = "runs = " .. ((model.stock or setup.is_costly) and kind.slow_runs or kind.runs)
+  if kind.corpus then
+    local path = project.relate(project.make_absolute(setup.facts.out), project.make_absolute(kind.corpus))
+    hunt = hunt .. ", corpus = " .. code.quote(path)
+  end
   local lines = lists.map(lists.join { ATTACKS, tests, LATER_CASES }, function(case)
     if type(case) == "string" then return case == "" and "\n" or "    " .. case .. "\n" end
     if case.is_nightly and not kind.is_nightly then return "" end
     if case.better and not find_lack(case.better, has) then case = case.better end
     local reason = case.reason or REASONS[find_lack(case, has)]
-    local entry = (case.entry or code.quote(case[1])):gsub("RUNS", hunt_runs) .. ","
+    local entry = (case.entry or code.quote(case[1])):gsub("SETTINGS", { SETTINGS = hunt }) .. ","
     if reason then return ("    -- %-18s -- %s\n"):format(entry, reason) end
     if has.virtual or not case.is_virtual then subjects[#subjects + 1] = case.tests end
     return "    " .. entry .. "\n"

@@ -3,7 +3,7 @@ name: turncoat
 on:
   push:
   pull_request:
-  schedule: # runs the nightly.lua beside the suite, if there is one
+  schedule: # runs the nightly.lua beside the suite, if there is one, with a fresh seed
     - cron: "17 2 * * *"
 permissions:
   contents: read
@@ -13,7 +13,7 @@ env:
   TURNCOAT_SOURCE: third_party/turncoat # where its sources are fetched to, or where you keep them as a submodule or a copy
   REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
   REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
-  REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare it with the base branch
+  REPLICA_PROGRAM: ""                   # their program, such as "build/node", to try timings and new findings on the base branch too
 jobs:
   turncoat:
     runs-on: ubuntu-24.04
@@ -50,11 +50,23 @@ jobs:
       - name: Allow user namespaces # each replica gets a network of its own; AppArmor forbids that on Ubuntu 24.04
         run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
 
+      - id: corpus # the lists of faults from which the night's hunt goes on
+        uses: actions/cache/restore@v5
+        if: github.event_name == 'schedule'
+        with:
+          path: .turncoat/corpus
+          key: turncoat-corpus-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: turncoat-corpus-
       - name: Gate
         env:
           BASE_BRANCH: ${{ github.base_ref || github.event.repository.default_branch }}
         run: |-
           bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua
+      - uses: actions/cache/save@v5 # also after a gate that failed
+        if: always() && steps.corpus.outcome == 'success' && hashFiles('.turncoat/corpus/*') != ''
+        with:
+          path: .turncoat/corpus
+          key: ${{ steps.corpus.outputs.cache-primary-key }}
 
       - uses: actions/upload-artifact@v7
         if: always()

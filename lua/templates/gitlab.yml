@@ -2,7 +2,7 @@
 # Each replica gets a network of its own, so the container must be privileged. The hosted runners of GitLab.com are; a runner
 # of yours needs privileged = true and volumes = ["/certs/client"] under [runners.docker].
 # If your cluster uses no images, you can delete `services`, `before_script` and the variables for Docker.
-# A scheduled pipeline runs the nightly.lua beside the suite, if there is one.
+# A scheduled pipeline runs the nightly.lua beside the suite, if there is one, with a fresh seed.
 turncoat:
   image: debian:13
   services: ["docker:28-dind"]
@@ -13,7 +13,7 @@ turncoat:
     TURNCOAT_SOURCE: third_party/turncoat # where its sources are fetched to, or where you keep them as a submodule or a copy
     REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
     REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
-    REPLICA_PROGRAM: ""                   # their program, such as "build/node", to compare it with the base branch
+    REPLICA_PROGRAM: ""                   # their program, such as "build/node", to try timings and new findings on the base branch too
     GIT_SUBMODULE_STRATEGY: recursive
     DEBIAN_FRONTEND: noninteractive
     DOCKER_HOST: tcp://docker:2376
@@ -21,9 +21,12 @@ turncoat:
     DOCKER_TLS_VERIFY: "1"
     DOCKER_CERT_PATH: /certs/client
   cache:
-    key: turncoat
-    paths: [.turncoat/package]
-    when: always
+    - key: turncoat
+      paths: [.turncoat/package]
+      when: always
+    - key: turncoat-corpus-$CI_PIPELINE_SOURCE # so that a commit's job neither reads nor replaces the corpus of the nights
+      paths: [.turncoat/corpus]
+      when: always
   before_script:
     - apt-get update -q
     - apt-get install -y -q --no-install-recommends ca-certificates docker-buildx docker-cli docker-compose

@@ -2,6 +2,9 @@
 --
 --   turncoat gate FILE                       runs all of them and gives one verdict
 --   turncoat gate FILE --junit junit.xml     in CI: the step fails unless all pass
+--   turncoat gate FILE --accept all          accepts the findings of the last gate as known bugs
+--
+-- A finding of safety needs its name in place of "all". Each becomes a file in findings/ beside this one. Commit it.
 --
 -- 'turncoat help suite' explains all entries.
 return suite "NAME" {
@@ -19,7 +22,7 @@ return suite "NAME" {
   -- Tests your replicas instead of the built-in replicas ('turncoat new cluster mycluster' writes such a file).
   -- cluster = "mycluster.lua",
 
-  -- `require` lists oracles that must be tested. `waive` lists claims that may stay open.
+  -- `require` lists oracles that must be tested. `waive` lists what your protocol omits by design.
   -- require = { "agreement" },
   -- waive   = { "clients" },
 

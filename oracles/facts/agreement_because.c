@@ -165,6 +165,10 @@ void tc_agreement_explain(const struct tc_oracle_env *env, const struct tc_execu
     tc_text_add(&t, "; ");
     describe_side(&t, env, &right);
     bool missing = describe_missing(&t, env, &right, &left);
-    if (!describe_missing(&t, env, &left, &right) && !missing)
+    missing |= describe_missing(&t, env, &left, &right);
+    if (!missing)
         describe_double_voters(&t, env, &left, &right);
+    t = tc_text_begin(f->signature, sizeof f->signature);
+    tc_text_add(&t, "fork/%s", left.slot == right.slot ? "in-one-view" : "across-views");
+    tc_text_add(&t, "%s", missing ? "/without-quorum" : "");
 }

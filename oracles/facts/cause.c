@@ -1,5 +1,8 @@
-/* Finds the cause of a crash, by which a hunt tells crashes apart. reference/manual/formats.md defines it. */
+/* Finds the cause of a crash (reference/manual/formats.md) and its signature (reference/manual/logs.md). */
 #include "cause.h"
+
+#include "log_line.h"
+#include "proxy/base/random.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,8 +10,11 @@
 
 #define LINE_BYTES 400 /* of a line's beginning that are read */
 #define WORDS_MAX  12
-#define WORD_BYTES 40 /* a longer word is data */
-#define HEX_BYTES  4  /* so is one of this many hexadecimal digits */
+#define WORD_BYTES 40  /* a longer word is data */
+#define HEX_BYTES  4   /* so is one of this many hexadecimal digits */
+#define CUT_BYTES  500 /* a longer message may have been cut, at a word that depends on its numbers */
+#define SIGNALLED  128 /* a shell exits with this plus the signal that ended its command */
+#define SIGNAL_MAX 31
 
 static bool is_letter(uint8_t c)
 {
@@ -115,13 +121,6 @@ static void write_placed_cause(const char *place, const char *message, char caus
         snprintf(cause + strlen(cause), TC_CAUSE_MAX - strlen(cause), ", numbers rising");
 }
 
-bool tc_crash_is_same_place(const char *cause, const char *other)
-{
-    const char *callers = strstr(cause, " < "), *others = strstr(other, " < ");
-    return callers && others && callers - cause == others - other &&
-           memcmp(cause, other, (size_t)(callers - cause)) == 0 && !strchr(callers, ',') == !strchr(others, ',');
-}
-
 void tc_crash_cause(const struct tc_crash *crash, char cause[static TC_CAUSE_MAX])
 {
     char message[TC_CRASH_MESSAGE_MAX + 2];
@@ -137,4 +136,99 @@ void tc_crash_cause(const struct tc_crash *crash, char cause[static TC_CAUSE_MAX
         snprintf(cause, TC_CAUSE_MAX, "signal %lld", -(long long)crash->status);
     else
         snprintf(cause, TC_CAUSE_MAX, "exit code %d", crash->status);
+}
+
+/* ---- the signature ---- */
+
+/* Appends a place without its lines and directories. A function loses its package, which may have a version. */
+static void add_stable_place(struct tc_text *t, const char *place)
+{
+    const char *rest = place + strcspn(place, ",");
+    if (strncmp(rest, ", in ", strlen(", in ")) == 0) {
+        const char *name = rest + strlen(", in "), *type = name, *function = name;
+        for (const char *at = name; !strchr(" ,", *at); at++) {
+            type = *at == '.' ? function : type;
+            function = *at == '.' ? at + 1 : function;
+        }
+        type += strspn(type, "(*");
+        if (type < function && (type > name || !strstr(place, ".go:")))
+            tc_text_add(t, "%.*s.", (int)strcspn(type, ")."), type);
+        tc_text_add(t, "%s", function);
+        return;
+    }
+    const char *slash = memchr(place, '/', strcspn(place, ":"));
+    const char *file = slash && !strstr(slash, "/mod.rs:") ? slash + 1 : place;
+    tc_text_add(t, "%.*s%s", (int)strcspn(file, ":"), file, rest);
+}
+
+/* Elsewhere the order of two numbers is chance, as that of a node and a view is. */
+static bool compares_counters(const char *message)
+{
+    return (strstr(message, " while ") || strstr(message, " expected ") || strstr(message, " want")) &&
+           (strstr(message, "seq") || strstr(message, "height") || strstr(message, "view") || strstr(message, "round"));
+}
+
+/* Rust and Java name the thread first, which may be any of a pool. */
+static const char *skip_thread(const char *message)
+{
+    const char *rust = strstr(message, " panicked at "), *java = strstr(message, "\" ");
+    if (rust)
+        return rust + strlen(" panicked at ");
+    return java && strstr(message, "Exception in thread \"") == message ? java + 2 : message;
+}
+
+static void add_stable_message(struct tc_text *t, const char *message)
+{
+    const char *assertion = strstr(message, ": Assertion `");
+    struct tc_log_line line;
+    if (assertion) { /* the function and the expression, which are source code */
+        const char *colon = tc_log_find_location(message);
+        tc_text_add(t, "%s", colon && colon < assertion ? colon + strcspn(colon, " ") : assertion + 1);
+        return;
+    }
+    tc_log_split(skip_thread(message), &line);
+    if (t->len == 0 && line.place[0])
+        tc_text_add(t, "%.*s:", (int)strcspn(line.place, ":"), line.place);
+    if (strstr(line.message, "nil pointer dereference"))
+        tc_log_add_words(t, "nil pointer dereference", WORDS_MAX);
+    else
+        tc_log_add_words(t, line.message, strlen(line.message) > CUT_BYTES ? WORDS_MAX : SIZE_MAX);
+    if (compares_counters(line.message) && has_rising_numbers(line.message))
+        tc_text_add(t, ", rising");
+}
+
+void tc_crash_signature(const struct tc_crash *crash, char *signature, size_t size)
+{
+    char whole[2 * TC_LOG_LINE_SIZE];
+    struct tc_text t = tc_text_begin(whole, sizeof whole), out = tc_text_begin(signature, size);
+    if (crash->place[0]) {
+        add_stable_place(&t, crash->place);
+        tc_text_add(&t, ":");
+    }
+    add_stable_message(&t, crash->message);
+    if (t.len >= size) {
+        tc_text_shortened(&out, whole, size - sizeof " 12345678");
+        tc_text_add(&out, " %08x", (unsigned)(tc_random_mix_text(0, whole) & UINT32_MAX));
+    } else if (t.len > 0 || !crash->has_status) {
+        tc_text_add(&out, "%s", whole);
+    } else if (crash->status < 0 || (crash->status > SIGNALLED && crash->status <= SIGNALLED + SIGNAL_MAX)) {
+        tc_text_add(&out, "signal %lld", crash->status < 0 ? -(long long)crash->status : crash->status - SIGNALLED);
+    } else {
+        tc_text_add(&out, "exit code %d", crash->status);
+    }
+}
+
+void tc_crash_quote(const char *message, char *quote, size_t size)
+{
+    char clean[TC_LOG_LINE_SIZE];
+    struct tc_log_line line;
+    tc_log_clean((struct tc_slice){(const uint8_t *)message, strlen(message)}, clean, sizeof clean);
+    tc_log_split(clean, &line);
+    const bool has_header = strcspn(clean, "0123456789[{=") < strcspn(clean, " :");
+    if (has_header && line.message[0]) {
+        struct tc_text t = tc_text_begin(clean, sizeof clean);
+        tc_text_add(&t, "%s%s%s", line.place, line.place[0] ? ": " : "", line.message);
+    }
+    struct tc_text out = tc_text_begin(quote, size);
+    tc_text_shortened(&out, clean, size - 1);
 }

@@ -8,7 +8,7 @@
 
 /* What is known about a crash. The texts are borrowed. */
 struct tc_crash {
-    const char *place;   /* "FILE:LINE, in FUNCTION"; "": not known */
+    const char *place;   /* "FILE:LINE, in FUNCTIONS, at DETAIL"; "": not known */
     const char *message; /* the replica's own words; "": none */
     bool has_status;     /* the process has ended */
     int status;          /* its exit code, or minus the signal */
@@ -19,8 +19,13 @@ struct tc_crash {
  * and slashes. Hunts store it, so its form never changes. */
 void tc_crash_cause(const struct tc_crash *crash, char cause[static TC_CAUSE_MAX]);
 
-/* Whether two such causes differ at most in the callers of their place. */
-bool tc_crash_is_same_place(const char *cause, const char *other);
+/* Writes what tells the crash from others in any build: its functions or else its file, the detail of its place, and
+ * the constant words of its message; else its status. What exceeds `size` >= 32 is replaced by a hash. Users commit it
+ * as part of an identity. */
+void tc_crash_signature(const struct tc_crash *crash, char *signature, size_t size);
+
+/* Writes the message for a reader: a line of a log loses its time and its fields. `size` >= 4. */
+void tc_crash_quote(const char *message, char *quote, size_t size);
 
 /* Writes the first words of a line that have no digits and are no digests, with spaces between them. Returns their
  * length, which is less than `size` ≥ 1. `keeps_values`: also those after "=" or ": ". */

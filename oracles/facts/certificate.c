@@ -18,12 +18,25 @@ struct counted {
 /* One certificate while it is being counted. */
 struct count {
     const struct tc_oracle_env *env;
-    struct tc_nodeset members;    /* distinct members with a valid signature */
-    struct tc_nodeset unverified; /* members with a statement that is neither valid nor invalid */
-    uint32_t nameless;            /* statements of a row that does not read the signer */
-    bool undecided;               /* a key or the budget was missing */
-    bool has_strangers;           /* a signer is no replica of the cluster file */
+    struct tc_nodeset members;                    /* distinct members with a valid signature */
+    struct tc_nodeset unverified;                 /* members with a statement that is neither valid nor invalid */
+    uint32_t nameless;                            /* statements of a row that does not read the signer */
+    bool undecided;                               /* a key or the budget was missing */
+    bool has_strangers;                           /* a signer is no replica of the cluster file */
+    bool has_repeated, has_forged, has_unrelated; /* why other statements did not count */
 };
+
+/* Each defect gets through where another check is missing. */
+static const char *name_defect(const struct count *count)
+{
+    if (count->has_unrelated)
+        return "unrelated-vote";
+    if (count->has_forged)
+        return "wrong-signature";
+    if (count->has_repeated)
+        return "repeated-signer";
+    return count->has_strangers ? "unknown-signer" : "too-few-signers";
+}
 
 /* `is_complete`: the statement has all the parts that its certificate names. */
 static void count_member(struct count *count, const struct tc_statement *s, bool is_complete)
@@ -31,6 +44,7 @@ static void count_member(struct count *count, const struct tc_statement *s, bool
     const bool is_stranger = s->signer >= count->env->protocol_env.cluster->n;
     count->has_strangers |= is_stranger;
     count->nameless += count->env->protocol->has_partial_rows && s->signer == TC_NODE_NONE;
+    count->has_repeated |= !is_stranger && tc_nodeset_has(&count->members, s->signer);
     if (is_stranger || tc_nodeset_has(&count->members, s->signer))
         return;
     if (!count->env->protocol->rows[s->type].is_signed || !is_complete) {
@@ -38,6 +52,7 @@ static void count_member(struct count *count, const struct tc_statement *s, bool
         return;
     }
     const int status = tc_votes_check_carried(count->env->votes, s);
+    count->has_forged |= status == TC_ESIGNATURE;
     if (status == TC_ESIGNATURE)
         return;
     tc_nodeset_add(status == 0 ? &count->members : &count->unverified, s->signer);
@@ -68,6 +83,7 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
         return true;
     }
     flaw->what = *s;
+    flaw->defect = name_defect(count);
     flaw->members = possible;
     flaw->has_strangers = count->has_strangers;
     struct tc_text t = tc_text_begin(flaw->text, sizeof flaw->text);
@@ -103,11 +119,14 @@ static void count_if_same(struct count *count, const struct tc_statement *s, con
     const bool lacks_sequence = has_partial_rows && !by_view && s->has_sequence != what->has_sequence;
     const bool lacks_value =
         has_partial_rows && !by_view && (s->value.state == TC_VALUE_ABSENT) != (what->value.state == TC_VALUE_ABSENT);
-    if (!lacks_view && s->view != what->view)
-        return;
-    if (by_view || (s->epoch == what->epoch && (lacks_sequence || s->sequence == what->sequence) &&
-                    (lacks_value || tc_values_equal(&s->value, &what->value))))
+    const bool has_same_view = lacks_view || s->view == what->view;
+    const bool has_same_rest =
+        by_view || (s->epoch == what->epoch && (lacks_sequence || s->sequence == what->sequence) &&
+                    (lacks_value || tc_values_equal(&s->value, &what->value)));
+    if (has_same_view && has_same_rest)
         count_member(count, s, !lacks_view && !lacks_sequence && !lacks_value);
+    else
+        count->has_unrelated = true;
 }
 
 /* Whether every statement directly follows what it is part of, or another such part with all its own parts. */
@@ -146,6 +165,7 @@ static void count_named(struct count *count, const struct tc_statement *certific
         status = row->is_signed ? TC_EKEY : 0;
     if (!reads_signers)
         count->nameless = n;
+    count->has_forged |= status == TC_ESIGNATURE && certificate->signature.len > 0;
     if (status == TC_ESIGNATURE)
         return;
     count->undecided |= status != 0;

@@ -8,6 +8,7 @@
 /* What is wrong with a message's certificates. */
 struct tc_certificate_flaw {
     char text[256];            /* "the prepared certificate for view 0, sequence 7 has 2 valid signers, 3 are needed" */
+    const char *defect;        /* why members are missing, as a static identifier: "repeated-signer" */
     uint64_t checked;          /* certificates checked */
     bool undecided;            /* a signature could not be checked (budget, missing key): not reported as a flaw */
     uint64_t unsigned_count;   /* of those checked: undecided, because the description gives no signers or signatures */

@@ -22,13 +22,6 @@ void tc_finding_set_cause(struct tc_finding *f, const char *cause)
     snprintf(f->cause, sizeof f->cause, "%s", cause);
 }
 
-const char *tc_finding_key(const struct tc_finding *finding)
-{
-    const bool is_by_cause =
-        strcmp(finding->oracle, "crashes") == 0 || strcmp(finding->cause, "refusing-proposals") == 0;
-    return is_by_cause ? finding->cause : finding->rule;
-}
-
 static struct tc_text append_evidence(struct tc_finding *f, struct tc_evidence evidence)
 {
     static char nowhere[1]; /* a text of size 1 is empty and never changes */

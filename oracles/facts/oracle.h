@@ -11,9 +11,10 @@
 #include "proxy/protocol/protocol.h"
 #include "votes.h"
 
-#define TC_EVIDENCE_MAX 16 /* messages attached to one finding */
-#define TC_FINDINGS_MAX 64 /* kept for each oracle; further ones are counted */
-#define TC_CAUSE_MAX    96 /* bytes of a finding's cause, NUL included */
+#define TC_EVIDENCE_MAX 16  /* messages attached to one finding */
+#define TC_FINDINGS_MAX 64  /* kept for each oracle; further ones are counted */
+#define TC_IDENTITY_MAX 256 /* bytes of a finding's identity, NUL included */
+#define TC_CAUSE_MAX    96  /* bytes of a finding's cause, NUL included */
 
 enum tc_status {
     TC_HOLDS = 0,
@@ -67,7 +68,11 @@ struct tc_finding {
     /* The way in which the oracle was breached, as a stable identifier: "stale-read". The oracle `checks` gives the
      * check's name, and `crashes` the result of tc_crash_cause. */
     char cause[TC_CAUSE_MAX];
-    uint64_t incident; /* equal in findings that report one failure of a replica twice; 0: not known */
+    /* What tells it from other bugs of the same oracle, in words that survive another seed, victim and build; "": its
+     * rule, cause and circumstances must do that. */
+    char signature[192];
+    char last_words[256]; /* of a replica that crashed; "": none */
+    uint64_t incident;    /* equal in findings that report one failure of a replica twice; 0: not known */
     enum tc_property property;
     uint64_t time_ns;
     char text[512];             /* what differs */
@@ -92,11 +97,6 @@ struct tc_finding {
     uint64_t order; /* number of observations that the judge had received by then; set by the judge */
 };
 
-/* The key by which findings of one oracle count as the same bug, also across runs: the rule, or the cause of a crash
- * or of refused proposals, else "". Other causes are no part of it, because one bug often has several. It points into
- * the finding or is static. */
-const char *tc_finding_key(const struct tc_finding *finding);
-
 /* The environment of an oracle, valid as long as the oracle. */
 struct tc_oracle_env {
     const struct tc_protocol *protocol;
@@ -111,6 +111,7 @@ struct tc_oracle_env {
     bool links_complete;                  /* no traffic bypasses the proxy */
     bool has_claims;                      /* tc_faults.missing is known, and the run can wait for its claims */
     bool is_bound_exact, claims_liveness; /* as in struct tc_judge_config */
+    bool is_past_finding;                 /* the run is violated, and waits only for further findings */
     const char *wait_advice;              /* for finish: ends a reason that more time would have removed */
     const char *require;                  /* as in struct tc_judge_config; see tc_oracle_is_required */
     bool has_no_outside_clients;          /* requests can come only from a load that turncoat starts */

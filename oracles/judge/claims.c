@@ -169,6 +169,7 @@ bool tc_judge_set_aside(struct tc_judge *judge, struct subscriber *subscriber, c
     if (!aside->text[0])
         snprintf(aside->text, sizeof aside->text, "%.*s", (int)sizeof aside->text - 1, finding->text);
     subscriber->set_aside++;
+    tc_judge_keep_waived(judge, subscriber, finding);
     return true;
 }
 
@@ -205,7 +206,7 @@ static bool is_attack_unfinished(const struct tc_judge *judge)
 
 bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, uint64_t now_ns, uint64_t added_ns)
 {
-    if (tc_judge_must_stop(judge) || judge->config.expect == TC_EXPECTED || judge->overflows > 0)
+    if (tc_judge_is_done_waiting(judge) || judge->config.expect == TC_EXPECTED || judge->overflows > 0)
         return false;
     if (phase == TC_RUN_DURING && judge->config.had_attack && !judge->env.pace->is_done &&
         added_ns < tc_pace_bound_ns(judge->env.pace, &judge->env) && is_attack_unfinished(judge))

@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "internal.h"
+#include "oracles/facts/identity.h"
 #include "oracles/facts/oracles.h"
 
 /* The result of all findings of one oracle. */
@@ -136,15 +137,34 @@ static void put_words(const struct tc_judge *judge, const struct tc_oracle_class
     snprintf(text, size, "%s", words);
 }
 
-/* The entry for the next finding; NULL if enough are kept. A detector's finding that names a further replica always
- * gets one: it replaces the last finding. */
-static struct tc_finding *find_finding_place(struct tc_judge *judge, struct subscriber *subscriber, bool names_new)
+static bool has_identity(const struct tc_finding *findings, size_t count, const struct tc_finding *wanted)
+{
+    for (size_t i = 0; i < count; i++)
+        if (tc_finding_has_same_identity(&findings[i], wanted))
+            return true;
+    return false;
+}
+
+/* Makes room in a full list: drops the last finding that repeats an identity, or else the very last. */
+static void drop_repeated_finding(struct tc_finding findings[static TC_FINDINGS_MAX])
+{
+    size_t at = TC_FINDINGS_MAX - 1;
+    while (at > 0 && !has_identity(findings, at, &findings[at]))
+        at--;
+    at = at > 0 ? at : TC_FINDINGS_MAX - 1;
+    tc_judge_finding_free(&findings[at]);
+    memmove(&findings[at], &findings[at + 1], (TC_FINDINGS_MAX - 1 - at) * sizeof *findings);
+}
+
+/* The entry for the next finding; NULL if enough are kept. One with a new identity always gets one, and so does a
+ * detector's finding that names a further replica. */
+static struct tc_finding *find_finding_place(struct tc_judge *judge, struct subscriber *subscriber, bool is_new)
 {
     size_t count = subscriber->judgement.finding_count;
     if (count == TC_FINDINGS_MAX) {
-        if (!names_new)
+        if (!is_new)
             return NULL;
-        tc_judge_finding_free(&subscriber->findings[count - 1]);
+        drop_repeated_finding(subscriber->findings);
         return &subscriber->findings[count - 1];
     }
     if (count == subscriber->findings_size) {
@@ -173,6 +193,7 @@ static void complete_finding(const struct tc_judge *judge, const struct subscrib
     place->undecided = own->decided + 1;
     place->order = judge->order;
     tc_resets_explain(&own->resets, &own->env.protocol_env, place);
+    tc_halt_sign(&own->halt, &own->env.protocol_env, place);
     if (subscriber->judgement.oracle == &tc_oracle_crashes && judge->place[0] &&
         tc_nodeset_has(&finding->suspects, judge->place_node))
         snprintf(place->because, sizeof place->because, "it was in %s", judge->place);
@@ -182,31 +203,65 @@ static void complete_finding(const struct tc_judge *judge, const struct subscrib
         put_words(judge, subscriber->judgement.oracle, place->evidence[i].text, sizeof place->evidence[i].text);
 }
 
+/* Only the last report of a crash knows its stack, so the earlier ones get its signature. */
+static void share_signature(struct tc_finding *findings, size_t count, const struct tc_finding *last)
+{
+    for (size_t i = 0; last->incident && last->signature[0] && i < count; i++)
+        if (findings[i].incident == last->incident && tc_nodeset_equal(&findings[i].suspects, &last->suspects))
+            memcpy(findings[i].signature, last->signature, sizeof last->signature);
+}
+
 static void store_finding(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding)
 {
-    const struct tc_judge *own = tc_judge_of_group(judge, finding->group);
     bool names_new = finding->property == TC_DETECTOR && !tc_nodeset_subset(&finding->suspects, &subscriber->named);
     /* A wiped replica may have been named only for what it is excused from. */
     names_new |= finding->property == TC_DETECTOR && finding->binds_wiped &&
                  tc_nodeset_subset(&finding->suspects, &judge->faults.wiped);
     tc_nodeset_union(&subscriber->named, &finding->suspects);
     subscriber->judgement.finding_total++;
-    struct tc_finding *place = find_finding_place(judge, subscriber, names_new);
+    share_signature(subscriber->findings, subscriber->judgement.finding_count, finding);
+    const bool is_new = names_new || !has_identity(subscriber->findings, subscriber->judgement.finding_count, finding);
+    struct tc_finding *place = find_finding_place(judge, subscriber, is_new);
     if (!place) {
         if (finding->property != TC_DETECTOR) { /* a similar one is kept */
-            struct tc_finding standing = *finding;
             struct outcome outcome = {0};
-            standing.faults = own->faults;
-            standing.order = judge->order;
-            standing.undecided = own->decided + 1;
-            count_finding(judge, &standing, &outcome);
+            count_finding(judge, finding, &outcome);
             subscriber->violations += outcome.violated;
             subscriber->expected += outcome.expected;
         }
         return;
     }
-    complete_finding(judge, subscriber, finding, place);
+    *place = *finding;
     own_evidence(judge, place);
+}
+
+void tc_judge_keep_waived(struct tc_judge *judge, const struct subscriber *subscriber, const struct tc_finding *finding)
+{
+    struct tc_finding whole;
+    complete_finding(judge, subscriber, finding, &whole);
+    whole.evidence_count = 0;
+    share_signature(judge->waived, judge->waived_count, &whole);
+    if (judge->waived_count == TC_FINDINGS_MAX || tc_judge_weigh(judge, &whole) != TC_VIOLATED ||
+        has_identity(judge->waived, judge->waived_count, &whole))
+        return;
+    struct tc_finding *grown = realloc(judge->waived, (judge->waived_count + 1) * sizeof *grown);
+    if (!grown) {
+        judge->out_of_memory = true;
+        return;
+    }
+    judge->waived = grown;
+    grown[judge->waived_count++] = whole;
+}
+
+/* A map of reactions signs for any number of replicas, so their crashes would not count. It waives them instead, and
+ * then gets them all listed. */
+static bool is_waived_crash(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding)
+{
+    if (subscriber->judgement.oracle != &tc_oracle_crashes)
+        return false;
+    struct tc_finding crash = *finding;
+    crash.stated = TC_VIOLATED;
+    return tc_judge_set_aside(judge, subscriber, &crash);
 }
 
 void tc_judge_report(void *self, const struct tc_finding *finding)
@@ -215,22 +270,20 @@ void tc_judge_report(void *self, const struct tc_finding *finding)
     struct subscriber *subscriber = find_subscriber(judge, finding->oracle);
     if (!subscriber || (subscriber->judgement.oracle->needs_links && (judge->spliced || judge->has_undecoded)))
         return;
+    if (is_waived_crash(judge, subscriber, finding))
+        return;
     if ((finding->property == TC_SAFETY && is_among_traitors(judge, subscriber->judgement.oracle, finding)) ||
         tc_judge_set_aside(judge, subscriber, finding))
         return;
     struct tc_finding whole;
     const char *mark = tc_judge_find_mark(judge, subscriber, finding);
-    if (mark && !judge->config.ignores_marks) {
-        complete_finding(judge, subscriber, finding, &whole);
-        if (tc_judge_keep_marked(judge, subscriber, &whole, mark))
-            return;
-    }
-    store_finding(judge, subscriber, finding);
+    complete_finding(judge, subscriber, finding, &whole);
+    if (mark && !judge->config.ignores_marks && tc_judge_keep_marked(judge, subscriber, &whole, mark))
+        return;
+    store_finding(judge, subscriber, &whole);
     tc_judge_recount(judge);
-    if (judge->listener && tc_judge_is_final(judge, subscriber)) {
-        complete_finding(judge, subscriber, finding, &whole);
+    if (judge->listener && tc_judge_is_final(judge, subscriber))
         tc_judge_announce(judge, subscriber, &whole);
-    }
 }
 
 /* Weighs all findings of an oracle by what is known now. */

@@ -153,6 +153,7 @@ static struct tc_judge *update_judge(const struct group *group)
     judge->env.has_executions = whole->env.has_executions;
     judge->env.all_executions = whole->env.all_executions;
     judge->env.links_complete = whole->env.links_complete;
+    judge->env.is_past_finding = whole->env.is_past_finding;
     judge->faults.effective = whole->faults.effective;
     return judge;
 }

@@ -3,6 +3,8 @@
 #ifndef TC_JUDGE_INTERNAL_H
 #define TC_JUDGE_INTERNAL_H
 
+#include "causes.h"
+#include "halt.h"
 #include "judge.h"
 #include "lies.h"
 #include "live.h"
@@ -56,6 +58,7 @@ struct tc_judge {
     uint64_t listening[WANTS_MAX];     /* by kind of message: bit i stands for listeners[i] */
     uint64_t subscribed[TC_OBS_COUNT]; /* by kind of observation: bit i stands for subscribers[i] */
     bool spliced, finished, out_of_memory;
+    bool goes_on; /* as set by tc_judge_set_going_on */
     bool gap;     /* the connection was spliced because of a gap in a capture */
     bool starved; /* turncoat lacked a resource and did not carry a connection: a silent node may not be at fault */
     uint16_t spliced_from, spliced_to;
@@ -85,7 +88,10 @@ struct tc_judge {
     struct tc_excuses *excuses; /* owned; the oracles of a group use those of the cluster's judge */
     struct tc_pace pace;
     struct tc_resets resets;
+    struct tc_halt halt;
     struct leader_watch leader;
+    struct tc_finding *waived; /* the first waived violation of each identity, at most TC_FINDINGS_MAX; owned */
+    size_t waived_count;
     size_t check_count, aside_count, claim_count;
     char discarded[1];
     /* placed last: tc_judge_new does not zero them */
@@ -98,6 +104,10 @@ struct tc_judge {
 
 /* struct tc_oracle_env.report */
 void tc_judge_report(void *self, const struct tc_finding *finding);
+
+/* Adds a finding to judge->waived, if it belongs there. */
+void tc_judge_keep_waived(struct tc_judge *judge, const struct subscriber *subscriber,
+                          const struct tc_finding *finding);
 
 /* Counts the violations again: after a finding, and after a change of the Byzantine set. */
 void tc_judge_recount(struct tc_judge *judge);

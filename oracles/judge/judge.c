@@ -156,6 +156,7 @@ void tc_judge_free(struct tc_judge *judge)
         free_oracle(judge->subscribers[i].judgement.oracle, judge->subscribers[i].oracle);
         free_findings(&judge->subscribers[i]);
     }
+    free(judge->waived);
     tc_judge_free_groups(judge->groups);
     tc_executions_free(judge->env.executions);
     tc_derived_free(judge->env.derived);
@@ -327,6 +328,7 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
         tc_judge_observe_groups(judge, observation);
     if (observation->kind == TC_OBS_MESSAGE) {
         feed_message(judge, observation);
+        tc_halt_observe(&judge->halt, judge->config.protocol, observation);
         return;
     }
     if (!judge->groups) /* each group has a log and a judge of its own */
@@ -335,6 +337,7 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
         const struct subscriber *subscriber = &judge->subscribers[__builtin_ctzll(subscribed)];
         subscriber->judgement.oracle->observe(subscriber->oracle, observation);
     }
+    tc_halt_observe(&judge->halt, judge->config.protocol, observation); /* a late decision is reported before this */
     if (tc_executions_commit(judge->env.executions) != 0)
         judge->out_of_memory = true;
 }
@@ -400,9 +403,9 @@ static void open_excused_claim(const struct tc_judge *judge, struct tc_judgement
 void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns)
 {
     assert(!judge->finished);
-    judge->env.wait_advice = !judge->env.has_claims      ? ""
-                             : tc_judge_must_stop(judge) ? " (a violated run does not wait)"
-                                                         : ": raise --max-wait";
+    judge->env.wait_advice = !judge->env.has_claims            ? ""
+                             : tc_judge_is_done_waiting(judge) ? " (a violated run does not wait)"
+                                                               : ": raise --max-wait";
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         struct subscriber *subscriber = &judge->subscribers[i];
         if (subscriber->oracle)

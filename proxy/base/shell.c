@@ -74,3 +74,43 @@ void tc_shell_line(char *line, size_t size, const char *command, const char *ope
     tc_shell_add(line, size, command);
     tc_shell_add(line, size, operand);
 }
+
+bool tc_shell_push(struct tc_shell_words *words, const char *word)
+{
+    const size_t size = strlen(word) + 1;
+    if (words->count == TC_SHELL_WORDS_MAX || size > sizeof words->_text - words->_used)
+        return false;
+    memcpy(words->_text + words->_used, word, size);
+    words->_starts[words->count++] = (uint16_t)words->_used;
+    words->_used += size;
+    return true;
+}
+
+const char *tc_shell_word(const struct tc_shell_words *words, size_t index)
+{
+    return index < words->count ? words->_text + words->_starts[index] : "";
+}
+
+bool tc_shell_split(const char *line, struct tc_shell_words *words)
+{
+    char word[TC_SHELL_LINE_MAX];
+    *words = (struct tc_shell_words){0};
+    if (strlen(line) >= sizeof word || is_truncated(line, strlen(line)))
+        return false;
+    for (const char *c = line; *c; c += *c == ' ') {
+        size_t len = 0;
+        bool is_quoted = false;
+        for (; *c && (is_quoted || *c != ' '); c++) {
+            if (*c == '\'')
+                is_quoted = !is_quoted;
+            else if (*c == '\\' && !is_quoted && c[1])
+                word[len++] = *++c;
+            else
+                word[len++] = *c;
+        }
+        word[len] = '\0';
+        if (is_quoted || !tc_shell_push(words, word))
+            return false;
+    }
+    return true;
+}

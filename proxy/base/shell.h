@@ -16,4 +16,21 @@ void tc_shell_option(char *line, size_t size, const char *name, const char *valu
 /* Starts a new line: turncoat, a command, and its operand. */
 void tc_shell_line(char *line, size_t size, const char *command, const char *operand);
 
+#define TC_SHELL_WORDS_MAX 256
+
+/* The words of a command line. Initialise with {0}; it can be copied. */
+struct tc_shell_words {
+    size_t count;
+    size_t _used;
+    uint16_t _starts[TC_SHELL_WORDS_MAX];
+    char _text[TC_SHELL_LINE_MAX];
+};
+
+/* Appends a copy of the word. False: there is no room. */
+bool tc_shell_push(struct tc_shell_words *words, const char *word);
+/* The word at this index, or "" beyond the last one. Borrowed. */
+const char *tc_shell_word(const struct tc_shell_words *words, size_t index);
+/* Takes apart a line that the functions above have made. False: it was cut, or is no such line. */
+bool tc_shell_split(const char *line, struct tc_shell_words *words);
+
 #endif

@@ -48,3 +48,8 @@ const char *tc_world_label(const char *name)
     const struct tc_world *found = find_world(name);
     return found ? found->label : name;
 }
+
+bool tc_world_is_same(const struct tc_world *one, const struct tc_world *other)
+{
+    return one == other;
+}

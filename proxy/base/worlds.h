@@ -72,6 +72,9 @@ int tc_world_parse(const char *name, const struct tc_world **world, struct tc_er
  * tc_worlds, with the name "" and no capability but `can_attack`. */
 const struct tc_world *tc_world_of(const char *name);
 
+/* Whether a result from one world also holds in the other. */
+bool tc_world_is_same(const struct tc_world *one, const struct tc_world *other);
+
 /* The label for the name in a stored run; `name` itself if this version does not know it. */
 const char *tc_world_label(const char *name);
 

@@ -2,6 +2,7 @@
 #include "internal.h"
 #include "lua/host/config/compose_output.h"
 #include "measure.h"
+#include "oracles/judge/causes.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/nodes/attach/tls.h"
 #include "proxy/nodes/diagnose/follow.h"
@@ -9,6 +10,7 @@
 #include "proxy/run/session/feed.h"
 #include "repeat.h"
 #include "reports/failure.h"
+#include "reports/findings/known.h"
 #include "reports/index/index.h"
 #include "reports/record/health.h"
 #include "reports/screen.h"
@@ -64,6 +66,18 @@ static void print_text(char *text)
     free(text);
 }
 
+/* Without --known, the run may end before its later findings. */
+static void add_known_option(const struct tc_run *run, char *line, size_t size)
+{
+    struct tc_causes causes;
+    char path[PATH_MAX];
+    if (!tc_known_path() || !run->session.judge || run->request->repeat)
+        return;
+    tc_judge_list_causes(run->session.judge, TC_VIOLATED, &causes);
+    if (causes.count > 1 && run->added_ns[TC_RUN_DURING] + run->added_ns[TC_RUN_AFTER] > 0)
+        tc_shell_option(line, size, "known", tc_repeat_resolve(tc_known_path(), path));
+}
+
 /* Fills in the report's facts about the run. Their texts belong to `run` or are static. */
 static void fill_info(const struct tc_run *run, int ended, const struct tc_error *why, uint64_t now_ns,
                       struct tc_run_info *info)
@@ -74,6 +88,7 @@ static void fill_info(const struct tc_run *run, int ended, const struct tc_error
     const struct tc_run_request *request = run->request;
     const struct tc_scenario *scenario = run->scenario;
     tc_run_repeat(request, repeat, sizeof repeat);
+    add_known_option(run, repeat, sizeof repeat);
     if (!request->is_lean)
         tc_repeat_store_environment(request, run->dir, repeat, sizeof repeat);
     snprintf(error, sizeof error, "%.*s", ended < 0 ? (int)strcspn(why->text, "\n") : 0, why->text);

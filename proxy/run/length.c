@@ -9,10 +9,12 @@
 #include "lua/host/api/script.h"
 #include "oracles/facts/pace.h"
 #include "oracles/facts/text.h"
+#include "oracles/judge/causes.h"
 #include "proxy/engine/outage.h"
 #include "proxy/engine/side.h"
 #include "proxy/run/session/feed.h"
 #include "proxy/worlds/virtual/environment.h"
+#include "reports/findings/known.h"
 
 #define NOTED_NS         UINT64_C(1000000000)
 #define PROLONGED_MAX_NS UINT64_C(3600000000000)
@@ -30,7 +32,7 @@ static uint64_t get_added_ns(const struct tc_run *run)
 static bool is_script_unfinished(const struct tc_run *run, uint64_t now_ns)
 {
     const struct tc_judge *judge = run->session.judge;
-    if (!judge || tc_judge_must_stop(judge))
+    if (!judge || tc_judge_is_done_waiting(judge))
         return false;
     const uint64_t left_ns = PROLONGED_MAX_NS - run->added_ns[TC_RUN_DURING];
     const uint64_t bound_ns = tc_judge_bound_ns(judge) + run->scenario->cluster.start_time_ns;
@@ -94,7 +96,7 @@ static uint64_t get_recorded_ns(const struct tc_run *run, enum tc_run_phase phas
 static bool awaits_recovery(const struct tc_run *run, enum tc_run_phase phase)
 {
     return phase == TC_RUN_AFTER && tc_engine_awaits_recovery(run->session.engine) &&
-           !(run->session.judge && tc_judge_must_stop(run->session.judge));
+           !(run->session.judge && tc_judge_is_done_waiting(run->session.judge));
 }
 
 static bool needs_more(struct tc_run *run, enum tc_run_phase phase, uint64_t now_ns)
@@ -125,9 +127,18 @@ static bool is_in_outage(const struct tc_run *run, enum tc_run_phase phase)
            (phase == TC_RUN_AFTER && tc_engine_outage_deadline_ns(run->session.engine) != TC_NEVER_NS);
 }
 
+/* With --known, a run goes on past any lesser finding, also a new one. Accepting a finding then changes no run, and so
+ * brings no further one to light. A replay goes on for as long as its recording did. */
+static bool goes_on_past_findings(const struct tc_run *run, enum tc_run_phase phase)
+{
+    return run->request->lengths ? run->added_ns[phase] < get_recorded_ns(run, phase) : tc_known_path() != NULL;
+}
+
 static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
 {
     struct tc_run *run = self;
+    if (run->session.judge)
+        tc_judge_set_going_on(run->session.judge, goes_on_past_findings(run, phase));
     if (is_in_outage(run, phase))
         return true;
     const bool is_asked = is_prolonged(run, phase, now_ns);

@@ -5,9 +5,11 @@
 #include "outcome.h"
 #include "proxy/base/names.h"
 #include "reports/failure.h"
+#include "reports/findings/known.h"
 #include "reports/page/report.h"
 #include "reports/result_read.h"
 #include "reports/story/disk.h"
+#include "short_attack.h"
 
 #include <string.h>
 #include <sys/mman.h>
@@ -18,7 +20,7 @@
 struct search {
     struct tc_run_request request; /* of a trial */
     tc_run_trial_function *run_trial;
-    const char *oracle;  /* of the finding */
+    const char *id;      /* of the finding */
     const json_t *lost;  /* entries of the result's "disk" */
     uint64_t since_ns;   /* of the earliest of them */
     uint64_t trials_max; /* at least 1 */
@@ -44,7 +46,7 @@ static enum answer try_loss(struct search *s, const char *file)
     if (s->run_trial(&s->request, &(struct tc_warp_trial){s->since_ns, file}, &err) < 0 || !outcome->is_finished)
         return UNKNOWN;
     for (uint32_t i = 0; i < outcome->finding_count; i++)
-        if (strcmp(outcome->findings[i].oracle, s->oracle) == 0)
+        if (strcmp(outcome->findings[i].id, s->id) == 0)
             return PRESENT;
     return ABSENT;
 }
@@ -97,17 +99,31 @@ static uint64_t find_loss_ns(const json_t *lost)
     return earliest_ns;
 }
 
+static void save_result(const struct tc_run_request *request, const char *dir, const json_t *result)
+{
+    struct tc_error err = {0};
+    if (tc_json_save(dir, "result.json", result, &err) || (!request->is_unrendered && tc_report_render(dir, &err)))
+        tc_failure_print(err.text);
+}
+
+static void publish_short_attacks(const struct tc_run_request *request, const char *dir, const json_t *result)
+{
+    const json_t *causes = json_object_get(result, "causes");
+    save_result(request, dir, result);
+    for (size_t i = 0; !request->silent && !request->quiet && i < json_array_size(causes); i++)
+        if (tc_json_has(json_array_get(causes, i), "repeat"))
+            tc_run_print_line("shortest  ", tc_json_string(json_array_get(causes, i), "repeat"));
+}
+
 static void publish_answer(const struct tc_run_request *request, const char *dir, json_t *result, enum answer answer)
 {
     const char *text = answer == ABSENT ? "the loss of no single file is enough for this finding"
                                         : "the further runs did not show which file this finding needs";
-    struct tc_error err = {0};
     if (answer == PRESENT) {
         tc_disk_explain(result);
         text = tc_json_string(json_object_get(result, "first"), "disk");
     }
-    if (tc_json_save(dir, "result.json", result, &err) || (!request->is_unrendered && tc_report_render(dir, &err)))
-        tc_failure_print(err.text);
+    save_result(request, dir, result);
     if (!request->silent && !request->quiet)
         tc_run_print_line("narrowed  ", text);
 }
@@ -116,12 +132,8 @@ static void narrow_losses(const struct tc_run_request *request, const char *dir,
 {
     json_t *first = json_object_get(result, "first");
     const char *file;
-    s->request.silent = s->request.quiet = s->request.is_lean = true;
-    s->request.terminal = s->request.may_start_again = false;
-    s->request.monitor = NULL;
-    s->request.dir = s->request.junit_path = NULL;
     s->request.prolonged_max_ns = tc_json_ns(result, "duration_ns");
-    s->oracle = tc_json_string(first, "oracle");
+    s->id = tc_json_string(first, "id");
     if (!request->silent && !request->quiet)
         tc_run_print_line("\nlosses    ", "the run is repeated with smaller losses, to find the one that matters");
     const enum answer answer = find_needed_file(s, &file);
@@ -144,10 +156,17 @@ void tc_run_narrow_losses(const struct tc_run_request *request, const struct tc_
                        .lost = lost,
                        .since_ns = find_loss_ns(lost),
                        .trials_max = affordable <= FILES_MAX ? affordable : FILES_MAX + 1};
+    s.request.silent = s.request.quiet = s.request.is_lean = true;
+    s.request.terminal = s.request.may_start_again = false;
+    s.request.monitor = NULL;
+    s.request.dir = s.request.junit_path = NULL;
+    const json_t *first = json_object_get(json, "first");
     const size_t size = sizeof *s.request.outcome;
     s.request.outcome = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (s.request.outcome != MAP_FAILED) {
-        if (s.since_ns != TC_NEVER_NS && json_is_object(json_object_get(json, "first")))
+        if (tc_run_find_short_attacks(&s.request, run_trial, json))
+            publish_short_attacks(request, result->dir, json);
+        if (s.since_ns != TC_NEVER_NS && json_is_object(first) && !tc_known_has(tc_json_string(first, "id")))
             narrow_losses(request, result->dir, json, &s);
         munmap(s.request.outcome, size);
     }

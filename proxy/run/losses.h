@@ -12,7 +12,8 @@ typedef int tc_run_trial_function(const struct tc_run_request *request, const st
 
 /* If the request's run was violated after such a loss, makes up to nine further runs, adds the answer to result.json
  * and the report, and prints it. The verdict stays as it is, also if a trial fails or is interrupted. Does nothing for
- * a replay, and for a run that is part of a hunt. */
+ * a replay, for a run that is part of a hunt, and for a known finding. Before that, it finds and publishes the short
+ * attacks of a walk (short_attack.h). */
 void tc_run_narrow_losses(const struct tc_run_request *request, const struct tc_run_result *result,
                           tc_run_trial_function *run_trial);
 

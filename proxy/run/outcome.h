@@ -6,23 +6,17 @@
 #include "oracles/metrics/coverage.h"
 #include "proxy/run/session/decisions.h"
 
-#define TC_OUTCOME_FINDINGS_MAX 8
+#define TC_OUTCOME_FINDINGS_MAX 16
 #define TC_OUTCOME_SCHEDULE_MAX 131072 /* bytes */
 
 struct tc_outcome_finding {
+    char id[TC_IDENTITY_MAX];
     char oracle[TC_NAME_MAX];
-    char cause[TC_CAUSE_MAX]; /* tc_finding_key; "": the oracle names none */
-    char rule[TC_CAUSE_MAX];  /* the cause, or else the circumstances: "in-view-change-replica-down" */
-    char text[512], because[768];
-    bool has_rule;      /* the cause is a rule of the protocol */
+    char rule[TC_CAUSE_MAX]; /* the short name that a hunt gives it beside its oracle; may be "" */
+    char text[512], because[768], last_words[256];
+    enum tc_property property;
+    bool has_rule;      /* `rule` is a rule of the protocol */
     bool is_unprovoked; /* as in struct tc_finding */
-};
-
-/* What the replicas sent between two decisions. */
-struct tc_outcome_wait {
-    bool has_view_change;
-    uint32_t new_views; /* that had a proposal after that */
-    uint64_t view;      /* the last of them */
 };
 
 /* The sums of a run at the moment when its attack began again. */
@@ -38,10 +32,9 @@ struct tc_run_outcome {
     bool is_unconfirmed; /* the doubt is a finding that rests on a mark of the protocol file */
     enum tc_status status;
     char doubt[512]; /* why the run says nothing: an error, or safety was not judged; "": it has a verdict */
-    /* The violations that may be different bugs, earliest first. Left out: those that follow from a fork or a crash,
-     * and those that say the same in other words. */
-    uint32_t finding_count;
-    struct tc_outcome_finding findings[TC_OUTCOME_FINDINGS_MAX];
+    /* As tc_judge_list_causes and tc_judge_list_waived give them. A run that passes may have waived ones. */
+    uint32_t finding_count, waived_count;
+    struct tc_outcome_finding findings[TC_OUTCOME_FINDINGS_MAX], waived[TC_OUTCOME_FINDINGS_MAX];
     uint32_t findings_lost;     /* further ones, for which there was no room */
     uint64_t violated;          /* bit set of the violated oracles, by tc_oracle_at */
     struct tc_nodeset traitors; /* those that the attack named, and the Byzantine set */
@@ -62,13 +55,11 @@ struct tc_run_outcome {
 
     /* while the run goes on */
     bool _is_begun;
-    struct tc_outcome_wait _wait, _longest; /* since the last decision; the longest wait for one */
-    uint64_t _sequence, _first_ns, _decided_ns, _longest_ns;
+    uint64_t _sequence, _first_ns, _decided_ns;
     uint64_t _phase_decisions[TC_RUN_PHASE_COUNT], _phase_ns[TC_RUN_PHASE_COUNT]; /* at the beginning of each */
-    uint64_t _restarted_ns[TC_REPLICAS_MAX];                                      /* first restart; 0: none */
 };
 
-/* Fills in `out` without circumstances. */
+/* The finding must come from the judge. */
 void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome_finding *out);
 
 #endif

@@ -7,34 +7,38 @@
 #include "reports/out.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define FILE_NAME       "environment.txt"
 #define FILE_BYTES_MAX  (1 << 20)
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 const char *tc_repeat_resolve(const char *word, char out[static PATH_MAX])
 {
     char here[PATH_MAX];
-    if (word[0] == '/' || !tc_script_is_path(word) || access(word, F_OK) != 0 || !getcwd(here, sizeof here))
+    const size_t len = getcwd(here, sizeof here) ? strlen(here) : 0;
+    if (len == 0 || strncmp(word, here, len) != 0 || word[len] != '/')
         return word;
-    return snprintf(out, PATH_MAX, "%s/%s", here, word + (strncmp(word, "./", 2) == 0 ? 2 : 0)) < PATH_MAX ? out : word;
+    const char *below = word + len + strspn(word + len, "/");
+    const bool is_plain = tc_script_is_path(below) && below[0] != '-'; /* else it reads as a name or an option */
+    snprintf(out, PATH_MAX, "%s%s", is_plain ? "" : "./", below);
+    return out;
 }
 
 void tc_repeat_name_environment(const char *dir, char *line, size_t size)
 {
-    char path[PATH_MAX], absolute[PATH_MAX];
-    snprintf(path, sizeof path, "%s/" FILE_NAME, dir);
-    if (realpath(path, absolute))
-        tc_shell_option(line, size, "environment", absolute);
+    char path[PATH_MAX], relative[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" TC_REPEAT_ENVIRONMENT_FILE, dir);
+    if (access(path, F_OK) == 0)
+        tc_shell_option(line, size, "environment", tc_repeat_resolve(path, relative));
 }
 
 void tc_repeat_store_environment(const struct tc_run_request *request, const char *dir, char *line, size_t size)
 {
     char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/" FILE_NAME, dir);
+    snprintf(path, sizeof path, "%s/" TC_REPEAT_ENVIRONMENT_FILE, dir);
     const bool is_replay = request->repeat || (request->variables && !tc_warp_is_listing(request->variables));
     FILE *out = request->world->has_machines && !is_replay && dir[0] ? fopen(path, "we") : NULL;
     if (!out)
@@ -80,9 +84,38 @@ int tc_repeat_load_environment(const char *path, struct tc_run_request *request,
     const char *listing = text + (strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0);
     if (len == FILE_BYTES_MAX || !tc_warp_is_listing(listing))
         return tc_error_set(err, TC_EUSAGE,
-                            "--environment: expected the " FILE_NAME " of a run, in UTF-8 and under 1 MiB, found %s",
+                            "--environment: expected the " TC_REPEAT_ENVIRONMENT_FILE
+                            " of a run, in UTF-8 and under 1 MiB, found %s",
                             path);
     warn_of_missing(listing);
     request->variables = listing;
     return 0;
+}
+
+int tc_repeat_silently(const struct tc_run_request *request, struct tc_run_result *result, struct tc_error *err)
+{
+    struct tc_run_request silent = *request;
+    silent.silent = silent.quiet = silent.is_lean = true;
+    silent.terminal = false;
+    silent.dir = silent.junit_path = silent.metrics = silent.on_finding = NULL;
+    const int errors = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+    const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    (void)dup2(nowhere, STDERR_FILENO);
+    close(nowhere);
+    const int status = tc_run(&silent, result, err);
+    (void)dup2(errors, STDERR_FILENO);
+    close(errors);
+    return status == 0 && result->exit_code == tc_error_exit(TC_EINTERRUPTED)
+               ? tc_error_set(err, TC_EINTERRUPTED, "interrupted")
+               : status;
+}
+
+/* The marks of a longer run are further apart. */
+bool tc_repeat_is_beginning(const struct tc_virtual *part, const struct tc_virtual *whole)
+{
+    const uint64_t ratio = whole->mark_ns / part->mark_ns;
+    if (ratio == 0 || part->mark_count / ratio > whole->mark_count)
+        return false;
+    const uint64_t count = part->mark_count / ratio;
+    return count == 0 || whole->marks[count - 1] == part->marks[count * ratio - 1];
 }

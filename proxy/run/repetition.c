@@ -165,7 +165,7 @@ static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
     else if (!r->then->confirms_halts)
         tc_buf_add(out, "the older turncoat that made the recording: it imitated signals, timers and TCP's timeouts "
                         "differently, and started a JVM without -Xbatch; or another path of the cluster's directory");
-    else if (then->file_count && now->file_count && strcmp(then->files[0].path, now->files[0].path) != 0)
+    else if (r->has_moved)
         tc_buf_add(out, "the cluster's directory, which has another path: shells pass it on as PWD");
     else
         tc_buf_add(out, "what is not recorded: a library of the system, another build of turncoat, the times of files, "

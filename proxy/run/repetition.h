@@ -8,6 +8,7 @@ struct tc_repetition {
     const struct tc_decisions_end *then, *now; /* both with a virtual_record */
     const char *then_dir, *now_dir;            /* may hold observations.jsonl */
     bool is_attack_changed;                    /* the scenario's or the attack's file */
+    bool has_moved;                            /* the project has another path than in the recording */
 };
 
 enum tc_repetition_outcome {

@@ -6,6 +6,7 @@
 #include "lua/host/api/script.h"
 #include "lua/host/config/protocol_file.h"
 #include "proxy/nodes/sockets/listeners.h"
+#include "proxy/worlds/virtual/snapshot.h"
 #include "proxy/worlds/virtual/warp.h"
 #include "reports/failure.h"
 #include "reports/virtual.h"
@@ -117,6 +118,7 @@ static void poll_nodes(struct tc_run *run, uint64_t now_ns)
     static bool has_hinted;
     struct tc_error err = {0};
     char hint[CAVEAT_MAX];
+    tc_snapshot_set_time(now_ns);
     tc_run_live_world.poll(run, now_ns);
     if (!has_hinted && !tc_run_is_quiet(run) && tc_virtual_find_spinning(tc_warp_record())) {
         has_hinted = true;
@@ -132,6 +134,8 @@ static int stop_nodes(struct tc_run *run, int ended)
 {
     const struct tc_virtual *record = tc_warp_record();
     char why[CAVEAT_MAX];
+    if (run->session.script && tc_script_unprepared(run->session.script) & ~run->request->known_actions)
+        tc_snapshot_cancel_time(); /* the run starts again */
     tc_warp_end_record();
     if (run->request->judge && record->standstill.has_happened) {
         tc_judge_distrust(run->session.judge, format_record("", tc_virtual_describe_standstill, why));

@@ -7,7 +7,9 @@
 #define _GNU_SOURCE
 #include "ci_parts.h"
 
+#include "reports/hunt/found_hunt.h"
 #include "reports/index/entry.h"
+#include "reports/page/found_run.h"
 #include "reports/page/report.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
@@ -43,9 +45,12 @@ static int rank_case(const json_t *item)
 const json_t *tc_ci_worst(const struct tc_ci *ci)
 {
     const json_t *item, *worst = NULL;
+    const struct tc_found *gravest = tc_found_gravest(&ci->findings);
     size_t i;
     json_array_foreach(ci->cases, i, item)
     {
+        if (gravest && strcmp(tc_json_string(item, "id"), tc_buf_get(&gravest->id)) == 0)
+            return item;
         if (!worst || rank_case(item) > rank_case(worst))
             worst = item;
     }
@@ -102,21 +107,38 @@ static void copy_details(json_t *item, const json_t *result)
         json_object_update_new(item, tc_steps_locate(result));
 }
 
-/* The first violation of a hunt, and its shrunk run. */
-static void copy_found(json_t *item, const json_t *result, const char *dir)
+static void list_hunt(const char *dir, struct tc_found_list *list)
 {
-    const json_t *found = json_array_get(json_object_get(result, "violations"), 0);
-    const char *below = tc_json_string(found, "dir");
-    if (!found || !*below)
-        return;
-    copy_text(item, "finding", tc_json_string(found, "oracle"));
-    copy_text(item, "because", tc_json_string(found, "because"));
-    copy_text(item, "first_bad", tc_json_string(found, "first_bad"));
-    if (tc_json_true(found, "has_attack"))
-        copy_text(item, "repeat", tc_json_string(found, "attack_command"));
+    struct tc_error ignored = {0};
+    struct tc_hunt_result *hunt = calloc(1, sizeof *hunt);
+    if (hunt && tc_hunt_read(dir, hunt, &ignored) == 0)
+        tc_found_of_hunt(hunt, dir, list);
+    free(hunt);
+}
+
+/* The case of a hunt stands for the run of its gravest finding. */
+static void add_findings(struct tc_ci *ci, json_t *item, const json_t *result, const char *dir)
+{
+    struct tc_found_list own = {0};
+    if (tc_json_has(result, "hunt"))
+        list_hunt(dir, &own);
     else
-        tc_json_set(item, "repeat", json_sprintf("turncoat replay %s/%s/shrunk.jsonl", dir, below));
-    tc_json_set(item, "dir", json_sprintf("%s/%s/shrunk", dir, below));
+        tc_found_of_run(result, dir, &own);
+    tc_found_sort(&own);
+    const struct tc_found *gravest = tc_found_gravest(&own);
+    if (gravest) {
+        tc_json_set(item, "listed", json_true());
+        copy_text(item, "id", tc_buf_get(&gravest->id));
+        copy_text(item, "dir", tc_buf_get(&gravest->directory));
+        if (!tc_json_has(item, "finding"))
+            copy_text(item, "finding", tc_buf_get(&gravest->oracle));
+    }
+    for (uint32_t i = 0; i < own.count; i++) {
+        tc_found_add_case(&own.items[i], tc_json_string(item, "name"));
+        tc_found_add(&ci->findings, &own.items[i]);
+    }
+    tc_found_sort(&ci->findings);
+    tc_found_list_free(&own);
 }
 
 void tc_ci_add_run(struct tc_ci *ci, const char *dir)
@@ -139,7 +161,7 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir)
         copy_text(item, "dir", dir);
         tc_names_store(item, tc_names_of(result));
         copy_details(item, result);
-        copy_found(item, result, dir);
+        add_findings(ci, item, result, dir);
         tc_gate_remark_thresholds(&ci->remarks, result);
     }
     json_decref(entry);
@@ -193,6 +215,7 @@ void tc_ci_write(struct tc_ci *ci, const char *command, const char *name)
     }
     tc_buf_free(&annotations);
     tc_buf_free(&summary);
+    tc_found_list_free(&ci->findings);
     json_decref(ci->cases);
     json_decref(ci->remarks);
     ci->cases = ci->remarks = NULL;

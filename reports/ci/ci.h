@@ -21,8 +21,9 @@ struct tc_ci {
      * equal ones share an annotation), `text` (the same in a sentence), `headline` (shorter), `because`, `first_bad`,
      * `repeat` (a command line), `dir` (run directory), `file` (of the scenario or map), `time` (how long it took),
      * `changed` and `intended` (as in a summary). And the number `line` in that file, TC_NAMES_KEY, and `weight`, see
-     * below. */
+     * below. A case has `listed` if `findings` explains its verdict, and then the `id` of its gravest finding. */
     json_t *cases;
+    struct tc_found_list findings; /* of all cases, sorted; owned */
     /* Objects with `kind`, `text` and perhaps `cases`, or NULL; and the verdict of a gate, which is static, or NULL. */
     json_t *remarks;
     const char *verdict;
@@ -37,7 +38,7 @@ enum tc_ci_weight {
 
 /* Appends an empty case, owned by `ci`; NULL outside of GitHub and GitLab, or if out of memory. */
 json_t *tc_ci_add(struct tc_ci *ci, enum tc_ci_weight weight);
-/* Appends a run by its directory, or a hunt, of which the first violation counts. */
+/* Appends a run by its directory, or a hunt, with its findings. */
 void tc_ci_add_run(struct tc_ci *ci, const char *dir);
 
 /* Shows the cases of `turncoat COMMAND NAME`. Prints to standard output,

@@ -13,7 +13,7 @@ void tc_ci_annotate(struct tc_buf *out, enum tc_ci_weight weight, const char *ti
 /* markdown.c: adds the summary of a step. */
 void tc_ci_markdown(const struct tc_ci *ci, const char *command, const char *name, struct tc_buf *out);
 
-/* The first violation, else the first case of the greatest weight; NULL if there are no cases. */
+/* The case of the gravest finding, else the first case of the greatest weight; NULL if there are no cases. */
 const json_t *tc_ci_worst(const struct tc_ci *ci);
 enum tc_ci_weight tc_ci_weight(const json_t *item);
 

@@ -1,5 +1,6 @@
 #include "ci_parts.h"
 
+#include "reports/gate/document.h"
 #include "reports/gate/untested.h"
 
 #include <string.h>
@@ -58,8 +59,9 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
     return all;
 }
 
-/* A map that is not committed is recorded anew in each job, and never compared. */
-static void warn_of_recorded_maps(struct tc_ci *ci)
+/* A map that is not committed is recorded anew in each job, and never compared. Likewise, a finding that is
+ * not committed as fixed can return unnoticed. */
+static void warn_of_recorded_files(struct tc_ci *ci)
 {
     for (size_t i = 0; i < json_array_size(ci->remarks); i++) {
         const json_t *remark = json_array_get(ci->remarks, i);
@@ -68,7 +70,8 @@ static void warn_of_recorded_maps(struct tc_ci *ci)
         if (!item)
             continue;
         set_text(item, "name", tc_json_string(remark, "cases"));
-        set_text(item, "verdict", "map recorded");
+        set_text(item, "verdict",
+                 strstr(tc_json_string(remark, "cases"), TC_FOUND_CASE) ? "fix recorded" : "map recorded");
         set_text(item, "text", tc_json_string(remark, "text"));
     }
 }
@@ -79,6 +82,7 @@ static void show_cases(const struct tc_gate_result *gate, const struct tc_summar
     struct tc_ci ci = {.remarks = list_remarks(gate),
                        .summary = summary,
                        .verdict = gate->interrupted ? "interrupted" : tc_gate_verdict_name(tc_gate_total(gate))};
+    tc_found_copy(&gate->findings, &ci.findings);
     for (uint32_t nth = 0; nth < gate->case_count; nth++) {
         const uint32_t i = tc_gate_nth(gate, nth);
         const struct tc_gate_case *c = &gate->cases[i];
@@ -98,6 +102,8 @@ static void show_cases(const struct tc_gate_result *gate, const struct tc_summar
         if (!run || c->verdict == TC_GATE_PASSED)
             continue;
         tc_names_store(item, run->names);
+        set_text(item, "id", run->id);
+        tc_json_set(item, "listed", json_boolean(tc_gate_is_listed(gate, run)));
         set_text(item, "finding", run->finding);
         set_text(item, "text", run->text);
         if (tc_gate_has_summary(run))
@@ -112,7 +118,7 @@ static void show_cases(const struct tc_gate_result *gate, const struct tc_summar
         tc_json_set(item, "line", json_integer(run->map_line));
         json_object_update(item, run->step);
     }
-    warn_of_recorded_maps(&ci);
+    warn_of_recorded_files(&ci);
     json_t *item = tc_gate_why(gate) ? tc_ci_add(&ci, TC_CI_UNSURE) : NULL;
     if (item) {
         set_text(item, "name", gate->name);

@@ -10,7 +10,7 @@
 
 #define NAMES_MAX 5 /* cases that an annotation names */
 
-/* Cases with the same verdict and finding, and the same line of a map. */
+/* Cases without a listed finding that have the same verdict and reason, and the same line of a map. */
 struct group {
     const json_t *first;
     enum tc_ci_weight weight;
@@ -102,7 +102,7 @@ static unsigned collect_groups(const struct tc_ci *ci, enum tc_ci_weight weight,
     json_array_foreach(ci->cases, i, item)
     {
         size_t at = 0;
-        if (tc_ci_weight(item) != weight)
+        if (tc_ci_weight(item) != weight || tc_json_true(item, "listed"))
             continue;
         while (at < *count && !is_same(groups[at].first, item))
             at++;
@@ -118,23 +118,71 @@ static unsigned collect_groups(const struct tc_ci *ci, enum tc_ci_weight weight,
     return lost;
 }
 
+/* The first case that has this finding as its gravest, or else the first that shows it; NULL if there is none. */
+static const json_t *find_case(const struct tc_ci *ci, const struct tc_found *found)
+{
+    const json_t *item, *named = NULL;
+    size_t i;
+    json_array_foreach(ci->cases, i, item)
+    {
+        if (strcmp(tc_json_string(item, "id"), tc_buf_get(&found->id)) == 0)
+            return item;
+        if (json_equal(json_object_get(item, "name"), json_array_get(found->cases, 0)))
+            named = item;
+    }
+    return named;
+}
+
+/* The annotation stands at the finding's committed file, or else at the scenario that showed it. */
+static void add_finding(struct tc_buf *out, const struct tc_ci *ci, const struct tc_found *found)
+{
+    const enum tc_ci_weight weight = found->state == TC_FOUND_INCONCLUSIVE ? TC_CI_UNSURE : TC_CI_FAILED;
+    const json_t *item = found->state == TC_FOUND_NEW ? find_case(ci, found) : NULL;
+    const char *file = found->state == TC_FOUND_NEW ? tc_json_string(item, "file") : tc_buf_get(&found->file);
+    struct tc_buf title = {0}, text = {0};
+    if (found->name.len > 0)
+        tc_buf_format(&title, "%s finding: %s", tc_found_state_name(found->state), tc_buf_get(&found->name));
+    else
+        tc_buf_format(&title, "failed: %s", tc_buf_get(&found->id));
+    tc_found_add_lines(found, &text);
+    if (found->directory.len > 0)
+        tc_buf_format(&text, "\nresults: %s", tc_buf_get(&found->directory));
+    tc_ci_annotate(out, weight, tc_buf_get(&title), file, (unsigned)tc_json_integer(item, "line"), tc_buf_get(&text));
+    tc_buf_free(&title);
+    tc_buf_free(&text);
+}
+
+/* If there are too many annotations, the last one names the remaining findings, and counts the remaining cases. */
 void tc_ci_annotations(const struct tc_ci *ci, struct tc_buf *out)
 {
+    const struct tc_found_list *list = &ci->findings;
     struct group groups[TC_CI_ANNOTATIONS_MAX] = {0};
     struct tc_buf rest = {0};
-    size_t count = 0;
+    size_t count = 0, failing = 0;
     unsigned lost = collect_groups(ci, TC_CI_FAILED, groups, &count);
     lost += collect_groups(ci, TC_CI_UNSURE, groups, &count);
-    /* the last annotation says what the others leave out */
-    if (lost > 0)
-        lost += groups[count - 1].count;
-    for (size_t i = 0; i < count - (lost > 0); i++)
-        add_group(out, &groups[i]);
-    if (lost > 0) {
-        tc_buf_format(&rest, "%u more cases did not pass; the summary of the step has all of them", lost);
-        tc_ci_annotate(out, groups[count - 1].weight, "turncoat", "", 0, tc_buf_get(&rest));
+    while (failing < list->count && tc_found_fails(&list->items[failing]))
+        failing++;
+    const size_t room = TC_CI_ANNOTATIONS_MAX - (failing + count + lost > TC_CI_ANNOTATIONS_MAX);
+    for (size_t i = 0; i < failing; i++) {
+        const struct tc_found *found = &list->items[i];
+        if (i < room)
+            add_finding(out, ci, found);
+        else
+            tc_buf_format(tc_summary_entry(&rest), "%s: %s", tc_harm_name(found->harm), tc_buf_get(&found->headline));
     }
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
+        if (failing + i < room)
+            add_group(out, &groups[i]);
+        else
+            lost += groups[i].count;
         tc_buf_free(&groups[i].names);
+    }
+    if (lost > 0)
+        tc_buf_format(tc_summary_entry(&rest), "%u more cases did not pass; the summary of the step has all of them",
+                      lost);
+    if (rest.len > 0)
+        tc_ci_annotate(out, failing > room ? TC_CI_FAILED : groups[room - failing].weight, "turncoat", "", 0,
+                       tc_buf_get(&rest));
     tc_buf_free(&rest);
 }

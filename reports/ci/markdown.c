@@ -1,4 +1,4 @@
-/* The summary of a step: the worst case in full, a table of the cases, and the remarks. */
+/* The summary of a step: the findings or the worst case in full, a table of the cases, and the remarks. */
 #include "ci_parts.h"
 
 #include "proxy/base/worlds.h"
@@ -75,7 +75,7 @@ static void add_remarks(struct tc_doc *root, const json_t *remarks)
 }
 
 /* The result of a run has the best words. Other items, such as a hunt without a finding, have only their text. */
-static void summarise_item(const json_t *item, struct tc_summary *summary)
+static void summarise_item(const struct tc_ci *ci, const json_t *item, struct tc_summary *summary)
 {
     struct tc_error ignored = {0};
     json_t *result = *tc_json_string(item, "dir") ? tc_result_read(tc_json_string(item, "dir"), &ignored) : NULL;
@@ -85,6 +85,11 @@ static void summarise_item(const json_t *item, struct tc_summary *summary)
         tc_buf_escape(&summary->headline, TC_ESCAPE_TERMINAL, tc_json_string(item, "text"));
     tc_buf_free(&summary->repeat);
     tc_buf_add(&summary->repeat, tc_json_string(item, "repeat"));
+    tc_found_list_free(&summary->findings);
+    tc_found_copy(&ci->findings, &summary->findings);
+    const struct tc_found *gravest = tc_summary_lead(summary);
+    if (gravest && !tc_json_beyond(result))
+        tc_summary_adopt(summary, gravest);
     json_decref(result);
 }
 
@@ -116,7 +121,7 @@ void tc_ci_markdown(const struct tc_ci *ci, const char *command, const char *nam
     struct tc_doc *root = tc_doc_begin(&document, NULL);
     tc_doc_format(tc_doc_title(tc_doc_headline(root, &headline)), "turncoat %s %s", command, name);
     if (!ci->summary)
-        summarise_item(worst, &own);
+        summarise_item(ci, worst, &own);
     add_worst(root, worst, ci->summary ? ci->summary : &own);
     add_tables(root, ci);
     if (json_array_size(ci->remarks) > 0)

@@ -1,6 +1,7 @@
 #include "idioms.h"
 
 #include <assert.h>
+#include <string.h>
 
 struct tc_doc *tc_doc_line(struct tc_doc *parent, unsigned indent)
 {
@@ -8,6 +9,38 @@ struct tc_doc *tc_doc_line(struct tc_doc *parent, unsigned indent)
     line->formats = TC_TERMINAL;
     line->indent = indent;
     return line;
+}
+
+size_t tc_doc_count_columns(const char *text, size_t len)
+{
+    size_t columns = 0;
+    for (size_t i = 0; i < len; i++)
+        columns += ((unsigned char)text[i] & 0xc0u) != 0x80u;
+    return columns;
+}
+
+size_t tc_doc_fit_line(const char *text, size_t columns)
+{
+    size_t len = 0;
+    while (text[len] && text[len] != '\n') {
+        const size_t word = len + strspn(text + len, " ");
+        size_t end = word + strcspn(text + word, " \n");
+        if (text[word] == '-' && text[word + 1] == '-' && text[end] == ' ')
+            end += 1 + strcspn(text + end + 1, " \n");
+        if (len > 0 && tc_doc_count_columns(text, end) > columns)
+            break;
+        len = end;
+    }
+    return len;
+}
+
+void tc_doc_wrap(struct tc_doc *parent, const char *text, size_t columns)
+{
+    while (*text) {
+        const size_t len = tc_doc_fit_line(text, columns);
+        tc_doc_format(tc_doc_line(parent, 0), "%.*s", (int)len, text);
+        text += len + strspn(text + len, " \n");
+    }
 }
 
 struct tc_doc *tc_doc_verdict_line(struct tc_doc *parent, enum tc_tone tone, const char *word)

@@ -11,6 +11,14 @@ struct tc_doc *tc_doc_verdict_line(struct tc_doc *parent, enum tc_tone tone, con
 /* The same with the word for an exit code: PASS for 0, INCONCLUSIVE for 3, else FAIL. */
 struct tc_doc *tc_doc_exit_line(struct tc_doc *parent, int exit_code);
 
+/* The characters in `len` bytes of UTF-8. */
+size_t tc_doc_count_columns(const char *text, size_t len);
+/* The bytes of the words that fit on a line. A longer word, such as a path, stays whole, and an option stays with the
+ * word after it. */
+size_t tc_doc_fit_line(const char *text, size_t columns);
+/* Adds the whole text as such lines, which only a terminal shows. */
+void tc_doc_wrap(struct tc_doc *parent, const char *text, size_t columns);
+
 /* A headline that only a page shows. A terminal has the verdict in its last line. */
 struct tc_doc *tc_doc_page_headline(struct tc_doc *root, const struct tc_headline *headline);
 /* The paragraph that introduces a section of a page. */

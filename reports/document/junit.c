@@ -66,6 +66,19 @@ static bool has_output(const struct tc_doc *node)
     return find_kind(node->_details.first, TC_DOC_ATTACHMENT) || find_kind(node->_children.first, TC_DOC_OUTPUT);
 }
 
+/* A quoted log line must not name a file to attach. */
+static void write_without_attachments(const struct tc_doc *output, struct tc_buf *out)
+{
+    struct tc_buf text = {0};
+    tc_doc_plain_escaped(output, &text);
+    const char *rest = tc_buf_get(&text);
+    for (const char *mark; (mark = strstr(rest, "[[ATTACHMENT|")); rest = mark + 1)
+        tc_buf_format(out, "%.*s[ ", (int)(mark - rest), rest);
+    tc_buf_add(out, rest);
+    out->failed |= text.failed;
+    tc_buf_free(&text);
+}
+
 /* Jenkins and GitLab find attachments in the output, each on a line of its own. */
 static void write_output(const struct tc_doc *node, const char *indent, struct tc_buf *out)
 {
@@ -85,7 +98,7 @@ static void write_output(const struct tc_doc *node, const char *indent, struct t
         if (child->_kind != TC_DOC_OUTPUT)
             continue;
         tc_buf_add(out, before);
-        tc_doc_plain_escaped(child, out);
+        write_without_attachments(child, out);
         before = "\n";
     }
     tc_buf_add(out, "</system-out>\n");

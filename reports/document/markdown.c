@@ -147,6 +147,20 @@ static void write_list(const struct tc_doc *list, struct tc_buf *out)
         write_line(list->_kind == TC_DOC_STEPS ? "1. " : "- ", item, out);
 }
 
+/* A command keeps its fence, which has a button that copies it. */
+static void write_pair(const struct tc_doc *pair, struct tc_buf *out)
+{
+    const struct tc_doc *value = tc_doc_first(pair, TC_MARKDOWN);
+    if (value->_kind != TC_DOC_COMMAND || tc_doc_next(value, TC_MARKDOWN)) {
+        write_line("\n", pair, out);
+        return;
+    }
+    tc_buf_add(out, "\n**");
+    write_words(pair->_title, out);
+    tc_buf_add(out, "**\n");
+    write_fenced(value, out);
+}
+
 static void write_headline(const struct tc_doc *headline, struct tc_buf *out)
 {
     const char *status = tc_doc_field(headline, "status");
@@ -180,6 +194,9 @@ static void write_blocks(const struct tc_doc *parent, struct tc_buf *out)
         case TC_DOC_GROUP:
         case TC_DOC_PAIRS:
             write_blocks(node, out);
+            break;
+        case TC_DOC_PAIR:
+            write_pair(node, out);
             break;
         case TC_DOC_LIST:
         case TC_DOC_STEPS:

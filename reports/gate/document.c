@@ -1,4 +1,4 @@
-/* The document of a gate: the cases that did not pass in full, the worst first; all cases; then the remarks. */
+/* The document of a gate: its findings, the cases that did not pass with the worst first, all cases, the remarks. */
 #include "document.h"
 
 #include "proxy/base/worlds.h"
@@ -16,7 +16,7 @@
 #define LINE_COLUMNS  110u /* of a list of names on a terminal */
 #define VERDICT_WIDTH 12u
 #define LABEL_WIDTH   10u
-#define SUMMARY_LINES 15u /* at most, so that the whole output fits a screen of 24 lines */
+#define SUMMARY_LINES 15u /* at most, beside the list of findings */
 
 static const char style[] = ".seeds .pill{margin-right:12px}"
                             "#remarks td:first-child,#cases td:first-child{white-space:nowrap}"
@@ -27,7 +27,7 @@ static enum tc_tone choose_tone(enum tc_gate_verdict verdict)
 {
     if (verdict == TC_GATE_PASSED)
         return TC_TONE_GOOD;
-    if (verdict == TC_GATE_QUARANTINED || verdict == TC_GATE_UNTESTED)
+    if (!tc_gate_fails(verdict))
         return TC_TONE_INFO;
     return verdict >= TC_GATE_THRESHOLD ? TC_TONE_BAD : TC_TONE_WARN;
 }
@@ -190,6 +190,20 @@ static void add_names(struct tc_doc *root, const struct tc_gate_result *r, enum 
     tc_doc_add(names, TC_DOC_PARAGRAPH, why);
 }
 
+/* A page tells the story of each finding once, and leaves known ones to the list. */
+static bool has_section(const struct tc_gate_result *r, uint32_t at)
+{
+    const struct tc_gate_run *run = tc_gate_decisive(r, at);
+    if (!run || !run->id || tc_gate_is_change(run))
+        return r->cases[at].verdict != TC_GATE_KNOWN;
+    for (uint32_t nth = 0; tc_gate_nth(r, nth) != at; nth++) {
+        const struct tc_gate_run *earlier = tc_gate_decisive(r, tc_gate_nth(r, nth));
+        if (earlier && earlier->id && strcmp(earlier->id, run->id) == 0)
+            return false;
+    }
+    return tc_gate_fails(run->verdict);
+}
+
 /* A terminal only names the cases that passed or did not run. The remarks have those that were not tested. */
 static void add_cases(struct tc_doc *root, const struct tc_gate_result *r)
 {
@@ -202,7 +216,7 @@ static void add_cases(struct tc_doc *root, const struct tc_gate_result *r)
             if (r->cases[i].verdict != verdict)
                 continue;
             unsigned formats = verdict == TC_GATE_NOT_RUN ? 0 : TC_TERMINAL;
-            if (shown++ < FAILED_SHOWN)
+            if (has_section(r, i) && shown++ < FAILED_SHOWN)
                 formats |= TC_PAGE;
             if (formats != 0)
                 add_case(root, r, i, formats);
@@ -283,9 +297,14 @@ static void add_sums(struct tc_doc *line, const struct tc_gate_result *r)
     tc_untested_add_count(line, r->untested);
 }
 
-static void add_notes(struct tc_doc *root, const struct tc_gate_result *r)
+static void add_terminal_end(struct tc_doc *root, const struct tc_gate_result *r)
 {
-    struct tc_doc *notes = tc_doc_pairs(tc_doc_only(root, TC_TERMINAL), VERDICT_WIDTH);
+    struct tc_doc *terminal = tc_doc_only(root, TC_TERMINAL);
+    if (r->findings.count > 0)
+        tc_doc_add(terminal, TC_DOC_GAP, NULL);
+    tc_found_show(terminal, &r->findings, &(struct tc_found_view){.has_states = true});
+    struct tc_doc *notes = tc_doc_pairs(terminal, VERDICT_WIDTH);
+    tc_doc_pair(notes, "to accept", tc_buf_get(&r->accept));
     for (uint32_t i = 0; i < r->note_count; i++)
         tc_doc_pair(notes, "note", r->notes[i]);
     tc_doc_pair(notes, "note", tc_gate_why(r));
@@ -321,7 +340,7 @@ static void describe_gate(struct tc_document *document, const struct tc_gate_res
     add_overview(root, r);
     tc_untested_add_section(root, r->untested);
     add_remarks(root, remarks);
-    add_notes(root, r);
+    add_terminal_end(root, r);
     add_closing(root, r);
     tc_gate_add_tests(root, r);
     tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});

@@ -5,6 +5,9 @@
 #include "gate.h"
 #include "reports/document/idioms.h"
 
+/* Whether a finding in the list explains why the run fails the gate. */
+bool tc_gate_is_listed(const struct tc_gate_result *result, const struct tc_gate_run *run);
+
 /* Adds a suite with a test for each case, which fails if the case fails the gate. */
 void tc_gate_add_tests(struct tc_doc *root, const struct tc_gate_result *result);
 

@@ -14,11 +14,15 @@
 
 static void free_texts(struct tc_gate_run *run)
 {
-    char *const texts[] = {run->dir,       run->finding, run->text,     run->because, run->evidence,
-                           run->first_bad, run->repeat,  run->unjudged, run->map,     run->nearest};
+    char *const texts[] = {run->dir,    run->finding,  run->text, run->because, run->evidence, run->first_bad,
+                           run->repeat, run->unjudged, run->map,  run->nearest, run->id};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         free(texts[i]);
     tc_summary_free(&run->summary);
+    json_decref(run->args);
+    json_decref(run->rest);
+    json_decref(run->variants);
+    json_decref(run->skipped);
     json_decref(run->names);
     json_decref(run->claims);
     json_decref(run->step);
@@ -31,6 +35,8 @@ void tc_gate_result_free(struct tc_gate_result *r)
         free_texts(&r->runs[i]);
     for (uint32_t i = 0; i < r->case_count; i++)
         json_decref(r->cases[i].remarks);
+    tc_found_list_free(&r->findings);
+    tc_buf_free(&r->accept);
     json_decref(r->untested);
     r->untested = NULL;
     free(r->order);
@@ -82,11 +88,16 @@ bool tc_gate_is_change(const struct tc_gate_run *run)
     return run && run->verdict == TC_GATE_VIOLATED && run->summary.changed.len > 0;
 }
 
-/* A change outranks every verdict, so that a known failure cannot hide it. */
+/* Among violations. Of two with the same harm, a changed reaction leads more directly to the code. */
+static int rank_run(const struct tc_gate_run *run)
+{
+    return 2 * (TC_HARM_OTHER - (int)(run->id ? run->harm : TC_HARM_OTHER)) + tc_gate_is_change(run);
+}
+
 static int rank_case(const struct tc_gate_result *r, uint32_t at)
 {
     const enum tc_gate_verdict verdict = r->cases[at].verdict;
-    return verdict == TC_GATE_VIOLATED && tc_gate_is_change(tc_gate_decisive(r, at)) ? TC_GATE_VERDICTS : (int)verdict;
+    return (int)verdict + (verdict == TC_GATE_VIOLATED ? rank_run(tc_gate_decisive(r, at)) : 0);
 }
 
 void tc_gate_judge(struct tc_gate_result *r)
@@ -101,7 +112,7 @@ void tc_gate_judge(struct tc_gate_result *r)
     uint32_t placed = 0;
     free(r->order);
     r->order = calloc(r->case_count + 1, sizeof *r->order);
-    for (int rank = TC_GATE_VERDICTS; r->order && rank >= 0; rank--)
+    for (int rank = TC_GATE_VIOLATED + 2 * TC_HARM_COUNT; r->order && rank >= 0; rank--)
         for (uint32_t i = 0; i < r->case_count; i++)
             if (rank_case(r, i) == rank)
                 r->order[placed++] = i;
@@ -127,7 +138,12 @@ enum tc_gate_verdict tc_gate_total(const struct tc_gate_result *r)
     for (int verdict = TC_GATE_VERDICTS - 1; verdict > TC_GATE_QUARANTINED; verdict--)
         if (tc_gate_count(r, (enum tc_gate_verdict)verdict) > 0)
             return (enum tc_gate_verdict)verdict;
-    return tc_gate_count(r, TC_GATE_PASSED) > 0 ? TC_GATE_PASSED : TC_GATE_INCONCLUSIVE;
+    for (uint32_t i = 0; i < r->case_count; i++) {
+        const struct tc_gate_case *c = &r->cases[i];
+        if ((c->verdict == TC_GATE_PASSED || c->verdict == TC_GATE_KNOWN) && (r->is_single || !c->is_finding))
+            return TC_GATE_PASSED;
+    }
+    return TC_GATE_INCONCLUSIVE;
 }
 
 static int find_error_exit(const struct tc_gate_result *r)
@@ -151,7 +167,7 @@ int tc_gate_exit_code(const struct tc_gate_result *r)
         return 2;
     case TC_GATE_INCONCLUSIVE:
     case TC_GATE_NOT_RUN:
-        return 3;
+        return r->is_single ? TC_GATE_CANNOT_TELL : 3;
     case TC_GATE_SKIPPED:
         return 77;
     default:
@@ -171,7 +187,8 @@ const char *tc_gate_verdict_name(enum tc_gate_verdict verdict)
     static const char *const names[TC_GATE_VERDICTS] = {
         [TC_GATE_PASSED] = "passed",     [TC_GATE_QUARANTINED] = "quarantined", [TC_GATE_INCONCLUSIVE] = "inconclusive",
         [TC_GATE_NOT_RUN] = "not run",   [TC_GATE_THRESHOLD] = "threshold",     [TC_GATE_ERROR] = "error",
-        [TC_GATE_VIOLATED] = "violated", [TC_GATE_SKIPPED] = "skipped",         [TC_GATE_UNTESTED] = "not tested"};
+        [TC_GATE_VIOLATED] = "violated", [TC_GATE_SKIPPED] = "skipped",         [TC_GATE_UNTESTED] = "not tested",
+        [TC_GATE_KNOWN] = "known"};
     return names[verdict];
 }
 
@@ -187,9 +204,10 @@ const struct tc_gate_run *tc_gate_decisive(const struct tc_gate_result *r, uint3
         const struct tc_gate_run *run = &r->runs[i];
         if (run->at != at || run->is_repeated || run->verdict != r->cases[at].verdict)
             continue;
-        if (run->verdict != TC_GATE_VIOLATED || tc_gate_is_change(run))
+        if (run->verdict != TC_GATE_VIOLATED)
             return run;
-        first = first ? first : run;
+        if (!first || rank_run(run) > rank_run(first))
+            first = run;
     }
     return first;
 }

@@ -5,17 +5,20 @@
 
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
+#include "reports/findings/found.h"
 #include "reports/page/summary.h"
 #include "reports/replica_names.h"
 
 #include <jansson.h>
 
-#define TC_GATE_NOTES_MAX 64
+#define TC_GATE_NOTES_MAX   64
+#define TC_GATE_CANNOT_TELL 125 /* the exit code with which `git bisect run` skips a commit */
 
 /* By weight: the gate's verdict is the heaviest of its cases', and a case's the heaviest of its runs'. */
 enum tc_gate_verdict {
     TC_GATE_PASSED = 0,
     TC_GATE_UNTESTED,     /* its files lack a part, and the suite allows that: fails nothing */
+    TC_GATE_KNOWN,        /* all that was found is known: counts as passed */
     TC_GATE_QUARANTINED,  /* all that was found is in quarantine: counts as passed */
     TC_GATE_SKIPPED,      /* its world cannot run on this machine */
     TC_GATE_INCONCLUSIVE, /* also after repetitions, if it missed its premise */
@@ -39,6 +42,7 @@ struct tc_gate_run {
     double seconds;            /* of real time */
     char *dir;                 /* run directory, from the current directory */
     char *finding;             /* what failed the run: an oracle, or the metric of a threshold */
+    char *id;                  /* of the gravest finding that gave it its verdict; NULL: no listed finding did */
     char *text;                /* the same in a sentence; of a run without a verdict the error */
     char *because;             /* the rule that was broken */
     char *nearest;             /* the closest miss of `step` */
@@ -47,6 +51,11 @@ struct tc_gate_run {
     char *repeat;              /* command line */
     char *map;                 /* the map of reactions that it differs from */
     uint32_t map_line;         /* of the first difference, from 1; 0: not known */
+    enum tc_harm harm;         /* of `id` */
+    json_t *args;              /* further values of --arg, if it continues an earlier run; else NULL */
+    json_t *rest;              /* those with which a further run would continue this one; NULL: nothing is left */
+    json_t *variants;          /* a list of such arguments, which may show its finding in another form; or NULL */
+    json_t *skipped;           /* as in its result.json; NULL: its attack skips nothing */
     json_t *names;             /* of its replicas, see reports/replica_names.h; NULL: they have none */
     json_t *step;              /* of tc_steps_locate; NULL: no step decided its verdict */
     json_t *claims;            /* as in its result.json; NULL: it has none */
@@ -65,6 +74,7 @@ struct tc_gate_case {
     char need[288];             /* why it is not tested; "": it is */
     bool may_need_sign; /* its attack changes messages, and the protocol file of a partial suite has no `sign` */
     bool is_provided;   /* turncoat sets up its replicas: reference replicas, a model or stock nodes */
+    bool is_finding;    /* it stands for the file of a known finding, and not for an entry of the suite */
     bool is_exclusive;  /* no other run may take place beside one of its own */
     enum tc_gate_verdict verdict;
     json_t *remarks; /* see tc_gate_remark; NULL: none */
@@ -82,10 +92,15 @@ struct tc_gate_result {
     uint32_t case_count, run_count, run_room;
     double seconds;
     bool interrupted;
-    char missing[96];                   /* why some runs did not take place; "": all did */
+    bool is_single;   /* it only asks whether one finding is there, and exits as `git bisect run` expects */
+    uint64_t seed;    /* the first */
+    char missing[96]; /* why some runs did not take place; "": all did */
     char notes[TC_GATE_NOTES_MAX][640]; /* of the suite, the quarantine file and comparisons */
     uint32_t note_count;
-    json_t *untested; /* see untested.h; owned */
+    struct tc_found_list findings;         /* of all runs, sorted */
+    uint32_t questions, questions_skipped; /* of all probes */
+    struct tc_buf accept;                  /* the command line that accepts the new findings; empty: there are none */
+    json_t *untested;                      /* see untested.h; owned */
 };
 
 void tc_gate_result_free(struct tc_gate_result *result);
@@ -132,7 +147,8 @@ void tc_gate_collect_remarks(struct tc_gate_result *result);
 /* Gives each case the heaviest verdict of its runs, and their remarks. Call it when the runs have ended, before a
  * report is made. */
 void tc_gate_judge(struct tc_gate_result *result);
-/* The index of the nth case in reports: changed reactions first, then the worst, equal ones in the suite's order. */
+/* The index of the nth case in reports: the worst verdict and the gravest harm first, equal ones in the suite's order.
+ */
 uint32_t tc_gate_nth(const struct tc_gate_result *result, uint32_t nth);
 /* How many cases have this verdict. */
 uint32_t tc_gate_count(const struct tc_gate_result *result, enum tc_gate_verdict verdict);

@@ -32,6 +32,7 @@ static json_t *make_run(const struct tc_gate_run *run)
     tc_json_set(o, "seconds", json_real(run->seconds));
     set_text(o, "directory", run->dir);
     set_text(o, "finding", run->finding);
+    set_text(o, "id", run->id);
     set_text(o, "text", run->text);
     set_text(o, "because", run->because);
     set_text(o, "file", run->evidence);
@@ -81,11 +82,13 @@ json_t *tc_gate_json(const struct tc_gate_result *r)
     tc_json_set(o, "command", tc_json_text(r->command));
     tc_json_set(o, "started", tc_json_text(r->started));
     set_text(o, "date", r->date);
+    tc_json_set(o, "seed", json_sprintf("0x%08llx", (unsigned long long)r->seed));
     tc_json_set(o, "verdict", tc_json_text(r->interrupted ? "interrupted" : tc_gate_verdict_name(tc_gate_total(r))));
     tc_json_set(o, "exit", json_integer(tc_gate_exit_code(r)));
     tc_json_set(o, "seconds", json_real(r->seconds));
     for (uint32_t i = 0; i < r->case_count; i++)
         json_array_append_new(cases, make_case(r, tc_gate_nth(r, i)));
+    tc_json_set(o, "findings", tc_found_write(&r->findings));
     tc_json_set(o, "cases", cases);
     for (uint32_t i = 0; i < r->note_count; i++)
         json_array_append_new(notes, tc_json_text(r->notes[i]));

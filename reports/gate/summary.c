@@ -1,4 +1,4 @@
-/* The summary of a gate: its worst finding in full, each other finding once, and what the verdict leaves out. */
+/* The summary of a gate: its list of findings, each other failure once, and what the verdict leaves out. */
 #include "document.h"
 
 #include "untested.h"
@@ -53,7 +53,7 @@ static void add_cases_with(const struct tc_gate_result *r, enum tc_gate_verdict 
 {
     json_t *names = json_object();
     for (uint32_t i = 0; i < r->case_count; i++)
-        if (r->cases[i].verdict == verdict)
+        if (r->cases[i].verdict == verdict && !r->cases[i].is_finding)
             note_name(names, r->cases[i].name);
     if (json_object_size(names) > 0) {
         tc_buf_add(tc_summary_entry(out), before);
@@ -63,7 +63,34 @@ static void add_cases_with(const struct tc_gate_result *r, enum tc_gate_verdict 
     json_decref(names);
 }
 
-/* ---- findings ---- */
+/* ---- failures that are no listed findings ---- */
+
+bool tc_gate_is_listed(const struct tc_gate_result *r, const struct tc_gate_run *run)
+{
+    const struct tc_found *found = run->id ? tc_found_get(&r->findings, run->id) : NULL;
+    return found && tc_found_fails(found);
+}
+
+static int rank_run(const struct tc_gate_run *run)
+{
+    return tc_gate_is_change(run) ? TC_GATE_VERDICTS : (int)run->verdict;
+}
+
+/* The worst run of the case that the list does not fully explain, such as one with an error or a change; or NULL. */
+static const struct tc_gate_run *find_unlisted(const struct tc_gate_result *r, uint32_t at)
+{
+    const struct tc_gate_run *worst = NULL;
+    for (uint32_t i = 0; i < r->run_count; i++) {
+        const struct tc_gate_run *run = &r->runs[i];
+        if (run->at != at || run->is_repeated || !tc_gate_fails(run->verdict))
+            continue;
+        if (tc_gate_is_listed(r, run) && !tc_gate_is_change(run))
+            continue;
+        if (!worst || rank_run(run) > rank_run(worst))
+            worst = run;
+    }
+    return worst;
+}
 
 bool tc_gate_has_summary(const struct tc_gate_run *run)
 {
@@ -76,19 +103,17 @@ static const char *get_headline(const struct tc_gate_run *run)
     return tc_gate_has_summary(run) ? tc_buf_get(&run->summary.headline) : verdicts[run->verdict].headline;
 }
 
-/* Equal for runs with the same finding, whichever replica and sequence number it is about. */
+/* Equal for runs that fail for the same reason. */
 static void add_key(const struct tc_gate_run *run, struct tc_buf *key)
 {
     tc_buf_format(key, "%d %s ", (int)run->verdict, run->finding ? run->finding : "");
     if (tc_gate_is_change(run))
         tc_buf_add(key, tc_buf_get(&run->summary.changed));
-    else if (tc_gate_has_summary(run) && run->verdict == TC_GATE_VIOLATED && !run->step)
-        tc_buf_add(key, tc_buf_get(&run->summary.check));
     else
         tc_buf_add(key, run->verdict == TC_GATE_ERROR && run->text ? run->text : get_headline(run));
 }
 
-/* The cases that fail the gate, by their finding and the worst first. Each group has `first`, the index of a case, and
+/* The cases with such a failure, by its reason and the worst first. Each group has `first`, the index of a case, and
  * `names`. Released by the caller. */
 static json_t *group_cases(const struct tc_gate_result *r)
 {
@@ -96,9 +121,10 @@ static json_t *group_cases(const struct tc_gate_result *r)
     for (uint32_t nth = 0; nth < r->case_count; nth++) {
         const uint32_t at = tc_gate_nth(r, nth);
         struct tc_buf key = {0};
-        if (!tc_gate_fails(r->cases[at].verdict))
-            break;
-        add_key(tc_gate_decisive(r, at), &key);
+        const struct tc_gate_run *run = find_unlisted(r, at);
+        if (!run)
+            continue;
+        add_key(run, &key);
         if (!json_object_get(groups, tc_buf_get(&key)))
             json_object_set_new_nocheck(groups, tc_buf_get(&key), json_pack("{si s{}}", "first", (int)at, "names"));
         note_name(json_object_get(json_object_get(groups, tc_buf_get(&key)), "names"), r->cases[at].name);
@@ -136,6 +162,18 @@ static void add_worst(struct tc_summary *s, const struct tc_gate_run *run, const
         tc_buf_add(&s->repeat, run->repeat);
 }
 
+/* Below the list of findings, a change needs its headline only if it has no row there. */
+static void add_change(struct tc_summary *s, const struct tc_gate_run *run)
+{
+    bool has_row = false;
+    for (uint32_t i = 0; i < s->findings.count; i++)
+        has_row |= tc_found_is_change(&s->findings.items[i]);
+    if (!has_row)
+        tc_buf_format(&s->changed, "%s. ", get_headline(run));
+    tc_buf_add(&s->changed, tc_buf_get(&run->summary.changed));
+    tc_buf_add(&s->intended, tc_buf_get(&run->summary.intended));
+}
+
 static void add_further(struct tc_summary *s, const struct tc_gate_run *run, json_t *names)
 {
     const enum tc_summary_outcome outcome = verdicts[run->verdict].outcome;
@@ -146,8 +184,6 @@ static void add_further(struct tc_summary *s, const struct tc_gate_run *run, jso
         tc_buf_format(out, " (%s)", tc_summary_word(outcome));
     tc_buf_add(out, ": ");
     tc_names_apply(run->names, !tc_gate_has_summary(run) && run->text ? run->text : get_headline(run), out);
-    if (tc_gate_has_summary(run) && run->summary.also.len > 0)
-        tc_buf_add(out, ", among others");
 }
 
 /* Copies one of the texts of a run's own summary. */
@@ -157,22 +193,29 @@ static void add_entries_of(const struct tc_gate_run *run, const struct tc_buf *t
         tc_names_apply(run->names, tc_buf_get(text), tc_summary_entry(out));
 }
 
-static void add_findings(struct tc_summary *s, const struct tc_gate_result *r)
+/* The headline counts the findings, unless none of them was seen and something else fails the gate. */
+static void add_failures(struct tc_summary *s, const struct tc_gate_result *r)
 {
     json_t *groups = group_cases(r);
-    const struct tc_gate_run *worst = NULL;
+    s->is_count = tc_found_gravest(&s->findings) || json_object_size(groups) == 0;
+    if (s->is_count)
+        tc_found_count(&s->findings, &s->headline);
+    if (tc_found_gravest(&s->findings))
+        s->outcome = TC_SUMMARY_FAILED;
     for (void *at = json_object_iter(groups); at; at = json_object_iter_next(groups, at)) {
         const json_t *group = json_object_iter_value(at);
-        const struct tc_gate_run *run = tc_gate_decisive(r, (uint32_t)tc_json_integer(group, "first"));
-        if (worst) {
-            add_further(s, run, json_object_get(group, "names"));
-        } else {
+        const struct tc_gate_run *run = find_unlisted(r, (uint32_t)tc_json_integer(group, "first"));
+        if (s->headline.len == 0) {
             if (!r->interrupted || verdicts[run->verdict].outcome == TC_SUMMARY_FAILED)
                 s->outcome = verdicts[run->verdict].outcome;
             add_worst(s, run, r->cases[run->at].name, json_object_get(group, "names"));
-            worst = run;
+        } else if (tc_gate_is_change(run) && s->changed.len == 0) {
+            add_change(s, run);
+        } else {
+            add_further(s, run, json_object_get(group, "names"));
         }
     }
+    const struct tc_gate_run *worst = tc_gate_decisive(r, tc_gate_nth(r, 0));
     if (worst && worst->summary.outcome == s->outcome)
         add_entries_of(worst, &worst->summary.also, &s->also);
     json_decref(groups);
@@ -185,14 +228,16 @@ static void add_provided(struct tc_summary *s, const struct tc_gate_result *r)
 {
     json_t *names = json_object();
     const char *whose = NULL;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < r->case_count; i++) {
         const struct tc_gate_case *c = &r->cases[i];
+        count += !c->is_finding;
         if (!c->is_provided || !c->whose[0] || (whose && strcmp(whose, c->whose) != 0))
             continue;
         whose = c->whose;
         note_name(names, c->name);
     }
-    if (whose && json_object_size(names) == r->case_count) {
+    if (whose && json_object_size(names) == count) {
         tc_buf_format(tc_summary_entry(&s->notes), "The gate tested %s.", whose);
     } else if (whose) {
         tc_buf_add(tc_summary_entry(&s->notes), "In ");
@@ -204,10 +249,14 @@ static void add_provided(struct tc_summary *s, const struct tc_gate_result *r)
 
 static void add_pass(struct tc_summary *s, const struct tc_gate_result *r)
 {
-    tc_buf_format(&s->headline, "the replicas behaved as expected in every %scase of the suite %s",
-                  tc_gate_count(r, TC_GATE_UNTESTED) > 0 ? "tested " : "", r->name);
-    if (tc_gate_count(r, TC_GATE_QUARANTINED) + tc_gate_count_remarks(r, TC_GATE_SET_ASIDE) > 0)
-        tc_buf_add(&s->headline, ", apart from known findings");
+    s->is_count = s->findings.count > 0;
+    if (s->is_count)
+        tc_found_count(&s->findings, &s->headline);
+    else if (tc_gate_count(r, TC_GATE_QUARANTINED) + tc_gate_count_remarks(r, TC_GATE_SET_ASIDE) > 0)
+        tc_buf_add(&s->headline, "nothing failed, apart from what is waived or in quarantine");
+    else
+        tc_buf_format(&s->headline, "the replicas behaved as expected in every %scase of the suite %s",
+                      tc_gate_count(r, TC_GATE_UNTESTED) > 0 ? "tested " : "", r->name);
     add_cases_with(r, TC_GATE_PASSED, "The replicas passed ", &s->happened);
     add_provided(s, r);
 }
@@ -273,9 +322,12 @@ static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, con
 static void add_noted_cases(struct tc_summary *s, const struct tc_gate_result *r)
 {
     json_t *names = json_object();
-    for (const struct tc_gate_run *run = r->runs; run && run < r->runs + r->run_count; run++)
-        if (!strstr(tc_buf_get(&s->notes), tc_buf_get(&run->summary.notes)) && !run->is_other && !run->is_repeated)
+    for (const struct tc_gate_run *run = r->runs; run && run < r->runs + r->run_count; run++) {
+        const char *notes = tc_buf_get(&run->summary.notes);
+        const bool is_shown = strstr(tc_buf_get(&s->notes), notes) || strstr(tc_buf_get(&s->notices), notes);
+        if (!is_shown && !run->is_other && !run->is_repeated)
             note_name(names, r->cases[run->at].name);
+    }
     if (json_object_size(names) > 0) {
         tc_buf_add(tc_summary_entry(&s->notes), "See the reports for notes on ");
         add_case_names(names, &s->notes);
@@ -299,19 +351,25 @@ static void add_remarks(const struct tc_gate_result *r, const char *kind, struct
 void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
 {
     s->outcome = tc_summary_outcome(tc_gate_exit_code(r));
+    s->view = (struct tc_found_view){.has_states = true, .page_dir = r->dir};
+    tc_found_copy(&r->findings, &s->findings);
+    tc_buf_add(&s->accept, tc_buf_get(&r->accept));
     if (tc_gate_why(r)) {
         tc_buf_add(&s->headline, "nothing passed, because every case is untested or in quarantine");
         tc_buf_add(&s->check, "Supply what the cases need, or add a case that can pass, such as \"correct\".");
     } else if (tc_gate_total(r) == TC_GATE_PASSED) {
         add_pass(s, r);
     } else {
-        add_findings(s, r);
+        add_failures(s, r);
     }
-    add_remarks(r, TC_GATE_RECORDED, s->outcome == TC_SUMMARY_PASSED ? &s->check : &s->notes);
+    add_remarks(r, TC_GATE_RECORDED, s->outcome == TC_SUMMARY_PASSED ? &s->check : &s->notices);
     if (r->missing[0] && tc_gate_count(r, TC_GATE_NOT_RUN) == 0 && s->outcome != TC_SUMMARY_PASSED &&
         s->outcome != TC_SUMMARY_INTERRUPTED)
         tc_buf_format(tc_summary_entry(&s->notes), "Runs may be missing, because %s.", r->missing);
     add_cases_with(r, TC_GATE_QUARANTINED, "Failed, but in quarantine: ", &s->notes);
+    if (r->questions_skipped > 0)
+        tc_buf_format(tc_summary_entry(&s->untested), "%u of %u questions %s skipped (--verbose says which)",
+                      r->questions_skipped, r->questions, r->questions_skipped == 1 ? "was" : "were");
     for (size_t i = 0; i < sizeof caveats / sizeof *caveats; i++)
         add_caveat(s, r, &caveats[i]);
     tc_untested_summarise(r->untested, s);
@@ -325,7 +383,7 @@ void tc_gate_summarise(const struct tc_gate_result *r, struct tc_summary *s)
     add_remarks(r, TC_GATE_MAP, &s->notes);
     for (uint32_t i = 0; i < r->note_count; i++)
         if (!strstr(tc_buf_get(&s->notes), r->notes[i]))
-            tc_buf_add(tc_summary_entry(&s->notes), r->notes[i]);
+            tc_buf_add(tc_summary_entry(&s->notices), r->notes[i]);
     if (s->outcome != TC_SUMMARY_FAILED)
         add_noted_cases(s, r);
 }

@@ -87,6 +87,7 @@ static void add_failure(struct tc_doc *test, const struct tc_gate_result *r, uin
     tc_doc_outcome(test, is_failure ? TC_CASE_FAILED : TC_CASE_ERROR, tc_gate_verdict_name(verdict),
                    tc_buf_get(&message));
     tc_buf_free(&message);
+    tc_found_show_tests(test, &r->findings, r->cases[at].name);
     for (uint32_t i = 0; i < r->run_count && shown < RUNS_SHOWN; i++) {
         if (!is_failed_run(&r->runs[i], at))
             continue;
@@ -106,6 +107,8 @@ static void add_case(struct tc_doc *suite, const struct tc_gate_result *r, uint3
     struct tc_doc *test = tc_doc_case(suite, &(struct tc_case){.name = c->name, .seconds = seconds});
     if (c->verdict == TC_GATE_QUARANTINED)
         tc_doc_outcome(test, TC_CASE_SKIPPED, NULL, first && first->text ? first->text : "in quarantine");
+    else if (c->verdict == TC_GATE_KNOWN)
+        tc_doc_outcome(test, TC_CASE_SKIPPED, NULL, first && first->text ? first->text : "a known finding");
     else if (c->verdict == TC_GATE_UNTESTED)
         tc_doc_outcome(test, TC_CASE_SKIPPED, NULL, c->need);
     else if (c->verdict != TC_GATE_PASSED)
@@ -124,6 +127,8 @@ void tc_gate_add_tests(struct tc_doc *root, const struct tc_gate_result *result)
         tc_doc_outcome(test, TC_CASE_ERROR, NULL, tc_gate_why(result));
     }
     struct tc_doc *output = tc_doc_add(suite, TC_DOC_OUTPUT, NULL);
+    tc_found_show_tests(output, &result->findings, NULL);
+    tc_doc_case_line(output, "to accept: ", tc_buf_get(&result->accept));
     for (uint32_t i = 0; i < result->note_count; i++)
         tc_doc_case_line(output, "note: ", result->notes[i]);
     for (size_t i = 0; i < json_array_size(result->untested); i++) {

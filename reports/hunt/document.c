@@ -54,9 +54,9 @@ static void add_effort(struct tc_doc *line, const struct tc_hunt_result *r)
     }
 }
 
-static bool has_regression_attack(const struct tc_hunt_result *r)
+static bool has_regression_attack(const struct tc_hunt_result *r, const struct tc_summary *summary)
 {
-    const struct tc_hunt_group *lead = tc_hunt_leading_group(r);
+    const struct tc_hunt_group *lead = tc_hunt_group_of(r, tc_found_gravest(&summary->findings));
     return lead && lead->has_attack && lead->attack_command[0];
 }
 
@@ -72,7 +72,7 @@ static void add_head(struct tc_doc *root, const struct tc_hunt_result *r, const 
 
     struct tc_doc *headline = tc_summary_headline(root, summary, NULL);
     tc_summary_details(headline, summary);
-    if (has_regression_attack(r))
+    if (has_regression_attack(r, summary))
         tc_doc_styled(headline, TC_DOC_PARAGRAPH, "fine", KEEP_ADVICE);
     tc_doc_names_legend(headline, summary->names);
 }
@@ -256,9 +256,10 @@ static void add_last_line(struct tc_doc *root, const struct tc_hunt_result *r, c
     tc_doc_format(line, "   report %s/report.html", dir);
 }
 
-static void add_sections(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir)
+static void add_sections(struct tc_doc *root, const struct tc_hunt_result *r, const struct tc_found_list *findings,
+                         const char *dir)
 {
-    const struct tc_hunt_group *lead = tc_hunt_leading_group(r);
+    const struct tc_hunt_group *lead = tc_hunt_group_of(r, tc_found_gravest(findings));
     if (lead)
         tc_hunt_describe_group(root, r, lead, dir);
     for (const struct tc_hunt_group *g = r->groups; g < r->groups + r->group_count; g++)
@@ -274,13 +275,13 @@ static void add_sections(struct tc_doc *root, const struct tc_hunt_result *r, co
     add_beyond(root, tc_hunt_total(r).expected);
     add_slowest(root, r);
     add_remarks(root, r);
-    tc_hunt_describe_tests(root, r, dir);
+    tc_hunt_describe_tests(root, r, findings, dir);
     tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});
 }
 
 static void add_brief(struct tc_doc *root, const struct tc_hunt_result *r, const struct tc_summary *summary)
 {
-    const bool has_attack = has_regression_attack(r);
+    const bool has_attack = has_regression_attack(r, summary);
     tc_summary_terminal(root, summary, TC_SUMMARY_LINES - has_attack);
     if (has_attack)
         tc_doc_pair(tc_doc_pairs(root, TC_SUMMARY_LABEL_WIDTH), "keep", KEEP_ADVICE);
@@ -298,7 +299,7 @@ static void describe_hunt(struct tc_document *document, const struct tc_hunt_res
     tc_doc_add(root, TC_DOC_GAP, NULL);
     if (whole) {
         add_head(root, r, dir, &summary);
-        add_sections(root, r, dir);
+        add_sections(root, r, &summary.findings, dir);
     } else {
         add_brief(root, r, &summary);
     }

@@ -27,11 +27,6 @@ void tc_hunt_shrunk_of(const struct tc_hunt_group *g, const char *before, const 
                  after);
 }
 
-bool tc_hunt_names_circumstances(const struct tc_hunt_group *g)
-{
-    return !g->has_rule && (strcmp(g->oracle, "crashes") != 0 || strcmp(g->rule, "after-restart") == 0);
-}
-
 void tc_hunt_add_sum(struct tc_hunt_sum *to, const struct tc_hunt_sum *from)
 {
     to->runs += from->runs;
@@ -61,18 +56,6 @@ struct tc_hunt_first tc_hunt_first_find(const struct tc_hunt_result *r, uint32_t
     return first;
 }
 
-int tc_hunt_exit_code(const struct tc_hunt_result *r)
-{
-    const struct tc_hunt_sum total = tc_hunt_total(r);
-    if (r->interrupted)
-        return 130;
-    if (r->group_count > 0 || total.violated > 0)
-        return 1;
-    if (r->error[0])
-        return 70;
-    return tc_hunt_why(r) ? 3 : 0;
-}
-
 static bool has_failed_mostly(const struct tc_hunt_result *r)
 {
     return r->failed_runs > tc_hunt_total(r).runs / 2;
@@ -86,7 +69,7 @@ static bool can_do_nothing(const struct tc_hunt_result *r)
     return r->strategy_count > 0;
 }
 
-const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
+static const struct tc_hunt_doubt *find_doubt(const struct tc_hunt_result *r)
 {
     enum { NO_STRATEGY, UNCONFIRMED, NO_VERDICT, MISSING_SHARD, CUT_SHARD, CUT, NO_RUN, NO_EFFECT };
     static const struct tc_hunt_doubt doubts[] = {
@@ -114,8 +97,6 @@ const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
                        "no fault took effect in any run, so nothing was tested",
                        "Check that a client keeps the replicas busy. Then raise --during or --runs."},
     };
-    if (r->group_count > 0 || tc_hunt_total(r).violated > 0)
-        return NULL;
     if (can_do_nothing(r))
         return &doubts[NO_STRATEGY];
     if (r->unconfirmed[0])
@@ -129,6 +110,42 @@ const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
     if (tc_hunt_total(r).effective > 0)
         return NULL;
     return &doubts[tc_hunt_total(r).runs == 0 ? NO_RUN : NO_EFFECT];
+}
+
+static bool is_violated(const struct tc_hunt_result *r)
+{
+    return r->group_count > 0 || tc_hunt_total(r).violated > 0;
+}
+
+int tc_hunt_exit_code_without_findings(const struct tc_hunt_result *r, const char **why)
+{
+    const struct tc_hunt_doubt *doubt = find_doubt(r);
+    *why = "";
+    if (r->interrupted)
+        return 130;
+    if (r->groups_lost > 0 || (r->group_count == 0 && is_violated(r))) {
+        *why = "violations of more kinds than a hunt keeps";
+        return 1;
+    }
+    if (r->error[0]) {
+        *why = r->error;
+        return 70;
+    }
+    if (!doubt)
+        return 0;
+    *why = doubt->why;
+    return 3;
+}
+
+int tc_hunt_exit_code(const struct tc_hunt_result *r)
+{
+    const char *why;
+    return is_violated(r) && !r->interrupted ? 1 : tc_hunt_exit_code_without_findings(r, &why);
+}
+
+const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
+{
+    return is_violated(r) ? NULL : find_doubt(r);
 }
 
 const char *tc_hunt_why(const struct tc_hunt_result *r)
@@ -155,21 +172,43 @@ json_t *tc_hunt_names(const struct tc_hunt_result *r)
     return names;
 }
 
-struct tc_hunt_group *tc_hunt_group(struct tc_hunt_result *r, const char *oracle, const char *rule)
+struct tc_hunt_group *tc_hunt_find_group(struct tc_hunt_result *r, const char *id, const char *oracle, const char *rule)
 {
-    for (uint32_t i = 0; i < r->group_count; i++)
-        if (strcmp(r->groups[i].oracle, oracle) == 0 && strcmp(r->groups[i].rule, rule) == 0)
-            return &r->groups[i];
-    if (r->group_count == TC_HUNT_GROUPS_MAX)
-        return NULL;
-    struct tc_hunt_group *g = &r->groups[r->group_count++];
+    for (struct tc_hunt_group *g = r->groups; g < r->groups + r->group_count; g++)
+        if (id[0] && g->id[0] ? strcmp(g->id, id) == 0 : strcmp(g->oracle, oracle) == 0 && strcmp(g->rule, rule) == 0)
+            return g;
+    return NULL;
+}
+
+struct tc_hunt_group *tc_hunt_group(struct tc_hunt_result *r, const char *id, const char *oracle, const char *rule)
+{
+    struct tc_hunt_group *g = tc_hunt_find_group(r, id, oracle, rule);
+    if (g || r->group_count == TC_HUNT_GROUPS_MAX)
+        return g;
+    g = &r->groups[r->group_count++];
     memset(g, 0, sizeof *g);
+    snprintf(g->id, sizeof g->id, "%s", id);
     snprintf(g->oracle, sizeof g->oracle, "%s", oracle);
     snprintf(g->rule, sizeof g->rule, "%s", rule);
     g->all.index = g->provoked_in = TC_HUNT_NEVER;
     for (size_t i = 0; i < TC_HUNT_STRATEGIES_MAX; i++)
         g->by[i].index = TC_HUNT_NEVER;
     return g;
+}
+
+void tc_hunt_add_waived(struct tc_hunt_result *r, const struct tc_hunt_waived *waived)
+{
+    struct tc_hunt_waived *at = r->waived, *end = r->waived + r->waived_count;
+    while (at < end && strcmp(at->id, waived->id) < 0)
+        at++;
+    if (at < end && strcmp(at->id, waived->id) == 0) {
+        if (waived->index < at->index)
+            *at = *waived;
+    } else if (r->waived_count < TC_HUNT_WAIVED_MAX) {
+        memmove(at + 1, at, (size_t)(end - at) * sizeof *at);
+        *at = *waived;
+        r->waived_count++;
+    }
 }
 
 struct tc_hunt_oracle *tc_hunt_oracle(struct tc_hunt_result *r, const char *name)
@@ -250,8 +289,8 @@ static int compare_first(const void *a, const void *b)
     const struct tc_hunt_group *x = a, *y = b;
     if (x->all.index != y->all.index)
         return x->all.index < y->all.index ? -1 : 1;
-    const int oracle = strcmp(x->oracle, y->oracle);
-    return oracle ? oracle : strcmp(x->rule, y->rule);
+    const int oracle = strcmp(x->oracle, y->oracle), rule = strcmp(x->rule, y->rule);
+    return oracle ? oracle : rule ? rule : strcmp(x->id, y->id);
 }
 
 void tc_hunt_sort(struct tc_hunt_result *r)
@@ -310,7 +349,7 @@ static void merge_first(struct tc_hunt_first *into, const struct tc_hunt_first *
 
 static void merge_group(struct tc_hunt_result *into, const struct tc_hunt_group *from, const char *dir)
 {
-    struct tc_hunt_group *g = tc_hunt_group(into, from->oracle, from->rule);
+    struct tc_hunt_group *g = tc_hunt_group(into, from->id, from->oracle, from->rule);
     if (!g) {
         into->groups_lost += from->all.runs;
         return;
@@ -413,6 +452,8 @@ int tc_hunt_merge(struct tc_hunt_result *into, const struct tc_hunt_result *from
         tc_hunt_add_sum(&into->strategies[i].sum, &from->strategies[i].sum);
     for (uint32_t i = 0; i < from->group_count; i++)
         merge_group(into, &from->groups[i], dir);
+    for (uint32_t i = 0; i < from->waived_count; i++)
+        tc_hunt_add_waived(into, &from->waived[i]);
     for (uint32_t i = 0; i < from->oracle_count; i++) {
         struct tc_hunt_oracle *o = tc_hunt_oracle(into, from->oracles[i].name);
         if (o)

@@ -4,6 +4,7 @@
 #ifndef TC_REPORT_HUNT_H
 #define TC_REPORT_HUNT_H
 
+#include "oracles/facts/oracle.h"
 #include "oracles/metrics/reach.h"
 #include "proxy/base/error.h"
 #include "proxy/base/shell.h"
@@ -11,7 +12,8 @@
 #include "reports/replica_names.h"
 
 #define TC_HUNT_STRATEGIES_MAX 16
-#define TC_HUNT_GROUPS_MAX     32 /* different violations kept; further ones are counted */
+#define TC_HUNT_GROUPS_MAX     128 /* different violations kept; further ones are counted */
+#define TC_HUNT_WAIVED_MAX     128
 #define TC_HUNT_ORACLES_MAX    48
 #define TC_HUNT_JOBS_MAX       256
 #define TC_HUNT_AHEAD_MAX      8192
@@ -49,14 +51,17 @@ const char *tc_hunt_cause_name(enum tc_hunt_cause cause); /* "network alone", â€
 #define TC_HUNT_UNPROVOKED                                                                                             \
     "broken without any attack: a mistake of the program or of its description; the hunt went on past it"
 
-/* One kind of violation: all runs in which this oracle was violated first, by the same rule. */
+/* One kind of violation: all runs that have a finding with the same identity. */
 struct tc_hunt_group {
+    char id[TC_IDENTITY_MAX]; /* "" in older results, which tell groups apart by `oracle` and `rule` */
     char oracle[TC_NAME_MAX], rule[96], strategy[TC_NAME_MAX];
-    char text[512], because[768];
+    char property[16]; /* as tc_property_name; "" in older results */
+    char text[512], because[768], last_words[256];
     struct tc_hunt_first all, by[TC_HUNT_STRATEGIES_MAX];
     uint64_t seed;        /* of run all.index */
     bool has_rule;        /* `rule` is a rule of the protocol, and not the cause of a crash or circumstances */
     bool is_unprovoked;   /* the rule is broken without any attack, so the hunt went on past it */
+    bool is_known;        /* --known names it, so it is not examined */
     uint64_t provoked_in; /* the first run in which it counts towards the end of the hunt; TC_HUNT_NEVER: none */
     /* set once the run was examined: */
     bool stored, minimal;
@@ -79,6 +84,13 @@ struct tc_hunt_group {
     uint32_t live, live_of;                 /* live runs of the attack that have the violation; all of them */
     char live_why[160];                     /* why none was made; "": some were, or the hunt was live */
     uint32_t others, others_of;             /* the same for runs of the attack with other seeds */
+};
+
+/* A cause of findings that a waiver has set aside. */
+struct tc_hunt_waived {
+    char id[TC_IDENTITY_MAX], oracle[TC_NAME_MAX], property[16];
+    char rule[TC_CAUSE_MAX], cause[TC_CAUSE_MAX], text[512]; /* as in struct tc_finding */
+    uint64_t index;                                          /* the first run that had it */
 };
 
 struct tc_hunt_oracle {
@@ -143,6 +155,8 @@ struct tc_hunt_result {
         char lacks[300];  /* kinds of fault that it had to leave out, and why */
     } strategies[TC_HUNT_STRATEGIES_MAX];
     struct tc_hunt_group groups[TC_HUNT_GROUPS_MAX]; /* by first index */
+    uint32_t waived_count;
+    struct tc_hunt_waived waived[TC_HUNT_WAIVED_MAX]; /* by id */
     struct tc_hunt_oracle oracles[TC_HUNT_ORACLES_MAX];
     struct tc_hunt_slow slowest[TC_HUNT_SLOW_MAX]; /* by round, the slowest first */
     uint32_t slow_count;
@@ -179,9 +193,6 @@ int tc_hunt_exit_code(const struct tc_hunt_result *result);
 void tc_hunt_shrunk_of(const struct tc_hunt_group *group, const char *before, const char *after,
                        char text[static TC_HUNT_OF_MAX]);
 
-/* Whether the `rule` of the group is neither a rule nor the cause of a crash, but "" or like "after-restart". */
-bool tc_hunt_names_circumstances(const struct tc_hunt_group *group);
-
 struct tc_hunt_doubt {
     const char *why;      /* for result.json and JUnit */
     const char *headline; /* for the summary */
@@ -191,14 +202,25 @@ struct tc_hunt_doubt {
 const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *result);
 const char *tc_hunt_why(const struct tc_hunt_result *result);
 
+/* The exit code that the hunt would have without the findings that it lists; 1 if it could not list them all. Sets *why
+ * to the reason, which is valid as long as the result; "" with 0 and 130. */
+int tc_hunt_exit_code_without_findings(const struct tc_hunt_result *result, const char **why);
+
 void tc_hunt_add_sum(struct tc_hunt_sum *to, const struct tc_hunt_sum *from);
 struct tc_hunt_sum tc_hunt_total(const struct tc_hunt_result *result);
 
 /* The earliest run in which this strategy found a violation; its index is TC_HUNT_NEVER if there is none. */
 struct tc_hunt_first tc_hunt_first_find(const struct tc_hunt_result *result, uint32_t strategy);
 
-/* The group of this name, added if there is room; NULL if there is none. */
-struct tc_hunt_group *tc_hunt_group(struct tc_hunt_result *result, const char *oracle, const char *rule);
+/* The group with this identity; NULL if there is none. Where an identity is "", the oracle and the rule are compared.
+ */
+struct tc_hunt_group *tc_hunt_find_group(struct tc_hunt_result *result, const char *id, const char *oracle,
+                                         const char *rule);
+/* The same, but the group is added if there is room. */
+struct tc_hunt_group *tc_hunt_group(struct tc_hunt_result *result, const char *id, const char *oracle,
+                                    const char *rule);
+/* Lists the cause, or lets an earlier run describe it. Without room it is dropped. */
+void tc_hunt_add_waived(struct tc_hunt_result *result, const struct tc_hunt_waived *waived);
 struct tc_hunt_oracle *tc_hunt_oracle(struct tc_hunt_result *result, const char *name);
 /* Adds a row unless it is there already, because every process and shard that searches finds the same rows. Without
  * room the row is dropped. */
@@ -218,6 +240,8 @@ int tc_hunt_parent(const char *out_dir, const char *name, char path[static 512],
 
 /* Writes DIR/result.json by replacing it at once. TC_EIO, TC_EMEMORY. */
 int tc_hunt_write(const char *dir, const struct tc_hunt_result *result, struct tc_error *err);
+/* An element of "waived" in that file, which has the keys of a run's finding. Released by the caller. */
+json_t *tc_hunt_write_waived(const struct tc_hunt_waived *waived);
 /* TC_ENOT_FOUND: no such file; TC_EMALFORMED: not the result of a hunt (names the file and what was expected). */
 int tc_hunt_read(const char *dir, struct tc_hunt_result *out, struct tc_error *err);
 /* Whether DIR/result.json is the result of a hunt. */

@@ -1,8 +1,9 @@
 /* The texts of a hunt's short summary. */
-#include "summary.h"
-
 #include "document.h"
+
+#include "found_hunt.h"
 #include "proxy/base/nodeset.h"
+#include "reports/advice.h"
 
 #include <string.h>
 
@@ -12,36 +13,13 @@ static void add_counted(struct tc_buf *out, uint64_t count, const char *noun)
     tc_buf_format(out, " %s%s", noun, count == 1 ? "" : "s");
 }
 
-static int rank_group(const struct tc_hunt_group *g)
+/* The groups of an older result have no ids. */
+const struct tc_hunt_group *tc_hunt_group_of(const struct tc_hunt_result *r, const struct tc_found *found)
 {
-    return 4 * (g->cause != TC_HUNT_OUTSIDE) + 2 * !g->is_unprovoked + g->stored;
-}
-
-const struct tc_hunt_group *tc_hunt_leading_group(const struct tc_hunt_result *r)
-{
-    const struct tc_hunt_group *lead = NULL;
-    for (const struct tc_hunt_group *g = r->groups; g < r->groups + r->group_count; g++)
-        if (!lead || rank_group(g) > rank_group(lead))
-            lead = g;
-    return lead;
-}
-
-/* The finding of the shrunk run is preferred, because that is the run which the printed command repeats. */
-void tc_hunt_summarise_group(struct tc_summary *s, const struct tc_hunt_group *g, const json_t *shrunk)
-{
-    const json_t *first = json_object_get(shrunk, "first");
-    if (json_is_object(first) && (!g->has_rule || strcmp(tc_json_string(first, "rule"), g->rule) == 0)) {
-        tc_summary_of_finding(s, first);
-        return;
-    }
-    json_t *finding = json_object();
-    tc_json_set(finding, "oracle", tc_json_text(g->oracle));
-    tc_json_set(finding, g->has_rule ? "rule" : "cause", tc_json_text(g->rule));
-    tc_json_set(finding, "text", tc_json_text(g->text));
-    tc_json_set(finding, "because", tc_json_text(g->because));
-    s->headline.failed |= !finding;
-    tc_summary_of_finding(s, finding);
-    json_decref(finding);
+    for (const struct tc_hunt_group *g = r->groups; found && g < r->groups + r->group_count; g++)
+        if (g->id[0] ? strcmp(g->id, tc_buf_get(&found->id)) == 0 : strcmp(g->oracle, tc_buf_get(&found->oracle)) == 0)
+            return g;
+    return NULL;
 }
 
 static void add_cause(struct tc_buf *out, const struct tc_hunt_group *g)
@@ -68,46 +46,13 @@ static void add_cause(struct tc_buf *out, const struct tc_hunt_group *g)
         tc_buf_format(out, " It depends on timing: in real time it recurred in %u of %u runs.", g->live, g->live_of);
 }
 
-static void add_leading(struct tc_summary *s, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
-                        const char *dir)
+static void add_leading(struct tc_summary *s, const struct tc_hunt_group *g)
 {
-    char line[TC_SHELL_LINE_MAX];
-    json_t *shrunk = tc_hunt_load_story(r, g, dir);
-    tc_hunt_summarise_group(s, g, shrunk);
-    json_decref(shrunk);
+    tc_buf_add(&s->means, tc_advice_find(g->oracle, g->has_rule ? g->rule : "", g->has_rule ? "" : g->rule)->means);
     if (g->cause != TC_HUNT_UNKNOWN || g->is_unprovoked)
         add_cause(tc_summary_entry(&s->notes), g);
     else
         tc_buf_add(tc_summary_entry(&s->notes), "The hunt has not reduced this finding to the faults that it needs.");
-    if (g->attack_command[0])
-        tc_buf_add(&s->repeat, g->attack_command);
-    else if (tc_hunt_repeat(r, g, dir, "shrunk.jsonl", line) || tc_hunt_repeat(r, g, dir, "decisions.jsonl", line))
-        tc_buf_add(&s->repeat, line);
-}
-
-static void add_further(struct tc_buf *entry, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
-                        const char *dir)
-{
-    struct tc_summary own = {0};
-    json_t *shrunk = tc_hunt_load_story(r, g, dir);
-    tc_hunt_summarise_group(&own, g, shrunk);
-    tc_buf_add(entry, tc_buf_get(&own.headline));
-    if (g->is_unprovoked)
-        tc_buf_add(entry, ", even without an attack");
-    else if (g->rule[0] && !g->has_rule)
-        tc_buf_format(entry, ": %s", g->rule);
-    entry->failed |= own.headline.failed;
-    json_decref(shrunk);
-    tc_summary_free(&own);
-}
-
-void tc_hunt_summarise_finding(struct tc_summary *s, const struct tc_hunt_result *r, const struct tc_hunt_group *g,
-                               const char *dir)
-{
-    if (s->headline.len == 0)
-        add_leading(s, r, g, dir);
-    else
-        add_further(tc_summary_entry(&s->also), r, g, dir);
 }
 
 static void add_tried(struct tc_buf *out, const struct tc_hunt_result *r)
@@ -219,16 +164,17 @@ static void add_code(struct tc_summary *s, const struct tc_hunt_code *code)
 void tc_hunt_summarise(struct tc_summary *s, const struct tc_hunt_result *r, const char *dir)
 {
     const int exit_code = tc_hunt_exit_code(r);
-    const struct tc_hunt_group *lead = tc_hunt_leading_group(r);
+    s->outcome = tc_summary_outcome(exit_code);
     add_ending(s, r, exit_code);
-    if (lead)
-        add_leading(s, r, lead, dir);
+    tc_found_of_hunt(r, dir, &s->findings);
+    const struct tc_found *gravest = tc_summary_lead(s);
+    const struct tc_hunt_group *lead = tc_hunt_group_of(r, gravest);
+    if (gravest)
+        tc_summary_adopt(s, gravest);
     else
         add_no_finding(s, r, exit_code);
-    s->outcome = lead ? TC_SUMMARY_FAILED : tc_summary_outcome(exit_code);
-    for (const struct tc_hunt_group *g = r->groups; g < r->groups + r->group_count; g++)
-        if (g != lead)
-            add_further(tc_summary_entry(&s->also), r, g, dir);
+    if (lead)
+        add_leading(s, lead);
     tc_hunt_notes(r, add_untested, s);
     add_code(s, &r->code);
     add_counts(s, r);

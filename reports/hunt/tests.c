@@ -72,7 +72,8 @@ static void add_note(void *output, const char *label, const char *text)
     tc_doc_addf(output, TC_DOC_LISTING, "%s: %s", label, text);
 }
 
-void tc_hunt_describe_tests(struct tc_doc *root, const struct tc_hunt_result *r, const char *dir)
+void tc_hunt_describe_tests(struct tc_doc *root, const struct tc_hunt_result *r, const struct tc_found_list *findings,
+                            const char *dir)
 {
     char name[sizeof "hunt " + sizeof r->name];
     snprintf(name, sizeof name, "hunt %s", r->name);
@@ -87,6 +88,7 @@ void tc_hunt_describe_tests(struct tc_doc *root, const struct tc_hunt_result *r,
     else if (tc_hunt_exit_code(r) == 3 && tc_hunt_has_processes(r))
         add_error(c.suite, "the hunt is conclusive", tc_hunt_why(r));
     struct tc_doc *output = tc_doc_add(c.suite, TC_DOC_OUTPUT, NULL);
+    tc_found_show_tests(output, findings, NULL);
     tc_hunt_add_effort(r, tc_doc_buf(tc_doc_line(output, 0)));
     tc_hunt_notes(r, add_note, output);
 }

@@ -62,17 +62,6 @@ static void add_heading(struct tc_doc *section, const struct tc_hunt_group *g)
     tc_doc_text(tc_doc_line(section, 2), g->text);
 }
 
-/* The head of the page explains the leading group. */
-static void add_explanation(struct tc_doc *page, const struct violation *v, const json_t *shrunk)
-{
-    struct tc_summary summary = {0};
-    if (v->group == tc_hunt_leading_group(v->hunt))
-        return;
-    tc_hunt_summarise_group(&summary, v->group, shrunk);
-    tc_summary_details(page, &summary);
-    tc_summary_free(&summary);
-}
-
 /* A terminal lists the schedule, or else the faults in the story of the shrunk run. */
 static void add_faults(struct tc_doc *pairs, const struct tc_hunt_group *g, const json_t *story)
 {
@@ -201,7 +190,6 @@ void tc_hunt_describe_group(struct tc_doc *parent, const struct tc_hunt_result *
 
     json_t *shrunk = tc_hunt_load_story(r, g, dir);
     struct tc_doc *page = tc_doc_only(v.section, TC_PAGE);
-    add_explanation(page, &v, shrunk);
     if (g->faults[0])
         tc_doc_styled(page, TC_DOC_HEADING, "at-halt", "The faults of the attack");
     tc_doc_add(page, TC_DOC_LISTING, g->faults);

@@ -22,7 +22,7 @@ static void add_share(struct tc_buf *out, uint64_t part, uint64_t whole, const c
 void tc_hunt_add_attribution(const struct tc_hunt_group *g, struct tc_buf *out)
 {
     if (g->cause == TC_HUNT_UNKNOWN) {
-        tc_buf_add(out, tc_hunt_cause_name(g->cause));
+        tc_buf_add(out, g->is_known ? "not examined, because it is known" : tc_hunt_cause_name(g->cause));
     } else if (g->cause == TC_HUNT_NETWORK) {
         tc_buf_add(out, g->kept == 0 ? "no fault is needed: it also occurs without one"
                                      : "network alone suffices: no message has to be changed");

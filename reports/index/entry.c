@@ -1,6 +1,7 @@
 #include "entry.h"
 
 #include "reports/page/blocks.h"
+#include "reports/page/found_show.h"
 
 #include <string.h>
 
@@ -26,6 +27,7 @@ static const char *choose_verdict(const json_t *result)
     case 2:
         return "threshold";
     case 3:
+    case 125:
         return "inconclusive";
     case 130:
         return "interrupted";
@@ -99,21 +101,33 @@ static void set_hunt_text(json_t *entry, const json_t *result)
     tc_buf_free(&text);
 }
 
-/* "16 cases, 2 did not pass: slow-leader, …" */
+/* "16 cases, 2 did not pass: slow-leader, …", or the count of the findings if they explain the verdict. */
 static void set_gate_text(json_t *entry, const json_t *result)
 {
     const json_t *item, *cases = json_object_get(result, "cases");
     struct tc_buf text = {0}, names = {0};
+    struct tc_found_list list = {0};
     size_t i, failed = 0;
+    tc_found_read(json_object_get(result, "findings"), &list);
+    tc_json_set(entry, "findings", json_integer(list.count));
+    const char *first = tc_json_string(json_array_get(cases, 0), "name");
+    if (json_array_size(cases) == 1 && strncmp(first, TC_FOUND_CASE, strlen(TC_FOUND_CASE)) == 0)
+        tc_json_set(entry, "single", json_true());
     json_array_foreach(cases, i, item)
     {
         const char *verdict = tc_json_string(item, "verdict");
-        if (strcmp(verdict, "passed") != 0 && strcmp(verdict, "quarantined") != 0)
+        if (strcmp(verdict, "passed") != 0 && strcmp(verdict, "quarantined") != 0 && strcmp(verdict, "known") != 0 &&
+            strcmp(verdict, "not tested") != 0)
             tc_buf_format(&names, "%s%s", failed++ ? ", " : "", tc_json_string(item, "name"));
     }
     tc_buf_format(&text, "%zu case%s", json_array_size(cases), json_array_size(cases) == 1 ? "" : "s");
-    if (failed > 0)
+    if (failed > 0 && !tc_found_gravest(&list)) {
         tc_buf_format(&text, ", %zu did not pass: %s", failed, tc_buf_get(&names));
+    } else if (list.count > 0) {
+        tc_buf_add(&text, ", ");
+        tc_found_count(&list, &text);
+    }
+    tc_found_list_free(&list);
     set_text(entry, "text", tc_buf_get(&text));
     tc_buf_free(&text);
     tc_buf_free(&names);

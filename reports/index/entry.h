@@ -13,6 +13,8 @@
  *   verdict     the heading of its page: "holds", "violated", "beyond f", "interrupted" …
  *   exit        exit code
  *   text        what decided the verdict; left out if the run holds
+ *   findings    how many a gate lists; left out for other kinds
+ *   single      true for a gate that ran only a finding's file, and no suite
  *   latency_ns  median time to a decision during the attack; left out if it was not measured or is processor-bound
  *   rate        decisions per second during the attack, likewise
  * The caller releases it. NULL if out of memory. */

@@ -1,5 +1,6 @@
-/* OUT/index.html: a table of all runs below an output directory, the newest first, and how latency and throughput of
- * each scenario changed. One file that needs no network; its links lead to the pages of the runs. */
+/* OUT/index.html: the findings of the latest gate of each suite, a table of all runs below an output directory with the
+ * newest first, and how latency and throughput of each scenario changed. One file that needs no network; its links lead
+ * to the pages of the runs. */
 #ifndef TC_INDEX_H
 #define TC_INDEX_H
 

@@ -2,6 +2,8 @@
 
 #include "proxy/base/worlds.h"
 #include "reports/out.h"
+#include "reports/page/summary.h"
+#include "reports/result_read.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,12 +19,12 @@ struct choices {
     size_t count;
 };
 
-static void count_choices(const struct tc_index_runs *runs, const char *member, struct choices *out)
+static void count_choices(const json_t *list, const char *member, struct choices *out)
 {
     const json_t *entry;
     size_t i;
     out->count = 0;
-    json_array_foreach(runs->list, i, entry)
+    json_array_foreach(list, i, entry)
     {
         const char *value = tc_json_string(entry, member);
         size_t at = 0;
@@ -65,17 +67,77 @@ static void sort_choices(struct choices *c)
         }
 }
 
-/* A verdict that the scenario expects needs no attention. */
-static enum tc_tone choose_tone(const json_t *entry)
+static bool is_gate(const json_t *entry)
 {
-    const char *verdict = tc_json_string(entry, "verdict");
-    return tc_json_integer(entry, "exit") == 0 && strcmp(verdict, "violated") == 0 ? TC_TONE_INFO
-                                                                                   : tc_page_tone(verdict);
+    return strcmp(tc_json_string(entry, "kind"), "gate") == 0;
 }
 
-static void add_head(struct tc_doc *root, const struct tc_index_runs *runs)
+/* A violation needs no attention if the scenario expects it, or if the run's gate, which may be NULL, has passed. */
+static enum tc_tone choose_tone(const json_t *entry, const json_t *gate)
+{
+    const char *verdict = tc_json_string(entry, "verdict");
+    const bool has_passed = tc_json_integer(entry, "exit") == 0 || (gate && tc_json_integer(gate, "exit") == 0);
+    return has_passed && strcmp(verdict, "violated") == 0 ? TC_TONE_INFO : tc_page_tone(verdict);
+}
+
+static void add_link(struct tc_doc *parent, const json_t *entry)
+{
+    struct tc_buf path = {0};
+    tc_buf_format(&path, "./%s/%s", tc_json_string(entry, "path"), tc_json_string(entry, "page"));
+    tc_doc_link(parent, tc_buf_get(&path), tc_json_string(entry, "name"));
+    tc_buf_free(&path);
+}
+
+/* The findings are read from the gate's result, since the list of runs would grow by those of every earlier gate. */
+static void add_gate(struct tc_doc *root, const char *out_dir, const json_t *entry)
+{
+    const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(entry, "exit"));
+    struct tc_headline words = {tc_summary_tone(outcome), tc_summary_word(outcome), "the latest gate", NULL};
+    if (strcmp(tc_json_string(entry, "verdict"), "skipped") == 0) {
+        words.tone = TC_TONE_WARN;
+        words.status = "skipped";
+    }
+    struct tc_doc *box = tc_doc_headline(root, &words);
+    add_link(tc_doc_title(box), entry);
+    tc_doc_format(tc_doc_title(box), ": %s", tc_json_string(entry, "text"));
+    if (tc_json_integer(entry, "findings") == 0)
+        return;
+    struct tc_buf dir = {0};
+    struct tc_error ignored = {0};
+    struct tc_found_list list = {0};
+    tc_buf_format(&dir, "%s/%s", out_dir, tc_json_string(entry, "path"));
+    json_t *result = tc_result_read(tc_buf_get(&dir), &ignored);
+    tc_found_read(json_object_get(result, "findings"), &list);
+    tc_found_show(box, &list, &(struct tc_found_view){.has_states = true, .is_brief = true});
+    tc_found_list_free(&list);
+    json_decref(result);
+    tc_buf_free(&dir);
+}
+
+/* Adds the latest gate of each suite, and returns all gates by their path. Released by the caller. */
+static json_t *add_gates(struct tc_doc *root, const char *out_dir, const json_t *list)
+{
+    json_t *gates = json_object(), *suites = json_object(), *entry;
+    size_t i;
+    json_array_foreach(list, i, entry)
+    {
+        if (!is_gate(entry))
+            continue;
+        json_object_set(gates, tc_json_string(entry, "path"), entry);
+        if (tc_json_true(entry, "single") || json_object_get(suites, tc_json_string(entry, "name")))
+            continue;
+        json_object_set(suites, tc_json_string(entry, "name"), entry);
+        add_gate(root, out_dir, entry);
+    }
+    json_decref(suites);
+    return gates;
+}
+
+/* The figures leave out the gates and their runs, since one bug fails many runs, and a known one fails no gate. */
+static void add_head(struct tc_doc *root, const struct tc_index_runs *runs, const json_t *gates)
 {
     struct choices verdicts;
+    json_t *others = json_array();
     const size_t count = json_array_size(runs->list);
     struct tc_doc *title = tc_doc_title(tc_doc_headline(root, &(struct tc_headline){0}));
     if (runs->left_out > 0) {
@@ -85,7 +147,15 @@ static void add_head(struct tc_doc *root, const struct tc_index_runs *runs)
     }
     tc_buf_count(tc_doc_buf(title), count + runs->left_out);
     tc_doc_text(title, count == 1 ? " run" : " runs");
-    count_choices(runs, "verdict", &verdicts);
+    for (size_t i = 0; i < count; i++) {
+        json_t *entry = json_array_get(runs->list, i);
+        if (!is_gate(entry) && !json_object_get(gates, tc_json_string(entry, "gate")))
+            json_array_append(others, entry);
+    }
+    if (json_array_size(others) > 0 && json_array_size(others) < count)
+        tc_doc_styled(root, TC_DOC_PARAGRAPH, "fine", "Outside of gates:");
+    count_choices(others, "verdict", &verdicts);
+    json_decref(others);
     sort_choices(&verdicts);
     struct tc_doc *figures = tc_doc_styled(root, TC_DOC_GROUP, "figures", NULL);
     for (size_t i = 0; i < verdicts.count; i++) {
@@ -99,7 +169,7 @@ static void add_head(struct tc_doc *root, const struct tc_index_runs *runs)
 static void draw_filter(struct tc_buf *out, const struct tc_index_runs *runs, const char *label, const char *member)
 {
     struct choices choices;
-    count_choices(runs, member, &choices);
+    count_choices(runs->list, member, &choices);
     sort_choices(&choices);
     tc_buf_format(out, "<label>%s <select name=\"%s\"><option value=\"\">all</option>", label, member);
     for (size_t i = 0; i < choices.count; i++) {
@@ -148,22 +218,19 @@ void tc_index_add_setting(struct tc_doc *cell, const json_t *entry)
 
 static void add_name_cell(struct tc_doc *row, const json_t *entry)
 {
-    struct tc_buf path = {0};
     struct tc_doc *cell = tc_doc_styled(row, TC_DOC_CELL, "name", NULL);
-    tc_buf_format(&path, "./%s/%s", tc_json_string(entry, "path"), tc_json_string(entry, "page"));
-    tc_doc_link(cell, tc_buf_get(&path), tc_json_string(entry, "name"));
-    tc_buf_free(&path);
+    add_link(cell, entry);
     tc_index_add_setting(cell, entry);
     tc_doc_add(cell, TC_DOC_SMALL, tc_json_string(entry, "text"));
 }
 
-static void add_run(struct tc_doc *table, const json_t *entry)
+static void add_run(struct tc_doc *table, const json_t *entry, const json_t *gate)
 {
     struct tc_doc *row = tc_doc_row(table);
     tc_doc_attribute(row, "data-verdict", tc_json_string(entry, "verdict"));
     tc_doc_attribute(row, "data-name", tc_json_string(entry, "name"));
     tc_doc_attribute(row, "data-protocol", tc_json_string(entry, "protocol"));
-    tc_doc_status(tc_doc_cell(row, NULL), choose_tone(entry), tc_json_string(entry, "verdict"));
+    tc_doc_status(tc_doc_cell(row, NULL), choose_tone(entry, gate), tc_json_string(entry, "verdict"));
     add_name_cell(row, entry);
     struct tc_doc *protocol = tc_doc_styled(row, TC_DOC_CELL, "plain", tc_json_string(entry, "protocol"));
     tc_doc_add(protocol, TC_DOC_SMALL, tc_world_label(tc_json_string(entry, "world")));
@@ -173,29 +240,23 @@ static void add_run(struct tc_doc *table, const json_t *entry)
 }
 
 /* A gate begins before its runs, but its row stands above theirs. */
-static void add_rows(struct tc_doc *table, const json_t *list)
+static void add_rows(struct tc_doc *table, const json_t *list, json_t *gates)
 {
-    json_t *gates = json_object(), *entry;
+    json_t *waiting = json_copy(gates), *entry;
     size_t i;
     json_array_foreach(list, i, entry)
     {
-        if (strcmp(tc_json_string(entry, "kind"), "gate") == 0)
-            json_object_set(gates, tc_json_string(entry, "path"), entry);
+        const char *gate = tc_json_string(entry, is_gate(entry) ? "path" : "gate");
+        if (json_object_get(waiting, gate))
+            add_run(table, json_object_get(waiting, gate), NULL);
+        json_object_del(waiting, gate);
+        if (!is_gate(entry))
+            add_run(table, entry, json_object_get(gates, gate));
     }
-    json_array_foreach(list, i, entry)
-    {
-        const bool is_gate = strcmp(tc_json_string(entry, "kind"), "gate") == 0;
-        const char *gate = tc_json_string(entry, is_gate ? "path" : "gate");
-        if (json_object_get(gates, gate))
-            add_run(table, json_object_get(gates, gate));
-        json_object_del(gates, gate);
-        if (!is_gate)
-            add_run(table, entry);
-    }
-    json_decref(gates);
+    json_decref(waiting);
 }
 
-static void add_table(struct tc_doc *root, const struct tc_index_runs *runs)
+static void add_table(struct tc_doc *root, const struct tc_index_runs *runs, json_t *gates)
 {
     static const struct tc_column columns[] = {
         {.name = "verdict"},
@@ -207,7 +268,7 @@ static void add_table(struct tc_doc *root, const struct tc_index_runs *runs)
     };
     struct tc_doc *section = tc_doc_section(root, "runs", NULL);
     draw_filters(tc_doc_drawing(section), runs);
-    add_rows(tc_doc_table(section, columns, sizeof columns / sizeof *columns), runs->list);
+    add_rows(tc_doc_table(section, columns, sizeof columns / sizeof *columns), runs->list, gates);
     struct tc_doc *more = tc_doc_styled(section, TC_DOC_PARAGRAPH, "more", NULL);
     tc_buf_add(tc_doc_drawing(more), "<button type=\"button\">Show all</button>");
     if (runs->left_out > 0) {
@@ -218,7 +279,7 @@ static void add_table(struct tc_doc *root, const struct tc_index_runs *runs)
     }
 }
 
-static void write_page(const struct tc_index_runs *runs, struct tc_buf *out)
+static void write_page(const char *out_dir, const struct tc_index_runs *runs, struct tc_buf *out)
 {
     struct tc_document document;
     struct tc_doc *root = tc_doc_begin(&document, TITLE);
@@ -226,8 +287,10 @@ static void write_page(const struct tc_index_runs *runs, struct tc_buf *out)
     tc_doc_style(root, tc_index_style);
     tc_doc_script(root, tc_index_script);
     tc_doc_add(mast, TC_DOC_SPAN, "all runs");
-    add_head(root, runs);
-    add_table(root, runs);
+    json_t *gates = add_gates(root, out_dir, runs->list);
+    add_head(root, runs, gates);
+    add_table(root, runs, gates);
+    json_decref(gates);
     if (tc_index_trends(root, runs))
         tc_doc_anchor(mast, "trends", "trends");
     tc_doc_add(root, TC_DOC_FOOTER, "Made by turncoat " TC_VERSION ". Every run brings this page up to date.");
@@ -259,7 +322,7 @@ int tc_index_update(const char *out_dir, struct tc_error *err)
         return status;
     status = tc_index_runs_read(out_dir, &runs, err);
     if (status == 0) {
-        write_page(&runs, &page);
+        write_page(out_dir, &runs, &page);
         status = tc_out_replace(out_dir, "index.html", &page, err);
     }
     tc_buf_free(&page);

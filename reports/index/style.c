@@ -1,6 +1,7 @@
 #include "index.h"
 
 const char tc_index_style[] =
+    ".verdict{margin-bottom:30px;padding-bottom:16px}.verdict h1{font-size:21px;margin:8px 0;max-width:none}"
     "header h1{font-size:30px;margin:0 0 14px}header .figures{gap:6px 34px;margin:0}section#runs{"
     "margin-top:34px}form{display:none;flex-wrap:wrap;gap:10px 22px;align-items:center;margin:0 0 20px;"
     "color:var(--muted);font-size:14px}.js form{display:flex}select{font:inherit;color:var(--ink);"

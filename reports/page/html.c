@@ -100,14 +100,16 @@ static bool has_evidence_section(const json_t *result)
     return json_is_object(json_object_get(result, "first")) && json_array_size(json_object_get(result, "story")) > 0;
 }
 
-/* The story stands between the advice and the caveats. If it tells the finding, the summary does not repeat that. */
+/* The story stands between the advice and the caveats. If it tells the only finding, the summary omits that. */
 static void add_verdict(struct tc_doc *root, const json_t *result, const struct tc_summary *summary)
 {
     struct tc_summary advice = *summary, caveats = *summary;
     advice.also = advice.warnings = advice.untested = advice.notes = advice.repeat = (struct tc_buf){0};
     caveats.nearest = caveats.happened = caveats.means = caveats.check = caveats.repeat = (struct tc_buf){0};
+    caveats.findings = (struct tc_found_list){0};
+    caveats.view = (struct tc_found_view){0};
     const bool is_told = has_evidence_section(result) && summary->outcome <= TC_SUMMARY_FAILED;
-    if (is_told)
+    if (is_told && summary->findings.count <= 1)
         advice.happened = (struct tc_buf){0};
     struct tc_doc *verdict = add_headline(root, result, summary);
     tc_summary_details(verdict, &advice);

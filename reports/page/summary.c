@@ -33,6 +33,7 @@ enum tc_summary_outcome tc_summary_outcome(int64_t exit_code)
     case 2:
         return TC_SUMMARY_FAILED;
     case 3:
+    case 125: /* of a gate that was asked about one finding */
         return TC_SUMMARY_INCONCLUSIVE;
     case 130:
         return TC_SUMMARY_INTERRUPTED;
@@ -71,15 +72,41 @@ void tc_summary_free(struct tc_summary *summary)
 {
     struct tc_buf *const texts[] = {&summary->headline, &summary->happened, &summary->means,   &summary->check,
                                     &summary->also,     &summary->untested, &summary->notes,   &summary->repeat,
-                                    &summary->changed,  &summary->intended, &summary->nearest, &summary->warnings};
+                                    &summary->changed,  &summary->intended, &summary->nearest, &summary->warnings,
+                                    &summary->notices,  &summary->accept};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         tc_buf_free(texts[i]);
+    tc_found_list_free(&summary->findings);
 }
 
 struct tc_buf *tc_summary_entry(struct tc_buf *text)
 {
     tc_buf_add(text, text->len > 0 ? "\n" : "");
     return text;
+}
+
+const struct tc_found *tc_summary_lead(struct tc_summary *summary)
+{
+    tc_found_sort(&summary->findings);
+    const struct tc_found *found = tc_found_gravest(&summary->findings);
+    summary->view.is_first_told = found != NULL;
+    return found;
+}
+
+static void replace_text(struct tc_buf *text, const struct tc_buf *source)
+{
+    tc_buf_free(text);
+    tc_buf_add(text, tc_buf_get(source));
+}
+
+void tc_summary_adopt(struct tc_summary *summary, const struct tc_found *found)
+{
+    summary->outcome = TC_SUMMARY_FAILED;
+    replace_text(&summary->headline, &found->headline);
+    replace_text(&summary->happened, &found->happened);
+    replace_text(&summary->repeat, &found->repeat);
+    if (summary->changed.len == 0)
+        replace_text(&summary->check, &found->check);
 }
 
 static const char *skip_entry(const char *text)
@@ -106,36 +133,11 @@ struct part {
     unsigned entries, lines_needed, lines_given;
 };
 
-static size_t count_columns(const char *text, size_t len)
-{
-    size_t columns = 0;
-    for (size_t i = 0; i < len; i++)
-        columns += ((unsigned char)text[i] & 0xc0u) != 0x80u;
-    return columns;
-}
-
-/* The bytes of the words that fit on a line. A longer word, such as a path, stays whole, and an option stays with the
- * word after it. */
-static size_t fit_line(const char *text, size_t columns)
-{
-    size_t len = 0;
-    while (text[len] && text[len] != '\n') {
-        const size_t word = len + strspn(text + len, " ");
-        size_t end = word + strcspn(text + word, " \n");
-        if (text[word] == '-' && text[word + 1] == '-' && text[end] == ' ')
-            end += 1 + strcspn(text + end + 1, " \n");
-        if (len > 0 && count_columns(text, end) > columns)
-            break;
-        len = end;
-    }
-    return len;
-}
-
 static unsigned count_lines(const char *entry, size_t columns)
 {
     unsigned lines = 0;
     do {
-        entry += fit_line(entry, columns);
+        entry += tc_doc_fit_line(entry, columns);
         entry += strspn(entry, " ");
         lines++;
     } while (*entry && *entry != '\n');
@@ -171,7 +173,7 @@ static void add_wrapped(struct tc_doc *pair, const char *entry, size_t columns, 
 {
     char mark[64] = "";
     for (; lines > 1; lines--) {
-        const size_t len = fit_line(entry, columns);
+        const size_t len = tc_doc_fit_line(entry, columns);
         tc_doc_addf(pair, TC_DOC_PARAGRAPH, "%.*s", (int)len, entry);
         entry += len + strspn(entry + len, " ");
     }
@@ -179,7 +181,7 @@ static void add_wrapped(struct tc_doc *pair, const char *entry, size_t columns, 
         snprintf(mark, sizeof mark, " … (%u more in the report)", omitted);
     else if (count_lines(entry, columns) > 1)
         snprintf(mark, sizeof mark, CUT_MARK);
-    const size_t len = fit_line(entry, columns - count_columns(mark, strlen(mark)));
+    const size_t len = tc_doc_fit_line(entry, columns - tc_doc_count_columns(mark, strlen(mark)));
     tc_doc_addf(pair, TC_DOC_PARAGRAPH, "%.*s%s", (int)len, entry, mark);
 }
 
@@ -198,6 +200,34 @@ static void add_part(struct tc_doc *parent, const struct part *part, enum tc_sum
         }
         left -= lines;
         add_wrapped(pair, entry, part->columns, lines, left == 0 ? later : 0);
+    }
+}
+
+static void add_command(struct tc_doc *parent, const char *label, const struct tc_buf *command)
+{
+    struct tc_doc *pair = tc_doc_pair(tc_doc_pairs(parent, TC_SUMMARY_LABEL_WIDTH), label, NULL);
+    tc_doc_add(pair, TC_DOC_COMMAND, read_text(parent, command));
+}
+
+/* Adds what follows the text `after`, and is never cut. */
+static void add_uncut(struct tc_doc *parent, const struct tc_summary *summary, const struct tc_buf *after)
+{
+    if (after == &summary->changed)
+        add_command(parent, "if intended", &summary->intended);
+    if (after == &summary->happened && summary->view.is_first_told)
+        tc_found_show_first(parent, summary->findings.items);
+    if (after == (summary->is_count ? &summary->headline : &summary->check)) {
+        tc_found_show(parent, &summary->findings, &summary->view);
+        add_command(parent, "to accept", &summary->accept);
+    }
+    if (after != &summary->notes)
+        return;
+    struct tc_doc *pairs = tc_doc_pairs(parent, TC_SUMMARY_LABEL_WIDTH);
+    for (const char *at = read_text(parent, &summary->notices); *at; at = skip_entry(at)) {
+        struct tc_buf entry = {0};
+        tc_buf_bytes(&entry, at, strcspn(at, "\n"));
+        tc_doc_wrap(tc_doc_pair(pairs, "note", NULL), read_text(parent, &entry), TEXT_COLUMNS);
+        tc_buf_free(&entry);
     }
 }
 
@@ -232,9 +262,7 @@ void tc_summary_terminal(struct tc_doc *parent, const struct tc_summary *summary
     for (size_t i = 0; i < count; i++) {
         add_part(texts, &parts[i], summary->outcome);
         tc_buf_free(&parts[i].text);
-        if (parts[i].source == &summary->changed)
-            tc_doc_add(tc_doc_pair(tc_doc_pairs(texts, TC_SUMMARY_LABEL_WIDTH), "if intended", NULL), TC_DOC_COMMAND,
-                       read_text(parent, &summary->intended));
+        add_uncut(texts, summary, parts[i].source);
     }
     tc_doc_name_replicas(terminal, NULL); /* the wrapped lines must not change any more */
 }
@@ -262,11 +290,23 @@ static void add_entries(struct tc_doc *pairs, const char *label, const struct tc
         tc_doc_format(tc_doc_pair(pairs, label, NULL), "%.*s", (int)strcspn(at, "\n"), at);
 }
 
+static void add_list(struct tc_doc *parent, const struct tc_summary *summary)
+{
+    tc_found_show(parent, &summary->findings, &summary->view);
+    if (summary->accept.len == 0)
+        return;
+    struct tc_doc *group = tc_doc_styled(parent, TC_DOC_GROUP, "repeat", NULL);
+    tc_doc_add(group, TC_DOC_HEADING, "To accept as known");
+    tc_doc_add(group, TC_DOC_COMMAND, read_text(parent, &summary->accept));
+}
+
 void tc_summary_details(struct tc_doc *parent, const struct tc_summary *summary)
 {
     const bool has_failed = summary->outcome == TC_SUMMARY_FAILED;
     const bool is_open = summary->outcome == TC_SUMMARY_INCONCLUSIVE;
     struct tc_doc *details = tc_doc_only(parent, TC_PAGE | TC_MARKDOWN);
+    if (summary->is_count)
+        add_list(details, summary);
     struct tc_doc *pairs = tc_doc_pairs(details, 0);
     add_entries(pairs, "What changed", &summary->changed);
     tc_doc_add(tc_doc_pair(pairs, "If intended", NULL), TC_DOC_CODE, read_text(parent, &summary->intended));
@@ -274,10 +314,17 @@ void tc_summary_details(struct tc_doc *parent, const struct tc_summary *summary)
     add_entries(pairs, "What happened", &summary->happened);
     add_entries(pairs, "What this means", &summary->means);
     add_entries(pairs, has_failed ? "What to check" : "What to do", &summary->check);
+    if (summary->view.is_first_told)
+        tc_found_show_first(details, summary->findings.items);
+    if (!summary->is_count && summary->findings.count > 0) {
+        add_list(details, summary);
+        pairs = tc_doc_pairs(details, 0);
+    }
     add_entries(pairs, is_open ? "Also open" : "Also failed", &summary->also);
     add_entries(pairs, "Warning", &summary->warnings);
     add_entries(pairs, "Not tested", &summary->untested);
     add_entries(pairs, "Note", &summary->notes);
+    add_entries(pairs, summary->notes.len > 0 ? NULL : "Note", &summary->notices);
     struct tc_doc *commands = tc_doc_styled(details, TC_DOC_GROUP, "repeat", NULL);
     for (const char *at = read_text(parent, &summary->repeat); *at; at = skip_entry(at))
         tc_doc_addf(commands, TC_DOC_COMMAND, "%.*s", (int)strcspn(at, "\n"), at);

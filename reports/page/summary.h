@@ -2,11 +2,12 @@
 #ifndef TC_PAGE_SUMMARY_H
 #define TC_PAGE_SUMMARY_H
 
+#include "found_show.h"
 #include "reports/document/document.h"
 #include "reports/json.h"
 
 #define TC_SUMMARY_COLUMNS     120u
-#define TC_SUMMARY_LINES       11u /* on a terminal; the line with PASS or FAIL is the twelfth */
+#define TC_SUMMARY_LINES       11u /* on a terminal, for the texts that may be cut */
 #define TC_SUMMARY_LABEL_WIDTH 14u /* for tc_doc_pairs, to align further lines with a summary */
 
 /* The first three are the verdicts. A command that ends in one of the other two ways has no verdict. */
@@ -44,15 +45,31 @@ struct tc_summary {
     struct tc_buf untested;
     struct tc_buf notes;
     struct tc_buf repeat; /* command lines, which are never wrapped or cut */
+
+    /* A terminal shows these beyond its limit of lines. */
+    struct tc_found_list findings; /* sorted; owned */
+    struct tc_found_view view;
+    bool is_count;         /* the headline counts the findings, so that their list comes before the other texts */
+    struct tc_buf accept;  /* the command line that accepts the new findings */
+    struct tc_buf notices; /* notes that ask for an action, such as removing an unused waiver */
 };
 
 void tc_summary_free(struct tc_summary *summary);
 /* Begins a new entry in one of the texts, and returns that text. */
 struct tc_buf *tc_summary_entry(struct tc_buf *text);
 
+/* Sorts the findings, and returns the gravest one that fails, or NULL. The caller explains that one in the texts, and
+ * the list shows the others. */
+const struct tc_found *tc_summary_lead(struct tc_summary *summary);
+/* Sets the outcome to failed, and replaces headline, happened and repeat by the finding's texts; also check, unless the
+ * summary explains a change. */
+void tc_summary_adopt(struct tc_summary *summary, const struct tc_found *found);
+
 /* Sets the outcome to failed, and adds to headline, happened, means and check. `finding` has the members of a finding
  * in result.json: `oracle` and `text`, and perhaps `rule`, `cause`, `suspects` and `because`. */
 void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding);
+/* The same for a list of findings. `happened` also gets what the run's result, which may be NULL, knows about it. */
+void tc_summary_of_cause(struct tc_summary *summary, const json_t *result, const json_t *finding);
 /* Fills an empty summary from the result.json of a run. The texts have the replicas' names already, and nothing is
  * borrowed from the result. */
 void tc_summary_of_run(struct tc_summary *summary, const json_t *result);

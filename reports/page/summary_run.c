@@ -1,6 +1,7 @@
 /* The texts of a run's summary, made from result.json. summary_caveats.c adds what limits the verdict. */
 #include "run_parts.h"
 
+#include "found_run.h"
 #include "reports/advice.h"
 #include "reports/steps.h"
 #include "reports/story/disk.h"
@@ -161,6 +162,7 @@ static void add_missed(struct tc_buf *out, const json_t *result)
     }
 }
 
+/* For an older result or a run that was stopped, which have no list of their findings. */
 static void add_other_failures(struct tc_buf *out, const json_t *result, const json_t *first)
 {
     const json_t *oracle;
@@ -172,7 +174,6 @@ static void add_other_failures(struct tc_buf *out, const json_t *result, const j
             !tc_page_is(oracle, "name", tc_json_string(first, "oracle")))
             add_headline(tc_summary_entry(out), finding);
     }
-    add_missed(out, result);
 }
 
 /* With more than f faulty replicas, a finding is no reason to look at the code. */
@@ -228,31 +229,54 @@ static void add_decisive_step(struct tc_summary *summary, const json_t *result)
     tc_buf_free(&text);
 }
 
-static void describe_finding(struct tc_summary *summary, const json_t *result)
+/* The steps, the story and the halt in a result are about its first finding. */
+static void explain_finding(struct tc_summary *summary, const json_t *result, const json_t *finding)
 {
-    const json_t *first = json_object_get(result, "first");
-    const json_t *waiting = find_waiter(result);
+    const json_t *first = json_object_get(result, "first"), *waiting = find_waiter(result);
     const char *lack = json_string_value(json_array_get(json_object_get(waiting, "lacks"), 0));
-    const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
-    const bool is_expected = outcome == TC_SUMMARY_PASSED;
-    tc_buf_add(&summary->headline, is_expected ? "as the scenario expects, " : "");
-    tc_buf_add(&summary->headline, outcome >= TC_SUMMARY_ERROR ? "before the run was stopped, " : "");
-    tc_summary_of_finding(summary, first);
-    if (tc_steps_read_finding(first))
+    const bool is_first = first && tc_page_is(first, "id", tc_json_string(finding, "id"));
+    tc_summary_of_finding(summary, finding);
+    if (is_first && tc_steps_read_finding(first))
         add_decisive_step(summary, result);
     add_incidents(summary, result);
-    if (lack && tc_story_is_halt(result))
+    if (is_first && lack && tc_story_is_halt(result))
         add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
-    if (!tc_json_true(first, "unprovoked"))
+    if (!is_first || !tc_json_true(first, "unprovoked"))
         add_traitors(summary, result);
-    if (tc_page_is(first, "oracle", "replica-progress"))
+    if (is_first && tc_page_is(first, "oracle", "replica-progress"))
         tc_page_add_quote(&summary->happened, tc_page_find_accused(result));
-    if (tc_page_is(result, "verdict", "expected"))
+}
+
+void tc_summary_of_cause(struct tc_summary *summary, const json_t *result, const json_t *finding)
+{
+    explain_finding(summary, result, finding);
+    if (summary->nearest.len > 0)
+        add_sentence(&summary->happened, "Nearest: %s", tc_buf_get(&summary->nearest));
+}
+
+static void describe_findings(struct tc_summary *summary, const json_t *result)
+{
+    const json_t *finding = json_object_get(result, "first"), *causes = json_object_get(result, "causes");
+    const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
+    const bool is_expected = outcome == TC_SUMMARY_PASSED, is_beyond = tc_page_is(result, "verdict", "expected");
+    if (!is_beyond)
+        tc_found_of_run(result, "", &summary->findings);
+    const struct tc_found *gravest = tc_summary_lead(summary);
+    for (size_t i = json_array_size(causes); gravest && i-- > 0;)
+        if (tc_page_is(json_array_get(causes, i), "id", tc_buf_get(&gravest->id)))
+            finding = json_array_get(causes, i);
+    tc_buf_add(&summary->headline, is_expected ? "as the scenario expects, " : "");
+    tc_buf_add(&summary->headline, outcome >= TC_SUMMARY_ERROR ? "before the run was stopped, " : "");
+    explain_finding(summary, result, finding);
+    if (is_beyond)
         describe_beyond(summary, result);
-    if (is_expected)
+    if (is_expected) {
         tc_buf_free(&summary->check);
-    else
-        add_other_failures(&summary->also, result, first);
+        return;
+    }
+    if (!gravest || !causes)
+        add_other_failures(&summary->also, result, finding);
+    add_missed(&summary->also, result);
 }
 
 /* ---- other outcomes ---- */
@@ -452,7 +476,7 @@ void tc_summary_of_run(struct tc_summary *summary, const json_t *result)
     else if (outcome == TC_SUMMARY_INCONCLUSIVE && !is_violated)
         describe_inconclusive(summary, result);
     else if (has_finding)
-        describe_finding(summary, result);
+        describe_findings(summary, result);
     else if (tc_page_is(result, "verdict", "threshold") || tc_page_is(result, "verdict", "expected"))
         describe_thresholds(summary, result);
     else if (outcome == TC_SUMMARY_PASSED && !is_violated)

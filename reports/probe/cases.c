@@ -1,6 +1,7 @@
 /* The questions and the map as the cases of a gate, from which junit.xml and the annotations of CI are made. */
 #include "probe.h"
 
+#include "found_probe.h"
 #include "reactions.h"
 #include "reports/ci/ci.h"
 #include "reports/gate/document.h"
@@ -63,11 +64,18 @@ static struct tc_gate_run *begin_case(struct cases *c, const json_t *result)
     return run;
 }
 
-static void set_dir(const char *dir, const json_t *item, struct tc_gate_run *run)
+/* Sets the directory and the id of a finding. */
+static void set_source(const char *dir, const json_t *item, struct tc_gate_run *run)
 {
     char path[TC_SUBPATH_MAX];
+    struct tc_buf id = {0};
+    if (run->verdict != TC_GATE_VIOLATED)
+        return;
+    tc_probe_add_id(item, &id);
+    tc_gate_set_text(&run->id, tc_buf_get(&id));
+    tc_buf_free(&id);
     snprintf(path, sizeof path, "%s/%s", dir, tc_json_string(item, "run"));
-    tc_gate_set_text(&run->dir, run->verdict == TC_GATE_VIOLATED && tc_json_has(item, "run") ? path : NULL);
+    tc_gate_set_text(&run->dir, tc_json_has(item, "run") ? path : NULL);
 }
 
 /* Adds a case for a question or a finding. False: out of memory. */
@@ -96,7 +104,7 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     tc_gate_set_text(&run->because, tc_json_string(item, "because"));
     tc_gate_set_text(&run->repeat, tc_json_string(item, "repeat"));
     set_evidence(item, run);
-    set_dir(dir, item, run);
+    set_source(dir, item, run);
     return true;
 }
 
@@ -133,7 +141,7 @@ static bool add_map_item(struct cases *c, const json_t *result, const char *dir,
     run->verdict = verdicts[tc_reactions_judge(result, item)];
     tc_reactions_explain(result, item, &run->summary);
     tc_reactions_describe_run(result, item, run);
-    set_dir(dir, item, run);
+    set_source(dir, item, run);
     return true;
 }
 
@@ -210,6 +218,8 @@ static bool make_cases(const json_t *result, const char *dir, struct cases *c)
             is_whole = add_case(c, result, dir, json_array_get(lists[k], i));
     snprintf(c->gate.name, sizeof c->gate.name, "%s", tc_json_string(result, "name"));
     snprintf(c->gate.started, sizeof c->gate.started, "%s", tc_json_string(result, "started"));
+    tc_found_of_probe(result, dir, &c->gate.findings);
+    tc_found_sort(&c->gate.findings);
     c->gate.untested = json_incref(json_object_get(result, "untested"));
     c->gate.seconds = tc_json_number(result, "seconds");
     c->gate.interrupted = strcmp(tc_json_string(result, "verdict"), "interrupted") == 0;

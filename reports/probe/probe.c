@@ -67,7 +67,8 @@ bool tc_probe_has_findings(const json_t *result)
 
 bool tc_probe_has_answers(const json_t *result)
 {
-    return tc_probe_count(result, TC_ANSWER_REFUSED) + tc_reactions_count_variants(result) > 0;
+    return tc_probe_count(result, TC_ANSWER_REFUSED) + tc_reactions_count_variants(result) > 0 ||
+           tc_json_true(result, "had_answers"); /* set by tc_probe_without_findings */
 }
 
 static int choose_exit(const json_t *result, int ended)

@@ -7,9 +7,10 @@
  *                             detail, reason, variant, confirmed, waived, evidence, oracle, rule, violation, run,
  *                             advice and repeat. `gap` names the entry of `untested` that would explain it.
  *                             `evidence_heads` counts the bytes of each line of evidence before its message's fields.
- *   findings                  violations that no question shows, once for each rule. Each has oracle, rule,
+ *   findings                  violations that no question shows, once for each id. Each has id, oracle, rule,
  *                             violation, because, during or unprovoked, run and repeat. A rule that the cluster
  *                             breaks without any attack is listed too.
+ *   waived_findings           the same for violations that --waive has set aside
  *   reactions                 the map, if one was asked: see reactions.h
  *   untested                  the kinds of bug that no question could reach
  *   assumed                   what turncoat assumed about a Compose project

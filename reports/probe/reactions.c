@@ -43,6 +43,13 @@ bool tc_cell_is_of_type(const json_t *cell)
     return tc_item_has(cell, "field", "-");
 }
 
+int tc_cell_compare_count(const json_t *cell)
+{
+    const long now = strtol(tc_json_string(cell, "answer"), NULL, 10);
+    const long before = strtol(tc_json_string(cell, "before"), NULL, 10);
+    return now > 0 && before > 0 ? (now > before) - (now < before) : 0;
+}
+
 const json_t *tc_reactions_of(const json_t *result)
 {
     const json_t *map = json_object_get(result, "reactions");
@@ -95,8 +102,7 @@ static enum rank rank_item(const json_t *item)
 {
     if (tc_reactions_is_finding(item))
         return tc_json_true(item, "known") ? RANK_KNOWN_FINDING : RANK_FINDING;
-    const long messages = strtol(tc_json_string(item, "answer"), NULL, 10);
-    if (messages > 0 && messages < strtol(tc_json_string(item, "before"), NULL, 10))
+    if (tc_cell_compare_count(item) < 0)
         return RANK_FEWER_MESSAGES;
     if (tc_item_has(item, "answer", "crashes"))
         return RANK_CRASH;
@@ -119,11 +125,14 @@ void tc_reactions_list(const json_t *result, enum tc_summary_outcome outcome, js
 
 size_t tc_reactions_count_variants(const json_t *result)
 {
+    const char *part = tc_json_string(tc_reactions_of(result), "part");
+    const bool is_one_cell = strchr(part, ':') != strrchr(part, ':');
     const json_t *cells = tc_reactions_cells(result);
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
-        count += !tc_cell_is_of_type(cell) && tc_json_has(cell, "answer") && !tc_item_has(cell, "answer", "varies");
+        count += (is_one_cell || !tc_cell_is_of_type(cell)) && tc_json_has(cell, "answer") &&
+                 !tc_item_has(cell, "answer", "varies");
     }
     return count;
 }

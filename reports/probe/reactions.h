@@ -26,6 +26,8 @@ const char *tc_cell_status_name(enum tc_cell_status status);
 enum tc_cell_status tc_cell_status_of(const json_t *cell);
 /* Whether the cell is about a whole type: its count, or a step of the replica. */
 bool tc_cell_is_of_type(const json_t *cell);
+/* Negative if the replica needs fewer messages than before, positive if it needs more. 0 if either is no number. */
+int tc_cell_compare_count(const json_t *cell);
 
 /* The member `reactions`, and its lists. Borrowed; NULL if missing. */
 const json_t *tc_reactions_of(const json_t *result);
@@ -42,7 +44,7 @@ enum tc_summary_outcome tc_reactions_judge(const json_t *result, const json_t *i
 size_t tc_reactions_count(const json_t *result, enum tc_summary_outcome outcome);
 /* Appends them to `list`: cells before findings, and the gravest first. */
 void tc_reactions_list(const json_t *result, enum tc_summary_outcome outcome, json_t *list);
-/* How many variants of fields have an answer that can be compared. */
+/* How many variants of fields have an answer that can be compared. A cell that was asked alone counts, too. */
 size_t tc_reactions_count_variants(const json_t *result);
 size_t tc_reactions_count_cells(const json_t *result, enum tc_cell_status status);
 /* Whether the map was written without anything to compare it with. */
@@ -60,7 +62,7 @@ void tc_reactions_explain(const json_t *result, const json_t *item, struct tc_su
 void tc_reactions_explain_pass(const json_t *result, struct tc_summary *summary);
 /* Adds "412 cells: 1 changed, 411 same; 1 finding". */
 void tc_reactions_add_sums(const json_t *result, struct tc_buf *out);
-/* Adds an entry that asks to commit the map, if it was written. */
+/* Adds an entry that asks to commit the map if it was written, and warns if it shows holes. */
 void tc_reactions_add_reminder(const json_t *result, struct tc_buf *out);
 /* Adds entries about what does not count for the verdict, such as new fields and waived findings. */
 void tc_reactions_add_notes(const json_t *result, struct tc_buf *out);

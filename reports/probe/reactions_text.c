@@ -256,8 +256,6 @@ static void explain_finding(const json_t *result, const json_t *finding, const c
         tc_buf_add(&s->happened, " The earlier build did the same.");
     tc_buf_add(&s->means, kind->means);
     tc_buf_add(&s->check, kind->check);
-    if (s->outcome == TC_SUMMARY_FAILED)
-        tc_buf_format(&s->check, " To accept the finding, add --waive %s.", tc_json_string(finding, "name"));
 }
 
 void tc_reactions_explain(const json_t *result, const json_t *item, struct tc_summary *s)
@@ -279,7 +277,9 @@ void tc_reactions_explain(const json_t *result, const json_t *item, struct tc_su
 void tc_reactions_explain_pass(const json_t *result, struct tc_summary *s)
 {
     const json_t *map = tc_reactions_of(result);
-    if (!tc_json_true(map, "compared")) {
+    if (!tc_json_true(map, "compared") && tc_json_has(map, "part")) {
+        tc_buf_format(&s->headline, "turncoat asked %s, and found nothing", tc_json_string(map, "part"));
+    } else if (!tc_json_true(map, "compared")) {
         tc_buf_add(&s->headline, "turncoat learned how the replicas react, and had no map to compare that with");
     } else if (tc_json_true(map, "written")) {
         tc_buf_add(&s->headline, "the map was updated, with ");
@@ -322,6 +322,10 @@ void tc_reactions_add_reminder(const json_t *result, struct tc_buf *out)
                       file);
     else if (tc_json_true(tc_reactions_of(result), "written"))
         tc_buf_format(tc_summary_entry(out), "Review the changes to %s, and commit it.", file);
+    else
+        return;
+    if (tc_json_true(tc_reactions_of(result), "provisional") || json_array_size(tc_reactions_findings(result)) > 0)
+        tc_buf_add(out, " Warning: it shows the holes that were found to all who can read the repository.");
 }
 
 /* Adds an entry with the keys of `names`, if there are any, and releases them. */
@@ -340,7 +344,8 @@ static void add_name_entry(const char *before, json_t *names, struct tc_buf *out
     json_decref(names);
 }
 
-/* The fields that have cells with this status, as the keys of a new object. */
+/* The fields that have cells with this status, as the keys of a new object. A skipped cell counts only if its
+ * answer was stricter. */
 static json_t *list_fields(const json_t *cells, enum tc_cell_status status)
 {
     json_t *names = json_object();
@@ -348,6 +353,8 @@ static json_t *list_fields(const json_t *cells, enum tc_cell_status status)
         const json_t *cell = json_array_get(cells, i);
         struct tc_buf name = {0};
         if (tc_cell_status_of(cell) != status || tc_item_has(cell, "type", "-"))
+            continue;
+        if (status == TC_CELL_SKIPPED && !tc_json_true(cell, "stricter"))
             continue;
         tc_buf_add(&name, tc_json_string(cell, "type"));
         if (!tc_cell_is_of_type(cell))
@@ -364,11 +371,14 @@ void tc_reactions_add_notes(const json_t *result, struct tc_buf *out)
     if (tc_json_true(map, "compared")) {
         add_name_entry("The recorded reactions lack these fields, which 'turncoat probe --update' adds: ",
                        list_fields(tc_reactions_cells(result), TC_CELL_NEW), out);
+        add_name_entry("The replicas now check these more strictly, which 'turncoat probe --update' records: ",
+                       list_fields(tc_reactions_cells(result), TC_CELL_SKIPPED), out);
         add_name_entry("No longer in the messages: ", list_fields(tc_reactions_cells(result), TC_CELL_GONE), out);
     } else if (tc_json_has(map, "file") && !tc_json_true(map, "written")) {
-        tc_buf_format(tc_summary_entry(out),
-                      "turncoat will record your replicas' reactions in %s once the probe finishes without a finding.",
-                      tc_json_string(map, "file"));
+        tc_buf_format(
+            tc_summary_entry(out),
+            "turncoat will record your replicas' reactions in %s once the probe finishes without a new finding.",
+            tc_json_string(map, "file"));
     }
     json_t *waived = json_object(), *beyond = json_object();
     for (size_t i = 0; i < json_array_size(findings); i++) {

@@ -1,13 +1,14 @@
-/* The summary of `turncoat probe`: its worst answer in full, a line for each other one, and what was not asked. */
+/* The summary of `turncoat probe`: its gravest finding or worst answer in full, the others, and what was not asked. */
 #include "probe.h"
 
+#include "found_probe.h"
 #include "reactions.h"
 #include "reports/gate/untested.h"
 #include "reports/replica_names.h"
 
 #include <string.h>
 
-#define FURTHER_SHOWN 3u /* answers that get a line of their own */
+#define FURTHER_SHOWN 3u /* open answers that get a line of their own */
 
 static const struct advice {
     const char *probe, *ending, *deed, *check;
@@ -92,8 +93,7 @@ static void explain_accepted(const json_t *question, struct tc_summary *s)
                           "check, or the protocol file does not describe your protocol correctly.");
     tc_buf_add(&s->check, *own ? own : advice->check);
     if (!*tc_json_string(question, "variant"))
-        tc_buf_add(&s->check,
-                   " If your protocol allows this behaviour, correct the protocol file or waive the question.");
+        tc_buf_add(&s->check, " If your protocol allows this behaviour, correct the protocol file.");
 }
 
 static void explain_stuck(const json_t *question, struct tc_summary *s)
@@ -199,13 +199,7 @@ json_t *tc_probe_list_worst(const json_t *result)
     return list;
 }
 
-static bool has_headline(const struct tc_summary *s, const char *headline)
-{
-    return strcmp(tc_buf_get(&s->headline), headline) == 0 || strstr(tc_buf_get(&s->also), headline);
-}
-
-/* The items after the first that have its outcome. Open questions with the first one's cause are only counted, and so
- * is the same change in another scene. */
+/* The items after the first that have its outcome, which is no failure. Those with its cause are only counted. */
 static void add_further(const json_t *result, const json_t *items, struct tc_summary *s)
 {
     const char *cause = tc_json_string(json_array_get(items, 0), "detail");
@@ -215,12 +209,9 @@ static void add_further(const json_t *result, const json_t *items, struct tc_sum
         const char *detail = tc_json_string(item, "detail");
         struct tc_summary other = {0};
         tc_probe_explain(result, item, &other);
-        const bool has_failed = other.outcome == TC_SUMMARY_FAILED;
-        const bool is_repeated = has_failed ? has_headline(s, tc_buf_get(&other.headline)) && tc_reactions_is_cell(item)
-                                            : strcmp(detail, cause) == 0;
-        if (other.outcome != s->outcome || is_repeated || shown++ >= FURTHER_SHOWN)
+        if (other.outcome != s->outcome || strcmp(detail, cause) == 0 || shown++ >= FURTHER_SHOWN)
             counted += other.outcome == s->outcome;
-        else if (has_failed || tc_reactions_is_cell(item))
+        else if (tc_reactions_is_cell(item))
             tc_buf_add(tc_summary_entry(&s->also), tc_buf_get(&other.headline));
         else
             tc_buf_format(tc_summary_entry(&s->also), "%s: %s", tc_json_string(item, "name"), detail);
@@ -286,14 +277,53 @@ static void add_caveats(const json_t *result, struct tc_summary *s)
             tc_buf_add(tc_summary_entry(&s->notes), json_string_value(json_array_get(notes, i)));
 }
 
+/* The item that the finding was made from; NULL for a fork or crash that followed an answer. */
+static const json_t *find_item(const json_t *items, const struct tc_found *found)
+{
+    const json_t *match = NULL;
+    for (size_t i = 0; !match && i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        struct tc_buf id = {0};
+        tc_probe_add_id(item, &id);
+        if (strcmp(tc_buf_get(&id), tc_buf_get(&found->id)) == 0 &&
+            tc_item_has(item, "repeat", tc_buf_get(&found->repeat)))
+            match = item;
+        tc_buf_free(&id);
+    }
+    return match;
+}
+
+/* The command that accepts a change is shown even if another finding is graver. Returns the finding's item or NULL. */
+static const json_t *add_gravest(const json_t *result, const json_t *items, const struct tc_found *found,
+                                 struct tc_summary *s)
+{
+    const json_t *item = find_item(items, found), *first = json_array_get(items, 0);
+    struct tc_summary change = {0};
+    if (item)
+        tc_probe_explain(result, item, s);
+    tc_summary_adopt(s, found);
+    if (s->changed.len == 0 && tc_reactions_is_cell(first))
+        tc_probe_explain(result, first, &change);
+    if (change.changed.len > 0) {
+        tc_buf_format(&s->changed, "%s. %s", tc_buf_get(&change.headline), tc_buf_get(&change.changed));
+        tc_buf_add(&s->intended, tc_buf_get(&change.intended));
+    }
+    tc_summary_free(&change);
+    return item;
+}
+
 bool tc_probe_summarise(const json_t *result, struct tc_summary *s)
 {
     json_t *items = tc_probe_list_worst(result);
     const json_t *worst = json_array_get(items, 0);
-    const bool has_worst = worst && (tc_probe_has_findings(result) || !*tc_json_string(result, "error"));
+    bool has_worst = worst && !*tc_json_string(result, "error");
     s->outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
     s->names = tc_names_of(result);
-    if (has_worst) {
+    tc_found_of_probe(result, "", &s->findings);
+    const struct tc_found *gravest = tc_summary_lead(s);
+    if (gravest) {
+        has_worst = add_gravest(result, items, gravest, s) == worst;
+    } else if (has_worst) {
         tc_probe_explain(result, worst, s);
         tc_buf_add(&s->repeat, tc_json_string(worst, "repeat"));
         add_further(result, items, s);

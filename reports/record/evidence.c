@@ -1,5 +1,6 @@
 /* Writes one file for each finding with all data to verify it by hand, including the exact frames. */
 #include "evidence.h"
+#include "oracles/judge/causes.h"
 #include "oracles/judge/live.h"
 #include "proxy/base/names.h"
 #include "proxy/protocol/fields.h"
@@ -57,6 +58,9 @@ static json_t *make_evidence_item(const struct tc_protocol *protocol, const stru
 static json_t *make_finding(const struct tc_protocol *protocol, const struct tc_finding *f)
 {
     json_t *o = json_object();
+    char id[TC_IDENTITY_MAX];
+    tc_finding_identify(f, id);
+    json_object_set_new(o, "id", tc_json_text(id));
     json_object_set_new(o, "oracle", tc_json_text(f->oracle));
     json_object_set_new(o, "rule", tc_json_text(f->rule));
     json_object_set_new(o, "cause", tc_json_text(f->cause));
@@ -65,6 +69,8 @@ static json_t *make_finding(const struct tc_protocol *protocol, const struct tc_
     json_object_set_new(o, "time_ns", tc_json_time(f->time_ns));
     json_object_set_new(o, "text", tc_json_text(f->text));
     json_object_set_new(o, "because", tc_json_text(f->because));
+    if (f->last_words[0])
+        json_object_set_new(o, "last_words", tc_json_text(f->last_words));
     if (f->miss.bound_ns > 0) {
         json_object_set_new(o, "sequel", tc_json_text(tc_sequel_name(f->miss.sequel)));
         json_object_set_new(o, "bound_ns", tc_json_time(f->miss.bound_ns));
@@ -107,6 +113,31 @@ json_t *tc_evidence_json(const struct tc_protocol *protocol, const struct tc_fin
     json_t *full = with_frames(finding, f);
     json_decref(finding);
     return full;
+}
+
+static void add_causes(json_t *list, const struct tc_causes *causes, bool is_waived)
+{
+    for (uint32_t i = 0; i < causes->count; i++) {
+        json_t *finding = make_finding(NULL, causes->items[i]);
+        json_object_del(finding, "evidence");
+        json_object_set_new(finding, "waived", json_boolean(is_waived));
+        json_array_append_new(list, finding);
+    }
+}
+
+json_t *tc_evidence_list_causes(const struct tc_judge *judge, const struct tc_verdict_summary *summary)
+{
+    json_t *list = json_array();
+    struct tc_causes causes;
+    if (!judge || !summary)
+        return list;
+    if (summary->first) {
+        tc_judge_list_causes(judge, summary->status, &causes);
+        add_causes(list, &causes, false);
+    }
+    tc_judge_list_waived(judge, &causes);
+    add_causes(list, &causes, true);
+    return list;
 }
 
 /* 0, or the error, which is also kept in r. */

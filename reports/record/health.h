@@ -16,4 +16,8 @@ const char *tc_health_note(const struct tc_metrics *metrics, char text[static TC
 /* Adds to the result what the logs in the run directory say of the replicas that stand out or have fallen behind. */
 void tc_health_quote_logs(json_t *result, const char *dir);
 
+/* Adds "log_warnings" to the result, if the run directory has logs: the replicas' distinct warnings and errors up to
+ * the end of the last phase, the earliest first. */
+void tc_health_list_warnings(json_t *result, const char *dir);
+
 #endif

@@ -78,4 +78,7 @@ void tc_tables_write(struct tc_recorder *r, const struct tc_report_input *input)
 json_t *tc_evidence_write(struct tc_recorder *r, const struct tc_protocol *protocol, const struct tc_finding *finding,
                           uint32_t number, bool decisive);
 
+/* The member "causes" of result.json, released by the caller. It is empty if an argument is NULL. */
+json_t *tc_evidence_list_causes(const struct tc_judge *judge, const struct tc_verdict_summary *summary);
+
 #endif

@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* A member of the wrong type would make the whole result unreadable. */
-static json_t *import_crash_points(const char *text)
+static json_t *import_checked(const char *text)
 {
     json_t *table = json_loads(text, 0, NULL);
     if (tc_result_check(table, "", &(struct tc_error){0}) == 0)
@@ -21,7 +21,8 @@ static const struct {
     const char *name;
     json_t *(*import)(const char *text);
 } kept_tables[] = {
-    {"crash_points", import_crash_points},
+    {"crash_points", import_checked},
+    {"trail", import_checked},
     {TC_STEPS_KEY, tc_steps_import},
     {TC_UNEXECUTED_KEY, tc_unexecuted_import},
 };
@@ -56,12 +57,27 @@ void tc_recorder_observe_script(struct tc_recorder *r, const struct tc_observati
             keep_latest(&r->tables, o->note.name, kept_tables[i].import(o->note.table));
 }
 
+/* Replaces the table of lua/attacks/lib/trail.lua by its members. Only a finding gives a meaning to most of them. */
+static void unpack_trail(json_t *result, bool has_finding)
+{
+    static const char *const names[] = {"skipped", "tries", "rest", "untried"};
+    const json_t *trail = json_object_get(result, "trail");
+    json_t *skipped = json_array_get(json_object_get(trail, "skipped"), 0);
+    if (skipped && !json_is_array(json_object_get(skipped, "names"))) /* an empty table of Lua becomes an object */
+        tc_json_set(skipped, "names", json_array());
+    for (size_t i = 0; i < (has_finding ? sizeof names / sizeof *names : 1); i++)
+        if (tc_json_has(trail, names[i]))
+            json_object_set(result, names[i], json_object_get(trail, names[i]));
+    json_object_del(result, "trail");
+}
+
 void tc_recorder_add_script(struct tc_recorder *r, const struct tc_run_info *info)
 {
     const json_t *story = json_object_get(r->result, "story");
     const char *name;
     json_t *reason;
     json_object_update(r->result, r->tables);
+    unpack_trail(r->result, info->exit_code == 1);
     if (!info->has_user_script)
         return;
     tc_names_keep_verbatim(r->result, tc_json_string(r->result, "attack_summary"));

@@ -67,6 +67,7 @@ void tc_recorder_add_story(struct tc_recorder *r, const json_t *lanes)
         tc_disk_explain(r->result);
     }
     tc_health_quote_logs(r->result, r->dir);
+    tc_health_list_warnings(r->result, r->dir);
     json_t *story = tc_story_make(r->dir, r->result, lanes);
     if (story)
         tc_json_set(r->result, "story", story);

@@ -199,6 +199,7 @@ static void set_oracles(json_t *result, struct tc_recorder *r, const struct tc_r
     }
     tc_json_set(result, "oracles", list);
     tc_json_set(result, "first", first);
+    tc_json_set(result, "causes", tc_evidence_list_causes(input->judge, input->summary));
     tc_json_set(result, "first_bad_decision", first_bad_decision(r, protocol, decisive));
 }
 

@@ -1,6 +1,8 @@
-/* Any output of a replica gives a place and a message that are terminated and have no control characters, and words
- * without digits. */
+/* Any output of a replica gives a place, a message and a signature that are terminated and have no control characters,
+ * and words without digits. */
+#include "oracles/facts/cause.h"
 #include "oracles/metrics/coverage.h"
+#include "proxy/worlds/live/last_words.h"
 #include "proxy/worlds/live/trace.h"
 
 #include <stdlib.h>
@@ -18,13 +20,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct tc_trace trace = {0};
+    struct tc_last_words last = {0};
     for (size_t at = 0; at < size;) {
         const uint8_t *newline = memchr(data + at, '\n', size - at);
         const struct tc_slice line = {data + at, newline ? (size_t)(newline - data) - at : size - at};
         const char *place, *message;
-        char words[48];
-        tc_trace_read(&trace, line);
+        char words[48], text[64];
+        tc_trace_read(&trace, line, at << 22);
+        tc_last_words_read(&last, line, at << 22);
         tc_trace_explain(&trace, false, &place, &message);
+        if (!*message)
+            message = tc_last_words_choose(&last, 1, at << 22);
+        tc_crash_signature(&(struct tc_crash){.place = place, .message = message}, text, sizeof text);
+        check_text(text);
+        tc_crash_quote(message, text, sizeof text);
+        check_text(text);
         check_text(place);
         check_text(message);
         if (tc_coverage_words(line, line.len % 2, words, sizeof words) != strlen(words) || strpbrk(words, "0123456789"))

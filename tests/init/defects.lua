@@ -165,6 +165,7 @@ local function make_able()
 end
 
 local function write_nightly(setup, model)
+  setup.facts.out = project.make_absolute "turncoat"
   local template = assert(host.read(host.library .. "/templates/turncoat-suite.lua"))
   return (suite.write(suite.NIGHTLY, template, setup, model, {}))
 end
@@ -183,6 +184,11 @@ function cases.each_need_can_be_met()
   assert(conformance.has_times(setup, { stock = { file = "cometbft" } }))
   setup.has_times = conformance.has_times(setup, { stock = { file = "teaching-pbft" } })
   assert(list_left_out(setup, model) == "wrong-time")
+end
+
+function cases.nights_keep_their_corpus()
+  local text = write_nightly(make_able())
+  assert(text:find 'corpus = "%.%./%.turncoat/corpus"' and text:find "\n  fresh_seeds = true,", text)
 end
 
 function cases.restart_needs_a_disk()

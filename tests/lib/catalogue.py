@@ -35,7 +35,12 @@ KEYS = {
     "rules": {"RULES": "Keys of `rules`", "PREMISE": "Preconditions"},
     "model": {"MODEL": "The model file", "NODE": "A replica or client `r`"},
     "probe": {"PROBE": "The probe file", "QUESTION": "A question"},
-    "suite": {"SUITE": "The suite file", "ENTRY": "An entry of `scenarios`", "QUARANTINE": "An entry of a quarantine file"},
+    "suite": {
+        "SUITE": "The suite file",
+        "ENTRY": "An entry of `scenarios`",
+        "KNOWN": "The file of a known finding",
+        "QUARANTINE": "An entry of a quarantine file",
+    },
 }
 Blocks = Iterator[str]
 

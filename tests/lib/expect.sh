@@ -81,3 +81,9 @@ wording() {
   awk -F '\t' -v name="$1" '$1 == name {print $2; is_known = 1} END {if (!is_known) print "patterns.tsv has no line " name}' \
     "$tests_dir/golden/wording/patterns.tsv"
 }
+
+# count_summary_lines FILE: prints how many lines a summary has beside its list of findings, which is never cut.
+count_summary_lines() {
+  awk '!/^   / { is_listed = /^  (could follow|last words|only these|also failed|new|known|waived|quarantined|to accept) / }
+    !is_listed { count++ } END { print count + 0 }' "$1"
+}

@@ -108,7 +108,7 @@ static void end_members(const struct member *members, size_t count)
 }
 
 /* The cluster that contains this process: other clusters may run on the machine. */
-static const struct tc_found_cluster *find_cluster(const struct tc_found *found, pid_t pid)
+static const struct tc_discovered_cluster *find_cluster(const struct tc_discovered *found, pid_t pid)
 {
     for (size_t i = 0; i < found->cluster_count; i++)
         for (size_t k = 0; k < found->clusters[i].replica_count; k++)
@@ -117,9 +117,9 @@ static const struct tc_found_cluster *find_cluster(const struct tc_found *found,
     return NULL;
 }
 
-static struct tc_found discover(void)
+static struct tc_discovered discover(void)
 {
-    struct tc_found found;
+    struct tc_discovered found;
     struct tc_error err = {0};
     if (tc_discover(&found, &err))
         fail_msg("%s", err.text);
@@ -138,24 +138,24 @@ static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
             connect_members(&members[i], &members[k]);
     for (int i = 0; i < 4; i++)
         connect_members(&members[4], &members[i]);
-    struct tc_found found = discover();
-    const struct tc_found_cluster *cluster = find_cluster(&found, members[0].pid);
+    struct tc_discovered found = discover();
+    const struct tc_discovered_cluster *cluster = find_cluster(&found, members[0].pid);
     assert_non_null(cluster);
     assert_int_equal(cluster->replica_count, 4);
     assert_int_equal(cluster->client_count, 1);
     assert_int_equal(cluster->clients[0].pid, members[4].pid);
     for (int i = 0; i < 4; i++) {
-        const struct tc_found_replica *replica = &cluster->replicas[i];
+        const struct tc_discovered_replica *replica = &cluster->replicas[i];
         assert_int_equal(replica->peers, 3);
         for (int k = 0; k < 4; k++)
             assert_true(replica->process.pid != members[k].pid || replica->process.address.port == members[k].port);
     }
-    assert_ptr_equal(tc_found_by_port(&found, members[2].port), cluster);
+    assert_ptr_equal(tc_discovered_by_port(&found, members[2].port), cluster);
 
     struct tc_buf text = {0};
     static struct tc_cluster_spec spec;
     struct tc_error err = {0};
-    tc_found_describe(cluster, "/tmp", NULL, &text);
+    tc_discovered_describe(cluster, "/tmp", NULL, &text);
     assert_non_null(strstr(tc_buf_get(&text), "Some keys are missing"));
     const int fd = mkstemps(path, 4);
     assert_int_equal(write(fd, tc_buf_get(&text), text.len), (ssize_t)text.len);
@@ -168,7 +168,7 @@ static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
     assert_int_equal(spec.cluster.f, 1);
     assert_string_equal(spec.protocol, "tcp");
     tc_buf_free(&text);
-    tc_found_free(&found);
+    tc_discovered_free(&found);
     end_members(members, 5);
 }
 
@@ -176,13 +176,13 @@ static void test_two_servers_are_no_cluster(void **state)
 {
     struct member members[2] = {start_member(true), start_member(true)};
     connect_members(&members[0], &members[1]);
-    struct tc_found found = discover();
+    struct tc_discovered found = discover();
     bool listed = false;
     assert_null(find_cluster(&found, members[0].pid));
     for (size_t i = 0; i < found.other_count; i++)
         listed |= found.others[i].pid == members[1].pid && found.others[i].address.port == members[1].port;
     assert_true(listed);
-    tc_found_free(&found);
+    tc_discovered_free(&found);
     end_members(members, 2);
 }
 
@@ -194,9 +194,9 @@ static void test_servers_that_are_not_connected_are_no_cluster(void **state)
         members[i] = start_member(i < 4);
     for (int i = 0; i < 4; i++)
         connect_members(&members[4 + i % 2], &members[i]);
-    struct tc_found found = discover();
+    struct tc_discovered found = discover();
     assert_null(find_cluster(&found, members[0].pid));
-    tc_found_free(&found);
+    tc_discovered_free(&found);
     end_members(members, 6);
 }
 

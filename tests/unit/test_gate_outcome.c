@@ -1,6 +1,6 @@
 /* What a gate makes of a run's result.json: quarantine holds no more than its finding, and a run without a result is no
  * pass. */
-#include "proxy/commands/gate/gate.h"
+#include "proxy/commands/gate/findings.h"
 #include "reports/json.h"
 #include "reports/out.h"
 
@@ -27,10 +27,13 @@
     "{\"sentence\": \"s\", \"claims\": [" claims "], \"oracles\": [" oracles "], \"thresholds\": [" thresholds "]}"
 #define PREMISE CLAIM("premise", "open", "false")
 
-static const struct tc_suite_case cases[8];         /* none is a hunt */
+static struct tc_suite_case cases[8];               /* none is a hunt */
 static char out[] = "/tmp/tc-gate-XXXXXX", dir[64]; /* dir: OUT/a/1, the run directory */
 static struct tc_gate_result result;
 static struct tc_quarantine quarantine;
+static struct tc_gate_findings findings;
+static const struct tc_gate_request request = {
+    .cases = cases, .quarantine = &quarantine, .findings = &findings, .library = "lua"};
 
 /* An empty run directory is removed by the gate, so it is made anew. */
 static void write_result(const char *text)
@@ -48,7 +51,6 @@ static void write_result(const char *text)
 /* The verdict of a run with this exit code and result.json (NULL: none). */
 static enum tc_gate_verdict read_run(int exit_code, const char *text)
 {
-    const struct tc_gate_request request = {.cases = cases, .quarantine = &quarantine};
     write_result(text);
     tc_gate_result_free(&result);
     result.cases = calloc(1, sizeof *result.cases);
@@ -71,6 +73,10 @@ static void hold(const char *finding, const char *expires)
 
 static int set_up(void **state)
 {
+    static struct tc_suite_entry entry;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        cases[i] = (struct tc_suite_case){.entry = &entry, .name = "a", .world = TC_WORLD(sim)};
+    tc_gate_findings_free(&findings);
     quarantine.count = 0;
     return 0;
 }
@@ -174,7 +180,6 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
 {
     static const char *const parts[] = {"seed 0x00000000 missed its premise: why", "clients: why", "lock: why",
                                         "yours, of c.lua", "1 of 2 oracles. Not tested: agreement"};
-    const struct tc_gate_request request = {.cases = cases, .quarantine = &quarantine};
     struct tc_buf junit = {0}, terminal = {0};
     read_run(3, CLAIMED(PREMISE, "", ""));
     result.runs[0].is_repeated = true;
@@ -210,7 +215,6 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
 /* Adds a run of the same case. */
 static void read_next_run(int exit_code, const char *text)
 {
-    const struct tc_gate_request request = {.cases = cases, .quarantine = &quarantine};
     write_result(text);
     struct tc_gate_run *run = tc_gate_add_run(&result);
     run->exit_code = exit_code;
@@ -305,6 +309,7 @@ static void a_note_of_both_the_gate_and_a_run_is_shown_once(void **state)
         tc_gate_note(&result, "a doubt");
         tc_gate_judge(&result);
         tc_gate_summarise(&result, &summary);
+        tc_buf_add(&summary.notes, tc_buf_get(&summary.notices));
         assert_string_equal(tc_buf_get(&summary.notes), "a doubt");
         tc_summary_free(&summary);
     }

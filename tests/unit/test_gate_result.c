@@ -13,7 +13,7 @@ static struct tc_gate_result result;
 /* A gate with a case, and a run, of each of these verdicts. */
 static void make(const enum tc_gate_verdict *verdicts, uint32_t count)
 {
-    static const int exits[TC_GATE_VERDICTS] = {0, 3, 1, 77, 3, -1, 2, 69, 1};
+    static const int exits[TC_GATE_VERDICTS] = {0, 3, 1, 1, 77, 3, -1, 2, 69, 1};
     result = (struct tc_gate_result){.name = "<suite>", .dir = "out/gate", .command = "turncoat gate x"};
     result.cases = calloc(count + 1, sizeof *result.cases);
     result.case_count = count;
@@ -102,7 +102,7 @@ static void the_summary_is_short_and_hides_no_caveat(void **state)
     expect_summary("Inconclusive: ", "--budget");
     make((enum tc_gate_verdict[]){TC_GATE_INCONCLUSIVE, TC_GATE_THRESHOLD}, 2);
     for (int i = 0; i < TC_GATE_NOTES_MAX; i++)
-        tc_gate_note(&result, "note %d", i);
+        tc_gate_remark(&result.cases[0].remarks, TC_GATE_MAP, NULL, "note %d", i);
     expect_summary("Failed: ", "(inconclusive)");
 }
 

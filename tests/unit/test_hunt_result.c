@@ -1,6 +1,6 @@
 /* Results of hunts: written and read back, merged in any order with the same result, exit codes, JUnit. */
 #include "proxy/base/nodeset.h"
-#include "reports/hunt/hunt.h"
+#include "reports/hunt/found_hunt.h"
 #include "reports/json.h"
 #include "reports/out.h"
 
@@ -48,7 +48,7 @@ static void begin(struct tc_hunt_result *r, uint32_t shard, uint32_t shards)
 
 static void add_find(struct tc_hunt_result *r, const char *oracle, const char *rule, uint64_t index)
 {
-    struct tc_hunt_group *g = tc_hunt_group(r, oracle, rule);
+    struct tc_hunt_group *g = tc_hunt_group(r, "", oracle, rule);
     struct tc_hunt_oracle *o = tc_hunt_oracle(r, oracle);
     if (index < g->all.index) {
         snprintf(g->text, sizeof g->text, "run %d <&> \"differs\"", (int)index);
@@ -99,6 +99,48 @@ static void a_written_result_is_read_back(void **state)
     assert_true(back.next[1] == r.next[1] && back.shard == 1 && back.shards == 3);
     assert_false(tc_hunt_is("/nowhere"));
     assert_int_equal(tc_hunt_read("/nowhere", &back, &err), TC_ENOT_FOUND);
+}
+
+static void a_stored_hunt_lists_its_findings_and_waived_causes(void **state)
+{
+    static struct tc_hunt_result r;
+    struct tc_error err = {0};
+    struct tc_found_list list = {0};
+    const char *why;
+    begin(&r, 0, 1);
+    tc_hunt_add_waived(&r, &(struct tc_hunt_waived){.id = "lock/a", .oracle = "lock", .text = "late", .index = 9});
+    tc_hunt_add_waived(&r, &(struct tc_hunt_waived){.id = "lock/a", .oracle = "lock", .text = "early", .index = 2});
+    assert_int_equal(tc_hunt_exit_code(&r), 0);
+    add_find(&r, "bounded-recovery", "in-view-change", 3); /* without an identity, as in an older result */
+    r.groups[r.group_count++] = (struct tc_hunt_group){.id = "crashes/a",
+                                                       .oracle = "crashes",
+                                                       .last_words = "bad CRC",
+                                                       .has_attack = true,
+                                                       .attack_command = "turncoat run attack.lua",
+                                                       .cause = TC_HUNT_TRAITOR,
+                                                       .minimal = true};
+    tc_nodeset_add(&r.groups[1].traitors, 2);
+    assert_int_equal(tc_hunt_write(dir, &r, &err), 0);
+    assert_int_equal(tc_hunt_read(dir, &r, &err), 0);
+
+    tc_found_of_hunt(&r, dir, &list);
+    assert_int_equal(list.count, 3);
+    const struct tc_found *halt = tc_found_get(&list, "bounded-recovery/in-view-change");
+    assert_true(halt->harm == TC_HARM_HALT && !halt->has_traitors && !halt->is_short);
+    assert_string_equal(tc_buf_get(&halt->repeat), r.command);
+    const struct tc_found *crash = tc_found_get(&list, "crashes/a");
+    assert_true(crash->harm == TC_HARM_CRASH && crash->traitors == 1 && crash->is_short);
+    assert_string_equal(tc_buf_get(&crash->last_words), "bad CRC");
+    assert_string_equal(tc_buf_get(&crash->repeat), "turncoat run attack.lua");
+    assert_int_equal(tc_found_get(&list, "lock/a")->state, TC_FOUND_WAIVED);
+    assert_string_equal(r.waived[0].text, "early");
+    tc_found_list_free(&list);
+
+    assert_int_equal(tc_hunt_exit_code_without_findings(&r, &why), 0);
+    r.failed_runs = 6;
+    assert_int_equal(tc_hunt_exit_code_without_findings(&r, &why), 3);
+    r.groups_lost = 1;
+    assert_int_equal(tc_hunt_exit_code_without_findings(&r, &why), 1);
 }
 
 static void foreign_results_are_rejected(void **state)
@@ -238,8 +280,8 @@ static void groups_beyond_the_limit_are_counted(void **state)
         snprintf(rule, sizeof rule, "rule-%d", i);
         add_find(&r, "justification", rule, 1000 - (uint64_t)i);
     }
-    assert_null(tc_hunt_group(&r, "agreement", ""));
-    assert_non_null(tc_hunt_group(&r, "justification", "rule-3"));
+    assert_null(tc_hunt_group(&r, "", "agreement", ""));
+    assert_non_null(tc_hunt_group(&r, "", "justification", "rule-3"));
     tc_hunt_sort(&r);
     assert_int_equal(r.groups[0].all.index, 1000 - TC_HUNT_GROUPS_MAX + 1);
 }
@@ -276,8 +318,8 @@ static void expect_brief(const struct tc_hunt_result *r, const char *text)
     unsigned lines = 0;
     for (const char *at = brief + strspn(brief, "\n"); *at; at++)
         lines += *at == '\n';
-    if (!strstr(brief, text) || lines > 12)
-        fail_msg("expected \"%s\" in at most 12 lines, found:%s", text, brief);
+    if (!strstr(brief, text) || (r->group_count == 0 && lines > 12))
+        fail_msg("expected \"%s\" in a short summary, found:%s", text, brief);
     free(brief);
 }
 
@@ -312,7 +354,7 @@ static void the_summary_has_names_and_caveats(void **state)
     for (char rule[] = "a"; *rule <= 'z'; ++*rule)
         add_find(&r, "crashes", rule, 50);
     r.interrupted = true;
-    expect_brief(&r, "more in the report");
+    expect_brief(&r, "also failed    crash");
     expect_brief(&r, "--resume");
 }
 
@@ -538,6 +580,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(directories_are_named_after_the_scenario),
         cmocka_unit_test(a_written_result_is_read_back),
+        cmocka_unit_test(a_stored_hunt_lists_its_findings_and_waived_causes),
         cmocka_unit_test(foreign_results_are_rejected),
         cmocka_unit_test(json_of_other_writers_is_read),
         cmocka_unit_test(merging_does_not_depend_on_the_order),

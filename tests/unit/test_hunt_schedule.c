@@ -5,6 +5,7 @@
 #include "proxy/commands/hunt/parent.h"
 #include "proxy/nodes/driver/launch_files.h"
 #include "proxy/worlds/virtual/warp.h"
+#include "reports/findings/known.h"
 #include "tests/lib/skip.h"
 
 #include <setjmp.h>
@@ -202,14 +203,14 @@ static void the_corpus_keeps_what_is_new_and_reads_it_again(void **state)
     json_decref(second);
 }
 
-static void findings_are_grouped_by_their_fields_in_any_order(void **state)
+static void findings_are_grouped_by_their_identities_in_any_order(void **state)
 {
     const struct tc_hunt_request request = {.strategy_count = 1, .stop_after = 1};
     struct tc_hunt_result *result = test_calloc(1, sizeof *result);
     struct tc_hunt hunt = {.request = &request, .result = result, .limit = TC_HUNT_NEVER};
-    const struct tc_outcome_finding late = {.oracle = "justification", .rule = "a", .text = "one"},
-                                    early = {.oracle = "justification", .rule = "a", .text = "another"},
-                                    idle = {.oracle = "justification", .rule = "b", .text = "one"};
+    const struct tc_outcome_finding late = {.id = "justification/a/x", .rule = "a", .text = "one"},
+                                    early = {.id = "justification/a/x", .rule = "a", .text = "another"},
+                                    idle = {.id = "justification/a/y", .rule = "a", .text = "one"};
     tc_findings_add_unprovoked(&hunt, &idle);
     assert_true(tc_findings_count(&hunt, 0, &idle, 0)->is_unprovoked);
     tc_findings_limit_runs(&hunt);
@@ -221,6 +222,28 @@ static void findings_are_grouped_by_their_fields_in_any_order(void **state)
     assert_int_equal(result->group_count, 2);
     assert_int_equal(group->all.runs, 2);
     assert_string_equal(group->text, early.text);
+    test_free(result);
+}
+
+static void known_findings_leave_room_and_do_not_stop_the_hunt(void **state)
+{
+    const struct tc_hunt_request request = {.strategy_count = 1, .stop_after = 1};
+    struct tc_hunt_result *result = test_calloc(1, sizeof *result);
+    struct tc_hunt hunt = {.request = &request, .result = result, .limit = TC_HUNT_NEVER};
+    struct tc_outcome_finding finding = {.oracle = "crashes"};
+    for (uint32_t i = 0; i <= TC_HUNT_GROUPS_MAX; i++) {
+        snprintf(finding.id, sizeof finding.id, "crashes/known %u", i);
+        tc_known_add(finding.id);
+        tc_findings_count(&hunt, i, &finding, 0);
+    }
+    tc_findings_limit_runs(&hunt);
+    assert_true(result->groups[0].is_known);
+    assert_int_equal(hunt.limit, TC_HUNT_NEVER);
+    snprintf(finding.id, sizeof finding.id, "crashes/new");
+    assert_false(tc_findings_count(&hunt, 1000, &finding, 0)->is_known);
+    tc_findings_limit_runs(&hunt);
+    assert_int_equal(hunt.limit, 1001);
+    assert_int_equal(result->groups_lost, 0);
     test_free(result);
 }
 
@@ -256,7 +279,8 @@ int main(void)
         cmocka_unit_test(what_is_no_schedule_is_refused),
         cmocka_unit_test(a_long_schedule_is_kept_whole_or_refused),
         cmocka_unit_test(a_job_refuses_more_than_it_holds),
-        cmocka_unit_test(findings_are_grouped_by_their_fields_in_any_order),
+        cmocka_unit_test(findings_are_grouped_by_their_identities_in_any_order),
+        cmocka_unit_test(known_findings_leave_room_and_do_not_stop_the_hunt),
         cmocka_unit_test(keys_are_removed_at_the_top_level_only),
         cmocka_unit_test(a_traitors_faults_become_faults_of_its_links),
         cmocka_unit_test(parts_are_removed_with_one_of_their_borders),

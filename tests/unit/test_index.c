@@ -256,11 +256,40 @@ static void script_has_its_hash(void **state)
     tc_buf_free(&text);
 }
 
+static void add_gate(const char *run, const char *suite, int exit_code, const char *state, const char *headline)
+{
+    char path[256];
+    struct tc_error err = {0};
+    add_run(run, suite, "", exit_code, "");
+    json_t *result = json_pack("{ss ss ss si s[]}", "gate", suite, "name", suite, "verdict",
+                               exit_code ? "violated" : "passed", "exit", exit_code, "cases");
+    if (state)
+        tc_json_set(result, "findings", json_pack("[{ss ss}]", "state", state, "headline", headline));
+    path_of(run, "", path);
+    assert_int_equal(tc_json_save(path, "result.json", result, &err), 0);
+    json_decref(result);
+}
+
+static void the_latest_gate_of_each_suite_leads(void **state)
+{
+    add_gate("gate-ci/20261201T100000Z-1", "ci", 1, "new", "an earlier fork");
+    add_gate("gate-ci/20261202T100000Z-1", "ci", 0, "known", "a <known> fork");
+    add_gate("gate-old/20261101T100000Z-1", "old", 0, NULL, NULL);
+    char *page = update();
+    *strstr(page, "</header>") = '\0';
+    assert_int_equal(count(page, "the latest gate"), 2);
+    assert_int_equal(count(page, "no new finding, 1 known"), 1);
+    assert_int_equal(count(page, "a &lt;known&gt; fork"), 1);
+    assert_int_equal(count(page, "an earlier fork") + count(page, "violated"), 0);
+    free(page);
+}
+
 int main(void)
 {
 #define IN_DIR(test) cmocka_unit_test_setup_teardown(test, make_dir, remove_dir)
     const struct CMUnitTest tests[] = {
         IN_DIR(newest_run_is_first),
+        IN_DIR(the_latest_gate_of_each_suite_leads),
         IN_DIR(texts_stay_texts),
         IN_DIR(known_results_are_not_read_again),
         IN_DIR(late_pages_are_found),

@@ -95,7 +95,7 @@ static void expect_refusals(struct chain *c, bool is_reported)
     assert_int_equal(j->status, is_reported ? TC_VIOLATED : TC_HOLDS);
     assert_int_equal(j->finding_count, is_reported);
     if (is_reported) {
-        assert_string_equal(tc_finding_key(&j->findings[0]), "refusing-proposals");
+        assert_string_equal(j->findings[0].cause, "refusing-proposals");
         assert_true(tc_nodeset_has(&j->findings[0].suspects, 3));
         assert_wording(j->findings[0].text);
         assert_wording(j->findings[0].because);

@@ -2,6 +2,7 @@
  * shell script stands for the runs), and the verdict and reports of a result. */
 #define _GNU_SOURCE
 #include "proxy/commands/probe/probe.h"
+#include "reports/findings/known.h"
 #include "reports/out.h"
 
 #include <setjmp.h>
@@ -13,13 +14,14 @@
 
 #include <cmocka.h>
 
-#define TABLE(t, name, members)  "{\"t\":" #t ",\"e\":\"note\",\"name\":\"probe." name "\",\"table\":{" members "}}\n"
-#define QUESTION(t)              TABLE(t, "question", "")
-#define ANSWERED(t, word, more)  TABLE(t, "answer", "\"answer\":\"" word "\"" more)
-#define ASKED(t, word)           QUESTION(t) ANSWERED(t, word, "")
-#define FINDING(oracle, members) "{\"oracle\":\"" oracle "\",\"time_ns\":15,\"text\":\"x\"," members "}"
-#define PANIC(t, rest)           "{\"t\":" #t ",\"e\":\"panicked\"," rest ",\"text\":\"nil map\\nstack\"}\n"
-#define FOUND(t, text)           "{\"oracle\":\"justification\",\"time_ns\":" #t ",\"text\":\"" text "\"}"
+#define TABLE(t, name, members) "{\"t\":" #t ",\"e\":\"note\",\"name\":\"probe." name "\",\"table\":{" members "}}\n"
+#define QUESTION(t)             TABLE(t, "question", "")
+#define ANSWERED(t, word, more) TABLE(t, "answer", "\"answer\":\"" word "\"" more)
+#define ASKED(t, word)          QUESTION(t) ANSWERED(t, word, "")
+#define FINDING(oracle, members)                                                                                       \
+    "{\"id\":\"" oracle "/x\",\"oracle\":\"" oracle "\",\"time_ns\":15,\"text\":\"x\"," members "}"
+#define PANIC(t, rest) "{\"t\":" #t ",\"e\":\"panicked\"," rest ",\"text\":\"nil map\\nstack\"}\n"
+#define FOUND(t, text) "{\"id\":\"a\",\"oracle\":\"justification\",\"time_ns\":" #t ",\"text\":\"" text "\"}"
 #define VIOLATED(found)                                                                                                \
     "{\"traitors\":[1],\"note_kinds\":[],\"oracles\":[{\"status\":\"violated\",\"findings\":[" found "]}]}"
 #define STAGED(t)  QUESTION(t) TABLE(t, "experiment", "")
@@ -117,13 +119,13 @@ static void test_a_finding_is_unprovoked_by_its_field(void **state)
     tc_probe_outcome_free(&outcome);
 }
 
-#define BREACH(rule, because) FINDING("justification", "\"rule\":\"" rule "\",\"because\":\"" because "\"")
+#define BREACH(id, because) "{\"oracle\":\"justification\",\"id\":\"" id "\",\"because\":\"" because "\"}"
 
-static void test_findings_are_told_apart_by_rule_and_cause(void **state)
+static void test_findings_are_told_apart_by_id(void **state)
 {
     struct tc_probe_outcome outcome =
         read_run(ASKED(10, "refused"), VIOLATED(BREACH("a", "x") "," BREACH("b", "x") "," BREACH("a", "y")));
-    assert_string_equal(join(outcome.findings, "rule"), "a b");
+    assert_string_equal(join(outcome.findings, "id"), "a b");
     tc_probe_outcome_free(&outcome);
 
     outcome = read_run(ASKED(10, "accepted"), VIOLATED(FINDING("checks", "\"cause\":\"probe\"")));
@@ -156,6 +158,19 @@ static void test_a_halt_of_the_staging_is_no_finding_but_a_crash_is(void **state
     }
 }
 
+static void test_a_failed_question_hides_no_fork_or_crash(void **state)
+{
+    static const char result[] = VIOLATED(FOUND(12, "x") "," FINDING("agreement", "\"cause\":\"fork\"") "," CRASH);
+    struct tc_probe_outcome outcome = read_run(ASKED(10, "accepted"), result);
+    assert_string_equal(join(outcome.findings, "id"), "agreement/x crashes/x");
+    tc_probe_outcome_free(&outcome);
+
+    outcome = read_run(DOUBTED(10) PANIC(15, "\"node\":2"), result);
+    assert_string_equal(join(outcome.answers, "id"), "crashes/x");
+    assert_string_equal(join(outcome.findings, "id"), "agreement/x");
+    tc_probe_outcome_free(&outcome);
+}
+
 static void test_a_run_without_a_question_is_an_error(void **state)
 {
     struct tc_probe_outcome outcome;
@@ -171,7 +186,7 @@ static void test_a_run_without_a_question_is_an_error(void **state)
 
 /* Gets the answers as $0, a letter for each question: r, a, s and i as their words; S and I: stuck and inconclusive
  * only after another question; d and t: accepted and stuck by a doubtful message; D and T: also without it; h: open and
- * hopeless. The options of the run follow. */
+ * hopeless; k: as t, but its control run interrupts the probe. The options of the run follow. */
 #define PRINT_QUESTION "printf '" QUESTION(1) "'"
 #define PRINT_DOUBT    "printf '" TABLE(1, "doubt", "") "'"
 #define PRINT_ANSWER   "printf '" ANSWERED(1, "%s", "%s") "'"
@@ -179,9 +194,9 @@ static const char fake_run[] =
     "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
     "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
     "  letter=$(echo \"$0\" | cut -c$q) more=; " PRINT_QUESTION "\n"
-    "  case $letter in [dDtT]) " PRINT_DOUBT ";; esac\n"
-    "  case $letter${10} in [dt]control=$q) letter=r;; esac\n"
-    "  case $letter$later in [adD]*) w=accepted;; [stT]*|S+) w=stuck;; i*|I+) w=inconclusive;;\n"
+    "  case $letter in [dDtTk]) " PRINT_DOUBT ";; esac\n"
+    "  case $letter${10} in [dt]control=$q) letter=r;; kcontrol=$q) kill -INT $TC_TEST_PROBE; exec sleep 99;; esac\n"
+    "  case $letter$later in [adD]*) w=accepted;; [stTk]*|S+) w=stuck;; i*|I+) w=inconclusive;;\n"
     "    h*) w=inconclusive more=',\"reason\":\"description\",\"hopeless\":true';; *) w=refused;; esac\n"
     "  " PRINT_ANSWER " $w $more\n"
     "  [ $w = refused ] || break; later=+\n"
@@ -209,11 +224,12 @@ static json_t *ask(const char *letters, uint32_t jobs, bool can_renew)
                                              .run_word_count = 4,
                                              .repeat_with = "--seed 1",
                                              .waived = "p/z",
+                                             .required = "y",
                                              .jobs = jobs,
                                              .can_renew = can_renew,
                                              .can_repeat = can_renew};
     json_t *result = json_object();
-    assert_int_equal(tc_probe_ask(&request, &plan, 0, result), 0);
+    assert_int_equal(tc_probe_ask(&request, &plan, 0, result), strchr(letters, 'k') ? 130 : 0);
     tc_probe_plan_free(&plan);
     tc_probe_remove_run(dir, "runs");
     return result;
@@ -236,9 +252,9 @@ static void test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster(voi
     make_plan("rrSa");
     result = ask("rrSa", 1, true);
     assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused refused stuck accepted");
-    assert_string_equal(get_member(result, 2, "repeat"), "turncoat probe p --ask a,b,c --seed 1");
-    assert_string_equal(get_member(result, 3, "repeat"), "turncoat probe p --ask c,d --seed 1");
-    assert_int_equal(tc_json_integer(result, "runs"), 2);
+    assert_string_equal(get_member(result, 2, "repeat"), "turncoat probe p --ask a,b,c --require c --seed 1");
+    assert_string_equal(get_member(result, 3, "repeat"), "turncoat probe p --ask d --seed 1");
+    assert_int_equal(tc_json_integer(result, "runs"), 3);
     json_decref(result);
 }
 
@@ -257,6 +273,33 @@ static void test_a_finding_stands_only_if_its_control_run_lacks_it(void **state)
     result = ask("D", 1, false);
     assert_string_equal(get_member(result, 0, "answer"), "accepted");
     assert_int_equal(tc_json_integer(result, "runs"), 1);
+    json_decref(result);
+}
+
+static void test_a_known_finding_is_not_examined(void **state)
+{
+    static const int runs[] = {4, 2}; /* with its control run and its run alone, and without them */
+    for (size_t i = 0; i < 2; i++) {
+        make_plan("rdr");
+        strcpy(plan.items[1].question.name, "old");
+        json_t *result = ask("rdr", 1, true);
+        assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused accepted refused");
+        assert_int_equal(tc_json_integer(result, "runs"), runs[i]);
+        json_decref(result);
+        tc_known_add("probe/p old accepted");
+    }
+}
+
+static void test_an_interrupt_keeps_an_unconfirmed_finding(void **state)
+{
+    char pid[16];
+    snprintf(pid, sizeof pid, "%d", getpid());
+    setenv("TC_TEST_PROBE", pid, 1);
+    make_plan("rkr");
+    json_t *result = ask("rkr", 1, true);
+    const json_t *questions = json_object_get(result, "questions");
+    assert_string_equal(join(questions, "answer"), "refused stuck not asked");
+    assert_true(tc_json_true(json_array_get(questions, 1), "unconfirmed"));
     json_decref(result);
 }
 
@@ -281,6 +324,7 @@ static void test_a_question_waits_for_the_one_that_it_depends_on(void **state)
         json_t *result = ask(letters, jobs, true);
         assert_string_equal(get_member(result, 13, "detail"), "a was accepted");
         assert_string_equal(get_member(result, 24, "detail"), "a was accepted");
+        assert_string_equal(get_member(result, 24, "answer"), "inconclusive"); /* it is required */
         assert_true(tc_json_true(json_array_get(json_object_get(result, "questions"), 25), "waived"));
         assert_int_equal(tc_probe_count(result, TC_ANSWER_REFUSED), 22);
         assert_int_equal(tc_json_integer(result, "runs"), 3);
@@ -375,7 +419,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_answers_are_overruled_by_what_else_happened),
         cmocka_unit_test(test_a_finding_is_unprovoked_by_its_field),
-        cmocka_unit_test(test_findings_are_told_apart_by_rule_and_cause),
+        cmocka_unit_test(test_findings_are_told_apart_by_id),
         cmocka_unit_test(test_a_halt_of_the_staging_is_no_finding_but_a_crash_is),
         cmocka_unit_test(test_a_run_without_a_question_is_an_error),
         cmocka_unit_test(test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster),
@@ -385,6 +429,9 @@ int main(void)
         cmocka_unit_test(test_a_running_cluster_is_not_asked_after_a_finding),
         cmocka_unit_test(test_the_exit_code_is_that_of_the_heaviest_answer),
         cmocka_unit_test(test_texts_of_users_stay_texts),
+        cmocka_unit_test(test_a_failed_question_hides_no_fork_or_crash),
+        cmocka_unit_test(test_a_known_finding_is_not_examined),
+        cmocka_unit_test(test_an_interrupt_keeps_an_unconfirmed_finding),
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

@@ -16,7 +16,7 @@
 #define OPEN    "'status':'open','answer':null"
 #define OF_TYPE "'field':'-','text':'a commit',"
 #define CRASH                                                                                                          \
-    "'name':'commit-crash','kind':'crash','scene':'steady','text':'a commit without a "                                \
+    "'name':'commit-crash','kind':'crash','answer':'crashes','scene':'steady','text':'a commit without a "             \
     "view','replica':1,'tolerated':true,'traitors':1"
 
 /* `members` is JSON without the braces, and with ' for ". */
@@ -57,7 +57,7 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
         const char *summary;
     } rows[] = {
         {"", "", NULL, 1, OUTCOME "FAIL"},
-        {"", "", CRASH, 1, OUTCOME "  also failed    node2 crashes on a commit without a view"},
+        {"", "", CRASH, 1, OUTCOME "  also failed    crash  node2 crashes on a commit without a view"},
         {"'before':'blocks'", "", NULL, 1, OUTCOME},
         {"'tolerated':false", "", NULL, 1, "takes more traitors"},
         {"", "'file':null,'against':'old'", NULL, 1, "with old, in the scene"},

@@ -19,14 +19,14 @@ struct needs {
     uint32_t sets[3][8];
     uint32_t sizes[3], set_count;
     uint32_t asked;
-    int error_at; /* the call with this number returns an error; 0: none */
+    int error_at, error; /* the call with this number returns the error; 0: none */
 };
 
 static int needs_fail(void *self, bool *left_out, uint32_t count)
 {
     struct needs *n = self;
     if (++n->asked == (uint32_t)n->error_at)
-        return TC_EINTERRUPTED;
+        return n->error;
     for (uint32_t s = 0; s < n->set_count; s++) {
         bool all = true;
         for (uint32_t i = 0; i < n->sizes[s]; i++)
@@ -111,10 +111,23 @@ static void limits_and_errors_end_the_search(void **state)
     assert_int_equal(result.tried, 5);
     assert_true(left_out[7]);
     assert_int_equal(needs_fail(&n, left_out, CHOICES_MAX), 1);
-    n = (struct needs){.set_count = 1, .sizes = {2}, .sets = {{3, 250}}, .error_at = 4};
+    n = (struct needs){.set_count = 1, .sizes = {2}, .sets = {{3, 250}}, .error_at = 4, .error = TC_EIO};
     assert_int_equal(
         tc_shrink(CHOICES_MAX, left_out, &(struct tc_shrink_search){.tried_max = 1000}, needs_fail, &n, &result),
-        TC_EINTERRUPTED);
+        TC_EIO);
+}
+
+static void an_interrupt_keeps_the_smallest_result_so_far(void **state)
+{
+    bool left_out[CHOICES_MAX] = {false};
+    struct needs n = {.set_count = 1, .sizes = {1}, .sets = {{3}}, .error_at = 4, .error = TC_EINTERRUPTED};
+    struct tc_shrink_result result;
+    assert_int_equal(
+        tc_shrink(CHOICES_MAX, left_out, &(struct tc_shrink_search){.tried_max = 1000}, needs_fail, &n, &result), 0);
+    assert_int_equal(n.asked, 4);
+    assert_int_equal(result.kept, CHOICES_MAX / 2);
+    assert_false(result.minimal);
+    assert_true(left_out[CHOICES_MAX - 1] && !left_out[3]);
 }
 
 /* Fails with choice 295, or with eight low ones: the result depends on the order of removal. */
@@ -267,6 +280,7 @@ int main(void)
         cmocka_unit_test(shrinks_to_one_set),
         cmocka_unit_test(shrinks_to_nothing),
         cmocka_unit_test(limits_and_errors_end_the_search),
+        cmocka_unit_test(an_interrupt_keeps_the_smallest_result_so_far),
         cmocka_unit_test(the_smallest_result_of_all_orders_is_kept),
         cmocka_unit_test(choices_without_effect_are_left_out),
         cmocka_unit_test(messages_that_no_node_sent_are_stale),

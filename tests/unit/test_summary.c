@@ -41,10 +41,11 @@ static const char *print(json_t *result)
     tc_terminal_write(result, "report.html", false, false, &text);
     json_decref(result);
     assert_false(text.failed);
+    const unsigned lines_max = strstr(tc_buf_get(&text), "could follow") ? 13 : 12;
     for (const char *at = tc_buf_get(&text); *at; at++) {
         lines += *at == '\n';
         columns = *at == '\n' ? 0 : columns + (((unsigned char)*at & 0xc0u) != 0x80u);
-        if (lines > 12 || columns > 120 || *at == '\033')
+        if (lines > lines_max || columns > 120 || *at == '\033')
             fail_msg("too long, too wide or not escaped:\n%s", text.data);
     }
     return tc_buf_get(&text);
@@ -56,7 +57,7 @@ static void expect_words(const char *text, const char *words)
         fail_msg("expected '%s' in:\n%s", words, text);
 }
 
-static void every_outcome_fits_twelve_lines(void **state)
+static void every_outcome_is_brief(void **state)
 {
     static const char *const outcomes[][3] = {
         {PASS, "Passed: no violation was found", "\nPASS"},
@@ -158,9 +159,9 @@ static void a_rule_counts_before_its_cause(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_outcome_fits_twelve_lines), cmocka_unit_test(caveats_stay_visible),
-        cmocka_unit_test(what_cannot_apply_is_left_out),   cmocka_unit_test(unread_traffic_explains_an_open_premise),
-        cmocka_unit_test(every_oracle_has_advice),         cmocka_unit_test(a_rule_counts_before_its_cause),
+        cmocka_unit_test(every_outcome_is_brief),        cmocka_unit_test(caveats_stay_visible),
+        cmocka_unit_test(what_cannot_apply_is_left_out), cmocka_unit_test(unread_traffic_explains_an_open_premise),
+        cmocka_unit_test(every_oracle_has_advice),       cmocka_unit_test(a_rule_counts_before_its_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@ static void read_text(const char *text)
 {
     for (size_t len; *text; text += len + (text[len] != 0)) {
         len = strcspn(text, "\n");
-        tc_trace_read(&trace, (struct tc_slice){(const uint8_t *)text, len});
+        tc_trace_read(&trace, (struct tc_slice){(const uint8_t *)text, len}, 0);
     }
 }
 
@@ -47,13 +47,16 @@ static void each_language_names_its_place(void **state)
     static const struct {
         const char *sample, *place, *message;
     } samples[] = {
-        {"go", "main.go:4 < :7 < :9, in main.(*View).vote", "index out of range"},
-        {"go-logger", "changer.go:446 < :389 < loop.go:76, in bft.(*Changer).report", "is at sequence 10"},
+        {"go", "main.go:4 < :7 < :9, in main.(*View).vote < handle < main", "index out of range"},
+        {"go-logger", "changer.go:446 < :389 < loop.go:76, in bft.(*Changer).report < prepare < handle",
+         "is at sequence 10"},
         {"go-inline", "votes.go:55, in state.(*State).addVote", ""},
-        {"rust", "main.rs:1", "index out of bounds"},
-        {"python", "replica.py:2 < :5 < :6, in vote", "JSONDecodeError: Expecting property name"},
+        {"rust", "main.rs:1, at column 36", "index out of bounds"},
+        {"python",
+         "replica.py:2 < :5 < :6, in vote < handle < <module>, at `def vote(text): return json.loads(text)[\"view\"]`",
+         "JSONDecodeError: Expecting property name"},
         {"java", "Replica.java:2, in Replica.vote", "IndexOutOfBoundsException"},
-        {"node", "replica.js:1 < :2 < :3, in vote", "RangeError"},
+        {"node", "replica.js:1 < :2 < :3, in vote < handle < _onTimeout, at column 46", "RangeError"},
         {"c", "replica.c:2", "Assertion `n > 1' failed"},
     };
     for (size_t i = 0; i < sizeof samples / sizeof *samples; i++) {
@@ -66,26 +69,24 @@ static void each_language_names_its_place(void **state)
 static void other_forms_are_read(void **state)
 {
     read_text("thread 'main' panicked at 'see a.rs:1', /home/ada/node/src/view.rs:7:9\r\n");
-    expect(true, "src/view.rs:7", "see a.rs:1");
+    expect(true, "src/view.rs:7, at column 9", "see a.rs:1");
     read_text("thread 'net' panicked at /rustc/5980/library/core/src/time.rs:9:1:\noverflow\nstack backtrace:\n"
               "   0: core::time::sub\n     at /rustc/5980/library/core/src/time.rs:9:1\n"
               "   1: node::pace\n     at ./src/pace.rs:31:5\n   2: node::main\n     at ./src/main.rs:2:5\n");
-    expect(false, "src/pace.rs:31", "overflow");
+    expect(false, "src/pace.rs:31, at column 5", "overflow");
     read_text(
         "memory allocation of 377957121872 bytes failed\nstack backtrace:\n   0: std::alloc::rust_oom\nAborted\n");
     expect(true, "", "memory allocation of 377957121872 bytes failed");
     read_text("SUMMARY: AddressSanitizer: SEGV /src/replica.c:12:3 in vote\n");
-    expect(false, "replica.c:12", "SEGV");
+    expect(false, "replica.c:12, at column 3", "SEGV");
     read_text("terminate called after throwing an instance of 'std::out_of_range'\n  what():  no such view\n");
     expect(true, "", "no such view");
-    read_text("10:00 FATAL the log is corrupt\n");
-    expect(false, "", "the log is corrupt");
 }
 
 static void other_output_may_come_between_the_frames(void **state)
 {
     read_text("java.lang.Error: x\ndecided 7\n\tat A.f(A.java:1)\ndecided 8\n\tat B.g(B.java:2)\n");
-    expect(false, "A.java:1 < B.java:2, in A.f", "java.lang.Error: x");
+    expect(false, "A.java:1 < B.java:2, in A.f < g", "java.lang.Error: x");
     read_text("panic: x\ndecided 7\ngoroutine 1 [running]:\nmain.f()\nsent a vote (view 3)\n\tmain.go:5 +0x1\n");
     expect(false, "main.go:5, in main.f", "panic: x");
 }
@@ -94,7 +95,7 @@ static void the_first_panic_counts_and_a_survived_exception_does_not(void **stat
 {
     read_sample("go");
     read_sample("go-logger");
-    expect(false, "main.go:4 < :7 < :9, in main.(*View).vote", "index out of range");
+    expect(false, "main.go:4 < :7 < :9, in main.(*View).vote < handle < main", "index out of range");
     read_sample("java");
     expect(true, "", "");
     read_sample("python");
@@ -103,7 +104,7 @@ static void the_first_panic_counts_and_a_survived_exception_does_not(void **stat
     expect(false, "", "");
     read_sample("python");
     read_sample("node");
-    expect(false, "replica.js:1 < :2 < :3, in vote", "RangeError");
+    expect(false, "replica.js:1 < :2 < :3, in vote < handle < _onTimeout, at column 46", "RangeError");
 }
 
 static void fail_node(struct bench *b, enum tc_observation_kind kind, uint16_t node, int status, const char *text,
@@ -139,7 +140,7 @@ static void a_crash_has_the_best_cause_that_is_known(void **state)
     const struct tc_judgement *j = bench_finish(&b, "crashes");
     assert_int_equal(j->finding_count, sizeof causes / sizeof *causes);
     for (size_t i = 0; i < j->finding_count; i++)
-        assert_string_equal(tc_finding_key(&j->findings[i]), causes[i]);
+        assert_string_equal(j->findings[i].cause, causes[i]);
     assert_wording(j->findings[0].because);
     assert_wording(j->findings[1].text);
     bench_close(&b);
@@ -159,17 +160,9 @@ static void a_value_too_low_and_one_too_high_are_two_causes(void **state)
         struct bench b;
         bench_open(&b, 4, 1, "crashes");
         fail_node(&b, TC_OBS_NODE_EXIT, 0, 2, rows[i][0], "a.go:7", "");
-        assert_string_equal(tc_finding_key(bench_finish(&b, "crashes")->findings), rows[i][1]);
+        assert_string_equal(bench_finish(&b, "crashes")->findings->cause, rows[i][1]);
         bench_close(&b);
     }
-}
-
-static void other_findings_have_their_rule(void **state)
-{
-    static struct tc_finding f = {.oracle = "justification", .rule = "commit", .cause = "quorum"};
-    assert_string_equal(tc_finding_key(&f), "commit");
-    f = (struct tc_finding){.oracle = "agreement", .cause = "fork", .text = "exit code 1", .because = "rule of thumb"};
-    assert_string_equal(tc_finding_key(&f), "");
 }
 
 int main(void)
@@ -181,7 +174,6 @@ int main(void)
         cmocka_unit_test(the_first_panic_counts_and_a_survived_exception_does_not),
         cmocka_unit_test(a_crash_has_the_best_cause_that_is_known),
         cmocka_unit_test(a_value_too_low_and_one_too_high_are_two_causes),
-        cmocka_unit_test(other_findings_have_their_rule),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

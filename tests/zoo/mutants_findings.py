@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-CIRCUMSTANCES = re.compile(r"-?(replica-down|after-restart)| < .*")  # " < " begins the callers of a crash's place
+CALLERS = re.compile(r" < .*")  # of a crash's place
 CHANCE_MAX = 0.001  # small, because a hunt is tested again after each run
 
 
@@ -27,8 +27,8 @@ class Result:
 
 
 def name_violation(item: Any) -> str:
-    """The oracle and its rule or the place of the crash, without the circumstances."""
-    return f"oracle {item['oracle']} {CIRCUMSTANCES.sub('', item.get('rule', ''))}".strip()
+    """The oracle and its rule or the place of the crash, without the callers."""
+    return f"oracle {item['oracle']} {CALLERS.sub('', item.get('rule', ''))}".strip()
 
 
 def list_findings(report: Any) -> set[str]:

@@ -16,7 +16,8 @@ local REPEATS_MAX = { decision = 8, proposal = 4, ["view change"] = 3, recovery 
 ---@field loss string
 ---@field follows_promise boolean
 ---@field cause Crash? in a recovery or a catch-up: the crash after which it was first seen
----@field is_tried boolean?
+---@field seen_after integer decisions, when it was first seen
+---@field is_tried boolean? by this run or an earlier one
 ---@field misses integer? stagings that did not reach it
 
 ---@class Followed one replica
@@ -39,6 +40,8 @@ local REPEATS_MAX = { decision = 8, proposal = 4, ["view change"] = 3, recovery 
 ---@field decided_at number its time
 ---@field decisions integer
 ---@field is_thorough boolean the argument `every`
+---@field trail Trail
+---@field is_skipped table<string, true> the names that the argument `skip` has left out
 ---@field is_full boolean? crashes were left out of the list
 local Survey = {
   IS_STEADY = IS_STEADY,
@@ -47,8 +50,9 @@ local Survey = {
 Survey.__index = Survey
 
 ---@param c table the context
+---@param trail Trail
 ---@return CrashSurvey
-function Survey.new(c)
+function Survey.new(c, trail)
   local replicas = {}
   for _, id in ipairs(c.replicas) do
     replicas[id] = { decided = 0, sightings = {} }
@@ -56,6 +60,7 @@ function Survey.new(c)
   end
   local survey = { replicas = replicas, crashes = {}, by_point = {}, is_usual = {}, top = 0, decisions = 0 }
   survey.decided_at, survey.is_thorough = c.now, c.args.every
+  survey.trail, survey.is_skipped = trail, {}
   return setmetatable(survey, Survey)
 end
 
@@ -86,11 +91,15 @@ function Survey:add_crashes(c, sighting)
   for _, loss in ipairs(sighting.losses) do
     local name = ("%s: %s, %s"):format(sighting.situation, sighting.point, loss)
     local is_skipped = c.args.skip ~= "" and name:find(c.args.skip, 1, true)
-    local is_new = not here[loss] and not is_skipped and name:find(c.args.only, 1, true)
-    if is_new and #self.crashes == CRASHES_MAX then
+    local is_chosen = name:find(c.args.only, 1, true) and (not self.trail.is_aimed or self.trail:is_wanted(name))
+    local is_new = is_chosen and not here[loss]
+    if is_new and is_skipped then
+      self.is_skipped[name] = true
+    elseif is_new and #self.crashes == CRASHES_MAX then
       self.is_full = true
     elseif is_new then
-      here[loss] = setmetatable({ name = name, loss = loss }, { __index = sighting })
+      here[loss] = setmetatable({ name = name, loss = loss, seen_after = self.decisions }, { __index = sighting })
+      here[loss].is_tried = self.trail:is_tried(name)
       self.by_point[sighting.key] = here
       table.insert(here, here[loss])
       table.insert(self.crashes, here[loss])
@@ -172,6 +181,8 @@ function Survey:note_point(c, e, is_listing, cause)
   if is_listing then
     local sighting = { key = key, situation = situation, point = point, follows_promise = has_promised, cause = cause }
     sighting.losses = list_losses(c, e, situation, point, has_spoken)
+    -- A fix that adds a sync makes some crashes equal to others, but its test must still make them.
+    if self.trail.is_aimed and e.when == "after" then sighting.losses = EVERY_LOSS end
     if situation == "decision" and self.is_usual[call] then
       table.insert(r.sightings, sighting)
     else

@@ -2,6 +2,7 @@
 -- point with an untried crash. That replica must be back before the next crash, so the latest crash is the cause of a
 -- failure. Only crashes in a recovery or a catch-up follow each other directly.
 local Survey = schedule.use "crash_survey"
+local Trail = require "attacks.lib.trail"
 
 local DOWN = 0.02 -- seconds
 local SURVEYED = 3 -- decisions before the first crash
@@ -11,6 +12,9 @@ local MISSES_MAX = 2 -- stagings that reach nothing new, after which their crash
 local SERIES_MAX = 24 -- crashes in recoveries and catch-ups before the replica must be back
 local STALL_TIMEOUTS = 2 -- view timeouts for which a restarted replica is left alone with its promise
 local STALL = "the others must not decide yet" -- the name of a hold
+-- The trail's names for the kills that bring a recovery or a catch-up about, and for two stages of the walk.
+local RESTART, LATE_RESTART = "a kill and a restart", "a kill and a late restart"
+local DECISIONS, VIEW_CHANGES = "the crashes in a decision", "the crashes in a view change"
 local IS_STEADY = Survey.IS_STEADY
 local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
 
@@ -22,6 +26,9 @@ local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
 
 ---@class CrashWalk
 ---@field survey CrashSurvey
+---@field trail Trail
+---@field aimed_at integer? the replica that gets all aimed crashes of this round
+---@field origin string? the name of the crash that began the present series
 ---@field accepts (fun(crash: Crash, id: integer): boolean)? which crash to make next
 ---@field victim integer? it was crashed, and is not back yet
 ---@field is_down boolean?
@@ -37,10 +44,12 @@ local Walk = {}
 Walk.__index = Walk
 
 ---@param c table the context
+---@param trail Trail?
 ---@return CrashWalk
-function Walk.new(c)
+function Walk.new(c, trail)
+  trail = trail or Trail.new()
   premise_open(c, "the attack ended before the walk had begun")
-  return setmetatable({ survey = Survey.new(c), is_reread = {} }, Walk)
+  return setmetatable({ survey = Survey.new(c, trail), trail = trail, is_reread = {} }, Walk)
 end
 
 -- ---- events ----
@@ -51,7 +60,7 @@ function Walk:crash(c, id, crash)
   else
     c:kill(id)
   end
-  self.is_in_series = self.victim ~= nil
+  self.is_in_series, self.aimed_at = self.victim ~= nil, self.trail.is_aimed and id or nil
   self.victim, self.is_down, self.latest, self.accepts = id, true, crash, nil
   self.cause = crash and IS_STEADY[crash.situation] and crash or nil
   self.is_stalled = crash and crash.follows_promise and not crash.is_tried
@@ -61,6 +70,8 @@ function Walk:crash(c, id, crash)
   if not crash then return end
   c:note(("replica %d crashes in a %s"):format(id, crash.name))
   crash.is_tried = true
+  self.trail:begin(c, crash.name, id, self.is_in_series and self.origin or nil)
+  if not self.is_in_series then self.origin = crash.name end
 end
 
 function Walk:is_view_changing(c)
@@ -79,7 +90,8 @@ function Walk:handle_point(c, e)
   local is_listing = not self.victim and (not self.lost or situation == "view change")
   if IS_AFTER_START[situation or ""] then is_listing = not self.is_in_series end
   for _, crash in ipairs(self.survey:note_point(c, e, is_listing, self.cause)) do
-    if self.accepts and self.accepts(crash, e.node) then return self:crash(c, e.node, crash) end
+    local may_crash = self.accepts and e.node == (self.aimed_at or e.node)
+    if may_crash and self.accepts(crash, e.node) then return self:crash(c, e.node, crash) end
   end
 end
 
@@ -185,9 +197,27 @@ function Walk:await_crash(c, accepts, decisions)
   return self.is_down
 end
 
+function Walk:find_next_aim(situations)
+  local is_tried = {}
+  for _, crash in ipairs(self.survey.crashes) do
+    is_tried[Trail.clean(crash.name)] = crash.is_tried
+  end
+  for _, aim in ipairs(self.trail.aims) do
+    if situations[aim:match("^[^:]*")] and not is_tried[aim] then return aim end
+  end
+end
+
+-- Whether crashes in these situations may be left to try. Without aims, a new point can come at any time.
+function Walk:may_have_open(situations) return not self.trail.is_aimed or self:find_next_aim(situations) end
+
 function Walk:walk_decisions(c)
-  local function accepts(crash) return IS_STEADY[crash.situation] and is_open(crash) end
-  while not self.failure and self:await_crash(c, accepts, c.args.patience) do
+  local function accepts(crash)
+    if self.trail.is_aimed then return Trail.clean(crash.name) == self:find_next_aim(IS_STEADY) end
+    return IS_STEADY[crash.situation] and is_open(crash)
+  end
+  while not self.failure and self:may_have_open(IS_STEADY) do
+    if self.trail:get_earlier(DECISIONS) and not self:find_open(IS_STEADY) then return end
+    if not self:await_crash(c, accepts, c.args.patience) then return self.trail:set_passed(DECISIONS, true) end
     self:restart(c)
   end
 end
@@ -210,16 +240,24 @@ function Walk:stage_view_change(c)
 end
 
 function Walk:walk_view_changes(c)
-  local misses = 0
+  local misses, situations = 0, { ["view change"] = true }
+  if self.trail:get_earlier(VIEW_CHANGES) then return end
   repeat
+    if not self:may_have_open(situations) then return end
     misses = self:stage_view_change(c) and 0 or misses + 1
-  until self.failure or misses == MISSES_MAX or misses > 0 and not self:find_open { ["view change"] = true }
+  until self.failure or misses == MISSES_MAX or misses > 0 and not self:find_open(situations)
+  self.trail:set_passed(VIEW_CHANGES, not self.failure and not self.trail.has_crash)
 end
 
 -- Repeats the cause, or else kills a backup. Returns whether the recovery or the catch-up had a crash.
 function Walk:stage_restart(c, cause, lags)
   local is_repeated = cause and self:await_crash(c, function(crash) return crash == cause end, c.args.patience)
-  if not is_repeated then self:crash(c, c:backups()[1] or 0) end
+  if not is_repeated then
+    self.origin = lags and LATE_RESTART or RESTART
+    if self.trail:get_earlier(self.origin) == "failed" then return false end
+    self:crash(c, self.aimed_at or c:backups()[1] or 0)
+    self.trail:begin(c, self.origin, self.victim)
+  end
   if lags then self:await_decisions(c, LAG) end
   local id, crashes = self.victim, -1
   local function accepts(crash, at) return at == id and IS_AFTER_START[crash.situation] and is_open(crash) end
@@ -238,7 +276,10 @@ function Walk:count_miss(aim)
 end
 
 function Walk:walk_restarts(c)
-  self:stage_restart(c, nil, true)
+  local trail = self.trail
+  if not trail.is_aimed or trail:is_wanted(LATE_RESTART) then self:stage_restart(c, nil, true) end
+  local needs_restart = trail.is_aimed and trail:is_wanted(RESTART) or trail:get_earlier(LATE_RESTART) == "failed"
+  if needs_restart and not self.failure then self:stage_restart(c, nil, false) end
   while not self.failure do
     local aim = self:find_open(IS_AFTER_START)
     if not aim then return end
@@ -253,15 +294,34 @@ local function has_proposals(c)
   return false
 end
 
+-- Once an earlier run has walked the decisions, only the recoveries need some of their crashes again.
+function Walk:walk_situations(c)
+  local is_walked = self.trail:get_earlier(DECISIONS)
+  if not is_walked then self:walk_decisions(c) end
+  if not self.failure and has_proposals(c) then self:walk_view_changes(c) end
+  if is_walked then self:walk_decisions(c) end
+  if not self.failure then self:walk_restarts(c) end
+  if not self.failure and self:find_open(IS_STEADY) then self:walk_decisions(c) end
+end
+
+function Walk:repeat_aims(c)
+  for _ = 2, Trail.ROUNDS do
+    if self.failure or not self.origin then return end
+    for _, crash in ipairs(self.survey.crashes) do
+      crash.is_tried, crash.misses = false, 0
+    end
+    self.is_reread, self.aimed_at = {}, nil
+    self:walk_situations(c)
+  end
+end
+
 ---Call it in `run`.
 ---@param c table the context
 function Walk:run(c)
   self:await_decisions(c, SURVEYED)
   if self.survey.decisions == 0 then self.failure = "the cluster decided nothing" end
-  self:walk_decisions(c)
-  if not self.failure and has_proposals(c) then self:walk_view_changes(c) end
-  if not self.failure then self:walk_restarts(c) end
-  if not self.failure and self:find_open(IS_STEADY) then self:walk_decisions(c) end
+  self:walk_situations(c)
+  if self.trail.is_aimed then self:repeat_aims(c) end
   self.is_complete = not self.failure
   c:finish()
 end
@@ -283,7 +343,7 @@ function Walk:report(c)
     premise_open(c, "the attack ended before the walk did; %s", text)
   elseif self.survey.is_full then
     premise_open(c, "the replicas have more crash points than the walk can list; choose some with `only`; %s", text)
-  elseif result.tried == 0 then
+  elseif result.tried == 0 and not self.trail.is_aimed and not self.trail.is_continued then
     local is_filtered = c.args.only ~= "" or c.args.skip ~= ""
     local without_files = "this attack crashes replicas while they write to disk, but no replica wrote a file. "
       .. "A write through mmap counts only if the replica syncs it"
@@ -291,6 +351,37 @@ function Walk:report(c)
   else
     premise_shown(c, "%s", text)
   end
+end
+
+function Walk:list_untried(c)
+  local names = {}
+  for _, crash in ipairs(self.survey.crashes) do
+    if not self.trail:is_tried(crash.name) and (crash.misses or 0) < MISSES_MAX then table.insert(names, crash.name) end
+  end
+  if has_proposals(c) and not self.trail:is_tried(VIEW_CHANGES) then table.insert(names, VIEW_CHANGES) end
+  if not self.trail:is_tried(LATE_RESTART) then table.insert(names, LATE_RESTART) end
+  return names
+end
+
+-- The next run may see a point of a recovery only after the same crash. If that one is rare, it must wait for it.
+function Walk:reopen_causes()
+  for _, crash in ipairs(self.survey.crashes) do
+    local cause = is_open(crash) and crash.cause
+    if cause then self.trail:set_passed(cause.name, false) end
+    if cause and cause.seen_after > SURVEYED then self.trail:set_passed(DECISIONS, false) end
+  end
+end
+
+---Call it after `report`.
+---@param c table the context
+function Walk:report_trail(c)
+  local untried, skipped = self.failure and self:list_untried(c) or {}, {}
+  for name in pairs(self.survey.is_skipped) do
+    table.insert(skipped, name)
+  end
+  if c.args.skip ~= "" then self.trail:set_skipped(c.args.skip, skipped) end
+  if #untried > 0 and not self.trail.is_aimed then self:reopen_causes() end
+  self.trail:report(c, untried)
 end
 
 return Walk

@@ -1,8 +1,10 @@
 -- The handlers of the attacks blackout and power-loss that cut the power just after a reply. If no reply passes
 -- turncoat, a decision stands for it. The attack has the arguments lose, down, times and inside.
+local Trail = require "attacks.lib.trail"
 local cuts = {}
 
 local RESTED = 2 -- sequence numbers that a victim decides before its power is cut
+local BETWEEN = "a loss of power between writes" -- the trail's name for those after a message or a decision
 
 ---Cuts the power now. Unless the argument `lose` says otherwise, the first cut loses all unsynced data.
 ---@param c table the context
@@ -10,6 +12,7 @@ local RESTED = 2 -- sequence numbers that a victim decides before its power is c
 function cuts.power_off(c, victims)
   local s = c.state
   s.cuts = (s.cuts or 0) + 1
+  if s.trail then s.trail:begin(c, BETWEEN) end
   for _, id in ipairs(victims) do
     c:power_off(id, c.args.lose == "" and s.cuts == 1 and "all" or c.args.lose)
   end
@@ -23,9 +26,32 @@ end
 ---@param is_free fun(): boolean
 function cuts.go_inside(c, node, victims, seconds, is_free)
   local s = c.state
-  if not c.args.inside then return end
-  s.inside = s.inside or schedule.use "write_cuts".start(c, node, victims, is_free)
+  local trail = s.trail or Trail.new()
+  if not c.args.inside or #trail.aims == 1 and trail:is_wanted(BETWEEN) then return end
+  s.inside = s.inside or schedule.use "write_cuts".start(c, node, victims, is_free, trail)
   s.inside:take_turn(c, seconds)
+end
+
+---Call it first in an attack with the arguments `point` and `done`. If these leave only losses inside writes, it starts
+---those, and sets c.state.is_inside_only.
+---@param c table the context
+---@param node integer whose writes count then
+---@param victims integer[]
+function cuts.follow_trail(c, node, victims)
+  local s = c.state
+  s.trail = Trail.new(c.args)
+  s.is_inside_only = not s.trail:is_wanted(BETWEEN)
+  if not s.is_inside_only then return end
+  premise_shown(c, "only losses of power inside writes were left to try")
+  cuts.go_inside(c, node, victims, 0, function() return true end)
+end
+
+---@param c table the context
+function cuts.report_trail(c)
+  local s = c.state
+  local is_unfinished = c.args.inside and (not s.inside or s.inside.left > 0 or s.trail.has_crash)
+  if is_unfinished and s.cuts and not s.trail.is_aimed then s.trail:set_passed(BETWEEN, s.cuts == c.args.times) end
+  s.trail:report(c, is_unfinished and { "the further losses of power inside writes" } or {})
 end
 
 ---@param c table the context
@@ -39,7 +65,7 @@ function cuts.on_write(c, e) c.state.inside:handle_point(c, e) end
 -- A client accepts a result from f + 1 replicas.
 local function count_witness(c, key, replica, what)
   local s = c.state
-  if not s.is_rested[replica] or s.cuts == c.args.times then return end
+  if not s.is_rested[replica] or s.cuts == c.args.times or s.is_inside_only then return end
   local witnesses = s.witnesses[key] or { count = 0 }
   s.witnesses[key] = witnesses
   witnesses.count, witnesses[replica] = witnesses.count + (witnesses[replica] and 0 or 1), true

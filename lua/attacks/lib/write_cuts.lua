@@ -13,6 +13,7 @@ local HAND_OVER, TEAR, OTHER = 1, 2, 3
 ---@class WriteCuts
 ---@field node integer whose calls count
 ---@field victims integer[] that lose power
+---@field trail Trail
 ---@field left integer losses
 ---@field is_free fun(): boolean whether the rest of the attack allows a loss now
 ---@field decided integer the replica's latest sequence number
@@ -20,6 +21,7 @@ local HAND_OVER, TEAR, OTHER = 1, 2, 3
 ---@field decisions integer since its start, or since the target was chosen
 ---@field round Round?
 ---@field listed table<integer, string[]>? the untried points of each rank; nil: the list has not begun
+---@field earlier integer? how many points the list lacks because earlier runs have tried them
 ---@field is_listing boolean?
 ---@field program string? of the latest call
 ---@field target string?
@@ -36,10 +38,13 @@ local function prolong(c, seconds) c:prolong(math.min((seconds or 0) + c.start_t
 ---@param node integer
 ---@param victims integer[]
 ---@param is_free fun(): boolean
+---@param trail Trail
 ---@return WriteCuts
-function Cuts.start(c, node, victims, is_free)
+function Cuts.start(c, node, victims, is_free, trail)
   local cuts = { node = node, victims = victims, left = c.args.times, is_free = is_free, decisions = 0 }
   cuts.decided, cuts.top = c:decided(node) or 0, 0
+  cuts.trail = trail
+  if trail.is_aimed then cuts.left = trail.ROUNDS * #trail.aims end
   c:watch_writes(node)
   return setmetatable(cuts, Cuts)
 end
@@ -63,6 +68,7 @@ function Cuts:finish(c)
 end
 
 function Cuts:choose_target(c)
+  if self.left <= 0 then return self:finish(c) end
   for rank = HAND_OVER, OTHER do
     local list = self.listed[rank]
     if #list > 0 then
@@ -84,16 +90,15 @@ function Cuts:handle_decision(c, e)
   self.decisions, self.round = self.decisions + 1, points.begin("decision", REPEATS_MAX)
   prolong(c)
   if self.is_listing then
-    self.is_listing = false
+    self.is_listing, self.left = false, self.left - self.earlier
     self:choose_target(c)
   elseif self.target and self.decisions >= TRIES then
     self.left = self.left - 1
-    if self.left == 0 then return self:finish(c) end
     self:choose_target(c)
   elseif not self.target and self.decisions >= RESTED and self.listed then
     self:choose_target(c)
   elseif not self.target and self.decisions >= RESTED then
-    self.listed, self.is_listing = { {}, {}, {} }, true
+    self.listed, self.is_listing, self.earlier = { {}, {}, {} }, true, 0
   end
 end
 
@@ -106,10 +111,15 @@ function Cuts:list_point(c, e, point)
   elseif e.call == "write" and (c.args.lose == "" or c.args.lose == "torn") then
     rank = TEAR
   end
-  table.insert(self.listed[rank], point)
+  if self.trail:get_earlier(point) then self.earlier = self.earlier + 1 end
+  if not self.trail:is_wanted(point) then return end
+  for _ = 1, self.trail.is_aimed and self.trail.ROUNDS or 1 do
+    table.insert(self.listed[rank], point)
+  end
 end
 
 function Cuts:cut_power(c)
+  self.trail:begin(c, self.target)
   for _, id in ipairs(self.victims) do
     c:power_off(id, self.is_tear and "torn" or c.args.lose)
   end

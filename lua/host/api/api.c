@@ -37,6 +37,7 @@ const char *tc_api_scope_title(enum tc_api_scope scope)
         [TC_API_SUITE] = "a suite file, for 'turncoat gate': return suite \"name\" { … }",
         [TC_API_ENTRY] =
             "an entry of `scenarios` in a suite (set these keys on the suite itself to give all entries a default)",
+        [TC_API_KNOWN] = "the file of a known finding: finding { … }",
         [TC_API_QUARANTINE] = "an entry of a quarantine file: return quarantine { { … }, … }",
         [TC_API_PROTOCOL] = "a protocol file: return protocol \"name\" { … }",
         [TC_API_SAYING] = "an entry of `says` in a protocol file: propose { … }, vote(\"prepare\", { … }), …",

@@ -29,6 +29,7 @@ enum tc_api_scope {
     TC_API_SWEEP,
     TC_API_SUITE,
     TC_API_ENTRY,
+    TC_API_KNOWN,
     TC_API_QUARANTINE,
     TC_API_PROTOCOL,
     TC_API_SAYING,

@@ -4,13 +4,18 @@
 #define STEPS_MAX  UINT64_C(1000000) /* a configuration file needs few steps */
 #define MEMORY_MAX ((size_t)16 << 20)
 
-int tc_config_run(struct tc_sandbox *box, struct tc_source *source, const char *lua_dir, const char *path,
-                  struct tc_error *err)
+int tc_config_open(struct tc_sandbox *box, struct tc_source *source, const char *lua_dir, const char *path,
+                   struct tc_error *err)
 {
     *box = (struct tc_sandbox){.source = source, .open_api = tc_overrides_open_api};
     int rc = tc_source_read(path, source, err);
-    if (!rc)
-        rc = tc_sandbox_open(box, STEPS_MAX, MEMORY_MAX, lua_dir, err);
+    return rc ? rc : tc_sandbox_open(box, STEPS_MAX, MEMORY_MAX, lua_dir, err);
+}
+
+int tc_config_run(struct tc_sandbox *box, struct tc_source *source, const char *lua_dir, const char *path,
+                  struct tc_error *err)
+{
+    int rc = tc_config_open(box, source, lua_dir, path, err);
     if (!rc)
         rc = tc_sandbox_run(box, source, err);
     /* An error in a configuration file is a usage error, unless the file exceeded its budget. */

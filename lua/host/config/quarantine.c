@@ -22,6 +22,17 @@ static bool is_date(const char *text)
            day >= 1 && day <= days[month - 1];
 }
 
+bool tc_read_date(struct tc_reader *r, int table, const char *key, char to[static 11])
+{
+    char text[64] = "";
+    if (!tc_read_string(r, table, "", key, text, sizeof text))
+        return false;
+    if (!is_date(text))
+        tc_read_fail(r, key, "%s: expected a date like \"2027-03-01\", found \"%s\"", key, text);
+    snprintf(to, 11, "%.10s", text);
+    return true;
+}
+
 static void read_needed(struct tc_reader *r, int table, const char *key, char *to, size_t size)
 {
     if (!tc_read_string(r, table, "", key, to, size) && !r->code)
@@ -44,14 +55,11 @@ static void read_entry(struct tc_reader *r, uint32_t number, struct tc_quarantin
     read_needed(r, entry, "case", e->name, sizeof e->name);
     read_needed(r, entry, "finding", e->finding, sizeof e->finding);
     read_needed(r, entry, "owner", e->owner, sizeof e->owner);
-    char expires[64] = "";
-    read_needed(r, entry, "expires", expires, sizeof expires);
+    if (!tc_read_date(r, entry, "expires", e->expires))
+        read_needed(r, entry, "expires", e->expires, sizeof e->expires);
     tc_read_string(r, entry, "", "reason", e->reason, sizeof e->reason);
-    if (!r->code && !is_date(expires))
-        tc_read_fail(r, "expires", "expires: expected a date like \"2027-03-01\", found \"%s\"", expires);
     if (!r->code && !e->owner[0])
         tc_read_fail(r, "owner", "owner: expected a person or a team, found \"\"");
-    memcpy(e->expires, expires, sizeof e->expires - 1);
     r->line = file_line;
 }
 

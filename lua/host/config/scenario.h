@@ -360,7 +360,7 @@ struct tc_scenario {
     struct tc_load load;
     struct tc_chain_load chain_load;    /* if it is given, it replaces the cluster's */
     char attack[TC_PATH_MAX];           /* name or path; "" none */
-    char args[TC_SCRIPT_ARGS_MAX][192]; /* name=value */
+    char args[TC_SCRIPT_ARGS_MAX][1024]; /* name=value */
     uint32_t arg_count;
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
     bool has_fixed_phases;  /* an attack or a file outside the library states them, so they do not follow the timers */

@@ -22,6 +22,9 @@ struct tc_reader {
  * frees the source in every case. TC_EUSAGE (a mistake in the file), TC_ENOT_FOUND, TC_EIO, TC_EMEMORY, TC_ELIMIT. */
 int tc_config_run(struct tc_sandbox *box, struct tc_source *source, const char *lua_dir, const char *path,
                   struct tc_error *err);
+/* The part of it that reads the file and opens the sandbox. A mistake in the file may also give TC_ESCRIPT. */
+int tc_config_open(struct tc_sandbox *box, struct tc_source *source, const char *lua_dir, const char *path,
+                   struct tc_error *err);
 /* Calls `function` protected, with the table on the stack at 1 and `job` as light userdata at 2. It sets L, source and
  * line of `reader`, whose error is then returned. */
 int tc_config_read(struct tc_sandbox *box, lua_CFunction function, struct tc_reader *reader, void *job,
@@ -58,6 +61,8 @@ bool tc_read_seconds(struct tc_reader *r, int table, const char *path, const cha
                      uint64_t *to_ns);
 bool tc_read_choice(struct tc_reader *r, int table, const char *path, const char *key, const char *const *words,
                     size_t count, int *to);
+/* quarantine.c: likewise for a date such as "2027-03-01". */
+bool tc_read_date(struct tc_reader *r, int table, const char *key, char to[static 11]);
 
 /* Pushes the table under `key` and returns true; nothing is pushed otherwise. */
 bool tc_read_table(struct tc_reader *r, int table, const char *path, const char *key, const char *expected);

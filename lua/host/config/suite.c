@@ -384,6 +384,15 @@ static void check_suite_keys(struct tc_reader *r)
     refuse_keys(r, 1, (const char *const[]){"map", NULL}, "a meaning only in", TC_SUITE_PROBE);
 }
 
+static bool read_flag(struct tc_reader *r, const char *key)
+{
+    if (lua_getfield(r->L, 1, key) != LUA_TNIL && !lua_isboolean(r->L, -1))
+        tc_read_mistake(r, key, "true or false", -1);
+    const bool value = lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+    return value;
+}
+
 /* Arguments: the table, the job. */
 static int read_suite(lua_State *L)
 {
@@ -399,10 +408,10 @@ static int read_suite(lua_State *L)
     tc_read_seconds(r, 1, "", "budget", 1, BUDGET_MAX_S, &s->budget_ns);
     tc_read_integer(r, 1, "", "repeats", 0, TC_SUITE_REPEATS_MAX, &repeats);
     s->repeats = (uint32_t)repeats;
-    if (lua_getfield(L, 1, "partial") != LUA_TNIL && !lua_isboolean(L, -1))
-        tc_read_mistake(r, "partial", "true or false", -1);
-    s->is_partial = lua_toboolean(L, -1);
-    lua_pop(L, 1);
+    s->is_partial = read_flag(r, "partial");
+    s->has_fresh_seeds = read_flag(r, "fresh_seeds");
+    if (tc_read_string(r, 1, "", "findings", s->findings, sizeof s->findings))
+        join_path(r, s->path, "findings", s->findings);
     if (tc_read_string(r, 1, "", "quarantine", s->quarantine, sizeof s->quarantine))
         resolve_path(r, s->path, "quarantine", s->quarantine);
     common = (struct tc_suite_entry){.seed_count = 1};

@@ -79,8 +79,10 @@ struct tc_suite {
     uint64_t budget_ns; /* 0 = no limit */
     uint32_t repeats;   /* of a run that missed its premise */
     char quarantine[TC_PATH_MAX];
-    bool is_partial;    /* what the protocol file or the cluster file does not suffice for fails no case */
-    bool is_overridden; /* an option replaced the world or cluster of all entries */
+    char findings[TC_PATH_MAX]; /* the directory of known findings, which may be missing; "": not given */
+    bool has_fresh_seeds;       /* the first seed is random */
+    bool is_partial;            /* what the protocol file or the cluster file does not suffice for fails no case */
+    bool is_overridden;         /* an option replaced the world or cluster of all entries */
     char notes[TC_SUITE_NOTES_MAX][512]; /* the parts of the suite that do not run, and why */
     uint32_t note_count;
 };
@@ -124,7 +126,7 @@ int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_
 /* A finding that does not fail the gate until a date. */
 struct tc_quarantine_entry {
     char name[TC_SUITE_CASE_MAX]; /* of the case */
-    char finding[128];            /* an oracle, or the metric of a threshold */
+    char finding[256];            /* an oracle, a finding's identity, or the metric of a threshold */
     char owner[128], reason[256];
     char expires[11]; /* "2027-03-01", the last day */
     uint32_t line;

@@ -1,6 +1,6 @@
 /* The functions that declare a file's kind: `attack`, `scenario`, `suite`, `protocol`, `model`, `cluster`,
- * `reference`, `quarantine`. Each returns its table, and records its kind, name, file and line for later error
- * messages. */
+ * `reference`, `quarantine`, `finding`. Each returns its table, and records its kind, name, file and line for later
+ * error messages. */
 #include "extend.h"
 #include "sandbox.h"
 
@@ -87,7 +87,7 @@ void tc_declare_push_metatable(lua_State *L, int env, const char *kind)
     lua_setfield(L, -2, "__call");
 }
 
-/* cluster { … }, reference { … }, quarantine { … }. Upvalue 1: the kind. */
+/* cluster { … }, reference { … }, quarantine { … }, finding { … }. Upvalue 1: the kind. */
 static int declare_table(lua_State *L)
 {
     struct tc_sandbox *box = tc_sandbox_of(L);
@@ -199,7 +199,7 @@ const struct tc_source *tc_declared_source(lua_State *L, int index, uint32_t *li
 void tc_declare_open(lua_State *L)
 {
     static const char *const named[] = {"attack", "scenario", "suite", "protocol", "model", NULL};
-    static const char *const plain[] = {"cluster", "reference", "quarantine", NULL};
+    static const char *const plain[] = {"cluster", "reference", "quarantine", "finding", NULL};
     tc_lua_new_weak(L);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &declared);
     lua_newtable(L);

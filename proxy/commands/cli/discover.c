@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 /* The cluster of the operand's port, or the only one. */
-static const struct tc_found_cluster *choose_cluster(const struct tc_arguments *a, const struct tc_found *found,
-                                                     struct tc_error *err)
+static const struct tc_discovered_cluster *choose_cluster(const struct tc_arguments *a,
+                                                          const struct tc_discovered *found, struct tc_error *err)
 {
     const char *port = a->operand_count ? a->operands[0] : NULL;
     char *end = NULL;
@@ -41,7 +41,8 @@ static const struct tc_found_cluster *choose_cluster(const struct tc_arguments *
             found->cluster_count, found->clusters[0].replicas[0].process.address.port);
         return NULL;
     }
-    const struct tc_found_cluster *chosen = port ? tc_found_by_port(found, (uint16_t)number) : found->clusters;
+    const struct tc_discovered_cluster *chosen =
+        port ? tc_discovered_by_port(found, (uint16_t)number) : found->clusters;
     if (!chosen)
         tc_error_set(err, TC_ENOT_FOUND, "no replica of a cluster listens on port %lu", number);
     return chosen;
@@ -64,7 +65,7 @@ static int write_new_file(const char *path, const struct tc_buf *text, struct tc
 }
 
 /* --intercept needs all replicas on this machine: all in networks of their own, or none. */
-static void print_next_step(const struct tc_found_cluster *cluster, const char *path, bool has_protocol)
+static void print_next_step(const struct tc_discovered_cluster *cluster, const char *path, bool has_protocol)
 {
     char word[2 * PATH_MAX] = "";
     size_t connections = 0, apart = 0;
@@ -88,7 +89,7 @@ static void print_next_step(const struct tc_found_cluster *cluster, const char *
 
 /* Writes the protocol file `name` from the cluster's traffic. 0; more if that tells too little; errors of tc_init_run.
  */
-static int learn_protocol(const struct tc_arguments *a, const struct tc_found_cluster *cluster, const char *folder,
+static int learn_protocol(const struct tc_arguments *a, const struct tc_discovered_cluster *cluster, const char *folder,
                           const char *name, struct tc_error *err)
 {
     json_t *root = json_pack("{s:s s:s s:[] s:[]}", "folder", folder, "name", name, "logs", "pids");
@@ -106,7 +107,8 @@ static int learn_protocol(const struct tc_arguments *a, const struct tc_found_cl
     return result;
 }
 
-static int write_cluster(const struct tc_arguments *a, const struct tc_found_cluster *cluster, struct tc_error *err)
+static int write_cluster(const struct tc_arguments *a, const struct tc_discovered_cluster *cluster,
+                         struct tc_error *err)
 {
     const char *path = a->values[TC_OPTION_WRITE];
     char parent[PATH_MAX], folder[PATH_MAX], name[PATH_MAX];
@@ -121,7 +123,7 @@ static int write_cluster(const struct tc_arguments *a, const struct tc_found_clu
     const int learning = is_known || access(path, F_OK) == 0 ? 1 : learn_protocol(a, cluster, folder, name, err);
     if (learning < 0)
         return learning;
-    tc_found_describe(cluster, folder, learning == 0 ? name : NULL, &text);
+    tc_discovered_describe(cluster, folder, learning == 0 ? name : NULL, &text);
     const int result = text.failed ? tc_error_set(err, TC_EMEMORY, "no memory for the cluster file")
                                    : write_new_file(path, &text, err);
     tc_buf_free(&text);
@@ -159,20 +161,20 @@ int tc_command_discover(const struct tc_arguments *a, struct tc_error *err)
 {
     if (tc_arguments_has(a, TC_OPTION_CLEAN))
         return clean(err);
-    struct tc_found found;
+    struct tc_discovered found;
     const bool writes = tc_arguments_has(a, TC_OPTION_WRITE);
-    const struct tc_found_cluster *cluster = NULL;
+    const struct tc_discovered_cluster *cluster = NULL;
     int result = tc_discover(&found, err);
     if (result == 0 && !a->operand_count)
-        tc_found_print(&found);
+        tc_discovered_print(&found);
     if (result == 0 && (writes || a->operand_count || !found.cluster_count)) {
         cluster = choose_cluster(a, &found, err);
         result = cluster ? 0 : err->code;
     }
     if (cluster && a->operand_count)
-        tc_found_print_cluster(cluster);
+        tc_discovered_print_cluster(cluster);
     if (cluster && writes)
         result = write_cluster(a, cluster, err);
-    tc_found_free(&found);
+    tc_discovered_free(&found);
     return result;
 }

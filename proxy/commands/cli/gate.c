@@ -1,17 +1,21 @@
 /* turncoat gate: reads the suite and the options, makes the runs, and prints and writes the result. */
 #define _GNU_SOURCE
 #include "command.h"
+#include "finding.h"
 #include "proxy/commands/gate/compare.h"
+#include "proxy/commands/gate/findings.h"
 
 #include "proxy/base/virtual.h"
 #include "proxy/commands/probe/map_file.h"
 #include "proxy/run/run.h"
 #include "reference/replica/bugs.h"
 #include "reports/ci/ci.h"
+#include "reports/failure.h"
 #include "reports/gate/document.h"
 #include "reports/out.h"
 #include "reports/screen.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +23,8 @@
 #include <unistd.h>
 
 #define FALLBACK_NOTE  "the runs are live, since virtual time is not available: %s"
-#define BASELINE_SEEDS 6 /* with fewer, no test can tell live runs from stored ones */
+#define GATES_PATH_MAX 340 /* bytes; the directories of trials lie below it */
+#define BASELINE_SEEDS 6   /* with fewer, no test can tell live runs from stored ones */
 
 /* Everything that a gate needs, too large for the stack. */
 struct parts {
@@ -28,7 +33,10 @@ struct parts {
     struct tc_suite_case *cases;
     struct tc_gate_request request;
     struct tc_gate_result result;
-    char program[512];
+    struct tc_gate_findings findings;
+    struct tc_finding_file *files;
+    uint32_t file_count;
+    char program[512], known[TC_SUBPATH_MAX], accept[TC_SHELL_LINE_MAX];
     struct tc_error no_virtual_time; /* why virtual cases run live; its code is 0 if none does */
 };
 
@@ -68,7 +76,8 @@ static int read_gate_options(const struct tc_arguments *a, struct parts *p, stru
     struct tc_gate_request *request = &p->request;
     const char *bug = a->values[TC_OPTION_BUG];
     uint64_t jobs;
-    int status = tc_arguments_u64(a, TC_OPTION_SEED, 1, &request->first_seed, err);
+    int status = p->suite.has_fresh_seeds ? tc_command_seed(a, &request->first_seed, err)
+                                          : tc_arguments_u64(a, TC_OPTION_SEED, 1, &request->first_seed, err);
     if (status == 0)
         status = tc_arguments_u64(a, TC_OPTION_JOBS, processors > 0 ? (uint64_t)processors : 1, &jobs, err);
     if (status == 0)
@@ -102,6 +111,8 @@ static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_
     for (uint32_t i = 0; !p->request.date && i < p->request.case_count; i++)
         if (p->cases[i].world->has_machines)
             p->request.date = tc_virtual_format_date(date_s, p->result.date);
+    if (p->findings.is_single && (p->findings.world ? p->findings.world : p->files->world)->has_machines)
+        p->request.date = tc_virtual_format_date(date_s, p->result.date);
     if (given && !p->request.date)
         return tc_error_set(err, TC_EUSAGE,
                             "--date expects virtual runs, and this suite has none: add --world virtual");
@@ -128,17 +139,26 @@ static int fall_back_to_live(const struct tc_arguments *a, struct parts *p, stru
     return 0;
 }
 
+/* OUT/gate-NAME, which has the gates of a suite. */
+static int name_gates(const struct tc_gate_request *request, char path[static TC_PATH_MAX], struct tc_error *err)
+{
+    char safe[TC_NAME_MAX];
+    tc_out_safe_name(request->suite->name, safe, sizeof safe);
+    if (snprintf(path, TC_PATH_MAX, "%s/gate-%s", request->out_dir, safe) >= GATES_PATH_MAX)
+        return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", request->out_dir);
+    return 0;
+}
+
 /* Makes OUT/gate-NAME/TIME-SEED, and the link `latest` to it. */
 static int make_gate_dir(const struct tc_gate_request *request, struct tc_gate_result *r, struct tc_error *err)
 {
-    char parent[512], link[600], safe[TC_NAME_MAX];
+    char parent[TC_PATH_MAX], link[600];
     struct tm utc;
     const time_t now = time(NULL);
     gmtime_r(&now, &utc);
     strftime(r->started, sizeof r->started, "%Y-%m-%dT%H:%M:%SZ", &utc);
-    tc_out_safe_name(r->name, safe, sizeof safe);
-    if (snprintf(parent, sizeof parent, "%s/gate-%s", request->out_dir, safe) >= (int)sizeof parent)
-        return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", request->out_dir);
+    if (name_gates(request, parent, err) < 0)
+        return TC_EUSAGE;
     snprintf(link, sizeof link, "%s/latest", parent);
     int status = tc_out_path(parent, err);
     if (status == 0)
@@ -162,6 +182,8 @@ static void print_gate_head(const struct parts *p)
     for (size_t i = 0; i < TC_WORLD_COUNT; i++)
         if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
             printf(" · %u %s", runs_in[i], tc_worlds[i].label);
+    if (p->suite.has_fresh_seeds)
+        printf(" · --seed 0x%" PRIx64, p->request.first_seed);
     printf("%s%s\n", p->request.date ? " · virtual date " : "", p->result.date);
     if (p->no_virtual_time.code)
         printf("warning   " FALLBACK_NOTE "\n", p->no_virtual_time.text);
@@ -230,19 +252,101 @@ static int check_maps(const struct tc_gate_request *request, struct tc_error *er
     return 0;
 }
 
+/* ---- known findings ---- */
+
+/* The directory beside the suite's file. The library's suites use that of the project in the current directory. */
+static void choose_findings_dir(const struct tc_arguments *a, struct parts *p)
+{
+    const struct tc_suite *suite = &p->suite;
+    const char *slash = strrchr(suite->path, '/');
+    char *dir = p->findings.dir;
+    if (suite->findings[0])
+        memcpy(dir, suite->findings, TC_PATH_MAX);
+    else if (suite->entry_count > 0 && suite->entries[0].line == 0)
+        snprintf(dir, TC_PATH_MAX, "%.500s/" TC_GATE_FINDINGS, suite->path);
+    else if (tc_script_is_path(a->operands[0]))
+        snprintf(dir, TC_PATH_MAX, "%.*s" TC_GATE_FINDINGS, slash ? (int)(slash - suite->path) + 1 : 0, suite->path);
+    else
+        snprintf(dir, TC_PATH_MAX, "%s" TC_GATE_FINDINGS, access("turncoat/.", F_OK) == 0 ? "turncoat/" : "");
+}
+
+/* A finding's file may be missing in an older commit, which git must not take for a bad one. */
+static bool names_finding(const char *path)
+{
+    return tc_finding_file_is(path) || (strstr(path, TC_GATE_FINDINGS "/") && access(path, F_OK) != 0);
+}
+
+/* The file of a finding stands for a suite without cases. */
+static int load_single(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    uint64_t passes;
+    const char *world = a->values[TC_OPTION_WORLD];
+    if (tc_arguments_u64(a, TC_OPTION_RUNS, 0, &passes, err) < 0 ||
+        (world && tc_world_parse(world, &p->findings.world, err) < 0))
+        return TC_EUSAGE;
+    if (passes > TC_FINDING_RUNS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "--runs expects at most %d", TC_FINDING_RUNS_MAX);
+    if (tc_arguments_has(a, TC_OPTION_ACCEPT) || tc_arguments_has(a, TC_OPTION_BASELINE))
+        return tc_error_set(err, TC_EUSAGE, "--accept and --baseline need a suite, and not the file of a finding");
+    p->findings.passes_asked = (uint32_t)passes;
+    snprintf(p->suite.name, sizeof p->suite.name, "finding");
+    snprintf(p->suite.findings, sizeof p->suite.findings, ".");
+    p->files = calloc(1, sizeof *p->files);
+    if (!p->files)
+        return tc_error_set(err, TC_EMEMORY, "out of memory");
+    p->file_count = 1;
+    return tc_finding_file_load(tc_command_lua_dir(a), a->operands[0], p->files, err);
+}
+
+static int load_findings(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    const char *lua_dir = tc_command_lua_dir(a);
+    int status =
+        p->findings.is_single ? 0 : tc_finding_files_load(lua_dir, p->findings.dir, &p->files, &p->file_count, err);
+    for (uint32_t i = 0; status == 0 && i < p->file_count; i++)
+        status = tc_command_check_finding(lua_dir, &p->files[i], err);
+    p->findings.cluster = a->values[TC_OPTION_CLUSTER];
+    tc_shell_line(p->accept, sizeof p->accept, "gate", a->operands[0]);
+    if (tc_arguments_has(a, TC_OPTION_OUT))
+        tc_shell_option(p->accept, sizeof p->accept, "out", p->request.out_dir);
+    return status < 0 ? status : tc_gate_track(&p->request, p->files, p->file_count, &p->result, err);
+}
+
+/* ---- the command ---- */
+
+static int load_suite(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    p->request = (struct tc_gate_request){.suite = &p->suite,
+                                          .quarantine = &p->quarantine,
+                                          .findings = &p->findings,
+                                          .known = p->known,
+                                          .accept = p->accept,
+                                          .program = p->program};
+    p->result.is_single = p->findings.is_single = names_finding(a->operands[0]);
+    int status = p->findings.is_single ? load_single(a, p, err)
+                                       : tc_suite_load(tc_command_lua_dir(a), a->operands[0], &p->suite, err);
+    if (status < 0)
+        return status;
+    choose_findings_dir(a, p);
+    status = apply_suite_options(a, &p->suite, err);
+    return status < 0 ? status : read_gate_options(a, p, err);
+}
+
+static int accept_findings(const struct tc_arguments *a, const struct parts *p, struct tc_error *err)
+{
+    char gates[TC_PATH_MAX];
+    const int status = name_gates(&p->request, gates, err);
+    return status < 0 ? status : tc_command_accept(a, gates, p->findings.dir, err);
+}
+
 static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
     const char *lua_dir = tc_command_lua_dir(a);
     struct tc_gate_request *request = &p->request;
-    *request = (struct tc_gate_request){.suite = &p->suite, .quarantine = &p->quarantine, .program = p->program};
-    int status = tc_suite_load(lua_dir, a->operands[0], &p->suite, err);
-    if (status == 0)
-        status = apply_suite_options(a, &p->suite, err);
-    if (status == 0)
-        status = read_gate_options(a, p, err);
-    if (status == 0 && p->suite.quarantine[0])
+    int status = 0;
+    if (p->suite.quarantine[0])
         status = tc_quarantine_load(lua_dir, p->suite.quarantine, &p->quarantine, err);
-    if (status == 0)
+    if (status == 0 && !p->findings.is_single)
         status = tc_suite_cases(&p->suite, lua_dir, &p->cases, &request->case_count, err);
     if (status == 0)
         status = choose_date(a, p, err);
@@ -257,10 +361,12 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
     request->cases = p->cases;
     snprintf(p->result.name, sizeof p->result.name, "%s", p->suite.name);
     p->result.command = a->line;
+    p->result.seed = request->first_seed;
     if ((status = tc_gate_check(request, err)) < 0 || (status = check_maps(request, err)) < 0 ||
-        (status = make_gate_dir(request, &p->result, err)) < 0)
+        (status = load_findings(a, p, err)) < 0 || (status = make_gate_dir(request, &p->result, err)) < 0)
         return status;
-    if (!tc_arguments_has(a, TC_OPTION_QUIET))
+    snprintf(p->known, sizeof p->known, "%s/" TC_GATE_KNOWN_FILE, p->result.dir);
+    if (!tc_arguments_has(a, TC_OPTION_QUIET) && !p->findings.is_single)
         print_gate_head(p);
     status = tc_gate(request, &p->result, err);
     if (status < 0 && p->result.run_count == 0) /* the plan is incomplete, for example because an image is missing */
@@ -274,12 +380,20 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
 int tc_command_gate(const struct tc_arguments *a, struct tc_error *err)
 {
     static struct parts parts;
-    if (a->operand_count != 1)
+    if (a->operand_count < 1 || a->operand_count > 1u + tc_arguments_has(a, TC_OPTION_ACCEPT))
         return tc_error_set(
             err, TC_EUSAGE,
             "'turncoat gate' needs one suite: a file, a directory of scenarios, or a name from 'turncoat "
             "list suites'");
-    const int status = run_gate(a, &parts, err);
+    int status = load_suite(a, &parts, err);
+    if (status == 0)
+        status = tc_arguments_has(a, TC_OPTION_ACCEPT) ? accept_findings(a, &parts, err) : run_gate(a, &parts, err);
+    if (status < 0 && parts.findings.is_single) { /* any other code would tell git that the commit is bad */
+        tc_failure_print(err->text);
+        status = TC_GATE_CANNOT_TELL;
+    }
+    tc_gate_findings_free(&parts.findings);
+    free(parts.files);
     tc_gate_result_free(&parts.result);
     free(parts.cases);
     tc_suite_free(&parts.suite);

@@ -83,6 +83,7 @@ static bool print_scopes_of(const char *name)
         {"handlers", TC_API_HANDLER, TC_API_HANDLER},
         {"suite", TC_API_SUITE, TC_API_ENTRY},
         {"questions", TC_API_PROBE, TC_API_QUESTION},
+        {"known-finding", TC_API_KNOWN, TC_API_KNOWN},
         {"quarantine", TC_API_QUARANTINE, TC_API_QUARANTINE},
         {"verdicts", TC_API_VERDICT, TC_API_VERDICT},
         {"message", TC_API_MESSAGE, TC_API_MESSAGE},

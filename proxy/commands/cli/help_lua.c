@@ -40,6 +40,7 @@ static const struct {
     [TC_API_SWEEP] = {"Sweep", true},
     [TC_API_SUITE] = {"Suite: turncoat.Entry", true}, /* what holds for all entries may stand in the suite */
     [TC_API_ENTRY] = {"Entry", true},
+    [TC_API_KNOWN] = {"KnownFinding", true},
     [TC_API_QUARANTINE] = {"Quarantined", true},
     [TC_API_PROTOCOL] = {"Protocol", true},
     [TC_API_SAYING] = {"Saying", true},
@@ -136,6 +137,7 @@ static const struct pair declared_globals[] = {
               "---@overload fun(name: string): fun(probe: turncoat.Probe): table\nprobe = {}"},
     {"any", "---@param premises table\n---@return table\nfunction any(premises) end\nall = any"},
     {"function", "---@alias turncoat.Predicate fun(m: table, step: table): boolean?"}, /* a premise, and no global */
+    {"finding", "---@param facts turncoat.KnownFinding\n---@return table\nfunction finding(facts) end"},
     {"quarantine", "---@param list turncoat.Quarantined[]\n---@return table\nfunction quarantine(list) end"},
     {"cluster", "---@param cluster turncoat.Cluster\n---@return turncoat.Cluster\nfunction cluster(cluster) end"},
     {"reference", "---@param cluster turncoat.Cluster\n---@return turncoat.Cluster\nfunction reference(cluster) end"},

@@ -178,7 +178,7 @@ static void write_hunt_command(const struct tc_arguments *a, const struct tc_run
 {
     static const enum tc_option_id repeated[] = {TC_OPTION_STRATEGY,   TC_OPTION_RUNS,      TC_OPTION_BUDGET,
                                                  TC_OPTION_SHARD,      TC_OPTION_DECISIONS, TC_OPTION_STOP_AFTER,
-                                                 TC_OPTION_KEEP_GOING, TC_OPTION_CORPUS};
+                                                 TC_OPTION_KEEP_GOING, TC_OPTION_CORPUS,    TC_OPTION_KNOWN};
     char seed[24], *line = request->repeat;
     snprintf(line, sizeof request->repeat, "turncoat hunt");
     if (a->operand_count > 0)

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "command.h"
 #include "commit.h"
+#include "finding.h"
 #include "score.h"
 #include "sweep.h"
 
@@ -121,6 +122,8 @@ int main(int argc, char **argv)
         tc_help_command(arguments.command);
         return 0;
     }
+    if (result == 0)
+        result = tc_command_read_findings(argc, argv, &arguments, &err);
     if (result == 0)
         result = tc_command_add_setup(&arguments, &err);
     if (result == 0)

@@ -110,8 +110,9 @@ static int add_value(int option, const char *value, const char **list, size_t *c
 
 static int add_name(struct tc_arguments *out, int option, const char *value, struct tc_error *err)
 {
-    char *list = option == TC_OPTION_REQUIRE ? out->required : option == TC_OPTION_ASK ? out->asked : out->waived;
-    const size_t used = strlen(list), size = option == TC_OPTION_ASK ? TC_OPTION_ASKED_MAX : TC_OPTION_NAMES_MAX;
+    const bool is_long = option == TC_OPTION_ASK || option == TC_OPTION_ACCEPT;
+    char *list = option == TC_OPTION_REQUIRE ? out->required : is_long ? out->asked : out->waived;
+    const size_t used = strlen(list), size = is_long ? TC_OPTION_ASKED_MAX : TC_OPTION_NAMES_MAX;
     if (!*value || used + 1 + strlen(value) >= size)
         return tc_error_set(err, TC_EUSAGE, "--%s expects names of at most %zu bytes together, found '%.80s'",
                             tc_options[option].name, size - 2, value);
@@ -148,7 +149,8 @@ static int parse_option(struct tc_arguments *out, int argc, char *const *argv, i
     if (option == TC_OPTION_COLOR && strcmp(value, "auto") != 0 && strcmp(value, "always") != 0 &&
         strcmp(value, "never") != 0)
         return tc_error_set(err, TC_EUSAGE, "--color expects auto, always or never, found '%s'", value);
-    if (option == TC_OPTION_REQUIRE || option == TC_OPTION_WAIVE || option == TC_OPTION_ASK)
+    if (option == TC_OPTION_REQUIRE || option == TC_OPTION_WAIVE || option == TC_OPTION_ASK ||
+        option == TC_OPTION_ACCEPT)
         return add_name(out, option, value, err);
     if (option == TC_OPTION_ARG)
         return add_value(option, value, out->args, &out->arg_count, TC_OPTION_ARGS_MAX, err);

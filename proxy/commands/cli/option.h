@@ -61,7 +61,7 @@ struct tc_arguments {
     size_t listed_count;
     /* `values` of --require and --waive point here: all that were given, with commas between them */
     char required[TC_OPTION_NAMES_MAX], waived[TC_OPTION_NAMES_MAX];
-    char asked[TC_OPTION_ASKED_MAX]; /* likewise for --ask */
+    char asked[TC_OPTION_ASKED_MAX]; /* likewise for --ask of a probe, and --accept of a gate */
     const char *operands[TC_OPERANDS_MAX];
     size_t operand_count;
     char line[TC_SHELL_LINE_MAX]; /* the whole line, quoted for a shell */

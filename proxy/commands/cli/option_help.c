@@ -22,6 +22,7 @@ static const struct {
     {69, "the cluster is unreachable, or a port is in use"},
     {70, "turncoat or a script had an error"},
     {77, "not tested: a secret key or a permission is missing"},
+    {125, "a gate cannot tell whether this build has the one finding that it was given"},
     {130, "interrupted (the report is still written)"},
 };
 

@@ -43,7 +43,8 @@ struct parts {
     char before[24], seed_text[24], date[TC_VIRTUAL_DATE_SIZE], repeat_with[TC_SHELL_LINE_MAX];
 };
 
-/* The options that runs and the line that repeats a question get as they were given. */
+/* The options that runs and the line that repeats a question get as they were given. Runs do not get --known,
+ * because they must be the same with and without it. */
 static const enum tc_option_id passed_options[] = {
     TC_OPTION_CLUSTER, TC_OPTION_PROTOCOL, TC_OPTION_BUG,   TC_OPTION_REPLICAS,  TC_OPTION_CLIENTS, TC_OPTION_PROGRAM,
     TC_OPTION_BEFORE,  TC_OPTION_AFTER,    TC_OPTION_WAIVE, TC_OPTION_INTERCEPT, TC_OPTION_POLL,    TC_OPTION_LUA_DIR};
@@ -158,6 +159,7 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
                                   .dir = p->dir,
                                   .repeat_with = p->repeat_with,
                                   .waived = tc_arguments_text(a, TC_OPTION_WAIVE, ""),
+                                  .required = tc_arguments_text(a, TC_OPTION_REQUIRE, ""),
                                   .can_renew = tc_command_can_renew(a, &p->scenario.cluster),
                                   .keeps_runs = tc_arguments_has(a, TC_OPTION_VERBOSE),
                                   .shows_findings = !tc_arguments_has(a, TC_OPTION_QUIET),
@@ -338,11 +340,14 @@ int tc_command_probe(const struct tc_arguments *a, struct tc_error *err)
     if (status == 0 && (a->operand_count == 0 || parts.map.probe_count > 0))
         status = tc_probe_plan(lua_dir, &parts.scenario, parts.map.probes, parts.map.probe_count,
                                tc_arguments_text(a, TC_OPTION_ASK, ""), &parts.plan, err);
+    if (status == 0)
+        status = tc_probe_check_names(&parts.plan, "require", tc_arguments_text(a, TC_OPTION_REQUIRE, ""), err);
     if (status == 0 && tc_arguments_has(a, TC_OPTION_LIST))
         print_questions(&parts.plan);
     else if (status == 0)
         status = ask_questions(a, &parts, err);
     json_decref(parts.map.base);
+    json_decref(parts.map.part);
     tc_probe_plan_free(&parts.plan);
     return status;
 }

@@ -4,6 +4,7 @@
 #include "proxy/base/shell.h"
 #include "proxy/commands/gate/gate.h"
 #include "proxy/commands/probe/map_file.h"
+#include "reports/findings/known.h"
 #include "reports/gate/untested.h"
 
 #include <stdio.h>
@@ -24,8 +25,11 @@ static void name_default_file(const struct tc_arguments *a, char file[static TC_
 static int choose_file(const struct tc_arguments *a, struct tc_probe_map *map, struct tc_error *err)
 {
     const char *given = a->values[TC_OPTION_BASELINE];
-    const bool has_no_file = tc_arguments_has(a, TC_OPTION_AGAINST) || (given && strcmp(given, "none") == 0);
+    const bool has_no_file =
+        tc_arguments_has(a, TC_OPTION_AGAINST) || (given ? strcmp(given, "none") == 0 : map->part != NULL);
     const bool is_selective = a->operand_count > 0 || tc_arguments_has(a, TC_OPTION_ASK);
+    if (map->part && tc_arguments_has(a, TC_OPTION_UPDATE))
+        return tc_error_set(err, TC_EUSAGE, "--update writes the whole map, so it cannot be combined with --ask");
     if (has_no_file && tc_arguments_has(a, TC_OPTION_UPDATE))
         return tc_error_set(err, TC_EUSAGE,
                             "--update writes the map's file, and --against and --baseline none use none");
@@ -68,10 +72,13 @@ int tc_probe_map_open(const struct tc_arguments *a, const struct tc_cluster_spec
             map->probes[map->probe_count++] = a->operands[i];
     map->is_demanded = map->probe_count < a->operand_count || tc_arguments_has(a, TC_OPTION_UPDATE) ||
                        tc_arguments_has(a, TC_OPTION_AGAINST);
-    int status = choose_file(a, map, err);
+    const char *asked = a->operand_count > 0 && map->probe_count == 0 ? a->values[TC_OPTION_ASK] : NULL;
+    int status = asked ? tc_map_parse_part(asked, &map->part, err) : 0;
+    if (status == 0)
+        status = choose_file(a, map, err);
     if (status == 0 && map->file[0])
         status = tc_map_read(map->file, spec->protocol, spec->cluster.n, &map->base, err);
-    if (status < 0 && status != TC_ENOT_FOUND)
+    if (status < 0 && (status != TC_ENOT_FOUND || map->part))
         return status;
     *err = (struct tc_error){0};
     map->is_wanted = map->is_demanded || map->base;
@@ -103,6 +110,11 @@ int tc_probe_map_ask(const struct tc_arguments *a, const struct tc_probe_map *ma
         tc_json_set(reactions, "file", tc_json_text(map->file));
         set_update_command(a, map, reactions);
     }
+    if (map->part)
+        tc_json_set(reactions, "part", tc_json_text(a->values[TC_OPTION_ASK]));
+    request.part = map->part;
+    request.base_option = map->base ? "baseline" : "against";
+    request.base_path = map->base ? map->file : a->values[TC_OPTION_AGAINST];
     int ended = 0;
     if (tc_arguments_has(a, TC_OPTION_AGAINST)) {
         struct tc_map_request other = request;
@@ -130,15 +142,37 @@ static bool has_variants(const json_t *cells)
     return false;
 }
 
+/* Counts the findings that fail the probe, without the changes. Sets *unknown to how many of them --known lacks. */
+static uint32_t count_findings(const json_t *result, uint32_t *unknown)
+{
+    struct tc_found_list list = {0};
+    uint32_t count = 0;
+    tc_found_of_probe(result, "", &list);
+    *unknown = list.is_incomplete;
+    for (uint32_t i = 0; i < list.count; i++) {
+        const char *id = tc_buf_get(&list.items[i].id);
+        if (!tc_found_fails(&list.items[i]) || strncmp(id, TC_FOUND_CHANGED, strlen(TC_FOUND_CHANGED)) == 0)
+            continue;
+        count++;
+        *unknown += !tc_known_has(id);
+    }
+    tc_found_list_free(&list);
+    return count;
+}
+
 int tc_probe_map_write(const struct tc_arguments *a, const struct tc_probe_map *map, const struct tc_cluster_spec *spec,
                        json_t *result, struct tc_error *err)
 {
-    const bool is_first = !map->base && tc_arguments_has(a, TC_OPTION_BASELINE) && !tc_probe_has_findings(result);
+    uint32_t unknown;
+    const bool is_provisional = count_findings(result, &unknown) > 0;
+    const bool is_first = !map->base && tc_arguments_has(a, TC_OPTION_BASELINE) && unknown == 0;
     json_t *reactions = json_object_get(result, "reactions");
     json_t *cells = tc_map_list_kept(json_object_get(reactions, "cells"));
     int status = 0;
     /* A map without a variant would pass every later build. */
     if (map->file[0] && has_variants(cells) && (is_first || tc_arguments_has(a, TC_OPTION_UPDATE))) {
+        tc_json_set(json_array_get(cells, 0), "provisional", json_boolean(is_provisional));
+        tc_json_set(reactions, "provisional", json_boolean(is_provisional));
         status = tc_map_write(map->file, spec->protocol, spec->cluster.n, cells, err);
         tc_json_set(reactions, "written", json_boolean(status == 0));
     }

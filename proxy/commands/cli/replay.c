@@ -2,7 +2,10 @@
 #define _GNU_SOURCE
 #include "command.h"
 #include "proxy/commands/gate/prune.h"
+#include "proxy/commands/hunt/hunt.h"
 #include "proxy/commands/hunt/shrink.h"
+#include "proxy/run/checkout.h"
+#include "proxy/run/dump.h"
 #include "proxy/run/repetition.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"
@@ -19,6 +22,8 @@
 
 #define CHANGED_MAX 320
 
+static struct tc_checkout checkout;
+
 /* A run directory stands for its decisions file. The result is the operand, or static. */
 static const char *find_recording(const char *operand)
 {
@@ -30,10 +35,22 @@ static const char *find_recording(const char *operand)
     return path;
 }
 
-static int read_recording(const char *path, struct tc_decisions *out, struct tc_error *err)
+/* Reads the recording, with the paths of the user's checkout. */
+static int read_recording(const struct tc_arguments *a, const char *path, struct tc_decisions *out,
+                          struct tc_error *err)
 {
-    const int status = tc_decisions_read(path, out, err);
-    return status < 0 && access(path, F_OK) != 0 ? tc_gate_explain_pruned(path, status, err) : status;
+    struct tc_buf then = {0};
+    int status = tc_decisions_read(path, out, err);
+    if (status < 0)
+        return access(path, F_OK) != 0 ? tc_gate_explain_pruned(path, status, err) : status;
+    status = tc_checkout_relocate(path, a->values[TC_OPTION_CLUSTER], tc_command_lua_dir(a), out, &checkout, err);
+    tc_buf_escape(&then, TC_ESCAPE_TERMINAL, checkout.then);
+    if (status == 0 && tc_checkout_has_moved(&checkout))
+        printf("checkout  %s, in place of the recorded %s\n", checkout.now, tc_buf_get(&then));
+    else if (status == 0 && checkout.then[0] && !tc_arguments_has(a, TC_OPTION_QUIET))
+        printf("checkout  %s, as recorded\n", tc_buf_get(&then));
+    tc_buf_free(&then);
+    return status;
 }
 
 /* Restores the options of the recorded run, as if `turncoat run` had received them. Values point into the header. */
@@ -117,6 +134,16 @@ static bool has_former_fault(const struct tc_tape *tape)
     return false;
 }
 
+/* Gives the nodes the variables of the recording. TC_EINTERRUPTED. */
+static int restore_environment(const struct tc_virtual *recorded, struct tc_run_request *request, struct tc_error *err)
+{
+    request->variables = recorded->variables;
+    const int status = request->world->has_machines ? tc_checkout_restore_environment(&checkout, recorded, request) : 0;
+    if (status > 0 && !request->quiet)
+        printf("variables as in the recording's environment.txt\n");
+    return status < 0 ? tc_error_set(err, status, "interrupted") : 0;
+}
+
 /* Restores the scenario of a decisions file, and a request that repeats the run. `a` belongs to the command that reads
  * the file. TC_EUSAGE: recorded by another version or with another protocol; errors of tc_scenario_load,
  * tc_command_apply and tc_command_request. */
@@ -159,12 +186,16 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     request->replay = &decisions->tape;
     request->lengths = &decisions->end;
     request->has_claims = h->has_claims;
-    if (decisions->end.virtual_record && !tc_arguments_has(a, TC_OPTION_PROGRAM)) /* another one may need more */
-        request->variables = decisions->end.virtual_record->variables;
     /* Another build may send other values, for which only the script itself can sign. */
     if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy && !has_former_fault(&decisions->tape))
         request->replay = NULL;
-    return tc_command_apply_virtual(&then, request, err);
+    status = tc_command_apply_virtual(&then, request, err);
+    if (status == 0)
+        status = tc_dump_check(a->values[TC_OPTION_DUMP], request, err);
+    /* Another program may need more variables. */
+    if (status == 0 && decisions->end.virtual_record && !tc_arguments_has(a, TC_OPTION_PROGRAM))
+        status = restore_environment(decisions->end.virtual_record, request, err);
+    return status;
 }
 
 /* ---- comparing the two runs ---- */
@@ -232,14 +263,16 @@ static int check_repetition(const char *path, const struct tc_decisions *recorde
 
 /* Prints how a replay in virtual time compares, and returns the exit code. A pass of the same programs that did not
  * repeat a failed run shows no fix. */
-static int explain_repetition(const struct tc_arguments *a, const struct tc_decisions *recorded,
-                              const struct tc_run_result *result, const char *changed)
+static int explain_repetition(const struct tc_decisions *recorded, const struct tc_run_result *result,
+                              const char *changed)
 {
-    char dir[1100];
-    const char *path = a->operands[0], *slash = strrchr(path, '/');
     struct tc_buf text = {0};
-    snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
-    const struct tc_repetition repetition = {&recorded->end, &result->end, dir, result->dir, *changed != '\0'};
+    const struct tc_repetition repetition = {.then = &recorded->end,
+                                             .now = &result->end,
+                                             .then_dir = checkout.folder,
+                                             .now_dir = result->dir,
+                                             .is_attack_changed = *changed != '\0',
+                                             .has_moved = tc_checkout_has_moved(&checkout)};
     const bool is_unexplained = tc_repetition_explain(&repetition, &text) == TC_REPETITION_DIFFERENT &&
                                 result->exit_code == 0 && recorded->end.exit_code != 0;
     printf("%s%s", tc_buf_get(&text),
@@ -281,7 +314,7 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
                             "'turncoat replay' needs one file: decisions.jsonl of a simulated or virtual run, or "
                             "shrunk.jsonl of a hunt");
     const char *path = find_recording(a->operands[0]);
-    int status = read_recording(path, &decisions, err);
+    int status = read_recording(a, path, &decisions, err);
     if (status == 0)
         status = replace_program(a, &decisions.header, err);
     if (status == 0)
@@ -292,6 +325,8 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
             tc_shell_option(repeat, sizeof repeat, "world", request.world->name);
         if (tc_arguments_has(a, TC_OPTION_PROGRAM))
             tc_shell_option(repeat, sizeof repeat, "program", a->values[TC_OPTION_PROGRAM]);
+        if (tc_arguments_has(a, TC_OPTION_CLUSTER))
+            tc_shell_option(repeat, sizeof repeat, "cluster", a->values[TC_OPTION_CLUSTER]);
         request.repeat = repeat;
         status = tc_run(&request, &result, err);
     }
@@ -300,7 +335,7 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
     const bool is_compared =
         status == 0 && tc_run_is_in_recorded_world(&request) && !decisions.cut && result.exit_code != 130;
     if (is_compared && decisions.end.virtual_record && result.end.virtual_record)
-        result.exit_code = explain_repetition(a, &decisions, &result, changed);
+        result.exit_code = explain_repetition(&decisions, &result, changed);
     else if (is_compared)
         status = check_repetition(path, &decisions, &result, changed, err);
     else if (status == 0 && !request.replay)
@@ -309,6 +344,8 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
     else if (status == 0)
         printf("replayed  %u of %u faults matched the message that they name%s\n", result.replay_matched,
                result.replay_wanted, decisions.cut ? "; the recording is incomplete, so a pass proves nothing" : "");
+    if (status == 0)
+        tc_dump_finding(a->values[TC_OPTION_DUMP], &request, &result);
     tc_decisions_free(&decisions);
     return status < 0 ? status : decisions.cut && result.exit_code == 0 ? 3 : result.exit_code;
 }
@@ -371,10 +408,10 @@ static int store_smallest_run(const char *path, struct tc_run_request *request, 
         snprintf(note, sizeof note, "shrunk from %u faults to 0: no fault is needed, it also occurs without one",
                  decisions->tape.choice_count);
     else
-        snprintf(
-            note, sizeof note, "shrunk from %u faults to %u%s%s%s; %s", decisions->tape.choice_count,
-            shrunk->result.kept, shrunk->result.minimal ? "" : " (perhaps not minimal: the limit of runs was reached)",
-            shrunk->first_bad[0] ? "; first fault kept " : "", shrunk->first_bad, tc_hunt_cause_name(shrunk->cause));
+        snprintf(note, sizeof note, "shrunk from %u faults to %u%s%s%s; %s", decisions->tape.choice_count,
+                 shrunk->result.kept, shrunk->result.minimal ? "" : " (perhaps not minimal: shrinking ended early)",
+                 shrunk->first_bad[0] ? "; first fault kept " : "", shrunk->first_bad,
+                 tc_hunt_cause_name(shrunk->cause));
     request->left_out = shrunk->left_out;
     request->repeat = repeat;
     request->repeats[0] = whole;
@@ -403,17 +440,22 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
             err, TC_EUSAGE,
             "'turncoat shrink' needs one file: decisions.jsonl of a simulated or virtual run that was violated");
     const char *path = find_recording(a->operands[0]);
-    int status = read_recording(path, &decisions, err);
+    int status = read_recording(a, path, &decisions, err);
     if (status == 0)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
+    tc_hunt_catch_interrupts();
     if (status == 0)
         status = request.world->has_processes ? shrink_virtual_run(&decisions, &request, &shrunk, err)
                                               : shrink_simulated_run(&decisions, &request, &shrunk, err);
+    if (status == 0 && !shrunk.fails && tc_hunt_interrupted())
+        status = tc_error_set(err, TC_EINTERRUPTED, "interrupted");
     if (status == 0 && !shrunk.fails)
         status = tc_error_set(err, TC_EUSAGE, "%s: expected a run with a violation, found none (%s%s)", path,
                               decisions.cut ? "the run was killed" : decisions.end.verdict, changed);
     if (status == 0)
         status = store_smallest_run(path, &request, &decisions, &shrunk, &result, err);
+    if (tc_hunt_interrupted())
+        result.exit_code = tc_error_exit(TC_EINTERRUPTED);
     free(shrunk.left_out);
     tc_decisions_free(&decisions);
     return status < 0 ? status : result.exit_code;

@@ -11,6 +11,7 @@
 #include "sweep.h"
 
 #include "proxy/protocol/registry/registry.h"
+#include "proxy/run/dump.h"
 #include "proxy/run/repeat.h"
 #include "reports/ci/ci.h"
 
@@ -405,7 +406,7 @@ static void handle_stop(int number)
 }
 
 /* Executes the run `times` times, or until it is interrupted, and prints the tally of more than one. */
-static int repeat_runs(struct tc_run_request *request, uint64_t times, struct tc_error *err)
+static int repeat_runs(struct tc_run_request *request, uint64_t times, const char *dump, struct tc_error *err)
 {
     /* A run handles signals itself. This handler is for signals that arrive between two runs, while a report is
      * written. It is not installed for a single run, nor for a sweep, which has no handler of its own and ends at once.
@@ -425,6 +426,7 @@ static int repeat_runs(struct tc_run_request *request, uint64_t times, struct tc
         result = swept ? tc_run_sweep(request, &outcome, err) : tc_run(request, &outcome, err);
         if (result < 0)
             break;
+        tc_dump_finding(dump, request, &outcome);
         tc_run_tally_add(&tally, outcome.exit_code, request->seed);
         if (!request->dir) /* else the run is part of something that shows its runs itself */
             tc_ci_add_run(&ci, outcome.dir);
@@ -456,6 +458,7 @@ int tc_command_run(const struct tc_arguments *a, struct tc_error *err)
         return tc_command_sweep(a, err);
     if ((result = tc_command_check_measures(a, &scenario, err)) < 0 ||
         (result = tc_command_request(a, &scenario, &request, err)) < 0 ||
+        (result = tc_dump_check(a->values[TC_OPTION_DUMP], &request, err)) < 0 ||
         (result = tc_arguments_u64(a, TC_OPTION_TIMES, 1, &times, err)) < 0)
         return result;
     if (times < 1)
@@ -466,7 +469,7 @@ int tc_command_run(const struct tc_arguments *a, struct tc_error *err)
         return tc_run_dry(&request, err);
     tc_command_header(a, a->operands[0], &header);
     request.header = &header;
-    return repeat_runs(&request, times, err);
+    return repeat_runs(&request, times, a->values[TC_OPTION_DUMP], err);
 }
 
 /* One run of the demo. TC_EINTERNAL if its exit code is not the expected one. */

@@ -19,7 +19,7 @@ static void add_path(struct tc_buf *t, const char *name, const char *path, const
 }
 
 /* One file for several replicas cannot be read: its lines do not say whose they are. */
-static bool has_own_log(const struct tc_found_cluster *cluster, size_t replica)
+static bool has_own_log(const struct tc_discovered_cluster *cluster, size_t replica)
 {
     for (size_t i = 0; i < cluster->replica_count; i++)
         if (i != replica && strcmp(cluster->replicas[i].program.log, cluster->replicas[replica].program.log) == 0)
@@ -27,10 +27,10 @@ static bool has_own_log(const struct tc_found_cluster *cluster, size_t replica)
     return true;
 }
 
-static void add_replica(struct tc_buf *t, const struct tc_found_cluster *cluster, size_t id, const char *folder)
+static void add_replica(struct tc_buf *t, const struct tc_discovered_cluster *cluster, size_t id, const char *folder)
 {
     char address[TC_SOCKET_END_TEXT_MAX];
-    const struct tc_found_replica *replica = &cluster->replicas[id];
+    const struct tc_discovered_replica *replica = &cluster->replicas[id];
     const struct tc_program *program = &replica->program;
     tc_buf_format(t, "    { id = %zu", id);
     add_field(t, "address", tc_socket_end_text(&replica->process.address, address));
@@ -55,7 +55,7 @@ struct missing {
     bool is_inside; /* its files are in a container */
 };
 
-static struct missing find_missing(const struct tc_found_cluster *cluster)
+static struct missing find_missing(const struct tc_discovered_cluster *cluster)
 {
     struct missing missing = {.numbers = !cluster->numbered};
     for (size_t i = 0; i < cluster->replica_count; i++) {
@@ -70,7 +70,7 @@ static struct missing find_missing(const struct tc_found_cluster *cluster)
     return missing;
 }
 
-static void add_missing(struct tc_buf *t, const struct tc_found_cluster *cluster)
+static void add_missing(struct tc_buf *t, const struct tc_discovered_cluster *cluster)
 {
     const struct missing missing = find_missing(cluster);
     if (missing.numbers)
@@ -88,8 +88,8 @@ static void add_missing(struct tc_buf *t, const struct tc_found_cluster *cluster
                    "-- Some logs are missing. To have the decisions of a replica checked, give it log = \"FILE\".\n");
 }
 
-void tc_found_describe(const struct tc_found_cluster *cluster, const char *folder, const char *learned,
-                       struct tc_buf *t)
+void tc_discovered_describe(const struct tc_discovered_cluster *cluster, const char *folder, const char *learned,
+                            struct tc_buf *t)
 {
     const struct tc_program *program = &cluster->replicas[0].program;
     tc_buf_add(t, "-- Written by 'turncoat discover'. 'turncoat help api' explains the entries.\n");

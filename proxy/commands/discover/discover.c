@@ -118,9 +118,9 @@ static struct tc_socket_end find_address(const struct group *group, uint32_t ser
 }
 
 /* Leaves out the folder of the program. */
-static struct tc_found_process describe_process(pid_t pid, const char *arguments, size_t len)
+static struct tc_discovered_process describe_process(pid_t pid, const char *arguments, size_t len)
 {
-    struct tc_found_process process = {.pid = pid};
+    struct tc_discovered_process process = {.pid = pid};
     const char *slash = len ? strrchr(arguments, '/') : NULL;
     if (slash) {
         len -= (size_t)(slash + 1 - arguments);
@@ -147,13 +147,13 @@ static uint32_t count_peers(const struct group *group, uint32_t service)
     return count;
 }
 
-static struct tc_found_replica describe_replica(const struct group *group, uint32_t service)
+static struct tc_discovered_replica describe_replica(const struct group *group, uint32_t service)
 {
     const struct tc_service *s = &group->services->list[service];
-    struct tc_found_replica replica = {.process = describe_process(s->pid, s->arguments, s->arguments_len),
-                                       .program = s->program,
-                                       .is_apart = s->space > 0,
-                                       .peers = count_peers(group, service)};
+    struct tc_discovered_replica replica = {.process = describe_process(s->pid, s->arguments, s->arguments_len),
+                                            .program = s->program,
+                                            .is_apart = s->space > 0,
+                                            .peers = count_peers(group, service)};
     replica.process.address = find_address(group, service, choose_end(group, service));
     replica.process.addresses = s->end_count;
     for (uint32_t i = 0; i < s->end_count; i++)
@@ -169,18 +169,18 @@ static struct tc_found_replica describe_replica(const struct group *group, uint3
 
 static int compare_addresses(const void *a, const void *b)
 {
-    const struct tc_found_replica *one = a, *other = b;
+    const struct tc_discovered_replica *one = a, *other = b;
     return tc_socket_end_compare(&one->process.address, &other->process.address);
 }
 
 static int compare_numbers(const void *a, const void *b)
 {
-    const struct tc_found_replica *one = a, *other = b;
+    const struct tc_discovered_replica *one = a, *other = b;
     return one->program.number - other->program.number;
 }
 
 /* Replicas whose own number is not known get the free ones, in the order of their addresses. */
-static void number_replicas(struct tc_found_cluster *cluster)
+static void number_replicas(struct tc_discovered_cluster *cluster)
 {
     struct tc_nodeset taken = {0};
     int32_t next = 0;
@@ -203,9 +203,9 @@ static void number_replicas(struct tc_found_cluster *cluster)
     qsort(cluster->replicas, cluster->replica_count, sizeof *cluster->replicas, compare_numbers);
 }
 
-static void add_clients(const struct group *group, struct tc_found_cluster *cluster)
+static void add_clients(const struct group *group, struct tc_discovered_cluster *cluster)
 {
-    char arguments[TC_FOUND_COMMAND_MAX];
+    char arguments[TC_DISCOVERED_COMMAND_MAX];
     for (size_t i = 0; i < group->services->dial_count; i++) {
         const struct tc_dial *dial = &group->services->dials[i];
         bool known = is_member(group, dial->from_service) || !is_member(group, dial->to);
@@ -219,7 +219,7 @@ static void add_clients(const struct group *group, struct tc_found_cluster *clus
 }
 
 /* Adds the replicas on other machines. What they share with those here is their cluster. */
-static void add_remotes(const struct group *group, struct tc_found_cluster *cluster)
+static void add_remotes(const struct group *group, struct tc_discovered_cluster *cluster)
 {
     const struct tc_program *shared = &group->services->list[group->first].program;
     for (size_t i = 0; i < group->services->remote_count; i++) {
@@ -234,10 +234,10 @@ static void add_remotes(const struct group *group, struct tc_found_cluster *clus
             cluster->replicas[at].is_guess &= remote->is_guess;
             continue;
         }
-        struct tc_found_replica *replica = &cluster->replicas[cluster->replica_count++];
-        *replica = (struct tc_found_replica){.process.address = remote->address,
-                                             .program = {.f = shared->f, .number = -1},
-                                             .is_guess = remote->is_guess};
+        struct tc_discovered_replica *replica = &cluster->replicas[cluster->replica_count++];
+        *replica = (struct tc_discovered_replica){.process.address = remote->address,
+                                                  .program = {.f = shared->f, .number = -1},
+                                                  .is_guess = remote->is_guess};
         memcpy(replica->program.protocol, shared->protocol, sizeof shared->protocol);
         memcpy(replica->program.id, shared->id, sizeof shared->id);
         cluster->remote_count++;
@@ -252,9 +252,9 @@ static uint32_t count_remotes(const struct group *group)
     return count;
 }
 
-static int add_cluster(const struct group *group, uint32_t members, struct tc_found *found, struct tc_error *err)
+static int add_cluster(const struct group *group, uint32_t members, struct tc_discovered *found, struct tc_error *err)
 {
-    struct tc_found_cluster *cluster = &found->clusters[found->cluster_count++];
+    struct tc_discovered_cluster *cluster = &found->clusters[found->cluster_count++];
     cluster->replicas = calloc(members + count_remotes(group), sizeof *cluster->replicas);
     cluster->clients = calloc(group->services->dial_count + 1, sizeof *cluster->clients);
     if (!cluster->replicas || !cluster->clients)
@@ -268,7 +268,7 @@ static int add_cluster(const struct group *group, uint32_t members, struct tc_fo
     return 0;
 }
 
-static int fill_found(const struct tc_survey *survey, const struct tc_services *services, struct tc_found *found,
+static int fill_found(const struct tc_survey *survey, const struct tc_services *services, struct tc_discovered *found,
                       struct tc_error *err)
 {
     int result = 0;
@@ -284,7 +284,7 @@ static int fill_found(const struct tc_survey *survey, const struct tc_services *
         const uint32_t members = count_members(&group);
         const uint32_t all = members + count_remotes(&group); /* two members may know the same remote replica */
         if (all < REPLICAS_MIN || members > TC_REPLICAS_MAX) {
-            struct tc_found_process *other = &found->others[found->other_count++];
+            struct tc_discovered_process *other = &found->others[found->other_count++];
             *other = describe_process(s->pid, s->arguments, s->arguments_len);
             other->address = s->ends[0];
             other->addresses = s->end_count;
@@ -295,11 +295,11 @@ static int fill_found(const struct tc_survey *survey, const struct tc_services *
     return result;
 }
 
-int tc_discover(struct tc_found *found, struct tc_error *err)
+int tc_discover(struct tc_discovered *found, struct tc_error *err)
 {
     struct tc_survey survey = {0};
     struct tc_services services = {0};
-    *found = (struct tc_found){0};
+    *found = (struct tc_discovered){0};
     int result = tc_survey_update(&survey, NULL, 0, err);
     if (result == 0)
         result = tc_services_read(&survey, &services, err);
@@ -312,7 +312,7 @@ int tc_discover(struct tc_found *found, struct tc_error *err)
     return result;
 }
 
-void tc_found_free(struct tc_found *found)
+void tc_discovered_free(struct tc_discovered *found)
 {
     for (size_t i = 0; i < found->cluster_count; i++) {
         free(found->clusters[i].replicas);
@@ -320,10 +320,10 @@ void tc_found_free(struct tc_found *found)
     }
     free(found->clusters);
     free(found->others);
-    *found = (struct tc_found){0};
+    *found = (struct tc_discovered){0};
 }
 
-const struct tc_found_cluster *tc_found_by_port(const struct tc_found *found, uint16_t port)
+const struct tc_discovered_cluster *tc_discovered_by_port(const struct tc_discovered *found, uint16_t port)
 {
     for (size_t i = 0; i < found->cluster_count; i++)
         for (size_t k = 0; k < found->clusters[i].replica_count; k++)

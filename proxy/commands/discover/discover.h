@@ -8,18 +8,18 @@
 #include "recognise.h"
 #include "reports/buf.h"
 
-#define TC_FOUND_COMMAND_MAX 256
+#define TC_DISCOVERED_COMMAND_MAX 256
 
 /* A process that listens, or a client. */
-struct tc_found_process {
-    pid_t pid;                          /* 0: a replica on another machine, of which only the address is known */
-    char command[TC_FOUND_COMMAND_MAX]; /* its arguments, with blanks between them; truncated */
-    struct tc_socket_end address;       /* where others reach it; a client has port 0 */
-    uint32_t addresses;                 /* on how many it listens */
+struct tc_discovered_process {
+    pid_t pid;                               /* 0: a replica on another machine, of which only the address is known */
+    char command[TC_DISCOVERED_COMMAND_MAX]; /* its arguments, with blanks between them; truncated */
+    struct tc_socket_end address;            /* where others reach it; a client has port 0 */
+    uint32_t addresses;                      /* on how many it listens */
 };
 
-struct tc_found_replica {
-    struct tc_found_process process;
+struct tc_discovered_replica {
+    struct tc_discovered_process process;
     struct tc_socket_end rpc; /* where it answers RPC requests; port 0: it does not, or not known */
     struct tc_program program;
     uint32_t peers; /* other replicas of this machine with which it is connected directly */
@@ -27,38 +27,38 @@ struct tc_found_replica {
     bool is_guess;  /* its port is not known, but taken to be that of the others */
 };
 
-struct tc_found_cluster {
-    struct tc_found_replica
+struct tc_discovered_cluster {
+    struct tc_discovered_replica
         *replicas; /* in the order of their own numbers; of their addresses if these are not known */
-    size_t replica_count, remote_count; /* all; those on other machines */
-    struct tc_found_process *clients;   /* they have connections to replicas */
+    size_t replica_count, remote_count;    /* all; those on other machines */
+    struct tc_discovered_process *clients; /* they have connections to replicas */
     size_t client_count;
     bool numbered; /* the replicas' command lines say which number each has */
 };
 
-struct tc_found {
-    struct tc_found_cluster *clusters;
+struct tc_discovered {
+    struct tc_discovered_cluster *clusters;
     size_t cluster_count;
-    struct tc_found_process *others; /* what else listens */
+    struct tc_discovered_process *others; /* what else listens */
     size_t other_count;
     size_t hidden; /* listeners of processes that only another user or root may see */
     size_t closed; /* network namespaces (containers) that only root may enter */
 };
 
-/* Looks around. TC_EIO, TC_EMEMORY, TC_ELIMIT. Call tc_found_free in every case. */
-int tc_discover(struct tc_found *found, struct tc_error *err);
-void tc_found_free(struct tc_found *found);
+/* Looks around. TC_EIO, TC_EMEMORY, TC_ELIMIT. Call tc_discovered_free in every case. */
+int tc_discover(struct tc_discovered *found, struct tc_error *err);
+void tc_discovered_free(struct tc_discovered *found);
 
 /* The cluster with a replica that listens on this port; NULL: none. */
-const struct tc_found_cluster *tc_found_by_port(const struct tc_found *found, uint16_t port);
+const struct tc_discovered_cluster *tc_discovered_by_port(const struct tc_discovered *found, uint16_t port);
 
 /* Print everything, or one cluster, as tables. */
-void tc_found_print(const struct tc_found *found);
-void tc_found_print_cluster(const struct tc_found_cluster *cluster);
+void tc_discovered_print(const struct tc_discovered *found);
+void tc_discovered_print_cluster(const struct tc_discovered_cluster *cluster);
 
 /* Writes the cluster's file, with a comment for each entry that is not known. Paths below `folder` (absolute) are
  * relative to it. `learned`: the protocol file for an unknown program; NULL: there is none. */
-void tc_found_describe(const struct tc_found_cluster *cluster, const char *folder, const char *learned,
-                       struct tc_buf *text);
+void tc_discovered_describe(const struct tc_discovered_cluster *cluster, const char *folder, const char *learned,
+                            struct tc_buf *text);
 
 #endif

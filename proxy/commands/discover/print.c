@@ -8,7 +8,7 @@
 #define COMMAND_COLUMNS 76
 #define OTHERS_MAX      20 /* lines */
 
-static void print_process(const char *name, const struct tc_found_process *process)
+static void print_process(const char *name, const struct tc_discovered_process *process)
 {
     char address[TC_SOCKET_END_TEXT_MAX] = "";
     const bool cut = strlen(process->command) > COMMAND_COLUMNS;
@@ -22,7 +22,7 @@ static void print_process(const char *name, const struct tc_found_process *proce
 }
 
 /* How many of the pairs of replicas are connected directly. */
-static void print_connections(const struct tc_found_cluster *cluster)
+static void print_connections(const struct tc_discovered_cluster *cluster)
 {
     const size_t here = cluster->replica_count - cluster->remote_count, pairs = here * (here - 1) / 2;
     size_t ends = 0;
@@ -38,7 +38,7 @@ static void print_connections(const struct tc_found_cluster *cluster)
         printf("%zu of %zu pairs connected\n", ends / 2, pairs);
 }
 
-void tc_found_print_cluster(const struct tc_found_cluster *cluster)
+void tc_discovered_print_cluster(const struct tc_discovered_cluster *cluster)
 {
     const struct tc_program *program = &cluster->replicas[0].program;
     if (program->protocol[0])
@@ -58,7 +58,7 @@ void tc_found_print_cluster(const struct tc_found_cluster *cluster)
     printf("\n");
 }
 
-static void print_others(const struct tc_found *found)
+static void print_others(const struct tc_discovered *found)
 {
     if (found->other_count == 0)
         return;
@@ -70,11 +70,11 @@ static void print_others(const struct tc_found *found)
     printf("\n");
 }
 
-void tc_found_print(const struct tc_found *found)
+void tc_discovered_print(const struct tc_discovered *found)
 {
     const char *remedy = geteuid() == 0 ? "" : "; 'sudo turncoat discover' shows it";
     for (size_t i = 0; i < found->cluster_count; i++)
-        tc_found_print_cluster(&found->clusters[i]);
+        tc_discovered_print_cluster(&found->clusters[i]);
     print_others(found);
     if (found->hidden)
         printf("%zu more listener%s: not known whose%s\n", found->hidden, found->hidden == 1 ? "" : "s", remedy);

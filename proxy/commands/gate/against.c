@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* Runs of each build in such a case. tests/unit/test_compare_rates.c measures how many of the slower builds they find;
  * the tests themselves could do with fewer. */
@@ -47,10 +46,6 @@ static int choose_runs(struct tc_gate_request *request, uint64_t runs, struct tc
     const uint32_t count = request->case_count - request->first_compared;
     const size_t needed = tc_runs_needed(count * tc_gauge_count, TC_COMPARE_LEVEL, true);
     request->runs_compared = runs ? (uint32_t)runs : needed > RUNS_USUAL ? (uint32_t)needed : RUNS_USUAL;
-    if (count == 0)
-        return tc_error_set(err, TC_EUSAGE,
-                            "--against compares cases without an attack, and this suite has none: add one, such as "
-                            "'correct', or a probe of reactions without a map's file");
     if (runs > TC_SAMPLE_MAX || (runs > 0 && runs < needed))
         return tc_error_set(err, TC_EUSAGE,
                             "--runs %" PRIu64
@@ -64,9 +59,7 @@ static int choose_runs(struct tc_gate_request *request, uint64_t runs, struct tc
 static int check_baseline(const struct tc_gate_request *request, struct tc_error *err)
 {
     struct tc_archive archive = {0};
-    struct stat stored, own;
-    if (stat(request->baseline, &stored) == 0 && stat(request->out_dir, &own) == 0 && stored.st_dev == own.st_dev &&
-        stored.st_ino == own.st_ino)
+    if (tc_gate_is_same_file(request->baseline, request->out_dir))
         return tc_error_set(err, TC_EUSAGE,
                             "--baseline %s: this gate writes its runs there, too; choose another directory with --out",
                             request->baseline);
@@ -75,19 +68,34 @@ static int check_baseline(const struct tc_gate_request *request, struct tc_error
     return status < 0 ? tc_error_wrap(err, "--baseline") : 0;
 }
 
+/* If no timings are compared, the other build must still fit some case, for its reactions or findings. */
+static int check_for_findings(const struct tc_gate_request *request, const struct tc_suite_case *cases,
+                              struct tc_error *err)
+{
+    bool is_identical;
+    for (uint32_t i = 0; i < request->case_count; i++)
+        if (tc_gate_compares_reactions(request, &cases[i]))
+            return 0;
+    for (uint32_t i = 0; i < request->case_count; i++)
+        if (cases[i].world->has_processes)
+            return tc_gate_check_against(request, &cases[i], &is_identical, err);
+    if (request->case_count == 0)
+        return 0;
+    return tc_error_set(err, TC_EUSAGE,
+                        "--against compares cases without an attack, and this suite has none: add one, such as "
+                        "'correct', or a case that runs real processes");
+}
+
 int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, uint64_t runs,
                          struct tc_suite_case **cases, struct tc_error *err)
 {
     char name[TC_SUITE_CASE_MAX];
     int status = 0;
-    bool has_reactions = false;
     request->first_compared = request->case_count;
     for (uint32_t i = 0; request->against && status == 0 && i < request->first_compared; i++) {
         bool is_identical = false;
-        if (tc_gate_compares_reactions(request, &(*cases)[i])) {
-            has_reactions = true;
+        if (tc_gate_compares_reactions(request, &(*cases)[i]))
             status = tc_gate_check_against(request, &(*cases)[i], &is_identical, err);
-        }
         if ((*cases)[i].is_probe || (*cases)[i].is_hunt || has_attack(&(*cases)[i], lua_dir))
             continue;
         if (request->case_count - request->first_compared == TC_GATE_COMPARED_MAX)
@@ -101,8 +109,10 @@ int tc_gate_add_compared(struct tc_gate_request *request, const char *lua_dir, u
         if (status == 0)
             status = add_copy(request, cases, i, name, err);
     }
-    if (status == 0 && request->against && (!has_reactions || request->case_count > request->first_compared))
+    if (status == 0 && request->case_count > request->first_compared)
         status = choose_runs(request, runs, err);
+    else if (status == 0 && request->against)
+        status = check_for_findings(request, *cases, err);
     if (status == 0 && request->baseline)
         status = check_baseline(request, err);
     if (status == 0 && request->baseline)

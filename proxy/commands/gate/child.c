@@ -1,12 +1,15 @@
 /* One run of a gate: a process `turncoat run …`, `turncoat probe …` or `turncoat hunt …`. */
 #include "gate.h"
 
+#include "findings.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#define WORDS_MAX (2 * (TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 48)
+#define REST_MAX  4 /* arguments that continue an earlier run */
+#define WORDS_MAX (2 * (REST_MAX + TC_SCRIPT_ARGS_MAX + TC_THRESHOLDS_MAX) + 48)
 
 /* The command line of a run. Texts are borrowed, or in `texts`. */
 struct line {
@@ -59,7 +62,7 @@ static void add_probe_words(const struct tc_gate_request *request, const struct 
     add_option(line, "--date", c->world->has_machines ? request->date : NULL);
 }
 
-/* A finding in quarantine must not end the hunt, which would then hide the others. */
+/* A simulated hunt would end at its first finding, which would then hide the others. */
 static void add_hunt_words(const struct tc_gate_request *request, const struct tc_suite_case *c, struct line *line)
 {
     const struct tc_suite_entry *e = c->entry;
@@ -78,7 +81,7 @@ static void add_hunt_words(const struct tc_gate_request *request, const struct t
     add_option(line, "--corpus", e->hunt.corpus);
     for (uint32_t i = 0; i < request->quarantine->count; i++)
         has_quarantine |= strcmp(request->quarantine->entries[i].name, c->name) == 0;
-    if (has_quarantine)
+    if (has_quarantine || (e->hunt.runs > 0 && !c->world->has_processes))
         add_word(line, "--keep-going");
 }
 
@@ -123,12 +126,16 @@ int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run
 {
     const struct tc_suite_case *what = &request->cases[run->at];
     struct line line;
-    char repeat[TC_SHELL_LINE_MAX] = "";
+    char repeat[TC_SHELL_LINE_MAX] = "", known[TC_SUBPATH_MAX];
     write_command(request, what, run->seed, &line);
+    for (size_t i = 0; i < json_array_size(run->args) && i < REST_MAX; i++)
+        add_option(&line, "--arg", json_string_value(json_array_get(run->args, i)));
     add_option(&line, "--program", run->is_other ? request->against : NULL);
     for (size_t i = 0; i < line.count; i++)
         tc_shell_add(repeat, sizeof repeat, line.words[i]);
     tc_gate_set_text(&run->repeat, repeat);
+    snprintf(known, sizeof known, "%s/" TC_GATE_KNOWN_FILE, job->dir);
+    add_option(&line, "--known", run->args ? known : request->known);
     add_option(&line, "--run-dir", job->dir);
     add_option(&line, "--color", "never");
     add_word(&line, "--quiet");

@@ -4,6 +4,7 @@
 #include "gate.h"
 
 #include "compare.h"
+#include "findings.h"
 #include "prune.h"
 
 #include "proxy/base/net/loop.h"
@@ -19,6 +20,7 @@
 #define SECOND_NS   UINT64_C(1000000000)
 #define PROGRESS_NS (SECOND_NS / 4)
 #define LOG_NS      (60 * SECOND_NS) /* between two lines of progress in a log */
+#define RESTS_MAX   48               /* runs that continue or vary one run */
 #define SEED_STEP   1000             /* from a run to its repetition: more than a case has seeds */
 
 struct gate {
@@ -55,6 +57,8 @@ static int start_runs(struct gate *g, struct tc_error *err)
         int status = tc_recorder_directory(g->request->out_dir, what->run_name, run->seed, job->dir, err);
         if (status == 0)
             status = tc_html_mark_gate(job->dir, g->result->dir, err);
+        if (status == 0 && run->args)
+            status = tc_gate_write_known(g->request, g->result, job->dir, err);
         if (status == 0)
             status = tc_gate_start(g->request, run, g->pool, job, err);
         if (status < 0)
@@ -80,9 +84,54 @@ static int repeat_run(struct gate *g, uint32_t at, struct tc_error *err)
         return tc_error_set(err, TC_EMEMORY, "out of memory");
     run->at = old.at;
     run->attempt = old.attempt + 1;
+    run->args = json_incref(old.args);
     run->seed = old.seed + SEED_STEP;
     g->result->runs[at].is_repeated = true;
     return 0;
+}
+
+/* Plans the case and seed of `old` with further arguments, unless that is planned already. `old` must be a copy,
+ * because the runs move. */
+static int plan_sequel(struct gate *g, const struct tc_gate_run *old, json_t *args, struct tc_error *err)
+{
+    for (const struct tc_gate_run *other = g->result->runs; other < g->result->runs + g->result->run_count; other++)
+        if (other->at == old->at && other->seed == old->seed && json_equal(other->args, args))
+            return 0;
+    struct tc_gate_run *run = tc_gate_add_run(g->result);
+    if (!run)
+        return tc_error_set(err, TC_EMEMORY, "out of memory");
+    run->at = old->at;
+    run->seed = old->seed;
+    run->args = json_incref(args);
+    return 0;
+}
+
+/* An attack that walks through crash points or fields ends at a finding. A fresh cluster gets the rest of the walk. A
+ * quarantine keeps its verdict, which the rest could change. */
+static int continue_run(struct gate *g, uint32_t at, struct tc_error *err)
+{
+    const struct tc_gate_run old = g->result->runs[at];
+    uint32_t made = 0;
+    for (uint32_t i = 0; i < g->result->run_count; i++)
+        made += g->result->runs[i].at == old.at && g->result->runs[i].seed == old.seed;
+    if (!old.rest || (old.verdict != TC_GATE_VIOLATED && old.verdict != TC_GATE_KNOWN))
+        return 0;
+    if (made > RESTS_MAX) {
+        tc_gate_remark(&g->result->runs[at].remarks, TC_GATE_GAP, NULL, "the rest of its walk, after %u findings",
+                       made);
+        return 0;
+    }
+    return plan_sequel(g, &old, old.rest, err);
+}
+
+/* Looks for the other forms of a new finding at once, so that one --accept covers them. */
+static int vary_run(struct gate *g, uint32_t at, struct tc_error *err)
+{
+    const struct tc_gate_run old = g->result->runs[at];
+    int status = 0;
+    for (size_t i = 0; status == 0 && old.verdict == TC_GATE_VIOLATED && i < json_array_size(old.variants); i++)
+        status = plan_sequel(g, &old, json_array_get(old.variants, i), err);
+    return status;
 }
 
 /* Replicas that check signatures ignore the lies of a description without `sign`, with every seed. */
@@ -139,7 +188,10 @@ static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_erro
         run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
     excuse_unsigned(g, run);
     excuse_unfit(g, job->dir, run);
-    return repeat_run(g, job->run, err);
+    int status = repeat_run(g, job->run, err);
+    if (status == 0)
+        status = vary_run(g, job->run, err);
+    return status < 0 ? status : continue_run(g, job->run, err);
 }
 
 /* Interrupts all runs. They write their reports, and stop the clusters that they started. */
@@ -204,6 +256,12 @@ static void note_interrupt(struct gate *g)
     snprintf(g->result->missing, sizeof g->result->missing, "the gate was interrupted");
 }
 
+static void note_budget(struct gate *g)
+{
+    snprintf(g->result->missing, sizeof g->result->missing, "the budget of %.0f s was over",
+             (double)g->request->budget_ns / 1e9);
+}
+
 /* Waits for the end of a run, an interrupt, the end of the budget, or the next line of progress. */
 static int await_run(struct gate *g, struct tc_error *err)
 {
@@ -214,8 +272,7 @@ static int await_run(struct gate *g, struct tc_error *err)
     if (tc_jobs_is_interrupted(g->pool))
         note_interrupt(g);
     if (find_budget_left_ns(g) == 0) {
-        snprintf(g->result->missing, sizeof g->result->missing, "the budget of %.0f s was over",
-                 (double)g->request->budget_ns / 1e9);
+        note_budget(g);
         stop_runs(g);
     }
     return has_ended ? end_run(g, &end, err) : 0;
@@ -260,6 +317,24 @@ static void report_uncompared(const struct tc_gate_request *request, struct tc_g
         (void)tc_gate_add_finding(result, i, verdict, NULL, why, NULL, NULL);
 }
 
+/* The known findings, the suite, and then the trials that its findings need. */
+static int make_all_runs(struct gate *g, struct tc_error *err)
+{
+    const uint64_t deadline_ns = g->request->budget_ns > 0 ? g->began_ns + g->request->budget_ns : TC_NEVER_NS;
+    int status = tc_gate_write_known(g->request, g->result, g->result->dir, err);
+    if (status == 0)
+        status = tc_gate_try_first(g->request, g->result, deadline_ns, err);
+    if (status == 0 && !g->result->interrupted)
+        status = make_runs(g, err);
+    if (status == 0)
+        status = tc_gate_try_further(g->request, g->result, deadline_ns, err);
+    if (g->result->interrupted)
+        note_interrupt(g);
+    else if (find_budget_left_ns(g) == 0)
+        note_budget(g);
+    return status;
+}
+
 int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err)
 {
     struct gate gate = {.request = request, .result = result, .began_ns = tc_loop_clock_ns()};
@@ -267,7 +342,7 @@ int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result
     int status = tc_gate_plan(request, result, err);
     if (status < 0)
         return status;
-    status = make_runs(&gate, err);
+    status = make_all_runs(&gate, err);
     tc_screen_progress("");
     if (status < 0)
         snprintf(result->missing, sizeof result->missing, "a run could not be started");
@@ -277,9 +352,13 @@ int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result
     else if ((status = tc_gate_compare(request, result, err)) < 0)
         report_uncompared(request, result, err->text);
     result->seconds = (double)(tc_loop_clock_ns() - gate.began_ns) / 1e9;
+    const int concluded = tc_gate_conclude(request, result, status < 0 ? NULL : err);
     tc_gate_judge(result);
+    if (tc_gate_total(result) == TC_GATE_PASSED && tc_gate_count(result, TC_GATE_PASSED) == 0)
+        tc_gate_note(result, "Every case met a known finding, so this gate says little about other bugs.");
+    tc_gate_note_waivers(request, result);
     tc_gate_note_quarantine(request, result);
     if (!request->keeps_files)
         tc_gate_prune(request, result);
-    return status;
+    return status < 0 ? status : concluded;
 }

@@ -7,13 +7,17 @@
 #include "proxy/commands/jobs/pool.h"
 #include "reports/gate/gate.h"
 
+struct tc_gate_findings;
 struct tc_metrics;
 
 struct tc_gate_request {
     const struct tc_suite *suite;
     const struct tc_suite_case *cases;
     uint32_t case_count;
-    struct tc_quarantine *quarantine; /* its entries are marked as used */
+    struct tc_quarantine *quarantine;  /* its entries are marked as used */
+    struct tc_gate_findings *findings; /* see findings.h; the gate adds to them */
+    const char *known;                 /* for --known of each run */
+    const char *accept;                /* the command line to which --accept can be added */
     const char *program, *out_dir;
     const char *lua_dir; /* for --lua-dir of each run; NULL: not given */
     const char *library; /* the directory that the runs use, given or not */
@@ -85,6 +89,8 @@ void tc_gate_describe_own(const char *protocol, const char *bug, const char *wor
 /* Whether the case's runs must take place alone: they measure real time, or all keep their state in one `data_dir`. */
 bool tc_gate_is_exclusive(const struct tc_gate_request *request, const struct tc_suite_case *what);
 
+bool tc_gate_is_same_file(const char *one, const char *other);
+
 /* Builds and unpacks the images of the case's cluster, once for all runs. Sets *note, if it is NULL, to that of
  * tc_images_note. Errors as tc_images_resolve. */
 int tc_gate_prepare_images(const struct tc_gate_request *request, const struct tc_suite_case *what, const char **note,
@@ -122,8 +128,16 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
 
 /* ---- hunts.c ---- */
 
-/* Judges a run of `turncoat hunt` by the result in its directory. False: that does not explain its exit code. */
-bool tc_gate_read_hunt(struct tc_quarantine *quarantine, struct tc_gate_case *what, struct tc_gate_run *run);
+/* Judges a run of `turncoat hunt` by the result in its directory, and by its findings, which have their states and are
+ * sorted. It passes if it would have passed without those that do not fail. False: the result does not explain its exit
+ * code. */
+bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *what, struct tc_gate_run *run);
+
+/* ---- waivers.c ---- */
+
+bool tc_gate_has_waiver(const struct tc_suite_entry *entry, const char *name);
+/* Notes the waivers that no run needed, and what each `skip` of an attack left out. The cases must be judged. */
+void tc_gate_note_waivers(const struct tc_gate_request *request, struct tc_gate_result *result);
 
 /* ---- quarantine.c ---- */
 
@@ -133,6 +147,13 @@ int tc_gate_check_quarantine(const struct tc_quarantine *quarantine, const struc
 /* The entry that holds this finding of a case today, marked as used; NULL if there is none. */
 const struct tc_quarantine_entry *tc_gate_use_quarantine(struct tc_quarantine *quarantine, const char *name,
                                                          const char *finding);
+/* The same for an entry with the finding's identity or oracle. */
+const struct tc_quarantine_entry *tc_gate_find_hold(struct tc_quarantine *quarantine, const char *name,
+                                                    const struct tc_found *found);
+/* Today's date in UTC, as "2027-03-01". Static. */
+const char *tc_gate_get_today(void);
+/* Whether that date is after this last day; "": there is none. */
+bool tc_gate_has_expired(const char *last_day);
 /* Notes the entries that have expired or that no run needed. */
 void tc_gate_note_quarantine(const struct tc_gate_request *request, struct tc_gate_result *result);
 

@@ -2,9 +2,10 @@
 #include "gate.h"
 
 #include "proxy/base/worlds.h"
-#include "reports/hunt/summary.h"
+#include "reports/hunt/hunt.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static void add_note(void *self, const char *label, const char *text)
 {
@@ -39,7 +40,6 @@ static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_g
         if (g->has_attack || tc_hunt_repeat(r, g, run->dir, "shrunk.jsonl", line))
             tc_gate_set_text(&run->repeat, g->has_attack ? g->attack_command : line);
     }
-    tc_hunt_summarise_finding(&run->summary, r, g, run->dir);
     tc_hunt_add_attribution(g, &text);
     if (g->has_attack) {
         tc_buf_add(&text, "; ");
@@ -50,49 +50,30 @@ static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_g
     tc_buf_free(&text);
 }
 
-/* What is in quarantine passes only if the hunt would have passed without it. */
-static void judge_rest(struct tc_hunt_result *r, const struct tc_quarantine_entry *held, struct tc_gate_run *run)
+static void judge_rest(const struct tc_hunt_result *r, struct tc_gate_run *run)
 {
-    struct tc_buf text = {0};
-    r->group_count = 0;
-    for (uint32_t i = 0; held && r->groups_lost == 0 && i < r->strategy_count; i++)
-        r->strategies[i].sum.violated = 0;
-    const int code = tc_hunt_exit_code(r);
+    const char *why = NULL;
+    const int code = tc_hunt_exit_code_without_findings(r, &why);
     run->verdict = code == 130  ? TC_GATE_NOT_RUN
                    : code == 70 ? TC_GATE_ERROR
                    : code == 3  ? TC_GATE_INCONCLUSIVE
                    : code == 1  ? TC_GATE_VIOLATED
-                   : held       ? TC_GATE_QUARANTINED
                                 : TC_GATE_PASSED;
-    if (run->verdict == TC_GATE_QUARANTINED) {
-        tc_gate_set_text(&run->finding, held->finding);
-        tc_buf_format(&text, "in quarantine until %s, owner %s%s%s", held->expires, held->owner,
-                      held->reason[0] ? ": " : "", held->reason);
-    } else {
-        tc_buf_add(&text, code == 70  ? r->error
-                          : code == 3 ? tc_hunt_why(r)
-                          : code == 1 ? "violations of more kinds than a hunt keeps"
-                                      : "");
-    }
-    tc_gate_set_text(&run->text, tc_buf_get(&text));
-    tc_buf_free(&text);
+    tc_gate_set_text(&run->text, why);
 }
 
-bool tc_gate_read_hunt(struct tc_quarantine *quarantine, struct tc_gate_case *what, struct tc_gate_run *run)
+bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *what, struct tc_gate_run *run)
 {
     static struct tc_hunt_result r;
-    const struct tc_quarantine_entry *held = NULL;
     struct tc_error ignored = {0};
     struct tc_buf effort = {0};
     if (tc_hunt_read(run->dir, &r, &ignored) < 0)
         return false;
     describe_replicas(&r, what);
-    for (uint32_t i = 0; i < r.group_count; i++) {
-        const struct tc_quarantine_entry *entry = tc_gate_use_quarantine(quarantine, what->name, r.groups[i].oracle);
-        held = held ? held : entry;
-        if (!entry)
-            add_violation(&r, &r.groups[i], run);
-    }
+    for (uint32_t nth = 0; nth < list->count && tc_found_fails(&list->items[nth]); nth++)
+        for (uint32_t i = 0; i < r.group_count; i++)
+            if (strcmp(r.groups[i].id, tc_buf_get(&list->items[nth].id)) == 0)
+                add_violation(&r, &r.groups[i], run);
     tc_hunt_add_effort(&r, &effort);
     tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "seed 0x%08llx: %s", (unsigned long long)run->seed,
                    tc_buf_get(&effort));
@@ -106,6 +87,6 @@ bool tc_gate_read_hunt(struct tc_quarantine *quarantine, struct tc_gate_case *wh
     /* The result is also written during the hunt, which may have failed later. */
     const bool has_ended = tc_hunt_exit_code(&r) == run->exit_code;
     if (has_ended)
-        judge_rest(&r, held, run);
+        judge_rest(&r, run);
     return has_ended;
 }

@@ -1,8 +1,10 @@
-/* Reads what a run found, and takes out what is in quarantine. */
-#include "gate.h"
+/* Reads what a run found, and takes out what is known or in quarantine. */
+#include "findings.h"
 
+#include "reports/findings/logged.h"
 #include "reports/json.h"
 #include "reports/out.h"
+#include "reports/probe/found_probe.h"
 #include "reports/probe/probe.h"
 #include "reports/result_read.h"
 #include "reports/steps.h"
@@ -16,7 +18,9 @@ struct findings {
     const struct tc_gate_request *request;
     const char *name; /* of the case */
     const json_t *result;
-    const json_t *oracle, *threshold;              /* the first that count; NULL: none */
+    const struct tc_found_list *list;         /* with their states, sorted */
+    const struct tc_found *failing, *excused; /* the first of the list, unless that is waived; one of them is NULL */
+    const json_t *oracle, *threshold;         /* the first that count; NULL: none */
     const struct tc_quarantine_entry *quarantined; /* of the first that does not count */
 };
 
@@ -47,6 +51,23 @@ static bool is_held(struct findings *f, const char *finding)
     return entry != NULL;
 }
 
+/* The list leaves out what only follows from its findings. That is excused with them, except by a quarantine of a whole
+ * oracle, which covers no other oracle. */
+static bool is_excused(const struct findings *f, const char *oracle)
+{
+    bool is_listed = false;
+    for (uint32_t i = 0; i < f->list->count; i++) {
+        const struct tc_found *found = &f->list->items[i];
+        if (found->state == TC_FOUND_WAIVED || strcmp(tc_buf_get(&found->oracle), oracle) != 0)
+            continue;
+        if (tc_found_fails(found))
+            return false;
+        is_listed = true;
+    }
+    return is_listed || (f->excused && (f->excused->state == TC_FOUND_KNOWN ||
+                                        (f->quarantined && strchr(f->quarantined->finding, '/'))));
+}
+
 /* Prefers the oracle that decided the run's verdict, so that the gate names the same one as the run's page. */
 static void find_breaches(struct findings *f)
 {
@@ -56,7 +77,8 @@ static void find_breaches(struct findings *f)
     json_array_foreach(json_object_get(f->result, "oracles"), i, item)
     {
         const char *name = tc_json_string(item, "name");
-        if (is_breach(f, item) && !is_held(f, name) && (!f->oracle || strcmp(name, deciding) == 0))
+        if (is_breach(f, item) && !is_excused(f, name) && !is_held(f, name) &&
+            (!f->oracle || strcmp(name, deciding) == 0))
             f->oracle = item;
     }
     json_array_foreach(json_object_get(f->result, "thresholds"), i, item)
@@ -127,11 +149,11 @@ static const char *find_doubt(const json_t *result, struct tc_buf *text)
     return is_judged ? NULL : "neither agreement nor justification was judged";
 }
 
-static void describe_quarantined(const struct findings *f, struct tc_gate_run *run)
+/* `why` is that of find_doubt. */
+static void describe_quarantined(const struct findings *f, const char *why, struct tc_gate_run *run)
 {
-    struct tc_buf text = {0}, doubt = {0};
+    struct tc_buf text = {0};
     const struct tc_quarantine_entry *entry = f->quarantined;
-    const char *why = find_doubt(f->result, &doubt);
     tc_buf_format(&text, "in quarantine until %s, owner %s%s%s%s%s", entry->expires, entry->owner,
                   entry->reason[0] ? ": " : "", entry->reason,
                   why ? "; but apart from it the run proves nothing: " : "", why ? why : "");
@@ -139,7 +161,16 @@ static void describe_quarantined(const struct findings *f, struct tc_gate_run *r
     tc_gate_set_text(&run->finding, entry->finding);
     tc_gate_set_text(&run->text, tc_buf_get(&text));
     tc_buf_free(&text);
-    tc_buf_free(&doubt);
+}
+
+static void describe_known(const struct tc_found *found, struct tc_gate_run *run)
+{
+    struct tc_buf text = {0};
+    tc_buf_format(&text, "the known finding %s: %s", tc_buf_get(&found->file), tc_buf_get(&found->headline));
+    run->verdict = TC_GATE_KNOWN;
+    tc_gate_set_text(&run->finding, tc_buf_get(&found->oracle));
+    tc_gate_set_text(&run->text, tc_buf_get(&text));
+    tc_buf_free(&text);
 }
 
 /* The verdict of a run without a finding that fails it: by its exit code. */
@@ -286,67 +317,140 @@ static void summarise_run(const json_t *result, struct tc_summary *s)
         tc_buf_add(&s->check, "Repeat the run to see the whole error message, or read the logs in the run's report.");
 }
 
+/* What a walk through crash points or fields has left. */
+static void read_walk(const json_t *json, struct tc_gate_run *run)
+{
+    const json_t *untried = json_object_get(json, "untried");
+    run->rest = json_incref(json_object_get(json, "rest"));
+    run->variants = json_incref(json_object_get(json, "variants"));
+    run->skipped = json_incref(json_object_get(json, "skipped"));
+    if (untried)
+        tc_gate_remark(&run->remarks, TC_GATE_GAP, "the rest of the walk", "the last %zu steps of the walk, because %s",
+                       json_array_size(json_object_get(untried, "names")), tc_json_string(untried, "reason"));
+}
+
+static void read_run(struct findings *f, struct tc_gate_run *run)
+{
+    const json_t *json = f->result;
+    const bool is_known = f->excused && f->excused->state == TC_FOUND_KNOWN;
+    const char *repeat = json_string_value(json_array_get(json_object_get(json, "repeat"), 0));
+    struct tc_buf doubt = {0};
+    if (repeat)
+        tc_gate_set_text(&run->repeat, repeat);
+    read_claims(json, run);
+    tc_gate_remark_thresholds(&run->remarks, json);
+    read_events(json, run);
+    count_oracles(json, run);
+    read_walk(json, run);
+    if (run->exit_code != 0)
+        find_breaches(f);
+    else if (!json_is_object(json_object_get(json, "first")))
+        remark_gaps(json, run);
+    if (is_known && f->threshold && f->excused->harm != TC_HARM_SAFETY && f->excused->harm != TC_HARM_OTHER) {
+        tc_gate_remark(&run->remarks, TC_GATE_GAP, "thresholds", "thresholds, because a known finding ended the run");
+        f->threshold = NULL;
+    }
+    if (!f->quarantined && !is_known) /* else the run's own summary may lead with a finding that does not count */
+        summarise_run(json, &run->summary);
+    if (f->oracle)
+        describe_breach(f, run);
+    else if (f->threshold)
+        describe_threshold(f, run);
+    else if (is_known && run->exit_code <= 2)
+        run->verdict = TC_GATE_PASSED;
+    else if (f->quarantined && run->exit_code <= 2)
+        describe_quarantined(f, find_doubt(json, &doubt), run);
+    else
+        judge_exit(tc_json_string(json, "sentence"), run);
+    tc_buf_free(&doubt);
+    read_script(json, run);
+    if (run->exit_code == 0 && f->list->count == 0 && !run->is_other)
+        tc_logged_add_healthy(f->request->findings->healthy, json);
+}
+
+static void read_probe(const struct findings *f, struct tc_gate_result *result, struct tc_gate_run *run)
+{
+    json_t *rest = f->excused && run->exit_code == 1 ? tc_probe_without_findings(f->result) : NULL;
+    const json_t *json = rest ? rest : f->result;
+    result->questions += (uint32_t)json_array_size(json_object_get(f->result, "questions"));
+    result->questions_skipped += (uint32_t)tc_probe_count(f->result, TC_ANSWER_SKIPPED);
+    if (rest)
+        run->exit_code = (int)tc_json_integer(rest, "exit");
+    run->exit_code = tc_gate_read_questions(json, f->request->suite->is_partial, &result->cases[run->at], run);
+    judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"), run);
+    if (run->exit_code == 77)
+        run->verdict = TC_GATE_SKIPPED;
+    json_decref(rest);
+}
+
+/* A finding that fails outweighs an error or an interrupt. One that is excused only qualifies a pass. */
+static void weigh_findings(const struct findings *f, struct tc_gate_run *run)
+{
+    const struct tc_found *first = f->failing ? f->failing : f->excused;
+    if (!first)
+        return;
+    if (f->failing && run->verdict != TC_GATE_VIOLATED) {
+        run->verdict = TC_GATE_VIOLATED;
+        tc_gate_set_text(&run->text, tc_buf_get(&first->headline));
+    } else if (run->verdict == TC_GATE_PASSED && first->state == TC_FOUND_KNOWN) {
+        describe_known(first, run);
+    } else if (run->verdict == TC_GATE_PASSED && f->quarantined) {
+        describe_quarantined(f, NULL, run);
+    }
+    if (f->failing || !tc_gate_fails(run->verdict)) {
+        tc_gate_set_text(&run->id, tc_buf_get(&first->id));
+        run->harm = first->harm;
+    }
+}
+
+/* Without a result there is no pass, whatever the exit code. */
+static void judge_without_result(const char *why, const struct tc_gate_case *what, struct tc_gate_run *run)
+{
+    judge_exit("", run);
+    if (run->exit_code <= 3)
+        run->verdict = TC_GATE_ERROR;
+    if (run->exit_code == 77 && tc_world_of(what->world)->has_machines)
+        run->verdict = TC_GATE_SKIPPED;
+    tc_gate_set_text(&run->text, why);
+    if (run->dir)
+        tc_out_forget_directory(run->dir);
+    tc_gate_set_text(&run->dir, NULL);
+}
+
 void tc_gate_read_outcome(const struct tc_gate_request *request, const char *last_line, struct tc_gate_result *result,
                           uint32_t at)
 {
     struct tc_error err = {0};
     struct tc_gate_run *run = &result->runs[at];
+    struct tc_gate_case *what = &result->cases[run->at];
     json_t *json = run->dir ? tc_result_read(run->dir, &err) : NULL;
-    struct findings f = {.request = request, .name = result->cases[run->at].name, .result = json};
     if (!json) {
-        /* Without a result there is no pass, whatever the exit code. */
-        judge_exit("", run);
-        if (run->exit_code <= 3)
-            run->verdict = TC_GATE_ERROR;
-        if (run->exit_code == 77 && tc_world_of(result->cases[run->at].world)->has_machines)
-            run->verdict = TC_GATE_SKIPPED;
-        tc_gate_set_text(&run->text, *last_line ? last_line : err.text);
-        if (run->dir)
-            tc_out_forget_directory(run->dir);
-        tc_gate_set_text(&run->dir, NULL);
+        judge_without_result(*last_line ? last_line : err.text, what, run);
         return;
     }
-    struct tc_gate_case *what = &result->cases[run->at];
     run->names = json_incref(tc_names_of(json));
     if (*tc_json_string(json, "protocol"))
         snprintf(what->protocol, sizeof what->protocol, "%s", tc_json_string(json, "protocol"));
-    if (request->cases[run->at].is_hunt) {
-        if (!tc_gate_read_hunt(request->quarantine, what, run)) {
-            run->verdict = TC_GATE_ERROR;
-            tc_gate_set_text(&run->text, last_line);
-        }
-        json_decref(json);
-        return;
-    }
+    struct tc_found_list list = {0};
+    struct findings f = {.request = request, .name = what->name, .result = json, .list = &list};
+    if (!run->is_other)
+        tc_gate_read_findings(json, run->dir, &list);
+    tc_gate_classify(request, result, run, &list);
+    if (list.count > 0 && tc_found_fails(list.items))
+        f.failing = list.items;
+    else if (list.count > 0 && list.items->state != TC_FOUND_WAIVED)
+        f.excused = list.items;
+    if (f.excused && f.excused->state == TC_FOUND_QUARANTINED)
+        f.quarantined = tc_gate_find_hold(request->quarantine, what->name, f.excused);
     if (tc_probe_is_result(json)) {
-        run->exit_code = tc_gate_read_questions(json, request->suite->is_partial, what, run);
-        judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"),
-                   run);
-        if (run->exit_code == 77)
-            run->verdict = TC_GATE_SKIPPED;
-        json_decref(json);
-        return;
+        read_probe(&f, result, run);
+    } else if (!request->cases[run->at].is_hunt) {
+        read_run(&f, run);
+    } else if (!tc_gate_read_hunt(&list, what, run)) {
+        run->verdict = TC_GATE_ERROR;
+        tc_gate_set_text(&run->text, last_line);
     }
-    const char *repeat = json_string_value(json_array_get(json_object_get(json, "repeat"), 0));
-    tc_gate_set_text(&run->repeat, repeat ? repeat : run->repeat);
-    read_claims(json, run);
-    tc_gate_remark_thresholds(&run->remarks, json);
-    read_events(json, run);
-    count_oracles(json, run);
-    if (run->exit_code != 0)
-        find_breaches(&f);
-    else if (!json_is_object(json_object_get(json, "first")))
-        remark_gaps(json, run);
-    if (!f.quarantined) /* else the run's own summary may lead with a finding that does not count */
-        summarise_run(json, &run->summary);
-    if (f.oracle)
-        describe_breach(&f, run);
-    else if (f.threshold)
-        describe_threshold(&f, run);
-    else if (f.quarantined && run->exit_code <= 2)
-        describe_quarantined(&f, run);
-    else
-        judge_exit(tc_json_string(json, "sentence"), run);
-    read_script(json, run);
+    weigh_findings(&f, run);
+    tc_gate_keep_findings(result, &list);
     json_decref(json);
 }

@@ -101,7 +101,7 @@ int tc_gate_check(const struct tc_gate_request *request, struct tc_error *err)
 {
     const struct tc_suite *suite = request->suite;
     int status = 0;
-    for (const struct tc_suite_entry *e = suite->entries; e < suite->entries + suite->entry_count; e++)
+    for (const struct tc_suite_entry *e = suite->entries; e && e < suite->entries + suite->entry_count; e++)
         for (const struct tc_threshold_spec *t = e->thresholds; t < e->thresholds + e->threshold_count; t++)
             if (tc_gate_check_condition(find_protocol(request, e, ""), t->metric, t->condition, err) < 0)
                 return tc_error_wrap(err, "%s:%u", suite->path, t->line);

@@ -1,8 +1,8 @@
 /* Deletes the large files of runs that passed: CI stores the runs of many commits.
  *
  * A pruned run keeps result.json, junit.xml, metrics.tsv, its evidence, a short report.html and the tables that
- * comparisons read. Its report has no timeline, but its `repeat` command makes a complete run. Runs that fail or are in
- * quarantine keep everything. */
+ * comparisons read. Its report has no timeline, but its `repeat` command makes a complete run. Runs that have a
+ * finding keep everything. */
 #define _GNU_SOURCE
 #include "prune.h"
 
@@ -58,6 +58,8 @@ static int prune_run(const char *dir, struct tc_error *err)
 static bool can_prune(const struct tc_gate_request *request, const struct tc_gate_result *result,
                       const struct tc_gate_run *run)
 {
+    if (result->cases[run->at].is_finding)
+        return false;
     const struct tc_suite_case *what = &request->cases[run->at];
     const bool is_green = !tc_gate_fails(result->cases[run->at].verdict);
     if (!run->dir || what->is_probe || what->is_hunt)

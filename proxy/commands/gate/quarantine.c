@@ -36,7 +36,9 @@ static bool is_comparison(const char *name)
 int tc_gate_check_quarantine(const struct tc_quarantine *q, const struct tc_quarantine_entry *e,
                              const struct tc_protocol *protocol, struct tc_error *err)
 {
-    const struct tc_oracle_class *oracle = find_oracle(protocol, e->finding);
+    char name[sizeof e->finding];
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(e->finding, "/"), e->finding);
+    const struct tc_oracle_class *oracle = find_oracle(protocol, name);
     if (oracle && (oracle->property == TC_SAFETY || oracle->property == TC_DETECTOR))
         return tc_error_set(err, TC_EUSAGE,
                             "%s:%u: finding: %s judges safety, and findings of safety cannot be in quarantine", q->path,
@@ -49,26 +51,38 @@ int tc_gate_check_quarantine(const struct tc_quarantine *q, const struct tc_quar
     return 0;
 }
 
-static bool has_expired(const struct tc_quarantine_entry *e)
+const char *tc_gate_get_today(void)
 {
-    char today[16];
+    static char today[16];
     struct tm utc;
     const time_t now = time(NULL);
-    gmtime_r(&now, &utc);
-    strftime(today, sizeof today, "%Y-%m-%d", &utc);
-    return strcmp(today, e->expires) > 0;
+    if (!today[0]) /* a gate that lasts past midnight keeps its day */
+        strftime(today, sizeof today, "%Y-%m-%d", gmtime_r(&now, &utc));
+    return today;
+}
+
+bool tc_gate_has_expired(const char *last_day)
+{
+    return *last_day && strcmp(tc_gate_get_today(), last_day) > 0;
 }
 
 const struct tc_quarantine_entry *tc_gate_use_quarantine(struct tc_quarantine *q, const char *name, const char *finding)
 {
     for (uint32_t i = 0; i < q->count; i++) {
         struct tc_quarantine_entry *e = &q->entries[i];
-        if (strcmp(e->name, name) != 0 || strcmp(e->finding, finding) != 0 || has_expired(e))
+        if (strcmp(e->name, name) != 0 || strcmp(e->finding, finding) != 0 || tc_gate_has_expired(e->expires))
             continue;
         e->is_used = true;
         return e;
     }
     return NULL;
+}
+
+const struct tc_quarantine_entry *tc_gate_find_hold(struct tc_quarantine *q, const char *name,
+                                                    const struct tc_found *found)
+{
+    const struct tc_quarantine_entry *entry = tc_gate_use_quarantine(q, name, tc_buf_get(&found->id));
+    return entry ? entry : tc_gate_use_quarantine(q, name, tc_buf_get(&found->oracle));
 }
 
 void tc_gate_note_quarantine(const struct tc_gate_request *request, struct tc_gate_result *r)
@@ -79,7 +93,7 @@ void tc_gate_note_quarantine(const struct tc_gate_request *request, struct tc_ga
         uint32_t at = 0;
         while (at < r->case_count && strcmp(r->cases[at].name, e->name) != 0)
             at++;
-        if (has_expired(e))
+        if (tc_gate_has_expired(e->expires))
             tc_gate_note(r, "%s:%u: expired on %s, owner %s: findings of %s in %s count again", q->path, e->line,
                          e->expires, e->owner, e->finding, e->name);
         else if (at == r->case_count)

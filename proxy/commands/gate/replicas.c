@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 struct tc_scenario *tc_gate_load_scenario(const struct tc_gate_request *request, const struct tc_suite_case *c,
                                           struct tc_error *err)
@@ -121,6 +122,12 @@ bool tc_gate_is_exclusive(const struct tc_gate_request *request, const struct tc
         return true;
     const struct tc_cluster_spec *spec = what->world->has_processes ? load_cluster(request, what, &ignored) : NULL;
     return spec && spec->data_dir[0];
+}
+
+bool tc_gate_is_same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
 }
 
 static int compare_files(const char *one, const char *other, bool *is_same, struct tc_error *err)

@@ -29,6 +29,13 @@ static void handle_signal(int number)
     interrupted = 1;
 }
 
+void tc_hunt_catch_interrupts(void)
+{
+    const struct sigaction action = {.sa_handler = handle_signal};
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+}
+
 bool tc_hunt_interrupted(void)
 {
     return interrupted != 0;
@@ -183,7 +190,8 @@ static int take_job(struct tc_hunt *hunt, const struct tc_hunt_stage *stage, con
     else if (!end->is_complete)
         tc_error_set(&failure, TC_EINTERNAL, "a process of the hunt ended unexpectedly: %s",
                      end->signal ? strsignal(end->signal) : "it exited");
-    const struct tc_hunt_ended ended = {end->job, end->is_complete, failure.code ? &failure : NULL, hunt->is_cut};
+    const struct tc_hunt_ended ended = {end->job, end->is_complete, failure.code ? &failure : NULL,
+                                        hunt->is_cut || check_interrupt(hunt)};
     return stage->take(hunt, &ended, err);
 }
 
@@ -191,14 +199,13 @@ int tc_hunt_do_jobs(struct tc_hunt *hunt, const struct tc_hunt_stage *stage, str
 {
     int status = 0;
     assert(stage->jobs > 0);
-    assert(interrupted || tc_jobs_busy(hunt->pool) == 0);
-    while (!check_interrupt(hunt) && status == 0) {
+    assert(tc_jobs_busy(hunt->pool) == 0);
+    while (status == 0) {
         struct tc_jobs_end end;
         const uint64_t left_ns = stage->ends_at_budget && !hunt->is_cut ? tc_hunt_left_ns(hunt) : TC_NEVER_NS;
-        if (left_ns == 0) {
-            hunt->is_cut = true;
+        hunt->is_cut |= left_ns == 0;
+        if (check_interrupt(hunt) || left_ns == 0)
             tc_jobs_stop(hunt->pool);
-        }
         status = start_jobs(hunt, stage, err);
         if (status < 0 || tc_jobs_busy(hunt->pool) == 0)
             break;
@@ -207,7 +214,7 @@ int tc_hunt_do_jobs(struct tc_hunt *hunt, const struct tc_hunt_stage *stage, str
         print_progress(hunt);
         const bool has_ended = tc_jobs_wait(hunt->pool, left_ns < PROGRESS_NS ? left_ns : PROGRESS_NS, &end);
         count_seconds(hunt);
-        if (has_ended && !check_interrupt(hunt))
+        if (has_ended)
             status = take_job(hunt, stage, &end, err);
     }
     return status;
@@ -247,20 +254,16 @@ static int run_search(const struct tc_hunt_request *request, struct tc_hunt_resu
 
 int tc_hunt(const struct tc_hunt_request *request, struct tc_hunt_result *result, struct tc_error *err)
 {
-    struct sigaction old_interrupt, old_terminate;
     struct tc_error writing = {0};
-    const struct sigaction action = {.sa_handler = handle_signal};
     assert(request->strategy_count > 0 && request->shard < request->shards);
     interrupted = 0;
     result->complete = false; /* also of a resumed hunt, until it ends */
-    sigaction(SIGINT, &action, &old_interrupt);
-    sigaction(SIGTERM, &action, &old_terminate);
+    tc_findings_mark_known(result);
+    tc_hunt_catch_interrupts();
     const int status = run_search(request, result, err);
     result->interrupted = interrupted != 0;
     result->complete = !result->interrupted && !result->error[0] && status == 0;
     if (tc_hunt_write(request->dir, result, &writing) < 0)
         fprintf(stderr, "turncoat: %s\n", writing.text);
-    sigaction(SIGINT, &old_interrupt, NULL);
-    sigaction(SIGTERM, &old_terminate, NULL);
     return status;
 }

@@ -54,7 +54,9 @@ int tc_hunt(const struct tc_hunt_request *request, struct tc_hunt_result *result
 /* Fills in the result of a hunt that has not run yet. */
 void tc_hunt_init_result(const struct tc_hunt_request *request, struct tc_hunt_result *result);
 
-/* Whether SIGINT or SIGTERM arrived since the hunt began. */
+/* From now on SIGINT and SIGTERM only ask a hunt or shrinking to stop. tc_hunt calls it. */
+void tc_hunt_catch_interrupts(void);
+/* Whether one of them has arrived since. */
 bool tc_hunt_interrupted(void);
 
 /* Copies a file. TC_EIO. */

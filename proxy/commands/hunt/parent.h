@@ -13,8 +13,8 @@ struct tc_hunt {
     void *search; /* the state of the search; a worker has a copy from the time of its start */
     struct tc_jobs *pool;
     uint64_t limit; /* runs from this number on are not needed */
-    /* Findings that occur without any attack. The hunt reports each of them, and goes on past it. */
-    struct tc_outcome_finding unprovoked[TC_HUNT_GROUPS_MAX];
+    /* The identities of findings that occur without any attack. The hunt reports each of them, and goes on past it. */
+    char unprovoked[TC_HUNT_GROUPS_MAX][TC_IDENTITY_MAX];
     uint32_t unprovoked_count;
     bool is_timed;         /* time counts towards the budget and result->seconds */
     bool is_cut;           /* the pool was stopped at the end of the budget */
@@ -45,7 +45,7 @@ struct tc_hunt_ended {
     void *job;
     bool is_complete;               /* false: its worker died, and its results may be half written */
     const struct tc_error *failure; /* why it is not complete, or that it took too long; NULL: neither */
-    bool is_cut;                    /* it was stopped at the end of the budget */
+    bool is_cut;                    /* it was stopped by an interrupt or at the end of the budget */
 };
 
 /* A part of a search. A negative result of its functions ends the hunt. */
@@ -57,8 +57,8 @@ struct tc_hunt_stage {
     bool ends_at_budget; /* its jobs are stopped then, and no stage gets another */
 };
 
-/* Keeps workers busy until the stage has no job left, or the hunt is interrupted; jobs that end after that are not
- * taken. Saves the result and shows progress meanwhile. TC_EIO: a worker cannot be started; errors of the stage. */
+/* Keeps workers busy until the stage has no job left, or the hunt is interrupted; its busy jobs are then stopped
+ * and taken. Saves the result and shows progress meanwhile. TC_EIO: a worker cannot be started; errors of the stage. */
 int tc_hunt_do_jobs(struct tc_hunt *hunt, const struct tc_hunt_stage *stage, struct tc_error *err);
 
 /* Sets the real time after which a job is interrupted, from its start or its last tc_jobs_beat. At first there is no
@@ -77,8 +77,14 @@ void tc_hunt_fail(struct tc_hunt *hunt, uint64_t index, const char *reason);
 uint64_t tc_hunt_seed(uint64_t seed, uint64_t index);
 uint32_t tc_hunt_strategy(const struct tc_hunt_request *request, uint64_t index);
 
-/* ---- findings.c. Two findings are of one group if their fields `oracle` and `rule` are equal. ---- */
+/* ---- findings.c. Two findings are of one group if their identities are equal. ---- */
 
+/* Notes which groups of a resumed hunt --known names now. */
+void tc_findings_mark_known(struct tc_hunt_result *result);
+/* Lists a finding of run `index` that a waiver has set aside. */
+void tc_findings_add_waived(struct tc_hunt *hunt, uint64_t index, const struct tc_outcome_finding *finding);
+/* Gives the group the texts of this finding. */
+void tc_findings_describe(struct tc_hunt_group *group, const struct tc_outcome_finding *finding);
 /* Notes that the finding occurs without any attack. */
 void tc_findings_add_unprovoked(struct tc_hunt *hunt, const struct tc_outcome_finding *finding);
 /* Whether that was noted of its group, or the finding says itself that no attack preceded it. */
@@ -86,10 +92,10 @@ bool tc_findings_is_unprovoked(const struct tc_hunt *hunt, const struct tc_outco
 /* Counts run `index` for the oracles of this bit set, which is ordered by tc_oracle_at. */
 void tc_findings_count_oracles(struct tc_hunt *hunt, uint64_t index, uint64_t violated);
 /* Counts run `index`, which ended `seconds` after the hunt began, in the group of the finding. Returns that group; NULL
- * if there is no room for a new one, and the run is counted as lost. */
+ * if there is no room for a new one. Unless the finding is known, the run is then counted as lost. */
 struct tc_hunt_group *tc_findings_count(struct tc_hunt *hunt, uint64_t index, const struct tc_outcome_finding *finding,
                                         double seconds);
-/* Once there are as many provoked groups as --stop-after says, lowers the limit to the run that completes them. */
+/* Once there are as many new, provoked groups as --stop-after says, lowers the limit to the run that completes them. */
 void tc_findings_limit_runs(struct tc_hunt *hunt);
 
 #endif

@@ -138,34 +138,6 @@ json_t *tc_schedule_blame_links(const json_t *faults)
     return NULL;
 }
 
-static bool is_fault_alike(const json_t *fault, const json_t *other)
-{
-    static const char *const keys[] = {"kind", "phase", "type", "field"};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        const json_t *value = json_object_get(fault, keys[i]), *others = json_object_get(other, keys[i]);
-        if (value != others && !json_equal(value, others))
-            return false;
-    }
-    return is_kind(other, get_kind(fault));
-}
-
-static bool has_alike_faults(const json_t *faults, const json_t *others)
-{
-    for (size_t i = 0; i < json_array_size(others); i++) {
-        bool has_one = false;
-        for (size_t k = 0; k < json_array_size(faults); k++)
-            has_one |= is_fault_alike(json_array_get(faults, k), json_array_get(others, i));
-        if (!has_one)
-            return false;
-    }
-    return true;
-}
-
-bool tc_schedule_is_alike(const json_t *faults, const json_t *others)
-{
-    return has_alike_faults(faults, others) && has_alike_faults(others, faults);
-}
-
 uint32_t tc_schedule_count_parts(const json_t *faults)
 {
     uint32_t count = 1;

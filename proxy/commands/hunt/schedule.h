@@ -28,9 +28,6 @@ json_t *tc_schedule_without_key(const json_t *faults, uint32_t number, const cha
  * so a lie becomes the loss of the same messages. */
 json_t *tc_schedule_blame_links(const json_t *faults);
 
-/* Whether both have the same kinds of fault, on the same kinds, types and fields of message. */
-bool tc_schedule_is_alike(const json_t *faults, const json_t *others);
-
 /* ---- schedule.c: the parts of a schedule, between which stands { "heal" } ---- */
 
 uint32_t tc_schedule_count_parts(const json_t *faults);
@@ -77,8 +74,9 @@ struct tc_schedule_file {
     uint32_t before_ds; /* tenths of a second before the attack */
     uint32_t pace_ms;   /* 0: not stated */
     bool is_brief;
-    uint64_t decisions; /* that the attack lasts for at least; 0: not stated */
-    const json_t *draw; /* the argument of lua/hunt/life.lua; NULL: nothing is drawn */
+    uint64_t decisions;         /* that the attack lasts for at least; 0: not stated */
+    const json_t *signed_types; /* their names; NULL or empty: not stated */
+    const json_t *draw;         /* the argument of lua/hunt/life.lua; NULL: nothing is drawn */
 };
 
 /* These add Lua to `out`: one value; a line for each fault; a whole file. */

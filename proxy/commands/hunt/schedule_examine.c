@@ -10,7 +10,6 @@
  * shrunk in at most 60 runs, and full/ holds the whole run. */
 #include "schedule_search.h"
 
-#include "oracles/facts/cause.h"
 #include "proxy/base/nodeset.h"
 #include "reports/screen.h"
 
@@ -22,6 +21,11 @@
 #define READABLE      3                    /* faults; with more, further runs are shrunk */
 #define LIVE_START_NS UINT64_C(3000000000) /* a live run takes so much longer than its virtual time */
 #define NO_LIVE_TIME  "the budget left no time for it; --resume with a larger --budget does it"
+
+static bool has_traitor(const struct tc_finding_run *run)
+{
+    return !tc_nodeset_empty(&run->traitors);
+}
 
 static void release_run(struct tc_finding_run *run)
 {
@@ -49,12 +53,14 @@ static int resume_examination(struct tc_examination *e, struct tc_hunt_group *g,
     const uint32_t parts = tc_schedule_count_parts(run->faults);
     run->effective = parts > 1 ? tc_schedule_without_parts(run->faults, 0, parts - 1) : json_incref(run->faults);
     run->index = g->stored ? g->shrunk_in : g->all.index;
-    run->has_traitor = !tc_nodeset_empty(&g->traitors);
+    run->traitors = g->traitors;
     run->seeded_by = g->seeded_by;
     g->live_why[0] = 0; /* the obstacle may be gone */
     snprintf(run->finding.oracle, sizeof run->finding.oracle, "%s", g->oracle);
     snprintf(run->finding.rule, sizeof run->finding.rule, "%s", g->rule);
-    snprintf(run->finding.cause, sizeof run->finding.cause, "%s", tc_hunt_names_circumstances(g) ? "" : g->rule);
+    snprintf(run->finding.id, sizeof run->finding.id, "%s", g->id);
+    run->finding.has_rule = g->has_rule;
+    run->finding.is_unprovoked = g->is_unprovoked;
     snprintf(run->finding.text, sizeof run->finding.text, "%s", g->text);
     return 0;
 }
@@ -79,86 +85,11 @@ void tc_examiner_free(struct tc_examiner *examiner)
             release_run(&e->runs[i]);
         release_run(&e->best);
     }
+    for (uint32_t i = 0; i < examiner->met_count; i++)
+        release_run(&examiner->met[i]);
 }
 
-/* ---- runs with findings ---- */
-
-static void describe_group(struct tc_hunt_group *g, const struct tc_finding_run *run)
-{
-    struct tc_buf lines = {0};
-    tc_schedule_write_lines(run->faults, "", &lines);
-    assert(lines.len < sizeof g->faults);
-    snprintf(g->text, sizeof g->text, "%s", run->finding.text);
-    snprintf(g->because, sizeof g->because, "%s", run->finding.because);
-    snprintf(g->faults, sizeof g->faults, "%s", tc_buf_get(&lines));
-    g->shrunk_in = run->index;
-    g->seeded_by = run->seeded_by;
-    tc_buf_free(&lines);
-}
-
-static void print_found(const struct tc_examiner *examiner, const struct tc_hunt_group *g)
-{
-    struct tc_buf line = {0};
-    if (examiner->hunt->request->run->quiet)
-        return;
-    tc_buf_format(&line, "found     %s%s", g->oracle, g->rule[0] ? " (" : "");
-    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, g->rule);
-    tc_screen_progress("");
-    printf("%s%s in run %" PRIu64 ", after %.1f s\n", tc_buf_get(&line), g->rule[0] ? ")" : "", g->all.index,
-           g->all.seconds);
-    (void)fflush(stdout);
-    tc_buf_free(&line);
-}
-
-/* Counts the run in the group of its finding, which may be new. NULL: there is no room for another group. */
-static struct tc_hunt_group *count_run(struct tc_examiner *examiner, const struct tc_finding_run *run, double seconds)
-{
-    const uint32_t known = examiner->hunt->result->group_count;
-    struct tc_hunt_group *g = tc_findings_count(examiner->hunt, run->index, &run->finding, seconds);
-    const bool is_new = g && examiner->hunt->result->group_count > known;
-    if (is_new || (g && g->all.index == run->index && g->confirmed == 0))
-        describe_group(g, run);
-    if (is_new)
-        print_found(examiner, g);
-    return g;
-}
-
-static void keep_run(struct tc_examination *e, const struct tc_finding_run *run)
-{
-    bool has_honest = false;
-    for (uint32_t i = 0; i < e->run_count; i++)
-        has_honest |= !e->runs[i].has_traitor;
-    if (e->run_count < TC_FINDING_RUNS - 1 || (e->run_count < TC_FINDING_RUNS && !has_honest && !run->has_traitor))
-        replace_run(&e->runs[e->run_count++], run);
-}
-
-void tc_examiner_add(struct tc_examiner *examiner, const struct tc_examiner_run *ended)
-{
-    struct tc_hunt_result *r = examiner->hunt->result;
-    const struct tc_run_outcome *outcome = ended->outcome;
-    struct tc_finding_run run = {.index = ended->index,
-                                 .seeded_by = ended->life,
-                                 .has_traitor = !tc_nodeset_empty(&outcome->traitors),
-                                 .faults = ended->faults,
-                                 .effective = ended->effective};
-    tc_findings_count_oracles(examiner->hunt, run.index, outcome->violated);
-    r->groups_lost += outcome->findings_lost;
-    for (uint32_t i = 0; i < outcome->finding_count; i++) {
-        run.finding = outcome->findings[i];
-        run.finding.is_unprovoked = tc_findings_is_unprovoked(examiner->hunt, &run.finding);
-        struct tc_hunt_group *g = count_run(examiner, &run, r->seconds);
-        if (!g)
-            continue;
-        g->honest += !run.has_traitor;
-        keep_run(&examiner->of[g - r->groups], &run);
-    }
-    examiner->honest_runs += !run.has_traitor && outcome->effective > 0;
-    for (uint32_t i = 0; i < r->group_count; i++)
-        r->groups[i].honest_of =
-            examiner->honest_runs > r->groups[i].honest ? examiner->honest_runs : r->groups[i].honest;
-}
-
-/* ---- jobs ---- */
+/* ---- the files of a finding ---- */
 
 /* The directory keeps its name when a better run replaces the stored one. */
 static void name_directory(const struct tc_examiner *examiner, struct tc_hunt_group *g)
@@ -185,10 +116,6 @@ static void name_directory(const struct tc_examiner *examiner, struct tc_hunt_gr
 static void fill_job(const struct tc_examiner *examiner, uint32_t at, const struct tc_finding_run *run,
                      struct tc_schedule_job *job)
 {
-    const struct tc_hunt_result *r = examiner->hunt->result;
-    for (uint32_t i = 0; i < r->group_count; i++)
-        if (i != at && examiner->of[i].has_best && strcmp(r->groups[i].oracle, r->groups[at].oracle) == 0)
-            memcpy(job->known[job->known_count++], r->groups[i].rule, sizeof *job->known);
     job->start = examiner->start;
     job->group = at;
     job->index = run->index;
@@ -199,10 +126,117 @@ static void fill_job(const struct tc_examiner *examiner, uint32_t at, const stru
     snprintf(job->dir, sizeof job->dir, "%s/%s", examiner->hunt->request->dir, examiner->hunt->result->groups[at].dir);
 }
 
+static void take_files(const struct tc_examiner *examiner, struct tc_hunt_group *g, const struct tc_schedule_job *job)
+{
+    g->has_attack = examiner->hunt->request->strategies[0] && job->command[0];
+    snprintf(g->attack_command, sizeof g->attack_command, "%s", job->command);
+    if (job->error.code && job->hits == 0 && !examiner->hunt->result->error[0])
+        snprintf(examiner->hunt->result->error, sizeof examiner->hunt->result->error, "%.100s: %.400s", g->dir,
+                 job->error.text);
+}
+
+/* Writes the best attack that the group has so far, without running it. */
+static void write_attack(struct tc_examiner *examiner, uint32_t at)
+{
+    static struct tc_schedule_job job;
+    const struct tc_examination *e = &examiner->of[at];
+    struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
+    if (g->is_known || (!e->has_best && e->run_count == 0))
+        return;
+    memset(&job, 0, sizeof job);
+    job.kind = TC_JOB_STORE;
+    name_directory(examiner, g);
+    fill_job(examiner, at, e->has_best ? &e->best : &e->runs[0], &job);
+    g->stored = false;
+    tc_schedule_job_write_attack(examiner->hunt, &job);
+    take_files(examiner, g, &job);
+}
+
+/* ---- runs with findings ---- */
+
+static void describe_group(struct tc_hunt_group *g, const struct tc_finding_run *run)
+{
+    struct tc_buf lines = {0};
+    tc_schedule_write_lines(run->faults, "", &lines);
+    assert(lines.len < sizeof g->faults);
+    tc_findings_describe(g, &run->finding);
+    g->traitors = run->traitors;
+    snprintf(g->faults, sizeof g->faults, "%s", tc_buf_get(&lines));
+    g->shrunk_in = run->index;
+    g->seeded_by = run->seeded_by;
+    tc_buf_free(&lines);
+}
+
+static void print_found(const struct tc_examiner *examiner, const struct tc_hunt_group *g)
+{
+    struct tc_buf line = {0};
+    if (examiner->hunt->request->run->quiet)
+        return;
+    tc_buf_format(&line, "%s     %s%s", g->is_known ? "known" : "found", g->oracle, g->rule[0] ? " (" : "");
+    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, g->rule);
+    tc_screen_progress("");
+    printf("%s%s in run %" PRIu64 ", after %.1f s\n", tc_buf_get(&line), g->rule[0] ? ")" : "", g->all.index,
+           g->all.seconds);
+    (void)fflush(stdout);
+    tc_buf_free(&line);
+}
+
+static void keep_run(struct tc_examination *e, const struct tc_finding_run *run)
+{
+    bool has_honest = false;
+    for (uint32_t i = 0; i < e->run_count; i++)
+        has_honest |= !has_traitor(&e->runs[i]);
+    if (e->run_count < TC_FINDING_RUNS - 1 || (e->run_count < TC_FINDING_RUNS && !has_honest && !has_traitor(run)))
+        replace_run(&e->runs[e->run_count++], run);
+}
+
+/* Counts the run in the group of its finding, which may be new. */
+static void count_run(struct tc_examiner *examiner, const struct tc_finding_run *run)
+{
+    struct tc_hunt_result *r = examiner->hunt->result;
+    const uint32_t count = r->group_count;
+    struct tc_hunt_group *g = tc_findings_count(examiner->hunt, run->index, &run->finding, r->seconds);
+    if (!g)
+        return;
+    g->honest += !has_traitor(run);
+    keep_run(&examiner->of[g - r->groups], run);
+    if (r->group_count == count)
+        return;
+    describe_group(g, run);
+    write_attack(examiner, count);
+    print_found(examiner, g);
+}
+
+void tc_examiner_add(struct tc_examiner *examiner, const struct tc_examiner_run *ended)
+{
+    struct tc_hunt_result *r = examiner->hunt->result;
+    const struct tc_run_outcome *outcome = ended->outcome;
+    struct tc_finding_run run = {.index = ended->index,
+                                 .seeded_by = ended->life,
+                                 .traitors = outcome->traitors,
+                                 .faults = ended->faults,
+                                 .effective = ended->effective};
+    tc_findings_count_oracles(examiner->hunt, run.index, outcome->violated);
+    r->groups_lost += outcome->findings_lost;
+    for (uint32_t i = 0; i < outcome->finding_count; i++) {
+        run.finding = outcome->findings[i];
+        run.finding.is_unprovoked = tc_findings_is_unprovoked(examiner->hunt, &run.finding);
+        count_run(examiner, &run);
+    }
+    for (uint32_t i = 0; i < outcome->waived_count; i++)
+        tc_findings_add_waived(examiner->hunt, run.index, &outcome->waived[i]);
+    examiner->honest_runs += !has_traitor(&run) && outcome->effective > 0;
+    for (uint32_t i = 0; i < r->group_count; i++)
+        r->groups[i].honest_of =
+            examiner->honest_runs > r->groups[i].honest ? examiner->honest_runs : r->groups[i].honest;
+}
+
+/* ---- jobs ---- */
+
 /* Whether shrinking this run may give a better attack than the group has. */
 static bool is_promising(const struct tc_hunt_group *g, const struct tc_finding_run *run)
 {
-    return g->kept > READABLE || 2 * g->others < g->others_of || (g->cause != TC_HUNT_NETWORK && !run->has_traitor);
+    return g->kept > READABLE || 2 * g->others < g->others_of || (g->cause != TC_HUNT_NETWORK && !has_traitor(run));
 }
 
 static bool fill_examination(struct tc_examiner *examiner, uint32_t at, enum tc_examining examining,
@@ -210,7 +244,7 @@ static bool fill_examination(struct tc_examiner *examiner, uint32_t at, enum tc_
 {
     struct tc_examination *e = &examiner->of[at];
     struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
-    if (e->is_busy)
+    if (e->is_busy || g->is_known)
         return false;
     while (e->has_best && e->shrunk_count < e->run_count && !is_promising(g, &e->runs[e->shrunk_count]))
         e->shrunk_count++;
@@ -242,8 +276,11 @@ bool tc_examiner_next(struct tc_examiner *examiner, enum tc_examining examining,
 uint32_t tc_examiner_count_waiting(const struct tc_examiner *examiner)
 {
     uint32_t count = 0;
-    for (const struct tc_examination *e = examiner->of; e < examiner->of + examiner->hunt->result->group_count; e++)
-        count += e->must_store || (!e->has_best && !e->moved_to && (e->is_busy || e->shrunk_count < e->run_count));
+    for (uint32_t at = 0; at < examiner->hunt->result->group_count; at++) {
+        const struct tc_examination *e = &examiner->of[at];
+        if (!examiner->hunt->result->groups[at].is_known)
+            count += e->must_store || (!e->has_best && (e->is_busy || e->shrunk_count < e->run_count));
+    }
     return count;
 }
 
@@ -251,7 +288,7 @@ static uint32_t count_live_due(const struct tc_examiner *examiner, uint32_t at)
 {
     const struct tc_hunt_group *g = &examiner->hunt->result->groups[at];
     const uint32_t wanted = examiner->hunt->request->live_runs, started = examiner->of[at].live_started;
-    return g->stored && !g->live_why[0] && started < wanted ? wanted - started : 0;
+    return g->stored && !g->is_known && !g->live_why[0] && started < wanted ? wanted - started : 0;
 }
 
 uint64_t tc_examiner_live_ns(const struct tc_examiner *examiner, uint32_t jobs, uint64_t most_ns)
@@ -289,24 +326,27 @@ bool tc_examiner_next_live(struct tc_examiner *examiner, uint64_t left_ns, struc
 }
 
 /* Higher is better: a weaker adversary, then an attack that works with more seeds, then a shorter one. */
-static uint32_t rank_attack(bool has_traitor, uint32_t others, uint32_t kept)
+static uint32_t rank_attack(const struct tc_finding_run *run, uint32_t others, uint32_t others_of, uint32_t kept)
 {
-    return (has_traitor ? 0 : 1u << 16) + (others << 8) + (kept < 255 ? 255 - kept : 0);
+    const uint32_t percent = others_of > 0 ? 100 * others / others_of : 0;
+    return (has_traitor(run) ? 0 : 1u << 16) + (percent << 8) + (kept < 255 ? 255 - kept : 0);
 }
 
-/* A crash that the same faults cause at the same place is the same bug, also if its callers differ. Gives the run the
- * finding of such a group. */
-static void join_crashes(const struct tc_examiner *examiner, struct tc_finding_run *run)
+/* Of two runs with the same finding, the one that comes from the earlier run of the hunt is kept. */
+static void take_met(struct tc_examiner *examiner, uint64_t index, const struct tc_job_met *met)
 {
-    for (const struct tc_examination *e = examiner->of; e < examiner->of + examiner->hunt->result->group_count; e++) {
-        const struct tc_outcome_finding *known = &e->best.finding;
-        if (e->has_best && strcmp(known->oracle, run->finding.oracle) == 0 &&
-            strcmp(known->rule, run->finding.rule) != 0 && tc_crash_is_same_place(known->rule, run->finding.rule) &&
-            tc_schedule_is_alike(e->best.faults, run->faults)) {
-            run->finding = *known;
-            return;
-        }
-    }
+    struct tc_finding_run *place = examiner->met, *end = examiner->met + examiner->met_count;
+    while (place < end && strcmp(place->finding.id, met->finding.id) != 0)
+        place++;
+    if (place == examiner->met + TC_HUNT_GROUPS_MAX || (place < end && place->index <= index))
+        return;
+    release_run(place);
+    *place = (struct tc_finding_run){.index = index,
+                                     .seeded_by = met->seeded_by,
+                                     .traitors = met->traitors,
+                                     .finding = met->finding,
+                                     .faults = tc_packed_get(&met->faults)};
+    examiner->met_count += place == end;
 }
 
 /* An entry { "heal" } is not a fault. */
@@ -318,37 +358,27 @@ static uint32_t count_faults(const json_t *faults)
 /* `faults` are those that are left; NULL: the finding did not come again. */
 static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_job *job, json_t *faults)
 {
-    struct tc_hunt_group *source = &examiner->hunt->result->groups[job->group], *g = source;
+    struct tc_hunt_group *g = &examiner->hunt->result->groups[job->group];
     struct tc_examination *e = &examiner->of[job->group];
     assert(e->shrunk_count > 0);
     const uint32_t choices = count_faults(e->runs[e->shrunk_count - 1].faults), kept = count_faults(faults);
     struct tc_finding_run run = {.index = job->index,
                                  .seeded_by = job->seeded_by,
-                                 .has_traitor = !tc_nodeset_empty(&job->traitors),
+                                 .traitors = job->traitors,
                                  .finding = job->finding,
                                  .faults = faults};
     if (!faults) {
-        source->confirmed_of += e->has_best ? 0 : job->runs;
+        g->confirmed_of += e->has_best ? 0 : job->runs;
         return;
     }
-    join_crashes(examiner, &run);
-    if (strcmp(source->rule, run.finding.rule) != 0) { /* the circumstances of the whole run were not needed */
-        g = count_run(examiner, &run,
-                      source->all.index == job->index ? source->all.seconds : examiner->hunt->result->seconds);
-        e->moved_to = g ? 1 + (uint32_t)(g - examiner->hunt->result->groups) : 0;
-        e = g ? &examiner->of[e->moved_to - 1] : NULL;
-        if (e && e->has_best) /* it was not shrunk to the end */
-            return;
-    }
-    if (!g || (e->has_best &&
-               rank_attack(run.has_traitor, job->others, kept) <= rank_attack(e->best.has_traitor, g->others, g->kept)))
+    if (e->has_best &&
+        rank_attack(&run, job->others, job->others_of, kept) <= rank_attack(&e->best, g->others, g->others_of, g->kept))
         return;
     replace_run(&e->best, &run);
     e->has_best = e->must_store = true;
     describe_group(g, &run);
     if (examiner->hunt->request->strategies[0]) /* otherwise there is no schedule, and take_recording sets the cause */
-        g->cause = !job->is_cause_known ? TC_HUNT_UNKNOWN : run.has_traitor ? TC_HUNT_TRAITOR : TC_HUNT_NETWORK;
-    g->traitors = job->traitors;
+        g->cause = !job->is_cause_known ? TC_HUNT_UNKNOWN : has_traitor(&run) ? TC_HUNT_TRAITOR : TC_HUNT_NETWORK;
     g->choices = choices;
     g->kept = kept;
     g->tried = job->runs;
@@ -357,15 +387,6 @@ static void take_shrunk(struct tc_examiner *examiner, const struct tc_schedule_j
     g->others_of = job->others_of;
     g->confirmed = g->confirmed_of = 1;
     g->live = g->live_of = e->live_started = 0;
-}
-
-static void take_files(const struct tc_examiner *examiner, struct tc_hunt_group *g, const struct tc_schedule_job *job)
-{
-    g->has_attack = examiner->hunt->request->strategies[0] && job->command[0];
-    snprintf(g->attack_command, sizeof g->attack_command, "%s", job->command);
-    if (job->error.code && job->hits == 0 && !examiner->hunt->result->error[0])
-        snprintf(examiner->hunt->result->error, sizeof examiner->hunt->result->error, "%.100s: %.400s", g->dir,
-                 job->error.text);
 }
 
 /* The scenario's own attack has decisions in place of faults. Unless they were shrunk, its cause is not known. */
@@ -387,8 +408,12 @@ void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job
     struct tc_hunt_group *g = &examiner->hunt->result->groups[job->group];
     struct tc_examination *e = &examiner->of[job->group];
     e->is_busy = e->is_storing = false;
+    for (uint32_t i = 0; i < job->met_count; i++)
+        take_met(examiner, job->index, &job->met[i]);
     /* No time is left to store a better attack in place of a stored one. */
-    if (is_cut && (job->kind != TC_JOB_SHRINK || !job->is_repeated || g->stored)) {
+    const bool is_usable =
+        job->kind == TC_JOB_SHRINK ? job->is_repeated && !g->stored : job->hits > 0 && !job->error.code;
+    if (is_cut && !is_usable) {
         e->must_store |= job->kind == TC_JOB_STORE;
     } else if (job->kind == TC_JOB_SHRINK) {
         json_t *faults = job->is_repeated ? tc_packed_get(&job->faults) : NULL;
@@ -411,42 +436,20 @@ void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job
 
 /* ---- the end ---- */
 
-/* The runs of `from` that were shrunk have been counted in `into`; so the others are added. */
-static void merge_group(struct tc_hunt_group *into, const struct tc_hunt_group *from, uint32_t counted)
-{
-    into->all.runs += from->all.runs > counted ? from->all.runs - counted : 0;
-    into->honest += from->honest;
-}
-
 void tc_examiner_finish(struct tc_examiner *examiner)
 {
-    static struct tc_schedule_job job;
     struct tc_hunt_result *r = examiner->hunt->result;
-    bool is_merged[TC_HUNT_GROUPS_MAX] = {0};
+    for (const struct tc_finding_run *run = examiner->met; run < examiner->met + examiner->met_count; run++)
+        if (!tc_hunt_find_group(r, run->finding.id, run->finding.oracle, run->finding.rule))
+            count_run(examiner, run);
     for (uint32_t at = 0; at < r->group_count; at++) {
         const struct tc_examination *e = &examiner->of[at];
         struct tc_hunt_group *g = &r->groups[at];
         if (examiner->hunt->is_cut && g->stored && g->live_of == 0 && !g->live_why[0] &&
             examiner->hunt->request->live_runs > 0)
             snprintf(g->live_why, sizeof g->live_why, NO_LIVE_TIME);
-        is_merged[at] = !e->has_best && e->moved_to > 0 && !g->dir[0];
-        if (is_merged[at])
-            merge_group(&r->groups[e->moved_to - 1], g, e->shrunk_count);
-        if (is_merged[at] || (g->stored && !e->must_store && !e->is_storing))
-            continue;
-        if (!e->has_best && e->run_count == 0) /* its faults are not known */
-            continue;
-        memset(&job, 0, sizeof job);
-        name_directory(examiner, g);
-        fill_job(examiner, at, e->has_best ? &e->best : &e->runs[0], &job);
-        g->stored = false;
-        tc_schedule_job_write_attack(examiner->hunt, &job);
-        take_files(examiner, g, &job);
+        if (!g->stored || e->must_store || e->is_storing)
+            write_attack(examiner, at);
     }
-    uint32_t count = 0;
-    for (uint32_t at = 0; at < r->group_count; at++)
-        if (!is_merged[at])
-            memmove(&r->groups[count++], &r->groups[at], sizeof *r->groups);
-    r->group_count = count;
     tc_hunt_sort(r);
 }

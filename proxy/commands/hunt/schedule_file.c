@@ -177,6 +177,11 @@ void tc_schedule_write(const struct tc_schedule_file *file, struct tc_buf *out)
         tc_buf_add(out, "  brief   = true,\n");
     if (file->decisions > 0)
         tc_buf_format(out, "  decisions = %" PRIu64 ",\n", file->decisions);
+    if (json_array_size(file->signed_types) > 0) {
+        tc_buf_add(out, "  signed  = ");
+        tc_schedule_write_value(file->signed_types, out);
+        tc_buf_add(out, ",\n");
+    }
     if (file->draw) {
         tc_buf_add(out, "  draw = ");
         tc_schedule_write_value(file->draw, out);
@@ -254,6 +259,8 @@ static void push_environment(lua_State *L)
     lua_newtable(L);
     lua_pushcfunction(L, skip_name);
     lua_setfield(L, -2, "schedule");
+    lua_pushcfunction(L, skip_name); /* the file of a known finding begins with finding { … } */
+    lua_setfield(L, -2, "finding");
     lua_getfield(L, LUA_REGISTRYINDEX, NIL_VALUE);
     lua_setfield(L, -2, "NIL");
     lua_newtable(L);

@@ -16,8 +16,10 @@
 #include "proxy/base/net/loop.h"
 #include "proxy/commands/jobs/pool.h"
 #include "proxy/run/repeat.h"
+#include "reports/findings/known.h"
 #include "reports/out.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -214,14 +216,45 @@ static void add_comment(struct tc_buf *out, const char *text)
     }
 }
 
+/* The types that a protocol file signs, if the faults have a traitor; else NULL. The attack names them, because
+ * replicas would ignore its lies if the file lost a `sign`, and the run would pass. */
+static json_t *list_signed_types(const struct tc_job_work *w)
+{
+    const struct tc_protocol *protocol = tc_protocol_find(w->request->scenario->cluster.protocol);
+    bool has_traitor = false;
+    for (uint32_t i = 0; i < tc_schedule_count(w->faults); i++)
+        has_traitor |= json_object_get(json_array_get(w->faults, i), "by") != NULL;
+    if (!has_traitor || !protocol || !protocol->has_partial_signatures)
+        return NULL;
+    json_t *names = json_array();
+    for (size_t i = 0; i < protocol->row_count; i++)
+        if (protocol->rows[i].is_signed)
+            json_array_append_new(names, json_string(protocol->rows[i].name));
+    return names;
+}
+
+/* A schedule without faults can never pass, and a finding before its start is an error. A run without an attack gives
+ * both verdicts, so the job's command becomes one that is as long as the first survey. */
+static void leave_out_attack(struct tc_schedule_job *job)
+{
+    char length[16];
+    snprintf(length, sizeof length, "%ums", job->start.survey_ms);
+    tc_shell_option(job->command, sizeof job->command, "attack", "none");
+    if (job->start.survey_ms > 0)
+        tc_shell_option(job->command, sizeof job->command, "during", length);
+}
+
 /* Writes attack.lua and the job's command, and fills in their run. */
 static int write_attack(struct tc_job_work *w, bool is_named, struct tc_run_request *run)
 {
     struct tc_schedule_job *job = w->job;
-    const struct tc_schedule_file file = plan_stored_file(w, is_named);
+    struct tc_schedule_file file = plan_stored_file(w, is_named);
+    json_t *signed_types = list_signed_types(w);
+    file.signed_types = signed_types;
     struct tc_buf text = {0};
     add_comment(&text, job->finding.text);
     tc_schedule_write(&file, &text);
+    json_decref(signed_types);
     int status = tc_out_path(job->dir, &job->error);
     if (status == 0 && has_schedules(w->request))
         status = tc_out_file(job->dir, "attack.lua", &text, &job->error);
@@ -229,7 +262,12 @@ static int write_attack(struct tc_job_work *w, bool is_named, struct tc_run_requ
     if (status == 0)
         status = request_run(w, job->dir, &file, run);
     if (status == 0) {
+        char path[PATH_MAX];
         tc_run_repeat(run, job->command, sizeof job->command);
+        if (has_schedules(w->request) && tc_schedule_count(w->faults) == 0)
+            leave_out_attack(job);
+        if (tc_known_path()) /* without it, the run may end at an earlier finding */
+            tc_shell_option(job->command, sizeof job->command, "known", tc_repeat_resolve(tc_known_path(), path));
         tc_repeat_store_environment(run, job->dir, job->command, sizeof job->command);
     }
     return status;

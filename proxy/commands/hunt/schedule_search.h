@@ -20,6 +20,7 @@
 
 #define TC_HUNT_SCRATCH        "scratch"              /* in the hunt's directory while it runs */
 #define TC_JOB_SETTINGS        4                      /* surveys with faults */
+#define TC_JOB_MET_MAX         8                      /* other findings that shrinking one run keeps */
 #define TC_SCHEDULE_RUN_MAX_NS UINT64_C(600000000000) /* real time of any run */
 
 enum tc_job_kind {
@@ -34,7 +35,17 @@ enum tc_job_kind {
 struct tc_job_start {
     uint32_t before_ds; /* tenths of a second after the first decision; 0: not known yet */
     uint32_t pace_ms;   /* the longest wait for a decision; if it is not 0, most attacks need no warm-up */
+    uint32_t survey_ms; /* the length of that run, on its own clock; 0: not known */
     bool may_be_first;  /* some begin before it */
+};
+
+/* A finding that shrinking met while it looked for another one. */
+struct tc_job_met {
+    struct tc_outcome_finding finding;
+    struct tc_packed faults;
+    uint32_t fault_count;
+    uint64_t seeded_by;
+    struct tc_nodeset traitors;
 };
 
 /* In memory that the parent shares with one worker. */
@@ -53,18 +64,17 @@ struct tc_schedule_job {
     struct tc_job_start start;
     uint32_t setting;      /* SURVEY: of lua/hunt/survey.lua; 0: no faults */
     struct tc_packed sent; /* SURVEY, RUN: the types of message that surveys have listed */
-    uint32_t known_count;
-    char known[TC_HUNT_GROUPS_MAX]
-              [96]; /* SHRINK: other rules of the oracle that have an attack: it ends if it comes to one */
     char dir[800];
     /* results */
-    struct tc_error error;           /* of the last run that could not begin or end */
-    uint64_t took_ns;                /* real time */
-    uint32_t runs, hits;             /* that were made; of these with the finding */
-    bool is_repeated, is_minimal;    /* SHRINK: the finding came again; no further fault can be removed */
-    bool is_cause_known;             /* SHRINK: the faults have no traitor, or were tried without one */
-    uint32_t others, others_of;      /* SHRINK */
-    struct tc_nodeset traitors;      /* SHRINK */
+    struct tc_error error;        /* of the last run that could not begin or end */
+    uint64_t took_ns;             /* real time */
+    uint32_t runs, hits;          /* that were made; of these with the finding */
+    bool is_repeated, is_minimal; /* SHRINK: the finding came again; no further fault can be removed */
+    bool is_cause_known;          /* SHRINK: the faults have no traitor, or were tried without one */
+    uint32_t others, others_of;   /* SHRINK */
+    struct tc_nodeset traitors;   /* SHRINK */
+    uint32_t met_count;           /* SHRINK */
+    struct tc_job_met met[TC_JOB_MET_MAX];
     uint32_t stored;                 /* STORE: the runs with a directory, which `hits` is of */
     char command[TC_SHELL_LINE_MAX]; /* STORE: the line that repeats the run */
     uint32_t choices;                /* STORE of the scenario's own attack: its decisions; 0: they were not shrunk */
@@ -90,7 +100,7 @@ void tc_schedule_job_write_attack(struct tc_hunt *hunt, struct tc_schedule_job *
 /* A run with a finding. */
 struct tc_finding_run {
     uint64_t index, seeded_by;
-    bool has_traitor;
+    struct tc_nodeset traitors;
     struct tc_outcome_finding finding;
     json_t *faults, *effective; /* an examination holds a reference to each */
 };
@@ -101,7 +111,6 @@ struct tc_examination {
     uint32_t run_count, shrunk_count;
     struct tc_finding_run best; /* shrunk; valid if `has_best` */
     bool has_best, is_busy, must_store, is_storing;
-    uint32_t moved_to;     /* 1 + the group that one of its runs belonged to after shrinking; 0: none */
     uint32_t live_started; /* runs */
     uint64_t duration_ns;  /* of the stored run, on its own clock; 0: not known */
 };
@@ -109,6 +118,10 @@ struct tc_examination {
 struct tc_examiner {
     struct tc_hunt *hunt;
     struct tc_examination of[TC_HUNT_GROUPS_MAX];
+    /* Findings that shrinking met. They become groups only at the end, unless the search has found them by then, so the
+     * groups of the search do not depend on when shrinking ends. */
+    struct tc_finding_run met[TC_HUNT_GROUPS_MAX];
+    uint32_t met_count;
     struct tc_job_start start;
     uint32_t honest_runs; /* in which faults took effect, and no replica was a traitor */
 };
@@ -134,7 +147,7 @@ enum tc_examining {
     TC_EXAMINE_AGAIN  /* look for a better attack than a finding has */
 };
 
-/* Records the findings of the run, and keeps it if it may be shrunk. */
+/* Records the findings of the run, and keeps it if it may be shrunk. A new finding gets its attack.lua at once. */
 void tc_examiner_add(struct tc_examiner *examiner, const struct tc_examiner_run *ended);
 /* The number of findings that are still to be shrunk for the first time, or to be stored. */
 uint32_t tc_examiner_count_waiting(const struct tc_examiner *examiner);
@@ -144,9 +157,9 @@ uint64_t tc_examiner_live_ns(const struct tc_examiner *examiner, uint32_t jobs, 
 bool tc_examiner_next(struct tc_examiner *examiner, enum tc_examining examining, struct tc_schedule_job *job);
 /* The same for a live run that can end within `left_ns`. Live runs that cannot are given up. */
 bool tc_examiner_next_live(struct tc_examiner *examiner, uint64_t left_ns, struct tc_schedule_job *job);
-/* Takes the result of one of these jobs. `is_cut`: it was stopped at the end of the budget. */
+/* Takes the result of one of these jobs. `is_cut`: an interrupt or the budget has stopped it. */
 void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job *job, bool is_cut);
-/* Writes the attacks that were not stored as they are, and merges groups that turned out to be others. Call it last. */
+/* Adds the findings that only shrinking met, and writes the attacks that were not stored as they are. Call it last. */
 void tc_examiner_finish(struct tc_examiner *examiner);
 
 #endif

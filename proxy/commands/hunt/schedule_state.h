@@ -58,8 +58,8 @@ bool tc_search_has_provoked(const struct tc_search *s, const struct tc_run_outco
 /* Fills in a job for the next runs. 1: it has; 0: there are none at present. TC_EMEMORY, TC_ELIMIT. */
 int tc_search_fill_runs(struct tc_search *s, struct tc_schedule_job *job, struct tc_error *err);
 
-/* Hands the runs of a job to the queue. `is_cut`: the budget has ended the job, so its last run counts only with a
- * finding. TC_EMEMORY. */
+/* Hands the runs of a job to the queue. `is_cut`: an interrupt or the budget has ended the job, so its last run counts
+ * only with a finding. TC_EMEMORY. */
 int tc_search_end_runs(struct tc_search *s, const struct tc_schedule_job *job, bool is_cut, struct tc_error *err);
 
 /* Counts the runs that have ended, in the order of their numbers. Errors of tc_corpus_add. */

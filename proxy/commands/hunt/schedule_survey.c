@@ -1,6 +1,8 @@
 /* The surveys of a hunt by schedules: its first runs, from which the later ones know the cluster. */
 #include "schedule_state.h"
 
+#include "reports/findings/known.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -59,8 +61,17 @@ static bool is_resumed(const struct tc_search *s)
     return s->queue.first != s->request->shard || s->result->ahead_count > 0;
 }
 
+static void count_findings(struct tc_search *s, const struct tc_search_run *survey)
+{
+    const struct tc_examiner_run run = {.outcome = &survey->outcome,
+                                        .faults = json_object_get(survey->handed, "faults"),
+                                        .effective = json_object_get(survey->handed, "effective")};
+    if (!is_resumed(s))
+        tc_examiner_add(&s->examiner, &run);
+}
+
 /* Counts the findings of the run without faults as those of run 0. After one that keeps an attack from beginning,
- * further runs are pointless, unless it is a crash: that may be rare. */
+ * further runs are pointless, unless it is a crash: that may be rare. A known one does not end the hunt either. */
 static void take_unprovoked(struct tc_search *s, const struct tc_search_run *survey)
 {
     const struct tc_run_outcome *outcome = &survey->outcome;
@@ -68,7 +79,8 @@ static void take_unprovoked(struct tc_search *s, const struct tc_search_run *sur
         tc_findings_add_unprovoked(s->hunt, &outcome->findings[i]);
     if (!is_resumed(s))
         tc_examiner_add(&s->examiner, &(struct tc_examiner_run){.outcome = outcome});
-    if (!survey->error.code || strcmp(outcome->findings[0].oracle, "crashes") == 0)
+    if (!survey->error.code || strcmp(outcome->findings[0].oracle, "crashes") == 0 ||
+        tc_known_has(outcome->findings[0].id))
         return;
     s->hunt->limit = 0;
     snprintf(s->result->error, sizeof s->result->error, "%s", survey->error.text);
@@ -92,10 +104,17 @@ static int take_survey(struct tc_hunt *hunt, const struct tc_hunt_ended *ended, 
     struct tc_search *s = hunt->search;
     const struct tc_schedule_job *job = tc_search_settle_job(ended);
     assert(job->kind == TC_JOB_SURVEY && job->setting < s->survey_count);
-    if (ended->is_cut)
+    struct tc_search_run *survey = tc_search_read_run(job, 0);
+    if (!survey)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a survey");
+    if (!ended->is_cut) {
+        s->surveys[job->setting] = survey;
         return 0;
-    s->surveys[job->setting] = tc_search_read_run(job, 0);
-    return s->surveys[job->setting] ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a survey");
+    }
+    if (survey->outcome.finding_count > 0)
+        count_findings(s, survey);
+    tc_search_free_run(survey);
+    return 0;
 }
 
 static int run_surveys(struct tc_search *s, uint32_t count, struct tc_error *err)
@@ -136,6 +155,7 @@ static int survey_cluster(struct tc_search *s, struct tc_error *err)
         return 0;
     s->examiner.start = (struct tc_job_start){.before_ds = choose_before_ds(outcome->interval_ns),
                                               .pace_ms = choose_pace_ms(s, outcome),
+                                              .survey_ms = (uint32_t)(outcome->duration_ns / MILLISECOND_NS),
                                               .may_be_first = !outcome->is_slow_to_start};
     take_unprovoked(s, survey);
     status = refuse_survey(survey, err);
@@ -152,13 +172,11 @@ static int survey_cluster(struct tc_search *s, struct tc_error *err)
 static int take_recovery(struct tc_search *s, const struct tc_search_run *survey, struct tc_error *err)
 {
     const int status = refuse_survey(survey, err);
+    for (uint32_t i = 0; i < survey->outcome.waived_count; i++)
+        tc_findings_add_waived(s->hunt, 0, &survey->outcome.waived[i]);
     if (status < 0 || !tc_search_has_provoked(s, &survey->outcome))
         return status < 0 ? status : add_sent(s, survey->handed, err);
-    const struct tc_examiner_run run = {.outcome = &survey->outcome,
-                                        .faults = json_object_get(survey->handed, "faults"),
-                                        .effective = json_object_get(survey->handed, "effective")};
-    if (!is_resumed(s))
-        tc_examiner_add(&s->examiner, &run);
+    count_findings(s, survey);
     return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "shrink.h"
 
 #include "injectors/replay/sent.h"
+#include "oracles/judge/causes.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/registry/registry.h"
@@ -26,7 +27,8 @@ struct shrinking {
     struct tc_nodeset signed_for; /* by the whole tape */
     uint64_t events;              /* simulated events of the run with the whole tape */
     struct tc_sent sent;
-    const char *oracle, *rule;
+    const char *oracle;
+    char id[TC_IDENTITY_MAX];
     struct tc_trial_result result; /* of the last run */
     bool has_first;
     struct tc_decision first; /* the decision of the current run with the lowest id */
@@ -34,16 +36,27 @@ struct shrinking {
     struct tc_error *err;
 };
 
-bool tc_hunt_is_violated(const struct tc_trial_result *result, const char *oracle, const char *rule)
+static bool has_cause(const struct tc_judge *judge, const char *wanted)
 {
+    struct tc_causes causes;
+    char id[TC_IDENTITY_MAX];
+    tc_judge_list_causes(judge, TC_VIOLATED, &causes);
+    for (uint32_t i = 0; i < causes.count; i++) {
+        tc_finding_identify(causes.items[i], id);
+        if (strcmp(id, wanted) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool tc_hunt_is_violated(const struct tc_trial_result *result, const char *oracle, const char *id)
+{
+    if (id[0])
+        return has_cause(result->judge, id);
     for (size_t i = 0; i < tc_judge_count(result->judge); i++) {
         const struct tc_judgement *j = tc_judge_get(result->judge, i);
-        if (j->status != TC_VIOLATED || strcmp(j->oracle->name, oracle) != 0)
-            continue;
-        bool same = *rule == 0;
-        for (size_t k = 0; k < j->finding_count && !same; k++)
-            same = strcmp(tc_finding_key(&j->findings[k]), rule) == 0;
-        return same;
+        if (j->status == TC_VIOLATED && strcmp(j->oracle->name, oracle) == 0)
+            return true;
     }
     return false;
 }
@@ -86,8 +99,6 @@ static int run_without(struct shrinking *s, const bool *left_out)
 {
     struct tc_ledger ledger = {.traitors_max = s->traitors_max, .beyond_meant = true};
     struct tc_error err = {0};
-    if (tc_hunt_interrupted())
-        return tc_error_set(s->err, TC_EINTERRUPTED, "interrupted while shrinking");
     s->has_first = false;
     tc_sent_begin(&s->sent, &s->signed_for, !left_out);
     const struct tc_trial_request request = {
@@ -105,7 +116,7 @@ static int run_without(struct shrinking *s, const bool *left_out)
         return tc_error_set(s->err, TC_EMEMORY, "no memory for shrinking");
     /* A run that ended with another error does not have the violation. */
     return status == 0 && !s->sent.stale && s->result.summary.status == TC_VIOLATED &&
-           tc_hunt_is_violated(&s->result, s->oracle, s->rule);
+           tc_hunt_is_violated(&s->result, s->oracle, s->id);
 }
 
 /* A tc_shrink_fails_fn. If the run is still violated, also omits the choices that matched no message in it, which saves
@@ -113,6 +124,8 @@ static int run_without(struct shrinking *s, const bool *left_out)
 static int test_choices(void *self, bool *left_out, uint32_t count)
 {
     struct shrinking *s = self;
+    if (tc_hunt_interrupted())
+        return TC_EINTERRUPTED;
     const int status = run_without(s, left_out);
     if (status > 0)
         tc_replay_leave_unmatched(s->replay, left_out);
@@ -154,7 +167,7 @@ static int remove_forgeries(struct shrinking *s, const struct tc_tape *tape, boo
     const int alone = any ? test_choices(s, left_out, tape->choice_count) : 0;
     if (alone <= 0)
         memset(left_out, 0, tape->choice_count * sizeof *left_out);
-    return alone;
+    return alone == TC_EINTERRUPTED ? 0 : alone;
 }
 
 /* Repeats the shrunk run, and fills in its cause, its signers and its first decision. */
@@ -196,11 +209,12 @@ static int search_smallest(struct shrinking *s, const struct tc_tape *tape, stru
 }
 
 int tc_hunt_shrink(struct tc_trial *trial, uint64_t seed, uint64_t index, const struct tc_tape *tape,
-                   const struct tc_scenario *scenario, const char *oracle, const char *rule, struct tc_hunt_shrunk *out,
+                   const struct tc_scenario *scenario, const char *oracle, const char *id, struct tc_hunt_shrunk *out,
                    struct tc_error *err)
 {
     static struct shrinking s;
-    s = (struct shrinking){.trial = trial, .seed = seed, .index = index, .oracle = oracle, .rule = rule, .err = err};
+    s = (struct shrinking){.trial = trial, .seed = seed, .index = index, .oracle = oracle, .err = err};
+    snprintf(s.id, sizeof s.id, "%s", id);
     s.traitors_max = scenario->traitors_max >= 0 ? (uint32_t)scenario->traitors_max : scenario->cluster.cluster.f;
     s.signed_for = tc_tape_signed(tape);
     memset(out, 0, sizeof *out);
@@ -211,16 +225,13 @@ int tc_hunt_shrink(struct tc_trial *trial, uint64_t seed, uint64_t index, const 
     int is_violated = run_without(&s, NULL);
     const struct tc_registry_row *row = tc_registry_find(scenario->cluster.protocol);
     s.events = s.result.stats.events * (row && row->is_model ? MODEL_COST : 1);
-    if (is_violated == 0 && !*oracle && s.result.summary.status == TC_VIOLATED && s.result.summary.first) {
-        snprintf(out->oracle, sizeof out->oracle, "%s", s.result.summary.first->oracle);
-        snprintf(out->rule, sizeof out->rule, "%s", tc_finding_key(s.result.summary.first));
-        is_violated = 1;
-    } else {
-        snprintf(out->oracle, sizeof out->oracle, "%s", oracle);
-        snprintf(out->rule, sizeof out->rule, "%s", rule);
+    if (is_violated == 0 && !*oracle && s.result.summary.status == TC_VIOLATED) {
+        struct tc_causes causes;
+        tc_judge_list_causes(s.result.judge, TC_VIOLATED, &causes);
+        is_violated = causes.count > 0;
+        if (is_violated)
+            tc_finding_identify(causes.items[0], s.id);
     }
-    s.oracle = out->oracle;
-    s.rule = out->rule;
     out->fails = is_violated > 0;
     status = is_violated;
     if (is_violated > 0)

@@ -21,13 +21,20 @@ struct shrinking {
     struct tc_error *err;
 };
 
+static bool is_wanted(const struct tc_outcome_finding *f, const struct tc_outcome_finding *wanted)
+{
+    if (wanted->id[0])
+        return strcmp(f->id, wanted->id) == 0;
+    return strcmp(f->oracle, wanted->oracle) == 0 && (!wanted->has_rule || strcmp(f->rule, wanted->rule) == 0);
+}
+
 const struct tc_outcome_finding *tc_hunt_find_again(const struct tc_run_outcome *outcome,
                                                     const struct tc_outcome_finding *wanted)
 {
     const struct tc_outcome_finding *first = NULL;
     for (uint32_t i = 0; outcome->is_finished && i < outcome->finding_count; i++) {
         const struct tc_outcome_finding *f = &outcome->findings[i];
-        if (strcmp(f->oracle, wanted->oracle) == 0 && strcmp(f->cause, wanted->cause) == 0)
+        if (is_wanted(f, wanted))
             return f;
         if (!first || (first->is_unprovoked && !f->is_unprovoked))
             first = f;
@@ -49,6 +56,8 @@ static int test_decisions(void *self, bool *left_out, uint32_t count)
 {
     struct shrinking *s = self;
     struct tc_run_result result;
+    if (tc_hunt_interrupted())
+        return tc_error_set(s->err, TC_EINTERRUPTED, "interrupted while shrinking");
     memset(s->run.outcome, 0, sizeof *s->run.outcome);
     s->run.left_out = left_out;
     const int status = tc_run(&s->run, &result, s->err);

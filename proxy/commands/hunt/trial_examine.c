@@ -1,6 +1,6 @@
 /* Examines a violation that a hunt found: repeats its run, then confirms, shrinks, attributes and stores it.
  *
- * Only the first run of each oracle and rule is examined. To confirm it, the same strategy also runs with other
+ * Only the first run of each group is examined. To confirm it, the same strategy also runs with other
  * seeds. Delta debugging shrinks it until every fault is needed. It is attributed to a faulty network, a traitor,
  * messages forged without a key, or more than f traitors. found/N-RULE/ holds decisions.jsonl and shrunk.jsonl, with
  * their run directories full/ and shrunk/. */
@@ -58,7 +58,7 @@ static int repeat_run(struct examination *e, uint64_t seed, uint64_t index, stru
     const int status = tc_trial_run(e->trial, &run, result, e->err);
     if (status < 0)
         return status;
-    return result->summary.status == TC_VIOLATED && tc_hunt_is_violated(result, e->group->oracle, e->group->rule);
+    return result->summary.status == TC_VIOLATED && tc_hunt_is_violated(result, e->group->oracle, e->group->id);
 }
 
 /* Measures all actions that the run's index depends on. */
@@ -206,7 +206,7 @@ static int store_shrunk(struct examination *e, const struct tc_hunt_shrunk *shru
                  "shrunk from %u faults to 0%s: no fault is needed, it also occurs without one", g->choices, of);
     else
         snprintf(note[0], sizeof note[0], "shrunk from %u faults to %u%s%s; first fault kept %s", g->choices, g->kept,
-                 of, g->minimal ? "" : " (perhaps not minimal: the limit of runs was reached)", g->first_bad);
+                 of, g->minimal ? "" : " (perhaps not minimal: shrinking ended early)", g->first_bad);
     snprintf(note[1], sizeof note[1], "%s: %u of %u runs without the faults that need a traitor were violated",
              tc_hunt_cause_name(g->cause), g->honest, g->honest_of);
     run.repeat = repeat;
@@ -222,7 +222,7 @@ static int store_shrunk(struct examination *e, const struct tc_hunt_shrunk *shru
 static int shrink_tape(struct examination *e, uint64_t seed, uint64_t index, const struct tc_tape *tape,
                        struct tc_hunt_shrunk *out)
 {
-    return tc_hunt_shrink(e->trial, seed, index, tape, e->request->scenario, e->group->oracle, e->group->rule, out,
+    return tc_hunt_shrink(e->trial, seed, index, tape, e->request->scenario, e->group->oracle, e->group->id, out,
                           e->err);
 }
 
@@ -324,7 +324,7 @@ static int shrink_violation(struct examination *e)
         status = shrink_honest_run(e, &shrunk);
     if (status == 0)
         status = shrink_other_runs(e, &shrunk);
-    if (status == 0) {
+    if (status == 0 || status == TC_EINTERRUPTED) {
         g->choices = e->tape->choice_count;
         g->kept = shrunk.result.kept;
         g->tried = shrunk.result.tried;

@@ -4,6 +4,7 @@
 
 #include "proxy/base/net/loop.h"
 #include "proxy/run/session/guard.h"
+#include "reports/findings/known.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -54,61 +55,50 @@ int tc_hunt_measure(const struct tc_hunt_request *request, uint64_t index, struc
     return status < 0 ? status : 1;
 }
 
-static bool is_first_of_rule(const struct tc_judgement *j, size_t at)
+static void add_waived(const struct tc_judge *judge, struct tc_trial_job *job)
 {
-    for (size_t i = 0; i < at; i++)
-        if (strcmp(tc_finding_key(&j->findings[i]), tc_finding_key(&j->findings[at])) == 0)
-            return false;
-    return true;
-}
-
-static bool is_unprovoked(const struct tc_hunt *hunt, const struct tc_finding *finding)
-{
-    struct tc_outcome_finding flat = {0};
-    tc_outcome_copy_finding(finding, &flat);
-    return tc_findings_is_unprovoked(hunt, &flat);
-}
-
-/* Adds each rule of the run that is broken without any attack. Returns the earliest of the other findings, or NULL. */
-static const struct tc_finding *add_unprovoked(const struct tc_hunt *hunt, const struct tc_judge *judge,
-                                               struct tc_trial_job *job)
-{
-    const struct tc_finding *first = NULL;
-    for (size_t i = 0; i < tc_judge_count(judge); i++) {
-        const struct tc_judgement *j = tc_judge_get(judge, i);
-        for (size_t k = 0; j->status == TC_VIOLATED && k < j->finding_count; k++) {
-            const struct tc_finding *f = &j->findings[k];
-            if (!is_first_of_rule(j, k))
-                continue;
-            if (!is_unprovoked(hunt, f))
-                first = first && first->order <= f->order ? first : f;
-            else if (job->finding_count < TC_HUNT_GROUPS_MAX)
-                tc_outcome_copy_finding(f, &job->findings[job->finding_count++]);
-            else
-                job->findings_lost++;
-        }
+    struct tc_causes causes;
+    tc_judge_list_waived(judge, &causes);
+    for (uint32_t i = 0; i < causes.count && job->waived_count < TC_CAUSES_MAX; i++) {
+        struct tc_outcome_finding *added = &job->waived[job->waived_count], *first = job->waived;
+        tc_outcome_copy_finding(causes.items[i], added);
+        while (strcmp(first->id, added->id) != 0)
+            first++;
+        if (first == added)
+            job->waived_in[job->waived_count++] = job->next;
     }
-    return first;
+}
+
+/* A hunt that stops after some new findings takes no more than so many from one run. */
+static void add_causes(const struct tc_hunt *hunt, const struct tc_judge *judge, struct tc_trial_job *job)
+{
+    struct tc_causes causes;
+    uint32_t wanted = hunt->request->stop_after ? hunt->request->stop_after : TC_CAUSES_MAX;
+    tc_judge_list_causes(judge, TC_VIOLATED, &causes);
+    for (uint32_t i = 0; i < causes.count; i++) {
+        struct tc_outcome_finding *finding = &job->findings[job->finding_count];
+        tc_outcome_copy_finding(causes.items[i], finding);
+        const bool is_new = !tc_findings_is_unprovoked(hunt, finding) && !tc_known_has(finding->id);
+        if (is_new && wanted == 0)
+            continue;
+        wanted -= is_new;
+        job->finding_count++;
+    }
 }
 
 static void add_violation(const struct tc_hunt *hunt, const struct tc_trial_result *result, struct tc_trial_job *job)
 {
-    const struct tc_finding *first = result->summary.first;
     const struct tc_protocol *protocol = tc_protocol_find(hunt->request->scenario->cluster.protocol);
     assert(job->finding_count == 0);
     for (size_t i = 0; i < TC_HUNT_ORACLES_MAX && tc_oracle_at(protocol, i); i++)
         if (tc_hunt_is_violated(result, tc_oracle_at(protocol, i)->name, ""))
             job->violated |= UINT64_C(1) << i;
-    if (!first) {
+    add_causes(hunt, result->judge, job);
+    if (job->finding_count == 0) {
         struct tc_outcome_finding *unknown = &job->findings[job->finding_count++];
         snprintf(unknown->oracle, sizeof unknown->oracle, "unknown");
         snprintf(unknown->text, sizeof unknown->text, "%s", result->summary.sentence);
-        return;
     }
-    if (is_unprovoked(hunt, first))
-        first = add_unprovoked(hunt, result->judge, job);
-    if (first)
-        tc_outcome_copy_finding(first, &job->findings[job->finding_count++]);
 }
 
 static void add_run(struct tc_hunt_sum *sum, const struct tc_trial_result *result, uint64_t took_ns)
@@ -140,6 +130,7 @@ static int execute_run(const struct tc_hunt *hunt, struct tc_trial *trial, struc
     add_run(&job->sums[tc_hunt_strategy(request, job->next)], &result, busy_ns() - began_ns);
     if (result.summary.status == TC_VIOLATED)
         add_violation(hunt, &result, job);
+    add_waived(result.judge, job);
     job->next += job->step;
     return 0;
 }

@@ -116,6 +116,8 @@ static void take_runs(struct tc_hunt *hunt, const struct tc_trial_job *job)
     for (uint32_t i = 0; i < r->strategy_count; i++)
         tc_hunt_add_sum(&r->strategies[i].sum, &job->sums[i]);
     take_rounds(hunt, &job->greedy);
+    for (uint32_t i = 0; i < job->waived_count; i++)
+        tc_findings_add_waived(hunt, job->waived_in[i], &job->waived[i]);
     if (job->error.code)
         tc_hunt_fail(hunt, job->next, job->error.text);
     if (job->finding_count == 0)
@@ -124,7 +126,6 @@ static void take_runs(struct tc_hunt *hunt, const struct tc_trial_job *job)
     tc_findings_count_oracles(hunt, last, job->violated);
     for (uint32_t i = 0; i < job->finding_count; i++)
         tc_findings_count(hunt, last, &job->findings[i], r->seconds);
-    r->groups_lost += job->findings_lost;
     tc_findings_limit_runs(hunt);
 }
 
@@ -134,10 +135,10 @@ static int take_job(struct tc_hunt *hunt, const struct tc_hunt_ended *ended, str
     const struct tc_trial_job *job = ended->job;
     assert(s->running[job->series] == job);
     s->running[job->series] = NULL;
-    if (ended->failure)
-        tc_hunt_fail(hunt, job->next, ended->failure->text);
-    else
+    if (!ended->failure)
         take_runs(hunt, job);
+    else if (!ended->is_cut)
+        tc_hunt_fail(hunt, job->next, ended->failure->text);
     for (uint32_t series = 0; series < hunt->result->jobs; series++)
         if (s->running[series])
             s->running[series]->limit = hunt->limit;
@@ -180,7 +181,7 @@ static void drop_late_groups(struct tc_hunt *hunt)
         r->group_count--;
 }
 
-/* Examines the groups in the order of their first runs. After an interrupt, and with --find-only, only stores their
+/* Examines the new groups in the order of their first runs. After an interrupt, and with --find-only, only stores their
  * decisions. */
 static int examine_groups(struct tc_hunt *hunt, int status, struct tc_error *err)
 {
@@ -188,7 +189,8 @@ static int examine_groups(struct tc_hunt *hunt, int status, struct tc_error *err
     drop_late_groups(hunt);
     for (uint32_t i = 0; status == 0 && i < r->group_count; i++) {
         const bool is_brief = tc_hunt_interrupted() || hunt->request->find_only;
-        if (r->groups[i].stored && (is_brief || r->groups[i].cause != TC_HUNT_UNKNOWN))
+        const struct tc_hunt_group *g = &r->groups[i];
+        if (g->is_known || (g->stored && (is_brief || g->cause != TC_HUNT_UNKNOWN)))
             continue;
         status = tc_hunt_examine(hunt->request, r, i, is_brief, err);
         tc_hunt_save(hunt);

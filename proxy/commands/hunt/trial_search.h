@@ -8,6 +8,7 @@
 #ifndef TC_HUNT_TRIAL_SEARCH_H
 #define TC_HUNT_TRIAL_SEARCH_H
 
+#include "oracles/judge/causes.h"
 #include "parent.h"
 #include "shrink.h"
 
@@ -21,11 +22,14 @@ struct tc_trial_job {
     struct tc_hunt_sum sums[TC_HUNT_STRATEGIES_MAX];
     struct tc_greedy greedy; /* all that the worker has measured */
     struct tc_error error;
-    /* If the last run was violated: its oracles as a bit set by tc_oracle_at; its unprovoked findings, and the earliest
-     * of the others; and the number of unprovoked ones for which there was no room. */
+    /* If the last run was violated: its oracles as a bit set by tc_oracle_at, and its findings. */
     uint64_t violated;
-    struct tc_outcome_finding findings[TC_HUNT_GROUPS_MAX + 1];
-    uint32_t finding_count, findings_lost;
+    struct tc_outcome_finding findings[TC_CAUSES_MAX];
+    uint32_t finding_count;
+    /* The first waived finding of each identity in all its runs, with the number of that run. */
+    struct tc_outcome_finding waived[TC_CAUSES_MAX];
+    uint64_t waived_in[TC_CAUSES_MAX];
+    uint32_t waived_count;
 };
 
 struct tc_trial_search {

@@ -14,7 +14,7 @@ struct tc_init_request {
     const char *options; /* a JSON object, which is that function's argument */
     uint32_t jobs;       /* runs at a time; at least 1 */
     bool keeps_runs;     /* the temporary directory is not removed */
-    const struct tc_found_cluster *running; /* the cluster that host.watch captures; NULL: none */
+    const struct tc_discovered_cluster *running; /* the cluster that host.watch captures; NULL: none */
 };
 
 /* Calls the module, which prints its results, and returns its exit code. TC_EUSAGE: a mistake in the user's files;

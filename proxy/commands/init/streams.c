@@ -39,8 +39,8 @@ struct collector {
     struct stream streams[TC_CAPTURE_SLOTS_MAX];
     struct tc_capture_counts counts;
     struct tc_bytes *result, frames;
-    const struct tc_found_cluster *running; /* NULL: the capture is a run's trace */
-    struct tc_survey survey;                /* only with `running` */
+    const struct tc_discovered_cluster *running; /* NULL: the capture is a run's trace */
+    struct tc_survey survey;                     /* only with `running` */
 };
 
 static bool is_same_host(const struct tc_socket_end *end, const struct tc_capture_end *other)
@@ -75,7 +75,7 @@ static bool find_replicas(const struct collector *c, const struct tc_capture_end
     const pid_t pid = find_dialler(&c->survey, client, server);
     head->dialler = head->listener = TC_NODE_NONE;
     for (size_t i = 0; i < c->running->replica_count; i++) {
-        const struct tc_found_replica *replica = &c->running->replicas[i];
+        const struct tc_discovered_replica *replica = &c->running->replicas[i];
         const struct tc_socket_end *address = &replica->process.address;
         if (is_same_end(address, server))
             head->listener = (uint16_t)i;

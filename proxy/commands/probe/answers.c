@@ -28,7 +28,7 @@ struct span {
     uint64_t doubt_ns; /* when that first came to its doubtful message; TC_NEVER_NS: it did not */
     uint64_t crash_ns;
     int64_t crashed;         /* that replica */
-    const json_t *violation; /* if it is accepted or stuck: the first finding of an oracle meanwhile, or NULL */
+    const json_t *violation; /* if it is accepted or stuck: the finding of an oracle that explains it, or NULL */
 };
 
 struct reading {
@@ -131,16 +131,43 @@ static void read_observations(struct reading *r, const char *dir)
 
 /* ---- result.json ---- */
 
+/* The members of a question or finding that are taken from the finding of a run. */
+static const char *const copied_keys[] = {"id", "oracle", "rule", "cause", "property", "because", "last_words"};
+#define COPIED_COUNT (sizeof copied_keys / sizeof *copied_keys)
+
+static void set_traitors(json_t *to, const json_t *nodes)
+{
+    if (json_is_array(nodes))
+        tc_json_set(to, "traitors", tc_json_count(json_array_size(nodes)));
+}
+
 static void set_violation(json_t *to, const json_t *finding)
 {
     struct tc_buf text = {0};
     tc_buf_format(&text, "%s: %s", tc_json_string(finding, "oracle"), tc_json_string(finding, "text"));
-    tc_json_set(to, "oracle", tc_json_text(tc_json_string(finding, "oracle")));
-    tc_json_set(to, "rule", tc_json_text(tc_json_string(finding, "rule")));
     tc_json_set(to, "violation", tc_json_text(tc_buf_get(&text)));
-    if (*tc_json_string(finding, "because"))
-        tc_json_set(to, "because", tc_json_text(tc_json_string(finding, "because")));
+    tc_json_set(to, "rule", tc_json_text(""));
+    for (size_t i = 0; i < COPIED_COUNT; i++)
+        if (*tc_json_string(finding, copied_keys[i]))
+            json_object_set(to, copied_keys[i], json_object_get(finding, copied_keys[i]));
+    set_traitors(to, json_object_get(finding, "signed_for"));
     tc_buf_free(&text);
+}
+
+json_t *tc_probe_take_violation(json_t *answer)
+{
+    json_t *finding = json_object();
+    for (size_t i = 0; i <= COPIED_COUNT; i++) {
+        const char *key = i < COPIED_COUNT ? copied_keys[i] : "violation";
+        json_object_set(finding, key, json_object_get(answer, key));
+        json_object_del(answer, key);
+    }
+    return finding;
+}
+
+static bool is_crash(const json_t *finding)
+{
+    return strcmp(tc_json_string(finding, "oracle"), "crashes") == 0;
 }
 
 static bool is_own_check(const json_t *finding)
@@ -168,8 +195,7 @@ bool tc_probe_has_violation(const json_t *list, const json_t *finding)
     size_t i;
     json_array_foreach(list, i, old)
     {
-        if (strcmp(tc_json_string(old, "oracle"), tc_json_string(finding, "oracle")) == 0 &&
-            strcmp(tc_json_string(old, "rule"), tc_json_string(finding, "rule")) == 0 &&
+        if (json_equal(json_object_get(old, "id"), json_object_get(finding, "id")) &&
             (tc_json_true(old, "unprovoked") || !tc_json_true(finding, "unprovoked")))
             return true;
     }
@@ -182,31 +208,67 @@ static bool is_of_staging(const json_t *finding)
     return strcmp(tc_json_string(finding, "property"), "liveness") == 0;
 }
 
-/* Gives the finding to the question of its time if that is accepted or stuck, else to the run. */
+/* Whether the run counts the finding only as the consequence of one that the probe reports. */
+static bool is_consequence(const struct reading *r, const json_t *finding)
+{
+    const json_t *cause;
+    bool has_other = false;
+    size_t i;
+    json_array_foreach(json_object_get(r->result, "causes"), i, cause)
+    {
+        if (json_equal(json_object_get(cause, "id"), json_object_get(finding, "id")))
+            return false;
+        has_other |= !is_of_staging(cause) && !is_own_check(cause) && !tc_json_true(cause, "waived");
+    }
+    return has_other;
+}
+
+static void add_other(const struct reading *r, const json_t *finding, uint32_t begun, json_t *others)
+{
+    json_t *other = json_object();
+    set_violation(other, finding);
+    tc_json_set(other, "begun", json_integer(begun));
+    tc_json_set(other, "unprovoked", json_boolean(begun == 0 || tc_json_true(finding, "unprovoked")));
+    json_object_set(other, "waived", json_object_get(finding, "waived"));
+    if (!tc_probe_has_violation(others, other) && !is_consequence(r, finding))
+        json_array_append(others, other);
+    json_decref(other);
+}
+
+/* A crash explains why a replica is stuck. Otherwise the earliest finding explains the most. */
+static bool explains_more(const struct span *span, const json_t *finding)
+{
+    if (!span->violation)
+        return true;
+    if (tc_answer_of(span->answer) == TC_ANSWER_STUCK && is_crash(finding) != is_crash(span->violation))
+        return is_crash(finding);
+    return tc_json_ns(finding, "time_ns") < tc_json_ns(span->violation, "time_ns");
+}
+
+/* Gives the finding to the question of its time if that is accepted or stuck, else to the run. A question has room for
+ * one, so its further forks and crashes go to the run, too. */
 static void place_finding(struct reading *r, const json_t *finding, json_t *others)
 {
-    const uint64_t time_ns = tc_json_ns(finding, "time_ns");
     uint32_t begun = 0;
     if (is_own_check(finding) || blames_only_traitors(r, finding))
         return;
-    while (begun < r->count && r->spans[begun].begin_ns <= time_ns)
+    while (begun < r->count && r->spans[begun].begin_ns <= tc_json_ns(finding, "time_ns"))
         begun++;
     struct span *span = begun > 0 && !tc_json_true(finding, "unprovoked") ? &r->spans[begun - 1] : NULL;
     if (span && is_of_staging(finding))
         return;
-    if (span && tc_answer_is_finding(tc_answer_of(span->answer))) {
-        if (!span->violation || time_ns < tc_json_ns(span->violation, "time_ns"))
-            span->violation = finding;
-        return;
+    const bool has_failed =
+        span && tc_answer_is_finding(tc_answer_of(span->answer)) && !tc_json_true(finding, "waived");
+    const json_t *left = finding;
+    if (has_failed && explains_more(span, finding)) {
+        left = span->violation;
+        span->violation = finding;
     }
-    json_t *other = json_object();
-    set_violation(other, finding);
-    tc_json_set(other, "cause", tc_json_text(tc_json_string(finding, "cause")));
-    tc_json_set(other, "begun", json_integer(begun));
-    tc_json_set(other, "unprovoked", json_boolean(!span));
-    if (!tc_probe_has_violation(others, other))
-        json_array_append(others, other);
-    json_decref(other);
+    if (span && is_crash(finding) && tc_answer_of(span->answer) == TC_ANSWER_INCONCLUSIVE &&
+        !tc_json_true(finding, "waived"))
+        tc_json_set(span->answer, "crashed", json_true());
+    if (!has_failed || (left && tc_probe_is_grave(left) && !tc_probe_has_same_id(left, span->violation)))
+        add_other(r, left, begun, others);
 }
 
 static void read_findings(struct reading *r, json_t *others)
@@ -222,6 +284,11 @@ static void read_findings(struct reading *r, json_t *others)
         {
             place_finding(r, finding, others);
         }
+    }
+    json_array_foreach(json_object_get(r->result, "causes"), i, finding)
+    {
+        if (tc_json_true(finding, "waived"))
+            place_finding(r, finding, others);
     }
 }
 
@@ -318,6 +385,8 @@ void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, 
     read_findings(&r, out->findings);
     read_doubts(&r, &out->notes);
     for (uint32_t i = 0; i < r.count; i++) {
+        if (tc_answer_is_finding(tc_answer_of(r.spans[i].answer)))
+            set_traitors(r.spans[i].answer, json_object_get(result, "traitors"));
         if (r.spans[i].violation)
             set_violation(r.spans[i].answer, r.spans[i].violation);
         if (is_fit)

@@ -13,15 +13,14 @@
 #define ROUNDS        2    /* the runs of the first round may show further types */
 #define SHOWN_MAX     3    /* changes of a scene that are printed when they are confirmed */
 
-/* Those of lua/probes/lib/states.lua. A type that one scene suffices for goes to the first that has it. */
-static const char *const scenes[] = {"steady", "catch-up", "prepared", "lost", "behind", "twice", "restarted"};
-#define SCENE_COUNT (sizeof scenes / sizeof *scenes)
+const char *const tc_map_scenes[TC_MAP_SCENES] = {"steady", "catch-up", "prepared", "lost",
+                                                  "behind", "twice",    "restarted"};
 
 struct mapping {
     const struct tc_map_request *request;
     json_t *result;
     json_t *shown; /* the findings that were printed */
-    struct tc_map_track tracks[SCENE_COUNT];
+    struct tc_map_track tracks[TC_MAP_SCENES];
     struct tc_jobs *pool;
     int ended; /* exit code of what ends the command early; 0: nothing */
 };
@@ -55,10 +54,29 @@ static void list_cells(const struct tc_map_track *track, json_t *list)
 
 /* ---- stages ---- */
 
+static bool is_waived(const struct mapping *m, const json_t *finding)
+{
+    return tc_probe_has_word(m->request->probe->waived, tc_json_string(finding, "name"));
+}
+
+static bool asks_one_cell(const struct mapping *m)
+{
+    return tc_json_has(m->request->part, "answer");
+}
+
+/* A gate may turn a finding's command into a test, so that is tried even if the map has the finding. */
+static bool needs_attack(const struct mapping *m, const json_t *finding)
+{
+    if (asks_one_cell(m) || is_waived(m, finding) || tc_probe_is_known(finding))
+        return false;
+    return tc_json_true(finding, "tolerated") || !tc_json_true(finding, "known");
+}
+
 static void take_finding(struct mapping *m, struct tc_map_track *track, json_t *finding)
 {
+    tc_map_set_repeat(m->request, finding, tc_json_has(finding, "attack"));
     tc_map_add_finding(track->found, finding);
-    if (!tc_json_true(finding, "waived") && tc_json_true(finding, "tolerated") && tc_map_add_finding(m->shown, finding))
+    if (!is_waived(m, finding) && tc_json_true(finding, "tolerated") && tc_map_add_finding(m->shown, finding))
         tc_probe_show_found(m->request->probe, m->result, finding);
 }
 
@@ -77,14 +95,13 @@ static void conclude_cells(struct mapping *m, struct tc_map_track *track)
         if (strcmp(tc_json_string(item, "status"), "changed") != 0 || tc_json_has(item, "attack"))
             continue;
         (void)tc_map_write_attack(m->request, track, item, &err);
+        tc_map_set_repeat(m->request, item, true);
         if (shown++ < SHOWN_MAX)
             tc_probe_show_found(m->request->probe, m->result, item);
     }
     json_array_foreach(findings, i, item)
     {
-        const bool is_waived = tc_probe_has_word(m->request->probe->waived, tc_json_string(item, "name"));
-        tc_json_set(item, "waived", json_boolean(is_waived));
-        if (!is_waived && !tc_json_true(item, "known"))
+        if (needs_attack(m, item))
             json_array_append(track->jobs, item);
         else if (tc_map_write_attack(m->request, track, item, &err) == 0)
             take_finding(m, track, item);
@@ -115,7 +132,7 @@ static void advance(struct mapping *m, struct tc_map_track *track)
 
 static bool is_mapped(const struct mapping *m, const char *type)
 {
-    for (size_t i = 0; i < SCENE_COUNT; i++)
+    for (size_t i = 0; i < TC_MAP_SCENES; i++)
         if (json_object_get(m->tracks[i].cells, type))
             return true;
     return false;
@@ -125,7 +142,7 @@ static void begin_round(struct mapping *m)
 {
     const char *type;
     const json_t *is_once;
-    for (struct tc_map_track *track = m->tracks; track < m->tracks + SCENE_COUNT; track++) {
+    for (struct tc_map_track *track = m->tracks; track < m->tracks + TC_MAP_SCENES; track++) {
         json_t *types = json_object_get(track->survey, "types");
         json_object_foreach(types, type, is_once)
         {
@@ -153,25 +170,6 @@ static void remove_run(const struct mapping *m, const char *run)
     tc_probe_remove_run(m->request->probe->dir, plan);
 }
 
-/* A finding that two runs have shown among other variants stands, also if its attack does not repeat it. */
-static void end_attack(struct mapping *m, struct tc_map_track *track, const char *run, bool is_repeated)
-{
-    json_t *finding = json_array_get(track->jobs, 0);
-    if (is_repeated)
-        tc_json_set(finding, "run", tc_json_text(run));
-    else
-        remove_run(m, run);
-    if (!is_repeated && ++track->idle_runs < IDLE_RUNS_MAX)
-        return;
-    if (!is_repeated) {
-        json_object_del(finding, "attack");
-        json_object_set(finding, "repeat", json_object_get(m->result, "command"));
-    }
-    take_finding(m, track, finding);
-    json_array_remove(track->jobs, 0);
-    track->idle_runs = 0;
-}
-
 static void fail_run(struct mapping *m, const char *run, const struct tc_jobs_end *end)
 {
     struct tc_probe_outcome outcome;
@@ -183,15 +181,66 @@ static void fail_run(struct mapping *m, const char *run, const struct tc_jobs_en
     tc_probe_outcome_free(&outcome);
 }
 
-static void end_asking(struct mapping *m, struct tc_map_track *track, const char *run, const struct tc_jobs_end *end)
+/* Whether the latest run has shown the finding again. */
+static bool is_repeated(const struct tc_map_track *track, json_t *finding)
 {
-    const struct tc_map_progress progress = tc_map_read_run(m->request, track);
-    if (!progress.has_finished && (!progress.has_news || end->error[0]) && !m->ended) {
-        fail_run(m, run, end);
-        return;
+    const json_t *report = tc_map_get_report(track, finding);
+    return json_equal(json_object_get(report, "finding"), json_object_get(finding, "kind")) &&
+           tc_json_true(report, "tolerated") >= tc_json_true(finding, "tolerated") &&
+           strcmp(tc_json_string(report, "id"), tc_json_string(finding, "id")) == 0;
+}
+
+/* The next try goes on with what this run has learned, unless that has led to an answer. Returns whether there is
+ * one. */
+static bool try_again(struct tc_map_track *track, json_t *job)
+{
+    if (tc_map_get_report(track, job))
+        json_object_del(job, "memory");
+    return ++track->idle_runs < IDLE_RUNS_MAX;
+}
+
+static void keep_run(const struct mapping *m, const char *run, json_t *item)
+{
+    tc_json_set(item, "run", tc_json_text(run));
+    tc_probe_render_run(m->request->probe->dir, run);
+}
+
+/* A finding that two runs have shown among other variants stands, also if its attack does not repeat it. */
+static void end_attack(struct mapping *m, struct tc_map_track *track, const char *run)
+{
+    json_t *finding = json_array_get(track->jobs, 0);
+    if (is_repeated(track, finding)) {
+        keep_run(m, run, finding);
+    } else {
+        remove_run(m, run);
+        if (try_again(track, finding))
+            return;
+        json_object_del(finding, "attack");
+        json_object_del(finding, "attack_command");
     }
+    take_finding(m, track, finding);
+    json_array_remove(track->jobs, 0);
+    track->idle_runs = 0;
+}
+
+static void end_cell(struct mapping *m, struct tc_map_track *track, const char *run)
+{
+    json_t *job = json_array_get(track->jobs, 0), *cell = tc_map_settle_part(track, m->request);
+    const bool has_failed = tc_json_has(cell, "finding") || strcmp(tc_json_string(cell, "status"), "changed") == 0;
+    if (has_failed && !m->request->is_base) {
+        keep_run(m, run, cell);
+        conclude_cells(m, track);
+    } else {
+        remove_run(m, run);
+    }
+    if (cell || !try_again(track, job))
+        json_array_clear(track->jobs);
+}
+
+static void end_asking(struct mapping *m, struct tc_map_track *track, const char *run, bool has_news)
+{
     remove_run(m, run);
-    track->idle_runs = progress.has_news || track->stage == TC_MAP_SURVEY ? 0 : track->idle_runs + 1;
+    track->idle_runs = has_news || track->stage == TC_MAP_SURVEY ? 0 : track->idle_runs + 1;
     if (track->idle_runs == IDLE_RUNS_MAX || track->runs >= RUNS_MAX) {
         json_array_remove(track->jobs, 0);
         track->idle_runs = 0;
@@ -205,10 +254,17 @@ static void end_run(struct mapping *m, const struct tc_jobs_end *end)
     assert(track->is_running);
     track->is_running = false;
     tc_map_name_run(m->request, track, run);
-    if (track->stage == TC_MAP_FINDINGS)
-        end_attack(m, track, run, end->exit_code == 1);
+    const struct tc_map_progress progress = tc_map_read_run(m->request, track);
+    if (track->stage == TC_MAP_FINDINGS && !asks_one_cell(m))
+        end_attack(m, track, run);
+    else if (!progress.has_finished && (!progress.has_news || end->error[0]) && !m->ended)
+        fail_run(m, run, end);
+    else if (asks_one_cell(m))
+        end_cell(m, track, run);
     else
-        end_asking(m, track, run, end);
+        end_asking(m, track, run, progress.has_news);
+    if (track->stage == TC_MAP_FINDINGS)
+        json_object_clear(track->reports);
     if (!m->ended)
         advance(m, track);
 }
@@ -216,7 +272,7 @@ static void end_run(struct mapping *m, const struct tc_jobs_end *end)
 static void start_runs(struct mapping *m)
 {
     struct tc_error err = {0};
-    for (struct tc_map_track *track = m->tracks; track < m->tracks + SCENE_COUNT; track++) {
+    for (struct tc_map_track *track = m->tracks; track < m->tracks + TC_MAP_SCENES; track++) {
         struct track_job *job = tc_jobs_take(m->pool, m->request->probe->jobs);
         if (!job || track->is_running || track->stage == TC_MAP_IDLE)
             continue;
@@ -231,11 +287,12 @@ static void show_progress(const struct mapping *m)
 {
     char line[96];
     uint32_t left = 0, runs = 0;
-    for (size_t i = 0; i < SCENE_COUNT; i++) {
+    for (size_t i = 0; i < TC_MAP_SCENES; i++) {
         left += m->tracks[i].stage != TC_MAP_IDLE;
         runs += m->tracks[i].runs;
     }
-    snprintf(line, sizeof line, "the map of reactions: run %u, and %u of %zu scenes are left", runs, left, SCENE_COUNT);
+    snprintf(line, sizeof line, "the map of reactions: run %u, and %u of %d scenes are left", runs, left,
+             TC_MAP_SCENES);
     tc_screen_progress(line);
 }
 
@@ -255,10 +312,26 @@ static void make_runs(struct mapping *m)
 
 /* ---- the result ---- */
 
+static void begin_part(struct mapping *m, struct tc_map_track *track)
+{
+    const json_t *part = m->request->part;
+    if (strcmp(track->scene, tc_json_string(part, "scene")) != 0)
+        return;
+    if (asks_one_cell(m)) {
+        track->stage = TC_MAP_FINDINGS;
+        json_array_append_new(track->jobs, json_deep_copy(part));
+        return;
+    }
+    tc_map_cell(track, tc_json_string(part, "type"), TC_MAP_COUNT_KEY);
+    track->stage = TC_MAP_FIRST;
+    tc_map_plan_stage(track);
+    advance(m, track);
+}
+
 static void begin_track(struct mapping *m, uint32_t index)
 {
     struct tc_map_track *track = &m->tracks[index];
-    *track = (struct tc_map_track){.scene = scenes[index],
+    *track = (struct tc_map_track){.scene = tc_map_scenes[index],
                                    .index = index,
                                    .cells = json_object(),
                                    .jobs = json_array(),
@@ -266,22 +339,31 @@ static void begin_track(struct mapping *m, uint32_t index)
                                    .survey = json_object(),
                                    .found = json_array()};
     tc_map_load_base(track, m->request);
+    if (m->request->part) {
+        begin_part(m, track);
+        return;
+    }
     /* Only a survey lists new types that are no steps, and most of those come in the first scene. */
     if (index == 0 || m->request->updates || json_object_size(track->cells) == 0)
         track->stage = TC_MAP_SURVEY;
 }
 
-/* An interrupted track keeps the answers that agree with the map, and the findings that two runs have shown. */
+/* An interrupted track keeps the answers that agree with the map, and all that its runs have found. */
 static void end_track(struct mapping *m, struct tc_map_track *track, json_t *reactions)
 {
     json_t *finding;
     size_t i;
-    if (track->stage == TC_MAP_FINDINGS)
+    if (track->stage == TC_MAP_FINDINGS && !asks_one_cell(m))
         json_array_extend(track->found, track->jobs);
     tc_map_close_cells(track);
     list_cells(track, json_object_get(reactions, "cells"));
-    json_array_foreach(track->found, i, finding)
+    json_array_foreach(m->request->is_base ? NULL : track->found, i, finding)
     {
+        json_object_del(finding, "memory"); /* it was a job */
+        json_object_del(finding, "answers");
+        tc_json_set(finding, "waived", json_boolean(is_waived(m, finding)));
+        if (!tc_json_has(finding, "repeat"))
+            tc_map_set_repeat(m->request, finding, true);
         tc_map_add_finding(json_object_get(reactions, "findings"), finding);
     }
     json_object_set(tc_map_branch(reactions, "scenes"), track->scene, json_object_get(track->survey, "text"));
@@ -299,13 +381,13 @@ int tc_map_ask(const struct tc_map_request *request, json_t *result)
     struct mapping m = {.request = request, .result = result, .shown = json_array()};
     struct tc_error err = {0};
     json_t *reactions = tc_map_branch(result, "reactions");
-    for (uint32_t i = 0; i < SCENE_COUNT; i++)
+    for (uint32_t i = 0; i < TC_MAP_SCENES; i++)
         begin_track(&m, i);
     if (tc_jobs_open(&options, &m.pool, &err) < 0)
         end_early(&m, tc_error_exit(err.code), err.text);
     else
         make_runs(&m);
-    for (int round = 0; round < ROUNDS && !m.ended; round++) {
+    for (int round = 0; round < ROUNDS && !m.ended && !request->part; round++) {
         begin_round(&m);
         make_runs(&m);
     }
@@ -316,8 +398,12 @@ int tc_map_ask(const struct tc_map_request *request, json_t *result)
     tc_screen_progress("");
     tc_json_set(reactions, "cells", json_array());
     tc_json_set(reactions, "findings", json_array());
-    for (size_t i = 0; i < SCENE_COUNT; i++)
+    for (size_t i = 0; i < TC_MAP_SCENES; i++)
         end_track(&m, &m.tracks[i], reactions);
+    if (!tc_map_has_part(json_object_get(reactions, "cells"), request->part))
+        end_early(
+            &m, 3,
+            "The cell that --ask names got no clear answer. Check that its scene still has that message and field.");
     json_decref(m.shown);
     return m.ended;
 }

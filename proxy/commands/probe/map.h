@@ -13,6 +13,10 @@
 #define TC_MAP_NAME      "reactions" /* as an operand of the command */
 #define TC_MAP_FILE      "reactions.tsv"
 #define TC_MAP_COUNT_KEY "-\tcount"
+#define TC_MAP_SCENES    7
+
+/* Those of lua/probes/lib/states.lua. A type that one scene suffices for goes to the first that has it. */
+extern const char *const tc_map_scenes[TC_MAP_SCENES];
 
 enum tc_map_stage {
     TC_MAP_IDLE = 0,
@@ -21,7 +25,7 @@ enum tc_map_stage {
     TC_MAP_ALONE,       /* asks each changed cell in a stall of its own */
     TC_MAP_AGAIN,       /* asks the new cells again, and all cells of a type that has a changed one */
     TC_MAP_ALONE_AGAIN, /* as TC_MAP_ALONE */
-    TC_MAP_FINDINGS     /* runs the attack of each finding */
+    TC_MAP_FINDINGS     /* runs the attack of each new finding, or of the one cell that was asked for */
 };
 
 struct tc_map_track {
@@ -30,18 +34,22 @@ struct tc_map_track {
     enum tc_map_stage stage;
     uint32_t runs;      /* that it has begun */
     uint32_t idle_runs; /* in a row, that brought nothing new */
+    uint32_t attacks;   /* those of its runs that belong to TC_MAP_FINDINGS */
     bool is_running;
-    json_t *cells;   /* table of the result's cells. One without `status` is not settled yet */
-    json_t *jobs;    /* array: what is left of this stage, as the `jobs` of a plan */
-    json_t *reports; /* table of what the runs of this stage have answered */
-    json_t *survey;  /* `text`, and `types`: those that the scene has shown; true if one scene suffices for the type */
-    json_t *found;   /* array of the result's findings */
+    bool allows_fixes; /* the base was recorded beside findings, so a stricter answer is no change */
+    json_t *cells;     /* table of the result's cells. One without `status` is not settled yet */
+    json_t *jobs;      /* array: what is left of this stage, as the `jobs` of a plan */
+    json_t *reports;   /* table of what the runs of this stage have answered */
+    json_t *survey; /* `text`, and `types`: those that the scene has shown; true if one scene suffices for the type */
+    json_t *found;  /* array of the result's findings */
 };
 
 struct tc_map_request {
     const struct tc_probe_request *probe;
-    const char *program; /* starts the replicas; NULL: the cluster's own */
-    const json_t *base;  /* cells to compare with, as tc_map_read gives them; NULL: none */
+    const char *program;                 /* starts the replicas; NULL: the cluster's own */
+    const json_t *base;                  /* cells to compare with, as tc_map_read gives them; NULL: none */
+    const char *base_option, *base_path; /* give that base to another command; the option has no dashes */
+    const json_t *part;                  /* only this is asked, as tc_map_parse_part gives it; NULL: the whole map */
     uint64_t seed;
     uint32_t n;   /* replicas */
     bool updates; /* scenes and types that the base did not reach are tried again */
@@ -66,7 +74,13 @@ void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *r
 void tc_map_plan_stage(struct tc_map_track *track);
 /* Applies the reports of such a stage to the cells. */
 void tc_map_settle_stage(struct tc_map_track *track);
-/* Settles what an early end has left: a cell is the same if a run has said so, and otherwise open. */
+/* What the stage's runs have answered for this cell or finding. Borrowed; NULL: nothing. */
+json_t *tc_map_get_report(const struct tc_map_track *track, const json_t *item);
+/* Settles the one cell that was asked for, and returns it. NULL: the report shows neither that the cell still fails nor
+ * that it no longer does. */
+json_t *tc_map_settle_part(struct tc_map_track *track, const struct tc_map_request *request);
+/* Settles what an early end has left: a cell is the same if a run has said so, and otherwise open. What its runs have
+ * found is added to the track's findings. */
 void tc_map_close_cells(struct tc_map_track *track);
 /* A job that asks this cell alone; released by the caller. */
 json_t *tc_map_plan_cell(const json_t *cell);
@@ -74,6 +88,16 @@ json_t *tc_map_plan_cell(const json_t *cell);
 bool tc_map_add_finding(json_t *findings, const json_t *item);
 /* The cells of a result as a map is to hold them: one that was not asked keeps its answer. Released by the caller. */
 json_t *tc_map_list_kept(const json_t *cells);
+
+/* ---- map_part.c: one type or cell of the map on a command line ---- */
+
+/* Reads SCENE:TYPE[:FIELD:VARIANT[:ANSWER]] into an object with these members, which the caller releases.
+ * Without an answer, the whole type is asked. TC_EUSAGE: the text has another form, or names no scene. */
+int tc_map_parse_part(const char *text, json_t **part, struct tc_error *err);
+/* False if the part names a cell, and that has no firm answer among the cells of its type. `part` may be NULL. */
+bool tc_map_has_part(const json_t *cells, const json_t *part);
+/* Sets `repeat` and `minimal` of a changed cell or a finding. Unless `is_alone`, the command asks its whole type. */
+void tc_map_set_repeat(const struct tc_map_request *request, json_t *item, bool is_alone);
 
 /* ---- map_run.c: the files and the command of a run ---- */
 
@@ -88,10 +112,11 @@ struct tc_map_progress {
     bool has_finished; /* its attack came to its end */
 };
 
-/* Adds what the track's latest run has reported to its jobs, reports and survey. Complete jobs are removed. */
+/* Adds what the track's latest run has reported to its jobs, reports and survey. Complete jobs are removed, except in
+ * TC_MAP_FINDINGS. The report of a crash gets the `id` and `last_words` that the run gave it. */
 struct tc_map_progress tc_map_read_run(const struct tc_map_request *request, struct tc_map_track *track);
 /* Writes the attack that repeats a changed cell or a finding with the seed of the track's latest run, and sets the
- * item's `attack` and `repeat`. TC_EIO, TC_EMEMORY. */
+ * item's `attack` and `attack_command`. TC_EIO, TC_EMEMORY. */
 int tc_map_write_attack(const struct tc_map_request *request, const struct tc_map_track *track, json_t *item,
                         struct tc_error *err);
 

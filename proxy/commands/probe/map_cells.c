@@ -5,6 +5,8 @@
  * runs with different seeds, both among the other variants and alone. */
 #include "map.h"
 
+#include "reports/probe/reactions.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -48,7 +50,8 @@ static void add_key(const json_t *cell, struct tc_buf *out)
 
 static void forget_report(json_t *cell)
 {
-    static const char *const names[] = {"answer", "text", "replica", "detail", "traitors", "tolerated", "finding"};
+    static const char *const names[] = {"answer",    "text",    "replica", "detail",    "traitors",
+                                        "tolerated", "finding", "id",      "last_words"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         json_object_del(cell, names[i]);
 }
@@ -67,14 +70,23 @@ static void settle_as(json_t *cell, const char *status, const char *answer)
         tc_json_set(cell, "answer", tc_json_text(answer));
 }
 
+static bool is_in_part(const json_t *cell, const json_t *part)
+{
+    if (tc_json_has(part, "answer") && !(is_same(cell, part, "field") && is_same(cell, part, "variant")))
+        return false;
+    return !part || (is_same(cell, part, "scene") && is_same(cell, part, "type"));
+}
+
 void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *request)
 {
     const json_t *old;
     size_t i;
+    track->allows_fixes = !request->updates && tc_json_true(json_array_get(request->base, 0), "provisional");
     json_array_foreach(request->base, i, old)
     {
         const bool is_void = says(old, "answer", "varies") || says(old, "answer", "unreached");
-        if (!says(old, "scene", track->scene) || (request->updates && is_void && says(old, "variant", "count")))
+        if (!says(old, "scene", track->scene) || !is_in_part(old, request->part) ||
+            (request->updates && is_void && says(old, "variant", "count")))
             continue;
         struct tc_buf key = {0};
         add_key(old, &key);
@@ -166,6 +178,7 @@ json_t *tc_map_plan_cell(const json_t *cell)
     json_t *job = make_job(tc_json_string(cell, "type"), true, true);
     add_key(cell, &key);
     json_object_set(json_object_get(job, "expected"), tc_buf_get(&key), json_object_get(cell, "answer"));
+    json_object_set(job, "memory", json_object_get(cell, "memory"));
     tc_buf_free(&key);
     return job;
 }
@@ -177,6 +190,35 @@ static void take_report(json_t *cell, json_t *report)
     forget_report(cell);
     json_object_update(cell, report);
     json_object_del(cell, "key");
+}
+
+json_t *tc_map_get_report(const struct tc_map_track *track, const json_t *item)
+{
+    struct tc_buf key = {0};
+    add_key(item, &key);
+    json_t *report = json_object_get(json_object_get(track->reports, tc_json_string(item, "type")), tc_buf_get(&key));
+    tc_buf_free(&key);
+    return report;
+}
+
+/* Whether the answer differs from the map as it does once a check was added or a crash was fixed. Such a fix also
+ * changes cells that are no findings, and nothing tells which. */
+static bool is_stricter(const json_t *cell)
+{
+    const bool had_acted = says(cell, "before", "accepted") || strncmp(tc_json_string(cell, "before"), "does ", 5) == 0;
+    if (tc_json_has(cell, "finding") || says(cell, "before", tc_json_string(cell, "answer")))
+        return false;
+    if (says(cell, "before", "crashes") || says(cell, "answer", "refused") || tc_cell_compare_count(cell) > 0)
+        return true;
+    return had_acted && (says(cell, "answer", "blocks") || says(cell, "answer", "disconnects"));
+}
+
+static void settle_fix(const struct tc_map_track *track, json_t *cell)
+{
+    if (!track->allows_fixes || !tc_json_has(cell, "before") || !tc_json_has(cell, "answer") || !is_stricter(cell))
+        return;
+    settle_as(cell, "skipped", NULL);
+    tc_json_set(cell, "stricter", json_true());
 }
 
 /* `report` is NULL if the stage gave no answer, and has the answer "" if the variant could not be made. */
@@ -264,6 +306,7 @@ void tc_map_settle_stage(struct tc_map_track *track)
             if (is_unsettled(item))
                 (tc_json_has(item, "before") ? settle_old : settle_new)(track->stage, item,
                                                                         json_object_get(reports, key));
+            settle_fix(track, item);
         }
         drop_variants(cells);
         if (track->stage == TC_MAP_ALONE_AGAIN)
@@ -271,16 +314,67 @@ void tc_map_settle_stage(struct tc_map_track *track)
     }
 }
 
+/* A replica that takes no step on the genuine message either has not refused the variant. The answer that was asked
+ * for may come without its finding, as when this stall needed more traitors. */
+static bool is_conclusive(const struct tc_map_request *request, const json_t *cell, const json_t *report)
+{
+    if (!*tc_json_string(report, "answer"))
+        return false;
+    if (request->is_base || tc_json_has(cell, "before"))
+        return true;
+    if (says(request->part, "answer", "accepted") && says(report, "answer", "survives"))
+        return false;
+    return !is_same(report, request->part, "answer") ||
+           (tc_json_has(report, "finding") && tc_json_true(report, "tolerated"));
+}
+
+json_t *tc_map_settle_part(struct tc_map_track *track, const struct tc_map_request *request)
+{
+    struct tc_buf key = {0};
+    add_key(request->part, &key);
+    json_t *cell = tc_map_cell(track, tc_json_string(request->part, "type"), tc_buf_get(&key));
+    json_t *report = tc_map_get_report(track, cell);
+    tc_buf_free(&key);
+    if (!is_conclusive(request, cell, report))
+        return NULL;
+    take_report(cell, report);
+    set_status(cell, "new");
+    if (tc_json_has(cell, "before") && !says(cell, "before", "varies"))
+        settle_old(TC_MAP_ALONE_AGAIN, cell, report);
+    return cell;
+}
+
+/* Takes the answers of a stage that did not come to its end, as far as they are findings. */
+static void take_unconfirmed(struct tc_map_track *track)
+{
+    const char *type, *key;
+    json_t *reports, *report;
+    json_object_foreach(track->reports, type, reports)
+    {
+        json_object_foreach(reports, key, report)
+        {
+            if (tc_json_has(report, "finding") && is_unsettled(tc_map_cell(track, type, key)))
+                take_report(tc_map_cell(track, type, key), report);
+        }
+    }
+}
+
 void tc_map_close_cells(struct tc_map_track *track)
 {
     const char *type, *key;
     json_t *cells, *cell;
+    take_unconfirmed(track);
     json_object_foreach(track->cells, type, cells)
     {
         json_object_foreach(cells, key, cell)
         {
             if (is_unsettled(cell) && tc_json_has(cell, "before"))
                 settle_old(TC_MAP_FIRST, cell, json_object_get(json_object_get(track->reports, type), key));
+            if (is_unsettled(cell) && tc_json_has(cell, "finding"))
+                tc_json_set(cell, "unconfirmed", json_true());
+            if (tc_json_has(cell, "finding"))
+                tc_map_add_finding(track->found, cell);
+            json_object_del(cell, "finding");
             if (is_unsettled(cell))
                 settle_as(cell, "open", NULL);
         }
@@ -337,7 +431,7 @@ bool tc_map_add_finding(json_t *findings, const json_t *item)
     size_t i;
     json_array_foreach(findings, i, old)
     {
-        if (!is_same(old, finding, "name"))
+        if (!is_same(old, finding, "name") || !tc_probe_has_same_id(old, finding))
             continue;
         const int64_t count = tc_json_integer(old, "count") + tc_json_integer(finding, "count");
         if (weigh_finding(finding) > weigh_finding(old))

@@ -13,6 +13,7 @@
 #define FORMAT         1
 #define PATH_BYTES_MAX 600
 #define EMPTY_TEXT     "\\e"
+#define PROVISIONAL    "# Recorded beside findings: a reaction that becomes stricter is taken for a fix."
 #define RESTORE        "Restore the file from version control, or delete it and record it again with turncoat probe --update"
 #define OTHER_MAP      "Name the map of this cluster, or delete the file and record it again with turncoat probe --update"
 
@@ -66,7 +67,7 @@ struct reader {
     const char *path, *protocol;
     uint32_t n;
     size_t line;
-    bool has_header, has_end;
+    bool has_header, has_end, is_provisional;
     json_t *cells;
     json_t *index; /* scene → type → field → variant → cell */
     struct tc_error *err;
@@ -254,6 +255,7 @@ static int read_line(struct reader *r, char *line)
                       "the map has the marker of a merge conflict");
     char *columns[COLUMNS] = {0};
     const size_t count = split_columns(line, columns);
+    r->is_provisional |= count == 1 && strcmp(columns[0], PROVISIONAL) == 0;
     if (count == 0 || columns[0][0] == '#')
         return 0;
     if (!r->has_header)
@@ -313,6 +315,8 @@ static int parse_map(struct reader *r, const struct tc_buf *file)
     rc = read_lines(r, copy, copy + text.len);
     if (rc == 0)
         rc = check_counts(r);
+    if (r->is_provisional)
+        json_object_set_new(json_array_get(r->cells, 0), "provisional", json_true());
     free(copy);
     json_decref(r->index);
     if (rc < 0) {
@@ -439,7 +443,8 @@ int tc_map_write(const char *path, const char *protocol, uint32_t n, const json_
     if (rc < 0)
         return rc;
     struct tc_buf file = {0};
-    tc_buf_format(&file, "%s" MAGIC "\t%d\t", preamble, FORMAT);
+    const bool is_provisional = tc_json_true(json_array_get(cells, 0), "provisional");
+    tc_buf_format(&file, "%s%s" MAGIC "\t%d\t", preamble, is_provisional ? PROVISIONAL "\n" : "", FORMAT);
     add_escaped(&file, protocol, false);
     tc_buf_format(&file, "\t%u", n);
     write_cells(&file, cells);

@@ -1,7 +1,8 @@
 /* Reads and writes the map of a replica's reactions, a text file that users commit. reference/manual/formats.md has its
  * format.
  *
- * In memory a map is an array of cells: objects with the strings scene, type, field, variant and answer. */
+ * In memory a map is an array of cells: objects with the strings scene, type, field, variant and answer. Its first
+ * cell has `provisional`, set to true, if the map was recorded beside findings. */
 #ifndef TC_MAP_FILE_H
 #define TC_MAP_FILE_H
 

@@ -4,6 +4,7 @@
 
 #include "proxy/base/shell.h"
 #include "reports/out.h"
+#include "reports/result_read.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -91,7 +92,8 @@ static json_t *make_plan(const struct tc_map_request *request, const struct tc_m
         if (i == 0 || (cells <= CELLS_MAX && track->stage == TC_MAP_FIRST))
             json_array_append(jobs, job);
     }
-    return json_pack("{s:s, s:b, s:o}", "scene", track->scene, "updates", request->updates, "jobs", jobs);
+    return json_pack("{s:s, s:b, s:o}", "scene", track->scene, "updates", request->updates || track->allows_fixes,
+                     "jobs", jobs);
 }
 
 /* ---- the command ---- */
@@ -109,6 +111,14 @@ static void add_option(struct command *command, const char *name, const char *va
         command->words[command->count++] = value;
 }
 
+/* The attacks of findings have seeds of their own. So a known finding, which has no attack, changes no other run, and
+ * the command that asks one cell makes the same runs again. */
+static uint64_t choose_seed(const struct tc_map_request *request, const struct tc_map_track *track)
+{
+    const uint32_t nth = track->stage == TC_MAP_FINDINGS ? track->idle_runs + 1 : track->runs - track->attacks;
+    return request->seed + ((uint64_t)nth << 16);
+}
+
 static void make_command(const struct tc_map_request *request, const struct tc_map_track *track, const char *attack,
                          struct command *command)
 {
@@ -122,13 +132,14 @@ static void make_command(const struct tc_map_request *request, const struct tc_m
             add_option(command, word, NULL);
     }
     snprintf(command->attack, sizeof command->attack, "%s/%s", probe->dir, attack);
-    snprintf(command->seed, sizeof command->seed, "0x%08" PRIx64, request->seed + ((uint64_t)track->runs << 16));
+    snprintf(command->seed, sizeof command->seed, "0x%08" PRIx64, choose_seed(request, track));
     snprintf(command->traitors, sizeof command->traitors, "traitors=%u", request->n);
     if (request->program)
         add_option(command, "--program", request->program);
     add_option(command, "--seed", command->seed);
     add_option(command, "--set", command->traitors);
-    add_option(command, "--waive", "safety,progress,replicas,clients"); /* no replica is correct, to show them */
+    /* No replica is correct, to show these claims. The result lists a traitor's crash only as a waived one. */
+    add_option(command, "--waive", "safety,progress,replicas,clients,crashes");
     add_option(command, "--attack", command->attack);
 }
 
@@ -157,7 +168,7 @@ int tc_map_write_attack(const struct tc_map_request *request, const struct tc_ma
     for (size_t i = 3; i < command.count; i++)
         tc_shell_add(line, sizeof line, command.words[i]);
     tc_json_set(item, "attack", tc_json_text(name));
-    tc_json_set(item, "repeat", tc_json_text(line));
+    tc_json_set(item, "attack_command", tc_json_text(line));
     json_t *plan = json_pack("{s:s, s:b, s:[o]}", "scene", track->scene, "repeats", 1, "jobs", tc_map_plan_cell(item));
     return write_plan(request->probe->dir, name, plan, err);
 }
@@ -174,6 +185,7 @@ int tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *
     char run[24], plan[32], dir[TC_SUBPATH_MAX];
     json_t *finding = track->stage == TC_MAP_FINDINGS ? json_array_get(track->jobs, 0) : NULL;
     track->runs++;
+    track->attacks += finding != NULL;
     tc_map_name_run(request, track, run);
     snprintf(plan, sizeof plan, "%s.lua", run);
     snprintf(dir, sizeof dir, "%s/%s", request->probe->dir, run);
@@ -182,26 +194,45 @@ int tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *
     make_command(request, track, finding ? tc_json_string(finding, "attack") : plan, &command);
     add_option(&command, "--run-dir", dir);
     add_option(&command, "--quiet", NULL);
-    if (!finding)
-        add_option(&command, "--no-report", NULL);
+    add_option(&command, "--no-report", NULL);
     return status < 0 ? status : tc_jobs_spawn(pool, job, request->probe->program, command.words, err);
 }
 
 /* ---- the reports ---- */
 
-static void read_cells(struct tc_map_track *track, json_t *job, const json_t *table)
+/* A run ends with the stall in which a replica has crashed, so its first crash is that of the cell. */
+static void identify_crash(const char *dir, json_t *cell)
+{
+    struct tc_error ignored = {0};
+    json_t *result = tc_result_read(dir, &ignored);
+    const json_t *cause;
+    size_t i;
+    json_array_foreach(json_object_get(result, "causes"), i, cause)
+    {
+        if (strcmp(tc_json_string(cause, "oracle"), "crashes") != 0)
+            continue;
+        json_object_set(cell, "id", json_object_get(cause, "id"));
+        json_object_set(cell, "last_words", json_object_get(cause, "last_words"));
+        break;
+    }
+    json_decref(result);
+}
+
+static void read_cells(struct tc_map_track *track, const char *dir, json_t *job, const json_t *table)
 {
     json_t *reports = tc_map_branch(track->reports, tc_json_string(job, "type")), *cell;
     size_t i;
     json_array_foreach(json_object_get(table, "cells"), i, cell)
     {
+        if (strcmp(tc_json_string(cell, "answer"), "crashes") == 0)
+            identify_crash(dir, cell);
         json_object_set(reports, tc_json_string(cell, "key"), cell);
         json_object_set(tc_map_branch(job, "answers"), tc_json_string(cell, "key"), json_object_get(cell, "answer"));
     }
     json_object_set(job, "memory", json_object_get(table, "memory"));
 }
 
-static void read_note(struct tc_map_track *track, const json_t *note, struct tc_map_progress *progress)
+static void read_note(struct tc_map_track *track, const char *dir, const json_t *note, struct tc_map_progress *progress)
 {
     const char *name = tc_json_string(note, "name");
     json_t *table = json_object_get(note, "table"), *job;
@@ -215,8 +246,8 @@ static void read_note(struct tc_map_track *track, const json_t *note, struct tc_
     {
         if (!json_equal(json_object_get(job, "type"), json_object_get(table, "type")))
             continue;
-        read_cells(track, job, table);
-        if (strcmp(name, "map.done") == 0)
+        read_cells(track, dir, job, table);
+        if (strcmp(name, "map.done") == 0 && track->stage != TC_MAP_FINDINGS)
             json_array_remove(track->jobs, i);
         progress->has_news = true;
         return;
@@ -226,17 +257,18 @@ static void read_note(struct tc_map_track *track, const json_t *note, struct tc_
 struct tc_map_progress tc_map_read_run(const struct tc_map_request *request, struct tc_map_track *track)
 {
     struct tc_map_progress progress = {0};
-    char run[24], path[TC_SUBPATH_MAX], *line = NULL;
+    char run[24], dir[TC_SUBPATH_MAX], path[TC_SUBPATH_MAX], *line = NULL;
     size_t size = 0;
     tc_map_name_run(request, track, run);
     snprintf(path, sizeof path, "%s/%s/observations.jsonl", request->probe->dir, run);
+    snprintf(dir, sizeof dir, "%s/%s", request->probe->dir, run);
     FILE *file = fopen(path, "re");
     if (!file)
         return progress;
     while (getline(&line, &size, file) > 0) {
         json_t *note = strstr(line, "\"name\":\"map.") ? json_loads(line, 0, NULL) : NULL;
         if (note && strcmp(tc_json_string(note, "e"), "note") == 0)
-            read_note(track, note, &progress);
+            read_note(track, dir, note, &progress);
         json_decref(note);
     }
     free(line);

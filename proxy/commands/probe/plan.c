@@ -78,19 +78,19 @@ bool tc_probe_is_named(const struct tc_probe_plan *plan, const struct tc_probe_i
     return tc_probe_has_word(list, whole) || tc_probe_has_word(list, item->question.name);
 }
 
-static int check_wanted(const struct planning *p)
+int tc_probe_check_names(const struct tc_probe_plan *plan, const char *option, const char *list, struct tc_error *err)
 {
-    for (const char *word = p->wanted; *word; word += strcspn(word, ","), word += *word == ',') {
+    for (const char *word = list; *word; word += strcspn(word, ","), word += *word == ',') {
         const size_t len = strcspn(word, ",");
         char name[2 * TC_NAME_MAX + 1];
         uint32_t at = 0;
         snprintf(name, sizeof name, "%.*s", (int)len, word);
-        while (at < p->plan->item_count && !tc_probe_is_named(p->plan, &p->plan->items[at], name))
+        while (at < plan->item_count && !tc_probe_is_named(plan, &plan->items[at], name))
             at++;
-        if (at == p->plan->item_count)
-            return tc_error_set(p->err, TC_EUSAGE,
-                                "--ask: there is no question '%.*s' for this cluster; --list in its place names them",
-                                (int)len, word);
+        if (at == plan->item_count)
+            return tc_error_set(err, TC_EUSAGE,
+                                "--%s: there is no question '%.*s' for this cluster; --list in its place names them",
+                                option, (int)len, word);
     }
     return 0;
 }
@@ -234,7 +234,7 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
                             p.protocol->files.path && !p.protocol->is_undecoded
                                 ? p.protocol->files.path
                                 : "a protocol file, which 'turncoat init' writes");
-    return p.status < 0 ? p.status : check_wanted(&p);
+    return p.status < 0 ? p.status : tc_probe_check_names(plan, "ask", wanted, err);
 }
 
 void tc_probe_plan_free(struct tc_probe_plan *plan)

@@ -1,8 +1,8 @@
 /* `turncoat probe`: asks the questions of probes in runs, each a process `turncoat run … --attack PROBE`.
  *
  * Neighbouring questions form a *lane*, which is worked off by one run after the other: a run ends where its cluster is
- * no longer fit for the next question. A finding is followed by its *control run*: the same run without the doubtful
- * message. Lanes take place side by side, but do not depend on the number of jobs.
+ * no longer fit for the next question. A new finding is followed by its *control run*: the same run without the
+ * doubtful message. Lanes take place side by side, but do not depend on the number of jobs.
  *
  * Only one run takes place at a time if the cluster runs already, has a data_dir or network = "host", or is live
  * with fixed addresses outside a laboratory. */
@@ -13,6 +13,7 @@
 #include "lua/host/config/scenario.h"
 #include "proxy/base/worlds.h"
 #include "proxy/commands/jobs/pool.h"
+#include "reports/probe/found_probe.h"
 #include "reports/probe/probe.h"
 
 #define TC_PROBE_FILES_MAX 256
@@ -32,7 +33,7 @@ struct tc_probe_item {
     uint32_t file;   /* index of its probe */
     uint32_t unless; /* index of the item that question.unless names; TC_PROBE_NONE: none, or it is not asked */
     json_t *answer;  /* members for the result; NULL: there is no answer yet */
-    json_t *first;   /* "stuck" after other questions, until it is asked again; NULL: none */
+    json_t *first;   /* a failure after other questions, until it is asked alone; NULL: none */
 };
 
 /* Initialise with {0}. */
@@ -52,6 +53,8 @@ struct tc_probe_plan {
  * tc_script_load. */
 int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const char *const *names, size_t name_count,
                   const char *wanted, struct tc_probe_plan *plan, struct tc_error *err);
+/* TC_EUSAGE if the value of this option, a list like `wanted`, has a name that no question of the plan has. */
+int tc_probe_check_names(const struct tc_probe_plan *plan, const char *option, const char *list, struct tc_error *err);
 void tc_probe_plan_free(struct tc_probe_plan *plan);
 
 /* Whether the word is in a list with commas between its words. */
@@ -72,8 +75,8 @@ struct tc_probe_outcome {
      * members are not for the result: `alone`, `hopeless` (the next questions would fail alike), and `doubted` (an
      * experiment has come to its doubtful message). */
     json_t *answers;
-    /* The violations that no accepted or stuck question has, each rule once: `oracle`, `rule`, `violation`, `because`;
-     * `begun`, the number of questions until then; `unprovoked`, true if no question caused it. */
+    /* The violations that no accepted or stuck question has, each id once. They have the members of a result's
+     * findings, and `begun`, the number of questions until then. Those that --waive has set aside are `waived`. */
     json_t *findings;
     json_t *notes;                 /* what casts doubt on the run; NULL: nothing */
     char error[TC_ERROR_TEXT_MAX]; /* why there is no answer at all; else "" */
@@ -85,13 +88,15 @@ struct tc_probe_outcome {
  * error ended is an error. Free the outcome. */
 void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out);
 void tc_probe_outcome_free(struct tc_probe_outcome *outcome);
-/* Whether the list of questions or findings has a violation that says as much as this one: of the same oracle and rule,
- * and unprovoked if this one is. */
+/* Moves an oracle's finding out of an answer. Released by the caller; empty if the answer had none. */
+json_t *tc_probe_take_violation(json_t *answer);
+/* Whether the list of questions or findings has a violation that says as much as this one: with the same id, and
+ * unprovoked if this one is. */
 bool tc_probe_has_violation(const json_t *list, const json_t *finding);
 /* Copies the first line of a script's error, without the frame's own place if that of a probe follows it. */
 void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MAX]);
 
-/* ---- lanes.c ---- */
+/* ---- lanes.c and lane_answers.c ---- */
 
 struct tc_probe_request {
     const char *program;
@@ -101,6 +106,7 @@ struct tc_probe_request {
     size_t run_word_count;
     const char *repeat_with; /* the options of the line that repeats a question, quoted for a shell */
     const char *waived;      /* questions that are not to be asked, as for tc_probe_is_named */
+    const char *required;    /* questions that stay open if they are skipped, likewise */
     uint32_t jobs;           /* 1 to TC_JOBS_MAX */
     bool can_renew;          /* turncoat starts the cluster, so each run has a fresh one */
     bool can_repeat;         /* the seed repeats a run, so a finding gets a run without its doubtful message */
@@ -120,6 +126,8 @@ void tc_probe_show_found(const struct tc_probe_request *request, const json_t *r
 
 /* Deletes DIR/RUN with its contents. */
 void tc_probe_remove_run(const char *dir, const char *run);
+/* Makes the pages of DIR/RUN. A failure is only printed. */
+void tc_probe_render_run(const char *dir, const char *run);
 /* Makes the pages of the runs below DIR/runs that have a finding in the result, and deletes those that it does not
  * name; with `keeps_runs` all get pages. */
 void tc_probe_finish_runs(const char *dir, const json_t *result, bool keeps_runs);

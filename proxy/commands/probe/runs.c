@@ -27,17 +27,31 @@ void tc_probe_remove_run(const char *dir, const char *run)
     (void)nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
+void tc_probe_render_run(const char *dir, const char *run)
+{
+    struct tc_error err = {0};
+    char path[TC_SUBPATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", dir, run);
+    if (tc_report_render(path, &err) < 0)
+        (void)fprintf(stderr, "turncoat: the page of a run is missing: %s\n", err.text);
+}
+
+static bool has_run(const json_t *findings, const char *run)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++)
+        if (strcmp(tc_json_string(json_array_get(findings, i), "run"), run) == 0)
+            return true;
+    return false;
+}
+
 /* The heaviest answer that names the run; TC_ANSWER_SKIPPED if none does. */
 static enum tc_answer weigh_run(const json_t *result, const char *run)
 {
     enum tc_answer heaviest = strcmp(tc_json_string(result, "run"), run) == 0 ? TC_ANSWER_ERROR : TC_ANSWER_SKIPPED;
     const json_t *item;
     size_t i;
-    json_array_foreach(json_object_get(result, "findings"), i, item)
-    {
-        if (strcmp(tc_json_string(item, "run"), run) == 0)
-            return TC_ANSWER_VIOLATED;
-    }
+    if (has_run(json_object_get(result, "findings"), run) || has_run(json_object_get(result, "waived_findings"), run))
+        return TC_ANSWER_VIOLATED;
     json_array_foreach(json_object_get(result, "questions"), i, item)
     {
         if (strcmp(tc_json_string(item, "run"), run) == 0 && tc_answer_of(item) > heaviest)
@@ -48,22 +62,20 @@ static enum tc_answer weigh_run(const json_t *result, const char *run)
 
 void tc_probe_finish_runs(const char *dir, const json_t *result, bool keeps_runs)
 {
-    char parent[TC_SUBPATH_MAX], run[300], path[TC_SUBPATH_MAX];
+    char parent[TC_SUBPATH_MAX], run[300];
     snprintf(parent, sizeof parent, "%s/runs", dir);
     DIR *list = opendir(parent);
     if (!list)
         return;
     for (const struct dirent *entry; (entry = readdir(list));) {
-        struct tc_error err = {0};
         if (strspn(entry->d_name, "0123456789") != strlen(entry->d_name))
             continue;
         snprintf(run, sizeof run, "runs/%s", entry->d_name);
-        snprintf(path, sizeof path, "%s/%s", dir, run);
         const enum tc_answer answer = weigh_run(result, run);
         if (!keeps_runs && answer <= TC_ANSWER_REFUSED)
             tc_probe_remove_run(dir, run);
-        else if ((keeps_runs || tc_answer_is_finding(answer)) && tc_report_render(path, &err) < 0)
-            (void)fprintf(stderr, "turncoat: the page of a run is missing: %s\n", err.text);
+        else if (keeps_runs || tc_answer_is_finding(answer))
+            tc_probe_render_run(dir, run);
     }
     closedir(list);
     (void)rmdir(parent); /* fails if runs are left */

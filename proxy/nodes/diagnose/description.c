@@ -2,8 +2,10 @@
  * rules there, the description is the first suspect, and no attack is judged until that is settled. */
 #include "checks.h"
 
+#include "oracles/facts/identity.h"
 #include "oracles/facts/text.h"
 #include "proxy/nodes/attach/identities.h"
+#include "reports/findings/known.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -48,6 +50,21 @@ static bool has_only_crashes(const struct tc_judge *judge)
     return true;
 }
 
+/* The user has settled that a known finding is a bug of the program. */
+static bool has_known_finding(const struct tc_judge *judge)
+{
+    char id[TC_IDENTITY_MAX];
+    for (size_t i = 0; i < tc_judge_count(judge); i++) {
+        const struct tc_judgement *judgement = tc_judge_get(judge, i);
+        for (size_t k = 0; k < judgement->finding_count; k++) {
+            tc_finding_identify(&judgement->findings[k], id);
+            if (tc_known_has(id))
+                return true;
+        }
+    }
+    return false;
+}
+
 const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX])
 {
     const struct tc_protocol *protocol = checks->session->protocol;
@@ -65,6 +82,8 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
         return NULL;
     /* A capture may be of an attack. */
     if (!checks->nodes->world->can_attack || !checks->session->judge || !tc_judge_must_stop(checks->session->judge))
+        return NULL;
+    if (has_known_finding(checks->session->judge))
         return NULL;
     struct tc_text t = tc_text_begin(text, TC_RUN_DESCRIPTION_MAX);
     tc_text_add(&t, "%s. %sTo test everything else, add",

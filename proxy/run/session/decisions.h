@@ -34,7 +34,7 @@ struct tc_decisions_header {
     struct tc_adversary_limits limits;
     uint64_t index, decisions_max;
     /* command-line options that change the run, "name=value" without the dashes */
-    char options[TC_DECISIONS_OPTIONS_MAX][256];
+    char options[TC_DECISIONS_OPTIONS_MAX][1088];
     uint32_t option_count;
     /* of the handler, as in struct tc_tape */
     char rule[TC_NAME_MAX];

@@ -27,6 +27,7 @@
 #define TC_LIVE_PRIVATE_H
 
 #include "backlog.h"
+#include "last_words.h"
 #include "live.h"
 #include "proxy/base/net/listen.h"
 #include "proxy/base/net/loop.h"
@@ -257,6 +258,7 @@ struct tc_live {
     char panics[TC_REPLICAS_MAX][256];       /* of the present processes, in their own words; "": none */
     uint64_t damage_count;                   /* of TC_DAMAGE so far */
     struct tc_trace traces[TC_REPLICAS_MAX]; /* of the present processes */
+    struct tc_last_words last_words[TC_REPLICAS_MAX];
     struct tc_live_source *sources;
     struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch, point_watch;
     int point_fd; /* if has_point_fd: as of tc_machines.set_point_fd */

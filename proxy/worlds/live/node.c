@@ -14,8 +14,10 @@ static void handle_process_event(struct tc_live *live, const struct tc_process_e
     struct tc_event event = {.node = what->node, .incarnation = what->incarnation, .status = what->status};
     if (what->up) {
         tc_live_panic_begin(live, what->node);
-        if (what->node < TC_REPLICAS_MAX)
+        if (what->node < TC_REPLICAS_MAX) {
             live->traces[what->node] = (struct tc_trace){0};
+            tc_last_words_restart(&live->last_words[what->node]);
+        }
         if (what->stdout_fd >= 0)
             tc_live_source_add(live, what->node, what->incarnation, what->stdout_fd);
         if (what->stderr_fd >= 0)

@@ -145,8 +145,10 @@ static void handle_line(struct tc_live_stream *stream, struct tc_slice line)
         live->config.starting.line(live->config.starting.self, source->node, line);
     if (live->config.line)
         live->config.line(live->config.line_self, source->node, line);
-    if (source->node < TC_REPLICAS_MAX)
-        tc_trace_read(&live->traces[source->node], line);
+    if (source->node < TC_REPLICAS_MAX) {
+        tc_trace_read(&live->traces[source->node], line, tc_live_time_ns(live));
+        tc_last_words_read(&live->last_words[source->node], line, tc_live_time_ns(live));
+    }
     read_failed_command(source, line);
     tc_live_upgrade_line(live, source->node, line);
     struct tc_live_source *log = find_log(source);

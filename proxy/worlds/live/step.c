@@ -56,6 +56,9 @@ static void pass_observation(struct tc_live *live, const struct tc_observation *
         explained = *o;
         tc_trace_explain(&live->traces[o->node], is_exit && o->exit.status < 0, &explained.exit.place,
                          &explained.exit.message);
+        if (is_exit && !*explained.exit.place && !*explained.exit.message)
+            explained.exit.message =
+                tc_last_words_choose(&live->last_words[o->node], o->exit.status, tc_live_time_ns(live));
         /* The refusal of a damaged disk may have any words. */
         if (is_exit && !o->exit.asked && o->exit.status > 0 && !*explained.exit.message &&
             tc_nodeset_has(&tc_engine_faults(live->config.engine)->wiped, o->node))

@@ -19,16 +19,22 @@
  *   SUMMARY: AddressSanitizer: SEGV /src/replica.c:12:3 in f */
 #include "trace.h"
 
+#include "oracles/facts/log_line.h"
+
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define LINE_BYTES   512 /* of a line's beginning that are read */
-#define RECENT_LINES 12  /* after which a process has survived an exception */
-#define HEADER_LINES 6   /* of an exception's message before its first frame */
-#define INLINE_LINES 200 /* of a stack inside one line */
+#define LINE_BYTES   512  /* of a line's beginning that are read */
+#define RECENT_LINES 12   /* after which a process has survived an exception */
+#define HEADER_LINES 6    /* of an exception's message before its first frame */
+#define INLINE_LINES 200  /* of a stack inside one line */
+#define NIL_BYTES    4096 /* a lower address is that of a field of nil */
 
-enum state { IDLE = 0, GO_MESSAGE, GO_STACK, RUST_MESSAGE, RUST_STACK, PYTHON, FRAMES };
+#define RECENT_NS UINT64_C(2000000000) /* a process that prints a line this much later has survived an exception */
+
+enum state { IDLE = 0, GO_MESSAGE, GO_STACK, RUST_MESSAGE, RUST_STACK, PYTHON, PYTHON_CODE, FRAMES };
 
 static bool begins(const char *text, const char *word)
 {
@@ -60,20 +66,54 @@ static void begin_trace(struct tc_trace *t, enum state state, bool is_fatal, con
     t->is_fatal = is_fatal;
     t->age = 0;
     t->frame_count = 0;
-    t->place[0] = t->function[0] = 0;
+    t->place[0] = t->function[0] = t->detail[0] = 0;
     copy_text(t->message, message);
+}
+
+/* The length of a name such as "func2", "gowrap1" or "3" that Go gives to a closure; 0: it is another name. */
+static size_t measure_closure(const char *name)
+{
+    static const char *const kinds[] = {"func", "gowrap", "deferwrap", "range", ""};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        const size_t len = strlen(kinds[i]);
+        if (begins(name, kinds[i]) && isdigit((unsigned char)name[len]))
+            return len + strspn(name + len, "0123456789");
+    }
+    return 0;
+}
+
+/* Appends a function's name without type parameters and the numbers of closures, which change with the code around
+ * them. `is_short`: also without its package and type. */
+static void add_function(struct tc_text *place, const char *function, bool is_short)
+{
+    char name[sizeof((struct tc_trace_frame *)0)->function];
+    size_t len = 0;
+    while (*function) {
+        if (begins(function, "[...]"))
+            function += strlen("[...]");
+        else if (strchr(".-$", *function) && measure_closure(function + 1) > 0)
+            function += 1 + measure_closure(function + 1);
+        else
+            name[len++] = *function++;
+    }
+    name[len] = 0;
+    const char *dot = is_short ? strrchr(name, '.') : NULL;
+    tc_text_add(place, "%s", dot ? dot + 1 : name);
 }
 
 static void write_place(struct tc_trace *t)
 {
-    size_t len = 0; /* all parts together are shorter than the place */
+    struct tc_text place = tc_text_begin(t->place, sizeof t->place);
     for (size_t i = 0; i < t->frame_count; i++) {
         const bool is_same = i > 0 && strcmp(t->frames[i].file, t->frames[i - 1].file) == 0;
-        len += (size_t)snprintf(t->place + len, sizeof t->place - len, "%s%s:%s", i ? " < " : "",
-                                is_same ? "" : t->frames[i].file, t->frames[i].line);
+        tc_text_add(&place, "%s%s:%s", i ? " < " : "", is_same ? "" : t->frames[i].file, t->frames[i].line);
     }
-    if (t->frames[0].function[0])
-        snprintf(t->place + len, sizeof t->place - len, ", in %s", t->frames[0].function);
+    for (size_t i = 0; i < t->frame_count && t->frames[i].function[0]; i++) {
+        tc_text_add(&place, i ? " < " : ", in ");
+        add_function(&place, t->frames[i].function, i > 0);
+    }
+    if (t->detail[0])
+        tc_text_add(&place, ", at %s", t->detail);
 }
 
 static void copy_part(char *to, size_t size, const char *text, size_t len)
@@ -102,20 +142,10 @@ static void add_caller(struct tc_trace *t, const char *line, const char *colon, 
     struct tc_trace_frame *frame = &t->frames[t->frame_count++];
     *frame = read_location(line, colon, parts, colon + 1);
     copy_part(frame->function, sizeof frame->function, function, function_len);
+    const char *column = colon + 1 + strlen(frame->line);
+    if (t->frame_count == 1 && column[0] == ':' && isdigit((unsigned char)column[1]))
+        snprintf(t->detail, sizeof t->detail, "column %lu", strtoul(column + 1, NULL, 10));
     write_place(t);
-}
-
-/* The colon of the first NAME.EXTENSION:DIGIT; NULL: none. */
-static const char *find_location(const char *text)
-{
-    for (const char *colon = strchr(text, ':'); colon; colon = strchr(colon + 1, ':')) {
-        const char *extension = colon;
-        while (extension > text && isalpha((unsigned char)extension[-1]))
-            extension--;
-        if (isdigit((unsigned char)colon[1]) && extension < colon && extension > text && extension[-1] == '.')
-            return colon;
-    }
-    return NULL;
 }
 
 /* ---- Go ---- */
@@ -136,7 +166,7 @@ static bool is_go_library(const char *function)
 /* Frames above that of `panic` belong to the deferred functions that caught it. */
 static void read_go_frame(struct tc_trace *t, char *line)
 {
-    const char *colon = find_location(line);
+    const char *colon = tc_log_find_location(line);
     char *arguments = strrchr(line, '(');
     if (begins(line, "goroutine ") || begins(line, "created by ")) {
         t->state = IDLE;
@@ -151,18 +181,19 @@ static void read_go_frame(struct tc_trace *t, char *line)
                strcspn(line, " ") > (size_t)(arguments - line)) {
         *arguments = 0;
         const char *package = strrchr(line, '/');
-        snprintf(t->function, sizeof t->function, "%.47s", is_go_library(line) ? "" : package ? package + 1 : line);
+        snprintf(t->function, sizeof t->function, "%.127s", is_go_library(line) ? "" : package ? package + 1 : line);
     }
 }
 
-static void copy_line(char to[static LINE_BYTES], struct tc_slice line)
+/* A nil pointer faults at the offset of the field that was read. Higher addresses differ from run to run. */
+static void read_go_message(struct tc_trace *t, const char *line)
 {
-    size_t len = line.len < LINE_BYTES ? line.len : LINE_BYTES - 1;
-    for (size_t i = 0; i < len; i++)
-        to[i] = (char)(line.data[i] < ' ' || line.data[i] == 0x7f ? ' ' : line.data[i]);
-    while (len > 0 && to[len - 1] == ' ')
-        len--;
-    to[len] = 0;
+    const char *address = begins(line, "[signal ") ? strstr(line, " addr=") : NULL;
+    const unsigned long offset = address ? strtoul(address + strlen(" addr="), NULL, 16) : NIL_BYTES;
+    if (offset < NIL_BYTES)
+        snprintf(t->detail, sizeof t->detail, "offset %lu", offset);
+    if (begins(line, "goroutine "))
+        t->state = GO_STACK;
 }
 
 /* The offset of `word` from `from` on; line.len: it is not there. */
@@ -188,7 +219,7 @@ static bool read_go_inline(struct tc_trace *t, struct tc_slice line)
     for (int i = 0; i < INLINE_LINES && t->state == GO_STACK && at < line.len; i++) {
         char part[LINE_BYTES];
         const size_t end = find_word(line, at, "\\n");
-        copy_line(part, (struct tc_slice){line.data + at, end - at});
+        tc_log_clean((struct tc_slice){line.data + at, end - at}, part, sizeof part);
         if (begins(part, "\\t"))
             part[0] = part[1] = ' ';
         read_go_frame(t, part);
@@ -223,7 +254,12 @@ static void read_python(struct tc_trace *t, const char *line)
 {
     const char *end = strstr(line, "\", line "), *function = end ? strstr(end, ", in ") : NULL;
     const size_t name_len = strcspn(line, ": ");
-    if (begins(line, "  File \"") && end) {
+    if (t->state == PYTHON_CODE && begins(line, "    ")) {
+        snprintf(t->detail, sizeof t->detail, "`%.90s`", line + strspn(line, " "));
+        write_place(t);
+        t->state = PYTHON;
+    } else if (begins(line, "  File \"") && end) {
+        t->state = PYTHON;
         const bool is_standard = strstr(line, "/lib/python") && !strstr(line, "-packages/");
         function = function ? function + strlen(", in ") : "";
         if (!is_standard && !begins(line, "  File \"<")) {
@@ -231,6 +267,8 @@ static void read_python(struct tc_trace *t, const char *line)
             t->frames[0] = read_location(line, end, 1, end + strlen("\", line "));
             copy_part(t->frames[0].function, sizeof t->frames[0].function, function, strlen(function));
             t->frame_count += t->frame_count < TC_TRACE_FRAMES;
+            t->detail[0] = 0;
+            t->state = PYTHON_CODE;
             write_place(t);
         }
         t->age = 0;
@@ -259,7 +297,7 @@ static void read_frame(struct tc_trace *t, const char *frame)
                                            "internal/",
                                            NULL};
     static const char *const files[] = {"(node:", "(internal/", NULL};
-    const char *colon = find_location(frame), *open = strchr(frame, '(');
+    const char *colon = tc_log_find_location(frame), *open = strchr(frame, '(');
     if (t->error_age > 0 && t->error_age <= HEADER_LINES + 1)
         begin_trace(t, FRAMES, false, t->error);
     t->error_age = 0;
@@ -286,7 +324,7 @@ static bool read_beginning(struct tc_trace *t, const char *line)
     } else if (begins(line, "Traceback (most recent call last):")) {
         begin_trace(t, PYTHON, false, "");
     } else if (is_assertion || (begins(line, "SUMMARY: ") && strstr(line, "Sanitizer: "))) {
-        const char *colon = find_location(line);
+        const char *colon = tc_log_find_location(line);
         begin_trace(t, IDLE, true, line);
         if (colon)
             add_caller(t, line, colon, 1, "", 0);
@@ -298,25 +336,25 @@ static bool read_beginning(struct tc_trace *t, const char *line)
     return true;
 }
 
-void tc_trace_read(struct tc_trace *t, struct tc_slice line)
+static void read_line(struct tc_trace *t, struct tc_slice line)
 {
     static const char *const errors[] = {"Error", "Exception", "Throwable", "FATAL", "fatal", NULL};
     char text[LINE_BYTES];
-    copy_line(text, line);
+    tc_log_clean(line, text, sizeof text);
     const char *word = text + strspn(text, " ");
     if (*word && word == text && text[strlen(text) - 1] != ':')
         copy_text(t->last, word);
     t->age += t->age < UINT8_MAX;
     t->error_age += t->error_age > 0 && t->error_age < UINT8_MAX;
     if (t->state == GO_MESSAGE) {
-        t->state = begins(text, "goroutine ") ? GO_STACK : GO_MESSAGE;
+        read_go_message(t, text);
     } else if (t->state == GO_STACK) {
         read_go_frame(t, text);
     } else if (t->state == RUST_MESSAGE || t->state == RUST_STACK) {
         read_rust(t, text);
     } else if (t->is_fatal || read_beginning(t, text) || read_go_inline(t, line)) {
         return;
-    } else if (t->state == PYTHON) {
+    } else if (t->state == PYTHON || t->state == PYTHON_CODE) {
         read_python(t, text);
     } else if (word > text && begins(word, "at ")) {
         read_frame(t, word + strlen("at "));
@@ -326,16 +364,23 @@ void tc_trace_read(struct tc_trace *t, struct tc_slice line)
     }
 }
 
+void tc_trace_read(struct tc_trace *t, struct tc_slice line, uint64_t now_ns)
+{
+    read_line(t, line);
+    if (t->age == 0)
+        t->time_ns = now_ns;
+    else if (now_ns - t->time_ns > RECENT_NS)
+        t->age = UINT8_MAX;
+}
+
 void tc_trace_explain(const struct tc_trace *t, bool is_signal, const char **place, const char **message)
 {
     const bool counts = t->is_fatal || (!is_signal && t->age <= RECENT_LINES);
     *place = counts ? t->place : "";
     *message = counts ? t->message : "";
-    if (!**place && !**message && !is_signal && t->error_age > 0 && t->error_age <= RECENT_LINES)
-        *message = t->error;
 }
 
 const char *tc_trace_last_line(const struct tc_trace *t)
 {
-    return t->last;
+    return t->error_age > 0 && t->error_age <= RECENT_LINES ? t->error : t->last;
 }

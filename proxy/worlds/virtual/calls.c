@@ -5,6 +5,7 @@
 #include "disk.h"
 #include "injectors/process/terminal.h"
 #include "shortcut.h"
+#include "snapshot.h"
 
 #include <asm/termbits.h>
 #include <errno.h>
@@ -199,8 +200,10 @@ static enum tc_warp_next on_command(struct tc_warp_thread *t)
         tc_warp_set_machine(node, &tc_warp.shared->machine);
     for (uint32_t i = 0; t->args[1] == COMMAND_END_RECORD && i < tc_warp.thread_count; i++)
         tc_warp_doubt_refusal(tc_warp.threads[i]->process);
-    if (t->args[1] == COMMAND_END_RECORD)
+    if (t->args[1] == COMMAND_END_RECORD) {
         tc_warp.is_recording = false;
+        (void)tc_snapshot_pass_time(NEVER);
+    }
     if (t->args[1] == COMMAND_RESET_DISK)
         tc_warp_reset_disk(node->id);
     tc_warp_answer(t, 0);

@@ -17,6 +17,7 @@
 #include "monitor.h"
 #include "outage.h"
 #include "points.h"
+#include "snapshot.h"
 
 #include <assert.h>
 #include <unistd.h>
@@ -288,6 +289,8 @@ static int64_t keep_pace(int64_t next_ns, bool is_paced)
 static void move_clock(const struct choice *c, bool is_paced)
 {
     const int64_t next_ns = keep_pace(c->next_ns, is_paced);
+    if (tc_snapshot_pass_time(next_ns))
+        return;
     if (next_ns == NEVER) { /* only the outside can help */
         usleep(PACE_US);
         tc_warp.has_news = true;

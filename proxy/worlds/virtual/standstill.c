@@ -6,6 +6,7 @@
  * than 0.3 s. virtual.standstill in result.json then names the node, the thread and the call. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "snapshot.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,5 +73,7 @@ void tc_warp_sample(struct tc_warp_thread *t, int64_t tick_ns)
 
 bool tc_warp_is_frozen(const struct tc_warp_thread *t)
 {
+    if (tc_snapshot_is_frozen(t))
+        return true;
     return tc_warp.shared->record.standstill.has_happened && t->process->node->id < TC_NODES_MAX;
 }

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "disk.h"
 #include "points.h"
+#include "snapshot.h"
 
 #include <errno.h>
 #include <string.h>
@@ -126,7 +127,8 @@ static void run_handler(struct turn *turn)
     turn->calls++;
 }
 
-/* Several times as fast as reading the registers. False: the call was trapped only for the journal of the disk. */
+/* Several times as fast as reading the registers. False: the call was trapped only for the disk's journal or a
+ * snapshot. */
 static bool read_call(struct tc_warp_thread *t)
 {
     struct __ptrace_syscall_info info;
@@ -138,10 +140,11 @@ static bool read_call(struct tc_warp_thread *t)
     t->call = tc_warp_is_trapped(t, number) ? tc_warp_find_call(number) : NULL;
     t->file_call = tc_warp_find_file_call(number);
     memcpy(t->file_args, t->args, sizeof t->args);
-    if (t->file_call && !t->call)
+    if (tc_snapshot_take_call(t, number) || (t->file_call && !t->call))
         return false;
     tc_warp_check_call(t, number);
-    tc_warp_add_shortcut(t, number, info.instruction_pointer);
+    if (!tc_snapshot_is_planned()) /* it must see each write, and a debugger the unchanged code */
+        tc_warp_add_shortcut(t, number, info.instruction_pointer);
     return true;
 }
 
@@ -189,6 +192,7 @@ static void deliver_signal(struct turn *turn, int signal)
     const struct tc_warp_thread *t = turn->thread;
     siginfo_t info;
     turn->signal = signal == (SIGTRAP | 0x80) ? 0 : signal;
+    tc_snapshot_note_signal(t, turn->signal);
     if (ptrace(PTRACE_GETSIGINFO, t->tid, 0, &info) == 0 && tc_warp_complete_signal(t->process, &info))
         ptrace(PTRACE_SETSIGINFO, t->tid, 0, &info);
 }

@@ -16,6 +16,7 @@
 #include "disk.h"
 #include "injectors/process/process.h"
 #include "injectors/process/rights.h"
+#include "snapshot.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -243,6 +244,8 @@ static _Noreturn void run_host(const struct tc_warp_config *config, int traced, 
     tc_warp_trap_instructions(false);
     seed_openssl();
     int status = tc_warp_install_filter(&shared->error);
+    if (status == 0)
+        status = tc_snapshot_trap_exits(&shared->error);
     if (status == 0)
         status = config->host(config->self, &shared->error);
     memcpy(shared->result, config->result, config->result_size);

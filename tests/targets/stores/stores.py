@@ -13,6 +13,8 @@ class Store(Protocol):
 
     def put(self, number: int, record: bytes) -> None: ...
 
+MARK = b"a record was written\n"
+
 
 def sync_path(path: str) -> None:
     descriptor = os.open(path, os.O_RDONLY)
@@ -21,14 +23,33 @@ def sync_path(path: str) -> None:
 
 
 class Journal:
-    """Appends lines. In the mode "deaf" it ignores the errors of fsync, and in the mode "uncut" it leaves a torn line in place."""
+    """Appends lines. In the mode "deaf" it ignores the errors of fsync, and in the mode "uncut" it leaves a torn line in place.
+    In the mode "brittle" it has two bugs: it cannot start on a torn line, or on the marker that it leaves after each sync.
+    In the mode "segmented" each start begins a segment, and relies on the earlier ones without syncing them."""
 
     def __init__(self, kind: str, mode: str) -> None:
         self.mode, self.file = mode, open("data/journal", "ab+", buffering=0)
         self.file.seek(0)
         *self.records, torn = self.file.readall().split(b"\n")
+        if mode == "brittle" and torn:
+            raise EOFError("the last line is incomplete")
+        if os.path.exists("data/marker"):
+            raise FileExistsError("the marker was not removed")
         if mode != "uncut":
             self.file.truncate(self.file.tell() - len(torn))
+        if mode == "segmented":
+            self.begin_segment()
+
+    def begin_segment(self) -> None:
+        """A segment is named by its number and by the bytes of the segments before it."""
+        paths, total = sorted(f"data/{name}" for name in os.listdir("data") if name.startswith("segment")), 0
+        for path in paths:
+            lost = int(path.split("-")[-1]) - total
+            if lost:
+                raise EOFError("a mark is missing" if lost == len(MARK) else "a mark is torn")
+            total += os.path.getsize(path)
+        self.segment = open(f"data/segment-{len(paths):04}-{total}", "wb", buffering=0)
+        sync_path("data")
 
     def get(self, number: int) -> Optional[bytes]:
         return self.records[number - 1] if number <= len(self.records) else None
@@ -41,6 +62,13 @@ class Journal:
         except OSError:
             if self.mode != "deaf":
                 raise
+        if self.mode == "segmented":
+            self.segment.write(MARK)
+            os.fsync(self.segment)
+        if self.mode == "brittle":
+            open("data/marker", "wb").close()
+            os.remove("data/marker")
+            sync_path("data")
 
 
 class Renamed:

@@ -1,0 +1,346 @@
+/* The forms that are read:
+ *
+ *   {"level":"warn","caller":"bft/view.go:12","msg":"bad vote","error":"too old"}     JSON
+ *   time=10:00 level=warn source=view.go:12 msg="bad vote" err="too old"              logfmt
+ *   10:00 WARN bft/view.go:12 bad vote {"error": "too old"}                           zap, and most plain logs
+ *   W0102 10:00 7 view.go:12] bad vote                                                glog; CometBFT has "E[10:00]"
+ *   WARNING:root:bad vote                                                             Python
+ *   Jan 2 10:00 [node] bad vote                                                       without a level */
+#include "log_line.h"
+
+#include "proxy/base/random.h"
+
+#include <string.h>
+
+#define DIGITS       "0123456789"
+#define HEADER_WORDS 12 /* before the level */
+#define LOGGER_WORDS 4  /* between the level and the place */
+#define WORD_BYTES   40 /* a longer word is data */
+#define BASE64_BYTES 6  /* so is one of this many letters that are often capitals */
+
+static bool is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
+
+static bool is_capital(char c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+static bool is_letter(char c)
+{
+    return is_capital(c) || (c >= 'a' && c <= 'z');
+}
+
+static size_t count_letters(const char *text)
+{
+    size_t len = 0;
+    while (is_letter(text[len]))
+        len++;
+    return len;
+}
+
+/* Ignores case. The list is in lower case, and ends with NULL. */
+static bool is_one_of(const char *word, size_t len, const char *const *list)
+{
+    for (; *list; list++) {
+        size_t same = 0;
+        while (same < len && (word[same] | 0x20) == (*list)[same])
+            same++;
+        if (same == len && !(*list)[len])
+            return true;
+    }
+    return false;
+}
+
+void tc_log_clean(struct tc_slice line, char *to, size_t size)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < line.len && len + 1 < size; i++) {
+        if (line.data[i] == '\033' && i + 1 < line.len && line.data[i + 1] == '[') {
+            while (i < line.len && !is_letter((char)line.data[i]))
+                i++;
+        } else {
+            to[len++] = (char)(line.data[i] < ' ' || line.data[i] == 0x7f ? ' ' : line.data[i]);
+        }
+    }
+    while (len > 0 && to[len - 1] == ' ')
+        len--;
+    to[len] = 0;
+}
+
+const char *tc_log_find_location(const char *text)
+{
+    for (const char *colon = strchr(text, ':'); colon; colon = strchr(colon + 1, ':')) {
+        const char *extension = colon;
+        while (extension > text && is_letter(extension[-1]))
+            extension--;
+        if (is_digit(colon[1]) && extension < colon && extension > text && extension[-1] == '.')
+            return colon;
+    }
+    return NULL;
+}
+
+/* ---- the parts of a line ---- */
+
+static enum tc_log_level read_level(const char *word)
+{
+    static const char *const names[][12] = {
+        [TC_LOG_INFO] = {"info", "inf", "debug", "debu", "dbg", "trace", "trc", "notice", "fine", "verbo"},
+        [TC_LOG_WARNING] = {"warn", "warning", "wrn"},
+        [TC_LOG_ERROR] = {"error", "err", "erro", "eror", "severe", "dpanic"},
+        [TC_LOG_FATAL] = {"fatal", "fata", "ftl", "crit", "critical", "panic", "pani", "pnc"},
+    };
+    const size_t len = count_letters(word);
+    for (int level = TC_LOG_INFO; level <= TC_LOG_FATAL; level++)
+        if (word[len] != '=' && word[len] != '_' && is_one_of(word, len, names[level]))
+            return (enum tc_log_level)level;
+    return TC_LOG_NO_LEVEL;
+}
+
+/* Sets the place if one of the first `len` bytes is the colon of FILE:LINE. A host with a port is no place. */
+static bool read_place(const char *text, size_t len, struct tc_log_line *line)
+{
+    static const char *const extensions[] = {"go",  "rs", "py",    "c",  "cc", "cpp", "h",   "hpp", "java",
+                                             "lua", "kt", "scala", "js", "ts", "mjs", "zig", NULL};
+    const char *colon = tc_log_find_location(text), *name = colon;
+    if (!colon || colon >= text + len)
+        return false;
+    while (name[-1] != '.')
+        name--;
+    if (!is_one_of(name, (size_t)(colon - name), extensions))
+        return false;
+    while (name > text && !strchr("/ ([=\"", name[-1]))
+        name--;
+    struct tc_text t = tc_text_begin(line->place, sizeof line->place);
+    tc_text_add(&t, "%.*s", (int)(colon + 1 + strspn(colon + 1, DIGITS) - name), name);
+    return true;
+}
+
+/* The value of `"key": value` or `key=value`, with its opening quote; NULL: the line has none of the keys. */
+static const char *find_field(const char *text, const char *const *keys)
+{
+    for (; *keys; keys++) {
+        for (const char *at = text; (at = strstr(at, *keys)); at++) {
+            const char *end = at + strlen(*keys);
+            if ((at == text || at[-1] == ' ') && end[0] == '=')
+                return end + 1;
+            if (at > text && at[-1] == '"' && end[0] == '"' && end[1] == ':')
+                return end + 2 + (end[2] == ' ');
+        }
+    }
+    return NULL;
+}
+
+/* Appends a field's value to the message, up to the end of the value's first line. A value without quotes ends before
+ * one of the characters in `ends`. */
+static void add_value(struct tc_log_line *line, const char *value, const char *ends)
+{
+    const bool is_quoted = *value == '"';
+    size_t len = strlen(line->message);
+    if (len > 0 && len + 2 < sizeof line->message) {
+        line->message[len++] = ':';
+        line->message[len++] = ' ';
+    }
+    for (value += is_quoted; !strchr(is_quoted ? "\"" : ends, *value) && len + 1 < sizeof line->message; value++) {
+        if (value[0] == '\\' && value[1] == 'n')
+            break;
+        value += value[0] == '\\' && (value[1] == '"' || value[1] == '\\');
+        line->message[len++] = *value;
+    }
+    line->message[len] = 0;
+}
+
+static const char *skip_word(const char *at)
+{
+    at += strcspn(at, " ");
+    return at + strspn(at, " ");
+}
+
+/* Skips times, tags in brackets, separators and the place. */
+static const char *skip_header(const char *at, struct tc_log_line *line)
+{
+    static const char *const dates[] = {"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov",
+                                        "dec", "mon", "tue", "wed", "thu", "fri", "sat", "sun", "am",  "pm",  NULL};
+    for (at += strspn(at, " "); *at; at += strspn(at, " ")) {
+        const char *close = *at == '[' ? strchr(at, ']') : NULL;
+        const size_t len = close ? (size_t)(close + 1 - at) : strcspn(at, " ");
+        if (!read_place(at, len, line) && !close && !strchr(DIGITS "]:|->", *at) && !is_one_of(at, len, dates))
+            break;
+        at += len;
+    }
+    return at;
+}
+
+/* Sets the level, and returns what follows it, or else the whole text. After an ordinary word, a level must be in
+ * capitals or in brackets. */
+static const char *skip_level(const char *text, struct tc_log_line *line)
+{
+    static const char initials[] = "IWEF";
+    const char *initial = *text ? strchr(initials, *text == 'D' ? 'I' : *text) : NULL;
+    if (initial && (text[1] == '[' || strspn(text + 1, DIGITS) >= 4)) {
+        line->level = (enum tc_log_level)(TC_LOG_INFO + (initial - initials));
+        return text + 1;
+    }
+    const char *at = text, *first = skip_header(text, line);
+    for (size_t words = 0, len; *at && words<HEADER_WORDS; at += len> 0 ? len : 1) {
+        len = count_letters(at);
+        words += len > 0;
+        const bool is_marked = len > 1 && (is_capital(at[1]) || at[len] == ']' || at == first);
+        line->level = is_marked ? read_level(at) : TC_LOG_NO_LEVEL;
+        if (line->level != TC_LOG_NO_LEVEL)
+            return at + len + strspn(at + len, "]:");
+    }
+    return text;
+}
+
+/* Returns the message, with the fields that follow it. */
+static const char *split_plain(const char *text, struct tc_log_line *line)
+{
+    const char *rest = skip_level(text, line), *at = rest;
+    for (int i = 0; rest > text && i <= LOGGER_WORDS && *skip_word(at); i++, at = skip_word(at)) {
+        if (read_place(at, strcspn(at, " "), line))
+            return skip_header(skip_word(at), line);
+        if (is_letter(*at) && is_letter(*skip_word(at)) && !memchr(skip_word(at), ':', strcspn(skip_word(at), " ")))
+            break; /* a sentence has begun */
+    }
+    return skip_header(rest, line);
+}
+
+/* The length of a plain message without its fields. They begin with a brace, or with the first KEY=VALUE if one of
+ * them is an error. */
+static size_t measure_message(const char *message, bool has_error)
+{
+    const char *end = message;
+    while (*end && strncmp(end, "{\"", 2) != 0 && !(has_error && end[strcspn(end, " =")] == '='))
+        end = skip_word(end);
+    return end == message ? strlen(message) : (size_t)(end - message);
+}
+
+void tc_log_split(const char *text, struct tc_log_line *line)
+{
+    static const char *const levels[] = {"level", "lvl", "severity", "levelname", NULL};
+    static const char *const messages[] = {"msg", "message", "_msg", "event", NULL};
+    static const char *const places[] = {"caller", "source", "file", NULL};
+    static const char *const errors[] = {"error", "err", "reason", NULL};
+    const char *level = find_field(text, levels), *error = find_field(text, errors);
+    const char *message = level || *text == '{' ? find_field(text, messages) : NULL;
+    line->place[0] = line->message[0] = 0;
+    if (message) {
+        const char *place = find_field(text, places);
+        line->level = level ? read_level(level + (*level == '"')) : TC_LOG_NO_LEVEL;
+        if (place)
+            read_place(place, strcspn(place, " ,"), line);
+        add_value(line, message, " ,}");
+    } else {
+        line->level = TC_LOG_NO_LEVEL;
+        message = split_plain(text, line);
+        tc_log_clean((struct tc_slice){(const uint8_t *)message, measure_message(message, error != NULL)},
+                     line->message, sizeof line->message);
+    }
+    if (error)
+        add_value(line, error, level ? " ,}" : "}");
+}
+
+/* ---- words ---- */
+
+/* Names with digits are data anyway. This finds "B", "node-b", "validatorB" and "bob". */
+static bool is_node_name(const char *word, size_t len)
+{
+    static const char *const roles[] = {"node", "replica", "validator", "peer", "server", NULL};
+    static const char *const people[] = {"alice",  "bob",   "carol", "charlie", "dave",  "eve",
+                                         "ferdie", "alpha", "beta",  "gamma",   "delta", NULL};
+    const size_t letters = count_letters(word);
+    if (len == 1 || is_one_of(word, len, people))
+        return true;
+    if (letters < len)
+        return is_one_of(word, letters, roles) && (word[letters] == '-' || letters + 2 == len);
+    return is_capital(word[len - 1]) && is_one_of(word, len - 1, roles);
+}
+
+static bool is_constant(const char *word, size_t len)
+{
+    static const char *const english[] = {"add", "added", "bad", "be", "db", "dead", "fee", NULL};
+    size_t letters = 0, capitals = 0, hex = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (is_digit(word[i]) || word[i] == '/' || word[i] == '+' || word[i] == '\\' || (uint8_t)word[i] >= 0x80)
+            return false;
+        letters += is_letter(word[i]);
+        capitals += i > 0 && is_capital(word[i]);
+        hex += (word[i] | 0x20) >= 'a' && (word[i] | 0x20) <= 'f';
+    }
+    const bool is_host = word[len] == ':' && is_digit(word[len + 1]);
+    const bool is_base64 = letters >= BASE64_BYTES && capitals + 1 < letters && 3 * capitals >= letters;
+    const bool is_long = len > WORD_BYTES && !memchr(word, '.', len);
+    const bool is_hex = hex == letters && !is_one_of(word, len, english);
+    return letters > 0 && !is_host && !is_base64 && !is_long && !is_hex && !is_node_name(word, len);
+}
+
+static bool is_in_word(char c)
+{
+    return is_letter(c) || is_digit(c) || (uint8_t)c >= 0x80 || (c && strchr("+/\\_-.", c));
+}
+
+/* Skips data in braces, a value after "=", a quotation of escaped bytes, or else one character. */
+static const char *skip_data(const char *at)
+{
+    const size_t quoted = *at == '"' || *at == '\'' ? strcspn(at + 1, *at == '"' ? "\"" : "'") : 0;
+    if (memchr(at + 1, '\\', quoted))
+        return at + 1 + quoted + (at[1 + quoted] != 0);
+    if (*at == '=')
+        return at[1] == '"' ? at + 2 + strcspn(at + 2, "\"") : at + strcspn(at, " ");
+    int depth = 0;
+    do {
+        depth += (*at == '{') - (*at == '}');
+        at++;
+    } while (*at && depth > 0);
+    return at;
+}
+
+/* The next constant word from *at on, which moves past it. It is empty at the end of the text. */
+static struct tc_slice read_word(const char **at)
+{
+    while (**at) {
+        const char *word = *at;
+        size_t len = 0;
+        while (is_in_word(word[len]))
+            len++;
+        *at = len > 0 ? word + len : skip_data(word);
+        while (len > 0 && word[len - 1] == '.')
+            len--;
+        if (len > 0 && is_constant(word, len))
+            return (struct tc_slice){(const uint8_t *)word, len};
+    }
+    return (struct tc_slice){0};
+}
+
+void tc_log_add_words(struct tc_text *t, const char *message, size_t count)
+{
+    for (struct tc_slice word; count > 0 && (word = read_word(&message)).len > 0; count--)
+        tc_text_add(t, "%s%.*s", t->len > 0 ? " " : "", (int)word.len, (const char *)word.data);
+}
+
+uint64_t tc_log_hash_words(const char *message)
+{
+    uint64_t hash = 0;
+    for (struct tc_slice word; (word = read_word(&message)).len > 0;)
+        hash = tc_random_mix_bytes(hash, word);
+    return hash;
+}
+
+bool tc_log_is_complaint(const char *message)
+{
+    static const char *const words[] = {"error",    "failed",    "failure",    "cannot",  "unable",
+                                        "invalid",  "wrong",     "bad",        "corrupt", "corrupted",
+                                        "mismatch", "refused",   "unexpected", "could",   "rejected",
+                                        "fatal",    "exception", "warning",    "missing", NULL};
+    for (struct tc_slice word; (word = read_word(&message)).len > 0;) {
+        const char *text = (const char *)word.data;
+        const bool is_error_type =
+            word.len > strlen("Error") && memcmp(text + word.len - strlen("Error"), "Error", strlen("Error")) == 0;
+        if (*message != '=' && (is_error_type || is_one_of(text, word.len, words)))
+            return true;
+    }
+    return false;
+}

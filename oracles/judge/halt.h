@@ -1,0 +1,32 @@
+/* Tells halts apart by the step of the protocol at which the correct replicas are stuck. */
+#ifndef TC_JUDGE_HALT_H
+#define TC_JUDGE_HALT_H
+
+#include "oracles/facts/oracle.h"
+
+/* The steps with which a view begins, in their order. */
+enum tc_halt_step { TC_HALT_ASK, TC_HALT_NEW_VIEW, TC_HALT_PROPOSE, TC_HALT_VOTE, TC_HALT_STEP_COUNT };
+
+/* What a replica has sent since its last decision. */
+struct tc_halt_replica {
+    uint64_t decided;                   /* its highest sequence number */
+    uint64_t views[TC_HALT_STEP_COUNT]; /* the highest view of each step, plus 1; 0: it has not taken the step */
+    uint64_t asked_ns;                  /* when it first asked for its highest view */
+    bool has_restarted;
+};
+
+/* Initialise with {0}. */
+struct tc_halt {
+    struct tc_halt_replica replicas[TC_REPLICAS_MAX];
+};
+
+void tc_halt_observe(struct tc_halt *halt, const struct tc_protocol *protocol, const struct tc_observation *o);
+
+/* Whether the finding says that no replica decides any more. */
+bool tc_halt_is_of_cluster(const struct tc_finding *finding);
+
+/* Sets the signature of such a finding, unless its cause already explains it. If a single replica is stuck or
+ * equivocates, the signature says whether it has just restarted. The faults of the finding must be filled in. */
+void tc_halt_sign(const struct tc_halt *halt, const struct tc_protocol_env *env, struct tc_finding *finding);
+
+#endif

@@ -1,0 +1,22 @@
+/* The files of known findings on the command line: `run FILE`, --known, and `gate --accept`. */
+#ifndef TC_CLI_FINDING_H
+#define TC_CLI_FINDING_H
+
+#include "option.h"
+
+#include "lua/host/config/finding_file.h"
+
+/* If the command is `run` with the file of a finding, replaces it by the file's command. The options that were given
+ * replace the file's cluster, world and seed. Then reads --known. Errors as tc_finding_files_load and tc_known_read. */
+int tc_command_read_findings(int argc, char *const *argv, struct tc_arguments *arguments, struct tc_error *err);
+
+/* Checks the options and the script of a finding's command. TC_EUSAGE with file and line. */
+int tc_command_check_finding(const char *lua_dir, const struct tc_finding_file *file, struct tc_error *err);
+
+/* Copies the files of the findings that --accept names into `committed_dir`. They are from the stored gate of the
+ * second operand, or else from the latest one in `gates`. TC_EUSAGE: there is no such gate or finding, and nothing was
+ * copied; TC_EIO. */
+int tc_command_accept(const struct tc_arguments *arguments, const char *gates, const char *committed_dir,
+                      struct tc_error *err);
+
+#endif
