@@ -7,6 +7,7 @@
  *   zoo --without BUG …    leaves one bug out
  *   zoo --performance S    the greedy search for what slows each protocol down most, over S seeds
  *   zoo --correct N        N runs of each correct protocol under each strategy: no violation
+ *   zoo --identities NAME  the identities of the bugs of this protocol or model; --first-run N skips runs
  *   zoo --rows             bug, protocol and number of replicas of each row
  *   zoo --show SEED INDEX  one run (with one --strategy and one --bug), and its violations */
 #include "zoo.h"
@@ -60,6 +61,10 @@ static void read_options(int argc, char **argv, struct zoo_options *o)
             o->decisions = number(value);
         else if (strcmp(name, "--first") == 0)
             o->first = number(value);
+        else if (strcmp(name, "--first-run") == 0)
+            o->first_run = number(value);
+        else if (strcmp(name, "--identities") == 0)
+            o->identities = value;
         else if (strcmp(name, "--performance") == 0) {
             o->performance = true;
             o->seeds = number(value);
@@ -82,6 +87,10 @@ int main(int argc, char **argv)
     read_options(argc, argv, &options);
     if (options.rows) {
         zoo_list_rows();
+        return 0;
+    }
+    if (options.identities) {
+        zoo_identities(&options);
         return 0;
     }
     if (options.show)

@@ -5,6 +5,7 @@
  * zoo_table.c    the table: each bug under each strategy
  * zoo_correct.c  the correct protocols
  * zoo_greedy.c   the greedy search for the largest slowdown
+ * zoo_identities.c  the identities of each bug
  * zoo_show.c     one run, message by message
  *
  * An error in a trial (no memory, an unreadable scenario) ends the program with exit code 70. */
@@ -21,8 +22,9 @@
 struct zoo_options {
     const char *strategies[ZOO_NAMES_MAX], *bugs[ZOO_NAMES_MAX], *protocols[ZOO_NAMES_MAX];
     const char *without[ZOO_NAMES_MAX];
+    const char *identities; /* a protocol or model; NULL: another mode */
     size_t strategy_count, bug_count, protocol_count, without_count;
-    uint64_t seeds, runs, decisions, first, correct, show_seed, show_index;
+    uint64_t seeds, runs, decisions, first, first_run, correct, show_seed, show_index;
     double seconds, look; /* look: seconds of the first pass; 0: there is only one pass */
     bool show, any_scope, first_find, performance, rows;
 };
@@ -74,6 +76,7 @@ void zoo_list_rows(void);
 
 /* Returns the number of runs of correct protocols with a violation. */
 uint64_t zoo_correct(const struct zoo_options *options);
+void zoo_identities(const struct zoo_options *options);
 void zoo_performance(const struct zoo_options *options);
 
 /* Returns the exit code. */
