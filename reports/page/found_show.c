@@ -365,13 +365,16 @@ static void add_page_row(const struct rows *rows, uint32_t at)
     tc_doc_text(line, " ");
     add_row_text(found, tc_doc_buf(tc_doc_add(line, TC_DOC_SPAN, NULL)));
     add_standing(found, tc_doc_buf(tc_doc_styled(row, TC_DOC_PARAGRAPH, "fine", NULL)));
+    const bool is_open = !rows->view->is_brief && at == 0 && tc_found_fails(found);
+    if (!is_open && found->last_words.len > 0) /* the headlines of all crashes are alike */
+        tc_doc_add(tc_doc_styled(row, TC_DOC_PARAGRAPH, "fine", NULL), TC_DOC_CODE, tc_buf_get(&found->last_words));
     if (rows->view->is_brief) {
         tc_doc_styled(row, TC_DOC_PARAGRAPH, "fine", found->state == TC_FOUND_NEW ? tc_buf_get(&found->name) : "");
         return;
     }
     struct tc_doc *fold = tc_doc_add(row, TC_DOC_FOLD, found->name.len > 0 ? tc_buf_get(&found->name) : "Details");
     struct tc_doc *pairs = add_facts(fold, found, ALL & ~BIT(NAME), 0);
-    fold->is_open = at == 0 && tc_found_fails(found);
+    fold->is_open = is_open;
     fold->formats = at < FOLDS_MAX && tc_found_fails(found) ? TC_PAGE | TC_MARKDOWN : TC_PAGE;
     if (rows->view->page_dir)
         add_run_link(pairs, found, rows->view->page_dir);

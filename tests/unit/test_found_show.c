@@ -157,6 +157,13 @@ static void a_green_gate_names_what_it_lets_pass(void **state)
     assert_int_equal(reports[ANNOTATIONS].len, 0);
 }
 
+static void the_row_of_a_crash_has_its_last_words(void **state)
+{
+    tc_buf_add(&add_finding(TC_FOUND_KNOWN, TC_HARM_CRASH, "crashes")->last_words, "wrong checksum");
+    write_reports();
+    assert_true(expect_text(PAGE, "wrong checksum") < expect_text(PAGE, "<details"));
+}
+
 static void a_known_finding_does_not_hide_an_error(void **state)
 {
     add_finding(TC_FOUND_KNOWN, TC_HARM_FORK, "agreement");
@@ -203,6 +210,7 @@ int main(void)
         cmocka_unit_test_teardown(the_terminal_counts_and_lists_the_findings, clear_gate),
         cmocka_unit_test_teardown(no_report_loses_a_finding_and_the_gravest_is_first, clear_gate),
         cmocka_unit_test_teardown(a_green_gate_names_what_it_lets_pass, clear_gate),
+        cmocka_unit_test_teardown(the_row_of_a_crash_has_its_last_words, clear_gate),
         cmocka_unit_test_teardown(a_known_finding_does_not_hide_an_error, clear_gate),
         cmocka_unit_test_teardown(only_a_committed_file_is_annotated, clear_gate),
         cmocka_unit_test_teardown(quoted_logs_stay_text, clear_gate),
