@@ -7,7 +7,8 @@
 
 #include "reports/json.h"
 
-#define TC_FOUND_MAX 4096 /* entries of a list */
+#define TC_FOUND_MAX  4096            /* entries of a list */
+#define TC_FOUND_STEP "checks/steps/" /* begins the id of a script's broken step */
 
 /* What a finding does to the cluster, the gravest first. The columns are the name and what could follow. */
 #define TC_HARMS(X)                                                                                                    \
@@ -106,6 +107,8 @@ void tc_found_list_free(struct tc_found_list *list);
 struct tc_found *tc_found_add(struct tc_found_list *list, struct tc_found *found);
 /* The first entry with this id, or NULL. */
 struct tc_found *tc_found_get(const struct tc_found_list *list, const char *id);
+/* Whether a finding of this run may have ended it, or its script, early. A run goes on past a broken rule. */
+bool tc_found_has_ended_run(const struct tc_found_list *list);
 /* Whether tc_found_add would merge the finding with an entry. */
 bool tc_found_has(const struct tc_found_list *list, const struct tc_found *found);
 bool tc_found_has_case(const struct tc_found *found, const char *name);

@@ -144,15 +144,31 @@ static void read_repeats(struct tc_reader *r, struct tc_finding_file *file)
     file->runs = (uint32_t)runs;
 }
 
+/* A gate's directory may have been downloaded to any place. If `directory` leads from there to no project, the finding
+ * is about the project in the current directory. `landmark` is a path from `directory` that the project has. */
+static bool find_base(struct job *job, const char *directory, const char *landmark)
+{
+    char path[PATH_MAX];
+    if (!realpath(job->file->path, job->base) || !follow_path(job->base, "..") || !follow_path(job->base, directory))
+        return false;
+    memcpy(path, job->base, sizeof path);
+    if (!*directory || (follow_path(path, landmark) && access(path, F_OK) == 0))
+        return true;
+    while (strncmp(directory, "../", 3) == 0)
+        directory += 3;
+    return getcwd(job->base, sizeof job->base) && follow_path(job->base, directory);
+}
+
 static void read_setting(struct job *job)
 {
     struct tc_reader *r = &job->reader;
     struct tc_finding_file *file = job->file;
-    char text[TC_PATH_MAX] = "";
-    tc_read_string(r, 1, "", "directory", text, sizeof text);
-    if (!realpath(file->path, job->base) || !follow_path(job->base, "..") || !follow_path(job->base, text))
+    char directory[TC_PATH_MAX] = "", text[TC_PATH_MAX] = "";
+    tc_read_string(r, 1, "", "directory", directory, sizeof directory);
+    const bool has_cluster = tc_read_string(r, 1, "", "cluster", text, sizeof text);
+    if (!find_base(job, directory, has_cluster ? text : ".."))
         tc_read_fail(r, "directory", "cannot find the directory at which the paths of this file begin");
-    if (tc_read_string(r, 1, "", "cluster", text, sizeof text))
+    if (has_cluster)
         resolve_path(job, "cluster", text, file->cluster);
     else if (!tc_read_string(r, 1, "", "protocol", file->protocol, sizeof file->protocol))
         tc_read_fail(r, "", "a finding needs 'cluster' or 'protocol'");
@@ -184,6 +200,9 @@ static int read_facts(lua_State *L)
     read_setting(job);
     read_command(job);
     read_repeats(r, file);
+    uint64_t scripts = 0;
+    tc_read_integer(r, 1, "", "scripts", 0, UINT32_MAX, &scripts);
+    file->scripts = (uint32_t)scripts;
     file->harm_line = tc_source_line(r->source, "harm", r->line);
     file->cluster_line = tc_source_line(r->source, "cluster", r->line);
     file->command_line = tc_source_line(r->source, "command", r->line);
@@ -192,11 +211,17 @@ static int read_facts(lua_State *L)
 
 /* ---- files ---- */
 
+/* Whether the tokens from this index on are `finding {`. */
+static bool has_facts_at(const struct tc_source *source, size_t at)
+{
+    return at + 1 < source->token_count && source->tokens[at].len == strlen(KEYWORD) &&
+           memcmp(source->text + source->tokens[at].start, KEYWORD, strlen(KEYWORD)) == 0 &&
+           source->tokens[at + 1].type == '{';
+}
+
 static bool begins_with_facts(const struct tc_source *source)
 {
-    const struct tc_token *first = source->tokens;
-    return source->token_count >= 2 && first->len == strlen(KEYWORD) &&
-           memcmp(source->text + first->start, KEYWORD, first->len) == 0 && first[1].type == '{';
+    return has_facts_at(source, 0);
 }
 
 static size_t find_end_of_facts(const struct tc_source *source)
@@ -222,6 +247,10 @@ static int run_facts(struct tc_sandbox *box, const struct tc_source *source, str
     if (!begins_with_facts(source))
         return tc_error_set(err, TC_EUSAGE, "%s:%u: expected '" KEYWORD " { … }'", source->path,
                             source->token_count > 0 ? source->tokens[0].line : 1);
+    for (size_t i = 1; i < source->token_count; i++)
+        if (has_facts_at(source, i))
+            return tc_error_set(err, TC_EUSAGE, "%s:%u: expected one finding in a file, found a second one",
+                                source->path, source->tokens[i].line);
     file->facts_at = source->tokens[1].start + 1;
     file->script_at = find_end_of_facts(source);
     struct tc_source facts = *source;
@@ -277,7 +306,7 @@ static bool is_ordinary_script(const char *path)
 static int is_lua_file(const struct dirent *entry)
 {
     const char *suffix = strrchr(entry->d_name, '.');
-    return entry->d_name[0] != '.' && suffix && strcmp(suffix, ".lua") == 0;
+    return entry->d_name[0] != '.' && suffix && strcasecmp(suffix, ".lua") == 0;
 }
 
 int tc_finding_files_load(const char *lua_dir, const char *dir, struct tc_finding_file **files, uint32_t *count,

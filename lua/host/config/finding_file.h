@@ -1,7 +1,7 @@
 /* The file of a known finding. It begins with its facts, and may go on with the script of its attack:
  *
  *   finding {
- *     cause   = "bounded-recovery/no view change",
+ *     cause   = "bounded-recovery/no-view-change",
  *     command = { "run", "{file}" },
  *     …
  *   }
@@ -32,6 +32,7 @@ struct tc_finding_file {
     struct tc_shell_words command; /* without "turncoat". It has `path` in place of TC_FINDING_SELF */
     uint64_t seed;
     uint32_t shown, runs; /* with other seeds; 0 runs: not measured */
+    uint32_t scripts;     /* the checksum of the other Lua files that `command` names; 0: not stated */
     uint32_t harm_line, cluster_line, command_line;
     size_t facts_at, script_at; /* offsets into the text of tc_source_read: behind the braces of `finding` */
 };

@@ -131,6 +131,9 @@ static int accept_finding(const struct acceptance *job, const struct tc_found *f
     tc_buf_format(out, "%-9s %-7s ", earlier ? "known" : "accepted", tc_harm_name(found->harm));
     tc_buf_escape(out, TC_ESCAPE_TERMINAL, earlier ? earlier : path);
     tc_buf_add(out, "\n");
+    if (!earlier && file.shown == 0)
+        tc_buf_format(out, "%18s%s, so no gate will call it fixed. After the fix, add `fixed` to the file yourself.\n",
+                      "", file.runs > 0 ? "No other seed showed it" : "It was not tried with other seeds");
     return 0;
 }
 

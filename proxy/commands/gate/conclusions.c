@@ -73,13 +73,19 @@ static void explain_absence(const struct tc_gate_request *request, const struct 
 {
     const struct tc_tally *own = &tracked->tallies[TC_BUILD_OWN];
     const struct tc_finding_file *file = &tracked->file;
-    if (tc_tracked_is_absent(request->findings, tracked)) {
+    const bool is_absent = tc_tracked_is_absent(request->findings, tracked);
+    if (is_absent && !tracked->is_edited) {
         found->state = TC_FOUND_FIXED;
         tc_buf_format(&found->status, "passes with %u of %u seeds", own->passed, own->runs);
         return;
     }
     found->state = file->fixed[0] ? TC_FOUND_UNTESTED : tc_tracked_get_state(tracked);
-    if (!tracked->can_try) {
+    if (is_absent) {
+        tc_buf_format(&found->status,
+                      "passes with %u of %u seeds, but its script has changed. If that still contains the attack, "
+                      "delete the line `scripts`",
+                      own->passed, own->runs);
+    } else if (!tracked->can_try) {
         tc_buf_format(&found->status, "not tried, because this gate has no %s runs", file->world->label);
     } else if (tc_tracked_needs_trial(request, tracked, TC_BUILD_OWN)) {
         found->state = TC_FOUND_INCONCLUSIVE;

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #define DIRECTORY_KEY "  directory = "
 
@@ -72,6 +73,21 @@ bool tc_tracked_set_attack(struct tc_tracked *tracked, const char *line, const s
     return true;
 }
 
+uint32_t tc_tracked_sum_scripts(const struct tc_tracked *tracked)
+{
+    unsigned long sum = 0;
+    for (size_t i = 0; i < tracked->file.command.count; i++) {
+        const char *word = tc_shell_word(&tracked->file.command, i), *suffix = strrchr(word, '.');
+        const bool is_own = strcmp(word, tracked->script) == 0 || strcmp(word, tracked->file.path) == 0;
+        struct tc_source source = {0};
+        if (!is_own && suffix && strcmp(suffix, ".lua") == 0 && tc_source_read(word, &source, NULL) == 0)
+            for (const struct tc_token *token = source.tokens; token < source.tokens + source.token_count; token++)
+                sum = crc32(sum, (const unsigned char *)source.text + token->start, token->len);
+        tc_source_free(&source);
+    }
+    return (uint32_t)sum;
+}
+
 /* ---- a new file ---- */
 
 static void add_fact(struct tc_buf *out, const char *key, const char *value)
@@ -122,6 +138,9 @@ static bool add_facts(struct tc_buf *out, const struct tc_tracked *tracked, cons
         add_fact(out, "protocol", file->protocol);
     add_fact(out, "world", file->world->name);
     const bool has_command = add_command(out, tracked, committed_dir);
+    const uint32_t scripts = tc_tracked_sum_scripts(tracked);
+    if (scripts != 0)
+        tc_buf_format(out, "  scripts = 0x%08" PRIx32 ", -- their checksum\n", scripts);
     tc_buf_format(out, "  seed    = 0x%" PRIx64 ",\n", file->seed);
     tc_buf_format(out, "  repeats = { shown = %u, runs = %u }, -- with other seeds\n}\n", file->shown, file->runs);
     return has_command;

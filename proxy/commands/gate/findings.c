@@ -121,6 +121,7 @@ static int track_file(const struct tc_gate_request *request, const struct tc_fin
     snprintf(tracked->case_name, sizeof tracked->case_name, "finding %.240s", tracked->name);
     tracked->file = *file;
     tracked->is_committed = true;
+    tracked->is_edited = file->scripts != 0 && file->scripts != tc_tracked_sum_scripts(tracked);
     tracked->can_try = can_try;
     tracked->is_exclusive = can_try && is_exclusive(request, file);
     return 0;

@@ -35,6 +35,7 @@ struct tc_tracked {
     bool can_try;      /* the gate may make trials */
     bool is_exclusive; /* they must take place alone */
     bool is_seen;      /* in a run of this build */
+    bool is_edited;    /* the scripts that its command names have changed since its file was written */
     struct tc_tally tallies[TC_BUILDS];
     double seconds;                /* of all trials */
     char doubt[TC_ERROR_TEXT_MAX]; /* why the first trial without a verdict had none */
@@ -88,6 +89,8 @@ void tc_gate_keep_findings(struct tc_gate_result *result, struct tc_found_list *
 /* Takes the command, seed and script of a new finding from this command line. False: it is none of `run`, `probe` and
  * `hunt`, and nothing has changed. */
 bool tc_tracked_set_attack(struct tc_tracked *tracked, const char *line, const struct tc_gate_result *result);
+/* The checksum of the Lua files that its command names, except its own script. 0: it names none that can be read. */
+uint32_t tc_tracked_sum_scripts(const struct tc_tracked *tracked);
 /* Writes the file of a new finding into the gate's directory. TC_EIO, TC_EUSAGE, TC_EMEMORY. */
 int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir, struct tc_error *err);
 /* Adds the key `fixed` to a committed file. TC_EUSAGE: the file has changed since it was read; TC_EIO, TC_EMEMORY. */

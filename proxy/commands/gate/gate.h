@@ -119,6 +119,8 @@ const char *tc_gate_last_line(const struct tc_jobs_end *end);
 /* Reads the result of a run that ended: its directory's result.json, or else `last_line`, and its exit code. */
 void tc_gate_read_outcome(const struct tc_gate_request *request, const char *last_line, struct tc_gate_result *result,
                           uint32_t run);
+/* The first claim in a run's result.json that is open and not waived, or NULL. Borrowed from the result. */
+const json_t *tc_gate_find_open_claim(const json_t *result);
 
 /* ---- questions.c ---- */
 

@@ -118,18 +118,27 @@ static void describe_threshold(const struct findings *f, struct tc_gate_run *run
     tc_buf_free(&text);
 }
 
+const json_t *tc_gate_find_open_claim(const json_t *result)
+{
+    const json_t *claim;
+    size_t i;
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        if (is_unmet(claim) && has_outcome(claim, "open"))
+            return claim;
+    }
+    return NULL;
+}
+
 /* Why a run proves nothing apart from what is in quarantine; NULL if it does. The run's own verdict does not tell,
  * because the finding in quarantine outweighs it. */
 static const char *find_doubt(const json_t *result, struct tc_buf *text)
 {
-    const json_t *oracle;
+    const json_t *oracle, *claim = tc_gate_find_open_claim(result);
     size_t i;
     bool is_judged = false;
-    json_array_foreach(json_object_get(result, "claims"), i, oracle)
-    {
-        if (!is_unmet(oracle) || !has_outcome(oracle, "open"))
-            continue;
-        tc_buf_format(text, "the claim %s is open", tc_json_string(oracle, "name"));
+    if (claim) {
+        tc_buf_format(text, "the claim %s is open", tc_json_string(claim, "name"));
         return tc_buf_get(text);
     }
     if (*tc_json_string(result, "doubt"))
@@ -196,8 +205,8 @@ static bool is_about_situation(const json_t *result, const json_t *claim)
 }
 
 /* Another seed can help only an attack that found no opening. Evidence of an attack is open as long as its premise is.
- */
-static bool has_only_missed_situation(const json_t *result)
+ * With `is_known`, known findings explain the broken claims. */
+static bool has_only_missed_situation(const json_t *result, bool is_known)
 {
     const json_t *claim;
     size_t i;
@@ -205,7 +214,7 @@ static bool has_only_missed_situation(const json_t *result)
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
         const char *name = tc_json_string(claim, "name");
-        if (!is_unmet(claim) || strcmp(name, "evidence") == 0)
+        if (!is_unmet(claim) || strcmp(name, "evidence") == 0 || (is_known && !has_outcome(claim, "open")))
             continue;
         if (!is_about_situation(result, claim) || !has_outcome(claim, "open"))
             return false;
@@ -219,7 +228,7 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
     const json_t *item;
     size_t i;
     run->claims = json_incref(json_object_get(result, "claims"));
-    run->can_repeat = has_only_missed_situation(result);
+    run->can_repeat = has_only_missed_situation(result, false);
     json_array_foreach(run->claims, i, item)
     {
         const char *name = tc_json_string(item, "name");
@@ -329,6 +338,22 @@ static void read_walk(const json_t *json, struct tc_gate_run *run)
                        json_array_size(json_object_get(untried, "names")), tc_json_string(untried, "reason"));
 }
 
+/* A known finding excuses the claims that are open only if it has ended the run early. */
+static void judge_beside_known(const struct findings *f, struct tc_gate_run *run)
+{
+    struct tc_buf text = {0};
+    const json_t *claim = tc_gate_find_open_claim(f->result);
+    run->verdict = TC_GATE_PASSED;
+    if (!claim || run->rest || tc_found_has_ended_run(f->list))
+        return;
+    run->verdict = TC_GATE_INCONCLUSIVE;
+    run->can_repeat = has_only_missed_situation(f->result, true);
+    tc_buf_format(&text, "apart from its known findings, the claim %s is open: %s", tc_json_string(claim, "name"),
+                  tc_json_string(claim, "text"));
+    tc_gate_set_text(&run->text, tc_buf_get(&text));
+    tc_buf_free(&text);
+}
+
 static void read_run(struct findings *f, struct tc_gate_run *run)
 {
     const json_t *json = f->result;
@@ -346,7 +371,7 @@ static void read_run(struct findings *f, struct tc_gate_run *run)
         find_breaches(f);
     else if (!json_is_object(json_object_get(json, "first")))
         remark_gaps(json, run);
-    if (is_known && f->threshold && f->excused->harm != TC_HARM_SAFETY && f->excused->harm != TC_HARM_OTHER) {
+    if (is_known && f->threshold && tc_found_has_ended_run(f->list)) {
         tc_gate_remark(&run->remarks, TC_GATE_GAP, "thresholds", "thresholds, because a known finding ended the run");
         f->threshold = NULL;
     }
@@ -357,7 +382,7 @@ static void read_run(struct findings *f, struct tc_gate_run *run)
     else if (f->threshold)
         describe_threshold(f, run);
     else if (is_known && run->exit_code <= 2)
-        run->verdict = TC_GATE_PASSED;
+        judge_beside_known(f, run);
     else if (f->quarantined && run->exit_code <= 2)
         describe_quarantined(f, find_doubt(json, &doubt), run);
     else

@@ -260,17 +260,8 @@ static const char *find_doubt(const struct trial *trial, const json_t *json)
 static bool has_run_whole(const struct trial *trial, const json_t *json, const struct tc_found_list *list)
 {
     const json_t *claims = json_object_get(json, "claims");
-    for (uint32_t i = 0; i < list->count; i++) {
-        const struct tc_found *found = &list->items[i];
-        if (found->state != TC_FOUND_WAIVED && found->harm != TC_HARM_SAFETY && found->harm != TC_HARM_OTHER)
-            return false;
-    }
-    for (size_t i = 0; i < json_array_size(claims); i++) {
-        const json_t *claim = json_array_get(claims, i);
-        if (strcmp(tc_json_string(claim, "outcome"), "open") == 0 && !tc_json_true(claim, "waived"))
-            return false;
-    }
-    return claims && has_judged(json, trial->tracked->file.cause);
+    return claims && !tc_found_has_ended_run(list) && !tc_gate_find_open_claim(json) &&
+           has_judged(json, trial->tracked->file.cause);
 }
 
 /* Returns whether the trial is the first that explains the finding's state. */
