@@ -214,7 +214,7 @@ static int read_facts(lua_State *L)
 /* Whether the tokens from this index on are `finding {`. */
 static bool has_facts_at(const struct tc_source *source, size_t at)
 {
-    return at + 1 < source->token_count && source->tokens[at].len == strlen(KEYWORD) &&
+    return source->text && at + 1 < source->token_count && source->tokens[at].len == strlen(KEYWORD) &&
            memcmp(source->text + source->tokens[at].start, KEYWORD, strlen(KEYWORD)) == 0 &&
            source->tokens[at + 1].type == '{';
 }

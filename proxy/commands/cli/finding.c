@@ -16,7 +16,7 @@ static int parse_words(const struct tc_shell_words *words, struct tc_arguments *
     static char program[] = "turncoat";
     char *argv[TC_SHELL_WORDS_MAX + 1] = {program};
     for (size_t i = 0; i < words->count; i++)
-        argv[i + 1] = (char *)(uintptr_t)tc_shell_word(words, i);
+        argv[i + 1] = (char *)tc_shell_word(words, i);
     return tc_arguments_parse((int)words->count + 1, argv, out, err);
 }
 

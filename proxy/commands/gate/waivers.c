@@ -74,13 +74,14 @@ static bool is_of_all(const struct tc_suite *suite, const char *name)
     return suite->entry_count > 1;
 }
 
+/* Notes the unused names of `waive` that belong to this entry alone, or to all entries if it is NULL. */
 static void note_unused(const struct tc_gate_request *request, struct tc_gate_result *result,
-                        const struct tc_suite_entry *entry)
+                        const struct tc_suite_entry *entry, const char *waive)
 {
     const struct tc_suite *suite = request->suite;
     char list[TC_CLAIM_NAMES_MAX], place[TC_PATH_MAX + 16];
     struct tc_buf names = {0};
-    memcpy(list, (entry ? entry : suite->entries)->waive, sizeof list);
+    snprintf(list, sizeof list, "%s", waive);
     for (char *rest = list; rest && *rest;) {
         const char *name = strsep(&rest, ",");
         if (*name && is_of_all(suite, name) == !entry && is_unused(request, result, entry, name))
@@ -137,7 +138,7 @@ void tc_gate_note_waivers(const struct tc_gate_request *request, struct tc_gate_
     for (uint32_t i = 0; i < request->first_compared; i++)
         note_skipped(result, i);
     if (request->suite->entry_count > 0)
-        note_unused(request, result, NULL);
+        note_unused(request, result, NULL, request->suite->entries[0].waive);
     for (uint32_t i = 0; i < request->suite->entry_count; i++)
-        note_unused(request, result, &request->suite->entries[i]);
+        note_unused(request, result, &request->suite->entries[i], request->suite->entries[i].waive);
 }
