@@ -133,7 +133,7 @@ static void report_crash(struct tc_oracle *o, const struct tc_observation *obser
     tc_text_who(&t, observation->node);
     const char *text = observation->text ? observation->text : "";
     const char *quote = text;
-    char output[TEXT_BYTES + 1], quoted_output[TEXT_BYTES + 1];
+    char output[TEXT_BYTES + 1], quoted_output[TEXT_BYTES + 1] = "";
     if (!*text && observation->kind == TC_OBS_NODE_EXIT && observation->exit.message) {
         snprintf(output, sizeof output, "%s", observation->exit.message);
         tc_crash_quote(observation->exit.message, quoted_output, sizeof quoted_output);
