@@ -358,8 +358,8 @@ struct tc_scenario {
     uint32_t other_count;
     struct tc_cluster_spec cluster;
     struct tc_load load;
-    struct tc_chain_load chain_load;    /* if it is given, it replaces the cluster's */
-    char attack[TC_PATH_MAX];           /* name or path; "" none */
+    struct tc_chain_load chain_load;     /* if it is given, it replaces the cluster's */
+    char attack[TC_PATH_MAX];            /* name or path; "" none */
     char args[TC_SCRIPT_ARGS_MAX][1024]; /* name=value */
     uint32_t arg_count;
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
