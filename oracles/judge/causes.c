@@ -91,8 +91,8 @@ struct candidates {
     size_t count;
 };
 
-/* A halt may be found without a further observation. Of two findings from one observation, a broken rule comes first.
- */
+/* A halt may be found without a further observation. Of two findings from one observation, a broken rule comes
+ * first. */
 static bool is_before(const struct tc_finding *a, const struct tc_finding *b)
 {
     if (a->order != b->order)
