@@ -13,6 +13,7 @@ class Store(Protocol):
 
     def put(self, number: int, record: bytes) -> None: ...
 
+
 MARK = b"a record was written\n"
 
 
