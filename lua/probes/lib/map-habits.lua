@@ -25,7 +25,7 @@ local function observe_idle(subject, known)
   local c = subject.c
   known.noise, subject.is_idle = known.noise or {}, not subject.stall.state
   local reaction =
-    subject:observe(known.patience or subject.is_idle and NOISE_TIMERS * c.view_timeout or stall.get_tick(c))
+    subject:observe(known.patience or subject.is_idle and NOISE_TIMERS * stall.get_timer(c) or stall.get_tick(c))
   known.acts_anyway, subject.is_idle = reaction.steps ~= nil, false
 end
 
@@ -35,7 +35,7 @@ local function count_messages(subject, known)
   local c, s, reaction = subject.c, subject.stall, nil
   local pause = stall.get_tick(c) -- a slow step must not be taken for the effect of the next message
   if s.kind == "vote" or s.kind == "view_change" or not s.state then
-    pause = math.max(pause, c.view_timeout / 5 + c.latency)
+    pause = math.max(pause, stall.get_timer(c) / 5 + c.latency)
   end
   for count = 1, #subject.inbox do
     subject:give(count)
@@ -51,7 +51,7 @@ local function try_otherwise(subject, known)
   local is_next_leader = s.kind == "view_change" and subject.node == s.leader
   -- A replica may build or execute a block before it acts.
   local may_be_slow = not s.state or steps.IS_STATEMENT[s.kind] and not s.state.missed and not known.acts_anyway
-  local late = may_be_slow and not known.patience and subject:observe(c.view_timeout / 3)
+  local late = may_be_slow and not known.patience and subject:observe(stall.get_timer(c) / 3)
   if late and late.steps then
     known.patience, s.subjects = late.latency + (#subject.inbox + 1) * stall.get_tick(c), {}
     return true

@@ -21,6 +21,7 @@ local IS_UNCHECKED = { accepted = true, survives = true, varies = true, crashes 
 ---@field expected table<string, string> by key: the answer that the map has
 ---@field answers table<string, string> by key; "" for a variant that cannot be made
 ---@field usual { count: string?, genuine: string? } the answers that these two cells had so far
+---@field recorded? string for a job that repeats one changed cell, and so expects its new answer: that of the map
 ---@field is_closed? boolean only the expected cells are asked
 ---@field is_alone? boolean each variant has a stall of its own
 ---@field is_learning? boolean the expected answers are new, and are to be confirmed
@@ -49,7 +50,7 @@ Job.__index = Job
 ---@field stall table<string, integer> the same for its stall
 ---@field tries table<string, integer> by key: in how many stalls it has been asked, with the next one
 ---@field habits? Habits once they are complete
----@field has_retried? boolean unusual habits were discarded once
+---@field retries? integer how often unusual habits were discarded
 ---@field keeps_view? boolean the cluster did not get over a view change
 ---@field misses? integer stalls in a row that were not typical
 ---@field bans? boolean a subject has closed a connection for good

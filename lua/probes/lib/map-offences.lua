@@ -67,6 +67,7 @@ function offences.judge(c, job, cell, sent)
   end
   cell.traitors = #traitors
   cell.tolerated = not scene.has_correct(c, traitors) and not (sent and sent.keys[cell.replica])
+  if cell.answer == "blocks" then cell.suffices = job.habits.count == 1 end -- for proxy/commands/probe/harm.c
   if cell.answer == "crashes" then
     cell.finding = cell.key == "-\trestart" and "restart" or "crash"
   elseif cell.answer == "accepted" and select(2, variants.split(cell.key)):find "&" then

@@ -12,6 +12,7 @@ local routes, steps, variants = probe.use "map-routes", probe.use "map-steps", r
 
 local stall = {
   PAUSE = 0.0001, -- seconds that end a call of the script, so that its messages are written
+  timing = 1, -- by which the present job multiplies the view timer of the cluster file
 }
 
 local SLOTS_MAX = 12 -- for each replica, that pass until a wait is given up
@@ -66,15 +67,19 @@ local decided = {} -- by replica: its latest decision when a stall ended that ha
 local pace, proposed_at = 0, nil -- the longest time between two proposals before the first stall; when the last came
 local first_slot -- the traffic.count from which a slot may be used; nil before the first stall
 
+---@param c table
+---@return number seconds from which all waits of the map are derived
+function stall.get_timer(c) return stall.timing * c.view_timeout end
+
 ---The time in which a replica handles a message that has arrived.
 ---@param c table
 ---@return number seconds
-function stall.get_gap(c) return math.min(0.004, c.view_timeout / 100) end
+function stall.get_gap(c) return math.min(0.004, stall.get_timer(c) / 100) end
 
 ---How long a step may take that a replica takes only at the next tick of a timer.
 ---@param c table
 ---@return number seconds
-function stall.get_tick(c) return math.min(0.12 * c.view_timeout, c.tracks_peers and 0.3 or 0.25) + c.latency end
+function stall.get_tick(c) return math.min(0.12 * stall.get_timer(c), stall.timing * (c.tracks_peers and 0.3 or 0.25)) + c.latency end
 
 ---@param c table
 ---@return integer count of all replicas, since the run began
@@ -105,7 +110,7 @@ local function await(c, condition, seconds)
     return condition() or traffic.count > math.max(first, lost) + slots
   end
   while not is_over() and c.now < deadline and stall.count_crashes(c) == crashes do
-    c:await(is_over, c.view_timeout / 4)
+    c:await(is_over, stall.get_timer(c) / 4)
   end
   return condition()
 end
@@ -195,7 +200,7 @@ local function await_slot(c, take)
   local began = c.now
   local mesh_until = first_slot and 0 or traffic.count + SLOTS_MAX * c.n // 2
   function on_proposal(m, leaders_votes)
-    if traffic.count < mesh_until and c.now < began + 3 * c.view_timeout and not has_mesh(c) then return end
+    if traffic.count < mesh_until and c.now < began + 3 * stall.get_timer(c) and not has_mesh(c) then return end
     local slot = traffic.get_place(m)
     local is_late_round = shape.of(c).rounds and slot.view > c.first_round
     if traffic.count < (first_slot or 2) or not has_everyone(c) or is_late_round then return end
@@ -203,7 +208,7 @@ local function await_slot(c, take)
     slot.value, slot.leader, slot.early = m.value, traffic.author(m), leaders_votes
     if take(slot) then on_proposal = nil end
   end
-  local patience = 2 * math.max(c.view_timeout, TIMER_MIN) + 4 * get_pace(c) + c.start_time
+  local patience = 2 * math.max(stall.get_timer(c), TIMER_MIN) + 4 * get_pace(c) + c.start_time
   if not first_slot then patience = patience + 2 * scene.patience(c) end
   local is_taken = await(c, function() return not on_proposal end, patience)
   on_proposal = nil
@@ -214,7 +219,7 @@ end
 local function open_without_slots(c, row, habits)
   local first = begin(c, row, habits)
   if not row.name then return first end
-  await(c, function() return first.began end, 4 * math.max(c.view_timeout, TIMER_MIN, c.pace))
+  await(c, function() return first.began end, 4 * math.max(stall.get_timer(c), TIMER_MIN, c.pace))
   c:await(stall.get_tick(c) + c.latency)
   local wave = {}
   for _, m in ipairs(c:heard { kind = row.kind, limit = 256 }) do
@@ -265,7 +270,7 @@ function Stall:restart(node)
   c:heal()
   c:restart(node)
   c:await(stall.get_gap(c))
-  await(c, is_linked, c.view_timeout / 4 + 2 * c.start_time)
+  await(c, is_linked, stall.get_timer(c) / 4 + 2 * c.start_time)
 end
 
 -- ---- the course of the scene ----
@@ -275,7 +280,7 @@ local function is_calm(s) return s.state and s.views == 0 and not s.state.laggin
 -- How long the first message may take. Timers double with each view. Where nothing is lost, a message that is no part
 -- of a step comes by chance, such as when a timer finds a peer behind.
 local function get_patience(s, is_known)
-  local timer = is_calm(s) and s.c.view_timeout or math.max(s.c.view_timeout, TIMER_MIN)
+  local timer = is_calm(s) and stall.get_timer(s.c) or math.max(stall.get_timer(s.c), TIMER_MIN)
   local patience = (1 + (2 << s.views)) * timer + 6 * get_pace(s.c)
   if is_known and is_calm(s) and not steps.IS_STATEMENT[s.kind] then return CHANCE_FACTOR * patience end
   return s.habits.reach and 2 * s.habits.reach + timer + get_pace(s.c) or patience
@@ -290,7 +295,7 @@ end
 local function await_rest(s)
   local c = s.c
   local senders = (s.kind == "propose" or s.kind == "new_view") and 1 or c.n
-  local patience = stall.get_tick(c) + (s.kind == "view_change" and c.view_timeout / 2 or 0)
+  local patience = stall.get_tick(c) + (s.kind == "view_change" and stall.get_timer(c) / 2 or 0)
   if s.state and not steps.IS_STATEMENT[s.kind] then patience = stall.get_gap(c) end -- its receiver may not wait long
   c:await(function() return s.arrivals >= (s.habits.arrivals or senders * (c.n - 1)) end, patience)
   if s.kind == "new_view" then c:await(function() return #s.waiting >= 2 * s.arrivals end, stall.get_tick(c)) end
@@ -308,7 +313,7 @@ function Stall:collect(is_known)
   c:release(routes.LATE)
   c:await(stall.get_gap(c))
   self.is_frozen = true
-  self.deadline = math.max(self.began + WINDOW * c.view_timeout, c.now + WINDOW / 2 * c.view_timeout)
+  self.deadline = math.max(self.began + WINDOW * stall.get_timer(c), c.now + WINDOW / 2 * stall.get_timer(c))
   c:await(c.tracks_peers and self.kind == "vote" and stall.get_tick(c) / 2 or c.latency + stall.get_gap(c))
   return true
 end
@@ -341,8 +346,8 @@ function Stall:survey()
   end
   restart_lagging(self)
   await(c, is_over, get_patience(self))
-  if is_calm(self) then await(c, function() return false end, c.view_timeout) end
-  if not state then c:await(math.max(c.view_timeout, TIMER_MIN, 2 * c.pace)) end
+  if is_calm(self) then await(c, function() return false end, stall.get_timer(c)) end
+  if not state then c:await(math.max(stall.get_timer(c), TIMER_MIN, 2 * c.pace)) end
 end
 
 ---Ends the scene, and delivers what has waited.

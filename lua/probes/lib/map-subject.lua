@@ -5,6 +5,8 @@ local steps, variants = probe.use "map-steps", require "experiment.variants"
 
 local subject = {}
 
+local SLACK = 3 -- times as long as usual, for which a step that the map has is awaited
+
 ---@class Subject
 ---@field c table
 ---@field stall Stall
@@ -184,27 +186,67 @@ local function forget_statements(s)
   end
 end
 
+-- The steps among these names that a replica takes by itself. It sends the others only if a peer happens to lack them.
+local function list_own_steps(c, text)
+  local is_own, names = {}, {}
+  for _, row in ipairs(c.types) do
+    is_own[row.name] = row.kind == "propose" or row.kind == "vote" or row.kind == "view_change"
+  end
+  for name in (text or ""):gmatch "%S+" do
+    local is_kept = is_own[name:match "^[^(]*"] ~= false and not name:find "earlier%-view"
+    if is_kept or not shape.has_kind(c, "propose") then names[#names + 1] = name end
+  end
+  return names
+end
+
+local function has_name(text, name) return (" " .. text .. " "):find(" " .. name .. " ", 1, true) ~= nil end
+
+-- No timer explains a backup's vote for a value.
+local function has_further_vote(self, recorded)
+  for _, row in ipairs(self.node ~= self.stall.leader and self.c.types or {}) do
+    for name, class in pairs(row.kind == "vote" and self.seen or {}) do
+      local is_present = name:match "^[^(]*" == row.name and not name:find "%-view"
+      if class == "step" and is_present and not has_name(recorded, name) then return true end
+    end
+  end
+  return false
+end
+
 ---For a subject that has just taken its step: what it sends first if it now hears nothing, or what it sends again after
----a restart.
+---a restart. Its timers decide when each step comes, and how many more follow. So the recorded answer stands as long as
+---all its steps still come, and silence brings no further vote.
 ---@param event "silence"|"restart"
+---@param recorded? string the answer that the map has
 ---@return string answer
-function Subject:ask_after(event)
+function Subject:ask_after(event, recorded)
   local c, s = self.c, self.stall
-  local function list_sent() return list_seen(self, "step", event == "silence" and "complaint") end
+  local function list_sent() return list_own_steps(c, list_seen(self, "step", event == "silence" and "complaint")) end
+  local function has_sent() return list_sent()[1] end
+  local awaited = list_own_steps(c, (recorded or ""):match "^does (.*)")
+  local function has_sent_recorded()
+    for _, name in ipairs(awaited) do
+      if not has_name(list_seen(self, "step", "complaint") or "", name) then return false end
+    end
+    return true
+  end
   c:await(math.max(s.habits.wait, stall.get_tick(c)))
   forget(self)
+  local timers = 1.5 * (1 + s.views)
   if event == "restart" then
     forget_statements(s)
     s:restart(self.node)
-    c:await(list_sent, (c.tracks_peers and 1 or 1 / 4) * c.view_timeout)
+    c:await(has_sent, (c.tracks_peers and 1 or 1 / 4) * stall.get_timer(c))
     c:await(stall.get_tick(c))
   else
     s.is_silent = true
-    c:await(list_sent, 1.5 * (1 + s.views) * c.view_timeout)
+    c:await(has_sent, timers * stall.get_timer(c))
     c:await(stall.get_gap(c))
   end
+  local answer = has_sent() and "does " .. table.concat(list_sent(), " ") or "nothing"
+  local may_be_same = recorded and recorded ~= "crashes" and not (event == "silence" and has_further_vote(self, recorded))
+  local is_same = may_be_same and c:await(has_sent_recorded, SLACK * timers * stall.get_timer(c))
   if has_crashed(self) then return "crashes" end
-  return list_sent() and "does " .. list_sent() or "nothing"
+  return is_same and recorded or answer
 end
 
 return subject

@@ -17,6 +17,7 @@ local CELLS_MAX = 200 -- in one report
 local IDLE_MAX = 4 -- stalls in a row that bring nothing new
 -- The other scenes have the same proposals and view changes. There a few variants suffice.
 local EXTENTS = { steady = "all", prepared = "all", lost = "all", twice = "none" }
+local TIMINGS = { 1, 2, 0.5, 1 } -- for stall.timing, in each further try to find the habits that the map has
 local EVENTS = { "silence", "restart" }
 local HAS_EVENTS = { steady = true, prepared = true, lost = true }
 
@@ -115,21 +116,23 @@ local function list_cells(life, subject, j)
 end
 
 -- The subject has just taken its step. A restart or a silence takes so long that the stall ends with it.
-local function ask_event(subject, turn)
+local function ask_event(life, subject, turn)
   local event = table.remove(turn.job.events, 1)
-  local answer = subject:ask_after(event)
+  local recorded = not life.plan.repeats and turn.job.expected["-\t" .. event] or turn.job.recorded
+  local answer = subject:ask_after(event, recorded)
   turn.job:answer("-\t" .. event, answer, subject.node)
   turn.is_explained, subject.stall.subjects = answer == "crashes", {}
 end
 
--- Unusual habits may come from what the cluster has been through, so they are first learned again in a fresh one.
+-- Unusual habits may come from what the cluster has been through, so they are first learned again in a fresh one. They
+-- may also come from timers that have changed, so the first stage then waits twice and half as long.
 local function take_habits(life, subject, turn)
   local j, s = turn.job, subject.stall
   local count, genuine = habits.describe(j.habits)
   local is_unusual = count ~= (j.usual.count or count) or genuine ~= (j.usual.genuine or genuine)
   j.has_learned, turn.is_explained = true, j.habits.has_crashed
-  if is_unusual and not j.memory.has_retried then
-    j.memory.has_retried, turn.is_last, s.subjects = true, true, {}
+  if is_unusual and (j.memory.retries or 0) < (j.is_closed and 1 or #TIMINGS) then
+    j.memory.retries, turn.is_last, s.subjects = (j.memory.retries or 0) + 1, true, {}
     return
   end
   j.memory.habits = j.habits
@@ -139,7 +142,7 @@ local function take_habits(life, subject, turn)
   if j.is_dropped then return end
   list_cells(life, subject, j)
   if life.c.now + 4 * j.habits.wait > s.deadline then s.subjects = {} end
-  if j.events[1] and not (s.subjects[1] and j:has_pending()) then ask_event(subject, turn) end
+  if j.events[1] and not (s.subjects[1] and j:has_pending()) then ask_event(life, subject, turn) end
 end
 
 local function ask_subject(life, subject, turn)
@@ -150,7 +153,7 @@ local function ask_subject(life, subject, turn)
     if j:list_pending(turn, 0)[1] and session.prepare(subject, turn) then session.ask(subject, turn) end
   elseif j.events[1] and not turn.sent[1] and session.prepare(subject, turn) then
     subject:give(1)
-    if subject:observe(2 * j.habits.wait).steps then ask_event(subject, turn) end
+    if subject:observe(2 * j.habits.wait).steps then ask_event(life, subject, turn) end
   end
 end
 
@@ -202,6 +205,7 @@ end
 -- Returns whether the cluster can be used further.
 local function do_job(life, j)
   local row, idle = find_row(life.c, j.type) or { name = j.type, kind = "other" }, 0
+  stall.timing = TIMINGS[j.memory.retries or 1]
   if not leave_first_view(life, j, row) then return false end
   while not is_complete(j) and idle < IDLE_MAX do
     local s = stall.open(life.c, life.plan.scene, row, j.habits)

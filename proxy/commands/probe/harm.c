@@ -6,7 +6,6 @@
 
 #include "proxy/base/shell.h"
 #include "reports/result_read.h"
-#include "reports/screen.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,24 +15,35 @@
 #define POINT_BYTES_MAX 160  /* of lua/attacks/lib/trail.lua */
 #define BATCH_BYTES_MAX 1000 /* of an argument */
 #define RUNS_MAX        200
-#define INTERRUPTED     130
 
 struct judging {
     const struct tc_probe_request *probe;
     json_t *result;
     json_t *points; /* array: those that no run has tried */
-    struct tc_jobs *pool;
+    struct tc_probe_scheduler scheduler;
+    size_t batch_count;                 /* points of the present run; 0: none is running */
+    char name[24], dir[TC_SUBPATH_MAX]; /* of that run */
     int64_t tried;
     uint32_t runs;
 };
 
+/* A replica that ignores the genuine message after a variant has stored that variant. That is usual for a vote. But
+ * where one message suffices for a step, it can keep all replicas from that step. */
+static bool has_effect(const json_t *cell)
+{
+    const char *answer = tc_json_string(cell, "answer");
+    if (strcmp(answer, "blocks") == 0)
+        return tc_json_true(cell, "suffices");
+    return strcmp(answer, "accepted") == 0 || strncmp(answer, "does ", strlen("does ")) == 0;
+}
+
 /* The variants in brackets are valid messages, and a pair with "&" is a finding already. */
 static bool is_due(const json_t *cell)
 {
-    const char *status = tc_json_string(cell, "status"), *answer = tc_json_string(cell, "answer");
+    const char *status = tc_json_string(cell, "status");
     return (strcmp(status, "new") == 0 || strcmp(status, "changed") == 0) && tc_json_true(cell, "tolerated") &&
-           (strcmp(answer, "accepted") == 0 || strncmp(answer, "does ", strlen("does ")) == 0) &&
-           !strchr("-(", *tc_json_string(cell, "field")) && !strchr(tc_json_string(cell, "variant"), '&');
+           has_effect(cell) && !strchr("-(", *tc_json_string(cell, "field")) &&
+           !strchr(tc_json_string(cell, "variant"), '&');
 }
 
 /* Returns the number of variants, of which some may have no point. */
@@ -71,22 +81,23 @@ static size_t take_batch(json_t *points, char argument[static BATCH_BYTES_MAX])
     return count;
 }
 
-/* The runs of questions have fixed lengths, but these must last until the oracles have judged. */
-static int start_run(const struct judging *j, const char *argument, const char *dir, struct tc_error *err)
+/* One run follows the other, since it gets the points that the one before has left. */
+static void start_run(void *self)
 {
-    const struct tc_probe_request *probe = j->probe;
-    const char *words[TC_PROBE_WORDS_MAX + 12];
-    size_t count = 0;
-    for (size_t i = 0; i < probe->run_word_count; i++) {
-        const char *word = probe->run_words[i];
-        if (strcmp(word, "--during") == 0 || strcmp(word, "--max-wait") == 0)
-            i++;
-        else
-            words[count++] = word;
-    }
-    const char *const own[] = {"--attack", ATTACK, "--arg", argument, "--run-dir", dir, "--quiet", "--no-report", NULL};
-    memcpy(words + count, own, sizeof own);
-    return tc_jobs_spawn(j->pool, tc_jobs_take(j->pool, 1), probe->program, words, err);
+    struct judging *j = self;
+    if (j->batch_count > 0 || json_array_size(j->points) == 0 || j->runs == RUNS_MAX ||
+        !tc_probe_has_room(&j->scheduler))
+        return;
+    char argument[BATCH_BYTES_MAX];
+    j->batch_count = take_batch(j->points, argument);
+    snprintf(j->name, sizeof j->name, "runs/h-%04u", ++j->runs);
+    snprintf(j->dir, sizeof j->dir, "%s/%s", j->probe->dir, j->name);
+    const char *const own[] = {"--attack", ATTACK,    "--arg",       argument, "--run-dir",
+                               j->dir,     "--quiet", "--no-report", NULL};
+    const char *words[TC_PROBE_WORDS_MAX + sizeof own / sizeof *own];
+    /* The runs of questions have fixed lengths, but these must last until the oracles have judged. */
+    memcpy(words + tc_probe_copy_words(j->probe, "--during,--max-wait", words), own, sizeof own);
+    tc_probe_spawn(&j->scheduler, NULL, words);
 }
 
 /* The point that was tried last before the finding. */
@@ -124,9 +135,10 @@ static bool add_finding(const struct judging *j, const char *name, const json_t 
 }
 
 /* A run that ends early leaves points, which the next one gets. Each run must use up at least one. */
-static void read_run(struct judging *j, const char *name, const char *dir, size_t batch_count)
+static void read_run(struct judging *j)
 {
-    json_t *run = tc_result_read(dir, &(struct tc_error){0}), *item;
+    const char *name = j->name;
+    json_t *run = tc_result_read(j->dir, &(struct tc_error){0}), *item;
     json_t *experiments = json_object_get(run, "experiments"), *left = json_object_get(experiments, "left");
     const char *state;
     bool has_finding = false;
@@ -140,7 +152,7 @@ static void read_run(struct judging *j, const char *name, const char *dir, size_
         j->tried += tc_json_integer(item, "tried");
     }
     j->tried += tc_json_integer(run, "exit") == 1; /* the point that ended the run */
-    if (json_array_size(left) < batch_count)
+    if (json_array_size(left) < j->batch_count)
         json_array_extend(j->points, left);
     if (has_finding || j->probe->keeps_runs)
         tc_probe_render_run(j->probe->dir, name);
@@ -149,49 +161,42 @@ static void read_run(struct judging *j, const char *name, const char *dir, size_
     json_decref(run);
 }
 
-static int make_run(struct judging *j, struct tc_error *err)
+static void end_run(void *self, void *owner, const struct tc_jobs_end *end)
 {
-    char argument[BATCH_BYTES_MAX], name[24], dir[TC_SUBPATH_MAX];
-    struct tc_jobs_end end;
-    const size_t batch_count = take_batch(j->points, argument);
-    snprintf(name, sizeof name, "runs/h-%04u", ++j->runs);
-    snprintf(dir, sizeof dir, "%s/%s", j->probe->dir, name);
-    if (j->probe->shows_progress)
-        tc_screen_progress("the accepted variants are run on with the oracles");
-    const int status = start_run(j, argument, dir, err);
-    while (status == 0 && tc_jobs_busy(j->pool) > 0)
-        if (!tc_jobs_wait(j->pool, TC_NEVER_NS, &end))
-            tc_jobs_stop(j->pool);
-    if (status == 0)
-        read_run(j, name, dir, batch_count);
-    return status;
+    struct judging *j = self;
+    if (end->exit_code > 3 && !j->scheduler.ended)
+        tc_probe_fail_run(&j->scheduler, j->name, end);
+    else
+        read_run(j);
+    j->batch_count = 0;
 }
+
+static void describe_progress(const void *self, char line[static TC_PROBE_PROGRESS_MAX])
+{
+    const struct judging *j = self;
+    snprintf(line, TC_PROBE_PROGRESS_MAX, "the accepted variants are run on with the oracles, and %zu are left",
+             json_array_size(j->points) + j->batch_count);
+}
+
+static const struct tc_probe_expectation by_oracles = {start_run, end_run, describe_progress};
 
 int tc_map_judge_accepted(const struct tc_probe_request *probe, json_t *result)
 {
-    const struct tc_jobs_options options = {.job_size = 1};
     json_t *reactions = json_object_get(result, "reactions");
-    struct judging j = {.probe = probe, .result = result, .points = json_array()};
-    struct tc_error err = {0};
+    struct judging j = {
+        .probe = probe, .result = result, .points = json_array(), .scheduler = {.request = probe, .result = result}};
     const int64_t count = list_points(json_object_get(reactions, "cells"), j.points);
-    int status = count > 0 ? tc_jobs_open(&options, &j.pool, &err) : 0;
-    while (status == 0 && json_array_size(j.points) > 0 && j.runs < RUNS_MAX && !tc_jobs_is_interrupted(j.pool))
-        status = make_run(&j, &err);
-    const bool is_interrupted = tc_jobs_close(j.pool);
+    tc_probe_schedule(&j.scheduler, &by_oracles, &j);
     j.tried = j.tried < count ? j.tried : count;
-    tc_screen_progress("");
     json_decref(j.points);
-    tc_json_set(result, "runs", json_integer(tc_json_integer(result, "runs") + j.runs));
     tc_json_set(reactions, "judged",
                 json_pack("{s:I, s:I}", "accepted", (json_int_t)count, "tried", (json_int_t)j.tried));
-    if (j.tried < count && status == 0 && !is_interrupted) {
+    if (j.tried < count && !j.scheduler.ended) {
         json_t *notes = json_object_get(result, "notes");
         tc_probe_note(&notes,
                       "%lld of the %lld accepted variants could not be staged with one traitor, so the oracles "
                       "have not judged them",
                       (long long)(count - j.tried), (long long)count);
     }
-    if (status < 0 || is_interrupted)
-        tc_json_set(result, "error", tc_json_text(is_interrupted ? "interrupted" : err.text));
-    return is_interrupted ? INTERRUPTED : status < 0 ? tc_error_exit(err.code) : 0;
+    return j.scheduler.ended;
 }

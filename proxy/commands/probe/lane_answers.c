@@ -251,7 +251,8 @@ void tc_lanes_take_outcome(struct tc_asking *a, struct tc_lane *lane, const stru
         lane->findings = json_array();
     for (uint32_t nth = 0; nth < count && nth < lane->asked_count; nth++) {
         json_t *answer = json_array_get(outcome->answers, nth);
-        if (a->ended && tc_answer_of(answer) > TC_ANSWER_REFUSED && !tc_answer_is_finding(tc_answer_of(answer)))
+        if (a->scheduler.ended && tc_answer_of(answer) > TC_ANSWER_REFUSED &&
+            !tc_answer_is_finding(tc_answer_of(answer)))
             continue; /* it may be that of the interrupt */
         if (!defer_answer(a, lane, nth, answer))
             take_answer(a, lane, nth, answer);

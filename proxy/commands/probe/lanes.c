@@ -9,19 +9,10 @@
 #define _GNU_SOURCE
 #include "lanes.h"
 
-#include "reports/screen.h"
-
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define INTERRUPTED 130
-
-/* A job of the pool: the present run of a lane. */
-struct lane_job {
-    struct tc_lane *lane;
-};
 
 /* ---- lanes ---- */
 
@@ -105,30 +96,18 @@ static bool choose_questions(struct tc_asking *a, struct tc_lane *lane)
 
 /* ---- starting and stopping ---- */
 
-/* Interrupts all runs, which stop their clusters. The first reason counts, but an interrupt outweighs it. */
-static void end_early(struct tc_asking *a, int exit_code, const char *why)
-{
-    if (a->ended && exit_code != INTERRUPTED)
-        return;
-    if (a->pool)
-        tc_jobs_stop(a->pool);
-    a->ended = exit_code;
-    tc_json_set(a->result, "error", tc_json_text(why));
-}
-
 /* As long as the name of the run itself. */
 static void name_control_run(const struct tc_lane *lane, char name[static 24])
 {
     snprintf(name, 24, "runs/c%03x", lane->asked[0] + 1);
 }
 
-static void start_run(struct tc_asking *a, struct tc_lane *lane, struct lane_job *job)
+static void start_run(struct tc_asking *a, struct tc_lane *lane)
 {
     const struct tc_probe_request *request = a->request;
     const struct tc_probe_item *first = &a->plan->items[lane->asked[0]];
     char ask[8 + 8 * TC_PROBE_LANE_MAX] = "ask=", dir[TC_SUBPATH_MAX], control[24], control_run[24];
     const uint32_t count = lane->unconfirmed ? lane->unconfirmed_nth + 1 : lane->asked_count;
-    struct tc_error err = {0};
     /* No question is the first of two runs. Names of one length give the nodes the same arguments in each run. */
     snprintf(lane->run, sizeof lane->run, "runs/%04u", lane->asked[0] + 1);
     name_control_run(lane, control_run);
@@ -141,32 +120,22 @@ static void start_run(struct tc_asking *a, struct tc_lane *lane, struct lane_job
         "--attack", a->plan->files[first->file].path,   "--arg", ask, "--run-dir", dir, "--no-report",
         "--quiet",  lane->unconfirmed ? "--arg" : NULL, control, NULL};
     const char *words[TC_PROBE_WORDS_MAX + sizeof own / sizeof *own];
-    memcpy(words, request->run_words, request->run_word_count * sizeof *words);
-    memcpy(words + request->run_word_count, own, sizeof own);
-    if (tc_jobs_spawn(a->pool, job, request->program, words, &err) < 0) {
-        end_early(a, tc_error_exit(err.code), err.text);
-        return;
-    }
-    job->lane = lane;
-    lane->is_running = true;
-    a->runs++;
+    memcpy(words + tc_probe_copy_words(request, "", words), own, sizeof own);
+    lane->is_running = tc_probe_spawn(&a->scheduler, lane, words);
 }
 
-static void start_runs(struct tc_asking *a)
+static void start_runs(void *self)
 {
-    for (struct tc_lane *lane = a->lanes; lane < a->lanes + a->lane_count; lane++) {
-        struct lane_job *job = tc_jobs_take(a->pool, a->request->jobs);
-        if (!job)
-            return;
+    struct tc_asking *a = self;
+    for (struct tc_lane *lane = a->lanes; lane < a->lanes + a->lane_count && tc_probe_has_room(&a->scheduler); lane++)
         if (!lane->is_running && (lane->unconfirmed || choose_questions(a, lane)))
-            start_run(a, lane, job);
-    }
+            start_run(a, lane);
 }
 
-static void end_run(struct tc_asking *a, const struct tc_jobs_end *end)
+static void end_run(void *self, void *owner, const struct tc_jobs_end *end)
 {
-    const struct lane_job *job = end->job;
-    struct tc_lane *lane = job->lane;
+    struct tc_asking *a = self;
+    struct tc_lane *lane = owner;
     struct tc_probe_outcome outcome;
     char dir[TC_SUBPATH_MAX], control_run[24];
     const bool is_control = lane->unconfirmed != NULL;
@@ -177,61 +146,32 @@ static void end_run(struct tc_asking *a, const struct tc_jobs_end *end)
     snprintf(dir, sizeof dir, "%s/%s", a->request->dir, is_control ? control_run : lane->run);
     tc_probe_read_outcome(dir, exit_code, end->error, &outcome);
     if (is_control)
-        tc_lanes_take_control(a, lane, a->ended ? NULL : &outcome);
+        tc_lanes_take_control(a, lane, a->scheduler.ended ? NULL : &outcome);
     else
         tc_lanes_take_outcome(a, lane, &outcome);
     if (is_control && !a->request->keeps_runs)
         tc_probe_remove_run(a->request->dir, control_run);
-    if (outcome.error[0] && !a->ended && !is_control) {
+    if (outcome.error[0] && !a->scheduler.ended && !is_control) {
         tc_json_set(a->result, "run", tc_json_text(lane->run));
-        end_early(a, exit_code > 3 ? exit_code : 3, outcome.error);
+        tc_probe_end_early(&a->scheduler, exit_code > 3 ? exit_code : 3, outcome.error);
     }
     tc_probe_outcome_free(&outcome);
 }
 
-/* ---- the loop ---- */
-
-static void show_progress(const struct tc_asking *a)
+static void describe_progress(const void *self, char line[static TC_PROBE_PROGRESS_MAX])
 {
-    char line[96];
+    const struct tc_asking *a = self;
     uint32_t answered = 0, found = 0;
     for (uint32_t at = 0; at < a->plan->item_count; at++) {
         const json_t *answer = a->plan->items[at].answer;
         answered += answer != NULL;
         found += answer && tc_answer_is_finding(tc_answer_of(answer));
     }
-    snprintf(line, sizeof line, "%u of %u questions are answered, %u with a finding", answered, a->plan->item_count,
-             found);
-    tc_screen_progress(line);
+    snprintf(line, TC_PROBE_PROGRESS_MAX, "%u of %u questions are answered, %u with a finding", answered,
+             a->plan->item_count, found);
 }
 
-static void make_runs(struct tc_asking *a)
-{
-    const struct tc_jobs_options options = {.job_size = sizeof(struct lane_job)};
-    struct tc_error err = {0};
-    if (tc_jobs_open(&options, &a->pool, &err) < 0) {
-        end_early(a, tc_error_exit(err.code), err.text);
-        return;
-    }
-    for (start_runs(a); tc_jobs_busy(a->pool) > 0; start_runs(a)) {
-        struct tc_jobs_end end;
-        if (a->request->shows_progress)
-            show_progress(a);
-        const bool has_ended = tc_jobs_wait(a->pool, TC_NEVER_NS, &end);
-        if (tc_jobs_is_interrupted(a->pool))
-            end_early(a, INTERRUPTED, "interrupted");
-        if (has_ended)
-            end_run(a, &end);
-    }
-    for (struct tc_lane *lane = a->lanes; lane < a->lanes + a->lane_count; lane++)
-        if (lane->unconfirmed)
-            tc_lanes_take_control(a, lane, NULL);
-    const bool is_interrupted = tc_jobs_close(a->pool);
-    a->pool = NULL;
-    if (is_interrupted)
-        end_early(a, INTERRUPTED, "interrupted");
-    tc_screen_progress("");
-}
+static const struct tc_probe_expectation by_rules = {start_runs, end_run, describe_progress};
 
 /* ---- the result ---- */
 
@@ -287,21 +227,23 @@ static void end_lanes(struct tc_asking *a)
 
 int tc_probe_ask(const struct tc_probe_request *request, struct tc_probe_plan *plan, json_t *result)
 {
-    struct tc_asking a = {.request = request, .plan = plan, .result = result};
-    assert(request->jobs > 0 && request->run_word_count <= TC_PROBE_WORDS_MAX);
+    struct tc_asking a = {
+        .request = request, .plan = plan, .result = result, .scheduler = {.request = request, .result = result}};
     a.lanes = calloc(plan->item_count + 1, sizeof *a.lanes);
     if (a.lanes) {
         leave_out(&a);
         form_lanes(&a);
-        make_runs(&a);
     } else {
-        end_early(&a, 70, "out of memory");
+        tc_probe_end_early(&a.scheduler, 70, "out of memory");
     }
+    tc_probe_schedule(&a.scheduler, &by_rules, &a);
+    for (uint32_t i = 0; i < a.lane_count; i++)
+        if (a.lanes[i].unconfirmed)
+            tc_lanes_take_control(&a, &a.lanes[i], NULL);
     tc_lanes_leave_items(&a, 0, plan->item_count, TC_REASON_TURNCOAT, "");
-    tc_json_set(result, "runs", json_integer(tc_json_integer(result, "runs") + a.runs));
     tc_json_set(result, "questions", list_questions(plan, request->required));
     tc_json_set(result, "findings", list_findings(&a, json_object_get(result, "questions"), false));
     tc_json_set(result, "waived_findings", list_findings(&a, NULL, true));
     end_lanes(&a);
-    return a.ended;
+    return a.scheduler.ended;
 }

@@ -2,7 +2,7 @@
 #ifndef TC_PROBE_LANES_H
 #define TC_PROBE_LANES_H
 
-#include "probe.h"
+#include "scheduler.h"
 
 #define TC_NOT_RENEWED "turncoat does not start this cluster, and so cannot "
 
@@ -22,9 +22,8 @@ struct tc_asking {
     struct tc_probe_plan *plan;
     json_t *result;
     struct tc_lane *lanes;
-    struct tc_jobs *pool; /* NULL before and after the runs */
-    uint32_t lane_count, runs;
-    int ended; /* exit code of what ends the command early; 0: nothing */
+    uint32_t lane_count;
+    struct tc_probe_scheduler scheduler;
 };
 
 /* Gives up the items from `first` to before `end` that have no answer yet. */

@@ -1,13 +1,10 @@
 /* Takes the tracks of the map through their stages, and gathers the result. */
 #include "map.h"
 
-#include "reports/screen.h"
-
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-#define INTERRUPTED   130
 #define IDLE_RUNS_MAX 3    /* in a row, until a job or the attack of a finding is given up */
 #define RUNS_MAX      9000 /* of a track */
 #define ROUNDS        2    /* the runs of the first round may show further types */
@@ -21,23 +18,9 @@ struct mapping {
     json_t *result;
     json_t *shown; /* the findings that were printed */
     struct tc_map_track tracks[TC_MAP_SCENES];
-    struct tc_jobs *pool;
-    int ended; /* exit code of what ends the command early; 0: nothing */
+    uint32_t rounds; /* that have begun */
+    struct tc_probe_scheduler scheduler;
 };
-
-struct track_job {
-    struct tc_map_track *track;
-};
-
-static void end_early(struct mapping *m, int exit_code, const char *why)
-{
-    if (m->ended && exit_code != INTERRUPTED)
-        return;
-    if (m->pool)
-        tc_jobs_stop(m->pool);
-    m->ended = exit_code;
-    tc_json_set(m->result, "error", tc_json_text(why));
-}
 
 static void list_cells(const struct tc_map_track *track, json_t *list)
 {
@@ -107,7 +90,7 @@ static void conclude_cells(struct mapping *m, struct tc_map_track *track)
             take_finding(m, track, item);
     }
     if (err.code)
-        end_early(m, tc_error_exit(err.code), err.text);
+        tc_probe_end_early(&m->scheduler, tc_error_exit(err.code), err.text);
     json_decref(cells);
     json_decref(findings);
 }
@@ -168,17 +151,6 @@ static void remove_run(const struct mapping *m, const char *run)
         return;
     tc_probe_remove_run(m->request->probe->dir, run);
     tc_probe_remove_run(m->request->probe->dir, plan);
-}
-
-static void fail_run(struct mapping *m, const char *run, const struct tc_jobs_end *end)
-{
-    struct tc_probe_outcome outcome;
-    char dir[TC_SUBPATH_MAX];
-    snprintf(dir, sizeof dir, "%s/%s", m->request->probe->dir, run);
-    tc_probe_read_outcome(dir, end->exit_code, end->error, &outcome);
-    tc_json_set(m->result, "run", tc_json_text(run));
-    end_early(m, end->exit_code > 3 ? end->exit_code : end->error[0] ? 70 : 3, outcome.error);
-    tc_probe_outcome_free(&outcome);
 }
 
 /* Whether the latest run has shown the finding again. */
@@ -247,9 +219,10 @@ static void end_asking(struct mapping *m, struct tc_map_track *track, const char
     }
 }
 
-static void end_run(struct mapping *m, const struct tc_jobs_end *end)
+static void end_run(void *self, void *owner, const struct tc_jobs_end *end)
 {
-    struct tc_map_track *track = ((const struct track_job *)end->job)->track;
+    struct mapping *m = self;
+    struct tc_map_track *track = owner;
     char run[24];
     assert(track->is_running);
     track->is_running = false;
@@ -257,58 +230,47 @@ static void end_run(struct mapping *m, const struct tc_jobs_end *end)
     const struct tc_map_progress progress = tc_map_read_run(m->request, track);
     if (track->stage == TC_MAP_FINDINGS && !asks_one_cell(m))
         end_attack(m, track, run);
-    else if (!progress.has_finished && (!progress.has_news || end->error[0]) && !m->ended)
-        fail_run(m, run, end);
+    else if (!progress.has_finished && (!progress.has_news || end->error[0]) && !m->scheduler.ended)
+        tc_probe_fail_run(&m->scheduler, run, end);
     else if (asks_one_cell(m))
         end_cell(m, track, run);
     else
         end_asking(m, track, run, progress.has_news);
     if (track->stage == TC_MAP_FINDINGS)
         json_object_clear(track->reports);
-    if (!m->ended)
+    if (!m->scheduler.ended)
         advance(m, track);
 }
 
-static void start_runs(struct mapping *m)
+static uint32_t count_busy(const struct mapping *m)
 {
-    struct tc_error err = {0};
-    for (struct tc_map_track *track = m->tracks; track < m->tracks + TC_MAP_SCENES; track++) {
-        struct track_job *job = tc_jobs_take(m->pool, m->request->probe->jobs);
-        if (!job || track->is_running || track->stage == TC_MAP_IDLE)
-            continue;
-        job->track = track;
-        track->is_running = tc_map_start_run(m->request, track, m->pool, job, &err) == 0;
-        if (!track->is_running)
-            end_early(m, tc_error_exit(err.code), err.text);
-    }
+    uint32_t count = 0;
+    for (size_t i = 0; i < TC_MAP_SCENES; i++)
+        count += m->tracks[i].stage != TC_MAP_IDLE;
+    return count;
 }
 
-static void show_progress(const struct mapping *m)
+static void start_runs(void *self)
 {
-    char line[96];
-    uint32_t left = 0, runs = 0;
-    for (size_t i = 0; i < TC_MAP_SCENES; i++) {
-        left += m->tracks[i].stage != TC_MAP_IDLE;
+    struct mapping *m = self;
+    for (; m->rounds < ROUNDS && count_busy(m) == 0 && !m->scheduler.ended && !m->request->part; m->rounds++)
+        begin_round(m);
+    for (struct tc_map_track *track = m->tracks; track < m->tracks + TC_MAP_SCENES; track++)
+        if (!track->is_running && track->stage != TC_MAP_IDLE && tc_probe_has_room(&m->scheduler))
+            tc_map_start_run(m->request, track, &m->scheduler);
+}
+
+static void describe_progress(const void *self, char line[static TC_PROBE_PROGRESS_MAX])
+{
+    const struct mapping *m = self;
+    uint32_t runs = 0;
+    for (size_t i = 0; i < TC_MAP_SCENES; i++)
         runs += m->tracks[i].runs;
-    }
-    snprintf(line, sizeof line, "the map of reactions: run %u, and %u of %d scenes are left", runs, left,
-             TC_MAP_SCENES);
-    tc_screen_progress(line);
+    snprintf(line, TC_PROBE_PROGRESS_MAX, "the map of reactions: run %u, and %u of %d scenes are left", runs,
+             count_busy(m), TC_MAP_SCENES);
 }
 
-static void make_runs(struct mapping *m)
-{
-    for (start_runs(m); tc_jobs_busy(m->pool) > 0; start_runs(m)) {
-        struct tc_jobs_end end;
-        if (m->request->probe->shows_progress)
-            show_progress(m);
-        const bool has_ended = tc_jobs_wait(m->pool, TC_NEVER_NS, &end);
-        if (tc_jobs_is_interrupted(m->pool))
-            end_early(m, INTERRUPTED, "interrupted");
-        if (has_ended)
-            end_run(m, &end);
-    }
-}
+static const struct tc_probe_expectation by_map = {start_runs, end_run, describe_progress};
 
 /* ---- the result ---- */
 
@@ -319,7 +281,7 @@ static void begin_part(struct mapping *m, struct tc_map_track *track)
         return;
     if (asks_one_cell(m)) {
         track->stage = TC_MAP_FINDINGS;
-        json_array_append_new(track->jobs, json_deep_copy(part));
+        tc_map_plan_part(track, part);
         return;
     }
     tc_map_cell(track, tc_json_string(part, "type"), TC_MAP_COUNT_KEY);
@@ -367,7 +329,6 @@ static void end_track(struct mapping *m, struct tc_map_track *track, json_t *rea
         tc_map_add_finding(json_object_get(reactions, "findings"), finding);
     }
     json_object_set(tc_map_branch(reactions, "scenes"), track->scene, json_object_get(track->survey, "text"));
-    tc_json_set(m->result, "runs", json_integer(tc_json_integer(m->result, "runs") + track->runs));
     json_decref(track->cells);
     json_decref(track->jobs);
     json_decref(track->reports);
@@ -377,33 +338,22 @@ static void end_track(struct mapping *m, struct tc_map_track *track, json_t *rea
 
 int tc_map_ask(const struct tc_map_request *request, json_t *result)
 {
-    const struct tc_jobs_options options = {.job_size = sizeof(struct track_job)};
-    struct mapping m = {.request = request, .result = result, .shown = json_array()};
-    struct tc_error err = {0};
+    struct mapping m = {.request = request,
+                        .result = result,
+                        .shown = json_array(),
+                        .scheduler = {.request = request->probe, .result = result}};
     json_t *reactions = tc_map_branch(result, "reactions");
     for (uint32_t i = 0; i < TC_MAP_SCENES; i++)
         begin_track(&m, i);
-    if (tc_jobs_open(&options, &m.pool, &err) < 0)
-        end_early(&m, tc_error_exit(err.code), err.text);
-    else
-        make_runs(&m);
-    for (int round = 0; round < ROUNDS && !m.ended && !request->part; round++) {
-        begin_round(&m);
-        make_runs(&m);
-    }
-    const bool is_interrupted = tc_jobs_close(m.pool);
-    m.pool = NULL;
-    if (is_interrupted)
-        end_early(&m, INTERRUPTED, "interrupted");
-    tc_screen_progress("");
+    tc_probe_schedule(&m.scheduler, &by_map, &m);
     tc_json_set(reactions, "cells", json_array());
     tc_json_set(reactions, "findings", json_array());
     for (size_t i = 0; i < TC_MAP_SCENES; i++)
         end_track(&m, &m.tracks[i], reactions);
     if (!tc_map_has_part(json_object_get(reactions, "cells"), request->part))
-        end_early(
-            &m, 3,
+        tc_probe_end_early(
+            &m.scheduler, 3,
             "The cell that --ask names got no clear answer. Check that its scene still has that message and field.");
     json_decref(m.shown);
-    return m.ended;
+    return m.scheduler.ended;
 }

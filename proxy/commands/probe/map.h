@@ -8,7 +8,7 @@
 #ifndef TC_PROBE_MAP_H
 #define TC_PROBE_MAP_H
 
-#include "probe.h"
+#include "scheduler.h"
 
 #define TC_MAP_NAME      "reactions" /* as an operand of the command */
 #define TC_MAP_FILE      "reactions.tsv"
@@ -76,6 +76,8 @@ void tc_map_plan_stage(struct tc_map_track *track);
 void tc_map_settle_stage(struct tc_map_track *track);
 /* What the stage's runs have answered for this cell or finding. Borrowed; NULL: nothing. */
 json_t *tc_map_get_report(const struct tc_map_track *track, const json_t *item);
+/* Adds the job for the one cell that was asked for. */
+void tc_map_plan_part(struct tc_map_track *track, const json_t *part);
 /* Settles the one cell that was asked for, and returns it. NULL: the report shows neither that the cell still fails nor
  * that it no longer does. */
 json_t *tc_map_settle_part(struct tc_map_track *track, const struct tc_map_request *request);
@@ -107,9 +109,9 @@ void tc_map_set_repeat(const struct tc_map_request *request, json_t *item, bool 
 
 /* ---- map_run.c: the files and the command of a run ---- */
 
-/* Starts the track's next run. TC_EIO, TC_EMEMORY. */
-int tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *track, struct tc_jobs *pool, void *job,
-                     struct tc_error *err);
+/* Starts the track's next run, for which there must be room. A failure ends the command early. */
+void tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *track,
+                      struct tc_probe_scheduler *scheduler);
 /* The directory of the track's latest run, below that of the command. */
 void tc_map_name_run(const struct tc_map_request *request, const struct tc_map_track *track, char name[static 24]);
 

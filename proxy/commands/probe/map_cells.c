@@ -50,8 +50,8 @@ static void add_key(const json_t *cell, struct tc_buf *out)
 
 static void forget_report(json_t *cell)
 {
-    static const char *const names[] = {"answer",    "text",    "replica", "detail",    "traitors",
-                                        "tolerated", "finding", "id",      "last_words"};
+    static const char *const names[] = {"answer",    "text",    "replica", "detail",     "traitors",
+                                        "tolerated", "finding", "id",      "last_words", "suffices"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         json_object_del(cell, names[i]);
 }
@@ -178,6 +178,7 @@ json_t *tc_map_plan_cell(const json_t *cell)
     json_t *job = make_job(tc_json_string(cell, "type"), true, true);
     add_key(cell, &key);
     json_object_set(json_object_get(job, "expected"), tc_buf_get(&key), json_object_get(cell, "answer"));
+    json_object_set(job, "recorded", json_object_get(cell, "before"));
     json_object_set(job, "memory", json_object_get(cell, "memory"));
     tc_buf_free(&key);
     return job;
@@ -328,13 +329,25 @@ static bool is_conclusive(const struct tc_map_request *request, const json_t *ce
            (tc_json_has(report, "finding") && tc_json_true(report, "tolerated"));
 }
 
-json_t *tc_map_settle_part(struct tc_map_track *track, const struct tc_map_request *request)
+static json_t *get_part_cell(struct tc_map_track *track, const json_t *part)
 {
     struct tc_buf key = {0};
-    add_key(request->part, &key);
-    json_t *cell = tc_map_cell(track, tc_json_string(request->part, "type"), tc_buf_get(&key));
-    json_t *report = tc_map_get_report(track, cell);
+    add_key(part, &key);
+    json_t *cell = tc_map_cell(track, tc_json_string(part, "type"), tc_buf_get(&key));
     tc_buf_free(&key);
+    return cell;
+}
+
+void tc_map_plan_part(struct tc_map_track *track, const json_t *part)
+{
+    json_t *job = json_deep_copy(part);
+    json_object_set(job, "before", json_object_get(get_part_cell(track, part), "before"));
+    json_array_append_new(track->jobs, job);
+}
+
+json_t *tc_map_settle_part(struct tc_map_track *track, const struct tc_map_request *request)
+{
+    json_t *cell = get_part_cell(track, request->part), *report = tc_map_get_report(track, cell);
     if (!is_conclusive(request, cell, report))
         return NULL;
     take_report(cell, report);

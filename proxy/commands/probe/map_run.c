@@ -124,13 +124,7 @@ static void make_command(const struct tc_map_request *request, const struct tc_m
 {
     const struct tc_probe_request *probe = request->probe;
     *command = (struct command){0};
-    for (size_t i = 0; i < probe->run_word_count; i++) {
-        const char *word = probe->run_words[i];
-        if (strcmp(word, "--seed") == 0 || strcmp(word, "--program") == 0 || strcmp(word, "--waive") == 0)
-            i++;
-        else
-            add_option(command, word, NULL);
-    }
+    command->count = tc_probe_copy_words(probe, "--seed,--program,--waive", command->words);
     snprintf(command->attack, sizeof command->attack, "%s/%s", probe->dir, attack);
     snprintf(command->seed, sizeof command->seed, "0x%08" PRIx64, choose_seed(request, track));
     snprintf(command->traitors, sizeof command->traitors, "traitors=%u", request->n);
@@ -178,9 +172,10 @@ void tc_map_name_run(const struct tc_map_request *request, const struct tc_map_t
     snprintf(name, 24, "runs/%c%u-%04u", request->is_base ? 'b' : 'm', track->index, track->runs);
 }
 
-int tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *track, struct tc_jobs *pool, void *job,
-                     struct tc_error *err)
+void tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *track,
+                      struct tc_probe_scheduler *scheduler)
 {
+    struct tc_error err = {0};
     struct command command;
     char run[24], plan[32], dir[TC_SUBPATH_MAX];
     json_t *finding = track->stage == TC_MAP_FINDINGS ? json_array_get(track->jobs, 0) : NULL;
@@ -189,13 +184,16 @@ int tc_map_start_run(const struct tc_map_request *request, struct tc_map_track *
     tc_map_name_run(request, track, run);
     snprintf(plan, sizeof plan, "%s.lua", run);
     snprintf(dir, sizeof dir, "%s/%s", request->probe->dir, run);
-    const int status = finding ? tc_map_write_attack(request, track, finding, err)
-                               : write_plan(request->probe->dir, plan, make_plan(request, track), err);
+    const int status = finding ? tc_map_write_attack(request, track, finding, &err)
+                               : write_plan(request->probe->dir, plan, make_plan(request, track), &err);
     make_command(request, track, finding ? tc_json_string(finding, "attack") : plan, &command);
     add_option(&command, "--run-dir", dir);
     add_option(&command, "--quiet", NULL);
     add_option(&command, "--no-report", NULL);
-    return status < 0 ? status : tc_jobs_spawn(pool, job, request->probe->program, command.words, err);
+    if (status < 0)
+        tc_probe_end_early(scheduler, tc_error_exit(err.code), err.text);
+    else
+        track->is_running = tc_probe_spawn(scheduler, track, command.words);
 }
 
 /* ---- the reports ---- */
