@@ -7,7 +7,8 @@
  * result), and one of them still has it at the end.
  *  - A replica that asked for a view before a restart votes in no earlier view after it. A second value for one slot is
  *    reported by the oracle equivocation only. Unless views are known to last, this binds one sequence number only. A
- *    request that is only a complaint binds nothing.
+ *    request that is only a complaint binds nothing. In a chain without `leaves` and `lock`, as Simplex is, it does not
+ *    bind the first votes.
  *
  * No false alarm: a replica with a wiped disk is in the Byzantine set. A state transfer may skip sequence numbers.
  * The output of a described protocol does not say whether a decision is new, replayed or fetched, so a repeated one is
@@ -313,6 +314,11 @@ static bool has_known_proposal(const struct replica *r, const struct tc_statemen
     return false;
 }
 
+static bool is_free_vote(const struct tc_protocol *protocol, const struct tc_statement *vote)
+{
+    return protocol->has_late_votes && protocol->phase_order && vote->phase == protocol->phase_order[0];
+}
+
 static void observe_durability_message(struct tc_oracle *o, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
@@ -340,6 +346,8 @@ static void observe_durability_message(struct tc_oracle *o, const struct tc_obse
     }
     if (s->kind != TC_KIND_VOTE || s->view >= r->asked_before || r->breached || m->to >= o->n ||
         !tc_nodeset_has(&r->linked, m->to) || !tc_oracle_judges(o->env, m->from))
+        return;
+    if (is_free_vote(o->env->protocol, s) && s->view + 1 == r->asked_before)
         return;
     if (!tc_votes_outlasts_view(o->env->votes, s->view) && !(s->has_sequence && s->sequence + 1 == r->asked_before_at))
         return;

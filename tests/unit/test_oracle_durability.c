@@ -310,11 +310,31 @@ static void a_complaint_is_no_promise(void **state)
     }
 }
 
+static void a_timeout_in_simplex_binds_only_the_later_votes(void **state)
+{
+    static const uint8_t orders[][3] = {{TC_PHASE_PREPARE, TC_PHASE_COMMIT}, {TC_PHASE_PREVOTE, TC_PHASE_PREPARE}};
+    struct tc_protocol protocol = toy_protocol;
+    protocol.has_late_votes = true;
+    for (int is_later = 0; is_later < 2; is_later++) {
+        struct bench b;
+        protocol.phase_order = orders[is_later];
+        bench_open_config(&b, 4, 1, NAME,
+                          (struct tc_judge_config){.protocol = &protocol, .has_messages = true, .expect = TC_HOLDS});
+        execute(&b, 1, 3, 1, TC_EXEC_EXECUTED);
+        send_view_change(&b, 1);
+        restart(&b, 1);
+        bench_link_up(&b, 1, 0);
+        send_prepare(&b, 0, 6);
+        assert_int_equal(bench_verdict(&b, NAME) == TC_VIOLATED, is_later);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(losing_executions_is_a_breach),
         cmocka_unit_test(a_complaint_is_no_promise),
+        cmocka_unit_test(a_timeout_in_simplex_binds_only_the_later_votes),
         cmocka_unit_test(a_decision_may_be_repeated_after_a_loss_of_power),
         cmocka_unit_test(a_log_may_begin_with_sequence_0),
         cmocka_unit_test(a_complete_recovery_holds),
