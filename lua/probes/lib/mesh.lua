@@ -5,6 +5,7 @@ local mesh = {
 }
 
 local SAMPLES = 8 -- of the traitor's connections in one view timer
+local REDIAL_TIMERS = 8 -- view timers for which a replica may wait before it dials a peer again
 
 local has_lost_link = false -- the traitor has, since mesh.is_traitor_banned last looked
 
@@ -24,6 +25,13 @@ local function count_links(c)
   return ends // 2
 end
 
+local function has_disconnects(c)
+  for _, node in ipairs(c.replicas) do
+    if c:disconnects(node) > 0 then return true end
+  end
+  return false
+end
+
 local function lacks_link(c) return c.traitors[1] ~= nil and count_peers(c, c.traitors[1]) < c.n - 1 end
 
 local function sample_links(c)
@@ -40,7 +48,11 @@ function mesh.await(c)
     c:await(function() return count_links(c) == all end, c.view_timeout)
     count, before = count_links(c), count
   end
-  mesh.is_complete = count == all
+  -- Two replicas that dial each other at once may close both connections.
+  if count >= c.n and count < all and has_disconnects(c) then
+    c:await(function() return count_links(c) == all end, REDIAL_TIMERS * c.view_timeout)
+  end
+  mesh.is_complete = count_links(c) == all
   if mesh.is_complete then sample_links(c) end
 end
 
