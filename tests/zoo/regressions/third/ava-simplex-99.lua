@@ -1,5 +1,5 @@
 return attack "notarized-after-timeout" {
-  summary = "One replica times out while the others notarize a block. One of these fails before it can help to finalize.",
+  summary = "One replica times out while the others notarize a block. One of these fails before it helps to finalize.",
   run = function(c)
     local down, slow = c:leader(0), c:leader(2)
     local late = c:hold { to = slow }
