@@ -2,7 +2,7 @@ local Trail, Walk = require "attacks.lib.trail", require "experiment.walk"
 local incidents, lies = require "experiment.incidents", require "experiment.lies"
 local moments, states = require "experiment.moments", require "experiment.states"
 
-local CLUSTERS_MAX = 3 -- for the pairs. Each failure costs a new cluster, and a halt takes long to judge
+local CLUSTERS_MAX = 8 -- for the pairs. Each failure costs a new cluster, and a halt takes long to judge
 local NONE = "none" -- for `only`: the states are staged without a disturbance
 
 ---Raises an error for a word that begins no row's name.

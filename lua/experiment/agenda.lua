@@ -1,7 +1,7 @@
 -- Which cells a run still has to try. It covers either each cell, or each pair of rows that some cell has.
 --
--- States come in the order of their table. Within a state, the cell that covers the most open pairs comes first. A
--- pair that any state can cover only breaks ties, until no other pair is left.
+-- Within a state, the cell that covers the most open pairs comes first. For the pairs, the states take turns: a bug of
+-- any state then shows early, and each experiment meets what another state has left behind.
 
 ---@class experiment.Agenda
 ---@field private is_whole boolean each cell is tried
@@ -17,8 +17,6 @@ Agenda.__index = Agenda
 ---@field pairs table<string, boolean> whether each is covered
 ---@field left? string[] the points of the argument `point` that the run did not get to
 
-local OFFERED_MAX = 48 -- cells of a state that are offered for one slot
-
 ---@param is_whole boolean
 ---@return experiment.Agenda
 function Agenda.new(is_whole)
@@ -31,12 +29,11 @@ function Agenda:add(cell)
   if not self.open[state] then
     self.states[#self.states + 1], self.open[state], self.counts[state] = state, {}, { listed = 0, tried = 0 }
   end
-  table.insert(self.open[state], cell)
+  if self.is_whole or cell.pairs[1] then table.insert(self.open[state], cell) end
   self.counts[state].listed = self.counts[state].listed + 1
   for _, pair in ipairs(cell.pairs) do
     self.is_covered[pair] = self.is_covered[pair] or false
   end
-  if cell.shared_pair then self.is_covered[cell.shared_pair] = self.is_covered[cell.shared_pair] or false end
 end
 
 ---Removes the open cells that pass the test.
@@ -59,24 +56,23 @@ function Agenda:cover(tried)
   for _, pair in ipairs(tried.pairs) do
     self.is_covered[pair] = true
   end
-  if tried.shared_pair then self.is_covered[tried.shared_pair] = true end
 end
 
 ---@private
 ---@param cell experiment.Cell
----@return integer gain 2 for each open pair that it covers, and 1 for a shared one
+---@return integer gain the open pairs that it covers
 function Agenda:rate(cell)
-  local gain = self.is_whole and 2 or 0
+  local gain = 0
   for _, pair in ipairs(cell.pairs) do
-    gain = gain + (self.is_covered[pair] and 0 or 2)
+    gain = gain + (self.is_covered[pair] and 0 or 1)
   end
-  return gain + (self.is_covered[cell.shared_pair or ""] == false and 1 or 0)
+  if self.is_whole then return gain + 1 end
+  return cell.state.is_slow and self.is_covered[cell.pairs[1]] and 0 or gain
 end
 
 ---@param state string
----@param least integer gain
 ---@return experiment.Cell[] cells that are still worth trying, the best first
-function Agenda:list_state(state, least)
+function Agenda:list_state(state)
   local by_gain, list = {}, {}
   for _, cell in ipairs(self.open[state] or {}) do
     local gain = self:rate(cell)
@@ -84,20 +80,25 @@ function Agenda:list_state(state, least)
     table.insert(by_gain[gain], cell)
   end
   for gain, cells in pairs(by_gain) do -- in rising order
-    if gain >= least then list = table.move(list, 1, #list, #cells + 1, cells) end
+    if gain > 0 then list = table.move(list, 1, #list, #cells + 1, cells) end
   end
   return list
 end
 
----@return experiment.Cell[] cells the best ones of each state
-function Agenda:list()
-  local list = {}
-  for least = 2, 1, -1 do
-    for _, state in ipairs(self.states) do
-      local own = self:list_state(state, least)
-      table.move(own, 1, math.min(#own, OFFERED_MAX), #list + 1, list)
+---@param test? fun(cell: experiment.Cell): any
+---@return experiment.Cell[] cells of those that need the same roles, only the best
+function Agenda:list(test)
+  local list, order = {}, table.move(self.states, 1, #self.states, 1, {})
+  if not self.is_whole then
+    table.sort(order, function(a, b) return self.counts[a].tried < self.counts[b].tried end)
+  end
+  for _, state in ipairs(order) do
+    local is_listed = {}
+    for _, cell in ipairs(self:list_state(state)) do
+      if not is_listed[cell.cast] and (not test or test(cell)) then
+        list[#list + 1], is_listed[cell.cast] = cell, true
+      end
     end
-    if list[1] and not (#list == 1 and list[1].state.is_rare and not list[1].step) then break end
   end
   return list
 end

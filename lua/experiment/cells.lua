@@ -21,23 +21,32 @@ local cells = {}
 ---@field name string
 ---@field step? experiment.Step
 ---@field detail? string the one change that the lie makes
+---@field source? "own"|"others"|"any" whose message the disturbance begins with: the traitor's, or a correct replica's
+---@field fails_as_leader? boolean the traitor leads the view that fails, so that no late proposal can save it
+---@field cast string the same for cells that need the same roles, so that a slot suits all of them or none
 ---@field pairs string[] the pairs of rows that it covers
----@field shared_pair? string a further one, which the cells of other states have too
 ---@field misses integer how often its step did not come
 
 local SEPARATOR = ": "
 
+---@param first string
+---@param second string
+---@return string
+local function pair(first, second) return first .. " × " .. second end
+
 ---@param state experiment.StateRow
 ---@return experiment.Cell
-function cells.make_survey(state) return { name = state.name, state = state, pairs = { state.name }, misses = 0 } end
+function cells.make_survey(state) return { name = state.name, state = state, cast = state.name, pairs = { state.name }, misses = 0 } end
 
 ---@param state experiment.StateRow
 ---@param step experiment.Step
 ---@param disturbance string its name
+---@param source "own"|"others"|"any"
 ---@return experiment.Cell
-local function make_cell(state, step, disturbance)
+local function make_cell(state, step, disturbance, source)
   local name = table.concat({ state.name, step.name, disturbance }, SEPARATOR)
-  return { name = name, state = state, step = step, pairs = {}, misses = 0 }
+  local cast = table.concat({ state.name, step.name, source }, SEPARATOR)
+  return { name = name, state = state, step = step, source = source, cast = cast, pairs = {}, misses = 0 }
 end
 
 ---@param step experiment.Step
@@ -49,11 +58,19 @@ local function name_step(step) return ("%s (%s)"):format(step.name, step.situati
 ---@param incident experiment.Incident
 ---@return experiment.Cell
 local function make_incident(state, step, incident)
-  local cell, family = make_cell(state, step, incident.name), incident.restarts and "a restart" or "a cut"
+  local cell = make_cell(state, step, incident.name, incident.source or "others")
   cell.incident = incident
-  local moment = messages.IS_STATEMENT[step.kind] and name_step(step) or "a message to catch up with"
-  cell.pairs = { state.name .. " × " .. family, moment .. " × " .. family }
-  cell.shared_pair = incident.name .. " × " .. step.situation
+  cell.pairs = { pair(state.name, incident.family) }
+  if step.situation == "catching up" or step.situation == "start" then
+    table.insert(cell.pairs, pair("catching up", incident.name))
+  elseif steps.is_usual(step) or steps.ends_view(step) and state.name ~= "lost" then
+    table.insert(cell.pairs, pair(name_step(step), incident.restarts and "a restart" or "a fault of links"))
+  else
+    table.insert(cell.pairs, pair(name_step(step), incident.name))
+  end
+  if state.name == "lost" and steps.ends_view(step) and cell.source ~= "own" then
+    cell.fails_as_leader, cell.cast = true, cell.cast .. " after its own view"
+  end
   return cell
 end
 
@@ -65,7 +82,7 @@ local function needs_own_cell(step)
 end
 
 ---A lie in each step covers the pairs of the tables. One in a single step covers what that may miss: the fields of a
----message that only some replicas send, and each change of a block.
+---message that only some replicas send, each certificate, the leader's other value, and each change of a block.
 ---@param state experiment.StateRow
 ---@param step experiment.Step
 ---@param lie experiment.Lie
@@ -74,16 +91,19 @@ end
 ---@return experiment.Cell
 local function make_lie(state, step, lie, moment, detail)
   local disturbance = lie.name .. (detail and " " .. detail.name or "")
-  local cell = make_cell(state, step, disturbance .. SEPARATOR .. moment.name)
+  local cell = make_cell(state, step, disturbance .. SEPARATOR .. moment.name, moment.replaces and "own" or lie.source)
   local is_first = moment == moments[1]
   cell.lie, cell.moment, cell.detail = lie, moment, detail and detail.name
   if step.name == steps.EACH then
-    cell.pairs = { state.name .. " × " .. lie.name, state.name .. " × " .. moment.name }
-    cell.shared_pair = lie.name .. " × " .. moment.name
+    local is_left_out = state.is_slow and lie ~= lies[1]
+    cell.pairs = is_left_out and {} or { pair(state.name, lie.name), pair(lie.name, moment.name) }
+    if not state.is_slow and not moment.restarts then table.insert(cell.pairs, pair(state.name, moment.name)) end
   elseif detail then
-    cell.pairs = { state.name .. " × " .. lie.name, is_first and detail.is_brief and disturbance or nil }
-  elseif lie == lies[1] and is_first and needs_own_cell(step) then
-    cell.pairs = { name_step(step) .. " × " .. lie.name }
+    cell.pairs = { is_first and detail.is_brief and state.name == "steady" and disturbance or nil }
+  elseif lie == lies[1] and is_first and needs_own_cell(step) or lie.needs_quorum and moment.replaces then
+    cell.pairs = { pair(name_step(step), lie.name) }
+  elseif lie.name == "value" and step.kind == "propose" and moment.replaces and step.situation == "view change" then
+    cell.pairs = { pair(state.name, "the leader's other value") }
   end
   return cell
 end
@@ -94,8 +114,9 @@ end
 ---@return boolean
 local function can_combine(step, lie, moment)
   if moment.replaces and lie.source == "others" or moment.distance and lie.name == "replay" then return false end
-  if step.name == steps.EACH then return not lie.list_details end
-  if lie.kinds and not lie.kinds[step.kind] then return false end
+  if step.name == steps.EACH then return not lie.list_details and not lie.needs_quorum end
+  if lie.kinds and not lie.kinds[step.kind] or lie.needs_quorum and not step.has_quorum then return false end
+  if lie.needs_quorum and moment.distance then return false end
   if steps.is_lost(step) then return moment.distance == 1 and not lie.list_details end
   return not moment.distance or messages.IS_STATEMENT[step.kind] == true
 end

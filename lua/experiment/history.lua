@@ -55,4 +55,8 @@ function History:can_copy(m)
   return self.has_signed_votes or #m.statements == 1 and m.kind ~= "certificate" and m.kind ~= "new_view"
 end
 
+---@param m turncoat.Message
+---@return boolean has it carries a certificate, and a replica can verify votes
+function History:has_signed_quorum(m) return self.has_signed_votes and m:certificates()[1] ~= nil end
+
 return History

@@ -9,10 +9,11 @@ local BATCH = 40 -- variants that are sent for one genuine message
 -- One call of the script can change only so many bytes. Signing a carried statement again counts as some of them.
 local BATCH_BYTES, STATEMENT_BYTES = 600000, 1000
 local BLOCK_DETAILS_MAX = 400
+local QUORUMS_MAX = 12 -- false certificates for one genuine message
 local DIGEST_BYTES_MIN = 32
 local OTHER_VALUE = ("5a"):rep(32)
 -- The variants of a block's fields, the most telling first. Those up to BRIEF are tried in each commit's gate.
-local BLOCK_VARIANTS = { "far", "wrong", "empty", "doubled", "zero", "negative", "large", "grown" }
+local BLOCK_VARIANTS = { "far", "wrong", "empty", "doubled", "zero", "negative", "large", "grown", "earlier" }
 local BRIEF = #BLOCK_VARIANTS
 for _, variant in ipairs { "+1", "-1", "shortened", "repeated", "true", "false", "absent" } do
   table.insert(BLOCK_VARIANTS, variant)
@@ -27,9 +28,25 @@ end
 ---@field text string what the traitor sends
 ---@field source "own"|"others"|"any" whose genuine message it begins with
 ---@field kinds? table<string, boolean> of that message; nil: any
+---@field needs_quorum? boolean that message must carry a certificate
+---@field taint? fun(stage: experiment.Stage, m: turncoat.Message): turncoat.Message[] as `make`, for a vote that helps to
+---  bring the state about
 ---@field make fun(stage: experiment.Stage, m: turncoat.Message): turncoat.Message[] the lies for the receiver of `m`
 ---@field list_details? fun(stage: experiment.Stage, m: turncoat.Message): experiment.Detail[] for a row that makes one
 ---  change in each experiment. It gets the traitor's own message, and may wait
+
+---@param m turncoat.Message
+---@param lie turncoat.Message
+---@return boolean is_same it is still a statement of the same type and replica for the same slot
+local function is_for_same_slot(m, lie)
+  if not lie.decoded or lie.type ~= m.type or get_author(lie) ~= get_author(m) then return false end
+  return messages.get(lie, "view") == messages.get(m, "view")
+    and messages.get(lie, "sequence") == messages.get(m, "sequence")
+end
+
+---@param m turncoat.Message
+---@return integer count how often one call of the script may change it
+local function count_affordable(m) return 1 + BATCH_BYTES // (m.size + STATEMENT_BYTES * #m.statements) end
 
 -- ---- one field ----
 
@@ -74,34 +91,118 @@ end
 ---variants sent three times, or once if they are many.
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
+---@param series string under which the stage counts them
 ---@return turncoat.Message[]
-local function make_variants(stage, m)
-  if stage.cell.detail then return make_variant(stage, m, stage.cell.detail) end
+local function draw_variants(stage, m, series)
   local menu, keys, lies = list_variants(stage, m), {}, {}
   for key in pairs(menu.changes) do
     keys[#keys + 1] = key
   end
-  local count = math.min(#keys, BATCH, 1 + BATCH_BYTES // (m.size + STATEMENT_BYTES * #m.statements))
-  local sent = stage.variant_counts[m.type] or 0
+  local count = math.min(#keys, BATCH, count_affordable(m))
+  local sent = stage.variant_counts[series] or 0
   if sent >= math.max(#keys, 3 * count) then return lies end
   local first = count < #keys and sent or stage.c:random(stage.cell.name .. sent, #keys)
-  stage.variant_counts[m.type] = sent + count
+  stage.variant_counts[series] = sent + count
   for at = first, first + count - 1 do
     lies[#lies + 1] = build_variant(stage, menu, keys[at % #keys + 1])
   end
   return lies
 end
 
--- ---- a whole block ----
-
----@param m turncoat.Message a proposal
----@param lie turncoat.Message
----@return boolean is_same it is still a proposal of the same leader for the same slot
-local function is_for_same_slot(m, lie)
-  if not lie.decoded or lie.type ~= m.type or get_author(lie) ~= get_author(m) then return false end
-  return messages.get(lie, "view") == messages.get(m, "view")
-    and messages.get(lie, "sequence") == messages.get(m, "sequence")
+---@param stage experiment.Stage
+---@param m turncoat.Message
+---@return turncoat.Message[]
+local function make_variants(stage, m)
+  local detail = stage.cell.detail
+  return detail and make_variant(stage, m, detail) or draw_variants(stage, m, m.type)
 end
+
+---The variants that still say the same. A receiver that counts one puts it into a certificate, which other replicas
+---may refuse in the view change or when they catch up.
+---@param stage experiment.Stage
+---@param m turncoat.Message a vote
+---@return turncoat.Message[]
+local function make_tainted_votes(stage, m)
+  local lies = {}
+  for _, lie in ipairs(stage.cell.detail and {} or draw_variants(stage, m, "tainted " .. m.type)) do
+    if is_for_same_slot(m, lie) and messages.get(lie, "value") == messages.get(m, "value") then
+      lies[#lies + 1] = lie
+    end
+  end
+  return lies
+end
+
+-- ---- a certificate of one signer ----
+
+---@param menu experiment.Menu
+---@param list experiment.Part
+---@return turncoat.Message? m in which each element is a copy of the chosen one, which is the traitor's if it has one
+local function repeat_own_entry(menu, list)
+  ---@type turncoat.Message?
+  local m = menu.genuine
+  for at = 1, list.size do
+    local how = { like = menu.genuine, path = ("%s[%d]"):format(list.path, list.chosen) }
+    if m and at ~= list.chosen then m = try(m.alter, m, ("%s[%d]"):format(list.path, at), how) end
+  end
+  return m
+end
+
+---@param menu experiment.Menu
+---@param list experiment.Part
+---@param copies turncoat.Message from repeat_own_entry
+---@param inner string the path of a field inside an element
+---@return turncoat.Message? m in which that field is as in the genuine elements; nil if they all have the same
+local function restore_field(menu, list, copies, inner)
+  local m = copies
+  for at = 1, list.size do
+    m = at ~= list.chosen and try(m.alter, m, ("%s[%d].%s"):format(list.path, at, inner), { like = menu.genuine }) or m
+  end
+  return m ~= copies and m or nil
+end
+
+---@param c turncoat.Context
+---@param m turncoat.Message
+---@return boolean lacks one of its certificates has too few signers, or a statement in it does not verify
+local function lacks_quorum(c, m)
+  for _, found in ipairs(m:certificates()) do
+    local is_read, is_quorum = pcall(c.is_quorum, c, found.signers)
+    if is_read and not is_quorum then return true end
+  end
+  for _, statement in ipairs(m.statements) do
+    if statement.kind ~= "certificate" and statement:has "signer" and not statement:verify() then return true end
+  end
+  return false
+end
+
+---The traitor fills a list of signed statements with its own. The copies differ in one field, such as a name or a time,
+---by which a receiver might tell signers apart.
+---@param stage experiment.Stage
+---@param m turncoat.Message
+---@return turncoat.Message[]
+local function make_own_quorums(stage, m)
+  local lies = {}
+  if not stage.history:has_signed_quorum(m) or stage.lie_count >= 3 * QUORUMS_MAX then return lies end
+  local menu, room = list_variants(stage, m), count_affordable(m)
+  for name, list in pairs(menu.fields) do
+    local is_quorum = list.type == "list" and list.has_fields and list.size > 1 and list.size <= stage.c.n
+    local copies = is_quorum and room >= list.size and repeat_own_entry(menu, list) or nil
+    lies[#lies + 1], room = copies, room - (is_quorum and list.size or 0)
+    for field, part in pairs(copies and menu.fields or {}) do
+      local inner = field:sub(1, #name + 3) == name .. "[]." and field:sub(#name + 4)
+      local is_leaf = inner and not part.has_fields and not inner:find "[%[*]" and not names.is_signature(inner)
+      if copies and inner and is_leaf and room >= list.size and #lies < QUORUMS_MAX then
+        lies[#lies + 1], room = restore_field(menu, list, copies, inner), room - list.size
+      end
+    end
+  end
+  local short = {} -- a harmless one might be taken first
+  for _, lie in ipairs(lies) do
+    short[#short + 1] = lie.decoded and lie.type == m.type and lacks_quorum(stage.c, lie) and lie or nil
+  end
+  return short
+end
+
+-- ---- a whole block ----
 
 ---@param stage experiment.Stage
 ---@param m turncoat.Message a proposal
@@ -213,7 +314,7 @@ end
 
 ---@type experiment.Lie[]
 local lies = {
-  { name = "field", text = "each variant of each field", source = "own", make = make_variants },
+  { name = "field", text = "each variant of each field", source = "own", make = make_variants, taint = make_tainted_votes },
   {
     name = "block",
     text = "a block with one changed field and its digests renewed, for all replicas",
@@ -235,6 +336,13 @@ local lies = {
     source = "others",
     kinds = { propose = true, new_view = true, vote = true, view_change = true },
     make = make_other_signer,
+  },
+  {
+    name = "quorum",
+    text = "a certificate whose statements are all its own",
+    source = "own",
+    needs_quorum = true,
+    make = make_own_quorums,
   },
   { name = "replay", text = "a second copy of a message, and an earlier one", source = "any", make = make_replays },
 }

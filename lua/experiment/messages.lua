@@ -18,6 +18,10 @@ function messages.get(m, name) return m:has(name) and m[name] or nil end
 ---@return turncoat.Node
 function messages.get_author(m) return messages.get(m, "signer") or m.from end
 
+---@param m turncoat.Message
+---@return boolean is_help it may bring its receiver closer to a decision, unlike a heartbeat or a handshake
+function messages.is_help(m) return messages.IS_STATEMENT[m.kind] or m.kind == "sync" end
+
 ---Calls a function that makes a message. A key that is not held, or a field that a function computes, is a reason here
 ---and no error. A mistake of the script stays an error.
 ---@param make function

@@ -7,6 +7,7 @@ local messages = require "experiment.messages"
 ---@field deliver fun(stage: experiment.Stage, m: turncoat.Message, lies: turncoat.Message[]): turncoat.Verdict?
 ---@field replaces? boolean the genuine message does not arrive, so it must be the traitor's
 ---@field distance? integer the lies are moved by so many views, sequence numbers and epochs, each by itself
+---@field restarts? boolean
 
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
@@ -57,6 +58,20 @@ local function send_after_restart(stage, m, lies)
   stage:after(seconds - c.view_timeout / 50, function() stage:send(lies, to) end)
 end
 
+---A replica may log a message before it checks it, and fail when it reads that log.
+---@param stage experiment.Stage
+---@param m turncoat.Message
+---@param lies turncoat.Message[]
+---@return turncoat.Verdict?
+local function send_before_restart(stage, m, lies)
+  local c, to = stage.c, m.to
+  if not stage.has_restarted and to == stage.subject then
+    stage.has_restarted = true
+    stage:after(2 * c.latency + c.view_timeout / 100, function() stage:restart(to) end)
+  end
+  return send_before(stage, m, lies)
+end
+
 ---@type experiment.Moment[]
 local moments = {
   { name = "before", text = "just before the genuine message", deliver = send_before },
@@ -64,7 +79,8 @@ local moments = {
   { name = "after", text = "just after the genuine message", deliver = send_after },
   { name = "early", text = "for the next view, sequence number and epoch", deliver = send_ahead, distance = 1 },
   { name = "late", text = "for the previous view, sequence number and epoch", deliver = send_ahead, distance = -1 },
-  { name = "restart", text = "after its receiver has restarted", deliver = send_after_restart },
+  { name = "restart", text = "after its receiver has restarted", deliver = send_after_restart, restarts = true },
+  { name = "restart-next", text = "just before its receiver restarts", deliver = send_before_restart, restarts = true },
 }
 
 return moments

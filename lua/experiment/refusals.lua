@@ -28,7 +28,8 @@ end
 function Refusals:note_offer(m)
   local c, state = self.state.c, self.state
   local is_timely = c.now < self.entered_at + c.view_timeout / 4
-  local conflicts = m.to == state.holder and m.value ~= state.slot.value
+  local plan = state.plans[1]
+  local conflicts = (plan.prepares or {})[m.to] and m.value ~= state.slot.value or m.to == plan.decider
   if is_timely and not conflicts and not self.has_answered[m.to] then
     self.offered_at[m.to] = self.offered_at[m.to] or c.now + c.latency
   end

@@ -32,11 +32,12 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field source_count integer the genuine messages of the cell's step so far
 ---@field lie_count integer
 ---@field variant_counts table<string, integer> by type: how many variants were sent
----@field has_restarted? boolean for the moment "restart"
+---@field has_restarted? boolean for the moments with a restart
 ---@field private rules experiment.Rule[]
 ---@field private busy_until number when the last timer of the disturbance expires
 ---@field private silent_from? number from then on the traitor sends no step, until the next decision
----@field private began number
+---@field private is_last_word? fun(m: turncoat.Message): any the traitor's messages that still pass
+---@field private front number Stage:find_settled when the state was reached, or the disturbance last acted
 ---@field private restarted_at? number when a replica was last restarted
 ---@field private first_front number the highest decision when the stage began
 ---@field private crashes integer of the correct replicas, until then
@@ -50,6 +51,7 @@ local NEXT =
 local LATE = "late messages" -- under a name that begins so, a hold does not count as a loss
 local PAUSE = 0.0001 -- seconds that end a call of the script
 local DECISIONS = 2 -- after which a view that was to fail is known to have succeeded
+local PIPELINE_MAX = 3 -- slots that may be proposed and not yet decided
 local HALT_BOUNDS = 8 -- for which a halt goes on under the lies. The oracles' bound grows with the replicas' timers
 local PLACES = { "view", "sequence", "epoch" }
 
@@ -76,9 +78,19 @@ function Stage.new(cell, state, history, traitor)
   local subject = state.lagging or state.holder
   self.subject = subject ~= traitor and subject or correct[c:random(cell.name, #correct)]
   self.phase, self.source_count, self.lie_count, self.rules, self.busy_until = "staging", 0, 0, {}, c.now
-  self.variant_counts, self.began = {}, c.now
+  self.variant_counts = {}
   self.first_front, self.crashes = states.find_front(c), count_crashes(c, traitor)
+  self.front = self.first_front
   return self
+end
+
+---Where slots overlap, the earlier ones are decided whatever happens now.
+---@private
+---@return number sequence the highest decision that would show nothing
+function Stage:find_settled()
+  local front = states.find_front(self.c)
+  local proposed = self.history.proposal and messages.get(self.history.proposal, "sequence") or front
+  return math.max(front, math.min(proposed - 1, front + PIPELINE_MAX))
 end
 
 ---@private
@@ -86,6 +98,7 @@ end
 function Stage:enter(phase)
   assert(NEXT[self.phase][phase], "a stage cannot go from " .. self.phase .. " to " .. phase)
   self.phase = phase
+  if phase == "reached" then self.front = self:find_settled() end
 end
 
 -- ---- what disturbances do ----
@@ -103,10 +116,10 @@ end
 ---@param seconds number
 ---@param act fun()
 function Stage:after(seconds, act)
-  if self.source_count <= 1 or self.phase ~= "recovering" then
-    self.busy_until = math.max(self.busy_until, self.c.now + seconds)
-  end
+  local is_awaited = self.source_count <= 1 or self.phase ~= "recovering"
+  if is_awaited then self.busy_until = math.max(self.busy_until, self.c.now + seconds + 2 * PAUSE) end
   self.c:after(math.max(seconds, PAUSE), function()
+    if is_awaited then self.front = self:find_settled() end
     if self.phase ~= "over" then act() end
   end)
 end
@@ -143,8 +156,15 @@ end
 
 ---Makes the cluster depend on every correct replica, so that none can just fetch the decision.
 ---@param seconds number until the silence begins
-function Stage:silence_traitor(seconds)
-  if self.traitor then self.silent_from = self.c.now + seconds end
+---@param is_last_word? fun(m: turncoat.Message): any the messages that still pass
+function Stage:silence_traitor(seconds, is_last_word)
+  self.silent_from, self.is_last_word, self.front = self.c.now + seconds, is_last_word, self:find_settled()
+end
+
+---The same after connections were reset, unless a replica may never get again what it has missed there.
+---@param seconds number
+function Stage:press_after_reset(seconds)
+  if self.c.retransmits or self.c.tracks_peers then self:silence_traitor(seconds) end
 end
 
 ---@return turncoat.Verdict verdict for a correct replica's message that a lie is to overtake
@@ -202,6 +222,15 @@ function Stage:tell_lies(m)
   return cell.moment.deliver(self, m, lies)
 end
 
+---@private
+---@param m turncoat.Message that is delivered while the state comes about
+function Stage:taint_vote(m)
+  local cell = self.cell
+  if not (cell.lie and cell.lie.taint and cell.step.name == steps.EACH) or m.size > Stage.SOURCE_BYTES_MAX then return end
+  local is_own = m.kind == "vote" and m.from == self.traitor and messages.get_author(m) == m.from
+  if is_own and not self.c:is_answer(m) then self:send(cell.lie.taint(self, m), m.to) end
+end
+
 ---A replica that catches up must hear the traitor first, or it would have no use for the lie.
 ---@private
 ---@param m turncoat.Message
@@ -221,7 +250,7 @@ function Stage:must_yield(m)
   if not cell.lie or cell.lie.source ~= "own" or m.from == self.traitor or m.to == self.traitor then return false end
   local is_counted = m.kind == "vote" or m.kind == "view_change"
   local is_step = cell.step.name == steps.EACH or m.type == cell.step.type
-  return is_counted and is_step and self.phase == "reached" and not cell.moment.distance and cell.moment.name ~= "after"
+  return is_counted and is_step and self.phase ~= "recovering" and not cell.moment.distance and cell.moment.name ~= "after"
 end
 
 ---@private
@@ -233,10 +262,10 @@ function Stage:is_silent(node) return node == self.traitor and self.c.now >= (se
 ---@param m turncoat.Message
 ---@return turncoat.Verdict?
 function Stage:apply_rules(m)
+  local is_withheld = self:is_silent(m.from) and messages.is_help(m)
+  if is_withheld and not (self.is_last_word and self.is_last_word(m)) then return drop "the traitor is silent" end
   local rule = self:find_rule(m)
   if rule then return rule.hold_name and hold(rule.hold_name, self.cell.name) or drop(self.cell.name) end
-  local is_help = messages.IS_STATEMENT[m.kind] or m.kind == "sync"
-  if is_help and self:is_silent(m.from) then return drop "the traitor is silent" end
   if self:must_yield(m) then return self:yield() end
 end
 
@@ -250,7 +279,8 @@ function Stage:route(m, step)
   local is_step = step and cell.step and (cell.step.name == step or cell.step.name == steps.EACH and m.kind ~= "other")
   local is_due = is_step and (not is_lost or cell.moment and cell.moment.distance == 1)
   local verdict = is_due and cell.lie and self:tell_lies(m) or nil
-  if is_due and cell.incident and self.source_count == 0 then
+  if self.phase == "staging" and not is_step and not is_lost then self:taint_vote(m) end
+  if is_due and cell.incident and self.source_count == 0 and (m.from == self.traitor) == (cell.source == "own") then
     self.source_count = 1
     cell.incident.begin(self, m)
   end
@@ -296,7 +326,11 @@ function Stage:reach_state()
   local c, state = self.c, self.state
   local lagging = state.restarts and state.lagging
   local seconds = (2 << #state.plans) * (c.view_timeout + c.pace) + (state.missed or 0) * (c.pace + c.view_timeout)
-  local function has_passed() return not state.missed and self:count_decisions() > DECISIONS end
+  local function has_incident() return self.cell.incident ~= nil and self.source_count > 0 end
+  local function has_passed()
+    if has_incident() and c.now >= self.busy_until + c.view_timeout then return true end -- it may prevent the state
+    return not state.missed and self:count_decisions() > DECISIONS
+  end
   if lagging and state.missed > 0 then c:kill(lagging) end
   self:await(function() return self.phase ~= "staging" or has_passed() end, seconds)
   if lagging then self:restart(lagging) end
@@ -308,13 +342,14 @@ function Stage:reach_state()
   end
   self:enter "recovering"
   c:release(LATE)
-  return is_reached
+  return is_reached or has_incident()
 end
 
 ---@private
----@return boolean has_decided the cluster has made one more decision before the oracles could call that a halt
-function Stage:await_decision()
-  local c, front = self.c, states.find_front(self.c)
+---@param front number a decision
+---@return boolean has_decided the cluster has made a later one before the oracles could call that a halt
+function Stage:await_decision(front)
+  local c = self.c
   local patience = c.start_time + c.recovery_bound + 4 * c.pace
   return self:await(function() return states.find_front(c) > front end, HALT_BOUNDS * patience)
 end
@@ -327,12 +362,11 @@ function Stage:recover()
   repeat
     local busy_until = self.busy_until
     self:await(function() return c.now >= busy_until end, busy_until - c.now)
-    local has_decided = self:count_decisions() > 0 and cell.state.name == "steady" and busy_until <= self.began
-    if not has_decided and not self:await_decision() then return false end
+    if not self:await_decision(self.state.lagging and self:find_settled() or self.front) then return false end
     self.silent_from = nil
     if self.lie_count > 0 then
       if cell.moment.replaces and not cell.detail then self:silence_traitor(0) end
-      if not self:await_decision() then return false end
+      if not self:await_decision(self:find_settled()) then return false end
       self.silent_from = nil
     end
     local front = states.find_front(c)

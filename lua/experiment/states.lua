@@ -28,6 +28,7 @@ local states = {}
 ---@field absent? turncoat.Node a replica whose first vote is missing, so that certificates have no spare vote
 ---@field mute? turncoat.Node a replica whose request for the next view is lost
 ---@field deaf? turncoat.Node a replica that does not learn that the view has ended
+---@field decider? turncoat.Node the only replica that gets the last votes. No other replica learns of its decision
 ---@field sees? table<turncoat.Node, experiment.Nodes> where rounds end by votes: the first votes that each one gets
 
 ---@class experiment.Cast wishes for the roles in a state
@@ -230,6 +231,24 @@ local function begin_skipped(c, slot, cast)
   return { plans = { plan, not states.ends_by_votes(c) and { deaf = holder } or nil }, holder = holder }
 end
 
+---Where rounds end by votes, the others get a quorum of last votes only with the absent replica's vote for nothing.
+---@type experiment.Begin
+local function begin_lone_decision(c, slot, cast)
+  local leader = get_leader(c, slot, 1)
+  local candidates = list_others(c, slot, leader, cast.traitor)
+  local decider = spare(c, slot, candidates[#candidates]) -- the slot's leader if possible, which may collect the votes
+  if not decider or shape.of(c).blocks then return nil end
+  local plan = { decider = decider, prepares = {} }
+  if states.ends_by_votes(c) then
+    plan.absent = spare(c, slot, list_others(c, slot, leader, slot.leader, decider, cast.traitor)[1])
+    if not plan.absent then return nil end
+  end
+  for _, node in ipairs(list_others(c, slot, plan.absent)) do
+    plan.prepares[node] = true
+  end
+  return { plans = { plan }, holder = list_others(c, slot, decider, plan.absent, cast.traitor)[1] }
+end
+
 ---@param missed integer
 ---@param restarts? boolean
 ---@return experiment.Begin
@@ -261,9 +280,9 @@ local function begin_border(c, slot, cast) return is_before_border(c, slot) and 
 ---@field text string
 ---@field in_chain? string the text for protocols in which each view has one block
 ---@field begin experiment.Begin
----@field is_drawn? boolean hunts draw it. Their seeds repeat only while these rows stay the same
 ---@field restarts? boolean its states do
 ---@field is_rare? boolean few slots suit it, and in most clusters none
+---@field is_slow? boolean it takes long, so the pairs combine it with few rows
 
 ---@type experiment.StateRow[]
 states.list = {
@@ -273,25 +292,26 @@ states.list = {
     text = "a value was prepared, and the leader changes",
     in_chain = "a block got its votes, and the view times out",
     begin = begin_prepared,
-    is_drawn = true,
   },
-  { name = "lost", text = "a proposal was lost, and the leader changes", begin = begin_lost, is_drawn = true },
+  { name = "lost", text = "a proposal was lost, and the leader changes", begin = begin_lost },
   {
     name = "twice",
     text = "two values were prepared in two views",
     in_chain = "two blocks got their votes, and both views time out",
     begin = begin_twice,
-    is_drawn = true,
+    is_slow = true,
   },
-  { name = "behind", text = "a replica is one decision behind", begin = begin_behind, is_drawn = true },
-  { name = "catch-up", text = "a replica catches up", begin = lag(MISSED), is_drawn = true },
-  { name = "restarted", text = "a replica has just restarted", begin = lag(0, true), restarts = true, is_drawn = true },
+  { name = "behind", text = "a replica is one decision behind", begin = begin_behind },
+  { name = "catch-up", text = "a replica catches up", begin = lag(MISSED) },
+  { name = "restarted", text = "a replica has just restarted", begin = lag(0, true), restarts = true },
   { name = "skipped", text = "a replica that has prepared a value skips to a later view", begin = begin_skipped },
+  { name = "lone-decision", text = "one replica has decided, and the others change their leader", begin = begin_lone_decision },
   {
     name = "away",
     text = "a replica starts far behind, and fetches what it lacks",
     begin = lag(MISSED_AWAY, true),
     restarts = true,
+    is_slow = true,
   },
   { name = "border", text = "a replica misses the end of an epoch", begin = begin_border, is_rare = true },
 }
@@ -397,6 +417,28 @@ local function is_lost_in_round(c, plan, m)
   return m.value ~= NIL and not plan.prepares[m.to] and not plan.sees[m.to][get_author(m)]
 end
 
+---@param c turncoat.Context
+---@param plan experiment.Plan
+---@param m turncoat.Message
+---@return boolean
+local function is_lost_beside_decider(c, plan, m)
+  local phases = shape.of(c).phases
+  if m.kind == "propose" then return m.to == plan.absent end
+  if m.phase ~= phases[#phases] and m.phase ~= "decide" or m.to == plan.decider then return false end
+  return m.kind == "certificate" or not states.ends_by_votes(c) or get_author(m) == plan.decider
+end
+
+---@param state experiment.State
+---@param m turncoat.Message
+---@return boolean may_tell it comes from the only replica that decides, and is no step towards that decision
+local function may_tell_decision(state, m)
+  local plan = state.plans[1]
+  if not plan or m.from ~= plan.decider then return false end
+  if not IS_STEP[m.kind] then return messages.is_help(m) or not state.c.gossips end
+  local views, slots = state:locate(m)
+  return (views or 0) > 0 or (slots or 0) > 0
+end
+
 ---@param state experiment.State
 ---@param plan experiment.Plan
 ---@param m turncoat.Message
@@ -404,6 +446,7 @@ end
 local function is_lost_step(state, plan, m)
   local c = state.c
   local phases = shape.of(c).phases
+  if plan.decider then return is_lost_beside_decider(c, plan, m) end
   if states.ends_by_votes(c) then return is_lost_in_round(c, plan, m) end
   if plan.decides then return m.to == state.lagging and m.phase == phases[#phases] end
   if not plan.prepares or m.to == state.lagging then return true end
@@ -428,7 +471,9 @@ end
 ---@param m turncoat.Message between two replicas
 ---@return boolean
 function State:loses(m)
-  if not m.decoded or self.has_changed then return false end
+  if not m.decoded then return false end
+  if may_tell_decision(self, m) then return true end
+  if self.has_changed then return false end
   local c, kind = self.c, m.kind
   local views, slots = self:locate(m)
   if self.missed then

@@ -13,6 +13,7 @@ local steps = { EACH = "each step" }
 ---@field kind string
 ---@field situation string steps of different states are alike if they have the same type and situation
 ---@field roles experiment.Role[] of its senders, the most usual first
+---@field has_quorum? boolean one of its messages carried a certificate
 
 local EARLIER = "earlier "
 local ROLES = { "backup", "leader", "lagging" }
@@ -54,6 +55,17 @@ local function is_earlier(name) return name:sub(1, #EARLIER) == EARLIER end
 ---@return boolean is_lost it is the proposal of a view that is to fail, which serves only to make early lies of
 function steps.is_lost(step) return is_earlier(step.name) and step.kind == "propose" end
 
+---@param step experiment.Step
+---@return boolean is_usual it is a vote or certificate of the view after a change, and so like one of the normal case
+function steps.is_usual(step)
+  local is_ballot = step.kind == "vote" or step.kind == "certificate"
+  return is_ballot and step.situation == "view change" and not is_earlier(step.name)
+end
+
+---@param step experiment.Step
+---@return boolean ends replicas give up a view with it
+function steps.ends_view(step) return step.kind == "view_change" or step.kind == "vote" and is_earlier(step.name) end
+
 ---@return experiment.Step step that stands for all steps of a state
 function steps.make_each() return { name = steps.EACH, type = "", kind = "", situation = "", roles = {} } end
 
@@ -93,6 +105,7 @@ function steps.note(list, state, m, name)
     step = { name = name, type = m.type, kind = m.kind, situation = situation, roles = {} }
     list[#list + 1] = step
   end
+  step.has_quorum = step.has_quorum or m:certificates()[1] ~= nil
   if m.kind == "propose" or m.kind == "new_view" then role = "leader" end
   for _, known in ipairs(step.roles) do
     if known == role then return end

@@ -8,8 +8,8 @@
 -- At each new proposal it begins the best open cell whose roles suit that slot. The first cell of a state is the state
 -- alone, which shows its steps. If a leader stays and no cell suits it, a lost proposal brings the next one.
 --
--- The walk ends early if the cluster is spent: a replica has not recovered, or the traitor no longer takes part. The
--- trail then tells a gate what is left for a fresh cluster.
+-- The walk ends early if the cluster is spent: a replica has not recovered, the traitor no longer takes part, or the
+-- time of an attack is over. The trail then tells a gate what is left for a fresh cluster.
 local Agenda, History = require "experiment.agenda", require "experiment.history"
 local Refusals, Stage = require "experiment.refusals", require "experiment.stage"
 local cells, lies, messages = require "experiment.cells", require "experiment.lies", require "experiment.messages"
@@ -51,6 +51,7 @@ Walk.__index = Walk
 local MISSES_MAX = 2 -- tries of a step that does not come, unless its senders have more roles
 local RARE_SLOTS = 64 -- that pass until a rare state which has come once is given up
 local ABSENCE_SLOTS = 8 -- for which the traitor may be no member, since the members of some chains take turns
+local SECONDS_MAX = 3000 -- after which no experiment begins, since c:prolong adds at most an hour
 local FILLER = cells.make_survey(assert(states.find "lost"))
 
 ---@param c turncoat.Context
@@ -66,9 +67,9 @@ end
 ---@param cell experiment.Cell
 ---@return boolean
 function Walk:is_possible(cell)
-  local restarts = cell.incident and cell.incident.restarts or cell.moment and cell.moment.name == "restart"
+  local restarts = cell.incident and cell.incident.restarts or cell.moment and cell.moment.restarts
   if (restarts or cell.state.restarts) and not self.c:can "restart" then return false end
-  return self.traitor ~= nil or not cell.lie
+  return self.traitor ~= nil or not cell.lie and cell.source ~= "own"
 end
 
 ---@param c turncoat.Context
@@ -110,7 +111,7 @@ end
 ---@return experiment.Role? role that the traitor needs
 function Walk:get_role(cell)
   if not cell.step then return cell.state.name == "steady" and self.traitor and cell.misses == 0 and "leader" or nil end
-  if not cell.lie or cell.lie.source ~= "own" and not cell.moment.replaces then return nil end
+  if cell.source ~= "own" then return nil end
   return cell.step.roles[cell.misses % math.max(#cell.step.roles, 1) + 1]
 end
 
@@ -120,6 +121,7 @@ end
 ---@return experiment.State? state nil if the roles of this slot do not suit the cell
 function Walk:begin_state(cell, slot)
   local c, traitor, step, role = self.c, self.traitor, cell.step, self:get_role(cell)
+  if cell.fails_as_leader and traitor and slot.leader ~= traitor then return nil end
   local reports = step ~= nil and step.kind == "view_change"
   local tells = cell.lie ~= nil and cell.lie.source == "own" and (reports or cell.step.name == steps.EACH)
   local stars = role == "lagging" or tells and cell.state.name == "prepared" and shape.has_kind(c, "view_change")
@@ -130,7 +132,7 @@ function Walk:begin_state(cell, slot)
   local actual = steps.get_role(state, step and step.name or "", traitor)
   if role then return actual == role and state or nil end
   if actual == "lagging" then return nil end
-  local is_others = cell.lie and cell.lie.source == "others" and assert(step).roles[1] ~= "backup"
+  local is_others = cell.source == "others" and assert(step).roles[1] ~= "backup"
   return not (is_others and actual == "leader") and state or nil
 end
 
@@ -215,12 +217,33 @@ function Walk:await_stage(offered)
   return self.stage
 end
 
+---The states alone find most for their time. Then come the cells that few slots suit.
+---@private
+---@param cell experiment.Cell
+---@return integer
+function Walk:rank(cell)
+  if not cell.step then return self.options.is_whole and 3 or 1 end
+  return (cell.fails_as_leader or self:get_role(cell) == "leader") and 2 or 3
+end
+
+---Some programs ban a traitor for most of its lies, and each ban costs a cluster. Once a cluster was spent, the lies
+---therefore come last.
+---@private
+---@return experiment.Cell[]
+function Walk:list_offers()
+  local function is_harmless(cell) return not cell.lie and not cell.state.is_rare end
+  local offered = self.trail.is_continued and self.agenda:list(is_harmless) or {}
+  if not offered[1] then offered = self.agenda:list() end
+  if offered[1].name == "steady" then return { offered[1] } end -- it lists the blocks
+  table.sort(offered, function(a, b) return self:rank(a) < self:rank(b) end)
+  return offered
+end
+
 ---Finds a slot for one of the open cells. Leaders that stay are replaced until each replica has led.
 ---@private
 ---@return experiment.Stage? stage nil if no slot suits
 function Walk:find_stage()
-  local offered, needs_roles = self.agenda:list(), false
-  if not offered[1].step and offered[1].state.name == "steady" then offered = { offered[1] } end -- it lists the blocks
+  local offered, needs_roles = self:list_offers(), false
   for _, cell in ipairs(offered) do
     needs_roles = needs_roles or not cell.state.is_rare
   end
@@ -236,11 +259,11 @@ function Walk:find_stage()
   end
   local is_offered = {}
   for _, cell in ipairs(self.is_spent and {} or offered) do
-    is_offered[cell] = cell.step ~= nil or self:get_role(cell) == nil -- else the traitor need not lead next time
+    is_offered[cell.cast] = cell.step ~= nil or self:get_role(cell) == nil -- else the traitor need not lead next time
     cell.misses = cell.misses + 1
   end
-  self.agenda:remove(function(cell) return is_offered[cell] and not cell.step and cell.state.is_rare end, true)
-  self.agenda:remove(function(cell) return is_offered[cell] end)
+  self.agenda:remove(function(cell) return is_offered[cell.cast] and not cell.step and cell.state.is_rare end, true)
+  self.agenda:remove(function(cell) return is_offered[cell.cast] end)
 end
 
 ---@private
@@ -301,7 +324,7 @@ function Walk:take_outcome(stage, outcome)
   if outcome == "missed" or outcome == "void" then self.trail:set_passed(cell.name, false) end
   if outcome == "missed" then
     cell.misses = cell.misses + 1
-    if cell.misses < math.max(MISSES_MAX, cell.lie and #cell.step.roles or 0) then return end
+    if cell.misses < math.max(MISSES_MAX, cell.source == "own" and #cell.step.roles or 0) then return end
   end
   -- What keeps one cell from its step or its lie does the same to its like.
   local role = self:get_role(cell)
@@ -350,7 +373,12 @@ end
 function Walk:run()
   local c = self.c
   c:intercept(function(_, m) return self:route(m) end)
+  local ends = c.now + SECONDS_MAX
   while self.agenda:list()[1] and not self.is_spent do
+    if c.now > ends then
+      self.latest = nil -- it has not spent the cluster
+      break
+    end
     local stage = self:find_stage()
     local outcome = stage and stage:play()
     if stage and outcome then
@@ -378,7 +406,7 @@ function Walk:report()
   local left, last = {}, self.latest
   if last and last.step then self.trail:set_passed(name_failure(last), true) end
   for _, state in ipairs(states.list) do
-    local open = self.agenda:list_state(state.name, 2)
+    local open = self.agenda:list_state(state.name)
     for _, cell in ipairs(open) do
       if cell ~= last or not self.trail.is_aimed then left[#left + 1] = cell.name end
     end

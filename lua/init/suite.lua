@@ -8,6 +8,7 @@ local suite = {}
 local REASONS = {
   disk = "no replica was seen to store data",
   catch_up = "a replica that had missed decisions was not seen to catch up",
+  lying_peer = "it needs a `sync` in `says`, and messages that can be changed",
   upgrade = "it needs `upgrade` in the cluster file",
   sides = "it needs `beside` in the cluster file",
   names = "it needs a host name in each replica's `address`",
@@ -40,9 +41,8 @@ local function write_entry(name, args)
   return args[1] and ("{ %s, args = { %s } }"):format(code.quote(name), table.concat(args, ", ")) or code.quote(name)
 end
 
--- The states that a commit's gate leaves out take the longest.
 function EXPERIMENTS.entry(has, kind)
-  local without = kind.is_nightly and {} or { "twice", "away" }
+  local without = {}
   if not has.disk then table.insert(without, "restart") end
   if not has.catch_up then table.move({ "behind", "catch-up", "border", "restart" }, 1, 4, #without + 1, without) end
   if not (has.disk and has.catch_up) then table.insert(without, "away") end
@@ -58,6 +58,14 @@ function ODD_REPLICA.entry(has)
   return write_entry("odd-replica", args)
 end
 
+-- The first peer of a joining replica offers more than it has, or serves false blocks or a false snapshot.
+local function write_late_join(has, kind)
+  local traitors = kind.is_nightly and { "none", "boast", "falsify", "withhold" } or { "boast", "falsify" }
+  local args = { has.lying_peer and "traitor = " .. code.list(traitors) or nil }
+  if has.snapshot or has.state_sync and kind.is_nightly then table.insert(args, "snapshot = { false, true }") end
+  return write_entry("late-join", args)
+end
+
 -- With 3f + 3 replicas, two sets of 2f + 1 need not share a correct one.
 local function resize(case)
   table.insert(case, "size")
@@ -68,17 +76,21 @@ end
 -- Comments, and cases with what they need. Those that find most for their CPU come first. `tests` is for the sentence
 -- on the terminal. A case is replaced by its `better` form if that can run. One that `stands_in` for the experiments is
 -- for nights if those can run. A live suite keeps the cases that need virtual time, so that its gate lists them as not
--- tested.
+-- tested. A case with `is_nightly` is only for that kind of suite.
 local ATTACKS = {
   { "correct" },
   ODD_REPLICA,
   { "equivocate-half", "roles", "changes", "second", tests = "traitors" },
   resize { "correct" },
+  resize { "equivocate-half", "roles", "changes", "second" },
+  "",
+  "-- Conformance tests: the scenarios by which the protocol's paper argues safety and liveness.",
+}
+local LATER_CASES = {
   "",
   "-- Lies, cuts and restarts at each step of the protocol. 'turncoat help experiments' explains them.",
   EXPERIMENTS,
   "",
-  resize { "equivocate-half", "roles", "changes", "second" },
   { "silent-leader", "roles", "wide_load" },
   { "partition-and-heal", tests = "partitions" },
   { "reorder-and-duplicate", "roles", is_nightly = true },
@@ -87,17 +99,14 @@ local ATTACKS = {
   { "twins", "decisions", "punishes", tests = "twins" },
   { "one-field", "fields", "changes", tests = "changed fields", stands_in = true },
   "",
-  "-- Conformance tests: the scenarios by which the protocol's paper argues safety and liveness.",
-}
-local LATER_CASES = {
-  "",
   "-- Incidents of operation. 'turncoat help operations' explains them.",
   { "power-loss", "disk", "roles", "changes", "second" },
   { "lost-fsync", "disk", "roles", "changes", "second", is_nightly = true },
   { "blackout", "disk", "decisions", tests = "lost power", is_virtual = true },
   { "crash-points", "disk", "decisions" },
   { "damaged-disk", "disk", "catch_up", is_nightly = true, entry = DAMAGED_DISK },
-  { "late-join", "catch_up", is_nightly = true },
+  { "late-join", "catch_up", is_nightly = true, entry = write_late_join },
+  { "late-join", "catch_up", "spare", "lying_peer", is_nightly = false, entry = write_late_join },
   { "rolling-upgrade", "upgrade", "decisions", is_nightly = true },
   { "mixed-versions", "upgrade", "roles", is_nightly = true },
   { "planned-upgrade", "upgrade", "decisions", is_nightly = true },
@@ -168,6 +177,7 @@ local function list_abilities(setup, model)
   local lacks_signing = not report.signs and lists.find(model.votes or {}, "signature")
   local lacks_encoder = (stated.decode and not stated.encode)
     or (type(stated.frame) == "table" and stated.frame.open and not stated.frame.close)
+  local can_change = not lacks_signing and not model.lacks_keys and not lacks_encoder
   return {
     virtual = setup.world == "virtual",
     disk = setup.stores_data,
@@ -182,7 +192,9 @@ local function list_abilities(setup, model)
     requests = cluster.has_load and kinds.request,
     decisions = model.stock or model.decided,
     fields = model.stock or (model.decoded_count or 0) > 0 or facts.has_roles(setup.facts),
-    changes = not lacks_signing and not model.lacks_keys and not lacks_encoder,
+    changes = can_change,
+    lying_peer = can_change and kinds.sync,
+    state_sync = model.stock and model.stock.name == "cometbft",
     roles = kinds.propose,
     spare = model.n >= 4,
     punishes = not (model.stock and table.concat(cluster[1].command):find("kvstore")),
@@ -245,7 +257,7 @@ function suite.write(kind, template, setup, model, tests)
   end
   local lines = lists.map(lists.join { ATTACKS, tests, LATER_CASES }, function(case)
     if type(case) == "string" then return case == "" and "\n" or "    " .. case .. "\n" end
-    if case.is_nightly and not kind.is_nightly then return "" end
+    if case.is_nightly == not kind.is_nightly then return "" end
     if case.better and not find_lack(case.better, has) then case = case.better end
     local is_replaced = case.stands_in and not kind.is_nightly and not find_lack(EXPERIMENTS, has)
     local reason = case.reason or REASONS[is_replaced and "replaced" or find_lack(case, has)]
