@@ -17,7 +17,7 @@ local scene = {
 
 for _, row in ipairs(states.list) do
   if row.name ~= "steady" then table.insert(scene.words, row.name) end
-  if row.is_drawn then table.insert(scene.drawn, row.name) end
+  if row.name ~= "steady" and not row.is_rare then table.insert(scene.drawn, row.name) end
 end
 
 function scene.can(c)

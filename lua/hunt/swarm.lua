@@ -324,6 +324,14 @@ for _, names in ipairs { benign, lying } do
     table.insert(SHAPES, { "dealt", weight = 0, table.unpack(names, first, math.min(first + DEALT - 1, #names)) })
   end
 end
+-- A state without a shape above gets one run of each hunt.
+local has_shape = {}
+for _, shape in ipairs(SHAPES) do
+  if shape[1] == "restart_in_scene" then has_shape[shape[2]] = true end
+end
+for _, name in ipairs(Draft.kinds.scene.drawn) do
+  if not has_shape[name] then table.insert(SHAPES, { "restart_in_scene", name, weight = 0 }) end
+end
 
 local function add_shape(d, shape)
   forms[shape[1]](d, table.unpack(shape, 2))
