@@ -26,8 +26,9 @@ pub fn members() -> Set<PublicKey> {
     KEYS.iter().map(|k| k.public_key()).try_collect().unwrap()
 }
 
-pub fn transport(id: usize) -> SakeCups<PrivateKey, ChaCha20Poly1305> {
-    let (synchrony_bound, max_handshake_age) = (Duration::from_secs(5), Duration::from_secs(10));
+/// It refuses the handshake of a peer whose clock is more than `synchrony_bound` ahead, or twice as much behind.
+pub fn transport(id: usize, synchrony_bound: Duration) -> SakeCups<PrivateKey, ChaCha20Poly1305> {
+    let max_handshake_age = 2 * synchrony_bound;
     cups::Cups::new(
         sake::Sake { signer: KEYS[id].clone(), synchrony_bound, max_handshake_age, version: sake::Version::V1 },
         cups::Version::V1,

@@ -66,7 +66,7 @@ fn run<S: simplex::scheme::Scheme<Digest, PublicKey = PublicKey>>(id: usize, sch
     let address = |i: usize| SocketAddr::from(([127, 0, 0, 1], 3000 + i as u16));
     let peers = (0..4).filter(|&i| i != id).map(|i| (KEYS[i].public_key(), address(i).into())).collect();
     let p2p = discovery::Config::local(
-        transport(id),
+        transport(id, Duration::from_secs(5)),
         P2P,
         address(id),
         address(id),

@@ -3,10 +3,13 @@ use commonware_cryptography::Signer;
 use commonware_runtime::{Error, IoBufs, Sink, Stream, deterministic};
 use commonware_stream::Upgrader;
 use simplex_host::{KEYS, MAX_MESSAGE, transport};
+use std::time::Duration;
 use turncoat_adapter::{Pipe, Result, Role};
 
 /// The p2p crate appends this suffix to the namespace of the host.
 const NAMESPACE: &[u8] = b"HOST_P2P_STREAM";
+/// An attack may set a replica's clock to any time, and its link must stay readable.
+const ANY_CLOCK: Duration = Duration::from_secs(50 * 365 * 86_400);
 
 struct Socket(Pipe);
 
@@ -27,7 +30,7 @@ impl Stream for Socket {
 }
 
 pub async fn run(context: deterministic::Context, role: Role, pipe: Pipe) -> Result<()> {
-    let (me, input, output) = (transport(role.me), Socket(pipe.clone()), Socket(pipe.clone()));
+    let (me, input, output) = (transport(role.me, ANY_CLOCK), Socket(pipe.clone()), Socket(pipe.clone()));
     let (mut sender, mut receiver) = if role.dials {
         me.dial(context, NAMESPACE, MAX_MESSAGE, KEYS[role.peer].public_key(), input, output).await?
     } else {
