@@ -108,10 +108,6 @@ local function list_allowed(doubt, new, old)
   for _, row in ipairs(current and allowed.certificates and current.c.types or {}) do
     allowed.signature = allowed.signature or row.aggregate and row.name == doubt.m.type
   end
-  -- Where the leader's vote is its proposal, the signer and the view decide which of the two a message is.
-  if (allowed.signer or allowed.view) and IS_BALLOT[doubt.m.kind] and IS_BALLOT[doubt.genuine.kind] then
-    allowed.type = allowed.type or doubt.m.kind ~= doubt.genuine.kind
-  end
   -- A value that only a seal tells is unknown if the signer is no member.
   if allowed.signer and new.value == nil and doubt.genuine:signatures()[1] then allowed.value = true end
   if allowed.slot then
@@ -121,6 +117,10 @@ local function list_allowed(doubt, new, old)
   local is_one_field = (allowed.view or allowed.sequence) and old.view == old.sequence
   for _, key in ipairs { "view", "sequence" } do
     allowed[key] = allowed[key] or is_one_field or new.value ~= old.value and not names.has_field(doubt.genuine, key)
+  end
+  -- Where the leader's vote is its proposal, the signer and the view decide which of the two a message is.
+  if (allowed.signer or allowed.view) and IS_BALLOT[doubt.m.kind] and IS_BALLOT[doubt.genuine.kind] then
+    allowed.type = allowed.type or doubt.m.kind ~= doubt.genuine.kind
   end
   return allowed
 end
