@@ -209,7 +209,9 @@ static void sign_again(lua_State *L, struct tc_ledger *ledger, struct tc_edit *e
             e->m.frame = around.m.frame;
     } else if (has_signature(before, s) &&
                tc_forge_sign(e->protocol, e->env, ledger, &e->m, s->signer, e->arena, &made, &err) == 0) {
-        e->m.frame = made.frame;
+        /* Signing also writes fields that the signature does not cover, such as that of CometBFT's vote extension. */
+        if (!is_same(made.frame, before->frame) || e->protocol->verify(e->protocol, e->env, s) != 0)
+            e->m.frame = made.frame;
     }
 }
 
