@@ -24,6 +24,7 @@ local REASONS = {
   requests = "it needs `load` in the cluster file, and a `request` in `says`",
   view_change = "the replicas were not seen to replace a silent leader",
   replaced = "the experiments take its place here, and nightly.lua has it",
+  time_to_crash = "it takes minutes with these replicas, and nightly.lua has it",
   size = 'it needs `n = parameter("n", 4)` in the cluster file, and keys for two more replicas',
   wide_load = "the client reaches only one replica, so the others have no reason to replace it",
 }
@@ -35,6 +36,10 @@ LONE_RESTART.entry = '{ "lone-request", args = { restart = { -1, 3 } } }'
 local EXPERIMENTS =
   { "experiments", "roles", "decisions", "fields", "changes", "spare", "wide_load", tests = "changed fields" }
 local ODD_REPLICA = { "odd-replica", "decisions", "spare" }
+
+local function find_lack(case, has)
+  return lists.find({ table.unpack(case, 2) }, function(need) return not has[need] end)
+end
 
 ---@param args string[] "NAME = VALUE"
 local function write_entry(name, args)
@@ -62,8 +67,14 @@ end
 local function write_late_join(has, kind)
   local traitors = kind.is_nightly and { "none", "boast", "falsify", "withhold" } or { "boast", "falsify" }
   local args = { has.lying_peer and "traitor = " .. code.list(traitors) or nil }
-  if has.snapshot or has.state_sync and kind.is_nightly then table.insert(args, "snapshot = { false, true }") end
+  if has.snapshot or has.is_cometbft and kind.is_nightly then table.insert(args, "snapshot = { false, true }") end
   return write_entry("late-join", args)
+end
+
+-- The experiments make the cuts at each step already.
+local function write_partition(has, kind)
+  local has_experiments = not kind.is_nightly and not find_lack(EXPERIMENTS, has)
+  return write_entry("partition-and-heal", { has_experiments and "at_steps = false" or nil })
 end
 
 -- With 3f + 3 replicas, two sets of 2f + 1 need not share a correct one.
@@ -92,7 +103,7 @@ local LATER_CASES = {
   EXPERIMENTS,
   "",
   { "silent-leader", "roles", "wide_load" },
-  { "partition-and-heal", tests = "partitions" },
+  { "partition-and-heal", tests = "partitions", entry = write_partition },
   { "reorder-and-duplicate", "roles", is_nightly = true },
   { "perturb-node", "spare", tests = "crashes" },
   { "crash-restart", "spare", "disk", is_nightly = true },
@@ -103,7 +114,7 @@ local LATER_CASES = {
   { "power-loss", "disk", "roles", "changes", "second" },
   { "lost-fsync", "disk", "roles", "changes", "second", is_nightly = true },
   { "blackout", "disk", "decisions", tests = "lost power", is_virtual = true },
-  { "crash-points", "disk", "decisions" },
+  { "crash-points", "disk", "decisions", "time_to_crash" },
   { "damaged-disk", "disk", "catch_up", is_nightly = true, entry = DAMAGED_DISK },
   { "late-join", "catch_up", is_nightly = true, entry = write_late_join },
   { "late-join", "catch_up", "spare", "lying_peer", is_nightly = false, entry = write_late_join },
@@ -194,7 +205,7 @@ local function list_abilities(setup, model)
     fields = model.stock or (model.decoded_count or 0) > 0 or facts.has_roles(setup.facts),
     changes = can_change,
     lying_peer = can_change and kinds.sync,
-    state_sync = model.stock and model.stock.name == "cometbft",
+    is_cometbft = model.stock and model.stock.name == "cometbft",
     roles = kinds.propose,
     spare = model.n >= 4,
     punishes = not (model.stock and table.concat(cluster[1].command):find("kvstore")),
@@ -237,10 +248,6 @@ local function write_waivers(model, has)
   return ("  waive = %s,%s\n"):format(code.list(names), reasons[1] and " -- " .. table.concat(reasons, "; ") or "")
 end
 
-local function find_lack(case, has)
-  return lists.find({ table.unpack(case, 2) }, function(need) return not has[need] end)
-end
-
 ---@param kind SuiteKind
 ---@param template string from lua/templates/turncoat-suite.lua
 ---@param setup Setup
@@ -250,6 +257,8 @@ end
 ---@return string[] subjects what it tests, for people
 function suite.write(kind, template, setup, model, tests)
   local has, subjects = list_abilities(setup, model), {}
+  -- CometBFT has several databases, and with them some 200 crashes to try.
+  has.time_to_crash = kind.is_nightly or not (has.is_cometbft or setup.is_costly)
   local hunt = "runs = " .. ((model.stock or setup.is_costly) and kind.slow_runs or kind.runs)
   if kind.corpus then
     local path = project.relate(project.make_absolute(setup.facts.out), project.make_absolute(kind.corpus))
