@@ -49,6 +49,7 @@ Walk.__index = Walk
 ---@field proposal? turncoat.Message of the traitor
 
 local MISSES_MAX = 2 -- tries of a step that does not come, unless its senders have more roles
+local REPEATED_MAX = 2 -- aims
 local RARE_SLOTS = 64 -- that pass until a rare state which has come once is given up
 local ABSENCE_SLOTS = 8 -- for which the traitor may be no member, since the members of some chains take turns
 local SECONDS_MAX = 3000 -- after which no experiment begins, since c:prolong adds at most an hour
@@ -84,9 +85,12 @@ function Walk.new(c, trail, options)
     local traitor = c.traitors[1] or c:traitor(c:leader())
     self.traitor = c:betray(traitor) and traitor or nil
   end
-  for _, aim in ipairs(trail.aims) do
-    local cell = cells.parse(c, aim)
-    if cell and self:is_possible(cell) then self.agenda:add(cell) end
+  -- A bug may need certain replicas in its roles, so a few aims are tried in as many slots as there are replicas.
+  for round = 1, #trail.aims <= REPEATED_MAX and c.n or 1 do
+    for _, aim in ipairs(trail.aims) do
+      local cell = cells.parse(c, aim)
+      if cell and self:is_possible(cell) and (round == 1 or not cell.detail) then self.agenda:add(cell) end
+    end
   end
   for _, state in ipairs(trail.is_aimed and {} or states.list) do
     local survey = cells.make_survey(state)
