@@ -79,7 +79,9 @@ function stall.get_gap(c) return math.min(0.004, stall.get_timer(c) / 100) end
 ---How long a step may take that a replica takes only at the next tick of a timer.
 ---@param c table
 ---@return number seconds
-function stall.get_tick(c) return math.min(0.12 * stall.get_timer(c), stall.timing * (c.tracks_peers and 0.3 or 0.25)) + c.latency end
+function stall.get_tick(c)
+  return math.min(0.12 * stall.get_timer(c), stall.timing * (c.tracks_peers and 0.3 or 0.25)) + c.latency
+end
 
 ---@param c table
 ---@return integer count of all replicas, since the run began

@@ -13,6 +13,8 @@ local SLACK = 3 -- times as long as usual, for which a step that the map has is 
 ---@field node integer
 ---@field inbox Message[] its part of the stall's
 ---@field seen table<string, "step"|"complaint"|"request"> what it has sent since the last observation, by name
+---@field new_votes table<string, boolean> those of these names that are votes for a value, which it had not sent before
+---@field forgotten table<string, boolean> the statements, by steps.identify, whose repetition after a restart is a step
 ---@field before { decided: integer?, crashes: integer, disconnects: integer, lost: integer } at that observation
 ---@field given_at number when it last got a message
 ---@field substitute? Message waits for a fetched message to replace
@@ -30,7 +32,7 @@ Subject.__index = Subject
 
 local function forget(self)
   local c, node = self.c, self.node
-  self.seen = {}
+  self.seen, self.new_votes, self.forgotten = {}, {}, {}
   self.before =
     { decided = c:decided(node), crashes = c:crashes(node), disconnects = c:disconnects(node), lost = c:unsent(node) }
 end
@@ -60,6 +62,9 @@ function Subject:note(m)
     self.seen[name] = self.seen[name] or "request"
   else
     self.seen[name] = is_complaint and "complaint" or "step"
+  end
+  if m.kind == "vote" and not is_complaint and not self.forgotten[steps.identify(m)] then
+    self.new_votes[name] = true
   end
 end
 
@@ -180,9 +185,12 @@ end
 
 -- Makes the next repetition of each statement count as a step. A replica that tracks its peers repeats those of earlier
 -- views only if a peer happens to lack them, so these stay known.
-local function forget_statements(s)
+local function forget_statements(self)
+  local s = self.stall
   for statement, views in pairs(s.said) do
-    if views >= s.views or not s.c.tracks_peers then s.said[statement] = nil end
+    if views >= s.views or not s.c.tracks_peers then
+      s.said[statement], self.forgotten[statement] = nil, true
+    end
   end
 end
 
@@ -201,20 +209,17 @@ end
 
 local function has_name(text, name) return (" " .. text .. " "):find(" " .. name .. " ", 1, true) ~= nil end
 
--- No timer explains a backup's vote for a value.
+-- No timer explains a backup's new vote for a value. The leader's timer may make it propose, and vote for that.
 local function has_further_vote(self, recorded)
-  for _, row in ipairs(self.node ~= self.stall.leader and self.c.types or {}) do
-    for name, class in pairs(row.kind == "vote" and self.seen or {}) do
-      local is_present = name:match "^[^(]*" == row.name and not name:find "%-view"
-      if class == "step" and is_present and not has_name(recorded, name) then return true end
-    end
+  for name in pairs(self.node ~= self.stall.leader and self.new_votes or {}) do
+    if not name:find "%-view" and not has_name(recorded, name) then return true end
   end
   return false
 end
 
 ---For a subject that has just taken its step: what it sends first if it now hears nothing, or what it sends again after
 ---a restart. Its timers decide when each step comes, and how many more follow. So the recorded answer stands as long as
----all its steps still come, and silence brings no further vote.
+---all its steps still come, and no further vote does.
 ---@param event "silence"|"restart"
 ---@param recorded? string the answer that the map has
 ---@return string answer
@@ -233,7 +238,7 @@ function Subject:ask_after(event, recorded)
   forget(self)
   local timers = 1.5 * (1 + s.views)
   if event == "restart" then
-    forget_statements(s)
+    forget_statements(self)
     s:restart(self.node)
     c:await(has_sent, (c.tracks_peers and 1 or 1 / 4) * stall.get_timer(c))
     c:await(stall.get_tick(c))
@@ -243,9 +248,9 @@ function Subject:ask_after(event, recorded)
     c:await(stall.get_gap(c))
   end
   local answer = has_sent() and "does " .. table.concat(list_sent(), " ") or "nothing"
-  local may_be_same = recorded and recorded ~= "crashes" and not (event == "silence" and has_further_vote(self, recorded))
-  local is_same = may_be_same and c:await(has_sent_recorded, SLACK * timers * stall.get_timer(c))
+  local is_same = recorded and recorded ~= "crashes" and c:await(has_sent_recorded, SLACK * timers * stall.get_timer(c))
   if has_crashed(self) then return "crashes" end
+  if is_same and has_further_vote(self, recorded) then return "does " .. table.concat(list_sent(), " ") end
   return is_same and recorded or answer
 end
 

@@ -25,6 +25,7 @@ local HAS_EVENTS = { steady = true, prepared = true, lost = true }
 ---@field scene string
 ---@field jobs table[] none: the scene is only surveyed
 ---@field updates? boolean variants are asked although the genuine messages have another effect than before
+---@field rewrites? boolean the command has --update, so a line gets its present answer even if the old one would stand
 ---@field repeats? boolean an expected answer fails the run
 
 ---@class Life
@@ -119,6 +120,7 @@ end
 local function ask_event(life, subject, turn)
   local event = table.remove(turn.job.events, 1)
   local recorded = not life.plan.repeats and turn.job.expected["-\t" .. event] or turn.job.recorded
+  if life.plan.rewrites and not turn.job.is_learning then recorded = nil end
   local answer = subject:ask_after(event, recorded)
   turn.job:answer("-\t" .. event, answer, subject.node)
   turn.is_explained, subject.stall.subjects = answer == "crashes", {}

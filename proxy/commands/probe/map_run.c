@@ -92,8 +92,8 @@ static json_t *make_plan(const struct tc_map_request *request, const struct tc_m
         if (i == 0 || (cells <= CELLS_MAX && track->stage == TC_MAP_FIRST))
             json_array_append(jobs, job);
     }
-    return json_pack("{s:s, s:b, s:o}", "scene", track->scene, "updates", request->updates || track->allows_fixes,
-                     "jobs", jobs);
+    return json_pack("{s:s, s:b, s:b, s:o}", "scene", track->scene, "updates", request->updates || track->allows_fixes,
+                     "rewrites", request->updates, "jobs", jobs);
 }
 
 /* ---- the command ---- */
