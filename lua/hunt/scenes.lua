@@ -69,7 +69,8 @@ function scene.message(c, f, m)
   if not state then return nil end
   if not memory.is_reached and state:is_reached_by(m) then enter_state(c, f, state) end
   if state:loses(m) then return drop() end
-  local has_gone_on = memory.last.sequence > state.slot.sequence + (memory.is_reached and 2 or SLOTS_MAX)
+  local has_gone_on = memory.last.sequence
+    > state.slot.sequence + (state.missed or 0) + (memory.is_reached and 2 or SLOTS_MAX)
   if state.has_changed or has_gone_on then f.state.stop(c) end
 end
 
