@@ -89,9 +89,7 @@ end
 ---@return experiment.Cell[] cells of those that need the same roles, only the best
 function Agenda:list(test)
   local list, order = {}, table.move(self.states, 1, #self.states, 1, {})
-  if not self.is_whole then
-    table.sort(order, function(a, b) return self.counts[a].tried < self.counts[b].tried end)
-  end
+  if not self.is_whole then table.sort(order, function(a, b) return self.counts[a].tried < self.counts[b].tried end) end
   for _, state in ipairs(order) do
     local is_listed = {}
     for _, cell in ipairs(self:list_state(state)) do

@@ -36,7 +36,9 @@ local function pair(first, second) return first .. " × " .. second end
 
 ---@param state experiment.StateRow
 ---@return experiment.Cell
-function cells.make_survey(state) return { name = state.name, state = state, cast = state.name, pairs = { state.name }, misses = 0 } end
+function cells.make_survey(state)
+  return { name = state.name, state = state, cast = state.name, pairs = { state.name }, misses = 0 }
+end
 
 ---@param state experiment.StateRow
 ---@param step experiment.Step

@@ -109,7 +109,9 @@ end
 ---@return fun(stage: experiment.Stage, m: turncoat.Message)
 local function stop_traitor(is_for_subject)
   return function(stage, first)
-    local type, ends = first.type, stage.c.now + stage.c.view_timeout / 50
+    local seconds = stage.c.view_timeout / 50
+    local type, ends = first.type, stage.c.now + seconds
+    stage:after(seconds, function() end) -- only a decision after that has needed each correct replica
     stage:silence_traitor(
       0,
       function(m) return m.type == type and stage.c.now < ends and (m.to == stage.subject) == is_for_subject end
@@ -194,7 +196,13 @@ local incidents = {
     begin = restart_receiver,
     restarts = true,
   },
-  { name = "restart-all", family = "a restart of all", text = "all replicas restart", begin = restart_all, restarts = true },
+  {
+    name = "restart-all",
+    family = "a restart of all",
+    text = "all replicas restart",
+    begin = restart_all,
+    restarts = true,
+  },
 }
 
 return incidents

@@ -29,8 +29,8 @@ end
 ---@field source "own"|"others"|"any" whose genuine message it begins with
 ---@field kinds? table<string, boolean> of that message; nil: any
 ---@field needs_quorum? boolean that message must carry a certificate
----@field taint? fun(stage: experiment.Stage, m: turncoat.Message): turncoat.Message[] as `make`, for a vote that helps to
----  bring the state about
+---@field taint? fun(stage: experiment.Stage, m: turncoat.Message): turncoat.Message[] as `make`, for a vote that
+---  helps to bring the state about
 ---@field make fun(stage: experiment.Stage, m: turncoat.Message): turncoat.Message[] the lies for the receiver of `m`
 ---@field list_details? fun(stage: experiment.Stage, m: turncoat.Message): experiment.Detail[] for a row that makes one
 ---  change in each experiment. It gets the traitor's own message, and may wait
@@ -314,7 +314,13 @@ end
 
 ---@type experiment.Lie[]
 local lies = {
-  { name = "field", text = "each variant of each field", source = "own", make = make_variants, taint = make_tainted_votes },
+  {
+    name = "field",
+    text = "each variant of each field",
+    source = "own",
+    make = make_variants,
+    taint = make_tainted_votes,
+  },
   {
     name = "block",
     text = "a block with one changed field and its digests renewed, for all replicas",

@@ -1,6 +1,9 @@
 -- The table of moments: when the receiver of a genuine message gets the lies that are made from it.
 local messages = require "experiment.messages"
 
+-- Half of the timers that a script may have. A new view can bring more votes at once, and the rest get no lie.
+local TIMERS_MAX = 512
+
 ---@class experiment.Moment
 ---@field name string
 ---@field text string
@@ -39,7 +42,9 @@ end
 ---@param lies turncoat.Message[]
 local function send_after(stage, m, lies)
   local to = m.to
-  stage:after(stage.c.view_timeout / 1000, function() stage:send(lies, to) end)
+  if stage.timer_count < TIMERS_MAX then
+    stage:after(stage.c.view_timeout / 1000, function() stage:send(lies, to) end)
+  end
 end
 
 ---The receiver acts on the genuine message, and restarts. The slot stays open until it has the lies.

@@ -31,6 +31,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field phase experiment.Phase
 ---@field source_count integer the genuine messages of the cell's step so far
 ---@field lie_count integer
+---@field timer_count integer that are pending
 ---@field variant_counts table<string, integer> by type: how many variants were sent
 ---@field has_restarted? boolean for the moments with a restart
 ---@field private rules experiment.Rule[]
@@ -78,7 +79,7 @@ function Stage.new(cell, state, history, traitor)
   local subject = state.lagging or state.holder
   self.subject = subject ~= traitor and subject or correct[c:random(cell.name, #correct)]
   self.phase, self.source_count, self.lie_count, self.rules, self.busy_until = "staging", 0, 0, {}, c.now
-  self.variant_counts = {}
+  self.variant_counts, self.timer_count = {}, 0
   self.first_front, self.crashes = states.find_front(c), count_crashes(c, traitor)
   self.front = self.first_front
   return self
@@ -118,7 +119,9 @@ end
 function Stage:after(seconds, act)
   local is_awaited = self.source_count <= 1 or self.phase ~= "recovering"
   if is_awaited then self.busy_until = math.max(self.busy_until, self.c.now + seconds + 2 * PAUSE) end
+  self.timer_count = self.timer_count + 1
   self.c:after(math.max(seconds, PAUSE), function()
+    self.timer_count = self.timer_count - 1
     if is_awaited then self.front = self:find_settled() end
     if self.phase ~= "over" then act() end
   end)
@@ -226,7 +229,9 @@ end
 ---@param m turncoat.Message that is delivered while the state comes about
 function Stage:taint_vote(m)
   local cell = self.cell
-  if not (cell.lie and cell.lie.taint and cell.step.name == steps.EACH) or m.size > Stage.SOURCE_BYTES_MAX then return end
+  if not (cell.lie and cell.lie.taint and cell.step.name == steps.EACH) or m.size > Stage.SOURCE_BYTES_MAX then
+    return
+  end
   local is_own = m.kind == "vote" and m.from == self.traitor and messages.get_author(m) == m.from
   if is_own and not self.c:is_answer(m) then self:send(cell.lie.taint(self, m), m.to) end
 end
@@ -250,7 +255,11 @@ function Stage:must_yield(m)
   if not cell.lie or cell.lie.source ~= "own" or m.from == self.traitor or m.to == self.traitor then return false end
   local is_counted = m.kind == "vote" or m.kind == "view_change"
   local is_step = cell.step.name == steps.EACH or m.type == cell.step.type
-  return is_counted and is_step and self.phase ~= "recovering" and not cell.moment.distance and cell.moment.name ~= "after"
+  return is_counted
+    and is_step
+    and self.phase ~= "recovering"
+    and not cell.moment.distance
+    and cell.moment.name ~= "after"
 end
 
 ---@private
@@ -363,7 +372,7 @@ function Stage:recover()
     local busy_until = self.busy_until
     self:await(function() return c.now >= busy_until end, busy_until - c.now)
     if not self:await_decision(self.state.lagging and self:find_settled() or self.front) then return false end
-    self.silent_from = nil
+    if self.busy_until == busy_until then self.silent_from = nil end
     if self.lie_count > 0 then
       if cell.moment.replaces and not cell.detail then self:silence_traitor(0) end
       if not self:await_decision(self:find_settled()) then return false end

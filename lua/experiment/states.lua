@@ -305,7 +305,11 @@ states.list = {
   { name = "catch-up", text = "a replica catches up", begin = lag(MISSED) },
   { name = "restarted", text = "a replica has just restarted", begin = lag(0, true), restarts = true },
   { name = "skipped", text = "a replica that has prepared a value skips to a later view", begin = begin_skipped },
-  { name = "lone-decision", text = "one replica has decided, and the others change their leader", begin = begin_lone_decision },
+  {
+    name = "lone-decision",
+    text = "one replica has decided, and the others change their leader",
+    begin = begin_lone_decision,
+  },
   {
     name = "away",
     text = "a replica starts far behind, and fetches what it lacks",

@@ -35,7 +35,7 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 ---@field private latest? experiment.Cell the last one that has begun
 ---@field private survey? experiment.Survey with a stage that has no disturbance
 ---@field private traitor_crashes integer
----@field private refused table<string, boolean> by state: a proposal was refused the last time
+---@field private refused table<string, integer> by state: how often it was staged, from a refused proposal on
 ---@field private passed table<string, string[]> by state: the cells that were tried
 ---@field tried_count integer
 ---@field has_disturbed? boolean one of the tried cells had a disturbance
@@ -180,8 +180,9 @@ function Walk:route(m)
   if survey and step and m.kind == "propose" and m.from == self.traitor and m.size <= Stage.SOURCE_BYTES_MAX then
     survey.proposal = survey.proposal or m:copy()
   end
-  if survey and survey.refusals and not verdict then survey.refusals:note(m) end
-  return verdict
+  if verdict or not (survey and survey.refusals) then return verdict end
+  survey.refusals:note(m)
+  return survey.refusals:withholds(m, self.traitor) and drop "the view is to need each correct replica" or nil
 end
 
 -- ---- one experiment after the other ----
@@ -304,19 +305,21 @@ function Walk:list_cells(stage, survey)
   end)
 end
 
----One refusal may be an accident of timing, so the state is staged once more.
+---One refusal may be an accident of timing, so the state is staged again, up to once for each replica as the leader.
 ---@private
 ---@param cell experiment.Cell
 ---@param survey experiment.Survey
 ---@return boolean is_settled
 function Walk:judge_refusal(cell, survey)
-  local refuser, has_refused = survey.refusals and survey.refusals.refuser, self.refused[cell.name]
-  self.refused[cell.name] = refuser ~= nil
+  local refuser, has_refused = survey.refusals and survey.refusals.refuser, self.refused[cell.name] ~= nil
+  if not refuser and not has_refused then return true end
+  self.refused[cell.name] = (self.refused[cell.name] or 0) + 1
   if refuser and has_refused then
     local text = 'in the state "%s", replica %d twice refused the timely proposal of a correct leader'
     self.c:check("proposal-refused", false, text:format(cell.state.text, refuser))
+    return true
   end
-  return not refuser or has_refused == true
+  return self.refused[cell.name] > self.c.n
 end
 
 ---@private
