@@ -9,6 +9,7 @@ local WITH_HOMES = {
   ["secret-connection"] = { protocol = "cometbft", file = "/config/node_key%.json$" },
   tls = { protocol = "fabric", file = "/tls/server%.key$" },
 }
+local IS_WHOLE_NODE = { cometbft = true }
 local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate reads; bytes of a file of settings
 
 ---@class Stock
@@ -17,6 +18,7 @@ local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate r
 ---@field schemas string? the folder of its schemas
 ---@field write fun(folder: string): string[] the entries of a cluster file in this folder
 ---@field has_timers boolean? the protocol knows the timers of its system
+---@field is_whole_node boolean? its replicas have several databases, and turncoat can make them join from a snapshot
 ---@field evidence string?
 ---@field run Run? without faults, in which it fitted
 
@@ -31,6 +33,7 @@ local function make_stock(name, more, schemas)
     file = file,
     schemas = schemas,
     has_timers = not text or text:find("\n%s*defaults%s*=") ~= nil,
+    is_whole_node = IS_WHOLE_NODE[name],
     write = function(folder)
       local named = name:find("/") and project.relate(folder, name) or name
       return lists.join {

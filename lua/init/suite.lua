@@ -67,7 +67,7 @@ end
 local function write_late_join(has, kind)
   local traitors = kind.is_nightly and { "none", "boast", "falsify", "withhold" } or { "boast", "falsify" }
   local args = { has.lying_peer and "traitor = " .. code.list(traitors) or nil }
-  if has.snapshot or has.is_cometbft and kind.is_nightly then table.insert(args, "snapshot = { false, true }") end
+  if has.snapshot or has.whole_node and kind.is_nightly then table.insert(args, "snapshot = { false, true }") end
   return write_entry("late-join", args)
 end
 
@@ -205,7 +205,7 @@ local function list_abilities(setup, model)
     fields = model.stock or (model.decoded_count or 0) > 0 or facts.has_roles(setup.facts),
     changes = can_change,
     lying_peer = can_change and kinds.sync,
-    is_cometbft = model.stock and model.stock.name == "cometbft",
+    whole_node = model.stock and model.stock.is_whole_node,
     roles = kinds.propose,
     spare = model.n >= 4,
     punishes = not (model.stock and table.concat(cluster[1].command):find("kvstore")),
@@ -257,8 +257,8 @@ end
 ---@return string[] subjects what it tests, for people
 function suite.write(kind, template, setup, model, tests)
   local has, subjects = list_abilities(setup, model), {}
-  -- CometBFT has several databases, and with them some 200 crashes to try.
-  has.time_to_crash = kind.is_nightly or not (has.is_cometbft or setup.is_costly)
+  -- Several databases make some 200 crashes to try.
+  has.time_to_crash = kind.is_nightly or not (has.whole_node or setup.is_costly)
   local hunt = "runs = " .. ((model.stock or setup.is_costly) and kind.slow_runs or kind.runs)
   if kind.corpus then
     local path = project.relate(project.make_absolute(setup.facts.out), project.make_absolute(kind.corpus))

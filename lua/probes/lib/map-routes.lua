@@ -9,6 +9,7 @@ local routes = {
   ---The types at which the scenes of this run could have stalled. True: one scene suffices for the type.
   ---@type table<string, boolean>
   types = {},
+  lets_catch_up = false, -- a restarted replica may fetch the stalled slot's decision
 }
 
 local LOAD_MAX = 3 -- requests that a replica gets in a view that is to fail
@@ -160,10 +161,17 @@ local function note_statement(s, m)
   return true
 end
 
+-- With such a decision, a restarted replica would leave the stalled slot whenever its timer happens to ask for one.
+local function would_end_stall(s, m)
+  if not (s.state and s.state.restarts and IS_STATEMENT[s.kind]) or m.to ~= s.state.lagging then return false end
+  return m.kind == "sync" and m:has "value" and (select(2, s.state:locate(m)) or -1) >= 0
+end
+
 ---@param s Stall
 ---@param m Message that of the handler
 ---@return table? verdict
 function routes.route(s, m)
+  if m.decoded and not routes.lets_catch_up and would_end_stall(s, m) then return hold(routes.HOLD) end
   local is_new = m.decoded and (not IS_STATEMENT[m.kind] or note_statement(s, m))
   if is_new and s.subject then s.subject:note(m) end
   local is_lost = s.state and s.state:loses(m) and not s.has_gone_on

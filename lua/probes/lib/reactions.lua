@@ -204,10 +204,18 @@ local function leave_first_view(life, j, row)
   return false
 end
 
+-- The maps of 7a5219da have the answers of restarted replicas that had caught up. So a changed cell is first asked
+-- again in that way, and changed habits get their last try in it.
+local function lets_catch_up(j)
+  if j.is_closed and not j.is_learning then return j.memory.retries ~= 1 end
+  return j.memory.retries == #TIMINGS
+end
+
 -- Returns whether the cluster can be used further.
 local function do_job(life, j)
   local row, idle = find_row(life.c, j.type) or { name = j.type, kind = "other" }, 0
   stall.timing = TIMINGS[j.memory.retries or 1]
+  routes.lets_catch_up = lets_catch_up(j)
   if not leave_first_view(life, j, row) then return false end
   while not is_complete(j) and idle < IDLE_MAX do
     local s = stall.open(life.c, life.plan.scene, row, j.habits)
