@@ -6,10 +6,9 @@ local stock = {}
 
 -- The protocols whose links only the keys in a home open, each with a file that such a home has.
 local WITH_HOMES = {
-  ["secret-connection"] = { protocol = "cometbft", file = "/config/node_key%.json$" },
+  ["secret-connection"] = { protocol = "cometbft", file = "/config/node_key%.json$", is_whole_node = true },
   tls = { protocol = "fabric", file = "/tls/server%.key$" },
 }
-local IS_WHOLE_NODE = { cometbft = true }
 local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate reads; bytes of a file of settings
 
 ---@class Stock
@@ -24,6 +23,12 @@ local FRAMES_MAX, SETTINGS_MAX = 150, 256 << 10 -- of a side, that a candidate r
 
 local function find_library_file(name) return host.stat(("%s/protocols/%s.lua"):format(host.library, name)) end
 
+local function is_whole_node(name)
+  for _, known in pairs(WITH_HOMES) do
+    if known.protocol == name then return known.is_whole_node end
+  end
+end
+
 -- `more` is a list of functions that each give an entry.
 local function make_stock(name, more, schemas)
   local file = find_library_file(name) or name
@@ -33,7 +38,7 @@ local function make_stock(name, more, schemas)
     file = file,
     schemas = schemas,
     has_timers = not text or text:find("\n%s*defaults%s*=") ~= nil,
-    is_whole_node = IS_WHOLE_NODE[name],
+    is_whole_node = is_whole_node(name),
     write = function(folder)
       local named = name:find("/") and project.relate(folder, name) or name
       return lists.join {
