@@ -192,7 +192,9 @@ function cases.experiments_replace_the_hunt()
   setup.facts.out = project.make_absolute "turncoat"
   local template = assert(host.read(host.library .. "/templates/turncoat-suite.lua"))
   local text = suite.write(suite.SHORT, template, setup, model, {})
-  assert(text:find '\n    { "experiments"' and text:find '\n    %-%- { "hunt"' and text:find '%-%- "one%-field"', text)
+  assert(text:find '\n    "experiments",\n', "a cluster that has everything gets the experiments without `without`")
+  assert(text:find '\n    %-%- { "hunt"', "the hunt must remain as a comment")
+  assert(text:find '\n    %-%- "one%-field"', "one-field must remain as a comment")
 end
 
 function cases.nights_keep_their_corpus()
