@@ -4,7 +4,8 @@
  * No breach: retransmissions, also to another replica; help with sequence numbers that it has executed already; and any
  * message after a restart of the process or the connection; one for a place before the first of its connection, since
  * it may have been signed while there was none. The order of messages on different connections is not known, so they
- * are not compared.
+ * are not compared. Where replicas send a vote only when its receiver needs it (`tracks_peers`), the order of sending
+ * is not that of signing, so only proposals are judged.
  *
  * A description need not state whether views restart with each sequence number. Then a lower view at a later or an
  * unknown sequence number is a breach if the run has shown by its end that views last (facts/views.h), and otherwise
@@ -178,8 +179,10 @@ static bool may_be_late(const struct tc_protocol *protocol, const struct tc_stat
     const struct tc_message_row *row = &protocol->rows[s->type];
     if (s->kind == TC_KIND_NEW_VIEW)
         return row->is_aggregate || (s->signature.len == 0 && (row->has_signers || protocol->has_late_votes));
-    return s->kind == TC_KIND_VOTE && protocol->has_late_votes && protocol->phase_order &&
-           s->phase != protocol->phase_order[0];
+    if (s->kind != TC_KIND_VOTE)
+        return false;
+    return protocol->tracks_peers ||
+           (protocol->has_late_votes && protocol->phase_order && s->phase != protocol->phase_order[0]);
 }
 
 static void check_message_view(struct tc_oracle *o, const struct tc_observation *observation)
@@ -270,6 +273,8 @@ static void view_monotonicity_finish(struct tc_oracle *o, uint64_t now_ns, struc
     }
     tc_text_number(&t, o->compared);
     tc_text_words(&t, o->env->protocol, " messages that name a view");
+    if (o->env->protocol->tracks_peers)
+        tc_text_add(&t, "; votes are not judged, because a replica keeps them until a peer needs them");
 }
 
 const struct tc_oracle_class tc_oracle_view_monotonicity = {

@@ -49,13 +49,14 @@ static void a_relayed_forgery_in_the_own_name_is_no_step(void **state)
         struct bench b;
         const bool is_forged = variant > 0, is_marked = variant == 2;
         flooding.tracks_peers = variant == 3; /* its replicas check what they relay */
+        const enum toy_type type = flooding.tracks_peers ? TOY_PROPOSE : TOY_COMMIT;
         const struct toy far = {
-            .type = TOY_COMMIT, .view = 9, .sequence = 10, .value = 'a', .signer = 1, .forged = is_forged};
+            .type = type, .view = 9, .sequence = 10, .value = 'a', .signer = 1, .forged = is_forged};
         bench_open_config(&b, 4, 1, NAME, config);
-        send_vote(&b, TOY_COMMIT, 1, 9, 'c');
+        send_vote(&b, type, 1, 9, 'c');
         bench_message_as(&b, 0, 1, &far, 1, true, true, true);
         bench_message_as(&b, 1, 2, &far, 1, true, true, is_marked);
-        send_vote(&b, TOY_COMMIT, 1, 11, 'b');
+        send_vote(&b, type, 1, 11, 'b');
         assert_int_equal(bench_verdict(&b, NAME), is_forged && !flooding.tracks_peers ? TC_HOLDS : TC_VIOLATED);
     }
 }
@@ -129,6 +130,26 @@ static void a_vote_from_before_the_connection_holds(void **state)
         if (returns)
             send_vote(&b, TOY_COMMIT, 4, 10, 'c');
         assert_int_equal(bench_verdict(&b, NAME), returns ? TC_VIOLATED : TC_HOLDS);
+    }
+}
+
+/* Its peers had left round 1 when it voted there. One needs that vote when a later proposal cites round 1. */
+static void a_vote_that_waited_for_its_receiver_holds(void **state)
+{
+    struct tc_protocol asking = toy_protocol;
+    asking.views_restart = asking.gossips = asking.tracks_peers = true;
+    const struct tc_judge_config config = {.protocol = &asking, .has_messages = true, .expect = TC_HOLDS};
+    for (int is_proposal = 0; is_proposal < 2; is_proposal++) {
+        const enum toy_type type = is_proposal ? TOY_PROPOSE : TOY_PREPARE;
+        struct bench b;
+        bench_open_config(&b, 4, 1, NAME, config);
+        send_vote(&b, TOY_PROPOSE, 1, 45, 'c');
+        send_vote(&b, type, 5, 46, 'a');
+        send_vote(&b, type, 1, 46, 'b');
+        const struct tc_judgement *j = bench_finish(&b, NAME);
+        assert_int_equal(j->status, is_proposal ? TC_VIOLATED : TC_HOLDS);
+        assert_non_null(strstr(j->result.reason, "votes are not judged"));
+        bench_close(&b);
     }
 }
 
@@ -233,6 +254,7 @@ int main(void)
         cmocka_unit_test(a_lower_round_of_a_height_is_a_breach),
         cmocka_unit_test(repeated_and_old_messages_hold),
         cmocka_unit_test(a_vote_from_before_the_connection_holds),
+        cmocka_unit_test(a_vote_that_waited_for_its_receiver_holds),
         cmocka_unit_test(a_traitor_may_return_to_a_lower_view),
         cmocka_unit_test(rounds_that_are_not_stated_may_restart),
         cmocka_unit_test(a_described_replica_may_help_with_a_lower_view_change),
