@@ -188,9 +188,15 @@ local function rank(self, key)
   return expected == "crashes" and 5 or 4
 end
 
+-- A replica may keep a variant without a step, and then close the connection because the next one contradicts it. A
+-- later check confirms a change with the variant alone, so a new `disconnects` must hold without earlier variants.
+local function needs_fresh_subject(self, key)
+  return self.expected[key] == "crashes" or self.is_learning and self.expected[key] == "disconnects"
+end
+
 local function fits(self, key, turn, quiet)
   if turn.is_sent[key] or not turn.has_earlier and key:find "\tearlier" then return false end
-  if quiet > 0 and self.expected[key] == "crashes" then return false end
+  if quiet > 0 and needs_fresh_subject(self, key) then return false end
   return quiet < self:get_limit(key, "session") and #turn.sent < math.min(turn.limit, self:get_limit(key, "stall"))
 end
 
