@@ -6,6 +6,7 @@ local steps, variants = probe.use "map-steps", require "experiment.variants"
 local subject = {}
 
 local SLACK = 3 -- times as long as usual, for which a step that the map has is awaited
+local LEARNING_SLACK = 2 -- the same before a silence is recorded as `nothing`, so that a timer may be halved later
 
 ---@class Subject
 ---@field c table
@@ -219,7 +220,7 @@ end
 
 ---For a subject that has just taken its step: what it sends first if it now hears nothing, or what it sends again after
 ---a restart. Its timers decide when each step comes, and how many more follow. So the recorded answer stands as long as
----all its steps still come, and no further vote does.
+---all its steps still come, and no further vote does. A subject that bore the silence without a step must still do so.
 ---@param event "silence"|"restart"
 ---@param recorded? string the answer that the map has
 ---@return string answer
@@ -244,12 +245,13 @@ function Subject:ask_after(event, recorded)
     c:await(stall.get_tick(c))
   else
     s.is_silent = true
-    c:await(has_sent, timers * stall.get_timer(c))
+    c:await(has_sent, (recorded and 1 or LEARNING_SLACK) * timers * stall.get_timer(c))
     c:await(stall.get_gap(c))
   end
   local answer = has_sent() and "does " .. table.concat(list_sent(), " ") or "nothing"
   local is_same = recorded and recorded ~= "crashes" and c:await(has_sent_recorded, SLACK * timers * stall.get_timer(c))
   if has_crashed(self) then return "crashes" end
+  if event == "silence" and recorded == "nothing" then return answer end
   if is_same and has_further_vote(self, recorded) then return "does " .. table.concat(list_sent(), " ") end
   return is_same and recorded or answer
 end
