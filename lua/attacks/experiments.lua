@@ -55,7 +55,13 @@ local function run(c, a)
     if a.state ~= "" and not is_named(a.state, { state = cell.state }) or is_named(a.without, cell) then return false end
     return a.only == "" or not (cell.lie or cell.incident) or is_named(a.only, cell)
   end
-  premise_open(c, "no state came about in which a step could be disturbed. Experiments need proposals and `decided`")
+  premise_open(
+    c,
+    "no state came about in which a step could be disturbed. %s",
+    (a.state ~= "" or a.only ~= "" or a.without ~= "")
+        and "The experiments that `state`, `only` and `without` select may not apply to this protocol or size"
+      or "Experiments need proposals and `decided`"
+  )
   local walk = Walk.new(c, c.state.trail, { is_whole = a.cover == "all", selects = selects, has_traitor = true })
   c.state.walk = walk
   if a.cover == "pairs" then c.state.trail.failures_max = CLUSTERS_MAX end
