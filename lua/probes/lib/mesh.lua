@@ -39,19 +39,27 @@ local function sample_links(c)
   c:after(c.view_timeout / SAMPLES, sample_links)
 end
 
+-- Two replicas that dial each other at once may close both connections, and a replica may close one when it has read
+-- the greeting. So a new link counts only after a round trip.
+local function await_lasting_links(c, all)
+  local deadline = c.now + REDIAL_TIMERS * c.view_timeout
+  repeat
+    c:await(function() return count_links(c) == all end, deadline - c.now)
+    c:await(2 * c.latency + c.view_timeout / 100)
+  until count_links(c) == all or c.now >= deadline
+end
+
 ---Waits while links are still being added. Call it before the first question.
 ---@param c table
 function mesh.await(c)
   if c.gossips then return end
-  local count, before, all = count_links(c), c.n - 2, c.n * (c.n - 1) // 2
+  local first, all = count_links(c), c.n * (c.n - 1) // 2
+  local count, before = first, c.n - 2
   while count > before and count < all do
     c:await(function() return count_links(c) == all end, c.view_timeout)
     count, before = count_links(c), count
   end
-  -- Two replicas that dial each other at once may close both connections.
-  if count >= c.n and count < all and has_disconnects(c) then
-    c:await(function() return count_links(c) == all end, REDIAL_TIMERS * c.view_timeout)
-  end
+  if first < all and count == all or count >= c.n and has_disconnects(c) then await_lasting_links(c, all) end
   mesh.is_complete = count_links(c) == all
   if mesh.is_complete then sample_links(c) end
 end
