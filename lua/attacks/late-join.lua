@@ -1,3 +1,5 @@
+local variants = require "experiment.variants"
+
 local BOAST = 1000 -- decisions that a boasting traitor adds to what it has
 local NO_SNAPSHOT = "no peer offered replica %d a snapshot. Let the application make one every few blocks: on a Cosmos SDK chain, "
   .. "set snapshot-interval = 5 in app.toml. Or raise --arg away"
@@ -32,7 +34,13 @@ local TRAITORS = {
   falsify = function(c, m)
     local path = is_data(c, m) and (c.state.knows_types and DATA[m.type] or find_longest_field(m))
     local lie = path and m:alter(path, { add = 1 })
-    return lie and replace(lie, "false " .. path)
+    if c.state.knows_types then return lie and replace(lie, "false " .. path) end
+    -- A false snapshot shows only in what is executed on top of it, so every second message of a type stays true.
+    c.state.was_false[m.type] = not c.state.was_false[m.type]
+    if not c.state.was_false[m.type] then return end
+    local lies = variants.list_false_copies(c, m)
+    lies[#lies + 1] = lie
+    return lies[1] and replace(table.unpack(lies))
   end,
   boast = function(c, m)
     if not is_offer(c, m) then return end
@@ -103,6 +111,7 @@ return attack "late-join" {
   verdict  = "holds  replica-progress  replica 3 joined in 1.2 s and voted",
 
   on_start = function(c)
+    c.state.was_false = {}
     for _, row in ipairs(c.types) do
       if row.name == "snapshots-response" then c.state.knows_types = true end
     end

@@ -1,23 +1,21 @@
 -- The disturbances that are messages of the traitor. Each row makes its lies from a genuine message, and a row of
 -- moments.lua delivers them. A lie is only what one traitor could send with its own key.
-local messages, names, variants =
-  require "experiment.messages", require "probes.lib.names", require "experiment.variants"
+local changes, messages = require "experiment.changes", require "experiment.messages"
+local names, variants = require "probes.lib.names", require "experiment.variants"
 
 local get_author, sign, try = messages.get_author, messages.sign, messages.try
+local count_affordable, is_for_same_slot = messages.count_affordable, messages.is_for_same_slot
 
 local BATCH = 40 -- variants that are sent for one genuine message
--- One call of the script can change only so many bytes. Signing a carried statement again counts as some of them.
-local BATCH_BYTES, STATEMENT_BYTES = 600000, 1000
 local BLOCK_DETAILS_MAX = 400
 local QUORUMS_MAX = 12 -- false certificates for one genuine message
 local DIGEST_BYTES_MIN = 32
 local OTHER_VALUE = ("5a"):rep(32)
--- The variants of a block's fields, the most telling first. Those up to BRIEF are tried in each commit's gate.
-local BLOCK_VARIANTS = { "far", "wrong", "empty", "doubled", "zero", "negative", "large", "grown", "earlier" }
-local BRIEF = #BLOCK_VARIANTS
-for _, variant in ipairs { "+1", "-1", "shortened", "repeated", "true", "false", "absent" } do
-  table.insert(BLOCK_VARIANTS, variant)
-end
+
+---The changes to a block's fields, the most telling first.
+---@type experiment.ChangeRow[]
+local BLOCK_CHANGES = table.move(changes.list, 1, #changes.list, 1, {})
+table.sort(BLOCK_CHANGES, function(a, b) return (a.block_rank or math.huge) < (b.block_rank or math.huge) end)
 
 ---@class experiment.Detail one of the changes that a row can make
 ---@field name string "FIELD VARIANT"
@@ -35,19 +33,6 @@ end
 ---@field list_details? fun(stage: experiment.Stage, m: turncoat.Message): experiment.Detail[] for a row that makes one
 ---  change in each experiment. It gets the traitor's own message, and may wait
 
----@param m turncoat.Message
----@param lie turncoat.Message
----@return boolean is_same it is still a statement of the same type and replica for the same slot
-local function is_for_same_slot(m, lie)
-  if not lie.decoded or lie.type ~= m.type or get_author(lie) ~= get_author(m) then return false end
-  return messages.get(lie, "view") == messages.get(m, "view")
-    and messages.get(lie, "sequence") == messages.get(m, "sequence")
-end
-
----@param m turncoat.Message
----@return integer count how often one call of the script may change it
-local function count_affordable(m) return 1 + BATCH_BYTES // (m.size + STATEMENT_BYTES * #m.statements) end
-
 -- ---- one field ----
 
 ---@param stage experiment.Stage
@@ -58,7 +43,8 @@ local function list_variants(stage, m)
   local peer = c:others(traitor, m.to)[1] or m.to
   local roles = { sender = traitor, subject = m.to, peer = peer, leader = stage.state.slot.leader, holder = traitor }
   if messages.IS_STATEMENT[m.kind] then variants.study(c, m) end
-  return variants.list(c, m, roles, { stage.history:recall(m.type, traitor) })
+  local has_rare = stage.has_rare_changes or stage.cell.detail ~= nil
+  return variants.list(c, m, roles, { stage.history:recall(m.type, traitor) }, has_rare)
 end
 
 ---@param detail string "FIELD VARIANT"
@@ -92,13 +78,14 @@ end
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
 ---@param series string under which the stage counts them
+---@param made? integer other lies that this call has made of the message, each with up to two changes
 ---@return turncoat.Message[]
-local function draw_variants(stage, m, series)
+local function draw_variants(stage, m, series, made)
   local menu, keys, lies = list_variants(stage, m), {}, {}
   for key in pairs(menu.changes) do
     keys[#keys + 1] = key
   end
-  local count = math.min(#keys, BATCH, count_affordable(m))
+  local count = math.min(#keys, BATCH, count_affordable(m) - 2 * (made or 0))
   local sent = stage.variant_counts[series] or 0
   if sent >= math.max(#keys, 3 * count) then return lies end
   local first = count < #keys and sent or stage.c:random(stage.cell.name .. sent, #keys)
@@ -109,12 +96,17 @@ local function draw_variants(stage, m, series)
   return lies
 end
 
+---A replica that catches up stores the first answer that it accepts, so a harmless variant must not come first.
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
 ---@return turncoat.Message[]
 local function make_variants(stage, m)
   local detail = stage.cell.detail
-  return detail and make_variant(stage, m, detail) or draw_variants(stage, m, m.type)
+  if detail then return make_variant(stage, m, detail) end
+  local is_first_answer = m.kind == "sync" and m.to == stage.state.lagging and not stage.variant_counts[m.type]
+  local lies = is_first_answer and variants.list_false_copies(stage.c, m) or {}
+  local drawn = draw_variants(stage, m, m.type, #lies)
+  return table.move(drawn, 1, #drawn, #lies + 1, lies)
 end
 
 ---The variants that still say the same. A receiver that counts one puts it into a certificate, which other replicas
@@ -244,14 +236,14 @@ end
 ---@return experiment.Detail[]
 local function list_block_details(stage, m)
   local details, menu = {}, list_block_variants(stage, m)
-  for rank, variant in ipairs(BLOCK_VARIANTS) do
+  for _, row in ipairs(BLOCK_CHANGES) do
     for field, part in pairs(menu.fields) do
-      local key = field .. "\t" .. variant
+      local key = field .. "\t" .. row.name
       local is_listed = #details < BLOCK_DETAILS_MAX and menu.changes[key] and is_content(m, field, part)
       if is_listed and change_block(m, menu, key) then
         -- A replica can check a hash or a carried signature without the application, and the map asks those.
         local is_derived = field:lower():find "hash$" or field:lower():find "signature"
-        details[#details + 1] = { name = field .. " " .. variant, is_brief = rank <= BRIEF and not is_derived }
+        details[#details + 1] = { name = field .. " " .. row.name, is_brief = row.block_rank ~= nil and not is_derived }
       end
       if is_listed then stage:pause() end
     end

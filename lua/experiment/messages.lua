@@ -6,6 +6,8 @@ local messages = {
   IS_STATEMENT = { propose = true, vote = true, certificate = true, view_change = true, new_view = true },
 }
 
+-- One call of the script can change only so many bytes. Signing a carried statement again counts as some of them.
+local CALL_BYTES, STATEMENT_BYTES = 600000, 1000
 local LUA_MISTAKES = { "attempt to ", "bad argument " } -- Lua's own errors have no kind, only these words
 
 ---@param m turncoat.Message
@@ -21,6 +23,19 @@ function messages.get_author(m) return messages.get(m, "signer") or m.from end
 ---@param m turncoat.Message
 ---@return boolean is_help it may bring its receiver closer to a decision, unlike a heartbeat or a handshake
 function messages.is_help(m) return messages.IS_STATEMENT[m.kind] or m.kind == "sync" end
+
+---@param m turncoat.Message
+---@param lie turncoat.Message
+---@return boolean is_same it is still a statement of the same type and replica for the same slot
+function messages.is_for_same_slot(m, lie)
+  if not lie.decoded or lie.type ~= m.type or messages.get_author(lie) ~= messages.get_author(m) then return false end
+  return messages.get(lie, "view") == messages.get(m, "view")
+    and messages.get(lie, "sequence") == messages.get(m, "sequence")
+end
+
+---@param m turncoat.Message
+---@return integer count how often one call of the script may change it
+function messages.count_affordable(m) return 1 + CALL_BYTES // (m.size + STATEMENT_BYTES * #m.statements) end
 
 ---Calls a function that makes a message. A key that is not held, or a field that a function computes, is a reason here
 ---and no error. A mistake of the script stays an error.

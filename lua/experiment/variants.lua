@@ -1,16 +1,17 @@
--- The variants of a message: each has one changed field, and is signed again.
+-- The variants of a message: each has one field changed by a row of changes.lua, and is signed again.
 --
 -- A variant's key, such as "proofs[].signature\twrong", must mean the same in each run. So one element of each list is
 -- changed, which is chosen by the role of its signer, and a field that names a replica gets the names of roles. A
 -- number of 1 has no "-1", and a list of one element no "shortened": those would be "zero" and "empty" this time.
+local changes = require "experiment.changes"
 local messages, names, nouns = require "experiment.messages", require "probes.lib.names", require "probes.lib.nouns"
 
 ---@class experiment.Variants
 local variants = {}
 
-local LARGE_BYTES, LARGE_LIST, GROWN_BYTES = 16384, 200, 32
-local FAR = 1 << 30 -- fits into 32 bits beside a count, and is 12 days in milliseconds
-local FAR_NANOSECONDS, NANOSECONDS_MIN = 1 << 50, 1 << 48 -- 13 days; larger numbers are taken for such times
+local FALSE_COPIES_MAX = 24 -- of one message with blocks or a snapshot
+
+local garble, get_content = changes.garble, changes.get_content
 
 ---@class experiment.Roles the replicas around a message
 ---@field sender turncoat.Node
@@ -21,19 +22,19 @@ local FAR_NANOSECONDS, NANOSECONDS_MIN = 1 << 50, 1 << 48 -- 13 days; larger num
 
 ---@class experiment.Part a field, as m:paths lists it
 ---@field path string
----@field type "number"|"boolean"|"bytes"|"message"|"list"
+---@field type experiment.FieldType
 ---@field size integer
 ---@field value? integer
 ---@field bytes? string
 ---@field absent? boolean
 ---@field has_fields? boolean it, or its elements, have fields of their own
 ---@field is_name? boolean it names a replica
+---@field names? table<turncoat.Node, integer|string> then, if they are known: what it would hold for each replica
 ---@field chosen? integer the element of a list that is changed
 
 ---@class experiment.Change
 ---@field part experiment.Part
----@field how table for m:alter. With `is_one_less`, it takes the place of "-1" or "shortened". With
----  `is_spare`, the map of reactions asks it only if it has the cell already
+---@field how experiment.How
 
 ---@class experiment.Menu what can be made of one genuine message
 ---@field genuine turncoat.Message
@@ -44,29 +45,6 @@ local FAR_NANOSECONDS, NANOSECONDS_MIN = 1 << 50, 1 << 48 -- 13 days; larger num
 ---@field changes table<string, experiment.Change> by key
 ---@field fields table<string, experiment.Part> the parts, by their names in keys
 ---@field scopes? table<string, string> by the field of a signature: the path that it protects
-
--- What a message has after the change; %s is the field's name.
-local PHRASES = {
-  ["+1"] = "its %s one too high",
-  ["-1"] = "its %s one too low",
-  ["true"] = "its %s set to true",
-  ["false"] = "its %s set to false",
-  absent = "no %s",
-  doubled = "its %s doubled",
-  earlier = "the %s of an earlier message",
-  empty = "an empty %s",
-  far = "its %s far too high",
-  grown = "more in its %s",
-  large = "a very large %s",
-  negative = "-1 as its %s",
-  null = "null as its %s",
-  peer = "another replica as its %s",
-  receiver = "the receiver as its %s",
-  repeated = "one of its %s twice",
-  shortened = "its %s cut short",
-  wrong = "a wrong %s",
-  zero = "zero as its %s",
-}
 
 ---@param m turncoat.Message
 ---@param roles experiment.Roles
@@ -103,11 +81,6 @@ end
 local identities, is_studied = {}, {} -- by a field's last name: what it holds for each replica; by type
 
 local function get_leaf(path) return (path:gsub("%[%d*%]$", ""):match "[^.]*$") end
-
-local function get_content(part)
-  if part.absent and part.type == "number" then return 0 end -- protobuf leaves 0 out
-  return part.value or part.bytes
-end
 
 ---@param key string
 ---@return string field
@@ -209,82 +182,22 @@ local function name_field(path)
   return utf8.len(name) and name ~= "-" and name ~= "" and name or nil
 end
 
--- Swaps two bytes in the middle, which keeps hexadecimal, base64 and DER well-formed.
-local function garble(part)
-  local bytes = part.bytes or ""
-  for at = #bytes * 3 // 4, #bytes >= 16 and #bytes - 3 or -1 do
-    local a, b = bytes:sub(at, at), bytes:sub(at + 1, at + 1)
-    if a:lower() ~= b:lower() then return { value = bytes:sub(1, at - 1) .. b .. a .. bytes:sub(at + 2) } end
-  end
-  return { add = 1 }
-end
-
----@type table<string, fun(add: fun(variant: string, how: table), part: experiment.Part)>
-local LISTERS = {}
-
-LISTERS.boolean = function(add)
-  add("true", { value = true })
-  add("false", { value = false })
-end
-
-LISTERS.number = function(add, part)
-  if not part.is_name then -- which replica such a number names would depend on the sender
-    add("+1", { add = 1 })
-    local value = get_content(part) or 0
-    add("far", { add = value < NANOSECONDS_MIN and FAR or FAR_NANOSECONDS, is_spare = true })
-    if value ~= 0 and value ~= 1 then add("-1", { add = -1 }) end
-    if value ~= 0 then add("zero", { value = 0, is_one_less = value == 1 }) end
-    add("negative", { value = -1, is_spare = value ~= 0 }) -- an unsigned 0 wraps around, which is another test
-  end
-  add("large", { value = math.maxinteger })
-end
-
-LISTERS.bytes = function(add, part)
-  if part.size == 0 then return add("grown", { size = GROWN_BYTES }) end
-  if not part.has_fields and (part.size >= 16 or not part.is_name) then add("wrong", garble(part)) end
-  add("empty", { size = 0 })
-  add("shortened", { size = -1 })
-  if part.has_fields then return end
-  add("doubled", { times = 2 })
-  add("large", { size = math.max(LARGE_BYTES, 4 * part.size) })
-end
-
-LISTERS.message = function(add) add("empty", { size = 0 }) end
-
-LISTERS.list = function(add, part)
-  if part.size > 0 then add("empty", { size = 0, is_one_less = part.size == 1 }) end
-  add("grown", { append = true })
-  if part.size == 0 then return end
-  if part.size > 1 then add("shortened", { absent = true, element = part.chosen }) end
-  add("doubled", { times = 2 })
-  if not part.has_fields then add("large", { size = LARGE_LIST }) end
-end
-
-local function list_changes(menu, field, part, roles)
-  local function add(variant, how)
-    local key = field .. "\t" .. variant
-    menu.changes[key] = { part = part, how = how }
-    if not how.is_spare then menu.keys[#menu.keys + 1] = key end
-  end
-  local values = identities[get_leaf(part.path)]
+---@param menu experiment.Menu
+---@param field string
+---@param part experiment.Part
+---@param has_rare boolean?
+local function list_changes(menu, field, part, has_rare)
   local is_scalar = part.type == "number" or part.type == "bytes" and not part.has_fields
-  part.is_name = is_scalar and (values ~= nil or names.is_name(part.path))
-  LISTERS[part.type](add, part)
-  if values and part.is_name then
-    add("peer", { value = values[roles.peer] })
-    add("receiver", { value = values[roles.subject] })
-  end
-  if part.type == "list" and part.size > 1 then
-    local other = ("%s[%d]"):format(part.path, part.chosen == 1 and 2 or 1)
-    add("repeated", { like = menu.genuine, path = other, element = part.chosen })
-  end
-  if part.absent or part.is_name and part.type == "number" then return end
-  if not part.path:find "%]$" then
-    add("absent", { absent = true, is_omitted = true })
-    if part.type ~= "list" then add("null", { absent = true, is_null = true }) end
-  end
-  if part.type ~= "number" and part.type ~= "boolean" and not part.is_name then
-    add("earlier", { is_earlier = true })
+  part.names = is_scalar and identities[get_leaf(part.path)] or nil
+  part.is_name = is_scalar and (part.names ~= nil or names.is_name(part.path))
+  for _, row in ipairs(changes.by_type[part.type]) do
+    local how = (has_rare or not row.is_rare) and row.hows[part.type] or nil
+    if how and row.fit then how = row.fit(part, how, menu) end
+    if how then
+      local key = field .. "\t" .. row.name
+      menu.changes[key] = { part = part, how = how }
+      if not how.is_spare then menu.keys[#menu.keys + 1] = key end
+    end
   end
 end
 
@@ -292,20 +205,21 @@ end
 ---@param m turncoat.Message
 ---@param roles experiment.Roles
 ---@param earlier turncoat.Message[] as in a menu
+---@param has_rare? boolean the rare rows of changes.lua make variants, too
 ---@return experiment.Menu
-function variants.list(c, m, roles, earlier)
+function variants.list(c, m, roles, earlier, has_rare)
   local menu = { genuine = m, roles = roles, earlier = earlier, keys = {}, changes = {}, fields = {} }
   local parts = m:paths()
   menu.is_unnamed = c.tracks_peers and m.kind == "propose"
   local chosen = choose_elements(c, roles, m, parts)
   for at, part in ipairs(parts) do
     local field = is_chosen(chosen, part.path) and not is_framing(part.path) and name_field(part.path)
-    if field and not menu.fields[field] and LISTERS[part.type] then
+    if field and not menu.fields[field] and changes.by_type[part.type] then
       local inside = parts[at + (part.type == "list" and 2 or 1)]
       local prefix = part.path .. (part.type == "list" and "[1]." or ".")
       part.has_fields = inside and inside.path:sub(1, #prefix) == prefix
       part.chosen, menu.fields[field] = chosen[part.path], part
-      list_changes(menu, field, part, roles)
+      list_changes(menu, field, part, has_rare)
     end
   end
   for _, whole in ipairs(WHOLES) do
@@ -372,8 +286,10 @@ end
 ---@param keys experiment.Nodes
 ---@return turncoat.Message?
 local function apply(m, change, keys)
-  local how, path = change.how, change.part.path
-  how.keys = keys
+  local how, path = { keys = keys }, change.part.path
+  for key, value in pairs(change.how) do -- the original may be that of the table
+    how[key] = value
+  end
   if how.element then path = ("%s[%d]"):format(path, how.element) end
   if how.is_omitted or how.is_null then -- only encodings with keys tell the two apart
     local omitted = messages.try(m.alter, m, path, { omit = true, keys = keys })
@@ -426,6 +342,52 @@ function variants.is_distinct(menu, key, m)
   return not get_content(part) or get_content(part) ~= get_content(change.part)
 end
 
+-- Words in the name of a field that holds what a receiver stores.
+local PAYLOAD_WORDS = { "state", "snapshot", "chunk", "data", "payload", "body" }
+
+---@param field string
+---@return integer rank 1 if the field seems to hold data, else 2
+local function rank_payload(field)
+  for _, word in ipairs(PAYLOAD_WORDS) do
+    if field:lower():find(word, 1, true) then return 1 end
+  end
+  return 2
+end
+
+---@param field string or a key
+---@return string name of the outermost field
+local function get_root(field) return field:match "^[^.[\t]*" end
+
+---The well-formed false copies of a message with blocks or a snapshot: each has one wrong number or text. A receiver
+---stores the first that it accepts, so those come first that are likeliest to harm it. They begin with one in which
+---all fields are wrong but the slot and the proofs, for a receiver that checks only those.
+---@param c turncoat.Context
+---@param m turncoat.Message of a traitor
+---@return turncoat.Message[]
+function variants.list_false_copies(c, m)
+  local roles = { sender = m.from, subject = m.to, peer = c:others(m.from, m.to)[1] or m.to, leader = m.from }
+  local menu, keys, copies = variants.list(c, m, roles, {}), {}, {}
+  local is_proof = {} -- by outermost field: it holds a signature
+  for _, key in ipairs(menu.keys) do
+    local field, variant = variants.split(key)
+    if names.is_signature(field) then is_proof[get_root(field)] = true end
+    local is_content = not names.is_signature(field) and not field:find "^envelope%."
+    if is_content and (variant == "+1" or variant == "wrong") then keys[#keys + 1] = key end
+  end
+  table.sort(keys, function(a, b) return rank_payload(a) < rank_payload(b) end)
+  local combined ---@type turncoat.Message?
+  for at = 1, math.min(#keys, FALSE_COPIES_MAX, messages.count_affordable(m) // 4) do
+    local copy = variants.build(menu, keys[at], {})
+    if copy and copy.decoded and copy.type == m.type then
+      copies[#copies + 1] = copy
+      local is_unproved = messages.is_for_same_slot(m, copy) and not is_proof[get_root(keys[at])]
+      combined = is_unproved and variants.build(menu, keys[at], {}, combined) or combined
+    end
+  end
+  if combined then table.insert(copies, 1, combined) end
+  return copies
+end
+
 -- ---- words ----
 
 local function spell(name) return (name:gsub("%[%]", ""):gsub("(%l)(%u)", "%1 %2"):gsub("[_-]", " "):lower()) end
@@ -443,7 +405,8 @@ function variants.describe(type, key)
   if find_whole(key) then return text .. " " .. find_whole(key).text end
   local holder, leaf = field:match "([^.]*)%.([^.]*)$"
   local first, guard = variant:match "^(.-)&(.*)$"
-  local phrase = (PHRASES[first or variant] or "a changed %s"):format(spell_field(leaf or field))
+  local row = changes.by_name[first or variant]
+  local phrase = (row and row.phrase or "a changed %s"):format(spell_field(leaf or field))
   text = text .. (holder and (" whose %s has "):format(spell_field(holder)) or " that has ") .. phrase
   return guard and ("%s, and also a wrong %s"):format(text, spell(guard)) or text
 end

@@ -8,6 +8,7 @@
 --
 -- Fields that no survey saw, or only a survey with a finding, are left to random changes.
 
+local changes = require "experiment.changes"
 local fields, surveys, roles = schedule.use "fields", schedule.use "survey", schedule.use "roles"
 
 local field_scan = {}
@@ -18,40 +19,26 @@ local COUNT_MAX = 24 -- messages of one change: a receiver may dial again at onc
 local SORTS = surveys.SORTS
 
 -- A coarse change is refused or does harm at once. One that is nearly true passes the first checks, and may do harm
--- only at the right moment, so it lasts.
+-- only at the right moment, so it lasts. A round names a row of experiment/changes.lua for each sort of field.
 local ROUNDS = {
-  {
-    number = { value = 0 },
-    bytes = { value = "" },
-    list = { size = 0 },
-    message = { absent = true },
-    boolean = { value = true },
-  },
-  {
-    number = { value = -1 },
-    bytes = { add = 1 },
-    list = { size = -1 },
-    message = { size = 0 },
-    boolean = { value = false },
-    last = { add = 1 },
-  },
-  { number = { value = (1 << 31) - 1 }, bytes = { size = -1 }, list = { times = 2 } },
-  { number = { add = 1 }, is_lasting = true },
-  { number = { add = -1 }, is_lasting = true },
-  { number = { value = math.maxinteger }, bytes = { size = 1 }, list = { size = 1 } },
+  { number = "zero", bytes = "empty", list = "empty", message = "absent", boolean = "true" },
+  { number = "negative", bytes = "wrong", list = "shortened", message = "empty", boolean = "false", last = "+1" },
+  { number = "2^31-1", bytes = "shortened", list = "doubled" },
+  { number = "+1", is_lasting = true },
+  { number = "-1", is_lasting = true },
+  { number = "large", bytes = "single", list = "single" },
 }
 -- The few fields that a receiver must often compare with another: lists, which may have a count beside them, and
 -- numbers whose name occurs twice in a message. Such a lie does harm only at some moments, so each gets three runs, and
 -- only the second has the truth.
 local RELATED = {}
 for turn = 1, 3 do
-  table.insert(RELATED, { list = { size = 0 }, is_lasting = true, is_alone = turn ~= 2 })
-  table.insert(RELATED, { number = { add = 1 }, is_lasting = true, is_alone = turn ~= 2, needs_namesake = true })
+  table.insert(RELATED, { list = "empty", is_lasting = true, is_alone = turn ~= 2 })
+  table.insert(RELATED, { number = "+1", is_lasting = true, is_alone = turn ~= 2, needs_namesake = true })
 end
 -- A recovery has few messages with many fields. So these are first changed in bulk: a receiver gets many false copies
 -- in place of one message. That tests them all unless it heeds only the first copy, or closes the connection.
-local IN_BULK =
-  { { number = { add = 1 }, bytes = { add = 1 }, list = { size = -1 }, last = { add = 1 }, is_bulk = true } }
+local IN_BULK = { { number = "+1", bytes = "wrong", list = "shortened", last = "+1", is_bulk = true } }
 for _, at in ipairs { 1, 3, 5 } do
   IN_BULK[#IN_BULK + 1] = { is_bulk = true }
   for _, sort in ipairs(SORTS) do
@@ -110,7 +97,8 @@ local function plan_part(rounds, entries)
     for _, sort in ipairs(SORTS) do
       for _, entry in ipairs(round[sort] and entries or {}) do
         for _, path in ipairs(select_paths(round, entry[sort] or {})) do
-          local lie = { entry = entry, field = path, change = round[sort], is_alone = round.is_alone }
+          local change = changes.by_name[round[sort]].hows[sort == "last" and "number" or sort]
+          local lie = { entry = entry, field = path, change = change, is_alone = round.is_alone }
           last[entry] = place(runs, last[entry] or first, lie, round)
         end
       end

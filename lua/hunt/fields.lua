@@ -1,6 +1,7 @@
 -- The lies that change one field, or some bytes, of a traitor's messages. m:alter and m:garble refuse what it could not
 -- say.
 
+local changes = require "experiment.changes"
 local traitor, new_random = schedule.use "lies_traitor", schedule.use "random"
 local try = traitor.try
 
@@ -10,24 +11,6 @@ local TRIES_MAX = 24 -- changes that are drawn for one message
 local CHOICES_MAX = 50 -- messages for which that is done
 local REPEATS = 16 -- of a lie to each receiver at most, which may dial again at once for each
 local TYPE_CHANCES = { 0.5, 0.75 } -- that a fault without a type takes the first one that it meets, and the second
-local BOUNDARIES = { 0, 0, 1, 255, 65536, (1 << 31) - 1, 1 << 31, 1 << 32, math.maxinteger, math.mininteger, -1, -1 }
-local CHANGES = {
-  number = { { add = 1 }, { add = 1 }, { add = -1 }, { add = -1 }, { add = 2 }, { absent = true } },
-  boolean = { { value = true }, { value = false }, { absent = true } },
-  bytes = {
-    { value = "" },
-    { value = "" },
-    { add = 1 },
-    { add = 1 },
-    { size = -1 },
-    { size = 1 },
-    { times = 2 },
-    { size = 70000 },
-    { absent = true },
-  },
-  message = { { absent = true }, { absent = true }, { size = 0 } },
-  list = { { size = 0 }, { size = 0 }, { size = -1 }, { size = -1 }, { size = 1 }, { times = 2 }, { size = 300 } },
-}
 -- Names of the sender that a description may not know of.
 local SENDERS = {
   sender = true,
@@ -178,14 +161,12 @@ local function alter(c, f, m, change, how)
 end
 
 local function draw_change(r, part)
-  local change = { rehash = r:chance(0.25) or nil }
-  if part.type == "number" and (part.absent or r:chance(0.55)) then
-    change.value = r:pick(BOUNDARIES)
-    return change
+  local weights = {}
+  for _, row in ipairs(changes.by_type[part.type]) do
+    weights[row.name] = row.weight ~= 0 and (row.weight or 1) or nil
   end
-  local key, value = next(r:pick(CHANGES[part.type]))
-  change[key] = value
-  return change
+  local key, value = next(changes.by_name[r:weighted(weights)].hows[part.type])
+  return { [key] = value, rehash = r:chance(0.25) or nil }
 end
 
 ---The first `truth` lies of a fault are followed by the true message: a receiver may refuse a lie, and yet keep a part
@@ -206,7 +187,7 @@ end
 fields.set = {
   lies = true,
   weight = 3,
-  keys = { "field", "value", "add", "size", "times", "absent", "rehash", "truth", "extra" },
+  keys = { "field", "value", "add", "size", "times", "append", "absent", "rehash", "truth", "extra" },
   can = has_fields,
   draw = draw_lie,
   see = note_type,
