@@ -3,6 +3,7 @@
 -- failure. Only crashes in a recovery or a catch-up follow each other directly.
 local Survey = schedule.use "crash_survey"
 local Trail = require "attacks.lib.trail"
+local states, traffic = require "experiment.states", require "probes.lib.traffic"
 
 local DOWN = 0.02 -- seconds
 local SURVEYED = 3 -- decisions before the first crash
@@ -19,8 +20,7 @@ local IS_STEADY = Survey.IS_STEADY
 local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
 
 ---@class LostProposal
----@field view integer? nil: the next proposal will be lost
----@field sequence integer?
+---@field state experiment.State? nil: the next proposal will be lost
 ---@field at number? when it was first dropped
 ---@field entered table<integer, true> the replicas whose view change has begun
 
@@ -98,13 +98,17 @@ end
 -- A proposal of a later view ends its receiver's view change.
 function Walk:lose_proposal(c, m)
   local lost = self.lost
-  local sequence = c.rounds and m:has("sequence") and m.sequence or nil
-  if sequence and sequence <= self.survey.top then return end
-  if not lost.view then
-    lost.view, lost.sequence, lost.at = m.view, sequence, c.now
+  if m.kind == "propose" and m:has("view") then
+    if c.rounds and m:has("sequence") and m.sequence <= self.survey.top then return end
+    if not lost.state then
+      local slot = traffic.get_place(m)
+      slot.leader, lost.at = traffic.author(m), c.now
+      lost.state = states.make(c, slot, { plans = { {} } }) -- no view change is lost, since a replica is to crash
+    end
+    local is_later = m.view > lost.state.slot.view
+    if is_later and self.survey:get_situation(m.to) == "view change" then self.survey:enter(m.to, nil) end
   end
-  if m.view == lost.view and sequence == lost.sequence then return drop("so that the view changes") end
-  if m.view > lost.view and self.survey:get_situation(m.to) == "view change" then self.survey:enter(m.to, nil) end
+  if lost.state and lost.state:loses(m) then return drop("so that the view changes") end
 end
 
 ---@param c table the context
@@ -114,7 +118,7 @@ function Walk:handle_message(c, m)
   self.survey:note_message(m)
   if m.from >= c.n or m.to >= c.n then return end
   if self.is_stalled and Survey.PROMISES[m.kind] then return hold(STALL) end
-  if self.lost and m.kind == "propose" and m:has("view") then return self:lose_proposal(c, m) end
+  if self.lost then return self:lose_proposal(c, m) end
 end
 
 -- ---- waiting ----
