@@ -23,6 +23,7 @@ local cells = {}
 ---@field detail? string the one change that the lie makes
 ---@field source? "own"|"others"|"any" whose message the disturbance begins with: the traitor's, or a correct replica's
 ---@field fails_as_leader? boolean the traitor leads the view that fails, so that no late proposal can save it
+---@field is_mirrored? boolean as in a cast; its state has been staged the other way
 ---@field cast string the same for cells that need the same roles, so that a slot suits all of them or none
 ---@field pairs string[] the pairs of rows that it covers
 ---@field misses integer how often its step did not come
@@ -145,7 +146,7 @@ end
 ---@return experiment.Cell[]
 function cells.list(state, seen, details)
   local list = {}
-  for _, step in ipairs { steps.make_each(), table.unpack(seen) } do
+  for _, step in ipairs(state.is_alone and {} or { steps.make_each(), table.unpack(seen) }) do
     for _, lie in ipairs(lies) do
       add_lies(list, state, step, lie, details[lie.name] or {})
     end
@@ -177,7 +178,7 @@ function cells.parse(c, name)
     words[#words + 1] = word
   end
   local state = states.find(words[1])
-  if not state or #words == 2 then return nil end
+  if not state or #words == 2 or state.is_alone and #words > 1 then return nil end
   if #words == 1 then return cells.make_survey(state) end
   local step = steps.guess(c, words[2])
   if #words == 3 then

@@ -54,6 +54,7 @@ function Refusals:note(m)
   local is_that_view = views == #state.plans
   if m.kind ~= "view_change" then self.entered_at = math.min(self.entered_at, c.now) end
   if is_that_view and traffic.is_proposal(c, m) then self:note_offer(m) end
+  if state.has_rival and node == state.slot.leader then return end -- the traitor's process knows another proposal
   if self.has_answered[node] or m.kind ~= "vote" and (m.kind ~= "view_change" or is_that_view) then return end
   local waited = c.now - (self.offered_at[node] or math.huge)
   local is_against = m.kind == "vote" and is_that_view and messages.get(m, "value") == NIL and waited >= 0

@@ -33,7 +33,9 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field lie_count integer
 ---@field timer_count integer that are pending
 ---@field variant_counts table<string, integer> by type: how many variants were sent
+---@field has_rare_changes? boolean its lies also use the rare rows of changes.lua
 ---@field has_restarted? boolean for the moments with a restart
+---@field private rival? turncoat.Message the traitor's proposal in place of the slot's
 ---@field private rules experiment.Rule[]
 ---@field private busy_until number when the last timer of the disturbance expires
 ---@field private silent_from? number from then on the traitor sends no step, until the next decision
@@ -236,6 +238,27 @@ function Stage:taint_vote(m)
   if is_own and not self.c:is_answer(m) then self:send(cell.lie.taint(self, m), m.to) end
 end
 
+---@param proposal turncoat.Message that of the slot
+---@return boolean is_ready false if the state needs another value, and the protocol file cannot make one
+function Stage:prepare_rival(proposal)
+  if not self.state.has_rival then return true end
+  self.rival = messages.sign(messages.perturb(proposal), self.traitor)
+  if self.rival then self.state.slot.value = self.rival.value end
+  return self.rival ~= nil
+end
+
+---The traitor's process knows only its genuine proposal, so its votes are changed, too.
+---@private
+---@param m turncoat.Message that the state does not lose
+---@return turncoat.Verdict?
+function Stage:support_rival(m)
+  if not self.rival or m.from ~= self.traitor or not m.decoded or messages.get_author(m) ~= m.from then return nil end
+  local views, slots = self.state:locate(m)
+  if views ~= 0 or slots ~= 0 or m.kind ~= "propose" and m.kind ~= "vote" then return nil end
+  local lie = m.kind == "propose" and self.rival or messages.sign(messages.try(m.vote_for, m, self.rival), m.from)
+  return lie and replace(lie, "the traitor's own value") or nil
+end
+
 ---A replica that catches up must hear the traitor first, or it would have no use for the lie.
 ---@private
 ---@param m turncoat.Message
@@ -294,7 +317,7 @@ function Stage:route(m, step)
     cell.incident.begin(self, m)
   end
   if is_lost then return self.c.retransmits and drop "the state loses it" or hold(LATE, "the state delays it") end
-  return verdict or self:apply_rules(m)
+  return verdict or self:support_rival(m) or self:apply_rules(m)
 end
 
 -- ---- waiting ----

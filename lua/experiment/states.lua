@@ -25,6 +25,7 @@ local states = {}
 ---@class experiment.Plan what happens in one view. With an empty plan, the proposal reaches no replica
 ---@field prepares? experiment.Nodes the replicas that get a quorum of first votes; later votes are lost
 ---@field decides? boolean the slot is decided, and only later proposals are lost
+---@field is_hidden? boolean then the lagging replica gets nothing of the slot, and not just no last votes
 ---@field absent? turncoat.Node a replica whose first vote is missing, so that certificates have no spare vote
 ---@field mute? turncoat.Node a replica whose request for the next view is lost
 ---@field deaf? turncoat.Node a replica that does not learn that the view has ended
@@ -35,12 +36,14 @@ local states = {}
 ---@field is_for_leader? boolean the replica under test is the next leader, and not a backup
 ---@field traitor? turncoat.Node its requests for a view arrive, and it lags only if it `stars`
 ---@field stars? boolean the traitor holds the prepared value, or is the lagging replica
+---@field is_mirrored? boolean the next leader and a backup swap their parts, in a state that is staged alone
 
 ---@class experiment.Course how a state comes about
 ---@field plans experiment.Plan[] the first one is for the slot's view
 ---@field holder? turncoat.Node the replica that has prepared the latest value
 ---@field lagging? turncoat.Node a replica that misses decisions
 ---@field missed? integer how many it misses, if no view fails
+---@field has_rival? boolean the user of the state replaces the slot's proposal, which is the traitor's, by another
 ---@field restarts? boolean the user of the state restarts the lagging replica once it has missed them
 
 ---@class experiment.State: experiment.Course
@@ -85,6 +88,32 @@ local get_leader = states.get_leader
 ---@return boolean
 function states.ends_by_votes(c) return shape.of(c).rounds == true and not shape.has_kind(c, "view_change") end
 
+---Whether a leader proposes until a view change replaces it, as in PBFT.
+---@param c turncoat.Context
+---@return boolean
+function states.has_stable_leader(c)
+  return not shape.of(c).rounds and not shape.of(c).blocks and shape.has_kind(c, "view_change")
+end
+
+---@param c turncoat.Context
+---@param m turncoat.Message or a row of c.types
+---@return boolean
+local function is_first_phase(c, m) return m.phase == "" or m.phase == shape.of(c).phases[1] end
+
+---Whether the leader collects the votes of each phase, and passes them on. The kinds tell that only where no vote was
+---seen to go to all replicas, since a certificate may also be a part of another message.
+---@param c turncoat.Context
+---@return boolean
+local function has_collector(c)
+  local habit = traffic.habit(shape.of(c).phases[1])
+  if habit and habit.is_broadcast then return false end
+  if shape.of(c).blocks or shape.of(c).rounds then return false end
+  for _, row in ipairs(c.types) do
+    if row.kind == "certificate" or row.kind == "propose" and not is_first_phase(c, row) then return true end
+  end
+  return false
+end
+
 -- ---- slots ----
 
 ---The highest sequence number that a replica has decided.
@@ -105,6 +134,7 @@ local epoch_starts = {} ---@type number[] the first sequence numbers of the last
 ---@param c turncoat.Context
 ---@param m turncoat.Message
 ---@return experiment.Slot? slot if this is the first copy of a new proposal, at which a state can begin
+---@return experiment.Slot? any the same, but also for the first proposal of the run
 function states.open_slot(c, m)
   local early = traffic.note(c, m)
   if not early then return nil end
@@ -114,7 +144,7 @@ function states.open_slot(c, m)
   if latest and latest.epoch ~= slot.epoch then epoch_starts = { slot.sequence, epoch_starts[1] } end
   local is_first = not latest -- its proposal may have passed another link already
   latest = slot
-  return not is_first and slot or nil
+  return not is_first and slot or nil, slot
 end
 
 ---@param c turncoat.Context
@@ -216,9 +246,23 @@ local function begin_twice(c, slot, cast)
   local first, second = table.unpack(list_others(c, slot, second_leader, get_leader(c, slot, 2)))
   local is_locked = states.ends_by_votes(c) -- the first holder then does not vote for the second value
   if is_locked then second = get_leader(c, slot, 2) end
+  if cast.is_mirrored then
+    first, second = get_leader(c, slot, 2), first
+  end
   local one = mute(c, slot, cast, states.plan_prepared(c, slot, 0, first), first)
   local two = mute(c, slot, cast, states.plan_prepared(c, slot, 1, second, is_locked and first or nil), second_leader)
   return second and one and two and { plans = { one, two }, holder = second } or nil
+end
+
+---A leader that stays serves the oldest request, and so does its successor. The two values of `twice` are then the
+---same, unless the first leader is a traitor that proposes another one.
+---@type experiment.Begin
+local function begin_rivals(c, slot, cast)
+  if cast.traitor ~= slot.leader or not states.has_stable_leader(c) then return nil end
+  if has_collector(c) or slot.early and slot.early[1] then return nil end -- its process would count the other value
+  local course = begin_twice(c, slot, cast)
+  if course then course.has_rival = true end
+  return course
 end
 
 ---Where rounds end by votes, the holder misses the end of its round. Elsewhere it misses a whole view, too.
@@ -265,11 +309,18 @@ end
 
 ---@type experiment.Begin
 local function begin_behind(c, slot, cast)
-  local is_stable = not shape.of(c).rounds and not shape.of(c).blocks
-  if not is_stable or not shape.has_kind(c, "view_change") then return lag(1)(c, slot, cast) end
+  if not states.has_stable_leader(c) then return lag(1)(c, slot, cast) end
   local lagging = cast.is_for_leader and get_leader(c, slot, 1) or choose_backup(c, slot, cast)
   lagging = cast.stars and cast.traitor or lagging
   return { plans = { mute(c, slot, cast, { decides = true }, slot.leader) }, lagging = lagging }
+end
+
+---@type experiment.Begin
+local function begin_unaware(c, slot, cast)
+  if not states.has_stable_leader(c) then return nil end
+  local course = assert(begin_behind(c, slot, { is_for_leader = not cast.is_mirrored, traitor = cast.traitor }))
+  course.plans[1].is_hidden = true
+  return course
 end
 
 ---@type experiment.Begin
@@ -283,6 +334,9 @@ local function begin_border(c, slot, cast) return is_before_border(c, slot) and 
 ---@field restarts? boolean its states do
 ---@field is_rare? boolean few slots suit it, and in most clusters none
 ---@field is_slow? boolean it takes long, so the pairs combine it with few rows
+---@field is_alone? boolean it refines another state where leaders stay. A walk stages it without a disturbance, and
+---  once more with mirrored parts
+---@field needs_traitor? boolean as the slot's leader, so only a walk can stage it
 
 ---@type experiment.StateRow[]
 states.list = {
@@ -301,7 +355,20 @@ states.list = {
     begin = begin_twice,
     is_slow = true,
   },
+  {
+    name = "rivals",
+    text = "two values were prepared in two views, and the first one is the traitor's own",
+    begin = begin_rivals,
+    is_alone = true,
+    needs_traitor = true,
+  },
   { name = "behind", text = "a replica is one decision behind", begin = begin_behind },
+  {
+    name = "unaware",
+    text = "a replica has seen nothing of the last decision, and the leader changes",
+    begin = begin_unaware,
+    is_alone = true,
+  },
   { name = "catch-up", text = "a replica catches up", begin = lag(MISSED) },
   { name = "restarted", text = "a replica has just restarted", begin = lag(0, true), restarts = true },
   { name = "skipped", text = "a replica that has prepared a value skips to a later view", begin = begin_skipped },
@@ -389,25 +456,6 @@ end
 
 -- ---- losses ----
 
----@param c turncoat.Context
----@param m turncoat.Message or a row of c.types
----@return boolean
-local function is_first_phase(c, m) return m.phase == "" or m.phase == shape.of(c).phases[1] end
-
----Whether the leader collects the votes of each phase, and passes them on. The kinds tell that only where no vote was
----seen to go to all replicas, since a certificate may also be a part of another message.
----@param c turncoat.Context
----@return boolean
-local function has_collector(c)
-  local habit = traffic.habit(shape.of(c).phases[1])
-  if habit and habit.is_broadcast then return false end
-  if shape.of(c).blocks or shape.of(c).rounds then return false end
-  for _, row in ipairs(c.types) do
-    if row.kind == "certificate" or row.kind == "propose" and not is_first_phase(c, row) then return true end
-  end
-  return false
-end
-
 ---Each replica must get a quorum of any votes, or it would not start its timer.
 ---@param c turncoat.Context
 ---@param plan experiment.Plan
@@ -452,7 +500,7 @@ local function is_lost_step(state, plan, m)
   local phases = shape.of(c).phases
   if plan.decider then return is_lost_beside_decider(c, plan, m) end
   if states.ends_by_votes(c) then return is_lost_in_round(c, plan, m) end
-  if plan.decides then return m.to == state.lagging and m.phase == phases[#phases] end
+  if plan.decides then return m.to == state.lagging and (plan.is_hidden or m.phase == phases[#phases]) end
   if not plan.prepares or m.to == state.lagging then return true end
   if m.kind == "propose" then return not is_first_phase(c, m) and not plan.prepares[m.to] end
   if not is_first_phase(c, m) then return true end

@@ -70,7 +70,8 @@ end
 function Walk:is_possible(cell)
   local restarts = cell.incident and cell.incident.restarts or cell.moment and cell.moment.restarts
   if (restarts or cell.state.restarts) and not self.c:can "restart" then return false end
-  return self.traitor ~= nil or not cell.lie and cell.source ~= "own"
+  if cell.state.is_alone and not states.has_stable_leader(self.c) then return false end
+  return self.traitor ~= nil or not cell.lie and cell.source ~= "own" and not cell.state.needs_traitor
 end
 
 ---@param c turncoat.Context
@@ -130,8 +131,8 @@ function Walk:begin_state(cell, slot)
   local tells = cell.lie ~= nil and cell.lie.source == "own" and (reports or cell.step.name == steps.EACH)
   local stars = role == "lagging" or tells and cell.state.name == "prepared" and shape.has_kind(c, "view_change")
   local is_for_leader = reports or c:random(cell.name) < 0.5
-  local state =
-    states.begin(c, cell.state.name, slot, { is_for_leader = is_for_leader, traitor = traitor, stars = stars })
+  local cast = { is_for_leader = is_for_leader, traitor = traitor, stars = stars, is_mirrored = cell.is_mirrored }
+  local state = states.begin(c, cell.state.name, slot, cast)
   if not state or not traitor then return state end
   local actual = steps.get_role(state, step and step.name or "", traitor)
   if role then return actual == role and state or nil end
@@ -142,13 +143,16 @@ end
 
 ---@private
 ---@param slot experiment.Slot
-function Walk:begin_stage(slot)
+---@param proposal turncoat.Message
+function Walk:begin_stage(slot, proposal)
   local c = self.c
   if c.rounds and slot.view > c.first_round or slot.view >> 62 ~= 0 or slot.sequence >> 62 ~= 0 then return end
   for _, cell in ipairs(assert(self.offered)) do
     local state = self:begin_state(cell, slot)
-    if state then
-      self.stage, self.offered = Stage.new(cell, state, self.history, self.traitor), nil
+    local stage = state and Stage.new(cell, state, self.history, self.traitor)
+    if state and stage and stage:prepare_rival(proposal) then
+      self.stage, self.offered = stage, nil
+      self.stage.has_rare_changes = self.options.is_whole
       self.survey = not cell.step and { steps = {}, refusals = Refusals.new(state) } or nil
       self.latest = cell ~= FILLER and cell or self.latest
       self.trail:begin(c, cell.name)
@@ -170,7 +174,7 @@ function Walk:route(m)
   end
   local slot = m.decoded and states.open_slot(c, m)
   if slot then self.history:begin_slot(m) end
-  if slot and self.offered then self:begin_stage(slot) end
+  if slot and self.offered then self:begin_stage(slot, m) end
   if m.decoded and not is_relayed then self.history:note(m) end
   local stage, survey = self.stage, self.survey
   if not stage or stage.phase == "over" then return nil end
@@ -267,7 +271,8 @@ function Walk:find_stage()
     is_offered[cell.cast] = cell.step ~= nil or self:get_role(cell) == nil -- else the traitor need not lead next time
     cell.misses = cell.misses + 1
   end
-  self.agenda:remove(function(cell) return is_offered[cell.cast] and not cell.step and cell.state.is_rare end, true)
+  local function is_void(cell) return not cell.step and (cell.state.is_rare or cell.state.is_alone) end
+  self.agenda:remove(function(cell) return is_offered[cell.cast] and is_void(cell) end, true)
   self.agenda:remove(function(cell) return is_offered[cell.cast] end)
 end
 
@@ -328,6 +333,10 @@ end
 function Walk:take_outcome(stage, outcome)
   local cell, survey = stage.cell, self.survey
   if survey and outcome == "done" and not self:judge_refusal(cell, survey) then return end
+  if cell.state.is_alone and outcome == "done" and not cell.is_mirrored then
+    cell.is_mirrored, self.refused[cell.name] = true, nil
+    return
+  end
   if outcome == "missed" or outcome == "void" then self.trail:set_passed(cell.name, false) end
   if outcome == "missed" then
     cell.misses = cell.misses + 1
@@ -350,7 +359,7 @@ function Walk:take_outcome(stage, outcome)
   if outcome == "done" or outcome == "stuck" then
     self:cover(cell)
     self.tried_count = self.tried_count + 1
-    self.has_disturbed = self.has_disturbed or cell.step ~= nil
+    self.has_disturbed = self.has_disturbed or cell.step ~= nil or cell.state.is_alone
   end
   if survey and outcome == "done" and not self.trail.is_aimed then self:list_cells(stage, survey) end
 end

@@ -1,7 +1,7 @@
 -- The fault "scene": it drives the cluster into a state of experiment/states.lua. Reaching it is the event "scene", and
 -- the replica that lags or holds the prepared value is the "subject" of the faults that begin then.
 
-local states, shape, traffic = require "experiment.states", require "probes.lib.shape", require "probes.lib.traffic"
+local states, shape = require "experiment.states", require "probes.lib.shape"
 
 local PATIENCE = 12 -- view timeouts: for a slot that suits, and for two views with their back-off
 local SLOTS_MAX = 8 -- that are tried
@@ -16,8 +16,10 @@ local scene = {
 }
 
 for _, row in ipairs(states.list) do
-  if row.name ~= "steady" then table.insert(scene.words, row.name) end
-  if row.name ~= "steady" and not row.is_rare then table.insert(scene.drawn, row.name) end
+  if row.name ~= "steady" and not row.needs_traitor then
+    table.insert(scene.words, row.name)
+    scene.drawn[#scene.drawn + 1] = not row.is_rare and not row.is_alone and row.name or nil
+  end
 end
 
 function scene.can(c)
@@ -35,12 +37,8 @@ function scene.patience(c) return PATIENCE * (c.view_timeout + c.pace) end
 -- Only the first copy of a proposal can begin a state. The proposal that is seen first may be a later copy.
 function scene.see(c, f, m)
   local memory = f.memory
-  local early = m.decoded and m.from < c.n and m.to < c.n and scene.can(c) and traffic.note(c, m)
-  memory.slot = nil
-  if not early then return end
-  local slot = traffic.get_place(m)
-  slot.value, slot.leader, slot.early = m.value, traffic.author(m), early
-  memory.slot, memory.last = memory.last and slot, slot
+  local slot = m.decoded and m.from < c.n and m.to < c.n and scene.can(c) and select(2, states.open_slot(c, m))
+  memory.slot, memory.last = memory.last and slot, slot or memory.last
 end
 
 local function begin_state(c, f)
