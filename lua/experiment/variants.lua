@@ -9,6 +9,8 @@ local messages, names, nouns = require "experiment.messages", require "probes.li
 ---@class experiment.Variants
 local variants = {}
 
+local BATCH_BYTES_MIN = 1024 -- a longer field may hold a batch of requests
+local LARGER_FACTOR, LARGER_BYTES_MAX = 32, 1 << 20 -- by which variants.resize lengthens it, beyond `large`
 local FALSE_COPIES_MAX = 24 -- of one message with blocks or a snapshot
 
 local garble, get_content = changes.garble, changes.get_content
@@ -298,6 +300,19 @@ local function apply(m, change, keys)
   local changed = messages.try(m.alter, m, path, how)
   if changed or how.value ~= math.maxinteger then return changed end
   return (messages.try(m.alter, m, path, { value = 0x7fffffff, keys = keys })) -- the field has 32 bits
+end
+
+---Gives a variant that lengthens a batch another size. Other variants stay as they are.
+---@param menu experiment.Menu
+---@param key string
+---@param direction "larger"|"smaller"
+function variants.resize(menu, key, direction)
+  local change, variant = menu.changes[key], select(2, variants.split(key))
+  if not change or variant ~= "large" and variant ~= "doubled" then return end
+  local size = change.part.size
+  if change.part.type ~= "bytes" or size < BATCH_BYTES_MIN then return end
+  change.how =
+    { size = direction == "larger" and math.min(LARGER_FACTOR * size, 4 * size + LARGER_BYTES_MAX) or size + 1 }
 end
 
 ---Makes a variant, or with a key such as "round\t+1&signature" one that also has a wrong signature.

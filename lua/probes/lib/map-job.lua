@@ -9,7 +9,7 @@ local BLOCKS_IN_A_ROW = 3 -- after so many, the next variant is expected to bloc
 local KEYS_MAX = 1200 -- a message with more variants gets only a few for each field
 local TRIES, LOOSE_TRIES = 2, 4 -- stalls
 local MISSES_MAX = 3
-local SCOPES = { "group", "session", "stall", "tries" }
+local SCOPES = { "group", "session", "stall", "tries", "resized" }
 local IS_QUIET = { refused = true, survives = true }
 local IS_BRIEF = { ["+1"] = true, ["-1"] = true, wrong = true, shortened = true, repeated = true }
 local IS_REMOVAL = { empty = true, absent = true, shortened = true }
@@ -49,6 +49,7 @@ Job.__index = Job
 ---@field session table<string, integer> the same for its session
 ---@field stall table<string, integer> the same for its stall
 ---@field tries table<string, integer> by key: in how many stalls it has been asked, with the next one
+---@field resized table<string, "larger"|"smaller"> by key: how the variant's size is changed in its further tries
 ---@field habits? Habits once they are complete
 ---@field retries? integer how often unusual habits were discarded
 ---@field keeps_view? boolean the cluster did not get over a view change
@@ -259,6 +260,15 @@ local function needs_another_try(self, key, answer)
   return true
 end
 
+-- Whether a longer field exceeds a limit depends on the size of the genuine one, and so on the size of batches. So a
+-- connection that closes or stays open against the map must also do so for a variant of another size.
+local function note_limit(self, key, answer)
+  local expected = self.expected[key]
+  if not self.is_alone or self.recorded then return end
+  if expected == "disconnects" and IS_QUIET[answer] then self.memory.resized[key] = "larger" end
+  if IS_QUIET[expected or ""] and answer == "disconnects" then self.memory.resized[key] = "smaller" end
+end
+
 -- A crash or a ban costs a new cluster or a restart. One known crash shows that the finding stands, and one ban that
 -- the field is checked. Of the other fields, only a few variants are then asked.
 local function is_too_costly(self, key, other)
@@ -274,6 +284,7 @@ end
 ---@param subject? integer
 ---@param sent? Sent
 function Job:answer(key, answer, subject, sent)
+  note_limit(self, key, answer)
   if sent and needs_another_try(self, key, answer) then return end
   local cell = { key = key, answer = answer, replica = subject }
   if answer == "crashes" then cell.detail = select(2, self.c:crashes(subject)):gsub("[^ -~]", "?") end

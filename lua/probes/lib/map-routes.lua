@@ -161,6 +161,11 @@ local function note_statement(s, m)
   return true
 end
 
+local function note_complaint(s, m)
+  local name, is_complaint = steps.name(s, m)
+  if is_complaint and name:find "later%-view" then s.complaints[m.from] = s.complaints[m.from] or name end
+end
+
 -- With such a decision, a restarted replica would leave the stalled slot whenever its timer happens to ask for one.
 local function would_end_stall(s, m)
   if not (s.state and s.state.restarts and IS_STATEMENT[s.kind]) or m.to ~= s.state.lagging then return false end
@@ -174,6 +179,7 @@ function routes.route(s, m)
   if m.decoded and not routes.lets_catch_up and would_end_stall(s, m) then return hold(routes.HOLD) end
   local is_new = m.decoded and (not IS_STATEMENT[m.kind] or note_statement(s, m))
   if is_new and s.subject then s.subject:note(m) end
+  if is_new and s.state and m.kind == "view_change" then note_complaint(s, m) end
   local is_lost = s.state and s.state:loses(m) and not s.has_gone_on
   if is_lost and m.kind == "propose" and s.failed < s.views then s.lost_count = traffic.count end
   if s.c.tracks_peers and s.state.missed and m.kind == "propose" then -- peers send the same votes to catch up with

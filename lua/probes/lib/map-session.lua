@@ -4,7 +4,8 @@
 --
 -- Where the answers can be foreseen, variants are tested in groups: all refused ones are sent at once, and accepted
 -- changes of different fields are combined in one message. A group with another outcome is asked again in parts.
-local stall, variants = probe.use "map-stall", require "experiment.variants"
+local messages, variants = require "experiment.messages", require "experiment.variants"
+local stall = probe.use "map-stall"
 
 local session = {}
 
@@ -78,6 +79,7 @@ end
 
 local function build(self, key)
   local keys, genuine = {}, self.menu.genuine
+  if self.job.memory.resized[key] then variants.resize(self.menu, key, self.job.memory.resized[key]) end
   local m, from = variants.build(self.menu, key, keys)
   if m and (self.job.expected[key] or variants.is_distinct(self.menu, key, m)) then
     return { key = key, m = m, from = from, genuine = genuine, keys = keys, is_far_ahead = is_far_ahead(m, genuine) }
@@ -167,6 +169,14 @@ local function recover_link(self)
   return false
 end
 
+-- Whether a restarted replica is ready for the present slot depends on which comes first, its connections or its timer.
+-- If the one that showed the habits was not, a step of this one says nothing about a variant for that slot.
+local function is_step_by_chance(self, sent, answer)
+  local state = self.subject.stall.state
+  if self.job.habits.count or not (state and state.restarts) or not answer:find "^does " then return false end
+  return self.job.expected[sent.key] ~= answer and messages.is_for_same_slot(sent.genuine, sent.m)
+end
+
 -- Takes the outcome of a group. Returns whether the subject can be asked further.
 local function settle_group(self, group, mode, reaction)
   local job, answer = self.job, name_answer(self.job.habits, reaction)
@@ -183,7 +193,7 @@ local function settle_group(self, group, mode, reaction)
   end
   for _, sent in ipairs(group) do
     if answer then
-      job:answer(sent.key, answer, self.subject.node, sent)
+      job:answer(sent.key, is_step_by_chance(self, sent, answer) and "survives" or answer, self.subject.node, sent)
     else
       self.quiet[#self.quiet + 1] = sent
       job:note_outcome(sent.key, "refused")

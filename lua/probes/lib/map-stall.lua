@@ -54,6 +54,7 @@ local EARLY_MAX, BATCH = 64, 200 -- votes before their proposal; messages that o
 ---@field leader? integer that of the messages' view
 ---@field subjects? integer[] the receivers with the same role that have not been asked yet
 ---@field subject? Subject
+---@field complaints table<integer, string> by replica: the name of its first request to leave the stalled view
 ---@field is_asked table<integer, boolean> by replica: it is or was the subject
 local Stall = {}
 Stall.__index = Stall
@@ -167,6 +168,7 @@ end
 local function begin(c, row, habits, state)
   local s = { c = c, type = row.name, kind = row.kind, habits = habits, state = state, arrivals = 0 }
   s.views, s.failed, s.loads, s.is_asked, s.voters = state and #state.plans or 0, 0, {}, {}, {}
+  s.complaints = {}
   s.values, s.said, s.inbox, s.earlier, s.followers, s.waiting = {}, {}, {}, {}, {}, {}
   for _, node in ipairs(c.replicas) do
     s.inbox[node], s.earlier[node] = {}, (latest[row.name or ""] or {})[node]

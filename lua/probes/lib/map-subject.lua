@@ -13,7 +13,7 @@ local LEARNING_SLACK = 2 -- the same before a silence is recorded as `nothing`, 
 ---@field stall Stall
 ---@field node integer
 ---@field inbox Message[] its part of the stall's
----@field seen table<string, "step"|"complaint"|"request"> what it has sent since the last observation, by name
+---@field seen table<string, "step"|"complaint"|"request"|"batch"> what it has sent since the last observation
 ---@field new_votes table<string, boolean> those of these names that are votes for a value, which it had not sent before
 ---@field forgotten table<string, boolean> the statements, by steps.identify, whose repetition after a restart is a step
 ---@field before { decided: integer?, crashes: integer, disconnects: integer, lost: integer } at that observation
@@ -59,7 +59,9 @@ function Subject:note(m)
   if not name then return end
   -- Timers send requests to catch up, too. So one is a step only if it comes at once, and if no vote is awaited.
   local is_prompt = c.now <= self.given_at + c.latency + 4 * stall.get_gap(c)
-  if m.kind == "sync" and (not is_prompt or s.habits.is_fetched or steps.IS_STATEMENT[s.kind]) then
+  if s.is_silent and self.node == s.leader and not is_complaint and (m.kind == "propose" or m.kind == "vote") then
+    self.seen[name] = "batch" -- the timer of its batch may expire before the silence or in it
+  elseif m.kind == "sync" and (not is_prompt or s.habits.is_fetched or steps.IS_STATEMENT[s.kind]) then
     self.seen[name] = self.seen[name] or "request"
   else
     self.seen[name] = is_complaint and "complaint" or "step"
@@ -231,7 +233,7 @@ function Subject:ask_after(event, recorded)
   local awaited = list_own_steps(c, (recorded or ""):match "^does (.*)")
   local function has_sent_recorded()
     for _, name in ipairs(awaited) do
-      if not has_name(list_seen(self, "step", "complaint") or "", name) then return false end
+      if not self.seen[name] or self.seen[name] == "request" then return false end
     end
     return true
   end
@@ -245,6 +247,9 @@ function Subject:ask_after(event, recorded)
     c:await(stall.get_tick(c))
   else
     s.is_silent = true
+    -- A short timer has expired during the stall already, and its replica does not ask again.
+    local complaint = recorded ~= "nothing" and s.complaints[self.node]
+    if complaint then self.seen[complaint] = "complaint" end
     c:await(has_sent, (recorded and 1 or LEARNING_SLACK) * timers * stall.get_timer(c))
     c:await(stall.get_gap(c))
   end
