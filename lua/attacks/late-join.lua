@@ -1,4 +1,4 @@
-local variants = require "experiment.variants"
+local false_copies = require "experiment.false_copies"
 
 local BOAST = 1000 -- decisions that a boasting traitor adds to what it has
 local NO_SNAPSHOT = "no peer offered replica %d a snapshot. Let the application make one every few blocks: on a Cosmos SDK chain, "
@@ -38,7 +38,7 @@ local TRAITORS = {
     -- A false snapshot shows only in what is executed on top of it, so every second message of a type stays true.
     c.state.was_false[m.type] = not c.state.was_false[m.type]
     if not c.state.was_false[m.type] then return end
-    local lies = variants.list_false_copies(c, m)
+    local lies = false_copies.list(c, m)
     lies[#lies + 1] = lie
     return lies[1] and replace(table.unpack(lies))
   end,

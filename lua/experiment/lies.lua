@@ -1,6 +1,7 @@
 -- The disturbances that are messages of the traitor. Each row makes its lies from a genuine message, and a row of
 -- moments.lua delivers them. A lie is only what one traitor could send with its own key.
 local changes, messages = require "experiment.changes", require "experiment.messages"
+local false_copies = require "experiment.false_copies"
 local names, variants = require "probes.lib.names", require "experiment.variants"
 
 local get_author, sign, try = messages.get_author, messages.sign, messages.try
@@ -78,14 +79,14 @@ end
 ---@param stage experiment.Stage
 ---@param m turncoat.Message
 ---@param series string under which the stage counts them
----@param made? integer other lies that this call has made of the message, each with up to two changes
+---@param made? integer other changes of the message that this call has made
 ---@return turncoat.Message[]
 local function draw_variants(stage, m, series, made)
   local menu, keys, lies = list_variants(stage, m), {}, {}
   for key in pairs(menu.changes) do
     keys[#keys + 1] = key
   end
-  local count = math.min(#keys, BATCH, count_affordable(m) - 2 * (made or 0))
+  local count = math.min(#keys, BATCH, math.max(count_affordable(m) - (made or 0), 1))
   local sent = stage.variant_counts[series] or 0
   if sent >= math.max(#keys, 3 * count) then return lies end
   local first = count < #keys and sent or stage.c:random(stage.cell.name .. sent, #keys)
@@ -104,8 +105,9 @@ local function make_variants(stage, m)
   local detail = stage.cell.detail
   if detail then return make_variant(stage, m, detail) end
   local is_first_answer = m.kind == "sync" and m.to == stage.state.lagging and not stage.variant_counts[m.type]
-  local lies = is_first_answer and variants.list_false_copies(stage.c, m) or {}
-  local drawn = draw_variants(stage, m, m.type, #lies)
+  if not is_first_answer then return draw_variants(stage, m, m.type) end
+  local lies, made = false_copies.list(stage.c, m)
+  local drawn = draw_variants(stage, m, m.type, made)
   return table.move(drawn, 1, #drawn, #lies + 1, lies)
 end
 

@@ -11,7 +11,6 @@ local variants = {}
 
 local BATCH_BYTES_MIN = 1024 -- a longer field may hold a batch of requests
 local LARGER_FACTOR, LARGER_BYTES_MAX = 32, 1 << 20 -- by which variants.resize lengthens it, beyond `large`
-local FALSE_COPIES_MAX = 24 -- of one message with blocks or a snapshot
 
 local garble, get_content = changes.garble, changes.get_content
 
@@ -355,52 +354,6 @@ function variants.is_distinct(menu, key, m)
   if not part then return true end
   if change.how.absent then return part.type == "message" and part.absent == true end
   return not get_content(part) or get_content(part) ~= get_content(change.part)
-end
-
--- Words in the name of a field that holds what a receiver stores.
-local PAYLOAD_WORDS = { "state", "snapshot", "chunk", "data", "payload", "body" }
-
----@param field string
----@return integer rank 1 if the field seems to hold data, else 2
-local function rank_payload(field)
-  for _, word in ipairs(PAYLOAD_WORDS) do
-    if field:lower():find(word, 1, true) then return 1 end
-  end
-  return 2
-end
-
----@param field string or a key
----@return string name of the outermost field
-local function get_root(field) return field:match "^[^.[\t]*" end
-
----The well-formed false copies of a message with blocks or a snapshot: each has one wrong number or text. A receiver
----stores the first that it accepts, so those come first that are likeliest to harm it. They begin with one in which
----all fields are wrong but the slot and the proofs, for a receiver that checks only those.
----@param c turncoat.Context
----@param m turncoat.Message of a traitor
----@return turncoat.Message[]
-function variants.list_false_copies(c, m)
-  local roles = { sender = m.from, subject = m.to, peer = c:others(m.from, m.to)[1] or m.to, leader = m.from }
-  local menu, keys, copies = variants.list(c, m, roles, {}), {}, {}
-  local is_proof = {} -- by outermost field: it holds a signature
-  for _, key in ipairs(menu.keys) do
-    local field, variant = variants.split(key)
-    if names.is_signature(field) then is_proof[get_root(field)] = true end
-    local is_content = not names.is_signature(field) and not field:find "^envelope%."
-    if is_content and (variant == "+1" or variant == "wrong") then keys[#keys + 1] = key end
-  end
-  table.sort(keys, function(a, b) return rank_payload(a) < rank_payload(b) end)
-  local combined ---@type turncoat.Message?
-  for at = 1, math.min(#keys, FALSE_COPIES_MAX, messages.count_affordable(m) // 4) do
-    local copy = variants.build(menu, keys[at], {})
-    if copy and copy.decoded and copy.type == m.type then
-      copies[#copies + 1] = copy
-      local is_unproved = messages.is_for_same_slot(m, copy) and not is_proof[get_root(keys[at])]
-      combined = is_unproved and variants.build(menu, keys[at], {}, combined) or combined
-    end
-  end
-  if combined then table.insert(copies, 1, combined) end
-  return copies
 end
 
 -- ---- words ----
