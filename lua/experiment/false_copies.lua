@@ -49,8 +49,10 @@ local function list_keys(menu)
     local field, variant = variants.split(key)
     if (variant == "+1" or variant == "wrong") and not names.is_signature(field) and not field:find "^envelope%." then
       keys[#keys + 1], nearness[key], depths[key] = key, PLAIN, 0
-      for at in field:gmatch "()%." do
-        nearness[key], depths[key] = math.max(nearness[key], proofs[field:sub(1, at)] or PLAIN), depths[key] + 1
+      local path = ""
+      for step in field:gmatch "[^.]*%." do
+        path = path .. step
+        nearness[key], depths[key] = math.max(nearness[key], proofs[path] or PLAIN), depths[key] + 1
       end
       if variant == "wrong" and menu.changes[key].part.size > size then
         longest, size = #keys, menu.changes[key].part.size
