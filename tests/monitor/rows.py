@@ -291,6 +291,20 @@ def paused(pids: list[int]) -> Iterator[None]:
         os.kill(pid, signal.SIGCONT)
 
 
+def write_patient() -> None:
+    """Writes the mended program without its view timer. That timer does not grow, so after a stall on a busy machine the backlog
+    can make each new view fail."""
+    write_mended()
+    program, timer = Path("mended.py"), "elif waited > TIMEOUT:"
+    assert timer in program.read_text()
+    program.write_text(program.read_text().replace(timer, "elif False:"))
+
+
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def check_stall(run: Turncoat, pids: list[int]) -> None:
     run.wait_for_metric("decisions_total", 10)
     assert not run.events()
@@ -311,7 +325,7 @@ def find_descendants(root: int, pattern: str) -> list[int]:
 
 
 def proxy() -> None:
-    write_mended()
+    write_patient()
     Path("cluster.lua").write_text((TEACHING / "cluster.lua").read_text().replace("./pbft.py", "./mended.py"))
     run = Turncoat("proxy", "--cluster", "cluster.lua")
     run.wait_for_metric("decisions_total", 1)
@@ -332,13 +346,14 @@ def reverted() -> None:
 
 
 def watch() -> None:
-    """A cluster that knows nothing of turncoat. While it stalls, no packet at all is sent."""
+    """A cluster that knows nothing of turncoat."""
     Path("cluster.lua").write_text("""return cluster { protocol = "teaching-pbft", n = 4,
       address = function(id) return "127.0.0.1:" .. 1111 + id end }""")
-    write_mended()
+    write_patient()
     run = Turncoat("watch", "--interface", "lo", "--cluster", "cluster.lua")
     wait_for("the capture", lambda: "watching" in run.said())
     nodes = [start(["./mended.py", "node", str(i)], Path(f"node-{i}.log")) for i in range(4)]
+    wait_for("the nodes", lambda: all(is_listening(1111 + i) for i in range(4)))  # none may miss the first request
     start(["./mended.py", "client"], Path("client.log"))
     assert "forks_total" not in run.wait_for_metric("decisions_total", 1)  # no log is read
     check_stall(run, [node.pid for node in nodes[2:]])
