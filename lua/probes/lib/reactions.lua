@@ -192,10 +192,9 @@ end
 
 -- In view 0 there is no earlier view that a variant could name. Returns whether the cluster has survived the change.
 local function leave_first_view(life, j, row)
-  local c, form = life.c, shape.of(life.c)
-  local has_stable_leader = not form.rounds and not form.blocks and shape.has_kind(c, "view_change")
+  local c = life.c
   local is_due = life.plan.scene == "steady" and steps.IS_STATEMENT[row.kind] and c.view == 0
-  if not has_stable_leader or not is_due or j.memory.keeps_view then return true end
+  if not states.has_stable_leader(c) or not is_due or j.memory.keeps_view then return true end
   if life.last then stall.await_recovery(c) end
   if life.last and not settle(life) then return false end
   if stall.pass_view(c) then return true end
