@@ -221,7 +221,12 @@ local function ask_question(where, probe, c, q)
     report_answer(now, q, "inconclusive", { text = ("no answer within %.5g s"):format(limit) })
     now:finish()
   end)
-  local answer, details = probe.ask(c, q.given)
+  local answer, details
+  if q.restarts and not c:can "restart" then
+    answer, details = "skipped", "turncoat cannot restart these replicas"
+  else
+    answer, details = probe.ask(c, q.given)
+  end
   if not is_open then return false end
   is_open = false
   if answer == "again" then answer = "inconclusive" end

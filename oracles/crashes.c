@@ -94,7 +94,7 @@ static void explain_crash(struct tc_oracle *o, const struct tc_observation *obse
         remember_halt(halt, &crash);
     if (observation->kind == TC_OBS_NODE_EXIT) {
         const bool is_same_panic = crash.place[0] && text[0] && strstr(halt->message, text);
-        crash.has_status = true;
+        crash.has_status = observation->exit.status != TC_STATUS_UNKNOWN;
         crash.status = observation->exit.status;
         if (observation->exit.message && strstr(observation->exit.message, text))
             words = observation->exit.message; /* it is cut later than the text */
@@ -220,6 +220,8 @@ static void record_exit(struct tc_oracle *o, const struct tc_observation *observ
         snprintf(what, sizeof what, "stopped responding");
     else if (is_sanitizer(observation->text) && !strstr(observation->text, "panic: ")) /* Go's "runtime error:" */
         snprintf(what, sizeof what, "was ended by a sanitizer or a failed assertion");
+    else if (observation->exit.status == TC_STATUS_UNKNOWN)
+        snprintf(what, sizeof what, "ended unexpectedly");
     else if (observation->exit.status < 0)
         snprintf(what, sizeof what, "was ended by an unexpected signal %d", -observation->exit.status);
     else
@@ -310,7 +312,7 @@ static void crashes_observe(struct tc_oracle *o, const struct tc_observation *ob
 static void crashes_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     result->status = TC_HOLDS;
-    result->compared = o->up;
+    result->compared = o->up + o->env->watched;
     snprintf(result->unit, sizeof result->unit, "processes");
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (o->unread > 0) {
@@ -322,10 +324,13 @@ static void crashes_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracl
         tc_text_add(&t, " cannot be read or has an unknown format, and a halt would be reported only there");
         return;
     }
-    if (o->up == 0) { /* turncoat may have killed one that it did not start */
+    if (result->compared == 0) {
         tc_oracle_not_judged(result, "turncoat does not supervise the replicas' processes");
         return;
     }
+    if (o->env->watched > 0)
+        tc_text_add(&t, "%" PRIu32 " of %" PRIu32 " running replicas watched, ", o->env->watched,
+                    o->env->protocol_env.cluster->n);
     tc_text_add(&t, "%" PRIu64 " process%s started, %" PRIu64 " ended as asked", o->up, o->up == 1 ? "" : "es",
                 o->asked);
     if (tc_nodeset_empty(&o->stopped))

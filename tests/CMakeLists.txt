@@ -13,7 +13,7 @@ target_link_libraries(tc_testlib PUBLIC oracles_judge proxy_engine proxy_protoco
 # tc_program(NAME sources…): a program that may use every folder.
 function(tc_program name)
   add_executable(${name} EXCLUDE_FROM_ALL ${ARGN})
-  target_link_libraries(${name} PRIVATE tc_testlib proxy_commands_cli PkgConfig::CMOCKA)
+  target_link_libraries(${name} PRIVATE tc_testlib proxy_commands_cli proxy_relay PkgConfig::CMOCKA)
 endfunction()
 
 # tc_joined(NAME MAIN ENTRY sources…): one program of sources that each define the function ENTRY. Each ENTRY gets the name

@@ -13,6 +13,7 @@ local LISTS = { replicas = true, followers = true, setup = true, without = true,
 ---@class Container one instance of a service
 ---@field name string the service's, or PROJECT-SERVICE-N if that has several
 ---@field service Service
+---@field at string where it runs after 'docker compose up'
 ---@field names string[] its host names
 ---@field mentions table<string, Scores>
 ---@field role "replica"|"follower"|"side"|"load"|"client"|"setup"|"service"|"without"|nil
@@ -157,6 +158,7 @@ local function list_containers(project)
       for _, alias in ipairs(service.aliases) do
         add_once(container.names, alias)
       end
+      container.at = ("compose://%s/%s/%d"):format(project.name, name, number)
       container.order = (name .. " " .. number):gsub(
         "%d+",
         function(digits) return ("0"):rep(20 - #digits) .. digits end
@@ -360,6 +362,7 @@ local function make_replica(plan, id, options)
     replica.name = container.name
   end
   replica.follower = container.role == "follower" or nil
+  replica.at = container.at
   replica.beside = {}
   for i, side in ipairs(sides.order(container)) do
     replica.beside[i] = nodes.copy(make_process(side), sides.make_entries(side))

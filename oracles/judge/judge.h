@@ -101,6 +101,9 @@ void tc_judge_executions_unread(struct tc_judge *judge);
  * all links are then not judged, and their findings are withdrawn. Call before tc_judge_finish; `why` is copied. */
 void tc_judge_links_hidden(struct tc_judge *judge, const char *why);
 
+/* Records how many processes ran before the run, and are watched for their exit. */
+void tc_judge_set_watched(struct tc_judge *judge, uint32_t count);
+
 /* A replica stopped reporting its executions: from here on decisions are also derived from messages. */
 void tc_judge_executions_partial(struct tc_judge *judge);
 

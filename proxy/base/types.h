@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #define TC_NEVER_NS          UINT64_MAX
+#define TC_STATUS_UNKNOWN    256                 /* in place of an exit code that only another process was told */
 #define TC_REPLICAS_MAX      128                 /* replicas are nodes 0 … n-1 */
 #define TC_CLIENT_FIRST      128                 /* clients are nodes 128, 129, …; printed as c0, c1, … */
 #define TC_NODES_MAX         256                 /* replicas and clients together */

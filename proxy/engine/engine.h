@@ -87,6 +87,7 @@ struct tc_event {
     uint32_t generation, incarnation;
     int status;
     bool is_endless; /* NODE_EXIT: the world ended the node in an endless loop */
+    bool is_crash;   /* TC_EV_NODE_EXIT with nodes_untold: neither turncoat nor an operator has ended the process */
     bool is_own;     /* ACCEPTED: for TC_ACT_OPEN */
     bool reset, ok, ours;
     size_t queued_bytes;

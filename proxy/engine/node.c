@@ -79,9 +79,9 @@ void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
     o->exit.status = event->status;
     o->exit.is_endless = event->is_endless;
     o->text = copy_observation_text(e, event->text);
-    /* Of processes that turncoat did not start, only the exits that it caused are reported. It may have found a process
-     * again before its node accepted a connection, and counted as up. */
-    o->exit.asked = e->ended || e->config.nodes_untold || tc_nodeset_has(&e->exit_asked, node);
+    /* For a process that turncoat did not start, the world knows better. It may have found a process again before its
+     * node accepted a connection, and counted as up. */
+    o->exit.asked = e->ended || (e->config.nodes_untold ? !event->is_crash : tc_nodeset_has(&e->exit_asked, node));
     count_crash(e, o);
     tc_nodeset_remove(&e->exit_asked, node);
     tc_nodeset_remove(&e->paused, node);

@@ -13,6 +13,7 @@
 #include "proxy/nodes/diagnose/follow.h"
 #include "proxy/nodes/diagnose/links.h"
 #include "proxy/nodes/images/images.h"
+#include "proxy/nodes/running/running.h"
 #include "proxy/worlds/live/upgrade.h"
 
 #include "proxy/base/nodeset.h"
@@ -47,11 +48,7 @@ static int open_processes(struct tc_run *run, struct tc_error *err)
             result = tc_supervisor_scratch(run->nodes.supervisor, tc_run_lab_scratch(run->nodes.lab), err);
         return result == 0 && has_commands ? tc_run_setup(&run->nodes, err) : result;
     }
-    if (result == 0)
-        result = tc_run_places(&run->nodes, err);
-    if (result == 0)
-        result = tc_run_processes_open(&run->nodes, err);
-    return result == 0 && run->request->intercept ? tc_run_intercept_open(&run->nodes, err) : result;
+    return result == 0 ? tc_run_processes_open(&run->nodes, err) : result;
 }
 
 static int open_cluster(struct tc_run *run, struct tc_error *err)
@@ -98,9 +95,18 @@ static uint64_t find_backoff_max_ns(const struct tc_run *run)
     return bound_ns > 0 && bound_ns < timer_ns ? bound_ns : timer_ns;
 }
 
+/* True if no stranger can open a connection in a replica's name. */
+static bool are_links_certain(const struct tc_run *run)
+{
+    bool is_certain = run->request->intercept;
+    for (uint16_t node = 0; node < run->session.cluster.n; node++)
+        is_certain &= tc_running_has_own_network(node);
+    return is_certain || tc_run_lab_is_separate(run->nodes.lab);
+}
+
 static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 {
-    config->links_certain = tc_run_lab_is_separate(run->nodes.lab);
+    config->links_certain = are_links_certain(run);
     config->exporter = (struct tc_exporter){.self = run, .read = export_keys};
     config->show_plain = has_capture(run->request);
     config->can_dial_late = !tc_run_tls_identities(&run->nodes); /* the dialler's handshake needs the other's */
@@ -200,7 +206,7 @@ static int start_nodes(struct tc_run *run, struct tc_error *err)
     if (result == 0 && tc_run_has_commands(&run->nodes))
         result = tc_run_lab_start(&run->nodes, err);
     if (result == 0 && run->request->intercept)
-        result = tc_run_intercept(&run->nodes, err);
+        tc_run_intercept(&run->nodes);
     struct tc_error describing = {0};
     if (result == 0 && !run->request->is_lean && tc_run_describe_cluster(run, &describing) < 0)
         fprintf(stderr, "turncoat: %s\n", describing.text);
@@ -213,10 +219,6 @@ static void configure_links(struct tc_run *run, struct tc_live_config *config)
     config->listeners = run->nodes.listeners;
     config->listener_count = run->nodes.listener_count;
     config->node_address = tc_run_node_address;
-    if (tc_run_intercept_is_here(&run->nodes)) {
-        config->connect = tc_run_intercept_connect;
-        config->dialler = tc_run_intercept_dialler;
-    }
     if (tc_run_lab_is_separate(run->nodes.lab))
         config->connect = tc_run_lab_connect;
     config->dial_from_link = !run->session.protocol->hello || run->session.protocol->stream;
@@ -226,8 +228,6 @@ static void configure_links(struct tc_run *run, struct tc_live_config *config)
     config->signatures = run->session.signatures;
     config->links_seed = run->request->seed;
     config->network = tc_run_lab_ports_network(&run->nodes);
-    if (run->request->intercept)
-        config->unconnected = "do the replicas dial each other? Without --intercept they may dial turncoat";
 }
 
 static void configure_processes(struct tc_run *run, struct tc_live_config *config)
@@ -236,7 +236,12 @@ static void configure_processes(struct tc_run *run, struct tc_live_config *confi
     config->prepare_join = tc_run_prepare_join;
     config->move = tc_run_lab_move;
     config->supervisor = run->nodes.supervisor;
-    config->adopted = tc_run_adopted(&run->nodes);
+    config->running = tc_run_processes_running(&run->nodes);
+    config->running.shows_decisions =
+        !run->request->pass_through &&
+        (tc_run_reporting(&run->checks) > 0 || run->session.protocol->decided_by == TC_DECIDED_BY_REPLIES);
+    config->running.may_idle =
+        run->session.cluster.waits_for_work || (!run->session.handler && run->request->interrupt_ends);
     config->machines = run->nodes.machines;
     config->counts_no_sleeps = run->nodes.driver->polls_per_timeout > 0;
     config->starting = tc_run_lab_starting(&run->nodes);
@@ -302,6 +307,8 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
     configure_recording(run, &config);
     int result = tc_live_open(&config, &run->nodes.live, err);
     if (result == 0)
+        result = tc_live_watch_running(run->nodes.live, err);
+    if (result == 0)
         result = tc_run_lab_ports_open(&run->nodes, err);
     if (result == 0)
         result = tc_run_upgrades_open(&run->nodes, err);
@@ -312,12 +319,15 @@ static int open_live(struct tc_run *run, struct tc_error *err)
 {
     char how[48];
     int result = tc_run_processes_check(&run->nodes, err);
-    run->attack.is_unfit = result == TC_EUNSUPPORTED && !run->nodes.processes;
+    run->attack.is_unfit = result == TC_EUNSUPPORTED && (!run->nodes.is_running || run->request->intercept);
     if (result == 0)
         result = tc_run_direct_open(&run->checks, err);
     if (result < 0)
         return result;
-    snprintf(how, sizeof how, "proxy on %zu listeners", run->nodes.listener_count);
+    if (run->request->intercept)
+        snprintf(how, sizeof how, "intercepted by relays");
+    else
+        snprintf(how, sizeof how, "proxy on %zu listeners", run->nodes.listener_count);
     tc_run_show_head(run, how);
     return open_sockets(run, err);
 }
@@ -342,7 +352,7 @@ static int run_live(struct tc_run *run, struct tc_error *err)
         reserve_huge_heap();
     const int ended = tc_live_run(run->nodes.live, err);
     alarm(0); /* cancels exit_hung */
-    tc_run_intercept_close(&run->nodes);
+    tc_run_processes_close(&run->nodes);
     run->is_upgrade_broken = ended == 0 && tc_live_upgrades_confirm(run->nodes.live, err) < 0;
     return run->is_upgrade_broken ? err->code : ended;
 }
@@ -355,8 +365,8 @@ static uint64_t get_now_ns(const struct tc_run *run)
 static void poll_nodes(struct tc_run *run, uint64_t now_ns)
 {
     tc_run_direct_report(&run->checks);
-    tc_run_intercept_turn(&run->nodes, now_ns,
-                          tc_run_intercept_is_halfway() && tc_run_links_are_up(&run->checks, TC_LAB_FIRST));
+    tc_run_intercept_turn(now_ns, tc_run_intercept_is_halfway() && run->checks.links &&
+                                      tc_run_links_are_up(&run->checks, TC_HALF_FIRST));
 }
 
 static void abort_live(void *self, const struct tc_error *err)
@@ -367,8 +377,8 @@ static void abort_live(void *self, const struct tc_error *err)
 
 /* ---- ending ---- */
 
-/* Turncoat does not see the exit of an external process. A node that no longer accepts connections may have crashed
- * because of the attack, or its owner may have stopped it: the run is inconclusive. */
+/* A node without a relay that no longer accepts connections may have crashed because of the attack, or its owner may
+ * have stopped it: the run is inconclusive. */
 static void check_unreachable(struct tc_run *run)
 {
     const struct tc_nodeset *down = &tc_engine_faults(run->session.engine)->down;
@@ -390,7 +400,6 @@ static int stop_nodes(struct tc_run *run, int ended)
     run->nodes.processor_ns = tc_supervisor_stop(run->nodes.supervisor);
     run->nodes.supervisor = NULL;
     tc_run_direct_close(&run->checks);
-    tc_run_processes_close(&run->nodes);
     if (!run->request->judge)
         return ended;
     check_unreachable(run);
@@ -431,12 +440,11 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 
 static void close_live(struct tc_run *run)
 {
-    tc_run_intercept_close(&run->nodes);
+    tc_run_processes_close(&run->nodes);
     tc_run_setup_release(NULL);
     tc_live_free(run->nodes.live);
     tc_supervisor_stop(run->nodes.supervisor);
     tc_run_direct_close(&run->checks);
-    tc_run_processes_close(&run->nodes);
     tc_launch_free(run->nodes.launch);
     tc_run_lab_close(run->nodes.lab);
 }

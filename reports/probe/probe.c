@@ -71,6 +71,17 @@ bool tc_probe_has_answers(const json_t *result)
            tc_json_true(result, "had_answers"); /* set by tc_probe_without_findings */
 }
 
+bool tc_probe_has_asked_few(const json_t *result)
+{
+    const json_t *question;
+    size_t i, unasked = 0;
+    json_array_foreach(json_object_get(result, "questions"), i, question)
+    {
+        unasked += tc_answer_of(question) == TC_ANSWER_NOT_ASKED && !tc_json_true(question, "crashed");
+    }
+    return unasked > tc_probe_count(result, TC_ANSWER_REFUSED);
+}
+
 static int choose_exit(const json_t *result, int ended)
 {
     if (ended == INTERRUPTED || tc_probe_has_findings(result))
@@ -79,7 +90,7 @@ static int choose_exit(const json_t *result, int ended)
         return ended ? ended : 70;
     const size_t open =
         tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) + tc_reactions_count(result, TC_SUMMARY_INCONCLUSIVE);
-    return open > 0 || !tc_probe_has_answers(result) ? 3 : 0;
+    return open > 0 || !tc_probe_has_answers(result) || tc_probe_has_asked_few(result) ? 3 : 0;
 }
 
 /* "41 questions: 1 accepted, 38 refused, 2 skipped" */

@@ -239,6 +239,9 @@ static void add_plain_verdict(const json_t *result, struct tc_summary *s)
     } else if (*tc_json_string(result, "error")) {
         tc_buf_add(&s->headline, "the probe ended before it had asked all questions");
         tc_buf_add(&s->happened, tc_json_string(result, "error"));
+    } else if (tc_probe_has_asked_few(result)) {
+        tc_buf_add(&s->headline, "most questions were not asked");
+        tc_buf_add(&s->happened, find_detail(result, TC_ANSWER_NOT_ASKED));
     } else if (tc_probe_has_answers(result)) {
         if (passed > 0)
             tc_buf_format(&s->happened, "%zu question%s passed.", passed, passed == 1 ? "" : "s");

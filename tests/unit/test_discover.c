@@ -121,7 +121,7 @@ static struct tc_discovered discover(void)
 {
     struct tc_discovered found;
     struct tc_error err = {0};
-    if (tc_discover(&found, &err))
+    if (tc_discover(NULL, &found, &err))
         fail_msg("%s", err.text);
     return found;
 }
@@ -155,7 +155,7 @@ static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
     struct tc_buf text = {0};
     static struct tc_cluster_spec spec;
     struct tc_error err = {0};
-    tc_discovered_describe(cluster, "/tmp", NULL, &text);
+    tc_discovered_describe(cluster, "/tmp", NULL, false, &text);
     assert_non_null(strstr(tc_buf_get(&text), "Some keys are missing"));
     const int fd = mkstemps(path, 4);
     assert_int_equal(write(fd, tc_buf_get(&text), text.len), (ssize_t)text.len);

@@ -1,6 +1,7 @@
 /* The laboratory: who reaches whom, from which address, and what happens to addresses that it does not know. */
 #define _GNU_SOURCE
 #include "../lib/skip.h"
+#include "proxy/nodes/attach/intercept.h"
 #include "proxy/nodes/lab/lab.h"
 
 #include <errno.h>
@@ -216,7 +217,7 @@ static void test_the_helper_outlives_a_signal_to_all(void **state)
 }
 
 /* Spreads from member 0 over the pairs of one half. */
-static size_t count_reached(size_t n, enum tc_lab_half half)
+static size_t count_reached(size_t n, enum tc_half half)
 {
     bool reached[TC_LAB_MEMBERS_MAX] = {true};
     size_t count = 1;
@@ -224,7 +225,7 @@ static size_t count_reached(size_t n, enum tc_lab_half half)
         before = count;
         for (size_t a = 0; a < n; a++)
             for (size_t b = 0; b < n; b++)
-                if (reached[a] && !reached[b] && tc_lab_half(a, b, n) == half) {
+                if (reached[a] && !reached[b] && tc_half_of(a, b, n) == half) {
                     reached[b] = true;
                     count++;
                 }
@@ -235,8 +236,8 @@ static size_t count_reached(size_t n, enum tc_lab_half half)
 static void test_each_half_of_the_pairs_connects_all(void **state)
 {
     for (size_t n = 4; n < TC_LAB_MEMBERS_MAX; n++) {
-        assert_int_equal(count_reached(n, TC_LAB_FIRST), n);
-        assert_int_equal(count_reached(n, TC_LAB_SECOND), n);
+        assert_int_equal(count_reached(n, TC_HALF_FIRST), n);
+        assert_int_equal(count_reached(n, TC_HALF_SECOND), n);
     }
 }
 

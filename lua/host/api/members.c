@@ -222,6 +222,8 @@ static int context_betray(lua_State *L)
     tc_nodeset_add(&added, node);
     if (organisation[0] && script->organisations && strcmp(script->organisations[node], organisation) != 0)
         tc_error_set(&err, TC_EREFUSED, "replica %u is not of the organisation %s", node, organisation);
+    else if (tc_nodeset_has(&script->elsewhere, node))
+        tc_error_set(&err, TC_EREFUSED, "replica %u is elsewhere", node);
     else if (script->ledger)
         tc_ledger_extend(script->ledger, &script->env, &added, &err);
     if (err.code)

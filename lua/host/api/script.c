@@ -142,6 +142,7 @@ static int load_script(const struct tc_script_config *config, struct tc_script *
     script->is_simulated = config->is_simulated;
     script->is_older_recording = config->is_older_recording;
     script->organisations = config->organisations;
+    script->elsewhere = config->elsewhere;
     script->traitors_of = config->traitors_of;
     script->is_of_library = is_in_library(config);
     int rc = copy_chunk(config->lua_dir, script->info.lua_dir, sizeof script->info.lua_dir, err);

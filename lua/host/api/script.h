@@ -67,6 +67,7 @@ struct tc_script_config {
     const char *const *args; /* "name=value" */
     size_t arg_count;
     const char *const *organisations; /* of each replica, "" for none; must outlive the script. NULL: not known */
+    struct tc_nodeset elsewhere;      /* replicas that cannot be traitors, because turncoat has no access to them */
     const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
     bool is_simulated;                /* there are no processes; this matters to a script that gets no host */
     bool is_older_recording;          /* as in struct tc_decisions_header */

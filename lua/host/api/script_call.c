@@ -216,10 +216,23 @@ static void ask_traitors(lua_State *L, int context, int args, struct tc_nodeset 
     lua_pop(L, 2);
 }
 
-/* Puts replicas of the organisation in place of the named ones that are not of it, as far as it has some. */
-static void keep_to_organisation(lua_State *L, const char *organisation, struct tc_nodeset *named)
+/* The replicas from which traitors may be taken. */
+static struct tc_nodeset list_candidates(lua_State *L, const struct tc_script *script)
 {
-    const struct tc_nodeset members = tc_lua_organisation(L, organisation), wanted = *named;
+    const bool has_organisation = script->traitors_of && script->traitors_of[0];
+    struct tc_nodeset members = has_organisation ? tc_lua_organisation(L, script->traitors_of) : (struct tc_nodeset){0};
+    for (uint32_t node = 0; node < script->env.cluster->n; node++)
+        if (tc_nodeset_has(&script->elsewhere, node))
+            tc_nodeset_remove(&members, node);
+        else if (!has_organisation)
+            tc_nodeset_add(&members, node);
+    return members;
+}
+
+/* Puts members in place of the named replicas that are none, as far as there are some. */
+static void keep_to_members(struct tc_nodeset members, struct tc_nodeset *named)
+{
+    const struct tc_nodeset wanted = *named;
     uint32_t next = 0;
     for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++) {
         if (!tc_nodeset_has(&wanted, node) || tc_nodeset_has(&members, node))
@@ -244,8 +257,8 @@ static void begin_attack(lua_State *L, struct tc_script *script, int context, in
         named = script->ledger->traitors;
     else
         ask_traitors(L, context, args, &named);
-    if (script->traitors_of && script->traitors_of[0])
-        keep_to_organisation(L, script->traitors_of, &named);
+    if ((script->traitors_of && script->traitors_of[0]) || !tc_nodeset_empty(&script->elsewhere))
+        keep_to_members(list_candidates(L, script), &named);
     script->traitors = named;
     script->plan->traitors = named;
     struct tc_error err = {0};

@@ -19,6 +19,7 @@
 #define TC_SCENARIO_H
 
 #include "injectors/signature_scheme.h"
+#include "location.h"
 #include "lua/host/api/script.h"
 #include "proxy/base/error.h"
 #include "proxy/base/starts.h"
@@ -174,6 +175,8 @@ struct tc_cluster_node {
     char public_key[TC_PATH_MAX];         /* hex, for foreign keys perhaps a file; "" = not given */
     char identity[TC_PATH_MAX];           /* as `key`, with the key of its links; "" = `key` is that, too */
     char log[TC_PATH_MAX];                /* file or FIFO with its lines, or a pattern with *; "" = none */
+    struct tc_texts log_command;          /* prints its lines, in place of `log` */
+    char at[TC_PATH_MAX];                 /* where it runs, for tc_location_parse; "" = not given */
     char rpc[TC_PATH_MAX];
     bool rpc_given;                                         /* in the cluster file, perhaps as "": none */
     uint32_t address_line, listen_line, log_line, rpc_line; /* lines in the cluster file */
@@ -192,6 +195,11 @@ struct tc_cluster_node {
     char name[TC_NAME_MAX];         /* for output; "" = not given */
     char moniker[TC_NAME_MAX];      /* what its home calls it, unchecked; "" = not known */
 };
+
+static inline bool tc_is_elsewhere(const struct tc_cluster_node *node)
+{
+    return tc_location_way(node->at) == TC_WAY_ELSEWHERE;
+}
 
 enum tc_listen_mode {
     TC_LISTEN_PER_LINK = 0,   /* one listener per (dialler, destination): the address names the link */

@@ -258,7 +258,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     tc_read_string(r, table, path, "identity", node->identity, sizeof node->identity);
     tc_read_string(r, table, path, "key_password", node->key_password, sizeof node->key_password);
     read_own_public_key(r, table, path, spec->protocol, node);
-    tc_read_string(r, table, path, "log", node->log, sizeof node->log);
+    tc_location_read(r, table, path, node);
     read_rpc(r, table, path, node);
     node->address_line = find_key_line(r, path, "address");
     node->listen_line = find_key_line(r, path, "listen");

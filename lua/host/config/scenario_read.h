@@ -181,4 +181,12 @@ void tc_overrides_write_own_cluster(struct tc_reader *r, int index, bool can_mak
 /* scenario_sweep.c: reads the scenario's sweep, if there is one. */
 void tc_sweep_read(struct tc_reader *r, int table, struct tc_sweep_spec *sweep);
 
+/* A list of texts; its row is NULL if the key is not given. */
+struct tc_texts tc_texts_read(struct tc_reader *r, int table, const char *path, const char *key);
+
+/* ---- scenario_location.c ---- */
+
+/* Reads `at` and `log` of a replica. */
+void tc_location_read(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node);
+
 #endif

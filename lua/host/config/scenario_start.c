@@ -239,7 +239,7 @@ static size_t push_list(struct tc_reader *r, int table, const char *path, const 
     return r->code ? 0 : count;
 }
 
-static struct tc_texts read_texts(struct tc_reader *r, int table, const char *path, const char *key)
+struct tc_texts tc_texts_read(struct tc_reader *r, int table, const char *path, const char *key)
 {
     static const char expected[] = "a list of strings";
     char full[160];
@@ -347,14 +347,14 @@ static void read_container(struct tc_reader *r, int table, const char *path, str
     char full[160];
     container->image = read_name(r, table, path, "image");
     read_build(r, table, path, container);
-    container->entrypoint = read_texts(r, table, path, "entrypoint");
+    container->entrypoint = tc_texts_read(r, table, path, "entrypoint");
     container->user = read_name(r, table, path, "user");
     container->workdir = read_name(r, table, path, "workdir");
     snprintf(full, sizeof full, "%s.workdir", path);
     if (container->workdir && container->workdir[0] != '/')
         tc_read_fail(r, full, "workdir: expected an absolute path, found %s", container->workdir);
     read_mounts(r, table, path, container);
-    container->names = read_texts(r, table, path, "names");
+    container->names = tc_texts_read(r, table, path, "names");
     snprintf(full, sizeof full, "%s.names", path);
     const char *name = container->names.row;
     for (uint32_t i = 0; i < container->names.count; i++, name += strlen(name) + 1)

@@ -42,6 +42,11 @@ uint64_t tc_loop_clock_ns(void)
     return (uint64_t)ts.tv_sec * UINT64_C(1000000000) + (uint64_t)ts.tv_nsec;
 }
 
+int tc_loop_fd(const struct tc_loop *loop)
+{
+    return loop->epoll_fd;
+}
+
 uint64_t tc_loop_now_ns(const struct tc_loop *loop)
 {
     return loop->now_ns;

@@ -37,6 +37,9 @@ void tc_loop_free(struct tc_loop *loop);
 int tc_loop_add(struct tc_loop *loop, struct tc_loop_watch *watch, int fd, uint32_t events,
                 void (*ready)(void *self, uint32_t events), void *self);
 
+/* Readable while a watch has events, so that another loop can watch this one. Borrowed. */
+int tc_loop_fd(const struct tc_loop *loop);
+
 /* Changes the events; no system call if they are the same. TC_EIO. */
 int tc_loop_mod(struct tc_loop *loop, struct tc_loop_watch *watch, uint32_t events);
 

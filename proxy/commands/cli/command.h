@@ -83,6 +83,10 @@ void tc_command_record_options(const struct tc_arguments *arguments, struct tc_r
 
 /* Whether turncoat starts the cluster, so that each run has a fresh one. */
 bool tc_command_can_renew(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster);
+/* For a run on a cluster that runs already: starts the relays, and completes `cluster` from the replicas' own files.
+ * TC_EUSAGE: it needs --intercept, or it is another cluster; errors of tc_run_intercept_check. */
+int tc_command_reach_cluster(const struct tc_arguments *arguments, struct tc_cluster_spec *cluster,
+                             struct tc_error *err);
 
 /* Whether two of these clusters can run at once: they share no state and no ports. */
 bool tc_command_can_run_twice(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,

@@ -40,10 +40,16 @@ struct parts {
     struct tc_error no_virtual_time; /* why virtual cases run live; its code is 0 if none does */
 };
 
+/* NULL: each case has its own. */
+static const char *choose_world_name(const struct tc_arguments *a)
+{
+    return tc_arguments_text(a, TC_OPTION_WORLD, tc_arguments_has(a, TC_OPTION_INTERCEPT) ? "live" : NULL);
+}
+
 /* Applies options of the command line to all entries: names of claims are added, other values replace the suite's. */
 static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *suite, struct tc_error *err)
 {
-    const char *cluster = a->values[TC_OPTION_CLUSTER], *name = a->values[TC_OPTION_WORLD];
+    const char *cluster = a->values[TC_OPTION_CLUSTER], *name = choose_world_name(a);
     const char *quarantine = a->values[TC_OPTION_QUARANTINE];
     const struct tc_world *world = NULL;
     uint64_t max_wait_ns;
@@ -96,6 +102,7 @@ static int read_gate_options(const struct tc_arguments *a, struct parts *p, stru
     request->library = tc_command_lua_dir(a);
     request->out_dir = tc_arguments_text(a, TC_OPTION_OUT, "out");
     request->terminal = isatty(STDOUT_FILENO);
+    request->intercepts = tc_arguments_has(a, TC_OPTION_INTERCEPT);
     request->keeps_files = tc_arguments_has(a, TC_OPTION_KEEP_FILES);
     request->quiet = tc_arguments_has(a, TC_OPTION_QUIET);
     return 0;
@@ -136,6 +143,26 @@ static int fall_back_to_live(const struct tc_arguments *a, struct parts *p, stru
     p->request.date = NULL;
     p->result.date[0] = '\0';
     tc_suite_note(&p->suite, FALLBACK_NOTE, p->no_virtual_time.text);
+    return 0;
+}
+
+/* With --intercept, all cases and known findings run live on the cluster that is there. */
+static int fit_running_cluster(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+{
+    if (!p->request.intercepts)
+        return 0;
+    if (strcmp(choose_world_name(a), "live") != 0 || tc_arguments_has(a, TC_OPTION_AGAINST))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--intercept tests the running cluster, so it excludes --world and --against");
+    p->findings.world = TC_WORLD(live);
+    for (struct tc_suite_case *c = p->cases; c < p->cases + p->request.case_count; c++) {
+        c->lacks_virtual_time = true;
+        if (tc_gate_needs_own_start(c) && !p->suite.is_partial)
+            return tc_error_set(err, TC_EUSAGE,
+                                "%s: the case %s needs clusters that turncoat starts. With partial = true, --intercept "
+                                "lists it as not tested",
+                                p->suite.path, c->name);
+    }
     return 0;
 }
 
@@ -348,6 +375,8 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
         status = tc_quarantine_load(lua_dir, p->suite.quarantine, &p->quarantine, err);
     if (status == 0 && !p->findings.is_single)
         status = tc_suite_cases(&p->suite, lua_dir, &p->cases, &request->case_count, err);
+    if (status == 0)
+        status = fit_running_cluster(a, p, err);
     if (status == 0)
         status = choose_date(a, p, err);
     if (status == 0)

@@ -7,6 +7,7 @@
 #include "sweep.h"
 
 #include "lua/host/api/frame.h"
+#include "proxy/nodes/running/running.h"
 #include "reports/ci/ci.h"
 #include "reports/failure.h"
 #include "reports/junit.h"
@@ -134,6 +135,7 @@ int main(int argc, char **argv)
         tc_command_survive();
     if (result == 0)
         result = commands[arguments.command](&arguments, &err);
+    tc_running_close(); /* if no run has begun */
     if (result < 0) {
         fflush(stdout);
         tc_failure_print(err.text[0] ? err.text : tc_error_text(result));

@@ -127,6 +127,8 @@ static int apply_cluster(const struct tc_arguments *a, const char *lua_dir, stru
 {
     uint64_t replicas, clients;
     int result = load_cluster(a, lua_dir, scenario, err);
+    if (result == 0)
+        result = tc_command_reach_cluster(a, &scenario->cluster, err);
     const char *protocol = tc_overrides_take("protocol", a->values[TC_OPTION_PROTOCOL]);
     if (result == 0 && protocol)
         result = tc_scenario_set_protocol(lua_dir, protocol, scenario, err);

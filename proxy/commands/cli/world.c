@@ -3,14 +3,38 @@
 
 #include "lua/host/config/scenario.h"
 #include "proxy/base/worlds.h"
+#include "proxy/nodes/attach/intercept.h"
+#include "proxy/nodes/running/running.h"
+#include "proxy/nodes/start/open.h"
 #include "proxy/worlds/virtual/warp.h"
 #include "reference/replica/replica.h"
 
+#include <string.h>
 #include <time.h>
 
 bool tc_command_can_renew(const struct tc_arguments *a, const struct tc_cluster_spec *cluster)
 {
     return (cluster->start || cluster->commands) && !tc_arguments_has(a, TC_OPTION_INTERCEPT);
+}
+
+int tc_command_reach_cluster(const struct tc_arguments *a, struct tc_cluster_spec *cluster, struct tc_error *err)
+{
+    const bool intercepts = tc_arguments_has(a, TC_OPTION_INTERCEPT), has_locations = tc_cluster_has_locations(cluster);
+    for (uint32_t i = 0; has_locations && !intercepts && i < cluster->cluster.n; i++)
+        if (tc_way_is_remote(tc_location_way(cluster->nodes[i].at)))
+            return tc_error_set(
+                err, TC_EUSAGE,
+                "%s: replica %u runs already (at = \"%s\"). Add --intercept to run, probe, gate or proxy",
+                cluster->path, i, cluster->nodes[i].at);
+    const bool runs_itself = a->command == TC_COMMAND_RUN || a->command == TC_COMMAND_PROXY;
+    const bool is_live = strcmp(tc_arguments_text(a, TC_OPTION_WORLD, "live"), "live") == 0;
+    if (!runs_itself || !is_live || cluster->start ||
+        (intercepts ? tc_arguments_has(a, TC_OPTION_DRY_RUN) : !has_locations || cluster->commands))
+        return 0;
+    int status = tc_running_open(cluster, err);
+    if (status == 0 && intercepts)
+        status = tc_run_intercept_check(cluster, err);
+    return status < 0 ? status : tc_homes_complete(cluster, err);
 }
 
 static int do_nothing(void *self, struct tc_error *err)

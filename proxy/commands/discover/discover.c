@@ -5,12 +5,10 @@
  *    turncoat.
  *  - If each machine has one replica, the local replica's connections name the others. Nodes with public addresses
  *    are left out.
- *  - The `home` of a node in a container is a path through /proc/PID/root, which is valid while that process runs.
  *  - The sources are the kernel's tables, /proc and the container runtime. */
 #include "discover.h"
 
 #include "internal.h"
-#include "proxy/base/nodeset.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -108,7 +106,9 @@ static struct tc_socket_end find_address(const struct group *group, uint32_t ser
     uint8_t ip[16];
     if (!tc_socket_end_is_wildcard(end))
         return *end;
-    if ((s->space > 0 || has_remotes(group, service)) && tc_process_address(s->pid, ip))
+    if (s->location && s->location->contact->network.address_count > 0)
+        memcpy(address.ip, s->location->contact->network.addresses[0], sizeof address.ip);
+    else if (!s->location && (s->space > 0 || has_remotes(group, service)) && tc_process_address(s->process.pid, ip))
         memcpy(address.ip, ip, sizeof ip);
     for (size_t i = 0; i < group->services->dial_count; i++)
         if (group->services->dials[i].to == service && group->services->dials[i].at.port == end->port)
@@ -150,8 +150,9 @@ static uint32_t count_peers(const struct group *group, uint32_t service)
 static struct tc_discovered_replica describe_replica(const struct group *group, uint32_t service)
 {
     const struct tc_service *s = &group->services->list[service];
-    struct tc_discovered_replica replica = {.process = describe_process(s->pid, s->arguments, s->arguments_len),
+    struct tc_discovered_replica replica = {.process = describe_process(s->process.pid, s->arguments, s->arguments_len),
                                             .program = s->program,
+                                            .inspected = s->process,
                                             .is_apart = s->space > 0,
                                             .peers = count_peers(group, service)};
     replica.process.address = find_address(group, service, choose_end(group, service));
@@ -160,48 +161,13 @@ static struct tc_discovered_replica describe_replica(const struct group *group, 
         if (s->program.rpc_port && s->ends[i].port == s->program.rpc_port) {
             replica.rpc = s->ends[i];
             if (tc_socket_end_is_wildcard(&s->ends[i]))
-                memcpy(replica.rpc.ip, replica.process.address.ip, sizeof replica.rpc.ip);
+                memcpy(replica.rpc.ip, s->program.at[0] ? localhost.ip : replica.process.address.ip,
+                       sizeof replica.rpc.ip);
         }
     return replica;
 }
 
 /* ---- clusters ---- */
-
-static int compare_addresses(const void *a, const void *b)
-{
-    const struct tc_discovered_replica *one = a, *other = b;
-    return tc_socket_end_compare(&one->process.address, &other->process.address);
-}
-
-static int compare_numbers(const void *a, const void *b)
-{
-    const struct tc_discovered_replica *one = a, *other = b;
-    return one->program.number - other->program.number;
-}
-
-/* Replicas whose own number is not known get the free ones, in the order of their addresses. */
-static void number_replicas(struct tc_discovered_cluster *cluster)
-{
-    struct tc_nodeset taken = {0};
-    int32_t next = 0;
-    qsort(cluster->replicas, cluster->replica_count, sizeof *cluster->replicas, compare_addresses);
-    cluster->numbered = true;
-    for (size_t i = 0; i < cluster->replica_count; i++) {
-        int32_t *number = &cluster->replicas[i].program.number;
-        if (*number < 0 || *number >= (int32_t)cluster->replica_count || tc_nodeset_has(&taken, (uint32_t)*number))
-            *number = -1;
-        else
-            tc_nodeset_add(&taken, (uint32_t)*number);
-        cluster->numbered &= *number >= 0;
-    }
-    for (size_t i = 0; i < cluster->replica_count; i++) {
-        while (tc_nodeset_has(&taken, (uint32_t)next))
-            next++;
-        if (cluster->replicas[i].program.number < 0)
-            cluster->replicas[i].program.number = next++;
-    }
-    qsort(cluster->replicas, cluster->replica_count, sizeof *cluster->replicas, compare_numbers);
-}
 
 static void add_clients(const struct group *group, struct tc_discovered_cluster *cluster)
 {
@@ -213,7 +179,10 @@ static void add_clients(const struct group *group, struct tc_discovered_cluster 
             known = cluster->clients[k].pid == dial->from;
         if (known)
             continue;
-        const size_t len = tc_process_arguments(dial->from, arguments, sizeof arguments);
+        const struct tc_inspected client = dial->from_service == TC_SERVICE_NONE
+                                               ? (struct tc_inspected){.pid = dial->from}
+                                               : group->services->list[dial->from_service].process;
+        const size_t len = tc_inspected_text(&client, TC_PROCESS_ARGUMENTS, arguments, sizeof arguments);
         cluster->clients[cluster->client_count++] = describe_process(dial->from, arguments, len);
     }
 }
@@ -240,6 +209,8 @@ static void add_remotes(const struct group *group, struct tc_discovered_cluster 
                                                   .is_guess = remote->is_guess};
         memcpy(replica->program.protocol, shared->protocol, sizeof shared->protocol);
         memcpy(replica->program.id, shared->id, sizeof shared->id);
+        replica->rpc = remote->address;
+        replica->rpc.port = shared->rpc_port;
         cluster->remote_count++;
     }
 }
@@ -263,7 +234,8 @@ static int add_cluster(const struct group *group, uint32_t members, struct tc_di
         if (is_member(group, i))
             cluster->replicas[cluster->replica_count++] = describe_replica(group, i);
     add_remotes(group, cluster);
-    number_replicas(cluster);
+    cluster->has_relays = group->services->list[group->first].location != NULL;
+    tc_discovered_number(cluster);
     add_clients(group, cluster);
     return 0;
 }
@@ -285,7 +257,7 @@ static int fill_found(const struct tc_survey *survey, const struct tc_services *
         const uint32_t all = members + count_remotes(&group); /* two members may know the same remote replica */
         if (all < REPLICAS_MIN || members > TC_REPLICAS_MAX) {
             struct tc_discovered_process *other = &found->others[found->other_count++];
-            *other = describe_process(s->pid, s->arguments, s->arguments_len);
+            *other = describe_process(s->process.pid, s->arguments, s->arguments_len);
             other->address = s->ends[0];
             other->addresses = s->end_count;
         } else if (s->group == i) {
@@ -295,13 +267,14 @@ static int fill_found(const struct tc_survey *survey, const struct tc_services *
     return result;
 }
 
-int tc_discover(struct tc_discovered *found, struct tc_error *err)
+int tc_discover(const struct tc_locations *locations, struct tc_discovered *found, struct tc_error *err)
 {
     struct tc_survey survey = {0};
     struct tc_services services = {0};
     *found = (struct tc_discovered){0};
-    int result = tc_survey_update(&survey, NULL, 0, err);
-    if (result == 0)
+    int result = locations ? tc_services_read_locations(locations, found, &services, err)
+                           : tc_survey_update(&survey, NULL, 0, err);
+    if (result == 0 && !locations)
         result = tc_services_read(&survey, &services, err);
     if (result == 0) {
         tc_services_group(&services);
@@ -318,12 +291,19 @@ void tc_discovered_free(struct tc_discovered *found)
         free(found->clusters[i].replicas);
         free(found->clusters[i].clients);
     }
+    for (size_t i = 0; i < found->location_count; i++)
+        tc_contact_dismiss(found->locations[i].contact);
+    for (size_t i = 0; i < found->location_count; i++) {
+        tc_contact_close(found->locations[i].contact);
+        free(found->locations[i].sockets);
+    }
+    free(found->locations);
     free(found->clusters);
     free(found->others);
     *found = (struct tc_discovered){0};
 }
 
-const struct tc_discovered_cluster *tc_discovered_by_port(const struct tc_discovered *found, uint16_t port)
+struct tc_discovered_cluster *tc_discovered_by_port(const struct tc_discovered *found, uint16_t port)
 {
     for (size_t i = 0; i < found->cluster_count; i++)
         for (size_t k = 0; k < found->clusters[i].replica_count; k++)

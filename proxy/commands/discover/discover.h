@@ -1,9 +1,10 @@
-/* Finds the clusters that run on this machine: processes of one program that listen and are connected with each other.
- * Reads only the kernel's tables and /proc; no connection is made. */
+/* Finds running clusters: processes of one program that listen and are connected with each other. It reads the kernel's
+ * tables and /proc, on this machine or through relays, and connects to no replica. */
 #ifndef TC_DISCOVER_H
 #define TC_DISCOVER_H
 
 #include "proxy/base/error.h"
+#include "proxy/nodes/running/way.h"
 #include "proxy/nodes/sockets/sockets.h"
 #include "recognise.h"
 #include "reports/buf.h"
@@ -22,9 +23,10 @@ struct tc_discovered_replica {
     struct tc_discovered_process process;
     struct tc_socket_end rpc; /* where it answers RPC requests; port 0: it does not, or not known */
     struct tc_program program;
-    uint32_t peers; /* other replicas of this machine with which it is connected directly */
-    bool is_apart;  /* it runs on this machine, in a network namespace of its own */
-    bool is_guess;  /* its port is not known, but taken to be that of the others */
+    struct tc_inspected inspected; /* its pid is 0 if only its address is known */
+    uint32_t peers;                /* other replicas with which it is connected directly */
+    bool is_apart;                 /* it has a network namespace of its own, or a relay */
+    bool is_guess;                 /* its port is not known, but taken to be that of the others */
 };
 
 struct tc_discovered_cluster {
@@ -33,7 +35,9 @@ struct tc_discovered_cluster {
     size_t replica_count, remote_count;    /* all; those on other machines */
     struct tc_discovered_process *clients; /* they have connections to replicas */
     size_t client_count;
-    bool numbered; /* the replicas' command lines say which number each has */
+    bool numbered; /* the replicas' command lines, variables or names say which number each has */
+    bool has_relays;
+    bool has_guessed_keys;
 };
 
 struct tc_discovered {
@@ -41,24 +45,37 @@ struct tc_discovered {
     size_t cluster_count;
     struct tc_discovered_process *others; /* what else listens */
     size_t other_count;
-    size_t hidden; /* listeners of processes that only another user or root may see */
-    size_t closed; /* network namespaces (containers) that only root may enter */
+    size_t hidden;                            /* listeners of processes that only another user or root may see */
+    size_t closed;                            /* network namespaces (containers) that only root may enter */
+    struct tc_discovered_location *locations; /* with the relays that `inspected` uses */
+    size_t location_count;
 };
 
-/* Looks around. TC_EIO, TC_EMEMORY, TC_ELIMIT. Call tc_discovered_free in every case. */
-int tc_discover(struct tc_discovered *found, struct tc_error *err);
+/* Looks around at these locations; NULL: on this machine. TC_EIO, TC_EMEMORY, TC_ELIMIT, and the errors of
+ * tc_contact_start. Call tc_discovered_free in every case. */
+int tc_discover(const struct tc_locations *locations, struct tc_discovered *found, struct tc_error *err);
 void tc_discovered_free(struct tc_discovered *found);
 
 /* The cluster with a replica that listens on this port; NULL: none. */
-const struct tc_discovered_cluster *tc_discovered_by_port(const struct tc_discovered *found, uint16_t port);
+struct tc_discovered_cluster *tc_discovered_by_port(const struct tc_discovered *found, uint16_t port);
+
+/* Adds the locations that an operand names: URLs, or a Compose file or its directory. After a comma, only the last part
+ * of the URL is given anew, as in ssh://a,b. TC_EUSAGE, TC_ENOT_FOUND, and the errors of the way. */
+int tc_discover_add_locations(const char *operand, struct tc_locations *locations, struct tc_error *err);
+
+/* Looks for a key file of each replica whose program is not known. It changes nothing unless all have one. */
+void tc_discovered_guess_keys(struct tc_discovered_cluster *cluster);
+
+/* False: its replicas must be configured to dial turncoat, or seem to be. */
+bool tc_discovered_can_intercept(const struct tc_discovered_cluster *cluster);
 
 /* Print everything, or one cluster, as tables. */
 void tc_discovered_print(const struct tc_discovered *found);
 void tc_discovered_print_cluster(const struct tc_discovered_cluster *cluster);
 
-/* Writes the cluster's file, with a comment for each entry that is not known. Paths below `folder` (absolute) are
- * relative to it. `learned`: the protocol file for an unknown program; NULL: there is none. */
-void tc_discovered_describe(const struct tc_discovered_cluster *cluster, const char *folder, const char *learned,
-                            struct tc_buf *text);
+/* Writes the cluster's file, with a comment for each entry that is not known. This machine's paths below `folder`
+ * (absolute) are relative to it. `protocol`: the one for an unknown program; NULL: there is none. */
+void tc_discovered_describe(const struct tc_discovered_cluster *cluster, const char *folder, const char *protocol,
+                            bool is_learned, struct tc_buf *text);
 
 #endif

@@ -40,6 +40,11 @@ static void join_groups(struct tc_services *services, uint32_t a, uint32_t b)
     services->list[a > b ? a : b].group = a > b ? b : a;
 }
 
+static bool is_alike(const struct tc_service *one, const struct tc_service *other)
+{
+    return strcmp(one->file, other->file) == 0 && strcmp(one->command, other->command) == 0;
+}
+
 static void join_connected(struct tc_services *services)
 {
     for (size_t i = 0; i < services->dial_count; i++) {
@@ -47,7 +52,7 @@ static void join_connected(struct tc_services *services)
         if (dial->from_service == TC_SERVICE_NONE)
             continue;
         const struct tc_service *from = &services->list[dial->from_service], *to = &services->list[dial->to];
-        if (strcmp(from->file, to->file) == 0 && strcmp(from->command, to->command) == 0)
+        if (is_alike(from, to))
             join_groups(services, dial->from_service, dial->to);
     }
 }
@@ -82,12 +87,30 @@ static void join_unconnected(struct tc_services *services)
                 join_groups(services, a, b);
 }
 
+/* Replicas may dial for each message, or through NAT. The user has named these containers as a cluster, so the program
+ * and the port suffice if no connection shows one. A machine has too many other listeners for that. */
+static void join_containers(struct tc_services *services)
+{
+    for (uint32_t i = 0; i < services->count; i++) {
+        const struct tc_discovered_location *location = services->list[i].location;
+        if (services->list[i].group != i || !location || location->location.way == TC_WAY_SSH)
+            return;
+    }
+    for (uint32_t a = 0; a < services->count; a++)
+        for (uint32_t b = 0; b < a; b++) {
+            const struct tc_service *one = &services->list[a], *other = &services->list[b];
+            if (one->location != other->location && is_alike(one, other) && one->ends[0].port == other->ends[0].port)
+                join_groups(services, a, b);
+        }
+}
+
 void tc_services_group(struct tc_services *services)
 {
     for (size_t i = 0; i < services->count; i++)
         find_command(services, &services->list[i]);
     join_connected(services);
     join_unconnected(services);
+    join_containers(services);
     for (uint32_t i = 0; i < services->count; i++)
         services->list[i].group = find_first(services, i);
 }

@@ -3,15 +3,26 @@
 #define TC_DISCOVER_INTERNAL_H
 
 #include "discover.h"
+#include "proxy/nodes/running/contact.h"
 #include "proxy/nodes/sockets/survey.h"
 
 #define TC_SERVICE_ENDS_MAX 16
 #define TC_SERVICES_MAX     1024
 #define TC_SERVICE_NONE     UINT32_MAX
 
+/* A location that a relay has surveyed. */
+struct tc_discovered_location {
+    struct tc_location location;
+    struct tc_contact *contact;
+    struct tc_relay_socket *sockets;
+    size_t socket_count;
+    struct tc_error error;
+};
+
 /* A process that listens. */
 struct tc_service {
-    pid_t pid;
+    struct tc_inspected process;
+    const struct tc_discovered_location *location;  /* NULL: it is on this machine */
     size_t space;                                   /* index of its network namespace in the survey */
     struct tc_socket_end ends[TC_SERVICE_ENDS_MAX]; /* on which it listens, sorted by port; further ones are left out */
     uint32_t end_count;
@@ -51,6 +62,23 @@ struct tc_services {
 /* services.c: lists the processes that listen, and the connections between them. TC_EMEMORY. */
 int tc_services_read(const struct tc_survey *survey, struct tc_services *services, struct tc_error *err);
 void tc_services_free(struct tc_services *services);
+/* Makes room for what these many sockets can show. TC_EMEMORY. */
+int tc_services_reserve(struct tc_services *services, size_t listeners, size_t connections, struct tc_error *err);
+/* The index of a process's service; TC_SERVICE_NONE: it does not listen. */
+uint32_t tc_services_find(const struct tc_services *services, const struct tc_discovered_location *location, pid_t pid);
+void tc_services_add_listener(struct tc_services *services, const struct tc_discovered_location *location, size_t space,
+                              pid_t pid, const struct tc_socket_end *end);
+/* Ignores a connection to a port on which the service `to` does not listen. */
+void tc_services_add_dial(struct tc_services *services, const struct tc_dial *dial);
+/* Adds the other end of a connection that leads out of sight, if it is a replica. */
+void tc_services_add_remote(struct tc_services *services, uint32_t index, const struct tc_relay_ends *ends);
+
+/* locations.c: the same through relays, which `found` keeps. */
+int tc_services_read_locations(const struct tc_locations *locations, struct tc_discovered *found,
+                               struct tc_services *services, struct tc_error *err);
+
+/* numbers.c: gives each replica its number, and sorts them by it. */
+void tc_discovered_number(struct tc_discovered_cluster *cluster);
 
 /* groups.c: sets `command` and `group` of each service. */
 void tc_services_group(struct tc_services *services);

@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "recognise.h"
 
+#include "proxy/nodes/running/way.h"
+#include "proxy/nodes/sockets/container.h"
 #include "proxy/nodes/sockets/processes.h"
 #include "proxy/nodes/start/driver.h"
 #include "proxy/protocol/registry/registry.h"
@@ -22,7 +24,8 @@ static bool has_argument(const char *arguments, size_t len, const char *word)
     return false;
 }
 
-static bool recognise_reference(pid_t pid, const char *arguments, size_t len, struct tc_program *program)
+static bool recognise_reference(const struct tc_inspected *process, const char *arguments, size_t len,
+                                struct tc_program *program)
 {
     static struct tc_node_config config; /* large */
     char path[TC_PATH_MAX];
@@ -31,8 +34,8 @@ static bool recognise_reference(pid_t pid, const char *arguments, size_t len, st
     const char *number = tc_inspect_option(arguments, len, "--id");
     if (!file || !key || !number || !has_argument(arguments, len, "replica"))
         return false;
-    tc_inspect_path(pid, file, path);
-    char *text = tc_inspect_file(pid, path, TC_INSPECT_CONFIG_MAX, &size);
+    tc_inspect_path(process, file, path);
+    char *text = tc_inspect_file(process, path, TC_INSPECT_CONFIG_MAX, &size);
     const bool is_read = text && tc_node_config_parse(path, text, &config, NULL) == 0;
     free(text);
     if (!is_read)
@@ -43,7 +46,7 @@ static bool recognise_reference(pid_t pid, const char *arguments, size_t len, st
     program->f = config.cluster.f;
     program->number = (int32_t)strtol(number, NULL, 10);
     program->peer_port = colon ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0;
-    tc_inspect_path(pid, key, program->key);
+    tc_inspect_path(process, key, program->key);
     return true;
 }
 
@@ -58,7 +61,16 @@ static bool is_same_file(pid_t pid, const char *link, const char *path)
     return stat(seen, &its) == 0 && stat(path, &own) == 0 && its.st_dev == own.st_dev && its.st_ino == own.st_ino;
 }
 
-/* The file to which its output goes. A container's output goes to its runtime. */
+/* True if the process sees the same file at this path as turncoat does. Many with mounts of their own do, as those of
+ * 'ip netns exec' or systemd. */
+static bool is_shared(pid_t pid, const char *path)
+{
+    char link[TC_PATH_MAX + 8];
+    snprintf(link, sizeof link, "root%s", path);
+    return !path[0] || is_same_file(pid, link, path);
+}
+
+/* The file to which the output of a process on this machine goes. */
 static void find_log(pid_t pid, struct tc_program *program)
 {
     static const char *const names[] = {"fd/1", "fd/2"};
@@ -70,46 +82,52 @@ static void find_log(pid_t pid, struct tc_program *program)
     program->log[0] = '\0';
 }
 
-/* Makes a path of a process with mounts of its own one that turncoat can open. Many such processes, as those of 'ip
- * netns exec' or systemd, see the same file there. True: this one does not, and the path leads through its /proc. */
-static bool translate_path(pid_t pid, char path[static TC_PATH_MAX])
+/* The same among the process's own files. Without one, a service of systemd writes to the journal. */
+static void find_own_log(const struct tc_inspected *process, struct tc_program *program)
 {
-    char link[TC_PATH_MAX + 8];
-    snprintf(link, sizeof link, "root%s", path);
-    if (!path[0] || is_same_file(pid, link, path))
-        return false;
-    if (snprintf(path, TC_PATH_MAX, "/proc/%d/%s", (int)pid, link) >= TC_PATH_MAX)
-        path[0] = '\0';
-    return true;
+    char groups[TC_PATH_MAX], byte;
+    const struct tc_process_question question = {TC_PROCESS_FILE, program->log, 0};
+    if (tc_inspected_text(process, TC_PROCESS_OUTPUT, program->log, sizeof program->log) &&
+        tc_inspected_read(process, &question, &byte, 1) >= 0)
+        return;
+    program->log[0] = '\0';
+    (void)tc_inspected_text(process, TC_PROCESS_GROUPS, groups, sizeof groups);
+    const char *slice = strstr(groups, "/system.slice/"), *end = slice ? strstr(slice, ".service") : NULL;
+    const char *name = end ? (const char *)memrchr(slice, '/', (size_t)(end - slice)) + 1 : NULL;
+    if (name && tc_location_way(program->at) == TC_WAY_SSH)
+        snprintf(program->unit, sizeof program->unit, "%.*s.service", (int)(end - name), name);
 }
 
-/* Only a container by which a run finds the process: not turncoat's own, and not one of a runtime that it cannot ask.
- */
-static void find_container(pid_t pid, struct tc_program *program)
+/* Processes of one container share their files, and turncoat itself may run in one, too. */
+static void find_location(pid_t pid, struct tc_program *program)
 {
-    char own[TC_CONTAINER_ID_SIZE];
-    pid_t first;
-    if (!tc_container_of(pid, program->container) ||
-        (tc_container_of(getpid(), own) && strcmp(own, program->container) == 0) ||
-        tc_container_find(program->container, &first, NULL) < 0)
-        program->container[0] = '\0';
+    char own[TC_CONTAINER_ID_SIZE], its[TC_CONTAINER_ID_SIZE], filter[TC_CONTAINER_ID_SIZE + 8];
+    struct tc_location location;
+    const bool is_contained = tc_container_of(pid, its) && !(tc_container_of(getpid(), own) && strcmp(own, its) == 0);
+    snprintf(filter, sizeof filter, "id=%s", is_contained ? its : "");
+    if (is_contained && tc_way_find_container(filter, &location)) {
+        location.group[0] = '\0';
+        (void)tc_location_text(&location, program->at);
+    } else if (!is_shared(pid, program->home[0] ? program->home : program->key)) {
+        snprintf(program->at, sizeof program->at, "here");
+    }
 }
 
-void tc_recognise(pid_t pid, const char *arguments, size_t len, struct tc_program *program)
+void tc_recognise(const struct tc_inspected *process, const char *at, const char *arguments, size_t len,
+                  struct tc_program *program)
 {
-    char own[64], its[64];
     *program = (struct tc_program){.number = -1};
-    /* Processes of one container share their files; turncoat itself may run in one, too. */
-    const bool has_own_mounts = tc_process_link(getpid(), "ns/mnt", own, sizeof own) &&
-                                tc_process_link(pid, "ns/mnt", its, sizeof its) && strcmp(own, its) != 0;
-    if (has_own_mounts)
-        find_container(pid, program);
-    bool is_known = recognise_reference(pid, arguments, len, program);
+    bool is_known = recognise_reference(process, arguments, len, program);
     for (size_t i = 0; !is_known && tc_registry_at(i); i++) {
         const struct tc_homes_class *homes = tc_driver_of(tc_registry_at(i)->protocol)->homes;
-        is_known = homes && homes->recognise(pid, arguments, len, program);
+        is_known = homes && homes->recognise(process, arguments, len, program);
     }
-    if (has_own_mounts)
-        program->has_own_files = translate_path(pid, program->home[0] ? program->home : program->key);
-    find_log(pid, program);
+    if (at)
+        snprintf(program->at, sizeof program->at, "%s", at);
+    else
+        find_location(process->pid, program);
+    if (program->at[0])
+        find_own_log(process, program);
+    else
+        find_log(process->pid, program);
 }

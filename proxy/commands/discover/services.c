@@ -4,26 +4,31 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The service of this process; TC_SERVICE_NONE: it does not listen. */
-static uint32_t find_service(const struct tc_services *services, pid_t pid)
+uint32_t tc_services_find(const struct tc_services *services, const struct tc_discovered_location *location, pid_t pid)
 {
     for (size_t i = 0; i < services->count; i++)
-        if (services->list[i].pid == pid)
+        if (services->list[i].process.pid == pid && services->list[i].location == location)
             return (uint32_t)i;
     return TC_SERVICE_NONE;
 }
 
-static uint32_t add_service(struct tc_services *services, pid_t pid, size_t space)
+static uint32_t add_service(struct tc_services *services, const struct tc_discovered_location *location, size_t space,
+                            pid_t pid)
 {
-    const uint32_t known = find_service(services, pid);
+    char at[TC_PATH_MAX];
+    const uint32_t known = tc_services_find(services, location, pid);
     if (known != TC_SERVICE_NONE || services->count == TC_SERVICES_MAX)
         return known;
     struct tc_service *service = &services->list[services->count];
-    *service = (struct tc_service){.pid = pid, .space = space, .group = (uint32_t)services->count};
-    service->arguments_len = tc_process_arguments(pid, service->arguments, sizeof service->arguments);
-    if (!tc_process_link(pid, "exe", service->file, sizeof service->file))
-        service->file[0] = '\0';
-    tc_recognise(pid, service->arguments, service->arguments_len, &service->program);
+    const struct tc_inspected process =
+        location ? tc_contact_inspect(location->contact, pid) : (struct tc_inspected){.pid = pid};
+    *service = (struct tc_service){
+        .process = process, .location = location, .space = space, .group = (uint32_t)services->count};
+    service->arguments_len =
+        tc_inspected_text(&process, TC_PROCESS_ARGUMENTS, service->arguments, sizeof service->arguments);
+    (void)tc_inspected_text(&process, TC_PROCESS_PROGRAM, service->file, sizeof service->file);
+    tc_recognise(&process, location ? tc_location_text(&location->location, at) : NULL, service->arguments,
+                 service->arguments_len, &service->program);
     return (uint32_t)services->count++;
 }
 
@@ -40,6 +45,14 @@ static void add_end(struct tc_service *service, const struct tc_socket_end *end)
     service->end_count++;
 }
 
+void tc_services_add_listener(struct tc_services *services, const struct tc_discovered_location *location, size_t space,
+                              pid_t pid, const struct tc_socket_end *end)
+{
+    const uint32_t service = add_service(services, location, space, pid);
+    if (service != TC_SERVICE_NONE)
+        add_end(&services->list[service], end);
+}
+
 static bool listens_on(const struct tc_service *service, uint16_t port)
 {
     for (uint32_t i = 0; i < service->end_count; i++)
@@ -48,11 +61,13 @@ static bool listens_on(const struct tc_service *service, uint16_t port)
     return false;
 }
 
-static void add_dial(struct tc_services *services, const struct tc_dial *dial)
+void tc_services_add_dial(struct tc_services *services, const struct tc_dial *dial)
 {
+    if (dial->to == TC_SERVICE_NONE || !listens_on(&services->list[dial->to], dial->at.port))
+        return;
     for (size_t i = 0; i < services->dial_count; i++)
-        if (services->dials[i].from == dial->from && services->dials[i].to == dial->to &&
-            tc_socket_end_compare(&services->dials[i].at, &dial->at) == 0)
+        if (services->dials[i].from == dial->from && services->dials[i].from_service == dial->from_service &&
+            services->dials[i].to == dial->to && tc_socket_end_compare(&services->dials[i].at, &dial->at) == 0)
             return;
     services->dials[services->dial_count++] = *dial;
 }
@@ -68,16 +83,15 @@ static bool is_private(const struct tc_socket_end *end)
            (ip[0] == 100 && (ip[1] & 0xc0) == 64); /* 10/8, 172.16/12, 192.168/16, 100.64/10 */
 }
 
-/* Adds the other end of a connection that leaves this machine, if it is a replica. On links that only peers use, all
- * that dial are; elsewhere clients dial the same port. */
-static void read_remote(struct tc_services *services, uint32_t index, const struct tc_socket *connection)
+/* On links that only peers use, all that dial are replicas; elsewhere clients dial the same port. */
+void tc_services_add_remote(struct tc_services *services, uint32_t index, const struct tc_relay_ends *ends)
 {
     const struct tc_program *program = &services->list[index].program;
     const struct tc_protocol *protocol = program->protocol[0] ? tc_protocol_find(program->protocol) : NULL;
-    const bool accepted = connection->local.port == program->peer_port;
-    struct tc_remote remote = {index, connection->peer, accepted};
-    if (!protocol || !program->peer_port || !is_private(&connection->peer) ||
-        (accepted ? !protocol->transport : connection->peer.port != program->peer_port))
+    const bool accepted = ends->source.port == program->peer_port;
+    struct tc_remote remote = {index, ends->destination, accepted};
+    if (!protocol || !program->peer_port || !is_private(&ends->destination) ||
+        (accepted ? !protocol->transport : ends->destination.port != program->peer_port))
         return;
     remote.address.port = program->peer_port;
     for (size_t i = 0; i < services->remote_count; i++)
@@ -97,12 +111,23 @@ static void read_connection(const struct tc_survey *survey, size_t space, const 
     const struct tc_process *from = tc_survey_owner(survey, connection->inode);
     const struct tc_socket *end = from ? tc_survey_other_end(survey, connection, &at) : NULL;
     const struct tc_process *to = end ? tc_survey_owner(survey, end->inode) : NULL;
-    const uint32_t own = from && !end ? find_service(services, from->pid) : TC_SERVICE_NONE;
-    if (own != TC_SERVICE_NONE)
-        read_remote(services, own, connection);
-    const uint32_t service = to && to != from ? find_service(services, to->pid) : TC_SERVICE_NONE;
-    if (service != TC_SERVICE_NONE && listens_on(&services->list[service], end->local.port))
-        add_dial(services, &(struct tc_dial){from->pid, find_service(services, from->pid), service, end->local});
+    const uint32_t own = from ? tc_services_find(services, NULL, from->pid) : TC_SERVICE_NONE;
+    if (own != TC_SERVICE_NONE && !end)
+        tc_services_add_remote(services, own, &(struct tc_relay_ends){connection->local, connection->peer});
+    if (to && to != from)
+        tc_services_add_dial(services,
+                             &(struct tc_dial){from->pid, own, tc_services_find(services, NULL, to->pid), end->local});
+}
+
+int tc_services_reserve(struct tc_services *services, size_t listeners, size_t connections, struct tc_error *err)
+{
+    listeners = listeners < TC_SERVICES_MAX ? listeners : TC_SERVICES_MAX;
+    services->list = calloc(listeners + 1, sizeof *services->list);
+    services->dials = calloc(connections + 1, sizeof *services->dials);
+    services->remotes = calloc(connections + 1, sizeof *services->remotes);
+    if (!services->list || !services->dials || !services->remotes)
+        return tc_error_set(err, TC_EMEMORY, "no memory for %zu listeners", listeners);
+    return 0;
 }
 
 int tc_services_read(const struct tc_survey *survey, struct tc_services *services, struct tc_error *err)
@@ -112,20 +137,15 @@ int tc_services_read(const struct tc_survey *survey, struct tc_services *service
         connections += survey->spaces[i].sockets.connection_count;
         listeners += survey->spaces[i].sockets.listener_count;
     }
-    listeners = listeners < TC_SERVICES_MAX ? listeners : TC_SERVICES_MAX;
-    services->list = calloc(listeners + 1, sizeof *services->list);
-    services->dials = calloc(connections + 1, sizeof *services->dials);
-    services->remotes = calloc(connections + 1, sizeof *services->remotes);
-    if (!services->list || !services->dials || !services->remotes)
-        return tc_error_set(err, TC_EMEMORY, "no memory for %zu listeners", listeners);
+    if (tc_services_reserve(services, listeners, connections, err) < 0)
+        return TC_EMEMORY;
     for (size_t space = 0; space < survey->space_count; space++)
         for (size_t i = 0; i < survey->spaces[space].sockets.listener_count; i++) {
             const struct tc_socket *listener = &survey->spaces[space].sockets.listeners[i];
             const struct tc_process *owner = tc_survey_owner(survey, listener->inode);
-            const uint32_t service = owner ? add_service(services, owner->pid, space) : TC_SERVICE_NONE;
             services->hidden += !owner;
-            if (service != TC_SERVICE_NONE)
-                add_end(&services->list[service], &listener->local);
+            if (owner)
+                tc_services_add_listener(services, NULL, space, owner->pid, &listener->local);
         }
     for (size_t space = 0; space < survey->space_count; space++)
         for (size_t i = 0; i < survey->spaces[space].sockets.connection_count; i++)

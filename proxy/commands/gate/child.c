@@ -117,6 +117,8 @@ static void write_command(const struct tc_gate_request *request, const struct tc
     *line = (struct line){0};
     add_word(line, "turncoat");
     (c->is_probe ? add_probe_words : c->is_hunt ? add_hunt_words : add_run_words)(request, c, line);
+    if (request->intercepts)
+        add_word(line, "--intercept");
     add_option(line, "--waive", c->entry->waive);
     add_option(line, "--lua-dir", request->lua_dir);
     snprintf(line->seed, sizeof line->seed, "0x%" PRIx64, seed);

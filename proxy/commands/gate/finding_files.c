@@ -65,7 +65,7 @@ bool tc_tracked_set_attack(struct tc_tracked *tracked, const char *line, const s
             snprintf(tracked->script, sizeof tracked->script, "%s", word);
         if (is_dropped(word))
             i++;
-        else
+        else if (strcmp(word, "--intercept") != 0)
             tc_shell_push(&tracked->file.command, word);
     }
     if (strcmp(command, "hunt") == 0 && !strstr(line, " --find-only"))

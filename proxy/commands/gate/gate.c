@@ -46,7 +46,7 @@ static bool needs_machine(const struct gate *g, uint32_t run)
 /* The job for the next run; NULL: none can start now. */
 static struct tc_gate_job *take_job(const struct gate *g)
 {
-    if (g->next == g->result->run_count || g->is_exclusive)
+    if (g->next == g->result->run_count || g->is_exclusive || (g->is_stopped && g->request->intercepts))
         return NULL;
     return tc_jobs_take(g->pool, needs_machine(g, g->next) ? 1 : g->request->jobs);
 }
@@ -218,6 +218,20 @@ static void show_probe_findings(const struct gate *g)
     tc_buf_free(&text);
 }
 
+static bool is_unreachable(const struct tc_gate_run *run)
+{
+    return run->exit_code == tc_error_exit(TC_EUNREACHABLE) || run->exit_code == tc_error_exit(TC_EPERMISSION);
+}
+
+/* A running cluster keeps a fork or a dead replica, for which later runs would blame their own attacks. */
+static void leave_cluster(struct gate *g, const struct tc_gate_run *run)
+{
+    g->is_stopped = true;
+    snprintf(g->result->missing, sizeof g->result->missing, "%s",
+             is_unreachable(run) ? "the running cluster could not be intercepted"
+                                 : "a finding may have spoiled the running cluster");
+}
+
 static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_error *err)
 {
     const struct tc_gate_job *job = end->job;
@@ -233,6 +247,8 @@ static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_erro
         run->verdict = TC_GATE_NOT_RUN;
     if (run->is_other && run->dir) /* only its times count; it may lack any, which is said */
         run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
+    if (g->request->intercepts && !g->is_stopped && (run->verdict == TC_GATE_VIOLATED || is_unreachable(run)))
+        leave_cluster(g, run);
     excuse_unsigned(g, run);
     excuse_unfit(g, job->dir, run);
     int status = repeat_run(g, job->run, err);

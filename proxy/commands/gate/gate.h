@@ -26,6 +26,7 @@ struct tc_gate_request {
     uint64_t first_seed; /* of the cases that do not list theirs */
     uint64_t budget_ns;  /* 0: no limit */
     uint32_t jobs;       /* runs in virtual time that take place at once */
+    bool intercepts;     /* all runs attack one cluster that runs already */
     bool keeps_files;    /* runs that pass keep all their files */
     bool quiet;          /* show no progress */
     bool terminal;       /* standard output is a terminal: progress is one line that changes */
@@ -59,6 +60,8 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
 /* The gaps of lua/host/config/gaps.h as a list of reports/gate/untested.h, which the caller releases. Both may be NULL.
  */
 json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec);
+/* Whether the case cannot use a running cluster: a hunt needs many fresh ones, and `set` describes another one. */
+bool tc_gate_needs_own_start(const struct tc_suite_case *what);
 /* Adds the gaps of a case to result->untested. In a partial suite, sets `need` and `may_need_sign` of the case. */
 void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result);
 

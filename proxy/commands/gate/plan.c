@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define BUCKET_NS UINT64_C(100000000)
+#define TURNS     3
 
 static int add_runs(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result,
                     struct tc_error *err)
@@ -30,6 +31,12 @@ static int add_runs(const struct tc_gate_request *request, uint32_t at, struct t
         run->seed = e->seeds_listed ? e->seeds[i] : request->first_seed + i;
     }
     return 0;
+}
+
+/* A probe ends with the questions that may spoil a running cluster. */
+static int choose_turn(const struct tc_gate_request *request, const struct tc_suite_case *c)
+{
+    return c->world->has_virtual_time ? 0 : request->intercepts && c->is_probe ? 2 : 1;
 }
 
 int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err)
@@ -61,9 +68,9 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
         tc_gate_note(result, "%s", images_note);
     for (uint32_t i = 0; i < request->suite->note_count; i++)
         tc_gate_note(result, "%s", request->suite->notes[i]);
-    for (int real_time = 0; real_time < 2; real_time++)
+    for (int turn = 0; turn < TURNS; turn++)
         for (uint32_t i = 0; status == 0 && i < request->case_count; i++)
-            if (request->cases[i].world->has_virtual_time == !real_time)
+            if (choose_turn(request, &request->cases[i]) == turn)
                 status = add_runs(request, i, result, err);
     return status;
 }

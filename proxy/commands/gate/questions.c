@@ -124,6 +124,7 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
         tc_gate_set_text(&run->repeat, tc_json_string(first, "repeat"));
     }
     const bool has_passed = excused == tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) && tc_probe_has_answers(result) &&
+                            (excused > 0 || !tc_probe_has_asked_few(result)) &&
                             tc_reactions_count(result, TC_SUMMARY_INCONCLUSIVE) == 0;
     return run->exit_code == 3 && has_passed ? 0 : run->exit_code;
 }

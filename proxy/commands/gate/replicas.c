@@ -20,7 +20,8 @@ struct tc_scenario *tc_gate_load_scenario(const struct tc_gate_request *request,
     static struct tc_scenario scenario;
     if (tc_scenario_load(request->library, c->scenario[0] ? c->scenario : "correct", &scenario, err) < 0)
         return NULL;
-    if (c->entry->cluster[0] && tc_cluster_replace(request->library, c->entry->cluster, false, &scenario, err) < 0)
+    if (c->entry->cluster[0] &&
+        tc_cluster_replace(request->library, c->entry->cluster, request->intercepts, &scenario, err) < 0)
         return NULL;
     return &scenario;
 }
@@ -29,7 +30,8 @@ static struct tc_cluster_spec *load_cluster(const struct tc_gate_request *reques
                                             struct tc_error *err)
 {
     struct tc_scenario *scenario = tc_gate_load_scenario(request, c, err);
-    return !scenario || tc_images_resolve(&scenario->cluster, err) < 0 ? NULL : &scenario->cluster;
+    return !scenario || (!request->intercepts && tc_images_resolve(&scenario->cluster, err) < 0) ? NULL
+                                                                                                 : &scenario->cluster;
 }
 
 int tc_gate_prepare_images(const struct tc_gate_request *request, const struct tc_suite_case *what, const char **note,
@@ -38,7 +40,7 @@ int tc_gate_prepare_images(const struct tc_gate_request *request, const struct t
     static struct tc_scenario scenario;
     struct tc_error ignored = {0}; /* the runs report it */
     const char *file = what->entry->cluster;
-    if (!what->world->has_processes ||
+    if (!what->world->has_processes || request->intercepts ||
         (*file ? tc_cluster_open(request->library, file, false, &scenario.cluster, &ignored)
                : tc_scenario_load(request->library, what->scenario, &scenario, &ignored)) < 0)
         return 0;
@@ -102,7 +104,7 @@ void tc_gate_describe_replicas(const struct tc_gate_request *request, const stru
     if (!spec)
         return;
     const char *bug = request->bug ? request->bug : spec->bug;
-    if (spec->commands)
+    if (spec->commands && !request->intercepts)
         (void)snprintf(text, size, "yours, of %s (%s), started as: %s", file, spec->protocol,
                        quote_command(spec, line));
     else if (!spec->start)

@@ -79,14 +79,15 @@ static bool needs_second(const struct tc_gate_request *request, const struct tc_
     return !is_first && tc_tracked_needs_trial(request, &later, TC_BUILD_OWN);
 }
 
-/* A whole hunt as an attack is costly, so it waits whether the suite's own hunt shows its finding. */
+/* A whole hunt as an attack is costly, so it waits whether the suite's own hunt shows its finding. A running cluster
+ * may be spoiled by a new finding, so that further runs would say nothing about it. */
 static void plan_round(struct round *round, bool is_before_suite)
 {
     const struct tc_gate_request *request = round->request;
     uint32_t new_count = 0;
     for (uint32_t i = 0; i < request->findings->count; i++) {
         struct tc_tracked *tracked = request->findings->items[i];
-        if (!tracked->is_committed && ++new_count > NEW_TRIED)
+        if (!tracked->is_committed && (++new_count > NEW_TRIED || request->intercepts))
             continue;
         if (is_before_suite && tc_tracked_has_command(tracked, "hunt"))
             continue;
@@ -114,6 +115,8 @@ void tc_gate_add_trial_options(const struct tc_gate_request *request, const stru
     const struct tc_world *world = request->findings->world;
     add_option(line, "cluster", tracked->file.cluster[0] ? request->findings->cluster : NULL);
     add_option(line, "world", world ? world->name : NULL);
+    if (request->intercepts)
+        tc_shell_add(line, TC_SHELL_LINE_MAX, "--intercept");
     add_option(line, "bug", request->bug);
     add_option(line, "lua-dir", request->lua_dir);
 }

@@ -62,6 +62,11 @@ static const char *find_need(const struct tc_suite_case *what, const struct tc_p
     return attack && protocol->has_partial_rows ? tc_protocol_lacks(protocol, attack) : NULL;
 }
 
+bool tc_gate_needs_own_start(const struct tc_suite_case *what)
+{
+    return what->is_hunt || what->entry->setting_count > 0;
+}
+
 void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result)
 {
     const struct tc_suite_case *what = &request->cases[at];
@@ -72,6 +77,8 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
     if (what->lacks_virtual_time && (what->is_hunt || what->is_probe))
         tc_gate_remark(&c->remarks, TC_GATE_GAP, "what needs virtual time", "%s needs virtual time",
                        what->is_hunt ? "a fault of power, disks or clocks" : "the map of reactions");
+    if (request->intercepts && tc_gate_needs_own_start(what))
+        snprintf(c->need, sizeof c->need, "it needs clusters that turncoat starts");
     if (what->is_probe && what->protocol[0])
         protocol = tc_protocol_find(what->protocol);
     if (!scenario || !protocol)

@@ -156,7 +156,6 @@ static void take_answer(struct tc_asking *a, struct tc_lane *lane, uint32_t nth,
     struct tc_probe_item *item = &a->plan->items[lane->asked[nth]];
     const enum tc_answer word = tc_answer_of(answer);
     const bool is_finding = tc_answer_is_finding(word);
-    const bool spoils = is_finding || tc_json_true(answer, "alone");
     const bool ends_lane = tc_json_true(answer, "hopeless");
     json_object_del(answer, "alone");
     json_object_del(answer, "hopeless");
@@ -176,9 +175,10 @@ static void take_answer(struct tc_asking *a, struct tc_lane *lane, uint32_t nth,
     if (is_hopeless(a->plan, lane, lane->asked[nth]))
         tc_lanes_leave_items(a, lane->first, lane->end, tc_reason_of(answer),
                              "the three before it failed in the same way");
-    if (spoils && !a->request->can_renew) {
+    if (is_finding && !a->request->can_renew && !is_known(a, item, answer)) {
         char why[256];
-        snprintf(why, sizeof why, TC_NOT_RENEWED "renew it after %s", item->question.name);
+        snprintf(why, sizeof why, "turncoat does not start this cluster, and so cannot renew it after %s",
+                 item->question.name);
         tc_lanes_leave_items(a, 0, a->plan->item_count, TC_REASON_TURNCOAT, why);
     }
 }

@@ -4,8 +4,11 @@
  * and skipped, the next question gets a fresh cluster. A question that is inconclusive after other questions is asked
  * again as the first of a run. One that fails after others is asked alone, which gives it a short repeat line. If it
  * passes there, the first answer stands. A known finding gets neither that run nor a control run, and all other runs
- * are the same with and without it. A question is not asked if the cluster cannot be renewed, if it would fail like the
- * questions before it, or if the command ends early. */
+ * are the same with and without it. A question is not asked if it would fail like the questions before it, or if
+ * the command ends early.
+ *
+ * A running cluster cannot be renewed. There the questions that may spoil it come last, and a new finding ends the
+ * probe. Each run first waits until the cluster decides, so a spoiled one gets no further question. */
 #define _GNU_SOURCE
 #include "lanes.h"
 
@@ -16,18 +19,24 @@
 
 /* ---- lanes ---- */
 
-static bool can_join(const struct tc_probe_plan *plan, const struct tc_lane *lane, uint32_t at)
+static bool comes_last(const struct tc_asking *a, const struct tc_probe_item *item)
 {
+    return !a->request->can_renew && (item->question.is_alone || item->question.restarts);
+}
+
+static bool can_join(const struct tc_asking *a, const struct tc_lane *lane, uint32_t at)
+{
+    const struct tc_probe_plan *plan = a->plan;
     const struct tc_probe_item *item = &plan->items[at], *first = &plan->items[lane->first];
     return at - lane->first < TC_PROBE_LANE_MAX && item->file == first->file &&
            strcmp(item->question.group, first->question.group) == 0 && !item->question.is_alone &&
-           !first->question.is_alone;
+           !first->question.is_alone && comes_last(a, item) == comes_last(a, first);
 }
 
 static void form_lanes(struct tc_asking *a)
 {
     for (uint32_t at = 0; at < a->plan->item_count; at++) {
-        if (a->lane_count == 0 || !can_join(a->plan, &a->lanes[a->lane_count - 1], at))
+        if (a->lane_count == 0 || !can_join(a, &a->lanes[a->lane_count - 1], at))
             a->lanes[a->lane_count++].first = at;
         a->lanes[a->lane_count - 1].end = at + 1;
     }
@@ -40,18 +49,13 @@ static json_t *make_waived_answer(void)
     return answer;
 }
 
-/* Answers the questions that are waived, or that this cluster cannot be asked. */
+/* Answers the questions that are waived. */
 static void leave_out(struct tc_asking *a)
 {
     for (uint32_t at = 0; at < a->plan->item_count; at++) {
         struct tc_probe_item *item = &a->plan->items[at];
         if (tc_probe_is_named(a->plan, item, a->request->waived))
             item->answer = make_waived_answer();
-        else if (!a->request->can_renew && item->question.restarts)
-            item->answer = tc_probe_answer(TC_ANSWER_NOT_ASKED, TC_NOT_RENEWED "restart a replica");
-        else if (!a->request->can_renew && item->question.is_alone && a->plan->item_count > 1)
-            item->answer =
-                tc_probe_answer(TC_ANSWER_NOT_ASKED, TC_NOT_RENEWED "renew it afterwards; --ask asks it alone");
     }
 }
 
@@ -127,9 +131,12 @@ static void start_run(struct tc_asking *a, struct tc_lane *lane)
 static void start_runs(void *self)
 {
     struct tc_asking *a = self;
-    for (struct tc_lane *lane = a->lanes; lane < a->lanes + a->lane_count && tc_probe_has_room(&a->scheduler); lane++)
-        if (!lane->is_running && (lane->unconfirmed || choose_questions(a, lane)))
-            start_run(a, lane);
+    struct tc_lane *const end = a->lanes + a->lane_count;
+    for (int is_last = 0; is_last < 2; is_last++)
+        for (struct tc_lane *lane = a->lanes; lane < end && tc_probe_has_room(&a->scheduler); lane++)
+            if (!lane->is_running && comes_last(a, &a->plan->items[lane->first]) == is_last &&
+                (lane->unconfirmed || choose_questions(a, lane)))
+                start_run(a, lane);
 }
 
 static void end_run(void *self, void *owner, const struct tc_jobs_end *end)

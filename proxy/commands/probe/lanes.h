@@ -4,8 +4,6 @@
 
 #include "scheduler.h"
 
-#define TC_NOT_RENEWED "turncoat does not start this cluster, and so cannot "
-
 struct tc_lane {
     uint32_t first, end; /* its items */
     bool is_running;

@@ -5,6 +5,7 @@
 #include "lab.h"
 #include "proxy/base/net/listen.h"
 #include "proxy/base/net/listen_link.h"
+#include "proxy/nodes/running/running.h"
 #include "proxy/wire/keys/keys.h"
 #include "rpc.h"
 
@@ -120,7 +121,12 @@ static int resolve_places(const struct tc_run_nodes *nodes, struct tc_error *err
         return found;
     for (uint32_t i = 0; !spec->start && i < spec->cluster.n; i++) {
         const struct tc_cluster_node *node = &spec->nodes[i];
-        int result = resolve_endpoint(path, node->address_line, "address", i, node->address, places[i].address, err);
+        struct tc_socket_end remote;
+        int result = 0;
+        if (tc_running_address((uint16_t)i, &remote))
+            tc_socket_end_text(&remote, places[i].address);
+        else
+            result = resolve_endpoint(path, node->address_line, "address", i, node->address, places[i].address, err);
         if (result == 0)
             result = resolve_endpoint(path, node->listen_line, "listen", i, node->listen, places[i].listen, err);
         if (result == 0)
@@ -129,20 +135,6 @@ static int resolve_places(const struct tc_run_nodes *nodes, struct tc_error *err
             result = check_distinct(path, spec, i, err);
         if (result < 0)
             return result;
-    }
-    return 0;
-}
-
-/* One for each replica, to which everything is led that dials it. */
-static int add_shared_listeners(struct tc_run_nodes *nodes)
-{
-    for (uint16_t to = 0; to < nodes->session->cluster.n; to++) {
-        struct tc_live_listener *listener = &nodes->listeners[nodes->listener_count++];
-        listener->from = TC_NODE_NONE;
-        listener->to = to;
-        /* Connections are led to the loopback address of their own family. */
-        const bool is_ipv6 = tc_run_node_address(nodes, to)[0] == '[';
-        snprintf(listener->address, sizeof listener->address, is_ipv6 ? "[::1]:0" : "127.0.0.1:0");
     }
     return 0;
 }
@@ -163,7 +155,8 @@ int tc_run_listeners(struct tc_run_nodes *nodes, struct tc_error *err)
         found = tc_run_rpc_open(nodes, err);
     if (found < 0)
         return found;
-    if (spec->listen_mode == TC_LISTEN_PER_DESTINATION && !nodes->session->protocol->hello_names_dialler)
+    if (spec->listen_mode == TC_LISTEN_PER_DESTINATION && !nodes->intercept &&
+        !nodes->session->protocol->hello_names_dialler)
         return tc_error_set(
             err, TC_EUSAGE,
             "listen = \"per-destination\" needs a protocol whose first frame names the dialler; %s does not",
@@ -173,8 +166,10 @@ int tc_run_listeners(struct tc_run_nodes *nodes, struct tc_error *err)
         return tc_error_set(err, TC_EMEMORY, "no memory for %u listeners", n * n);
     if (tc_run_lab_is_separate(nodes->lab))
         return tc_run_lab_listen(nodes, nodes->listeners, &nodes->listener_count, err);
-    if (tc_run_intercept_is_here(nodes))
-        return add_shared_listeners(nodes);
+    if (nodes->intercept) {
+        tc_run_intercept_listeners(nodes);
+        return 0;
+    }
     for (uint16_t to = 0; to < n; to++) {
         add_listener(nodes, TC_NODE_NONE, to);
         for (uint16_t from = 0; from < n && spec->listen_mode == TC_LISTEN_PER_LINK; from++)
@@ -265,12 +260,13 @@ static int add_own_key(struct tc_run_nodes *nodes, const struct tc_cluster_node 
     if (!node->key[0])
         return 0;
     tc_run_resolve_path(nodes->scenario->cluster.path, node->key, path);
-    if (access(path, F_OK) != 0 && errno == ENOENT) {
+    const char *here = tc_running_map(node->id, node->key, path);
+    if (access(here, F_OK) != 0 && errno == ENOENT) {
         tc_run_key_missing(nodes, node->id, path);
         return 0;
     }
     tc_run_key_check_mode(nodes, node->id, path);
-    int result = tc_key_read(path, seed, err);
+    int result = tc_key_read(here, seed, err);
     if (result == 0)
         result = tc_keyring_add_secret(nodes->session->keys, node->id, seed);
     explicit_bzero(seed, sizeof seed);

@@ -1,117 +1,179 @@
-/* turncoat between replicas that run already and dial each other: in network namespaces of their own (containers), or
- * all on this machine.
+/* A replica that is elsewhere has no relay. Its links to the replicas that have one are redirected at their end, in
+ * both directions.
  *
- * In separate namespaces, turncoat adds routes to the other replicas. On the loopback, nft redirects the
- * connections. Existing connections are closed once. CometBFT's are closed in two halves, so that the chain keeps
- * deciding. */
+ * On links that prove a node's key, turncoat lacks the key of such a replica. It shows a key of its own, which a node
+ * accepts from a dialler, but not from the peer that it has dialled. So turncoat refuses these dials, and dials both
+ * ends itself. That works because the handshake is the same for both roles. */
 #define _GNU_SOURCE
 #include "intercept.h"
-#include "lab.h"
-#include "processes.h"
-#include "proxy/base/notes.h"
-#include "proxy/nodes/lab/redirect.h"
 
+#include "diallers.h"
+#include "processes.h"
+#include "proxy/base/net/listen_link.h"
+#include "proxy/base/nodeset.h"
+#include "proxy/base/notes.h"
+#include "proxy/nodes/running/running.h"
+
+#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define HALFWAY_NS UINT64_C(8000000000) /* for the first links; some may be missing for good */
-#define SETTLE_NS  UINT64_C(1000000000) /* in which a connection may stand that was dialled before the way changed */
+#define SETTLE_NS  UINT64_C(1000000000) /* in which a connection may stand that was dialled before the redirection */
+#define SCAN_NS    UINT64_C(1000000000) /* between later scans, and between turncoat's dials of one peer */
+#define FLIGHT_NS  UINT64_C(200000000)  /* in which a decision may still come of messages that went directly */
 
-/* Where a driver tracks the links of gossiping replicas, half of them are led to turncoat first. So they decide on, and
- * do so soon if turncoat is killed now: CometBFT waits for 5 to 8 s after a handshake that was cut. There is one run at
- * a time. */
-static struct {
-    enum tc_lab_half led; /* 0: none */
-    uint64_t since_ns;    /* when the last ones were led; 0: just now */
-} progress;
+/* The tag of a stream. Except for TC_RUN_DIALLED, any other one is 1 plus the number of the live world's connection
+ * that waits for this dial. */
+#define ACCEPTED 0u
+#define FOR_PEER (1u << 31) /* plus the number of the replica without a relay that turncoat dials */
 
-/* On this machine. */
+/* There is one run at a time. */
 static struct {
-    struct tc_redirect *redirect;
-    struct tc_survey survey;
+    struct tc_run_nodes *nodes; /* NULL: no interception */
+    struct tc_nodeset undiverted, unscanned;
+    /* Where a driver tracks the links of gossiping replicas, half of them are led to turncoat first. So they decide on,
+     * and do so soon if turncoat is killed now: CometBFT waits for 5 to 8 s after a handshake that was cut. */
+    enum tc_half led;                         /* 0: none */
+    uint64_t led_ns, scan_ns, cut_ns;         /* when these last happened */
+    uint64_t diverted_ns[TC_REPLICAS_MAX];    /* likewise */
+    uint16_t generations[TC_REPLICAS_MAX];    /* of each replica's relays, for tickets */
+    struct tc_nodeset linked;                 /* replicas with a connection through turncoat so far */
+    struct tc_nodeset peers[TC_REPLICAS_MAX]; /* by replica: those without a relay that turncoat dials at the moment */
+    bool has_elsewhere, is_handed_over;
     bool has_strangers; /* a connection was closed before its process could be found, which was noted */
-} host;
+} state;
 
-/* The number of a process's network namespace; 0: unknown. */
-static uint64_t get_namespace(int pid)
+static uint16_t count_nodes(void)
 {
-    char path[64];
-    struct stat st;
-    snprintf(path, sizeof path, "/proc/%d/ns/net", pid);
-    return stat(path, &st) == 0 ? (uint64_t)st.st_ino : 0;
+    return (uint16_t)state.nodes->session->cluster.n;
 }
 
-/* ---- in namespaces of their own ---- */
-
-/* The address by which the others dial a replica: that of the cluster file if its namespace has it, else its first. */
-static int find_address(struct tc_run_nodes *nodes, uint16_t node, const struct tc_run_process *process,
-                        struct tc_endpoint *out, struct tc_error *err)
+static bool is_elsewhere(uint16_t node)
 {
-    struct tc_socket_end end = {.port = process->port};
-    char text[TC_SOCKET_END_TEXT_MAX];
-    if (tc_endpoint_parse(tc_run_node_address(nodes, node), out, err))
-        return TC_EUSAGE;
-    tc_endpoint_ip(out, end.ip);
-    if (!tc_endpoint_is_loopback(out) && tc_process_has_address(process->pid, end.ip))
+    return node < count_nodes() && tc_is_elsewhere(&state.nodes->scenario->cluster.nodes[node]);
+}
+
+/* True if turncoat must dial the replicas without a relay itself. */
+static bool dials_peers(void)
+{
+    return state.has_elsewhere && state.nodes->driver->identities;
+}
+
+/* ---- tickets, which name a stream of a relay ---- */
+
+static uint64_t make_ticket(uint16_t relay, uint32_t id)
+{
+    return (uint64_t)relay << 48 | (uint64_t)state.generations[relay] << 32 | id;
+}
+
+/* NULL: the stream has ended, or its relay has. */
+static struct tc_mux_stream *find_stream(uint64_t ticket)
+{
+    const uint16_t relay = (uint16_t)(ticket >> 48);
+    struct tc_contact *contact = state.nodes && ticket ? tc_running_contact(relay) : NULL;
+    return contact && make_ticket(relay, (uint32_t)ticket) == ticket
+               ? tc_mux_find_stream(&contact->mux, (uint32_t)ticket)
+               : NULL;
+}
+
+/* A stream with a socket notices by itself that the other end of that was closed. */
+static void release_ticket(void *self, uint64_t ticket)
+{
+    struct tc_mux_stream *stream = find_stream(ticket);
+    if (stream && stream->fd < 0)
+        tc_mux_reset(stream);
+}
+
+/* ---- dialling ---- */
+
+static uint64_t dial_through(uint16_t relay, const struct tc_relay_ends *ends, uint32_t tag)
+{
+    struct tc_contact *contact = tc_running_contact(relay);
+    struct tc_mux_stream *stream = contact ? tc_mux_add_stream(&contact->mux, 0, -1) : NULL;
+    errno = contact ? EMFILE : ECONNREFUSED;
+    if (!stream)
         return 0;
-    if (!tc_process_address(process->pid, end.ip))
-        return tc_error_set(err, TC_EUSAGE, "replica %u, process %d, has no address but the loopback's", node,
-                            (int)process->pid);
-    return tc_endpoint_parse(tc_socket_end_text(&end, text), out, err);
+    stream->tag = tag;
+    stream->ends = *ends;
+    tc_mux_send(&contact->mux, TC_MUX_DIAL, stream->id, 1, TC_MUX_BYTES(*ends));
+    return make_ticket(relay, stream->id);
 }
 
-static int join_replicas(struct tc_run_nodes *nodes, struct tc_error *err)
+/* A replica that has moved has another address than at the start. */
+static struct tc_socket_end find_address(uint16_t node)
 {
-    int pids[TC_REPLICAS_MAX];
-    struct tc_endpoint addresses[TC_REPLICAS_MAX];
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
-        const struct tc_run_process *process = tc_run_process(nodes, node);
-        const int status = find_address(nodes, node, process, &addresses[node], err);
-        if (status < 0)
-            return status;
-        pids[node] = process->pid;
+    struct tc_socket_end address = tc_diallers_address(node);
+    (void)tc_running_address(node, &address);
+    return address;
+}
+
+static uint64_t dial_replica(void *self, uint64_t near, uint16_t from, uint16_t to, uint32_t conn)
+{
+    const struct tc_mux_stream *accepted = find_stream(near);
+    struct tc_relay_ends ends = {.destination = find_address(to)};
+    if (accepted && accepted->tag == ACCEPTED)
+        ends = accepted->ends;
+    else if (from < count_nodes())
+        ends.source = find_address(from);
+    const uint16_t relay = !is_elsewhere(to) ? to : near ? (uint16_t)(near >> 48) : from;
+    return dial_through(relay, &ends, conn + 1);
+}
+
+static void dial_peers(void)
+{
+    for (uint16_t node = 0; node < count_nodes(); node++)
+        for (uint16_t peer = 0; tc_running_contact(node) && peer < count_nodes(); peer++) {
+            const struct tc_relay_ends ends = {.destination = tc_diallers_address(peer)};
+            if (is_elsewhere(peer) && (tc_half_of(node, peer, count_nodes()) & state.led) &&
+                !tc_nodeset_has(&state.peers[node], peer) && !tc_live_has_link(state.nodes->live, peer, node) &&
+                dial_through(node, &ends, FOR_PEER | peer))
+                tc_nodeset_add(&state.peers[node], peer);
+        }
+}
+
+/* `fd` is the connected socket; -1: the dial has failed for this reason. */
+static void finish_dial(uint16_t node, uint32_t tag, uint64_t ticket, int fd, int reason)
+{
+    const uint16_t peer = (uint16_t)tag;
+    if (fd >= 0)
+        tc_nodeset_add(&state.linked, node);
+    if (!(tag & FOR_PEER)) {
+        tc_live_finish_dial(state.nodes->live, tag - 1, fd, reason);
+        return;
     }
-    return tc_run_lab_join(nodes, pids, addresses, err);
+    tc_nodeset_remove(&state.peers[node], peer);
+    if (fd >= 0)
+        tc_live_take_connection(state.nodes->live, peer, node, TC_CARRY_LINK, fd, ticket);
 }
 
-/* ---- on this machine ---- */
-
-static int redirect_replicas(struct tc_run_nodes *nodes, struct tc_error *err)
+static bool is_dialling(const struct tc_mux_stream *stream)
 {
-    struct tc_redirect_rule rules[TC_REPLICAS_MAX];
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
-        struct tc_endpoint listener;
-        tc_endpoint_parse(tc_run_node_address(nodes, node), &rules[node].dialled, NULL);
-        tc_endpoint_parse(tc_run_dialled(nodes, TC_NODE_NONE, node), &listener, NULL);
-        rules[node].port = tc_endpoint_port(&listener);
+    return stream && stream->tag != ACCEPTED && stream->tag != TC_RUN_DIALLED;
+}
+
+static void handle_dialled(uint16_t node, const struct tc_mux_frame *frame)
+{
+    const uint64_t ticket = make_ticket(node, frame->id);
+    struct tc_mux_stream *stream = find_stream(ticket);
+    if (!is_dialling(stream)) {
+        if (frame->fd >= 0)
+            close(frame->fd);
+        return;
     }
-    return tc_redirect_open(rules, nodes->session->cluster.n, &host.redirect, err);
+    const uint32_t tag = stream->tag;
+    stream->tag = TC_RUN_DIALLED;
+    const int fd = frame->fd >= 0 || frame->value != 0 ? frame->fd : tc_contact_connect(stream);
+    if (fd < 0 && frame->value != 0)
+        tc_mux_drop(stream);
+    finish_dial(node, tag, ticket, fd, frame->value ? frame->value : EMFILE);
 }
 
-/* The replica that holds this end of a connection; TC_NODE_NONE: none does. */
-static uint16_t find_owner(const struct tc_run_nodes *nodes, const struct tc_socket *socket)
-{
-    const struct tc_process *owner = tc_survey_owner(&host.survey, socket->inode);
-    for (uint16_t node = 0; owner && node < nodes->session->cluster.n; node++)
-        if (tc_run_process(nodes, node)->pid == owner->pid)
-            return node;
-    return TC_NODE_NONE;
-}
-
-static int look_around(const struct tc_run_nodes *nodes, struct tc_error *err)
-{
-    pid_t pids[TC_REPLICAS_MAX + 1];
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
-        pids[node] = tc_run_process(nodes, node)->pid;
-    pids[nodes->session->cluster.n] = getpid();
-    return tc_survey_update(&host.survey, pids, nodes->session->cluster.n + 1, err);
-}
+/* ---- arrivals ---- */
 
 /* Once: the attack may be about the messages on such connections. */
-static uint16_t note_stranger(const struct tc_run_nodes *nodes)
+static void note_stranger(void)
 {
     const struct tc_observation o = {
         .kind = TC_OBS_NOTE,
@@ -119,172 +181,336 @@ static uint16_t note_stranger(const struct tc_run_nodes *nodes)
         .node = TC_NODE_NONE,
         .peer = TC_NODE_NONE,
         .text = "connections were closed so soon that their replica is not known, so attacks do not act on them: "
-                "replicas that dial for each message need a laboratory"};
-    if (!host.has_strangers)
-        tc_live_tell_fact(nodes->live, &o);
-    host.has_strangers = true;
-    return TC_NODE_NONE;
+                "replicas that dial for each message need networks of their own"};
+    if (!state.has_strangers)
+        tc_live_tell_fact(state.nodes->live, &o);
+    state.has_strangers = true;
 }
 
-uint16_t tc_run_intercept_dialler(void *self, int fd)
+enum treatment { READ, FORWARD, REFUSE };
+
+/* Turncoat only forwards a stranger on an encrypted link if it may lack the key to stand in for that stranger. Beside
+ * replicas without a relay, a stranger may be one of them, and would carry messages past turncoat. */
+static enum treatment choose_treatment(const struct tc_arrival *arrival)
 {
-    const struct tc_run_nodes *nodes = self;
-    struct tc_endpoint peer;
-    struct tc_socket_end end = {0};
-    if (tc_socket_peer(fd, &peer) < 0 || look_around(nodes, NULL) < 0)
-        return TC_NODE_NONE;
-    end.port = tc_endpoint_port(&peer);
-    tc_endpoint_ip(&peer, end.ip);
-    const struct tc_sockets *table = &host.survey.spaces[0].sockets;
-    for (size_t i = 0; i < table->connection_count; i++)
-        if (tc_socket_end_compare(&table->connections[i].local, &end) == 0)
-            return find_owner(nodes, &table->connections[i]);
-    return note_stranger(nodes);
+    const struct tc_run_nodes *nodes = state.nodes;
+    const bool lacks_key = nodes->identities || (nodes->tls && !nodes->scenario->cluster.client_tls.certificate[0]);
+    if (arrival->from == arrival->to)
+        return FORWARD;
+    if (dials_peers() && (arrival->from == TC_NODE_NONE || is_elsewhere(arrival->to)))
+        return REFUSE;
+    if (arrival->from != TC_NODE_NONE)
+        return READ;
+    const bool is_apart = !tc_running_pid(arrival->relay) || tc_running_has_own_network(arrival->relay);
+    return nodes->driver->identities || (lacks_key && is_apart) ? FORWARD : READ;
 }
 
-int tc_run_intercept_connect(void *self, uint16_t from, uint16_t to, struct tc_error *err)
+static void cut_direct(const struct tc_arrival *arrival)
 {
-    struct tc_endpoint endpoint;
-    tc_endpoint_parse(tc_run_node_address(self, to), &endpoint, NULL);
-    return tc_redirect_connect(&endpoint, err);
-}
-
-/* The replica that listens there; TC_NODE_NONE: none does. */
-static uint16_t find_listener(const struct tc_run_nodes *nodes, const struct tc_socket_end *end)
-{
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
-        struct tc_endpoint address;
-        struct tc_socket_end own = {0};
-        tc_endpoint_parse(tc_run_node_address((void *)(uintptr_t)nodes, node), &address, NULL);
-        own.port = tc_endpoint_port(&address);
-        tc_endpoint_ip(&address, own.ip);
-        if (tc_socket_end_compare(&own, end) == 0)
-            return node;
-    }
-    return TC_NODE_NONE;
-}
-
-/* Whether a replica of these pairs has opened this connection to the other one, through turncoat or not. */
-static bool is_between(const struct tc_run_nodes *nodes, const struct tc_socket *socket, enum tc_lab_half pairs)
-{
-    const uint16_t from = find_owner(nodes, socket), to = find_listener(nodes, &socket->peer);
-    return from != TC_NODE_NONE && to != TC_NODE_NONE && (tc_lab_half(from, to, nodes->session->cluster.n) & pairs);
-}
-
-static bool is_direct(const struct tc_run_nodes *nodes, const struct tc_socket *socket)
-{
-    size_t space = 0;
-    const struct tc_socket *end = tc_survey_other_end(&host.survey, socket, &space);
-    return end && find_owner(nodes, end) != TC_NODE_NONE;
-}
-
-/* Whether turncoat has opened it, in place of a replica. */
-static bool is_own(const struct tc_run_nodes *nodes, const struct tc_socket *socket)
-{
-    const struct tc_process *owner = tc_survey_owner(&host.survey, socket->inode);
-    return owner && owner->pid == getpid() && find_listener(nodes, &socket->peer) != TC_NODE_NONE;
-}
-
-/* Closes the direct connections of these pairs, so that the replicas dial again; at the end those through turncoat. All
- * at nearly the same time: a replica refuses a second connection with a peer that it believes to have. */
-static void disconnect_replicas(const struct tc_run_nodes *nodes, enum tc_lab_half pairs, bool is_end)
-{
-    if (look_around(nodes, NULL) < 0)
+    struct tc_contact *contact = tc_running_contact(arrival->relay);
+    const enum tc_half half =
+        arrival->from == TC_NODE_NONE ? TC_HALF_FIRST : tc_half_of(arrival->from, arrival->to, count_nodes());
+    if (!contact || !(half & state.led) || choose_treatment(arrival) == FORWARD)
         return;
-    struct tc_survey_space *space = &host.survey.spaces[0];
-    for (size_t i = 0; i < space->sockets.connection_count; i++) {
-        const struct tc_socket *one = &space->sockets.connections[i];
-        if ((is_between(nodes, one, pairs) && (is_end || is_direct(nodes, one))) || (is_end && is_own(nodes, one)))
-            (void)tc_socket_destroy(space->space, one, NULL);
+    tc_mux_send(&contact->mux, TC_MUX_CUT, 0, 0, TC_MUX_BYTES(arrival->ends));
+    state.cut_ns = tc_live_now_ns(state.nodes->live);
+    if (state.nodes->session->protocol->gossips) /* one connection carries both directions */
+        tc_live_dial_together(state.nodes->live);
+}
+
+static void take_arrival(const struct tc_arrival *arrival)
+{
+    if (arrival->fd < 0) {
+        cut_direct(arrival);
+        return;
     }
-}
-
-/* ---- both ---- */
-
-int tc_run_intercept_open(struct tc_run_nodes *nodes, struct tc_error *err)
-{
-    const uint64_t own = get_namespace(getpid());
-    uint32_t here = 0;
-    if (geteuid() != 0)
-        return tc_error_set(err, TC_EPERMISSION,
-                            "only root may stand between replicas that run already: run the same command by sudo");
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
-        const struct tc_run_process *process = tc_run_process(nodes, node);
-        if (!process->pid)
-            return tc_run_process_missing(nodes, node, err);
-        here += get_namespace(process->pid) == own;
+    const enum treatment treatment = choose_treatment(arrival);
+    if (arrival->is_too_late && arrival->from == TC_NODE_NONE)
+        note_stranger();
+    if (treatment == REFUSE) {
+        close(arrival->fd);
+        release_ticket(NULL, arrival->ticket);
+        return;
     }
-    if (here == 0)
-        return join_replicas(nodes, err);
-    if (here < nodes->session->cluster.n)
-        return tc_error_set(err, TC_EUNSUPPORTED,
-                            "%s: %u replicas run in networks of their own, %u in this machine's: turncoat can stand "
-                            "between them only if all do the one or the other",
-                            nodes->scenario->cluster.path, nodes->session->cluster.n - here, here);
-    return 0;
+    tc_live_take_connection(state.nodes->live, treatment == READ ? arrival->from : TC_NODE_NONE, arrival->to,
+                            treatment == READ ? TC_CARRY_LINK : TC_CARRY_SERVICE, arrival->fd, arrival->ticket);
 }
 
-bool tc_run_intercept_is_here(const struct tc_run_nodes *nodes)
+static void handle_arrival(uint16_t node, const struct tc_mux_frame *frame)
 {
-    return nodes->intercept && !nodes->lab;
+    struct tc_mux *mux = &tc_running_contact(node)->mux;
+    struct tc_arrival arrival = {.relay = node, .fd = frame->fd, .ticket = make_ticket(node, frame->id)};
+    memcpy(&arrival.ends, frame->payload.data, sizeof arrival.ends);
+    if (frame->kind == TC_MUX_DIRECT) {
+        tc_diallers_identify(&arrival);
+        return;
+    }
+    struct tc_mux_stream *stream = frame->id ? tc_mux_add_stream(mux, frame->id, -1) : NULL;
+    if (!stream) {
+        tc_mux_tell(mux, TC_MUX_RESET, frame->id, 0);
+        if (frame->fd >= 0)
+            close(frame->fd);
+        return;
+    }
+    stream->ends = arrival.ends;
+    if (arrival.fd >= 0 || (arrival.fd = tc_contact_connect(stream)) >= 0)
+        tc_diallers_identify(&arrival);
 }
 
-static int lead_pairs(struct tc_run_nodes *nodes, enum tc_lab_half pairs, struct tc_error *err)
+/* ---- datagrams ---- */
+
+static void handle_datagram(uint16_t node, struct tc_slice payload)
 {
-    int status = 0;
-    progress.led |= pairs;
-    progress.since_ns = 0;
-    if (tc_run_intercept_is_here(nodes))
-        disconnect_replicas(nodes, pairs, false);
-    else
-        status = tc_run_lab_divert(nodes, pairs, err);
-    if (nodes->session->protocol->gossips) /* one connection carries both directions */
-        tc_live_dial_together(nodes->live);
-    return status;
+    struct tc_relay_ends ends;
+    memcpy(&ends, payload.data, sizeof ends);
+    const uint16_t sender = tc_diallers_find_sender(node, &ends.source);
+    const struct tc_endpoint source = tc_endpoint_of(ends.source.ip, ends.source.port);
+    const struct tc_live_route route = {.from = sender == TC_NODE_NONE || sender == node ? TC_CLIENT_FIRST : sender,
+                                        .to = node,
+                                        .carriage = TC_CARRY_LINK_DATAGRAMS,
+                                        .address = tc_endpoint_of(ends.destination.ip, ends.destination.port)};
+    tc_live_take_datagram(state.nodes->live, &route, &source,
+                          (struct tc_slice){payload.data + sizeof ends, payload.len - sizeof ends});
 }
 
-int tc_run_intercept(struct tc_run_nodes *nodes, struct tc_error *err)
+static void send_datagram(void *self, uint16_t to, const struct tc_endpoint *source,
+                          const struct tc_endpoint *destination, struct tc_slice bytes)
 {
-    /* Protocols that decide continuously leave the past behind at once. Others repeat messages about slots that began
-     * before, and whose first messages turncoat did not see. */
-    if (nodes->session->judge && !tc_protocol_expects_decisions(nodes->session->protocol))
-        tc_judge_links_hidden(nodes->session->judge, "the replicas were connected directly until the run began");
-    const int status = tc_run_intercept_is_here(nodes) ? redirect_replicas(nodes, err) : 0;
-    progress.led = 0;
-    return status < 0 ? status : lead_pairs(nodes, nodes->driver->identities ? TC_LAB_FIRST : TC_LAB_ALL, err);
+    static uint8_t payload[TC_ENDS_SIZE + TC_MUX_CHUNK_MAX];
+    struct tc_contact *contact = tc_running_contact(to);
+    struct tc_relay_ends ends = {{.port = tc_endpoint_port(source)}, {.port = tc_endpoint_port(destination)}};
+    if (!contact || bytes.len > TC_MUX_CHUNK_MAX || tc_mux_is_congested(&contact->mux))
+        return;
+    tc_endpoint_ip(source, ends.source.ip);
+    tc_endpoint_ip(destination, ends.destination.ip);
+    memcpy(payload, &ends, sizeof ends);
+    if (bytes.len > 0)
+        memcpy(payload + sizeof ends, bytes.data, bytes.len);
+    tc_mux_send(&contact->mux, TC_MUX_DATAGRAM, 0, 0, (struct tc_slice){payload, sizeof ends + bytes.len});
 }
 
-void tc_run_intercept_turn(struct tc_run_nodes *nodes, uint64_t now_ns, bool are_links_up)
+/* ---- the hand-over ---- */
+
+static void fail_interception(uint16_t node, const struct tc_mux_frame *frame)
 {
+    const struct tc_way_class *way = tc_way_of(tc_location_way(state.nodes->scenario->cluster.nodes[node].at));
     struct tc_error err = {0};
-    if (!progress.led)
+    if (frame->kind == TC_MUX_UNCUT)
+        (void)tc_error_set(&err, TC_EUNREACHABLE, "its kernel cannot close connections: it needs INET_DIAG_DESTROY");
+    else if (frame->value == EPERM)
+        (void)tc_error_set(&err, TC_EPERMISSION, "its relay lacks the capability NET_ADMIN. %s",
+                           way ? way->rights : "In a container, add --cap-add NET_ADMIN");
+    else if (frame->value == EEXIST)
+        (void)tc_error_set(&err, TC_EUNREACHABLE, "another turncoat intercepts it already");
+    else
+        (void)tc_error_set(&err, TC_EUNREACHABLE,
+                           "its kernel has refused the rule (%s): it needs Linux 5.12 with the modules nf_tables, "
+                           "nft_tproxy and nft_fib_inet",
+                           strerror(frame->value));
+    (void)tc_error_wrap(&err, "the interception failed at replica %u", node);
+    tc_live_abort(state.nodes->live, &err);
+}
+
+static void scan_relay(uint16_t node)
+{
+    struct tc_contact *contact = tc_running_contact(node);
+    if (!contact || tc_nodeset_has(&state.undiverted, node) || tc_nodeset_has(&state.unscanned, node))
         return;
-    if (progress.since_ns == 0)
-        progress.since_ns = now_ns;
-    if (tc_run_intercept_is_here(nodes) && now_ns - progress.since_ns < SETTLE_NS)
-        disconnect_replicas(nodes, progress.led, false);
-    if (tc_run_intercept_is_halfway() && (now_ns - progress.since_ns >= HALFWAY_NS || are_links_up) &&
-        lead_pairs(nodes, TC_LAB_SECOND, &err) < 0)
-        tc_live_abort(nodes->live, &err);
+    tc_nodeset_add(&state.unscanned, node);
+    tc_mux_tell(&contact->mux, TC_MUX_SCAN, 0, 0);
+}
+
+static void lead_half(enum tc_half half)
+{
+    state.led |= half;
+    state.led_ns = tc_live_now_ns(state.nodes->live);
+    for (uint16_t node = 0; node < count_nodes(); node++)
+        scan_relay(node);
+}
+
+static void handle_diverted(uint16_t node)
+{
+    tc_nodeset_remove(&state.undiverted, node);
+    state.diverted_ns[node] = tc_live_now_ns(state.nodes->live);
+    if (state.led)
+        scan_relay(node);
+    else if (tc_nodeset_empty(&state.undiverted))
+        lead_half(state.nodes->driver->identities ? TC_HALF_FIRST : TC_HALF_BOTH);
+}
+
+void tc_run_intercept_frame(uint16_t node, const struct tc_mux_frame *frame)
+{
+    if (!state.nodes) {
+        if (frame->fd >= 0)
+            close(frame->fd);
+    } else if (frame->kind == TC_MUX_ACCEPTED || frame->kind == TC_MUX_DIRECT) {
+        handle_arrival(node, frame);
+    } else if (frame->kind == TC_MUX_DIALLED) {
+        handle_dialled(node, frame);
+    } else if (frame->kind == TC_MUX_DATAGRAM) {
+        handle_datagram(node, frame->payload);
+    } else if (frame->kind == TC_MUX_OWNER) {
+        tc_diallers_answer(node, frame->id, (enum tc_relay_owner)frame->value);
+    } else if (frame->kind == TC_MUX_SCANNED) {
+        tc_nodeset_remove(&state.unscanned, node);
+    } else if (frame->kind == TC_MUX_UNCUT || (frame->kind == TC_MUX_DIVERTED && frame->value != 0)) {
+        fail_interception(node, frame);
+    } else if (frame->kind == TC_MUX_DIVERTED) {
+        handle_diverted(node);
+    }
+}
+
+static void divert_replica(uint16_t node)
+{
+    struct tc_socket_end peers[TC_REPLICAS_MAX];
+    size_t count = 0;
+    for (uint16_t peer = 0; peer < count_nodes(); peer++)
+        if (is_elsewhere(peer))
+            peers[count++] = tc_diallers_address(peer);
+    tc_nodeset_add(&state.undiverted, node);
+    tc_mux_send(&tc_running_contact(node)->mux, TC_MUX_DIVERT, 0, 0,
+                (struct tc_slice){(const uint8_t *)peers, count * sizeof *peers});
+}
+
+static void hide_links(const char *why)
+{
+    if (state.nodes->session->judge)
+        tc_judge_links_hidden(state.nodes->session->judge, why);
+}
+
+/* What it has dialled from a new address before its relay was there has counted as a client's. */
+void tc_run_intercept_relay(uint16_t node)
+{
+    char why[96];
+    if (!state.nodes)
+        return;
+    (void)snprintf(why, sizeof why, "replica %u was connected directly for a moment after its restart", node);
+    hide_links(why);
+    divert_replica(node);
+    for (uint16_t other = 0; other < count_nodes(); other++) {
+        const struct tc_contact *contact = other == node ? NULL : tc_running_contact(other);
+        for (const struct tc_mux_stream *s = NULL; contact && (s = tc_mux_next_stream(&contact->mux, s));)
+            if (s->tag == ACCEPTED && tc_contact_has_address(tc_running_contact(node), s->ends.source.ip))
+                tc_live_reset_connection(state.nodes->live, make_ticket(other, s->id));
+    }
+}
+
+void tc_run_intercept_detach(uint16_t node)
+{
+    if (!state.nodes)
+        return;
+    struct tc_mux *mux = &tc_running_contact(node)->mux;
+    tc_diallers_forget(node);
+    for (struct tc_mux_stream *stream = NULL; (stream = tc_mux_next_stream(mux, stream));)
+        if (is_dialling(stream)) { /* the live world may close any other stream meanwhile */
+            const uint32_t tag = stream->tag;
+            tc_mux_drop(stream);
+            finish_dial(node, tag, 0, -1, ECONNREFUSED);
+            stream = NULL;
+        }
+    state.generations[node]++;
+    tc_nodeset_remove(&state.unscanned, node);
+    tc_nodeset_remove(&state.undiverted, node);
+}
+
+static bool is_handed_over(void *self)
+{
+    if (state.is_handed_over || state.led != TC_HALF_BOTH || !tc_nodeset_empty(&state.unscanned) ||
+        tc_diallers_are_waiting() || tc_live_now_ns(state.nodes->live) < state.cut_ns + FLIGHT_NS)
+        return state.is_handed_over;
+    for (uint16_t node = 0; state.has_elsewhere && node < count_nodes(); node++)
+        if (!is_elsewhere(node) && !tc_nodeset_has(&state.linked, node))
+            return false;
+    state.is_handed_over = !tc_nodeset_empty(&state.linked);
+    return state.is_handed_over;
+}
+
+void tc_run_intercept_turn(uint64_t now_ns, bool are_links_up)
+{
+    if (!state.led)
+        return;
+    if (tc_run_intercept_is_halfway() && (now_ns >= state.led_ns + HALFWAY_NS || are_links_up))
+        lead_half(TC_HALF_SECOND);
+    const bool is_due = state.has_elsewhere && now_ns >= state.scan_ns + SCAN_NS;
+    for (uint16_t node = 0; node < count_nodes(); node++)
+        if (is_due || now_ns < state.led_ns + SETTLE_NS || now_ns < state.diverted_ns[node] + SETTLE_NS)
+            scan_relay(node);
+    if (dials_peers() && (is_due || now_ns < state.led_ns + SETTLE_NS))
+        dial_peers();
+    state.scan_ns = is_due ? now_ns : state.scan_ns;
 }
 
 bool tc_run_intercept_is_halfway(void)
 {
-    return progress.led == TC_LAB_FIRST;
+    return state.nodes && state.led != TC_HALF_BOTH;
 }
 
-void tc_run_intercept_close(struct tc_run_nodes *nodes)
+bool tc_run_intercept_is_settling(void)
 {
-    const enum tc_lab_half led = progress.led;
-    progress.led = 0;
-    if (nodes->intercept && nodes->lab)
-        tc_run_lab_restore(nodes);
-    if (!host.redirect)
-        return;
-    tc_redirect_release(host.redirect);
-    disconnect_replicas(nodes, led, true);
-    tc_redirect_close(host.redirect);
-    host.redirect = NULL;
-    host.has_strangers = false;
-    tc_survey_free(&host.survey);
+    for (uint16_t node = 0; state.nodes && node < count_nodes(); node++)
+        if (!is_elsewhere(node) && (!tc_running_contact(node) || tc_nodeset_has(&state.undiverted, node) ||
+                                    tc_live_now_ns(state.nodes->live) < state.diverted_ns[node] + SETTLE_NS))
+            return true;
+    return tc_run_intercept_is_halfway();
+}
+
+/* ---- the run ---- */
+
+int tc_run_intercept_check(const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    for (uint16_t node = 0; node < spec->cluster.n; node++) {
+        const bool is_here = tc_location_way(spec->nodes[node].at) <= TC_WAY_HERE || tc_running_pid(node);
+        if (is_here && geteuid() != 0)
+            return tc_error_set(err, TC_EPERMISSION,
+                                "only root may stand between replicas that run on this machine: run the same command "
+                                "by sudo");
+        if (!tc_is_elsewhere(&spec->nodes[node]) && tc_running_missing(node))
+            return tc_run_process_missing(node, err);
+    }
+    return 0;
+}
+
+void tc_run_intercept_listeners(struct tc_run_nodes *nodes)
+{
+    const uint16_t n = (uint16_t)nodes->session->cluster.n;
+    char host[TC_LINK_HOST_MAX];
+    for (uint16_t to = 0; to < n; to++)
+        for (uint16_t other = 0; other < n; other++) {
+            struct tc_live_listener *listener = &nodes->listeners[nodes->listener_count++];
+            *listener = (struct tc_live_listener){.fd = -1, .from = other == to ? TC_NODE_NONE : other, .to = to};
+            (void)snprintf(listener->address, sizeof listener->address, "%s%s", tc_link_host(listener->from, to, host),
+                           strrchr(tc_run_node_address(nodes, to), ':'));
+        }
+}
+
+void tc_run_intercept_configure(struct tc_live_running *running)
+{
+    running->dial = dial_replica;
+    running->release = release_ticket;
+    running->send_datagram = send_datagram;
+    running->is_handed_over = is_handed_over;
+}
+
+void tc_run_intercept(struct tc_run_nodes *nodes)
+{
+    memset(&state, 0, sizeof state);
+    state.nodes = nodes;
+    tc_diallers_open(nodes, take_arrival);
+    for (uint16_t node = 0; node < count_nodes(); node++)
+        if (is_elsewhere(node))
+            state.has_elsewhere = true;
+        else
+            divert_replica(node);
+    /* Protocols that decide continuously leave the past behind at once. Others repeat messages about slots that began
+     * before, and whose first messages turncoat did not see. */
+    if (state.has_elsewhere)
+        hide_links("turncoat sees no link between two replicas that are elsewhere");
+    else if (!tc_protocol_expects_decisions(nodes->session->protocol))
+        hide_links("the replicas were connected directly until the run began");
+}
+
+void tc_run_intercept_close(void)
+{
+    tc_diallers_close();
+    memset(&state, 0, sizeof state);
 }

@@ -141,7 +141,7 @@ int tc_run_prepare_join(void *self, uint16_t node, enum tc_how how, struct tc_er
     if (tc_run_has_commands(nodes))
         tc_commands_add_joiner(tc_run_lab_commands(nodes->lab), node);
     if (how == TC_HOW_SNAPSHOT && can_configure(nodes, node) && trust.sequence > 0 && server != TC_NODE_NONE) {
-        const bool is_separate = tc_run_lab_is_made(nodes->lab);
+        const bool is_separate = tc_run_lab_is_separate(nodes->lab);
         const int status = is_separate ? open_gateway(nodes, node, err) : 0;
         trust.server = is_separate ? GATEWAY : all[server].rpc;
         return status < 0 ? status : configure_node(nodes, node, &trust, err);

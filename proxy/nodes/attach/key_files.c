@@ -1,6 +1,7 @@
 /* Keys for protocols that are not turncoat's, from the files in which their programs keep them. */
 #include "keys.h"
 
+#include "proxy/nodes/running/running.h"
 #include "proxy/wire/keys/keys.h"
 #include "proxy/wire/link/identity.h"
 #include "proxy/wire/tls/tls.h"
@@ -66,18 +67,19 @@ static int take_field(struct key_text *text, const char *field, struct tc_error 
 }
 
 /* Reads FILE or FILE#FIELD. `is_absent`: there is no such file, which is no error here. */
-static int read_text(const struct tc_run_nodes *nodes, const char *given, char path[static TC_PATH_MAX],
+static int read_text(const struct tc_run_nodes *nodes, uint16_t node, const char *given, char path[static TC_PATH_MAX],
                      struct key_text *text, bool *is_absent, struct tc_error *err)
 {
     char file[TC_PATH_MAX];
     const size_t len = strcspn(given, "#");
     snprintf(file, sizeof file, "%.*s", (int)len, given);
     tc_run_resolve_path(nodes->scenario->cluster.path, file, path);
-    *is_absent = access(path, F_OK) != 0 && (errno == ENOENT || errno == ENAMETOOLONG);
+    const char *here = tc_running_map(node, file, path);
+    *is_absent = access(here, F_OK) != 0 && (errno == ENOENT || errno == ENAMETOOLONG);
     if (*is_absent)
         return 0;
     tc_tls_load_old_ciphers();
-    const int rc = read_file(path, text, err);
+    const int rc = read_file(here, text, err);
     return rc == 0 && given[len] ? take_field(text, given + len + 1, err) : rc;
 }
 
@@ -88,7 +90,7 @@ static int add_public(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     bool is_absent = true;
     const size_t len = strlen(node->public_key);
     const bool is_key = strspn(node->public_key, "0123456789abcdefABCDEFxX ") == len;
-    int rc = is_key ? 0 : read_text(nodes, node->public_key, path, &text, &is_absent, err);
+    int rc = is_key ? 0 : read_text(nodes, node->id, node->public_key, path, &text, &is_absent, err);
     if (rc == 0)
         rc = tc_keyring_read_foreign(nodes->session->keys, node->id,
                                      is_absent ? (struct tc_slice){(const uint8_t *)node->public_key, len}
@@ -129,7 +131,7 @@ static int add_secret(struct tc_run_nodes *nodes, const struct tc_cluster_node *
     char path[TC_PATH_MAX];
     struct key_text text = {0};
     bool is_absent;
-    int rc = read_text(nodes, node->key, path, &text, &is_absent, err);
+    int rc = read_text(nodes, node->id, node->key, path, &text, &is_absent, err);
     if (rc == 0 && is_absent)
         tc_run_key_missing(nodes, node->id, path);
     else if (rc == 0)
@@ -146,7 +148,7 @@ int tc_run_read_identity(struct tc_run_nodes *nodes, const struct tc_cluster_nod
     char path[TC_PATH_MAX];
     struct key_text text = {0};
     bool is_absent;
-    int rc = read_text(nodes, given, path, &text, &is_absent, err);
+    int rc = read_text(nodes, node->id, given, path, &text, &is_absent, err);
     if (rc == 0 && is_absent)
         rc = tc_error_set(err, TC_ENOT_FOUND, "no such file");
     if (rc == 0)

@@ -134,7 +134,7 @@ static int open_separate(struct tc_run_lab *lab, const struct tc_cluster_spec *s
             status = add_side(lab, i, start->sides[k], err);
     }
     for (uint32_t i = 0; i <= lab->n; i++)
-        members[i] = (struct tc_lab_member){lab->endpoints[i], 0, lab->side_hosts[i], lab->side_host_counts[i]};
+        members[i] = (struct tc_lab_member){lab->endpoints[i], lab->side_hosts[i], lab->side_host_counts[i]};
     if (status == 0)
         status = add_names(lab, &spec->clients, &lab->endpoints[lab->n], err);
     for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
@@ -182,40 +182,6 @@ void tc_run_lab_close(struct tc_run_lab *lab)
 bool tc_run_lab_is_separate(const struct tc_run_lab *lab)
 {
     return lab && lab->lab;
-}
-
-bool tc_run_lab_is_made(const struct tc_run_lab *lab)
-{
-    return lab && lab->lab && lab->commands;
-}
-
-int tc_run_lab_join(struct tc_run_nodes *nodes, const int *pids, const struct tc_endpoint *addresses,
-                    struct tc_error *err)
-{
-    struct tc_lab_member members[TC_LAB_MEMBERS_MAX];
-    struct tc_run_lab *lab = calloc(1, sizeof *lab);
-    if (!lab)
-        return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
-    nodes->lab = lab;
-    lab->n = nodes->session->cluster.n;
-    for (uint32_t i = 0; i < lab->n; i++) {
-        lab->endpoints[i] = addresses[i];
-        tc_endpoint_text(&addresses[i], lab->addresses[i]);
-        members[i] = (struct tc_lab_member){.address = addresses[i], .pid = pids[i]};
-    }
-    members[lab->n] = (struct tc_lab_member){.address = choose_client_address(lab)};
-    return tc_lab_open(members, lab->n + 1, &lab->lab, err);
-}
-
-void tc_run_lab_restore(struct tc_run_nodes *nodes)
-{
-    tc_lab_close(nodes->lab->lab);
-    nodes->lab->lab = NULL;
-}
-
-int tc_run_lab_divert(struct tc_run_nodes *nodes, enum tc_lab_half pairs, struct tc_error *err)
-{
-    return tc_lab_divert_pairs(nodes->lab->lab, pairs, err);
 }
 
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node)
@@ -309,8 +275,7 @@ int tc_run_lab_connect(void *self, uint16_t from, uint16_t to, struct tc_error *
     struct tc_run_lab *lab = ((struct tc_run_nodes *)self)->lab;
     struct tc_endpoint address = lab->endpoints[to];
     const uint16_t member = tc_run_twin_route(self, to, from);
-    if (tc_run_lab_is_made(lab))
-        (void)tc_run_lab_find_link(member, &address);
+    (void)tc_run_lab_find_link(member, &address);
     return tc_lab_connect(lab->lab, member, find_member(lab, from), &address, err);
 }
 
@@ -324,7 +289,7 @@ int tc_run_lab_socket(void *self, uint16_t node, const struct tc_endpoint *addre
 
 const char *tc_run_move_obstacle(const struct tc_run_nodes *nodes)
 {
-    if (!tc_run_lab_is_made(nodes->lab))
+    if (!tc_run_lab_is_separate(nodes->lab))
         return "turncoat must start the replicas from a cluster file or a Compose file, in a laboratory";
     const struct tc_run_lab *lab = nodes->lab;
     for (uint32_t node = 0; node < lab->n; node++) {

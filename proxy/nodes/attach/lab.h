@@ -13,19 +13,10 @@ void tc_run_lab_close(struct tc_run_lab *lab); /* safe on NULL; call it after th
 
 /* True if the replicas are in namespaces of their own. False also for NULL. */
 bool tc_run_lab_is_separate(const struct tc_run_lab *lab);
-/* True if turncoat made these namespaces; else the replicas ran in them already. */
-bool tc_run_lab_is_made(const struct tc_run_lab *lab);
-
-/* The same for replicas that run already in namespaces of their own, as in containers: `pids` are their processes,
- * `addresses` those by which they dial each other. tc_run_lab_divert leads them to turncoat. Errors as above. */
-int tc_run_lab_join(struct tc_run_nodes *nodes, const int *pids, const struct tc_endpoint *addresses,
-                    struct tc_error *err);
-int tc_run_lab_divert(struct tc_run_nodes *nodes, enum tc_lab_half pairs, struct tc_error *err);
-void tc_run_lab_restore(struct tc_run_nodes *nodes);
 
 struct tc_lab *tc_run_lab_network(const struct tc_run_lab *lab); /* borrowed */
 
-struct tc_commands *tc_run_lab_commands(const struct tc_run_lab *lab); /* borrowed; NULL: the replicas ran already */
+struct tc_commands *tc_run_lab_commands(const struct tc_run_lab *lab); /* borrowed */
 
 /* The address of a replica, and of its RPC ("": none), as numbers. */
 const char *tc_run_lab_address(const struct tc_run_lab *lab, uint16_t node);

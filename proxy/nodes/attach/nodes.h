@@ -31,7 +31,7 @@ struct tc_run_nodes {
     struct tc_supervisor *supervisor;
     const struct tc_machines *machines; /* NULL unless the world has_machines */
     uint64_t processor_ns;              /* processor time of its processes, once it has stopped; 0: not known */
-    struct tc_run_processes *processes; /* of a cluster that runs already; NULL: none */
+    bool is_running;                    /* the cluster runs already, and its relays were started */
     struct tc_adapter_process *adapter; /* NULL: none runs */
     struct tc_run_query *query;         /* files for calls that ask for decisions; NULL: none are made */
     struct tc_launch *launch;

@@ -17,9 +17,10 @@
 #define KEY_FILE_MAX 32768 /* keys of ML-DSA take 10 KB */
 
 /* Reads a key file, and returns its length. TC_EKEY: it cannot be opened. */
-static int read_key(const char *path, uint8_t text[static KEY_FILE_MAX], struct tc_error *err)
+static int read_key(const struct tc_run_nodes *nodes, uint16_t node, const char *path,
+                    uint8_t text[static KEY_FILE_MAX], struct tc_error *err)
 {
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const int fd = open(tc_run_home_file(nodes, node, path), O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return tc_error_set(err, TC_EKEY, "%s: cannot read the key: %s", path, strerror(errno));
     const ssize_t len = read(fd, text, KEY_FILE_MAX);
@@ -33,7 +34,7 @@ static int read_link_key(struct tc_run_nodes *nodes, uint16_t node, const char *
     char path[TC_RUN_HOME_PATH_MAX];
     const struct tc_identity_class *class = nodes->driver->identities;
     snprintf(path, sizeof path, "%s/%s", home, class->link_file);
-    const int len = read_key(path, text, err);
+    const int len = read_key(nodes, node, path, text, err);
     tc_run_key_check_mode(nodes, node, path);
     if (len >= 0 && class->parse((struct tc_slice){text, (size_t)len}, nodes->peer_keys[node].secret) < 0)
         return tc_error_set(err, TC_EUSAGE, "%s: expected %s", path, class->expected);
@@ -52,11 +53,11 @@ static int read_signing_key(struct tc_run_nodes *nodes, uint16_t node, uint8_t t
             tc_error_set(&nodes->key_missing, TC_EKEY, "replica %u has a remote signer", node);
         return 0;
     }
-    if (access(path, F_OK) != 0 && errno == ENOENT) {
+    if (access(tc_run_home_file(nodes, node, path), F_OK) != 0 && errno == ENOENT) {
         tc_run_key_missing(nodes, node, path);
         return 0;
     }
-    const int len = read_key(path, text, err);
+    const int len = read_key(nodes, node, path, text, err);
     if (len < 0)
         return len;
     tc_run_key_check_mode(nodes, node, path);

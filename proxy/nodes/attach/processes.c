@@ -1,141 +1,197 @@
-/* The processes of a cluster that turncoat did not start. They can be paused, resumed and killed, but not started
- * again. */
 #define _GNU_SOURCE
 #include "processes.h"
 
+#include "intercept.h"
 #include "join.h"
 #include "lab.h"
 #include "proxy/base/names.h"
-#include "proxy/base/net/loop.h"
-#include "proxy/nodes/start/commands.h"
+#include "proxy/base/notes.h"
+#include "proxy/nodes/running/running.h"
 #include "rpc.h"
 #include "settings.h"
 #include "sides.h"
 #include "twins.h"
 #include "upgrade.h"
 
-#include <stdlib.h>
+#include <stdio.h>
 #include <time.h>
-#include <unistd.h>
 
 #define AWAIT_NS UINT64_C(10000000000) /* for a cluster that is just being started */
 #define RETRY_NS 100000000L
 
-struct tc_run_processes {
-    struct tc_adopted *adopted;
-    struct tc_run_process of[TC_REPLICAS_MAX];
-    struct tc_error missing[TC_REPLICAS_MAX]; /* why the process of a replica is not known */
-};
+/* ---- what the relays report ---- */
 
-/* Takes the process, unless it ended meanwhile and another one has its pid. */
-static int adopt_process(struct tc_run_processes *processes, uint16_t node, const struct tc_run_process *process,
-                         struct tc_error *err)
+static void report_process(void *self, uint16_t node, bool is_new_relay)
 {
-    for (uint16_t other = 0; other < TC_REPLICAS_MAX; other++)
-        if (other != node && processes->of[other].pid == process->pid &&
-            processes->of[other].started == process->started)
-            return tc_error_set(err, TC_EUNSUPPORTED, "its process %d is also that of replica %u", (int)process->pid,
-                                other);
-    const int fd = tc_adopted_find(process->pid, err);
-    if (fd < 0)
-        return fd;
-    if (tc_process_started(process->pid) != process->started) {
-        close(fd);
-        return tc_error_set(err, TC_ENOT_FOUND, "its process %d has just ended", (int)process->pid);
-    }
-    processes->of[node] = *process;
-    return tc_adopted_add(processes->adopted, node, fd, err);
+    const struct tc_run_nodes *nodes = self;
+    if (is_new_relay)
+        tc_run_intercept_relay(node);
+    tc_live_report_process(nodes->live, node);
 }
 
-void tc_run_process_found(struct tc_run_nodes *nodes, uint16_t node, const struct tc_run_process *process)
+static void report_exit(void *self, uint16_t node, int status, enum tc_exit_cause cause)
 {
-    if (nodes->processes)
-        (void)adopt_process(nodes->processes, node, process, &nodes->processes->missing[node]);
+    const struct tc_run_nodes *nodes = self;
+    char text[96];
+    const struct tc_observation note = {
+        .kind = TC_OBS_NOTE, .note.kind = TC_NOTE_NODE, .node = node, .peer = TC_NODE_NONE, .text = text};
+    (void)snprintf(text, sizeof text, "the process of replica %u ended, and turncoat did not end it", node);
+    /* Until the run begins, the operator of replicas that dial turncoat may configure and restart them. */
+    if (cause == TC_EXIT_STOPPED || (cause == TC_EXIT_CRASHED && !nodes->intercept && !tc_live_has_begun(nodes->live)))
+        tc_live_tell_fact(nodes->live, &note);
+    else
+        tc_live_report_exit(nodes->live, node, status, cause == TC_EXIT_CRASHED);
 }
 
-/* Looks for the processes that are not known yet. Only some attacks need them, so what goes wrong is kept as the
- * reason. */
-static void find_all(const struct tc_run_nodes *nodes, struct tc_run_processes *processes)
+static void add_output(void *self, uint16_t node, int fd)
 {
-    struct tc_survey survey = {0};
-    struct tc_run_process process;
-    struct tc_error failed = {0};
-    const int result = tc_survey_update(&survey, NULL, 0, &failed);
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
-        struct tc_error *why = &processes->missing[node];
-        if (tc_adopted_has(processes->adopted, node))
-            continue;
-        if (result < 0)
-            *why = failed;
-        else if (tc_run_locate(nodes, &survey, node, &process, why) == 0)
-            (void)adopt_process(processes, node, &process, why);
+    const struct tc_run_nodes *nodes = self;
+    tc_live_add_output(nodes->live, node, fd);
+}
+
+static void report_failure(void *self, uint16_t node, enum tc_verb verb, const char *why)
+{
+    const struct tc_run_nodes *nodes = self;
+    char text[TC_ERROR_TEXT_MAX];
+    const struct tc_observation note = {
+        .kind = TC_OBS_NOTE, .note.kind = TC_NOTE_NO_EFFECT, .node = node, .peer = TC_NODE_NONE, .text = text};
+    (void)snprintf(text, sizeof text, "the %s of replica %u has failed: %s", tc_verb_name(verb), node, why);
+    tc_live_tell_fact(nodes->live, &note);
+    tc_judge_unsure(nodes->session->judge, text);
+}
+
+static void forget_relay(void *self, uint16_t node)
+{
+    tc_run_intercept_detach(node);
+}
+
+/* Turncoat has not seen that replica's links for some seconds, so whatever seems to have gone wrong is its own fault.
+ */
+static void report_loss(void *self, uint16_t node, const char *why)
+{
+    const struct tc_run_nodes *nodes = self;
+    struct tc_error err = {0};
+    (void)tc_error_set(&err, TC_EPOINTLESS, "the relay of replica %u was lost (%s)", node, why);
+    if (nodes->session->judge) {
+        tc_judge_links_hidden(nodes->session->judge, err.text);
+        tc_judge_excuse(nodes->session->judge, err.text);
+        tc_judge_unsure(nodes->session->judge, err.text);
     }
-    tc_survey_free(&survey);
+    tc_live_abort(nodes->live, &err);
+}
+
+static void pass_frame(void *self, uint16_t node, const struct tc_mux_frame *frame)
+{
+    tc_run_intercept_frame(node, frame);
+}
+
+static int watch_replicas(void *self, struct tc_loop *loop, struct tc_error *err)
+{
+    const struct tc_running_sink sink = {self,           report_process, report_exit, add_output,
+                                         report_failure, forget_relay,   report_loss, pass_frame};
+    const struct tc_run_nodes *nodes = self;
+    uint32_t watched = 0;
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
+        watched += !tc_running_missing(node);
+    if (nodes->session->judge)
+        tc_judge_set_watched(nodes->session->judge, watched);
+    return tc_running_watch(loop, &sink, err);
+}
+
+static int act_on_replica(void *self, uint16_t node, enum tc_verb verb, struct tc_error *err)
+{
+    return tc_running_act(node, verb, err);
+}
+
+struct tc_live_running tc_run_processes_running(struct tc_run_nodes *nodes)
+{
+    struct tc_live_running running = {.self = nodes,
+                                      .open = watch_replicas,
+                                      .act = act_on_replica,
+                                      .get_pid = tc_running_pid,
+                                      .is_busy = tc_running_is_busy};
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
+        running.has_output |= tc_running_has_output(node);
+    if (nodes->intercept)
+        tc_run_intercept_configure(&running);
+    return nodes->is_running ? running : (struct tc_live_running){0};
 }
 
 /* ---- what the attack needs ---- */
 
-/* The first replica without a known process; n: none. */
-static uint16_t find_missing(const struct tc_run_nodes *nodes, const struct tc_run_processes *processes)
+static bool is_elsewhere(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    return tc_is_elsewhere(&nodes->scenario->cluster.nodes[node]);
+}
+
+/* The first replica without a known process, of those that should have one; n: none. */
+static uint16_t find_missing(const struct tc_run_nodes *nodes)
 {
     uint16_t node = 0;
-    while (node < nodes->session->cluster.n && tc_adopted_has(processes->adopted, node))
+    while (node < nodes->session->cluster.n && (!tc_running_missing(node) || is_elsewhere(nodes, node)))
         node++;
     return node;
 }
 
-/* Whether the action needs more of running replicas than that turncoat knows their processes. */
-static bool lacks_start(const struct tc_run_processes *processes, unsigned action)
+/* Why the action needs more of running replicas than that turncoat knows their processes; NULL: it does not. */
+static const char *find_start_obstacle(const struct tc_run_nodes *nodes, unsigned action)
 {
-    return tc_action_has(action, TC_NEEDS_OWN_START) ||
-           (tc_action_has(action, TC_NEEDS_COMMAND) && !tc_adopted_can_start(processes->adopted));
+    const char *why = tc_action_has(action, TC_NEEDS_OWN_START) ? "turncoat did not start it" : NULL;
+    if (!why && tc_action_has(action, TC_NEEDS_COMMAND) && !nodes->intercept)
+        why = "turncoat starts it again only with --intercept";
+    for (uint16_t node = 0; !why && tc_action_has(action, TC_NEEDS_REACH) && node < nodes->session->cluster.n; node++)
+        why = tc_running_obstacle(node, (enum tc_verb)action);
+    return why;
 }
 
-/* Refuses an attack that does to processes what cannot be done to those of this cluster. Replicas are started again
- * only by what started them. */
-static int check_attack(const struct tc_run_nodes *nodes, struct tc_run_processes *processes, struct tc_error *err)
+/* Refuses an attack that does to processes what cannot be done to those of this cluster. */
+static int check_attack(const struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
     const bool needs = info && tc_script_needs(info, TC_ON_REPLICA);
     const uint64_t until_ns = tc_loop_clock_ns() + AWAIT_NS;
     for (enum tc_verb verb = 0; needs && verb < TC_VERB_COUNT; verb++)
-        if (tc_script_does(info, verb) && lacks_start(processes, verb))
+        if (tc_script_does(info, verb) && find_start_obstacle(nodes, verb))
             return tc_error_set(err, TC_EUNSUPPORTED,
-                                "attack '%s' needs to %s replicas, but those of %s run already: let turncoat start "
-                                "them, by start = \"…\" in the cluster file and without --intercept",
-                                info->name, tc_verb_name(verb), tc_run_cluster_path(nodes));
-    uint16_t node = needs ? find_missing(nodes, processes) : nodes->session->cluster.n;
-    while (node < nodes->session->cluster.n && processes->missing[node].code == TC_ENOT_FOUND &&
+                                "attack '%s' needs to %s replicas, but those of %s run already, and for one of them "
+                                "%s. Let turncoat start them, by start = \"…\" in the cluster file and without "
+                                "--intercept",
+                                info->name, tc_verb_name(verb), tc_run_cluster_path(nodes),
+                                find_start_obstacle(nodes, verb));
+    uint16_t node = needs ? find_missing(nodes) : nodes->session->cluster.n;
+    while (node < nodes->session->cluster.n && tc_running_missing(node)->code == TC_ENOT_FOUND &&
            tc_loop_clock_ns() < until_ns) {
         nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
-        find_all(nodes, processes);
-        node = find_missing(nodes, processes);
+        tc_running_retry();
+        node = find_missing(nodes);
     }
     if (node == nodes->session->cluster.n)
         return 0;
-    return tc_error_set(err, processes->missing[node].code == TC_EPERMISSION ? TC_EPERMISSION : TC_EUNSUPPORTED,
+    return tc_error_set(err, tc_running_missing(node)->code == TC_EPERMISSION ? TC_EPERMISSION : TC_EUNSUPPORTED,
                         "attack '%s' acts on processes, but that of replica %u is out of reach: %s", info->name, node,
-                        processes->missing[node].text);
+                        tc_running_missing(node)->text);
 }
 
 /* ---- the run ---- */
 
 int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
-    struct tc_run_processes *processes = calloc(1, sizeof *processes);
-    nodes->processes = processes;
-    if (!processes)
-        return tc_error_set(err, TC_EMEMORY, "no memory for the processes of the cluster");
-    const int result = tc_adopted_open(&processes->adopted, err);
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    nodes->is_running = true;
+    int result = tc_running_open(spec, err);
+    if (result == 0 && nodes->intercept)
+        result = tc_run_intercept_check(spec, err);
     if (result == 0)
-        find_all(nodes, processes);
+        result = tc_run_places(nodes, err);
+    for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
+        if (tc_running_has_output(node))
+            nodes->logs[node][0] = '\0';
     return result < 0 ? result : tc_run_settings(nodes, err);
 }
 
 /* Why this cannot be done to the replicas; NULL: it can. */
 static const char *find_obstacle(const struct tc_run_nodes *nodes, unsigned action)
 {
-    const struct tc_run_processes *processes = nodes->processes;
     const char *why = NULL;
     if (tc_action_has(action, TC_NEEDS_VIRTUAL_TIME) && !nodes->world->has_machines)
         return "it needs --world virtual";
@@ -151,11 +207,11 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, unsigned acti
         why = tc_run_sides_obstacle(nodes);
     if (!why && tc_action_has(action, TC_NEEDS_NAMES))
         why = tc_run_move_obstacle(nodes);
-    if (why || !processes)
+    if (why || !nodes->is_running)
         return why;
-    if (lacks_start(processes, action))
+    if (find_start_obstacle(nodes, action))
         return "the replicas run already, and turncoat did not start them";
-    if (tc_action_has(action, TC_NEEDS_REACH) && find_missing(nodes, processes) < nodes->session->cluster.n)
+    if (tc_action_has(action, TC_NEEDS_REACH) && find_missing(nodes) < nodes->session->cluster.n)
         return "the process of a replica is out of reach";
     return NULL;
 }
@@ -177,9 +233,7 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
     for (unsigned action = 0; info && action < TC_ACTION_COUNT; action++)
         if (tc_script_does(info, action) && tc_action_has(action, TC_NEEDS_PROGRAMS) && find_obstacle(nodes, action))
             return refuse_action(info->name, action, find_obstacle(nodes, action), err);
-    if (nodes->processes)
-        tc_run_start_again(nodes, nodes->processes->adopted);
-    const int result = nodes->processes ? check_attack(nodes, nodes->processes, err) : 0;
+    const int result = nodes->is_running ? check_attack(nodes, err) : 0;
     for (unsigned action = 0; action < TC_ACTION_COUNT; action++)
         cannot[action] = find_obstacle(nodes, action);
     tc_engine_set_limits(nodes->session->engine, cannot);
@@ -187,27 +241,15 @@ int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err)
     return result < 0 ? result : tc_run_joins_open(nodes, err);
 }
 
-const struct tc_run_process *tc_run_process(const struct tc_run_nodes *nodes, uint16_t node)
+int tc_run_process_missing(uint16_t node, struct tc_error *err)
 {
-    return &nodes->processes->of[node];
-}
-
-int tc_run_process_missing(const struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
-{
-    const struct tc_error *missing = &nodes->processes->missing[node];
+    const struct tc_error *missing = tc_running_missing(node);
     return tc_error_set(err, missing->code == TC_ENOT_FOUND ? TC_EUNREACHABLE : missing->code,
                         "the process of replica %u is out of reach: %s", node, missing->text);
 }
 
-struct tc_adopted *tc_run_adopted(const struct tc_run_nodes *nodes)
-{
-    return nodes->processes ? nodes->processes->adopted : NULL;
-}
-
 void tc_run_processes_close(struct tc_run_nodes *nodes)
 {
-    if (nodes->processes)
-        tc_adopted_close(nodes->processes->adopted);
-    free(nodes->processes);
-    nodes->processes = NULL;
+    tc_run_intercept_close();
+    tc_running_close();
 }

@@ -1,48 +1,21 @@
-/* The processes of a cluster that turncoat did not start. */
+/* The processes of a run: what an attack can do to them, and for a cluster that turncoat did not start, what their
+ * relays tell the live world. */
 #ifndef TC_RUN_PROCESSES_H
 #define TC_RUN_PROCESSES_H
 
-#include "injectors/process/adopted.h"
 #include "nodes.h"
-#include "proxy/nodes/sockets/survey.h"
 
-struct tc_run_process {
-    pid_t pid;         /* 0: not known */
-    uint64_t started;  /* as of tc_process_started: a later process may have the same pid */
-    uint16_t port;     /* on which it listens for its peers */
-    uint32_t listener; /* inode of that socket; 0: not known */
-    struct tc_process_user user;
-};
-
-/* ---- locate.c ---- */
-
-/* Finds the process of a replica. Any thread may call it. TC_ENOT_FOUND: none listens on its address, or it has just
- * ended; TC_EPERMISSION, TC_EUNSUPPORTED: it is not accessible; the error names the remedy. */
-int tc_run_locate(const struct tc_run_nodes *nodes, const struct tc_survey *survey, uint16_t node,
-                  struct tc_run_process *process, struct tc_error *err);
-
-/* ---- processes.c ---- */
-
-/* Finds them, and reads their settings. Call it before threads start. TC_EIO, TC_EMEMORY, TC_EUSAGE. */
+/* Starts the relays of a cluster that runs already, unless that was done, and reads the replicas' addresses and
+ * settings. TC_EMEMORY, TC_EUSAGE, and with interception the errors of tc_run_intercept_check. */
 int tc_run_processes_open(struct tc_run_nodes *nodes, struct tc_error *err);
 /* Call it once the session has begun. TC_EUNSUPPORTED, TC_EPERMISSION: the attack acts on processes in a way that is
  * not possible here; the error names the replica and the remedy. */
 int tc_run_processes_check(struct tc_run_nodes *nodes, struct tc_error *err);
 /* The error with which the process of this replica was not found. */
-int tc_run_process_missing(const struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err);
-/* NULL: turncoat started the processes, or the world has none. */
-struct tc_adopted *tc_run_adopted(const struct tc_run_nodes *nodes);
-void tc_run_processes_close(struct tc_run_nodes *nodes); /* resumes those that are paused; safe if it was not opened */
-
-/* The process of a replica as last found. */
-const struct tc_run_process *tc_run_process(const struct tc_run_nodes *nodes, uint16_t node);
-
-/* The replica has this process from now on: it was started after the run began, or again. */
-void tc_run_process_found(struct tc_run_nodes *nodes, uint16_t node, const struct tc_run_process *process);
-
-/* ---- restart.c ---- */
-
-/* Lets attacks restart the replicas where the cluster file says how: on this machine, in the user's own directories. */
-void tc_run_start_again(struct tc_run_nodes *nodes, struct tc_adopted *adopted);
+int tc_run_process_missing(uint16_t node, struct tc_error *err);
+/* The callbacks for the live world; {0} unless the cluster runs already. */
+struct tc_live_running tc_run_processes_running(struct tc_run_nodes *nodes);
+/* Restores the network, and resumes the replicas that are paused. Safe if it was not opened. */
+void tc_run_processes_close(struct tc_run_nodes *nodes);
 
 #endif

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "query.h"
 
+#include "proxy/nodes/running/running.h"
 #include "reports/out.h"
 #include "tls.h"
 
@@ -16,11 +17,13 @@ struct tc_run_query {
 };
 
 /* A file that cannot be read was reported when the keys were. */
-static struct tc_slice read_file(const struct tc_run_nodes *nodes, const char *name, struct tc_buf *text)
+static struct tc_slice read_file(const struct tc_run_nodes *nodes, uint16_t node, const char *name, struct tc_buf *text)
 {
     char path[TC_PATH_MAX];
     tc_run_resolve_path(nodes->scenario->cluster.path, name, path);
-    if (!name[0] || tc_out_read(path[0] == '/' ? "" : ".", path + (path[0] == '/'), FILE_MAX, text, NULL) != 0)
+    const char *here = tc_running_map(node, name, path);
+    if (!name[0] || !here[0] ||
+        tc_out_read(here[0] == '/' ? "" : ".", here + (here[0] == '/'), FILE_MAX, text, NULL) != 0)
         return (struct tc_slice){NULL, 0};
     return (struct tc_slice){(const uint8_t *)text->data, text->len};
 }
@@ -44,7 +47,7 @@ int tc_run_query_open(struct tc_run_nodes *nodes, struct tc_error *err)
         const struct tc_cluster_node *spec = &nodes->scenario->cluster.nodes[i];
         struct tc_credentials *node = &query->nodes[i];
         node->organisation = (struct tc_slice){(const uint8_t *)spec->organisation, strlen(spec->organisation)};
-        node->public_key = read_file(nodes, spec->public_key, &query->public_keys[i]);
+        node->public_key = read_file(nodes, (uint16_t)i, spec->public_key, &query->public_keys[i]);
         node->certificate = find_certificate(nodes, (uint16_t)i);
     }
     nodes->session->protocol->set_credentials(nodes->session->protocol, query->nodes);

@@ -171,7 +171,7 @@ static bool check_port(const struct tc_run_nodes *nodes, uint16_t node, uint16_t
             return true;
     }
     snprintf(text, 200, "it does not listen on port %u", port);
-    if (now_ns >= timeout_ns && tc_run_lab_is_made(nodes->lab)) /* in this machine's network others listen, too */
+    if (now_ns >= timeout_ns && tc_run_lab_is_separate(nodes->lab)) /* in this machine's network others listen, too */
         describe_ports(node, text);
     return false;
 }
@@ -204,7 +204,7 @@ pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node)
 static int dial_http(struct tc_run_nodes *nodes, uint16_t node)
 {
     struct tc_endpoint endpoint;
-    const bool is_separate = tc_run_lab_is_made(nodes->lab);
+    const bool is_separate = tc_run_lab_is_separate(nodes->lab);
     const char *rpc = is_separate ? tc_run_lab_rpc(nodes->lab, node) : nodes->scenario->cluster.nodes[node].rpc;
     if (tc_endpoint_parse(*rpc ? rpc : tc_run_node_address(nodes, node), &endpoint, NULL) < 0)
         return -1;

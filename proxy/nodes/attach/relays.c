@@ -455,7 +455,7 @@ static const char *get_twin_log(void *self, uint16_t node)
 
 struct tc_live_network tc_run_lab_ports_network(const struct tc_run_nodes *nodes)
 {
-    if (!tc_run_lab_is_made(nodes->lab))
+    if (!tc_run_lab_is_separate(nodes->lab))
         return (struct tc_live_network){0};
     return (struct tc_live_network){NULL,          (uint16_t)(nodes->session->cluster.n + 1),
                                     survey_member, connect_route,
@@ -498,7 +498,7 @@ int tc_run_lab_ports_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     int status = 0;
     uint16_t port;
-    if (!tc_run_lab_is_made(nodes->lab))
+    if (!tc_run_lab_is_separate(nodes->lab))
         return 0;
     net.nodes = nodes;
     net.n = (uint16_t)nodes->session->cluster.n;

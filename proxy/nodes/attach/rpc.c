@@ -3,45 +3,19 @@
 
 #include "intercept.h"
 #include "lab.h"
-#include "processes.h"
-#include "proxy/nodes/lab/redirect.h"
+#include "proxy/nodes/running/running.h"
+#include "proxy/nodes/sockets/processes.h"
 
-#include <fcntl.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* In which network an `rpc` is. */
+/* In which network an `rpc` is. Inside, the replica's relay dials it. */
 static enum place { PLACE_HERE = 0, PLACE_INSIDE, PLACE_OUT_OF_REACH } places[TC_REPLICAS_MAX];
-
-static int open_socket(int family)
-{
-    return socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-}
-
-/* A socket in the network of a process; -1 without the right to enter it. Only the calling thread enters, and only
- * after it has tried that it may return. */
-static int open_inside(const struct tc_run_process *process, int family)
-{
-    char path[64];
-    int fd = -1;
-    snprintf(path, sizeof path, "/proc/%d/ns/net", (int)process->pid);
-    const int own = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC), its = open(path, O_RDONLY | O_CLOEXEC);
-    if (own >= 0 && its >= 0 && tc_process_started(process->pid) == process->started && setns(own, CLONE_NEWNET) == 0 &&
-        setns(its, CLONE_NEWNET) == 0) {
-        fd = open_socket(family);
-        if (setns(own, CLONE_NEWNET) < 0)
-            abort(); /* each later socket would be in the node's network */
-    }
-    if (own >= 0)
-        close(own);
-    if (its >= 0)
-        close(its);
-    return fd;
-}
+/* For an `rpc` with the host name of its replica, which may mean nothing on this machine; "": it has another. */
+static char numeric[TC_REPLICAS_MAX][TC_SOCKET_END_TEXT_MAX];
 
 /* Reads host:port, also in a URL. False: the host is a name other than localhost. */
 static bool read_end(const char *text, struct tc_socket_end *end)
@@ -72,25 +46,16 @@ static bool has_own_network(pid_t pid)
            strcmp(own, its) != 0;
 }
 
-/* True if this end can be reached in the network of the process. A port of this machine's loopback that is forwarded to
- * another one of a container cannot. */
-static bool answers_inside(const struct tc_run_process *process, const struct tc_socket_end *end)
+/* False for a port of this machine's loopback that is forwarded to another one of a container. */
+static bool answers_inside(struct tc_contact *contact, const struct tc_socket_end *end)
 {
-    struct tc_netspace *space = NULL;
-    struct tc_sockets sockets = {0};
+    size_t count = 0;
     bool listens = false;
-    if (end->port == process->port ||
-        !(tc_socket_end_is_loopback(end) || tc_process_has_address(process->pid, end->ip)))
-        return false;
-    const int probe = open_inside(process, AF_INET);
-    if (probe < 0)
-        return false;
-    close(probe);
-    if (tc_netspace_open(process->pid, &space, NULL) == 0 && tc_sockets_read(space, &sockets, NULL) == 0)
-        for (size_t i = 0; i < sockets.listener_count; i++)
-            listens |= sockets.listeners[i].local.port == end->port;
-    tc_sockets_free(&sockets);
-    tc_netspace_free(space);
+    const bool is_own = tc_socket_end_is_loopback(end) || tc_contact_has_address(contact, end->ip);
+    struct tc_relay_socket *sockets = is_own ? tc_contact_survey(contact, &count) : NULL;
+    for (size_t i = 0; i < count; i++)
+        listens |= sockets[i].ends.source.port == end->port && sockets[i].ends.destination.port == 0;
+    free(sockets);
     return listens;
 }
 
@@ -101,14 +66,35 @@ static bool may_be_inside(const struct tc_run_nodes *nodes, uint16_t node)
            !is_loopback(nodes->scenario->cluster.nodes[node].address);
 }
 
+static void find_numeric(const struct tc_cluster_node *given)
+{
+    struct tc_socket_end end;
+    const size_t host_len = strcspn(given->address, ":") + 1;
+    if (read_end(given->rpc, &end) || strncmp(given->rpc, given->address, host_len) != 0 ||
+        !tc_running_address(given->id, &end))
+        return;
+    end.port = (uint16_t)strtoul(given->rpc + host_len, NULL, 10);
+    tc_socket_end_text(&end, numeric[given->id]);
+}
+
+/* A replica without `rpc` may answer at its own address, which only a relay reaches past the redirection. */
 static enum place find_place(const struct tc_run_nodes *nodes, uint16_t node)
 {
     const struct tc_cluster_node *given = &nodes->scenario->cluster.nodes[node];
-    const struct tc_run_process *process = tc_run_process(nodes, node);
-    struct tc_socket_end end;
-    if (!read_end(given->rpc, &end) || (process->pid && !has_own_network(process->pid)))
+    struct tc_contact *contact = tc_running_contact(node);
+    const pid_t pid = tc_running_pid(node);
+    struct tc_socket_end end, own;
+    find_numeric(given);
+    if (!nodes->driver->rpc || !read_end(tc_run_node_address((void *)nodes, node), &own) ||
+        !read_end(given->rpc[0] ? tc_run_rpc_address(nodes, node) : tc_run_node_address((void *)nodes, node), &end))
         return PLACE_HERE;
-    if (process->pid && answers_inside(process, &end))
+    if (contact && nodes->intercept && tc_socket_end_compare(&end, &own) == 0)
+        return PLACE_INSIDE;
+    if (tc_is_elsewhere(given) && nodes->intercept && memcmp(end.ip, own.ip, sizeof end.ip) == 0)
+        return PLACE_INSIDE;
+    if (pid && !has_own_network(pid))
+        return PLACE_HERE;
+    if (contact && (!pid || tc_running_has_own_network(node)) && answers_inside(contact, &end))
         return PLACE_INSIDE;
     return !given->rpc_given && may_be_inside(nodes, node) ? PLACE_OUT_OF_REACH : PLACE_HERE;
 }
@@ -118,7 +104,7 @@ static int check_distinct(const struct tc_run_nodes *nodes, uint16_t node, struc
 {
     const struct tc_cluster_node *all = nodes->scenario->cluster.nodes;
     const bool is_unclear = may_be_inside(nodes, node);
-    if (!all[node].rpc[0] || places[node] != PLACE_HERE || (is_unclear && !nodes->processes))
+    if (!all[node].rpc[0] || places[node] != PLACE_HERE || (is_unclear && !nodes->is_running))
         return 0;
     for (uint16_t other = 0; other < node; other++)
         if (places[other] == PLACE_HERE && strcmp(all[node].rpc, all[other].rpc) == 0)
@@ -133,10 +119,11 @@ int tc_run_rpc_open(const struct tc_run_nodes *nodes, struct tc_error *err)
 {
     int status = 0;
     memset(places, 0, sizeof places);
-    if (nodes->scenario->cluster.start || tc_run_lab_is_made(nodes->lab))
+    memset(numeric, 0, sizeof numeric);
+    if (nodes->scenario->cluster.start || tc_run_lab_is_separate(nodes->lab))
         return 0;
     for (uint16_t node = 0; status == 0 && node < nodes->session->cluster.n; node++) {
-        places[node] = nodes->processes ? find_place(nodes, node) : PLACE_HERE;
+        places[node] = nodes->is_running ? find_place(nodes, node) : PLACE_HERE;
         status = check_distinct(nodes, node, err);
     }
     return status;
@@ -144,15 +131,37 @@ int tc_run_rpc_open(const struct tc_run_nodes *nodes, struct tc_error *err)
 
 const char *tc_run_rpc_address(const struct tc_run_nodes *nodes, uint16_t node)
 {
-    return places[node] == PLACE_OUT_OF_REACH ? "" : nodes->scenario->cluster.nodes[node].rpc;
+    if (places[node] == PLACE_OUT_OF_REACH)
+        return "";
+    return numeric[node][0] ? numeric[node] : nodes->scenario->cluster.nodes[node].rpc;
+}
+
+/* A replica that is elsewhere may be in reach only for its peers. */
+static struct tc_contact *find_relay(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    for (uint16_t peer = 0; tc_is_elsewhere(&nodes->scenario->cluster.nodes[node]) && peer < nodes->session->cluster.n;
+         peer++)
+        if (tc_running_contact(peer))
+            return tc_running_contact(peer);
+    return tc_running_contact(node);
 }
 
 int tc_run_rpc_socket(void *nodes, uint16_t node, const struct tc_endpoint *address)
 {
-    const int family = address->address.ss_family;
-    if (tc_run_intercept_is_here(nodes)) /* the replica may answer at the address that is redirected */
-        return tc_redirect_socket(family, NULL);
-    return places[node] == PLACE_INSIDE ? open_inside(tc_run_process(nodes, node), family) : open_socket(family);
+    if (places[node] != PLACE_INSIDE)
+        return socket(address->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    struct tc_contact *contact = find_relay(nodes, node);
+    struct tc_mux_stream *stream = contact ? tc_mux_add_stream(&contact->mux, 0, -1) : NULL;
+    struct tc_relay_ends ends = {0};
+    if (!stream)
+        return -1;
+    tc_endpoint_ip(address, ends.destination.ip);
+    if (!tc_endpoint_is_loopback(address)) /* the replica may have moved */
+        (void)tc_running_address(node, &ends.destination);
+    ends.destination.port = tc_endpoint_port(address);
+    stream->tag = TC_RUN_DIALLED;
+    tc_mux_send(&contact->mux, TC_MUX_DIAL, stream->id, 0, TC_MUX_BYTES(ends));
+    return tc_contact_connect(stream);
 }
 
 struct tc_chain_load tc_run_get_load(const struct tc_run_nodes *nodes)

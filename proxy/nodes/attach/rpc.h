@@ -1,6 +1,6 @@
 /* Where the nodes of a cluster that runs already answer RPC requests. A node in a network of its own, as in a
- * container, often answers only on that network's loopback; root reaches it there. Kept in static storage: there is one
- * run at a time. */
+ * container, often answers only on that network's loopback; its relay reaches it there. Kept in static storage: there
+ * is one run at a time. */
 #ifndef TC_ATTACH_RPC_H
 #define TC_ATTACH_RPC_H
 
@@ -14,7 +14,7 @@ int tc_run_rpc_open(const struct tc_run_nodes *nodes, struct tc_error *err);
 /* The `rpc` of a replica; "": it has none, or its home names one that is out of reach. */
 const char *tc_run_rpc_address(const struct tc_run_nodes *nodes, uint16_t node);
 
-/* Callback of struct tc_follow_config: `nodes` is a struct tc_run_nodes. */
+/* Callback of struct tc_follow_config: `nodes` is a struct tc_run_nodes. A socket through a relay is connected. */
 int tc_run_rpc_socket(void *nodes, uint16_t node, const struct tc_endpoint *address);
 
 /* The built-in load of the scenario, else of the cluster, else the defaults. */

@@ -2,7 +2,8 @@
 #include "sampler.h"
 
 #include "lab.h"
-#include "processes.h"
+#include "proxy/nodes/running/running.h"
+#include "proxy/nodes/sockets/processes.h"
 #include "proxy/nodes/start/written.h"
 
 #include <dirent.h>
@@ -212,7 +213,7 @@ static pid_t find_first_process(const struct tc_run_nodes *nodes, uint16_t node)
 {
     if (nodes->supervisor)
         return tc_supervisor_pid(nodes->supervisor, node);
-    return tc_run_adopted(nodes) ? tc_adopted_pid(tc_run_adopted(nodes), node) : 0;
+    return tc_running_pid(node);
 }
 
 static bool has_several_processes(const struct tc_start_spec *start)

@@ -3,9 +3,9 @@
 #include "settings.h"
 
 #include "lab.h"
-#include "processes.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/nodes/driver/homes.h"
+#include "proxy/nodes/running/running.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -60,6 +60,11 @@ static void build_path(const struct tc_run_nodes *nodes, uint16_t node, const ch
     snprintf(path, TC_RUN_HOME_PATH_MAX, "%s%s%s", *file == '/' ? "" : home, *file == '/' ? "" : "/", file);
 }
 
+const char *tc_run_home_file(const struct tc_run_nodes *nodes, uint16_t node, const char *path)
+{
+    return tc_running_map(node, nodes->scenario->cluster.nodes[node].home, path);
+}
+
 void tc_run_signing_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX])
 {
     const char *file = settings[node].signing_file;
@@ -70,16 +75,18 @@ bool tc_run_signs_remotely(const struct tc_run_nodes *nodes, uint16_t node)
 {
     struct tc_settings now;
     const pid_t pid = nodes->live && nodes->driver->homes ? tc_run_lab_process(nodes, node) : 0;
-    return pid > 0 && nodes->driver->homes->process_settings(pid, &now) ? now.signs_remotely
-                                                                        : settings[node].signs_remotely;
+    return pid > 0 && nodes->driver->homes->process_settings(&(struct tc_inspected){.pid = pid}, &now)
+               ? now.signs_remotely
+               : settings[node].signs_remotely;
 }
 
 /* 1: settings[node] is known, from the node's process if possible; 0: it is not. */
-static int read_settings(const struct tc_run_nodes *nodes, uint16_t node, pid_t pid, struct tc_error *err)
+static int read_settings(const struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
     const struct tc_homes_class *homes = nodes->driver->homes;
-    if (pid > 0 && homes->process_settings(pid, &settings[node]))
+    struct tc_inspected process = {.pid = nodes->is_running ? 0 : tc_run_lab_process(nodes, node)};
+    if ((process.pid > 0 || tc_running_inspect(node, &process)) && homes->process_settings(&process, &settings[node]))
         tc_nodeset_add(&confirmed, node);
     if (tc_nodeset_has(&confirmed, node))
         return 1;
@@ -103,8 +110,7 @@ static int read_all(const struct tc_run_nodes *nodes, struct tc_settings *all, s
 {
     uint32_t known = 0, waiting = 0;
     for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
-        const pid_t pid = nodes->processes ? tc_run_process(nodes, node)->pid : tc_run_lab_process(nodes, node);
-        const int rc = read_settings(nodes, node, pid, err);
+        const int rc = read_settings(nodes, node, err);
         if (rc < 0)
             return rc;
         if (rc == 0)
@@ -163,17 +169,22 @@ static struct tc_slice read_genesis(const struct tc_run_nodes *nodes, uint16_t n
 {
     char path[TC_RUN_HOME_PATH_MAX];
     build_path(nodes, node, nodes->driver->rpc->first_members_file, path);
-    const ssize_t len = nodes->scenario->cluster.nodes[node].home[0] ? read_file(path, text, GENESIS_SIZE_MAX) : 0;
+    const ssize_t len = nodes->scenario->cluster.nodes[node].home[0]
+                            ? read_file(tc_run_home_file(nodes, node, path), text, GENESIS_SIZE_MAX)
+                            : 0;
     return (struct tc_slice){text, len > 0 && (size_t)len < GENESIS_SIZE_MAX ? (size_t)len : 0};
 }
 
-/* All nodes of a chain have the same genesis file, so the first readable one is used. */
+/* All nodes of a chain have the same genesis file, so the first readable one is used. It does not tell the power of a
+ * replica whose key only its RPC will name. */
 void tc_run_first_powers(struct tc_run_nodes *nodes)
 {
     const struct tc_rpc_class *class = nodes->driver->rpc;
     bool found = !class || !class->first_members || nodes->scenario->cluster.start;
     for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
-        found |= nodes->scenario->cluster.cluster.powers[node] > 0;
+        found |=
+            nodes->scenario->cluster.cluster.powers[node] > 0 ||
+            (tc_is_elsewhere(&nodes->scenario->cluster.nodes[node]) && !tc_keyring_public(nodes->session->keys, node));
     uint8_t *text = found ? NULL : malloc(GENESIS_SIZE_MAX);
     for (uint16_t node = 0; text && !found && node < nodes->session->cluster.n; node++) {
         const struct tc_slice genesis = read_genesis(nodes, node, text);

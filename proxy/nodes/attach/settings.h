@@ -35,4 +35,7 @@ bool tc_run_signs_remotely(const struct tc_run_nodes *nodes, uint16_t node);
 /* The path of the file with the key with which a node signs, unless it signs remotely. */
 void tc_run_signing_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX]);
 
+/* The path by which a file of the node's home is opened, as tc_running_map. */
+const char *tc_run_home_file(const struct tc_run_nodes *nodes, uint16_t node, const char *path);
+
 #endif

@@ -2,6 +2,7 @@
 #include "proxy/wire/tls/tls.h"
 #include "injectors/network.h"
 #include "keys.h"
+#include "proxy/nodes/running/running.h"
 #include "proxy/wire/link/link.h"
 #include "tls.h"
 
@@ -16,12 +17,14 @@ struct tc_run_tls {
 };
 
 /* The file's path from here, or NULL. */
-static const char *resolve(const struct tc_run_nodes *nodes, const char *path, char to[static TC_PATH_MAX])
+static const char *resolve(const struct tc_run_nodes *nodes, uint32_t node, const char *path,
+                           char to[static TC_PATH_MAX])
 {
     if (!path[0])
         return NULL;
     tc_run_resolve_path(nodes->scenario->cluster.path, path, to);
-    return to;
+    const char *here = tc_running_map((uint16_t)node, path, to);
+    return here[0] ? here : to;
 }
 
 static int open_identity(struct tc_run_nodes *nodes, uint32_t node, const struct tc_tls_spec *spec,
@@ -30,19 +33,19 @@ static int open_identity(struct tc_run_nodes *nodes, uint32_t node, const struct
     struct tc_run_tls *tls = nodes->tls;
     const struct tc_cluster_spec *cluster = &nodes->scenario->cluster;
     char paths[5][TC_PATH_MAX], note[TC_TLS_NOTE_MAX], owner[32];
-    const struct tc_tls_files files = {.certificate = resolve(nodes, spec->certificate, paths[0]),
-                                       .key = resolve(nodes, spec->key, paths[1]),
-                                       .ca = resolve(nodes, spec->ca, paths[2]),
+    const struct tc_tls_files files = {.certificate = resolve(nodes, node, spec->certificate, paths[0]),
+                                       .key = resolve(nodes, node, spec->key, paths[1]),
+                                       .ca = resolve(nodes, node, spec->ca, paths[2]),
                                        .password = spec->password,
-                                       .client_certificate = resolve(nodes, spec->client_certificate, paths[3]),
-                                       .client_key = resolve(nodes, spec->client_key, paths[4])};
+                                       .client_certificate = resolve(nodes, node, spec->client_certificate, paths[3]),
+                                       .client_key = resolve(nodes, node, spec->client_key, paths[4])};
     snprintf(owner, sizeof owner, node < TC_CLIENT_FIRST ? "replica %u" : "the clients", node);
     const int result = tc_tls_identity_open(&files, &tls->identities[node], note, err);
     if (result)
         return tc_error_wrap(err, "%s:%u: tls of %s", cluster->path[0] ? cluster->path : nodes->scenario->path,
                              spec->line, owner);
     if (node < TC_CLIENT_FIRST && !spec->password[0])
-        tc_run_key_check_mode(nodes, (uint16_t)node, files.key ? files.key : files.certificate);
+        tc_run_key_check_mode(nodes, (uint16_t)node, paths[files.key ? 1 : 0]);
     if (note[0] && !tls->note[0])
         snprintf(tls->note, sizeof tls->note, "verifying nodes will refuse the certificate of %s: %s", owner, note);
     return 0;

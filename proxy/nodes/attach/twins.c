@@ -20,7 +20,7 @@ const char *tc_run_twin_obstacle(const struct tc_run_nodes *nodes)
 {
     if (!tc_run_has_commands(nodes))
         return "turncoat must start the replicas by start = \"…\" in a cluster file, without --intercept";
-    if (!tc_run_lab_is_made(nodes->lab))
+    if (!tc_run_lab_is_separate(nodes->lab))
         return "with network = \"host\" two processes cannot have the same address";
     return nodes->session->cluster.n > REPLICAS_MAX ? "the cluster has more than 63 replicas" : NULL;
 }

@@ -3,11 +3,11 @@
  * replica and its other end to that of another one, on the port for peers. Turncoat's own connections, clients and
  * other clusters cannot be mistaken for one, and replicas on other machines are not seen.
  *
- * The thread also finds replicas that are started after turncoat, or again. */
+ * With interception there are none, because the relays redirect all that arrives. */
 #define _GNU_SOURCE
 #include "checks.h"
-#include "proxy/nodes/attach/intercept.h"
-#include "proxy/nodes/attach/processes.h"
+#include "proxy/nodes/running/running.h"
+#include "proxy/nodes/sockets/survey.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -16,12 +16,11 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#define PERIOD_MS 1000
-#define LOOKS_OFTEN                                                                                                    \
-    15                /* after one has ended, missing replicas are searched for in so many looks, then in every tenth */
+#define PERIOD_MS   1000
 #define FOUND_MAX   8 /* connections reported in one run */
 #define CONFIRM_ONE 2 /* looks in a row that show one connection */
 #define CONFIRM_ANY 5 /* looks in a row that show connections of one pair: some protocols open one for each message */
@@ -40,32 +39,25 @@ struct pair {
 };
 
 struct tc_run_direct {
-    const struct tc_run_nodes *nodes;
     pthread_t thread;
     bool started;
     int stop_fd;
     atomic_bool counts; /* the run's phases have begun: until then the nodes may be configured and restarted */
 
     /* of the thread */
-    uint32_t n, looks; /* looks: since the last replica ended */
-    size_t alive;
-    struct tc_run_process of[TC_REPLICAS_MAX];
+    uint32_t n;
+    pid_t pids[TC_REPLICAS_MAX]; /* 0: none */
+    uint16_t ports[TC_REPLICAS_MAX];
     struct tc_survey survey;
     struct pair *pairs; /* [from * n + to] */
 
     pthread_mutex_t lock; /* of what follows */
     struct connection found[FOUND_MAX];
     uint32_t found_count, taken;
-    struct tc_run_process located[TC_REPLICAS_MAX]; /* new processes; pid 0: none */
+    pid_t latest[TC_REPLICAS_MAX]; /* for the next look */
 };
 
 /* ---- the thread ---- */
-
-/* False if the process has ended, or is not known. */
-static bool is_alive(const struct tc_run_process *process)
-{
-    return process->pid && tc_process_started(process->pid) == process->started;
-}
 
 /* The replica to which a socket belongs; TC_NODE_NONE: none, or several that share a process. */
 static uint16_t find_replica(const struct tc_run_direct *direct, uint32_t inode)
@@ -73,7 +65,7 @@ static uint16_t find_replica(const struct tc_run_direct *direct, uint32_t inode)
     uint16_t found = TC_NODE_NONE;
     const struct tc_process *owner = tc_survey_owner(&direct->survey, inode);
     for (uint16_t node = 0; owner && node < direct->n; node++) {
-        if (direct->of[node].pid != owner->pid)
+        if (direct->pids[node] != owner->pid)
             continue;
         if (found != TC_NODE_NONE)
             return TC_NODE_NONE;
@@ -95,7 +87,7 @@ static void check_connection(struct tc_run_direct *direct, size_t space, const s
     const struct tc_socket *end = tc_survey_other_end(&direct->survey, socket, &space);
     const uint16_t from = end ? find_replica(direct, socket->inode) : TC_NODE_NONE;
     const uint16_t to = from != TC_NODE_NONE ? find_replica(direct, end->inode) : TC_NODE_NONE;
-    if (to == TC_NODE_NONE || from == to || end->local.port != direct->of[to].port)
+    if (to == TC_NODE_NONE || from == to || end->local.port != direct->ports[to])
         return;
     struct pair *pair = &direct->pairs[(size_t)from * direct->n + to];
     if (pair->seen) /* in this look, with another connection */
@@ -105,8 +97,7 @@ static void check_connection(struct tc_run_direct *direct, size_t space, const s
     pair->any += pair->any < UINT8_MAX;
     pair->port = socket->local.port;
     const bool is_confirmed = pair->same >= CONFIRM_ONE || pair->any >= CONFIRM_ANY;
-    if (pair->reported || !is_confirmed || !atomic_load(&direct->counts) || !is_alive(&direct->of[from]) ||
-        !is_alive(&direct->of[to]))
+    if (pair->reported || !is_confirmed || !atomic_load(&direct->counts))
         return;
     pair->reported = true;
     add_found(direct, &(struct connection){from, to, socket->local, end->local});
@@ -126,41 +117,13 @@ static void check_connections(struct tc_run_direct *direct)
             direct->pairs[i].same = direct->pairs[i].any = 0;
 }
 
-/* Finds processes for the replicas that have none. */
-static void locate_missing(struct tc_run_direct *direct)
-{
-    for (uint16_t node = 0; node < direct->n; node++) {
-        struct tc_run_process process;
-        if (is_alive(&direct->of[node]))
-            continue;
-        direct->of[node] = (struct tc_run_process){0};
-        if (tc_run_locate(direct->nodes, &direct->survey, node, &process, NULL))
-            continue;
-        direct->of[node] = process;
-        pthread_mutex_lock(&direct->lock);
-        direct->located[node] = process;
-        pthread_mutex_unlock(&direct->lock);
-    }
-}
-
-/* Reads the descriptors of all processes only if a replica has none. */
 static void look(struct tc_run_direct *direct)
 {
-    pid_t pids[TC_REPLICAS_MAX];
-    size_t count = 0;
-    for (uint16_t node = 0; node < direct->n; node++)
-        if (is_alive(&direct->of[node]))
-            pids[count++] = direct->of[node].pid;
-    if (count < direct->alive)
-        direct->looks = 0;
-    direct->alive = count;
-    const bool locates = count < direct->n && (direct->looks < LOOKS_OFTEN || direct->looks % 10 == 0);
-    direct->looks++;
-    if (tc_survey_update(&direct->survey, locates ? NULL : pids, count, NULL))
-        return;
-    if (locates)
-        locate_missing(direct);
-    check_connections(direct);
+    pthread_mutex_lock(&direct->lock);
+    memcpy(direct->pids, direct->latest, sizeof direct->pids);
+    pthread_mutex_unlock(&direct->lock);
+    if (tc_survey_update(&direct->survey, direct->pids, direct->n, NULL) == 0)
+        check_connections(direct);
 }
 
 static void *run_thread(void *self)
@@ -190,19 +153,21 @@ static int start_thread(struct tc_run_direct *direct)
 int tc_run_direct_open(struct tc_run_checks *checks, struct tc_error *err)
 {
     const uint32_t n = checks->session->cluster.n;
-    if (!checks->nodes->processes)
+    if (!checks->nodes->is_running || checks->nodes->intercept)
         return 0;
     struct tc_run_direct *direct = calloc(1, sizeof *direct);
     if (!direct)
         return tc_error_set(err, TC_EMEMORY, "no memory for the connections of the cluster");
     checks->direct = direct;
     pthread_mutex_init(&direct->lock, NULL);
-    direct->nodes = checks->nodes;
     direct->n = n;
     direct->stop_fd = eventfd(0, EFD_CLOEXEC);
     direct->pairs = calloc((size_t)n * n, sizeof *direct->pairs);
-    for (uint16_t node = 0; node < n; node++)
-        direct->of[node] = *tc_run_process(checks->nodes, node);
+    for (uint16_t node = 0; node < n; node++) {
+        const char *colon = strrchr(tc_run_node_address(checks->nodes, node), ':');
+        direct->ports[node] = colon ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0;
+        direct->latest[node] = tc_running_pid(node);
+    }
     if (!direct->pairs || direct->stop_fd < 0)
         return tc_error_set(err, TC_EMEMORY, "no memory for the connections of %u replicas", n);
     return start_thread(direct) ? tc_error_set(err, TC_EMEMORY, "no thread to watch the cluster's connections") : 0;
@@ -218,15 +183,6 @@ static bool take_connection(struct tc_run_direct *direct, struct connection *con
     return is_new;
 }
 
-static struct tc_run_process take_process(struct tc_run_direct *direct, uint16_t node)
-{
-    pthread_mutex_lock(&direct->lock);
-    const struct tc_run_process process = direct->located[node];
-    direct->located[node].pid = 0;
-    pthread_mutex_unlock(&direct->lock);
-    return process;
-}
-
 void tc_run_direct_report(struct tc_run_checks *checks)
 {
     struct tc_run_direct *direct = checks->direct;
@@ -234,12 +190,11 @@ void tc_run_direct_report(struct tc_run_checks *checks)
     struct connection c;
     if (!direct)
         return;
-    atomic_store(&direct->counts, checks->phase != TC_RUN_ENDED && !tc_run_intercept_is_halfway());
-    for (uint16_t node = 0; node < direct->n; node++) {
-        const struct tc_run_process process = take_process(direct, node);
-        if (process.pid)
-            tc_run_process_found(checks->nodes, node, &process);
-    }
+    atomic_store(&direct->counts, checks->phase != TC_RUN_ENDED);
+    pthread_mutex_lock(&direct->lock);
+    for (uint16_t node = 0; node < direct->n; node++)
+        direct->latest[node] = tc_running_pid(node);
+    pthread_mutex_unlock(&direct->lock);
     while (take_connection(direct, &c)) {
         const struct tc_observation o = {.kind = TC_OBS_BYPASS, .node = c.from, .peer = c.to, .text = text};
         snprintf(text, sizeof text,

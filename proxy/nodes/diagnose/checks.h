@@ -113,8 +113,8 @@ int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err
 
 /* ---- bypass_sockets.c: connections between replicas that do not pass through turncoat ---- */
 
-/* Starts to watch for them, and for replicas whose process is not known or has ended. Does nothing unless the cluster
- * runs already. TC_EMEMORY, and the errors of tc_survey_update. */
+/* Starts to watch for them. Does nothing unless the cluster runs already, and is configured to dial turncoat.
+ * TC_EMEMORY. */
 int tc_run_direct_open(struct tc_run_checks *checks, struct tc_error *err);
 /* Reports the connections between replicas past turncoat that were found since the last call, as
  * TC_OBS_BYPASS. Call it outside of the engine's steps. */

@@ -135,7 +135,7 @@ void tc_run_dials_observe(struct tc_run_checks *checks, const struct tc_observat
 {
     struct tc_run_dials *dials = &checks->dials;
     const uint16_t n = (uint16_t)checks->session->cluster.n;
-    if (!tc_run_lab_is_made(checks->nodes->lab) || !checks->session->judge)
+    if (!tc_run_lab_is_separate(checks->nodes->lab) || !checks->session->judge)
         return;
     if (o->kind == TC_OBS_LINK_UP && o->node < n && o->peer < n) {
         tc_links_add(&dials->linked, o->node, o->peer);
@@ -155,7 +155,7 @@ void tc_run_dials_observe(struct tc_run_checks *checks, const struct tc_observat
 
 void tc_run_dials_end(struct tc_run_checks *checks)
 {
-    if (!tc_run_lab_is_made(checks->nodes->lab) || !checks->session->judge)
+    if (!tc_run_lab_is_separate(checks->nodes->lab) || !checks->session->judge)
         return;
     collect_dials(checks);
     judge_dials(checks, true);

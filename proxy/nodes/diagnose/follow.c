@@ -9,6 +9,7 @@
 #include "proxy/nodes/attach/lab.h"
 #include "proxy/nodes/attach/query.h"
 #include "proxy/nodes/attach/rpc.h"
+#include "proxy/nodes/running/running.h"
 #include "proxy/nodes/start/load.h"
 #include "reports/replica_names.h"
 #include "signers.h"
@@ -39,7 +40,7 @@ static const char *find_address(void *self, uint16_t node)
     const struct tc_run_nodes *nodes = self;
     if (is_grpc(nodes) && !nodes->scenario->cluster.nodes[node].rpc[0])
         return tc_run_node_address(self, node);
-    if (tc_run_lab_is_made(nodes->lab))
+    if (tc_run_lab_is_separate(nodes->lab))
         return tc_run_lab_rpc(nodes->lab, node);
     return nodes->launch ? tc_launch_rpc(nodes->launch, node) : tc_run_rpc_address(nodes, node);
 }
@@ -67,7 +68,8 @@ static bool is_output_read(const struct tc_run_checks *checks, uint16_t node)
     if (spec->start && checks->nodes->world->has_models)
         return true;
     return checks->nodes->driver->parse_line && tc_protocol_logs_decisions(checks->session->protocol) &&
-           (spec->start || tc_run_has_commands(checks->nodes) || spec->nodes[node].log[0]);
+           (spec->start || tc_run_has_commands(checks->nodes) || spec->nodes[node].log[0] ||
+            tc_running_has_output(node));
 }
 
 uint32_t tc_run_reporting(const struct tc_run_checks *checks)
@@ -114,7 +116,8 @@ static void report_fact(void *self, const struct tc_observation *observation)
 static void check_connections(struct tc_run_checks *checks, uint16_t node)
 {
     const struct tc_run_network *network = checks->links ? tc_run_network(checks) : NULL;
-    if (network && network->bypass && network->identities[node] && !tc_run_intercept_is_halfway())
+    if (network && network->bypass && network->identities[node] && !tc_run_intercept_is_settling() &&
+        !tc_is_elsewhere(&checks->scenario->cluster.nodes[node]))
         tc_run_bypass_answered(network->bypass, checks, node, network->identities[node],
                                tc_live_now_ns(checks->nodes->live), report_fact, checks);
 }
@@ -284,9 +287,10 @@ static int open_feed(void *self, struct tc_loop *loop, struct tc_error *err)
             checks->scenario->cluster.start || (is_called(checks->nodes) && tc_run_has_commands(checks->nodes)),
         .late = checks->session->handler ? checks->session->handler->late : (struct tc_nodeset){{0}},
         .identity = tc_run_query_identity,
-        .socket = tc_run_lab_is_made(checks->nodes->lab) ? tc_run_lab_socket
-                  : checks->nodes->processes             ? tc_run_rpc_socket
-                                                         : NULL,
+        .socket = tc_run_lab_is_separate(checks->nodes->lab) ? tc_run_lab_socket
+                  : checks->nodes->is_running                ? tc_run_rpc_socket
+                                                             : NULL,
+        .may_connect = checks->nodes->is_running,
         .period_ns = !is_all_output_read(checks) ? PERIOD_NS
                      : checks->is_brief          ? PERIOD_BRIEF_NS
                                                  : PERIOD_BESIDE_NS,

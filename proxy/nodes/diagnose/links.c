@@ -213,7 +213,8 @@ static bool is_wanted(const struct tc_run_checks *checks, uint16_t a, uint16_t b
 {
     const struct tc_cluster_node *one = &checks->scenario->cluster.nodes[a],
                                  *other = &checks->scenario->cluster.nodes[b];
-    if (tc_engine_is_late(checks->session->engine, a) || tc_engine_is_late(checks->session->engine, b))
+    if (tc_engine_is_late(checks->session->engine, a) || tc_engine_is_late(checks->session->engine, b) ||
+        !tc_run_can_intercept(&checks->scenario->cluster, a, b))
         return false;
     return !tc_run_is_unknown(checks->nodes) || !one->peers_known || !other->peers_known ||
            tc_nodeset_has(&one->peers, b) || tc_nodeset_has(&other->peers, a);
@@ -244,10 +245,11 @@ static void check_hidden(const struct tc_run_checks *checks)
     const struct tc_run_links *links = checks->links;
     char why[96];
     for (uint32_t at = 0;
-         !checks->scenario->cluster.start && !tc_run_lab_is_made(checks->nodes->lab) && at < links->n * links->n;
+         !checks->scenario->cluster.start && !tc_run_lab_is_separate(checks->nodes->lab) && at < links->n * links->n;
          at++) {
         const uint32_t a = at / links->n, b = at % links->n;
-        if (a >= b || links->links[at].was_up || links->links[at].reported)
+        if (a >= b || links->links[at].was_up || links->links[at].reported ||
+            !tc_run_can_intercept(&checks->scenario->cluster, (uint16_t)a, (uint16_t)b))
             continue;
         snprintf(why, sizeof why, "no connection between replicas %u and %u came through the proxy", a, b);
         tc_judge_links_hidden(checks->session->judge, why);
@@ -352,12 +354,12 @@ bool tc_run_links_missing(struct tc_run_checks *checks, uint32_t *at, char text[
     return false;
 }
 
-bool tc_run_links_are_up(const struct tc_run_checks *checks, enum tc_lab_half pairs)
+bool tc_run_links_are_up(const struct tc_run_checks *checks, enum tc_half pairs)
 {
     const struct tc_run_links *links = checks->links;
     for (uint32_t at = 0; at < links->n * links->n; at++) {
         const uint16_t a = (uint16_t)(at / links->n), b = (uint16_t)(at % links->n);
-        if (a < b && (tc_lab_half(a, b, links->n) & pairs) && !links->links[at].up && !links->links[at].reported &&
+        if (a < b && (tc_half_of(a, b, links->n) & pairs) && !links->links[at].up && !links->links[at].reported &&
             is_wanted(checks, a, b))
             return false;
     }

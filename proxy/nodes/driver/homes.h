@@ -24,14 +24,15 @@ struct tc_homes_class {
     int (*read_directory)(const char *path, bool intercepts, struct tc_cluster_spec *spec, struct tc_error *err);
     /* Fills in `program` if the process has such a home; else returns false. `arguments`: `len` bytes, as of
      * tc_process_arguments. */
-    bool (*recognise)(pid_t pid, const char *arguments, size_t len, struct tc_program *program);
+    bool (*recognise)(const struct tc_inspected *process, const char *arguments, size_t len,
+                      struct tc_program *program);
     /* The settings that a node will get from its home, its command and its environment. 1; 0: it has neither a readable
      * home nor a command; TC_EUSAGE with file and reason; TC_EMEMORY. */
     int (*settings)(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
                     struct tc_error *err);
     /* The settings that a running node got. False, with `settings` unchanged: the process is none, or may not be read.
      */
-    bool (*process_settings)(pid_t pid, struct tc_settings *settings);
+    bool (*process_settings)(const struct tc_inspected *process, struct tc_settings *settings);
     /* Copies the node's file of settings to `path`. With `trust`, the copy lets the node begin with a snapshot.
      * TC_EUSAGE with file and reason; TC_EIO, TC_EMEMORY. */
     int (*write_settings)(const struct tc_cluster_spec *spec, uint32_t node, const struct tc_trust *trust,

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "injectors/process/rights.h"
 #include "internal.h"
-#include "join.h"
 #include "netlink.h"
 
 #include <errno.h>
@@ -22,7 +21,6 @@
 /* The namespaces of one member. */
 struct place {
     int own_fd, gate_fd;
-    struct tc_joined *joined; /* it runs already: how to give it back */
 };
 
 struct helper {
@@ -123,35 +121,9 @@ static int furnish_member(const struct helper *h, size_t member, struct tc_netli
     return status == 0 ? tc_netlink_add_route(netlink, CABLE, NULL, own, err) : status;
 }
 
-/* Only a gate is made for a member that runs already. */
-static int join_place(const struct helper *h, size_t member, struct tc_error *err)
-{
-    char path[64];
-    struct tc_netlink *gate = NULL;
-    struct place *place = &h->places[member];
-    snprintf(path, sizeof path, "/proc/%d/ns/net", (int)h->members[member].pid);
-    int status = place->own_fd = open_namespace(path, err);
-    if (status >= 0)
-        status = place->gate_fd = make_namespace(&gate, err);
-    if (status >= 0)
-        status = tc_netlink_cable(gate, CABLE, TC_LAB_JOIN_CABLE, place->own_fd, (uint8_t)member, err);
-    if (status == 0)
-        status = furnish_gate(h, member, gate, err);
-    if (status == 0 && setns(place->own_fd, CLONE_NEWNET))
-        status = tc_error_set(err, TC_EPERMISSION,
-                              "the network of process %d may be entered only with CAP_SYS_ADMIN: run turncoat by sudo",
-                              (int)h->members[member].pid);
-    if (status == 0)
-        status = tc_lab_join(h->members, h->count, member, &place->joined, err);
-    tc_netlink_close(gate);
-    return status < 0 ? status : 0;
-}
-
 static int make_place(const struct helper *h, size_t index, struct tc_error *err)
 {
     const size_t member = index % h->count;
-    if (h->members[member].pid)
-        return join_place(h, member, err);
     struct tc_netlink *inside = NULL, *gate = NULL;
     struct place *place = &h->places[index];
     int status = place->own_fd = make_namespace(&inside, err);
@@ -228,47 +200,6 @@ static void move_member(struct helper *h, size_t member, const struct tc_endpoin
     h->members[member].address = *address;
 }
 
-/* ---- members that run already ---- */
-
-static void for_each_joined(const struct helper *h, void (*act)(struct tc_joined *joined))
-{
-    for (size_t i = 0; i < h->count; i++)
-        if (h->places[i].joined)
-            act(h->places[i].joined);
-}
-
-static void list_connections(const struct helper *h, enum tc_lab_half pairs)
-{
-    for (size_t i = 0; i < h->count; i++)
-        if (h->places[i].joined)
-            tc_lab_list_connections(h->places[i].joined, pairs);
-}
-
-static void give_back(const struct helper *h)
-{
-    list_connections(h, 0);
-    for_each_joined(h, tc_lab_restore);
-    for_each_joined(h, tc_lab_disconnect);
-    for_each_joined(h, tc_lab_remove_cable);
-}
-
-static void divert_members(const struct helper *h, enum tc_lab_half pairs)
-{
-    struct tc_lab_reply reply = {.reason = 0};
-    int status = 0;
-    list_connections(h, pairs);
-    for (size_t i = 0; status == 0 && i < h->count; i++) {
-        const struct place *place = &h->places[i];
-        if (place->joined && setns(place->own_fd, CLONE_NEWNET))
-            status = tc_error_set(&reply.error, TC_EIO, "cannot enter a network namespace: %s", strerror(errno));
-        if (status == 0 && place->joined)
-            status = tc_lab_divert(place->joined, &reply.error);
-    }
-    if (status == 0)
-        for_each_joined(h, tc_lab_disconnect);
-    (void)tc_pass_send(CONTROL_FD, &reply, sizeof reply, NULL, 0, 0);
-}
-
 /* ---- requests ---- */
 
 static void reply_sockets(const struct helper *h, const struct tc_lab_request *request)
@@ -300,10 +231,6 @@ static void answer(struct helper *h, const struct tc_lab_request *request)
         reply_sockets(h, request);
         return;
     }
-    if (request->kind == TC_LAB_DIVERT) {
-        divert_members(h, request->pairs);
-        return;
-    }
     struct tc_lab_reply reply = {.reason = 0};
     if (request->kind == TC_LAB_TWIN || request->kind == TC_LAB_MOVE) {
         if (request->kind == TC_LAB_TWIN)
@@ -327,7 +254,7 @@ _Noreturn void tc_lab_help(int control_fd, const struct tc_lab_member *members, 
     size_t no_count = 0;
     memcpy(helper.members, members, count * sizeof *members);
     setsid();                           /* an interrupt from the terminal is turncoat's to handle */
-    prctl(PR_SET_NAME, "turncoat-lab"); /* 'killall turncoat' must not end it: it cleans up */
+    prctl(PR_SET_NAME, "turncoat-lab"); /* it ends with turncoat */
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
         signal(ends[i], SIG_IGN);
     if (control_fd != CONTROL_FD && dup2(control_fd, CONTROL_FD) < 0)
@@ -339,7 +266,5 @@ _Noreturn void tc_lab_help(int control_fd, const struct tc_lab_member *members, 
     while (status == 0 &&
            tc_pass_receive(CONTROL_FD, &request, sizeof request, &none, &no_count, 0) == (int)sizeof request)
         answer(&helper, &request);
-    if (helper.places)
-        give_back(&helper);
     _exit(0);
 }

@@ -7,7 +7,6 @@
 
 enum tc_lab_request_kind {
     TC_LAB_SOCKETS,   /* `count` sockets of `family` and `type`; of AF_NETLINK, those of sock_diag */
-    TC_LAB_DIVERT,    /* nothing: members that run already are led to their gates from now on, for these `pairs` */
     TC_LAB_TWIN,      /* nothing: the namespaces of this member, which is a twin, are made */
     TC_LAB_MOVE,      /* nothing: the member has this `address` from now on */
     TC_LAB_NAMESPACES /* the member's network namespace, then the user namespace, if there is one */
@@ -18,7 +17,6 @@ struct tc_lab_request {
     uint16_t member, count;
     bool in_gate;
     int family, type;
-    enum tc_lab_half pairs;
     struct tc_endpoint address;
 };
 

@@ -1,21 +1,17 @@
 #define _GNU_SOURCE
 #include "lab.h"
 
-#include "guard.h"
 #include "internal.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define SOCKETS_AHEAD 16   /* sockets that are kept ready for the next connections to a member */
 #define PACKETS_MAX   1024 /* that are read in one call */
-#define RESTORE_MS    5000
 
 /* Sockets of one family. */
 struct pool {
@@ -35,8 +31,7 @@ struct member {
 struct tc_lab {
     pid_t helper;
     int fd;
-    struct tc_guard guard; /* if there are members that run already */
-    size_t count;          /* of members, and of the places for their twins, which are the second half */
+    size_t count; /* of members, and of the places for their twins, which are the second half */
     struct member members[];
 };
 
@@ -135,16 +130,6 @@ int tc_lab_connect(struct tc_lab *lab, size_t member, size_t from, const struct 
                                has_source ? source : NULL, err);
 }
 
-/* For the guard: once the helper gets no more requests, it gives all members back and ends. */
-static void await_helper(void *self)
-{
-    const struct tc_lab *lab = self;
-    struct pollfd end = {.fd = pidfd_open(lab->helper, 0), .events = POLLIN};
-    close(lab->fd);
-    if (end.fd >= 0) /* else it was killed, too */
-        poll(&end, 1, RESTORE_MS);
-}
-
 /* Sends a request that has no descriptors for a reply, and returns its result. */
 static int order(const struct tc_lab *lab, const struct tc_lab_request *request, struct tc_error *err)
 {
@@ -156,12 +141,6 @@ static int order(const struct tc_lab *lab, const struct tc_lab_request *request,
     if (reply.error.code && err)
         *err = reply.error;
     return reply.error.code;
-}
-
-int tc_lab_divert_pairs(struct tc_lab *lab, enum tc_lab_half pairs, struct tc_error *err)
-{
-    const int status = lab->guard.pid ? 0 : tc_guard_open(await_helper, lab, &lab->guard, err);
-    return status < 0 ? status : order(lab, &(struct tc_lab_request){.kind = TC_LAB_DIVERT, .pairs = pairs}, err);
 }
 
 int tc_lab_add_twin(struct tc_lab *lab, size_t member, struct tc_error *err)
@@ -264,8 +243,7 @@ int tc_lab_open(const struct tc_lab_member *members, size_t count, struct tc_lab
         return status;
     }
     for (size_t i = 0; i < count; i++)
-        if (!members[i].pid)
-            watch_member(lab, i);
+        watch_member(lab, i);
     *out = lab;
     return 0;
 }
@@ -291,6 +269,5 @@ void tc_lab_close(struct tc_lab *lab)
         close(lab->fd); /* the helper then exits */
     while (lab->helper > 0 && waitpid(lab->helper, NULL, 0) < 0 && errno == EINTR)
         ;
-    tc_guard_close(&lab->guard);
     free(lab);
 }

@@ -99,18 +99,6 @@ int tc_netlink_await_running(struct tc_netlink *netlink, const char *interface, 
     return tc_error_set(err, TC_EIO, "the interface %s has no carrier after 5 s", interface);
 }
 
-int tc_netlink_remove(struct tc_netlink *netlink, const char *interface, struct tc_error *err)
-{
-    struct rtnl_link *link = rtnl_link_alloc();
-    int status = -NLE_NOMEM;
-    if (link) {
-        rtnl_link_set_name(link, interface);
-        status = rtnl_link_delete(netlink->socket, link);
-    }
-    rtnl_link_put(link);
-    return status < 0 ? fail(status, "remove the interface", interface, err) : 0;
-}
-
 int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *name_there, int there, uint8_t number,
                      struct tc_error *err)
 {
@@ -130,9 +118,6 @@ int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *n
         rtnl_link_put(peer);
         rtnl_link_veth_release(link);
     }
-    if (status == -NLE_EXIST)
-        return tc_error_set(err, TC_EIO, "there is an interface '%s' already: does another turncoat intercept it?",
-                            name_there);
     return status < 0 ? fail(status, "make the interface", name_there, err) : 0;
 }
 
@@ -239,20 +224,4 @@ int tc_netlink_add_route(struct tc_netlink *netlink, const char *interface, cons
         rtnl_route_nh_free(hop);
     rtnl_route_put(route);
     return status < 0 ? fail(status, "add a route to", interface, err) : 0;
-}
-
-int tc_netlink_remove_route(struct tc_netlink *netlink, const struct tc_endpoint *to, struct tc_error *err)
-{
-    struct rtnl_route *route = rtnl_route_alloc();
-    struct nl_addr *target = build_address(to);
-    int status = -NLE_NOMEM;
-    if (route && target) {
-        rtnl_route_set_scope(route, RT_SCOPE_LINK);
-        status = rtnl_route_set_dst(route, target);
-        if (status == 0)
-            status = rtnl_route_delete(netlink->socket, route, 0);
-    }
-    nl_addr_put(target);
-    rtnl_route_put(route);
-    return status < 0 ? fail(status, "remove a route of", "the kernel's table", err) : 0;
 }

@@ -22,9 +22,6 @@ void tc_netlink_omit_link_local(struct tc_netlink *netlink, const char *interfac
 /* Returns once programs see the interface as running, which is a moment after both ends of its cable are up. */
 int tc_netlink_await_running(struct tc_netlink *netlink, const char *interface, struct tc_error *err);
 
-/* Removes an interface, and with it the routes that lead into it. */
-int tc_netlink_remove(struct tc_netlink *netlink, const char *interface, struct tc_error *err);
-
 /* Creates a pair of virtual interfaces: one here, and one in the network namespace `there` (a descriptor). The
  * hardware address of the latter, from which programs derive ids, follows from `number`. */
 int tc_netlink_cable(struct tc_netlink *netlink, const char *here, const char *name_there, int there, uint8_t number,
@@ -43,8 +40,5 @@ int tc_netlink_replace_address(struct tc_netlink *netlink, const char *interface
  * address `from`. */
 int tc_netlink_add_route(struct tc_netlink *netlink, const char *interface, const struct tc_endpoint *to,
                          const struct tc_endpoint *from, struct tc_error *err);
-
-/* Removes it again. */
-int tc_netlink_remove_route(struct tc_netlink *netlink, const struct tc_endpoint *to, struct tc_error *err);
 
 #endif

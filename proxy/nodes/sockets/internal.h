@@ -4,13 +4,11 @@
 
 #include "sockets.h"
 
-#include <netlink/netlink.h>
-
 struct tc_netspace {
-    struct nl_sock *netlink; /* of the kind NETLINK_SOCK_DIAG */
+    int fd; /* a socket of the kind NETLINK_SOCK_DIAG */
 };
 
-/* table.c: true if the entry was added to one of the two lists, or is in neither of the two states. */
+/* sockets.c: true if the entry was added to one of the two lists, or is in neither of the two states. */
 bool tc_sockets_add(struct tc_sockets *sockets, int state, const struct tc_socket *socket);
 
 #endif

@@ -5,8 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/sock_diag.h>
-#include <netlink/socket.h>
+#include <linux/netlink.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -132,28 +131,24 @@ int tc_netspace_open(pid_t pid, struct tc_netspace **out, struct tc_error *err)
     const int fd = pid ? open_other(pid, err) : open_netlink();
     if (fd < 0)
         return pid ? fd : tc_error_set(err, TC_EIO, "cannot ask the kernel for its sockets: %s", strerror(errno));
-    struct tc_netspace *space = calloc(1, sizeof *space);
-    if (space)
-        space->netlink = nl_socket_alloc();
-    if (!space || !space->netlink) {
+    *out = malloc(sizeof **out);
+    if (!*out) {
         close(fd);
-        free(space);
         return tc_error_set(err, TC_EMEMORY, "no memory for the table of sockets");
     }
-    const int result = nl_socket_set_fd(space->netlink, NETLINK_SOCK_DIAG, fd);
-    if (result < 0) {
-        close(fd);
-        tc_netspace_free(space);
-        return tc_error_set(err, TC_EIO, "cannot ask the kernel for its sockets: %s", nl_geterror(result));
-    }
-    *out = space;
+    (*out)->fd = fd;
     return 0;
+}
+
+int tc_netspace_fd(const struct tc_netspace *space)
+{
+    return space->fd;
 }
 
 void tc_netspace_free(struct tc_netspace *space)
 {
     if (!space)
         return;
-    nl_socket_free(space->netlink);
+    close(space->fd);
     free(space);
 }

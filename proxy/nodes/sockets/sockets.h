@@ -44,6 +44,9 @@ struct tc_netspace;
 int tc_netspace_open(pid_t pid, struct tc_netspace **out, struct tc_error *err);
 void tc_netspace_free(struct tc_netspace *space); /* safe on NULL */
 
+/* Its socket for tc_listeners_read. Borrowed. */
+int tc_netspace_fd(const struct tc_netspace *space);
+
 /* Replaces the content of `sockets` by the present table. TC_EIO, TC_EMEMORY, TC_ELIMIT: more than TC_SOCKETS_MAX. */
 int tc_sockets_read(struct tc_netspace *space, struct tc_sockets *sockets, struct tc_error *err);
 void tc_sockets_free(struct tc_sockets *sockets);

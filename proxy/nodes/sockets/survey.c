@@ -41,7 +41,7 @@ static int add_space(struct tc_survey *survey, uint64_t id, pid_t pid, struct tc
 static int open_spaces(struct tc_survey *survey, struct tc_error *err)
 {
     int result = survey->space_count ? 0 : add_space(survey, get_own_netspace(), 0, err);
-    for (size_t i = 0; result == 0 && i < survey->processes.count; i++) {
+    for (size_t i = 0; result == 0 && !survey->is_confined && i < survey->processes.count; i++) {
         const struct tc_process *process = &survey->processes.list[i];
         if (find_space(survey, process->netspace) == survey->space_count)
             result = add_space(survey, process->netspace, process->pid, err);

@@ -19,7 +19,8 @@ struct tc_survey {
     struct tc_processes processes;
     struct tc_survey_space *spaces; /* the first is the caller's own */
     size_t space_count;
-    size_t closed; /* namespaces that may not be entered */
+    size_t closed;    /* namespaces that may not be entered */
+    bool is_confined; /* set by the caller: only its own namespace is read */
 };
 
 /* Reads everything anew: of all processes, or only of those in `only` if it is not NULL. Namespaces stay open, so that

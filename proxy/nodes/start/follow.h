@@ -20,6 +20,7 @@ struct tc_follow_config {
     const char *(*address)(void *self, uint16_t); /* host:port or URL of a replica's RPC; NULL or "": it has none */
     /* A non-blocking TCP socket for the connection to a replica's RPC, or -1; NULL: an ordinary one. */
     int (*socket)(void *self, uint16_t node, const struct tc_endpoint *address);
+    bool may_connect; /* such a socket may be connected already */
     /* Of gRPC calls: the certificate chain and key, as PEM, with which to dial the replica over TLS. Its own
      * certificate is not verified. False, or NULL: no TLS. */
     bool (*identity)(void *self, uint16_t node, struct tc_slice *pem);

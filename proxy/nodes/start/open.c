@@ -3,6 +3,7 @@
 
 #include "driver.h"
 #include "lua/host/config/directory_overrides.h"
+#include "proxy/nodes/running/running.h"
 #include "proxy/protocol/registry/registry.h"
 
 #include <limits.h>
@@ -18,6 +19,38 @@ static const struct tc_driver *find_driver(const struct tc_cluster_spec *spec)
     return protocol ? tc_driver_of(protocol) : NULL;
 }
 
+bool tc_cluster_has_locations(const struct tc_cluster_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->cluster.n; i++)
+        if (spec->nodes[i].at[0] && (tc_location_way(spec->nodes[i].at) != TC_WAY_COMPOSE || !spec->commands))
+            return true;
+    return false;
+}
+
+/* Takes the cluster's id and a missing home from the replica's process, and refuses the replica of another cluster. */
+static int recognise_replica(struct tc_cluster_spec *spec, const struct tc_homes_class *homes, uint16_t id,
+                             struct tc_error *err)
+{
+    static char arguments[TC_COMMAND_MAX];
+    struct tc_cluster_node *node = &spec->nodes[id];
+    struct tc_program program = {0};
+    struct tc_inspected process;
+    if (!tc_running_inspect(id, &process) ||
+        !homes->recognise(&process, arguments,
+                          tc_inspected_text(&process, TC_PROCESS_ARGUMENTS, arguments, sizeof arguments), &program))
+        return 0;
+    if (spec->id_given && strcmp(spec->cluster.id, program.id) != 0)
+        return tc_error_set(
+            err, TC_EUSAGE,
+            "%s: expected the chain \"%s\", found \"%s\" at replica %u (%s). turncoat has touched nothing", spec->path,
+            spec->cluster.id, program.id, id, node->at[0] ? node->at : node->address);
+    spec->id_given = true;
+    (void)snprintf(spec->cluster.id, sizeof spec->cluster.id, "%s", program.id);
+    if (node->at[0] && !node->home[0])
+        memcpy(node->home, program.home, sizeof node->home);
+    return 0;
+}
+
 int tc_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err)
 {
     if (spec->start)
@@ -26,13 +59,15 @@ int tc_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err)
     const struct tc_homes_class *homes = driver ? driver->homes : NULL;
     for (uint32_t i = 0; i < spec->cluster.n; i++) {
         const struct tc_cluster_node *node = &spec->nodes[i];
-        if (!node->address[0] && (!homes || !node->home[0]))
+        if (!node->address[0] && (!homes || !node->home[0] || tc_cluster_has_locations(spec)))
             return tc_error_set(err, TC_EUSAGE,
                                 "%s:%u: replica %u: expected its address (as in address = \"127.0.0.1:7000\"), found "
                                 "nothing",
                                 spec->path, node->address_line, i);
+        if (homes && recognise_replica(spec, homes, (uint16_t)i, err) < 0)
+            return TC_EUSAGE;
     }
-    return homes ? homes->complete(spec, err) : 0;
+    return homes && (tc_running_is_open() || !tc_cluster_has_locations(spec)) ? homes->complete(spec, err) : 0;
 }
 
 /* The first driver that finds a home reads the directory. If none does, the error is that of the last. */

@@ -18,4 +18,7 @@ int tc_cluster_replace(const char *lua_dir, const char *path, bool intercepts, s
  * and reason: a node has neither an address nor such a home; errors of tc_homes_class.complete. */
 int tc_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err);
 
+/* True if the cluster file says with `at` where its replicas run. Their homes are then only read through relays. */
+bool tc_cluster_has_locations(const struct tc_cluster_spec *spec);
+
 #endif

@@ -215,6 +215,14 @@ static curl_socket_t open_socket(void *self, curlsocktype purpose, struct curl_s
     return fd < 0 ? CURL_SOCKET_BAD : fd;
 }
 
+static int check_connected(void *self, curl_socket_t fd, curlsocktype purpose)
+{
+    const struct tc_target *target = self;
+    struct tc_endpoint peer;
+    return target->config->may_connect && tc_socket_peer(fd, &peer) == 0 ? CURL_SOCKOPT_ALREADY_CONNECTED
+                                                                         : CURL_SOCKOPT_OK;
+}
+
 int tc_target_open(struct tc_target *target, const struct tc_follow_config *config, uint16_t number,
                    const char *address, struct tc_error *err)
 {
@@ -239,6 +247,8 @@ CURL *tc_target_make_handle(struct tc_target *target, curl_write_callback append
     if (config->socket) {
         set &= curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK;
         set &= curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, target) == CURLE_OK;
+        set &= curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, check_connected) == CURLE_OK;
+        set &= curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, target) == CURLE_OK;
         set &= curl_easy_setopt(easy, CURLOPT_SHARE, target->connections) == CURLE_OK;
     }
     if (config->ca && *config->ca)

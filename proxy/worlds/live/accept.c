@@ -57,7 +57,7 @@ static void start_pair(struct tc_live_conn *near)
         tc_live_close(live, near->number, true);
         return;
     }
-    if (!is_link)
+    if (!is_link && near->port->is_added)
         note_service(near);
     live->stats.accepted += is_link;
     if (is_link && live->config.tls && !tc_live_tls_accept(live->pairs[near->number >> 1])) {
@@ -77,15 +77,14 @@ static void start_pair(struct tc_live_conn *near)
     tc_live_close_if_done(near);
 }
 
-static void take_connection(struct tc_live_port *port, uint32_t pair, int fd)
+void tc_live_begin_pair(struct tc_live_port *port, uint32_t pair, int fd, enum tc_carriage carriage)
 {
     struct tc_live *live = port->live;
     struct tc_live_conn *near = &live->pairs[pair]->side[0], *far = near + 1;
-    const bool is_asked = port->listener->from == TC_NODE_NONE && live->config.dialler;
     near->fd = fd;
-    tc_live_use_port(near, port, is_asked ? live->config.dialler(live->config.node_self, fd) : port->listener->from);
+    tc_live_use_port(near, port, port->listener->from);
     far->node = port->listener->to;
-    near->carriage = far->carriage = port->route.carriage;
+    near->carriage = far->carriage = carriage;
     if (must_wait(near)) {
         near->state = TC_LIVE_HELD;
         live->held++;
@@ -99,7 +98,7 @@ static bool serves_link(const struct tc_live_port *port, uint16_t from, uint16_t
     return port->route.carriage == TC_CARRY_LINK && port->listener->from == from && port->listener->to == to;
 }
 
-static struct tc_live_port *find_port(struct tc_live *live, uint16_t from, uint16_t to)
+struct tc_live_port *tc_live_find_port(struct tc_live *live, uint16_t from, uint16_t to)
 {
     for (size_t i = 0; i < live->config.listener_count; i++)
         if (serves_link(&live->ports[i], from, to))
@@ -112,8 +111,8 @@ static struct tc_live_port *find_port(struct tc_live *live, uint16_t from, uint1
 
 void tc_live_open_own(struct tc_live *live, uint16_t from, uint16_t to)
 {
-    struct tc_live_port *port = find_port(live, from, to);
-    port = port ? port : find_port(live, TC_NODE_NONE, to);
+    struct tc_live_port *port = tc_live_find_port(live, from, to);
+    port = port ? port : tc_live_find_port(live, TC_NODE_NONE, to);
     const int64_t pair = port && !live->draining ? tc_live_pair_new(live) : -1;
     if (pair < 0)
         return;
@@ -130,7 +129,7 @@ static bool accept_connection(struct tc_live_port *port)
     const int64_t pair = tc_live_pair_new(live);
     const int fd = pair < 0 ? TC_ELIMIT : tc_listen_accept(port->fd, NULL);
     if (fd >= 0) {
-        take_connection(port, (uint32_t)pair, fd);
+        tc_live_begin_pair(port, (uint32_t)pair, fd, port->route.carriage);
         return true;
     }
     if (pair >= 0)
@@ -167,7 +166,8 @@ void tc_live_port_watch(struct tc_live_port *port)
     struct tc_live *live = port->live;
     const bool has_datagrams = tc_carries_datagrams(port->route.carriage);
     const bool can_wait = !port->is_added || (has_datagrams && tc_live_start_awaits_attack(live));
-    if (tc_loop_watching(&port->watch) || port->state == TC_PORT_CLOSED || (live->accept_paused && can_wait))
+    if (port->fd < 0 || tc_loop_watching(&port->watch) || port->state == TC_PORT_CLOSED ||
+        (live->accept_paused && can_wait))
         return;
     if (tc_loop_add(live->loop, &port->watch, port->fd, EPOLLIN,
                     has_datagrams ? tc_live_flows_read : accept_connections, port))
@@ -223,6 +223,8 @@ int tc_live_listen(struct tc_live *live, struct tc_error *err)
         struct tc_endpoint endpoint;
         port->live = live;
         port->listener = &live->config.listeners[i];
+        if (port->listener->fd < 0)
+            continue;
         if (tc_endpoint_parse(port->listener->address, &endpoint, err))
             return err ? err->code : TC_EUSAGE;
         port->fd = port->listener->fd ? port->listener->fd : tc_listen_open(&endpoint, err);

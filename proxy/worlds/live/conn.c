@@ -76,7 +76,7 @@ void tc_live_report_queue(struct tc_live_conn *conn)
 void tc_live_update_interest(struct tc_live_conn *conn)
 {
     struct tc_loop *loop = conn->live->loop;
-    if ((conn->state != TC_LIVE_DIALLING && conn->state != TC_LIVE_OPEN) || tc_carries_datagrams(conn->carriage))
+    if ((conn->state != TC_LIVE_DIALLING && conn->state != TC_LIVE_OPEN) || conn->fd < 0)
         return;
     uint32_t events = 0;
     if (conn->state == TC_LIVE_DIALLING || tc_live_queued(conn) > 0)

@@ -9,7 +9,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define BATCH_MAX 64 /* datagrams that are read from one port in one turn */
+#define BATCH_MAX   64   /* datagrams that are read from one port in one turn */
+#define RELAYED_MAX 4096 /* ports without a socket */
 
 static void attach_side(struct tc_live_conn *conn, const struct tc_endpoint *peer)
 {
@@ -44,13 +45,29 @@ static void report_loss(struct tc_live *live, uint16_t node)
     tc_live_note_not_carried(live, node, "datagrams were lost: there is no room for more UDP sockets or flows");
 }
 
+/* Finds or adds a port whose datagrams a relay carries. NULL: there is no room. */
+static struct tc_live_port *get_relayed_port(struct tc_live *live, const struct tc_live_route *route)
+{
+    for (struct tc_live_port *port = live->added; port; port = port->next)
+        if (port->route.from == route->from && port->route.to == route->to &&
+            tc_endpoint_equal(&port->route.address, &route->address))
+            return port;
+    if (live->relayed_ports == RELAYED_MAX)
+        return NULL;
+    live->relayed_ports++;
+    return tc_live_port_open(live, route, -1);
+}
+
 /* The near side of a new flow; NULL: it is cut, or there is no room. */
 static struct tc_live_conn *open_flow(struct tc_live_port *port, const struct tc_endpoint *source)
 {
     struct tc_live *live = port->live;
     const struct tc_live_network *network = &live->config.network;
     tc_live_survey(live, port->route.from, true);
-    struct tc_live_port *back = network->reverse(network->self, &port->route, source);
+    const struct tc_live_route reverse = {
+        .from = port->route.to, .to = port->route.from, .carriage = port->route.carriage, .address = *source};
+    struct tc_live_port *back =
+        port->fd < 0 ? get_relayed_port(live, &reverse) : network->reverse(network->self, &port->route, source);
     const int64_t number = back ? tc_live_pair_new(live) : -1;
     if (number < 0) {
         report_loss(live, port->route.from);
@@ -75,6 +92,27 @@ static struct tc_live_conn *open_flow(struct tc_live_port *port, const struct tc
     return near;
 }
 
+static void receive_datagram(struct tc_live_port *port, const struct tc_endpoint *source, struct tc_slice bytes)
+{
+    struct tc_live_conn *conn = find_flow(port, source);
+    if (!conn && port->state == TC_PORT_OPEN && !tc_live_twin_refuses(port))
+        conn = open_flow(port, source);
+    if (!conn || conn->read_stopped) /* the lane's budget is spent, which the engine has reported */
+        return;
+    tc_live_capture_datagram(conn, bytes, true);
+    tc_live_receive(conn, bytes);
+}
+
+void tc_live_take_datagram(struct tc_live *live, const struct tc_live_route *route, const struct tc_endpoint *source,
+                           struct tc_slice bytes)
+{
+    struct tc_live_port *port = live->draining ? NULL : get_relayed_port(live, route);
+    if (port)
+        receive_datagram(port, source, bytes);
+    else if (!live->draining)
+        report_loss(live, route->from);
+}
+
 void tc_live_flows_read(void *self, uint32_t events)
 {
     static uint8_t bytes[1 << 16];
@@ -89,13 +127,7 @@ void tc_live_flows_read(void *self, uint32_t events)
             recvfrom(port->fd, bytes, sizeof bytes, MSG_DONTWAIT, (struct sockaddr *)&source.address, &source.length);
         if (got < 0)
             return;
-        struct tc_live_conn *conn = find_flow(port, &source);
-        if (!conn && port->state == TC_PORT_OPEN && !tc_live_twin_refuses(port))
-            conn = open_flow(port, &source);
-        if (!conn || conn->read_stopped) /* the lane's budget is spent, which the engine has reported */
-            continue;
-        tc_live_capture_datagram(conn, (struct tc_slice){bytes, (size_t)got}, true);
-        tc_live_receive(conn, (struct tc_slice){bytes, (size_t)got});
+        receive_datagram(port, &source, (struct tc_slice){bytes, (size_t)got});
     }
 }
 
@@ -103,8 +135,12 @@ void tc_live_flows_read(void *self, uint32_t events)
 void tc_live_flow_send(const struct tc_live_conn *conn, struct tc_slice bytes)
 {
     tc_live_capture_datagram(conn, bytes, false);
-    (void)sendto(conn->port->fd, bytes.data ? (const void *)bytes.data : "", bytes.len, 0,
-                 (const struct sockaddr *)&conn->peer.address, conn->peer.length);
+    const struct tc_live_running *running = &conn->live->config.running;
+    if (conn->port->fd < 0)
+        running->send_datagram(running->self, conn->node, &conn->port->route.address, &conn->peer, bytes);
+    else
+        (void)sendto(conn->port->fd, bytes.data ? (const void *)bytes.data : "", bytes.len, 0,
+                     (const struct sockaddr *)&conn->peer.address, conn->peer.length);
 }
 
 void tc_live_flows_end(struct tc_live_port *port)

@@ -20,6 +20,7 @@
  *  - pace.c: the rate of decisions, and how it extends phases
  *  - dedup.c: deduplication of executions that both a node's output and a query report
  *  - node.c: processes: events of the supervisor, actions of the engine
+ *  - running.c: replicas that turncoat did not start, and the connections of their relays
  *  - twin.c: the second processes of replicas
  *  - machine.c: faults of the nodes' machines, and their effects
  *  - verify.c, watch.c: helper threads */
@@ -97,6 +98,7 @@ struct tc_live_conn {
     bool ours;                  /* it could not connect for lack of a local resource */
     int undialled;              /* errno of the failed connection attempt */
     uint64_t dial_began_ns;
+    uint64_t ticket;                         /* of struct tc_live_running; 0: none */
     const struct tc_live_listener *listener; /* near side: where it was accepted */
     struct tc_live_port *port;               /* near side, and both sides of datagrams */
     enum tc_carriage carriage;
@@ -243,6 +245,8 @@ struct tc_live {
     uint64_t phase_end_ns;
     struct tc_nodeset reached; /* nodes that accepted a connection */
     struct tc_live_pace pace;
+    uint64_t voted_top;  /* the highest sequence number of a vote before the attack */
+    uint64_t direct_top; /* the highest one that may have been decided before the hand-over */
     struct {
         uint64_t first, last; /* range of sequence numbers that the replica voted for before the attack began */
     } votes[TC_REPLICAS_MAX];
@@ -256,11 +260,14 @@ struct tc_live {
 
     struct tc_nodeset failed_beside;         /* replicas for which `panics` names another command of their `start` */
     char panics[TC_REPLICAS_MAX][256];       /* of the present processes, in their own words; "": none */
+    struct tc_nodeset exited;                /* running replicas whose exit was reported, and no new process yet */
+    uint32_t incarnations[TC_REPLICAS_MAX];  /* of running replicas; the first process has 0 */
+    uint32_t relayed_ports;                  /* those without a socket in `added` */
     uint64_t damage_count;                   /* of TC_DAMAGE so far */
     struct tc_trace traces[TC_REPLICAS_MAX]; /* of the present processes */
     struct tc_last_words last_words[TC_REPLICAS_MAX];
     struct tc_live_source *sources;
-    struct tc_loop_watch supervisor_watch, adopted_watch, inotify_watch, point_watch;
+    struct tc_loop_watch supervisor_watch, inotify_watch, point_watch;
     int point_fd; /* if has_point_fd: as of tc_machines.set_point_fd */
     bool has_point_fd;
     int inotify_fd;
@@ -319,6 +326,10 @@ void tc_live_resume_accepting(struct tc_live *live);
 void tc_live_take_up_held(struct tc_live *live);    /* those connections that need not wait any more */
 void tc_live_port_watch(struct tc_live_port *port); /* unless it is closed, or accepting is paused */
 void tc_live_accept_all(struct tc_live_port *port); /* the connections that wait in the kernel */
+/* The port for connections of this link; NULL: none. */
+struct tc_live_port *tc_live_find_port(struct tc_live *live, uint16_t from, uint16_t to);
+/* Makes the accepted socket the near side of the free pair. */
+void tc_live_begin_pair(struct tc_live_port *port, uint32_t pair, int fd, enum tc_carriage carriage);
 /* For TC_ACT_OPEN. Without a port of that link or a free pair, the engine hears nothing and gives up. */
 void tc_live_open_own(struct tc_live *live, uint16_t from, uint16_t to);
 
@@ -508,7 +519,8 @@ void tc_live_dedup_free(struct tc_live *live); /* also closes the feed */
 
 /* ---- node.c ---- */
 
-/* Watches the supervisor, if turncoat started the cluster, or the processes that it found. TC_EIO. */
+void tc_live_forget_process(struct tc_live *live, uint16_t node); /* a new one starts */
+/* Watches the supervisor, if turncoat started the cluster. TC_EIO. */
 int tc_live_nodes_open(struct tc_live *live, struct tc_error *err);
 /* TC_ACT_NODE: forwards the action to the supervisor, or to the process that was found; if there is none, or it cannot
  * be done, it only adds a note. */

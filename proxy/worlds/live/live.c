@@ -279,7 +279,6 @@ void tc_live_free(struct tc_live *live)
         tc_live_twins_free(live);
         tc_live_machines_free(live);
         tc_loop_remove(live->loop, &live->supervisor_watch);
-        tc_loop_remove(live->loop, &live->adopted_watch);
     }
     tc_loop_free(live->loop);
     tc_live_transit_free(live);

@@ -6,7 +6,6 @@
 #define TC_LIVE_H
 
 #include "injectors/conditions.h"
-#include "injectors/process/adopted.h"
 #include "injectors/process/process.h"
 #include "proxy/base/machine.h"
 #include "proxy/base/net/listen.h"
@@ -17,7 +16,9 @@
 
 struct tc_live_listener {
     char address[128]; /* host:port; port 0: any free port, written back by tc_live_open */
-    int fd; /* a socket that listens already, taken over; `address` is then only its name in the record. 0: none */
+    /* A socket that listens already, taken over; `address` is then only its name in the record. 0: none. -1: its
+     * connections come by tc_live_take_connection. */
+    int fd;
     uint16_t from; /* connecting node; TC_NODE_NONE: identified by the hello */
     uint16_t to;
 };
@@ -89,6 +90,28 @@ struct tc_live_network {
     const char *(*twin_log)(void *self, uint16_t node);            /* file or pattern of a twin's own log; "": none */
 };
 
+/* Replicas that turncoat did not start. What happens to them comes by the functions of running.h, which may only be
+ * called from callbacks of the loop. */
+struct tc_live_running {
+    void *self;
+    int (*open)(void *self, struct tc_loop *loop, struct tc_error *err); /* NULL: turncoat has started the replicas */
+    int (*act)(void *self, uint16_t node, enum tc_verb verb, struct tc_error *err); /* within a step */
+    pid_t (*get_pid)(uint16_t node); /* 0: it has no process on this machine */
+    bool (*is_busy)(void);           /* an exit is being looked into; the end of the run waits for that */
+    bool has_output;                 /* tc_live_add_output will be called */
+    /* The rest is for interception, and NULL without it. A ticket is not 0, and names a connection of a relay. */
+    /* Begins the far side `conn` of the connection with the ticket `near`, which is 0 for one of turncoat's own.
+     * Returns its ticket, or 0 with errno. tc_live_finish_dial follows, unless the ticket is released first. */
+    uint64_t (*dial)(void *self, uint64_t near, uint16_t from, uint16_t to, uint32_t conn);
+    void (*release)(void *self, uint64_t ticket); /* its connection was closed */
+    void (*send_datagram)(void *self, uint16_t to, const struct tc_endpoint *source,
+                          const struct tc_endpoint *destination, struct tc_slice bytes);
+    /* True once the replicas reach each other only through turncoat. The phases wait for a decision after that. */
+    bool (*is_handed_over)(void *self);
+    bool shows_decisions; /* else they wait for a message */
+    bool may_idle;        /* without a decision they begin all the same */
+};
+
 struct tc_live_config {
     struct tc_engine *engine;
     struct tc_sink sink;
@@ -98,17 +121,14 @@ struct tc_live_config {
     /* Starts a connection from one node to another, as tc_connect_start; `from` may be TC_NODE_NONE. NULL: by
      * node_address. */
     int (*connect)(void *self, uint16_t from, uint16_t to, struct tc_error *err);
-    /* The node that opened this connection to a listener without `from`; TC_NODE_NONE: unknown. NULL: only the hello
-     * tells. */
-    uint16_t (*dialler)(void *self, int fd);
     /* Prepares the files of a replica that is about to join. TC_ENOT_FOUND with the reason: it cannot fetch a snapshot,
      * and joins without one. Other errors end the run. NULL: nothing is needed. */
     int (*prepare_join)(void *self, uint16_t node, enum tc_how how, struct tc_error *err);
     /* TC_MOVE, within a step: gives the replica a new address. An error ends the run. */
     int (*move)(void *self, uint16_t node, struct tc_error *err);
-    void *node_self;                     /* of all five */
+    void *node_self;                     /* of all four */
     struct tc_supervisor *supervisor;    /* NULL: turncoat did not start the nodes */
-    struct tc_adopted *adopted;          /* then: their processes, as far as they are known; NULL: none is */
+    struct tc_live_running running;      /* then: their relays */
     const struct tc_machines *machines;  /* of the nodes; NULL: they cannot be changed */
     bool is_clock_exact;                 /* timers are never late, so no deadline is polled for */
     bool is_brief;                       /* a phase needs one decision, and ports are surveyed seldom */
@@ -132,7 +152,6 @@ struct tc_live_config {
     void *line_self;
     struct tc_live_feed feed;
     struct tc_live_starting starting;
-    const char *unconnected; /* advice for the user if no node connects to turncoat; NULL: to configure the nodes */
     struct tc_live_network network;
     const char *log_dir;      /* directory for copies of the nodes' output, as node-<name>.log; NULL: no copies */
     const char *capture_path; /* trace.pcap; NULL: no capture */
@@ -202,6 +221,26 @@ bool tc_live_port_close(struct tc_live_port *port);
 /* Sets the node's listeners: to `twin_state` for diallers that are connected to its twin, else to `state`. */
 void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_state state,
                        enum tc_live_port_state twin_state);
+
+/* ---- running.c, for struct tc_live_running. None may be called within a step, and each takes over its `fd` ---- */
+
+int tc_live_watch_running(struct tc_live *live, struct tc_error *err); /* calls `open`, if there is that */
+bool tc_live_has_begun(const struct tc_live *live);                    /* its first phase */
+void tc_live_add_output(struct tc_live *live, uint16_t node, int fd);
+void tc_live_report_exit(struct tc_live *live, uint16_t node, int status, bool is_crash);
+void tc_live_report_process(struct tc_live *live, uint16_t node); /* the replica has a new one */
+/* A relay has accepted a connection. `from` may be TC_NODE_NONE. */
+void tc_live_take_connection(struct tc_live *live, uint16_t from, uint16_t to, enum tc_carriage carriage, int fd,
+                             uint64_t ticket);
+/* `fd` is the connected socket; -1: the dial has failed, with the errno `reason`. */
+void tc_live_finish_dial(struct tc_live *live, uint32_t number, int fd, int reason);
+/* Resets the accepted connection with this ticket if its dialler was not known. */
+void tc_live_reset_connection(struct tc_live *live, uint64_t ticket);
+/* True if a connection that `from` has opened to `to` stands. */
+bool tc_live_has_link(const struct tc_live *live, uint16_t from, uint16_t to);
+/* A relay has received a datagram for route->address. */
+void tc_live_take_datagram(struct tc_live *live, const struct tc_live_route *route, const struct tc_endpoint *source,
+                           struct tc_slice bytes);
 
 /* Reports a fact that the feed learnt of a node; time and incarnation are filled in. An execution that the node's
  * output has reported already is not repeated; a contradiction is noted. */

@@ -287,9 +287,9 @@ static struct tc_live_source *find_owner(struct tc_live_source *log, const char 
     if (count == 1)
         return log;
     for (size_t i = 0; i < count; i++)
-        pids[i] = config->supervisor ? tc_supervisor_pid(config->supervisor, logs[i]->node)
-                  : config->adopted  ? tc_adopted_pid(config->adopted, logs[i]->node)
-                                     : 0;
+        pids[i] = config->supervisor     ? tc_supervisor_pid(config->supervisor, logs[i]->node)
+                  : config->running.open ? config->running.get_pid(logs[i]->node)
+                                         : 0;
     const char *slash = memrchr(log->path, '/', strcspn(log->path, "*")); /* the path begins alike */
     const size_t fixed = slash ? (size_t)(slash - log->path) : 0;
     const int found = tc_process_find_writer(pids, count, strlen(path) > fixed ? path + fixed : path);

@@ -9,15 +9,20 @@
 
 #define EVENTS_MAX 64 /* events of the supervisor handled in one turn */
 
+void tc_live_forget_process(struct tc_live *live, uint16_t node)
+{
+    tc_live_panic_begin(live, node);
+    if (node < TC_REPLICAS_MAX) {
+        live->traces[node] = (struct tc_trace){0};
+        tc_last_words_restart(&live->last_words[node]);
+    }
+}
+
 static void handle_process_event(struct tc_live *live, const struct tc_process_event *what)
 {
     struct tc_event event = {.node = what->node, .incarnation = what->incarnation, .status = what->status};
     if (what->up) {
-        tc_live_panic_begin(live, what->node);
-        if (what->node < TC_REPLICAS_MAX) {
-            live->traces[what->node] = (struct tc_trace){0};
-            tc_last_words_restart(&live->last_words[what->node]);
-        }
+        tc_live_forget_process(live, what->node);
         if (what->stdout_fd >= 0)
             tc_live_source_add(live, what->node, what->incarnation, what->stdout_fd);
         if (what->stderr_fd >= 0)
@@ -62,30 +67,12 @@ static void read_supervisor(void *self, uint32_t events)
     }
 }
 
-/* Processes that turncoat did not start. Why one ended that turncoat did not end is unknown, so it is no crash. */
-static void read_adopted(void *self, uint32_t events)
-{
-    struct tc_live *live = self;
-    uint16_t node;
-    int status;
-    for (int i = 0; i < EVENTS_MAX && !live->status && tc_adopted_next(live->config.adopted, &node, &status); i++) {
-        if (status)
-            tc_live_step(live, &(struct tc_event){.kind = TC_EV_NODE_EXIT, .node = node, .status = status});
-        else
-            tc_live_note(live, TC_NOTE_NODE, node, "the process of replica %u ended, and turncoat did not end it",
-                         (unsigned)node);
-    }
-}
-
 int tc_live_nodes_open(struct tc_live *live, struct tc_error *err)
 {
     if (live->config.supervisor &&
         tc_loop_add(live->loop, &live->supervisor_watch, tc_supervisor_fd(live->config.supervisor), EPOLLIN,
                     read_supervisor, live))
         return tc_error_set(err, TC_EIO, "cannot watch the supervisor: %s", strerror(errno));
-    if (live->config.adopted &&
-        tc_loop_add(live->loop, &live->adopted_watch, tc_adopted_fd(live->config.adopted), EPOLLIN, read_adopted, live))
-        return tc_error_set(err, TC_EIO, "cannot watch the nodes' processes: %s", strerror(errno));
     return 0;
 }
 
@@ -124,8 +111,8 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
         result = live->config.feed.burst(live->config.feed.self, op, &err);
     else if (live->config.supervisor)
         result = tc_supervisor_act(live->config.supervisor, node, verb, &err);
-    else if (live->config.adopted)
-        result = tc_adopted_act(live->config.adopted, node, verb, &err);
+    else if (live->config.running.act)
+        result = live->config.running.act(live->config.running.self, node, verb, &err);
     else
         result = tc_error_set(&err, TC_ENOT_FOUND, "its process is not ours");
     if (result)

@@ -100,8 +100,11 @@ void tc_live_drop(struct tc_live_conn *conn)
     tc_loop_remove(live->loop, &conn->watch);
     if (tc_carries_datagrams(conn->carriage))
         tc_live_flow_detach(conn);
-    else
+    else if (conn->fd >= 0)
         close(conn->fd);
+    if (conn->ticket)
+        live->config.running.release(live->config.running.self, conn->ticket);
+    conn->ticket = 0;
     conn->fd = -1;
     conn->state = TC_LIVE_CLOSED;
     free(conn->queue.data);
@@ -154,7 +157,7 @@ static int get_listener(const struct tc_live_conn *near, struct tc_endpoint *out
 {
     char text[TC_LINK_HOST_MAX + 8], host[TC_LINK_HOST_MAX];
     const char *colon = strrchr(near->listener->address, ':');
-    if (!near->live->config.connect || !colon)
+    if ((!near->live->config.connect && !near->live->config.running.dial) || !colon)
         return tc_socket_local(near->fd, out);
     snprintf(text, sizeof text, "%s%s", tc_link_host(near->node, near->listener->to, host), colon);
     return tc_endpoint_parse(text, out, NULL);
@@ -200,7 +203,7 @@ void tc_live_capture_datagram(const struct tc_live_conn *conn, struct tc_slice b
 void tc_live_capture_dial(const struct tc_live_conn *near)
 {
     const bool is_link = near->carriage == TC_CARRY_LINK || near->carriage == TC_CARRY_LINK_DATAGRAMS;
-    if (!is_link && near->live->config.captures_dials)
+    if (!is_link && near->port->is_added && near->live->config.captures_dials)
         capture_connection(near, true, (struct tc_slice){0});
 }
 
@@ -211,6 +214,9 @@ void tc_live_capture_begin(const struct tc_live_conn *conn)
         return;
     if (is_near(conn) && get_listener(conn, &local))
         return;
+    const struct tc_live_config *config = &conn->live->config;
+    if (!is_near(conn) && conn->ticket) /* its socket may lead to a relay */
+        (void)tc_endpoint_parse(config->node_address(config->node_self, conn->node), &peer, NULL);
     const struct tc_endpoint *client = is_near(conn) ? &peer : &local, *server = is_near(conn) ? &local : &peer;
     tc_capture_connect(conn->live->capture, tc_live_time_ns(conn->live), conn->number,
                        is_near(conn) ? tc_endpoint_recorded(client) : get_far_client_ip(conn, client),
@@ -284,9 +290,13 @@ void tc_live_dial(struct tc_live *live, uint32_t number, uint16_t to)
     if (!conn || conn->state != TC_LIVE_NONE)
         return;
     conn->node = to;
-    conn->fd = tc_live_connect(live, conn - 1, to, NULL);
-    if (conn->fd < 0) {
-        tc_live_dial_failed(conn, conn->fd, errno);
+    const struct tc_live_running *running = &live->config.running;
+    if (running->dial)
+        conn->ticket = running->dial(running->self, (conn - 1)->ticket, (conn - 1)->node, to, number);
+    else
+        conn->fd = tc_live_connect(live, conn - 1, to, NULL);
+    if (conn->fd < 0 && !conn->ticket) {
+        tc_live_dial_failed(conn, running->dial && errno == EMFILE ? TC_ELIMIT : conn->fd, errno);
         return;
     }
     conn->state = TC_LIVE_DIALLING;

@@ -7,8 +7,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define PROBE_MS   500
-#define WAIT_ENTRY "(decision_timeout in the cluster file sets this wait)"
+#define PROBE_MS    500
+#define EXITS_NS    UINT64_C(20000000000)
+#define VOTES_AHEAD 2 /* sequence numbers by which votes may be ahead of decisions */
+#define WAIT_ENTRY  "(decision_timeout in the cluster file sets this wait)"
 /* Nanoseconds after the first decision for which the run waits for replicas that do not vote yet and links that are not
  * up. After a link broke, nodes reconnect after seconds, CometBFT after five to eight. */
 #define LATE_NS UINT64_C(9000000000)
@@ -20,7 +22,7 @@ static bool has_executions(const struct tc_live *live)
         return true;
     if (!tc_live_logs_decisions(live))
         return false;
-    if (live->config.supervisor)
+    if (live->config.supervisor || live->config.running.has_output)
         return true;
     for (size_t i = 0; i < TC_NODES_MAX; i++)
         if (live->config.log_paths[i])
@@ -57,9 +59,22 @@ static void record_vote(struct tc_live *live, const struct tc_observation *o)
     if (sequence <= *last)
         return;
     *last = sequence;
+    live->voted_top = sequence > live->voted_top ? sequence : live->voted_top;
     /* The protocol decides one after another, so the previous sequence is decided, even if the log does not show it. */
     if (live->config.plan.decides_always && live->pace.top + 1 < sequence)
         tc_live_pace_decided(live, sequence - 1);
+}
+
+/* True once intercepted replicas have decided something through turncoat. Votes show that too, if no log does. */
+static bool has_decided_through(struct tc_live *live)
+{
+    const struct tc_live_running *running = &live->config.running;
+    const uint64_t voted = live->voted_top > VOTES_AHEAD ? live->voted_top - VOTES_AHEAD : 0;
+    if (!running->is_handed_over(running->self) || (live->direct_top == 0 && live->voted_top > 0)) {
+        live->direct_top = live->pace.top > 0 ? live->pace.top : live->voted_top;
+        return !running->shows_decisions && running->is_handed_over(running->self);
+    }
+    return !running->shows_decisions || live->pace.top > live->direct_top || voted > live->direct_top;
 }
 
 void tc_live_phase_observe(struct tc_live *live, const struct tc_observation *observation)
@@ -75,7 +90,8 @@ void tc_live_phase_observe(struct tc_live *live, const struct tc_observation *ob
     /* If the wire shows decisions but no log does, the logs cannot be parsed; this is reported before the attack
      * begins. */
     const bool is_unlogged = !has_executions(live) || live->pace.count >= 3;
-    if (live->first_ns == TC_NEVER_NS && (execution || (message && is_unlogged)))
+    if (live->first_ns == TC_NEVER_NS &&
+        (live->config.running.is_handed_over ? has_decided_through(live) : execution || (message && is_unlogged)))
         live->first_ns = tc_live_time_ns(live);
     const struct tc_world_plan *plan = &live->config.plan;
     if (live->first_ns != TC_NEVER_NS && tc_nodeset_count(&live->voters) >= plan->wait_voters &&
@@ -111,6 +127,23 @@ static bool is_listening(struct tc_live *live, uint16_t node, struct tc_error *e
     return status == 0 || (status < 0 && is_local_shortage(live, node, err));
 }
 
+/* No fault may begin, and the caller restores the network. */
+static void fail_interception(struct tc_live *live, double wait_s)
+{
+    const struct tc_live_running *running = &live->config.running;
+    struct tc_error err = {0};
+    const char *why = "Does it decide without turncoat, and does a client send requests?";
+    if (!running->is_handed_over(running->self))
+        why = "No connection between two replicas came through turncoat. Is `address` the port for their peers?";
+    else if (live->pace.top > 0)
+        why = "It decided until its connections were closed. Do the replicas dial again, and are their keys right?";
+    tc_error_set(&err, TC_EUNREACHABLE,
+                 "the interception failed: the cluster decided nothing through turncoat within %g s " WAIT_ENTRY
+                 ". %s turncoat has begun no fault, and restores the network",
+                 wait_s, why);
+    tc_live_fail(live, TC_EUNREACHABLE, &err);
+}
+
 /* Handles the timeout for the first decision. The run ends if a node does not accept connections, or if no external
  * node has connected to turncoat. Otherwise the phases begin, so that the oracles can report that the cluster never
  * decides. */
@@ -118,7 +151,12 @@ static void handle_start_timeout(struct tc_live *live)
 {
     struct tc_error err = {0}, why = {0};
     const double wait_s = (double)get_start_timeout_ns(live) / 1e9;
-    for (size_t i = 0; i < live->config.listener_count; i++) {
+    const struct tc_live_running *running = &live->config.running;
+    if (running->dial && !(running->may_idle && running->is_handed_over(running->self))) {
+        fail_interception(live, wait_s);
+        return;
+    }
+    for (size_t i = 0; !running->dial && i < live->config.listener_count; i++) {
         const uint16_t node = live->config.listeners[i].to;
         if (tc_engine_is_late(live->config.engine, node) ||
             (live->config.starting.ready && tc_nodeset_has(&live->reached, node)) || is_listening(live, node, &why))
@@ -132,14 +170,10 @@ static void handle_start_timeout(struct tc_live *live)
         return;
     }
     if (!live->config.supervisor && !live->stats.accepted) {
-        tc_error_set(
-            &err, TC_EUNREACHABLE, "no node connected to turncoat within %g s: %s " WAIT_ENTRY, wait_s,
-            live->config.unconnected
-                ? live->config.unconnected
-                : "configure the nodes to connect to turncoat's addresses ('turncoat proxy --cluster FILE --dry-run' "
-                  "prints them) instead of each other's, or let --intercept lead them to it; if they are configured "
-                  "so, "
-                  "restart them: after minutes of failed attempts nodes reconnect ever more rarely");
+        tc_error_set(&err, TC_EUNREACHABLE, "no node connected to turncoat within %g s: %s " WAIT_ENTRY, wait_s,
+                     "configure the nodes to connect to turncoat's addresses ('turncoat proxy --cluster FILE "
+                     "--dry-run' prints them) instead of each other's, or let --intercept lead them to it; if they are "
+                     "configured so, restart them: after minutes of failed attempts nodes reconnect ever more rarely");
         tc_live_fail(live, TC_EUNREACHABLE, &err);
         return;
     }
@@ -286,6 +320,16 @@ static void drain_feed(struct tc_live *live)
         ;
 }
 
+/* A replica may have crashed in the last moment. */
+static void drain_exits(struct tc_live *live)
+{
+    const struct tc_live_running *running = &live->config.running;
+    const uint64_t until_ns = tc_live_time_ns(live) + EXITS_NS;
+    while (running->is_busy && running->is_busy() && !live->status && !live->interrupted &&
+           run_turn_until(live, until_ns))
+        ;
+}
+
 void tc_live_drain(struct tc_live *live)
 {
     tc_loop_refresh_ns(live->loop);
@@ -299,6 +343,7 @@ void tc_live_drain(struct tc_live *live)
     live->accept_paused = false;
     tc_live_sources_poll(live);
     drain_feed(live);
+    drain_exits(live);
     uint64_t until_ns = tc_live_time_ns(live) + TC_LIVE_VERIFY_NS;
     while (tc_live_verify_busy(live) && run_turn_until(live, until_ns))
         ;

@@ -9,6 +9,7 @@
 #include "proxy/nodes/cometbft/home.h"
 #include "proxy/nodes/cometbft/rpc.h"
 #include "proxy/nodes/cometbft/settings.h"
+#include "proxy/nodes/running/running.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,13 +32,25 @@ void tc_home_locate(const struct tc_cluster_spec *spec, const char *named, struc
              spec->path, named);
 }
 
+static void locate_node(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home)
+{
+    home->node = &spec->nodes[node];
+    tc_home_locate(spec, home->node->home, home);
+}
+
+/* The home may be among the files of a running replica. */
+static const char *find_here(const struct tc_home *home, const char *path)
+{
+    return home->node ? tc_running_map(home->node->id, home->node->home, path) : path;
+}
+
 /* Maps a file, as a genesis file may be large. TC_EUSAGE: it is no file, or cannot be read. */
 static int map_file(const struct tc_home *home, const char *name, struct tc_slice *text, struct tc_error *err)
 {
     char path[sizeof home->path + 64];
     struct stat st = {0};
     snprintf(path, sizeof path, "%s/%s", home->path, name);
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not block */
+    const int fd = open(find_here(home, path), O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not block */
     const bool is_file = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0;
     void *at = is_file ? mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
     const int reason = errno;
@@ -62,7 +75,7 @@ bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node)
     struct tc_home home = {0};
     char path[sizeof home.path + 64];
     struct flock other = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
-    tc_home_locate(spec, spec->nodes[node].home, &home);
+    locate_node(spec, node, &home);
     snprintf(path, sizeof path, "%s/data/blockstore.db/LOCK", home.path);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -106,15 +119,17 @@ int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation
 /* Parses home->config, which may be empty. */
 static int parse_home(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
 {
-    const pid_t pid = (pid_t)spec->nodes[node].pid;
+    struct tc_inspected process = {.pid = (pid_t)spec->nodes[node].pid};
+    const bool is_running = process.pid || tc_running_inspect((uint16_t)node, &process);
     char path[sizeof home->path + 64];
     home->invocation = calloc(1, sizeof *home->invocation);
     if (!home->invocation)
         return tc_error_set(err, TC_EMEMORY, "no memory for the command of a node");
-    if (!(pid && tc_invocation_of_process(pid, home->invocation)) && spec->commands)
+    if (!(is_running && tc_invocation_of_process(&process, home->invocation)) && spec->commands)
         tc_invocation_of_command(&spec->nodes[node].start, home->invocation);
     snprintf(path, sizeof path, "%s/%s", home->path, TC_COMETBFT_CHAIN_FILE);
-    if (tc_home_parse(home->config, home->invocation, access(path, F_OK) == 0, &home->settings, &home->places, err) < 0)
+    if (tc_home_parse(home->config, home->invocation, access(find_here(home, path), F_OK) == 0, &home->settings,
+                      &home->places, err) < 0)
         return tc_error_wrap(err, "%s/%s", home->path, tc_cometbft_settings.file);
     return 0;
 }
@@ -127,7 +142,7 @@ static int read_config(const struct tc_cluster_spec *spec, uint32_t node, struct
 
 int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
 {
-    tc_home_locate(spec, spec->nodes[node].home, home);
+    locate_node(spec, node, home);
     return read_config(spec, node, home, err);
 }
 
@@ -149,7 +164,7 @@ int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node
                                struct tc_error *err)
 {
     struct tc_home home = {0};
-    tc_home_locate(spec, spec->nodes[node].home, &home);
+    locate_node(spec, node, &home);
     const bool has_file =
         spec->nodes[node].home[0] && map_file(&home, tc_cometbft_settings.file, &home.config, NULL) == 0;
     if (!has_file && !spec->commands)
@@ -250,8 +265,9 @@ static void complete_rpc(const struct tc_cluster_spec *spec, const struct tc_hom
     char host[TC_ADDRESS_MAX];
     const char *colon = strrchr(node->address, ':');
     snprintf(host, sizeof host, "%.*s", colon ? (int)(colon - node->address) : 0, node->address);
-    if (!tc_cometbft_address_read(home->places.rpc, is_lab(spec) ? LOOPBACK : host, node->rpc, TC_ADDRESS_MAX) ||
-        (!is_lab(spec) && is_loopback(node->rpc) && !is_loopback(node->address) &&
+    const bool is_inside = is_lab(spec) || (node->at[0] && tc_running_contact(node->id));
+    if (!tc_cometbft_address_read(home->places.rpc, is_inside ? LOOPBACK : host, node->rpc, TC_ADDRESS_MAX) ||
+        (!is_inside && is_loopback(node->rpc) && !is_loopback(node->address) &&
          !(geteuid() == 0 && tc_home_is_running(spec, node->id))))
         node->rpc[0] = '\0';
 }
@@ -284,7 +300,7 @@ static int read_homes(const struct tc_cluster_spec *spec, struct tc_home *homes,
         if (!spec->nodes[i].home[0])
             continue;
         struct tc_error why = {0};
-        tc_home_locate(spec, spec->nodes[i].home, &homes[i]);
+        locate_node(spec, i, &homes[i]);
         if (tc_home_identify(spec, i, &homes[i], &why) < 0 && needed) {
             *err = why;
             return why.code;

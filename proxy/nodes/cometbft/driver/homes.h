@@ -12,10 +12,11 @@
 
 /* One node's home. */
 struct tc_home {
-    char path[2 * TC_PATH_MAX];       /* from the working directory */
-    char id[TC_IDENTITY_ID_SIZE];     /* as its peers know it; "": not read */
-    struct tc_slice config;           /* config.toml; empty: not read */
-    struct tc_cometbft_places places; /* parts of it, or of the invocation */
+    char path[2 * TC_PATH_MAX];         /* from the working directory */
+    const struct tc_cluster_node *node; /* whose `home` it is; NULL: it is not known to be that of any */
+    char id[TC_IDENTITY_ID_SIZE];       /* as its peers know it; "": not read */
+    struct tc_slice config;             /* config.toml; empty: not read */
+    struct tc_cometbft_places places;   /* parts of it, or of the invocation */
     struct tc_settings settings;
     struct tc_invocation *invocation; /* owned */
 };

@@ -1,8 +1,6 @@
 #define _GNU_SOURCE
 #include "invocation.h"
 
-#include "proxy/nodes/sockets/processes.h"
-
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -162,17 +160,16 @@ void tc_invocation_of_command(const struct tc_start_spec *start, struct tc_invoc
 
 /* ---- processes ---- */
 
-bool tc_invocation_of_process(pid_t pid, struct tc_invocation *out)
+bool tc_invocation_of_process(const struct tc_inspected *process, struct tc_invocation *out)
 {
     char path[TC_PATH_MAX];
-    snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
-    FILE *file = fopen(path, "re");
-    if (!file)
+    const struct tc_process_question question = {.fact = TC_PROCESS_ENVIRONMENT};
+    const ssize_t len = tc_inspected_read(process, &question, out->environment.texts, TC_ROW_MAX - 1);
+    if (len < 0)
         return false;
-    out->environment.len = fread(out->environment.texts, 1, TC_ROW_MAX - 1, file);
-    fclose(file);
-    out->arguments.len = tc_process_arguments(pid, out->arguments.texts, TC_ROW_MAX);
-    if (tc_process_link(pid, "exe", path, sizeof path)) /* " (deleted)" may follow */
+    out->environment.len = (size_t)len;
+    out->arguments.len = tc_inspected_text(process, TC_PROCESS_ARGUMENTS, out->arguments.texts, TC_ROW_MAX);
+    if (tc_inspected_text(process, TC_PROCESS_PROGRAM, path, sizeof path)) /* " (deleted)" may follow */
         snprintf(out->program, sizeof out->program, "%.*s", (int)strcspn(basename(path), " "), basename(path));
     return out->arguments.len > 0;
 }

@@ -3,8 +3,7 @@
 #define TC_COMETBFT_INVOCATION_H
 
 #include "lua/host/config/scenario.h"
-
-#include <sys/types.h>
+#include "proxy/nodes/sockets/facts.h"
 
 #define TC_ROW_MAX ((size_t)256 << 10)
 
@@ -26,7 +25,7 @@ struct tc_invocation {
  * commands, patterns, and what scripts add. */
 void tc_invocation_of_command(const struct tc_start_spec *start, struct tc_invocation *out);
 
-/* Reads /proc/PID. False: the process has ended, or may not be read. */
-bool tc_invocation_of_process(pid_t pid, struct tc_invocation *out);
+/* Reads them from a process. False: it has ended, or may not be read. */
+bool tc_invocation_of_process(const struct tc_inspected *process, struct tc_invocation *out);
 
 #endif

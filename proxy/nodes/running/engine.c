@@ -1,0 +1,249 @@
+/* The way of Docker and Podman. The relay runs in a container of its own, which shares the network and the processes of
+ * the replica's. Its image contains nothing else, and stays in the engine. */
+#include "programs.h"
+#include "proxy/base/random.h"
+#include "proxy/relay/mux/frames.h"
+#include "way.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LABEL       "com.docker.compose."
+#define FILTER_SIZE (TC_LOCATION_PART_MAX + 64)
+#define TAR_EXTRA   32768 /* bytes of an archive beside its file */
+
+static struct tc_words begin_command(const struct tc_location *location)
+{
+    struct tc_words words = {0};
+    const bool is_podman = location->way == TC_WAY_PODMAN;
+    TC_WORDS_ADD(&words, is_podman ? "podman" : "docker");
+    if (location->context[0])
+        TC_WORDS_ADD(&words, is_podman ? "--connection" : "--context", location->context);
+    return words;
+}
+
+/* ---- finding containers ---- */
+
+/* Adds a location for each name that the engine lists. */
+static int list_containers(const struct tc_location *engine, const char *const *options, struct tc_locations *locations,
+                           struct tc_error *err)
+{
+    struct tc_words words = begin_command(engine);
+    char *names = NULL, *rest = NULL, text[TC_PATH_MAX];
+    struct tc_location location;
+    TC_WORDS_ADD(&words, "ps", "--format", "{{.Names}}");
+    tc_words_append(&words, options);
+    int status = tc_tool_run(&words, (struct tc_slice){0}, &names, err);
+    for (char *name = names ? strtok_r(names, "\n", &rest) : NULL; status == 0 && name;
+         name = strtok_r(NULL, "\n", &rest)) {
+        (void)snprintf(text, sizeof text, "%s://%.*s", words.list[0], (int)strcspn(name, ","), name);
+        status = tc_location_parse(text, false, &location, err);
+        status = status < 0 ? status : tc_locations_add(locations, &location, err);
+    }
+    free(names);
+    return status;
+}
+
+/* Asks Docker, and then Podman. The error is Docker's, unless it has answered. */
+static int list_anywhere(const char *const *options, struct tc_locations *locations, struct tc_error *err)
+{
+    const size_t before = locations->count;
+    const int status = list_containers(&(struct tc_location){.way = TC_WAY_DOCKER}, options, locations, err);
+    if (locations->count > before)
+        return status;
+    return list_containers(&(struct tc_location){.way = TC_WAY_PODMAN}, options, locations, NULL) == 0 ? 0 : status;
+}
+
+static int list_locations(const struct tc_location *group, struct tc_locations *locations, struct tc_error *err)
+{
+    char project[FILTER_SIZE], service[FILTER_SIZE], number[FILTER_SIZE];
+    struct tc_words options = {0};
+    if (group->way != TC_WAY_COMPOSE)
+        return tc_locations_add(locations, group, err);
+    (void)snprintf(project, sizeof project, "label=" LABEL "project=%s", group->group);
+    (void)snprintf(service, sizeof service, "label=" LABEL "service=%s", group->name);
+    (void)snprintf(number, sizeof number, "label=" LABEL "container-number=%s", group->number);
+    TC_WORDS_ADD(&options, "--filter", project);
+    if (group->name[0])
+        TC_WORDS_ADD(&options, "--filter", service);
+    if (group->number[0])
+        TC_WORDS_ADD(&options, "--filter", number);
+    return list_anywhere(options.list, locations, err);
+}
+
+int tc_way_resolve_service(struct tc_location *location, struct tc_error *err)
+{
+    struct tc_locations *locations = calloc(1, sizeof *locations);
+    if (!locations)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the containers");
+    int status = list_locations(location, locations, err);
+    if (status == 0 && locations->count == 1)
+        *location = locations->list[0];
+    else if (status == 0)
+        status = tc_error_set(err, TC_ENOT_FOUND,
+                              "expected one running container of the service %s in the Compose project %s, found %zu. "
+                              "Run 'docker compose up' first, and set COMPOSE_PROJECT_NAME if you gave it -p",
+                              location->name, location->group, locations->count);
+    free(locations);
+    return status;
+}
+
+static int ask_container(const struct tc_location *location, json_t **answer, struct tc_error *err)
+{
+    struct tc_words words = begin_command(location);
+    TC_WORDS_ADD(&words, "container", "inspect", location->name);
+    return tc_tool_ask(&words, answer, err);
+}
+
+bool tc_way_find_container(const char *filter, struct tc_location *location)
+{
+    struct tc_locations *locations = calloc(1, sizeof *locations);
+    json_t *answer = NULL;
+    const bool is_found = locations &&
+                          list_anywhere((const char *const[]){"--filter", filter, NULL}, locations, NULL) == 0 &&
+                          locations->count > 0 && ask_container(locations->list, &answer, NULL) == 0;
+    if (is_found) {
+        const json_t *labels = tc_tool_member(json_array_get(answer, 0), "Config.Labels");
+        const char *project = json_string_value(json_object_get(labels, LABEL "project"));
+        *location = locations->list[0];
+        (void)snprintf(location->group, sizeof location->group, "%s", project ? project : "");
+    }
+    json_decref(answer);
+    free(locations);
+    return is_found;
+}
+
+static int inspect_container(const struct tc_location *location, struct tc_instance *instance, struct tc_error *err)
+{
+    json_t *answer;
+    struct tc_error why = {0};
+    *instance = (struct tc_instance){0};
+    if (ask_container(location, &answer, &why) < 0) {
+        const bool is_gone = strstr(why.text, "o such container") != NULL;
+        return is_gone ? 0 : tc_error_set(err, why.code, "%s", why.text);
+    }
+    const json_t *container = json_array_get(answer, 0), *state = json_object_get(container, "State");
+    const bool is_running =
+        json_is_true(json_object_get(state, "Running")) && !json_is_true(json_object_get(state, "Restarting"));
+    (void)snprintf(instance->name, sizeof instance->name, "%s", location->name);
+    (void)snprintf(instance->id, sizeof instance->id, "%s", tc_tool_text(container, "Id"));
+    (void)snprintf(instance->started, sizeof instance->started, "%s",
+                   is_running ? tc_tool_text(state, "StartedAt") : "");
+    instance->status = is_running ? TC_STATUS_UNKNOWN : tc_way_status(json_object_get(state, "ExitCode"));
+    if (json_is_true(tc_tool_member(container, "HostConfig.AutoRemove")))
+        instance->obstacle = "its container was started with --rm, so it could not be started again";
+    json_decref(answer);
+    return 0;
+}
+
+/* ---- the relay ---- */
+
+/* Returns the size of an archive with the program; 0: it failed. */
+static size_t pack_program(struct tc_slice program, uint8_t *bytes)
+{
+    size_t used = 0;
+    struct archive *tar = archive_write_new();
+    struct archive_entry *entry = archive_entry_new();
+    bool is_done = tar && entry && archive_write_set_format_ustar(tar) == ARCHIVE_OK &&
+                   archive_write_open_memory(tar, bytes, program.len + TAR_EXTRA, &used) == ARCHIVE_OK;
+    if (is_done) {
+        archive_entry_set_pathname(entry, "turncoat-relay");
+        archive_entry_set_mode(entry, AE_IFREG | 0755);
+        archive_entry_set_size(entry, (la_int64_t)program.len);
+        is_done = archive_write_header(tar, entry) == ARCHIVE_OK &&
+                  archive_write_data(tar, program.data, program.len) == (la_ssize_t)program.len;
+    }
+    archive_entry_free(entry);
+    return archive_write_free(tar) == ARCHIVE_OK && is_done ? used : 0;
+}
+
+static int import_image(const struct tc_location *location, const char *tag, struct tc_error *err)
+{
+    struct tc_words question = begin_command(location), import = begin_command(location);
+    struct tc_slice program = {0};
+    char *processor = NULL;
+    if (location->way == TC_WAY_PODMAN)
+        TC_WORDS_ADD(&question, "info", "--format", "{{.Host.Arch}}");
+    else
+        TC_WORDS_ADD(&question, "version", "--format", "{{.Server.Arch}}");
+    int status = tc_tool_run(&question, (struct tc_slice){0}, &processor, err);
+    status = status < 0 ? status : tc_relay_program(processor, &program, err);
+    free(processor);
+    if (status < 0)
+        return status;
+    uint8_t *tar = malloc(program.len + TAR_EXTRA);
+    const size_t size = tar ? pack_program(program, tar) : 0;
+    TC_WORDS_ADD(&import, "import", "-", tag);
+    status = size > 0 ? tc_tool_run(&import, (struct tc_slice){tar, size}, NULL, err)
+                      : tc_error_set(err, TC_EMEMORY, "no memory for the relay's image");
+    free(tar);
+    return status;
+}
+
+/* The tag differs between two builds of the relay. One thread at a time looks for it, so that only one imports it. */
+static int provide_image(const struct tc_location *location, char tag[static TC_NAME_MAX], struct tc_error *err)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    struct tc_words words = begin_command(location);
+    struct tc_slice own = {0};
+    (void)tc_relay_program(NULL, &own, NULL);
+    (void)snprintf(tag, TC_NAME_MAX, "localhost/turncoat-relay:%016" PRIx64, tc_random_mix_bytes(0, own));
+    TC_WORDS_ADD(&words, "image", "inspect", tag);
+    if (tc_tool_run(&words, (struct tc_slice){0}, NULL, NULL) == 0)
+        return 0;
+    pthread_mutex_lock(&lock);
+    const int status =
+        tc_tool_run(&words, (struct tc_slice){0}, NULL, NULL) == 0 ? 0 : import_image(location, tag, err);
+    pthread_mutex_unlock(&lock);
+    return status;
+}
+
+/* The engine must not log the relay's output, which contains keys. */
+static int start_relay(const struct tc_location *location, const struct tc_instance *instance, struct tc_tool *tool,
+                       struct tc_error *err)
+{
+    char tag[TC_NAME_MAX], shared[FILTER_SIZE];
+    struct tc_words words = begin_command(location);
+    const int status = provide_image(location, tag, err);
+    (void)snprintf(shared, sizeof shared, "container:%s", location->name);
+    TC_WORDS_ADD(&words, "run", "--rm", "--interactive", "--pull=never", "--log-driver=none", "--read-only",
+                 "--network", shared, "--pid", shared, "--cap-drop=ALL", "--cap-add=NET_ADMIN", "--cap-add=NET_RAW",
+                 "--cap-add=SYS_PTRACE", "--cap-add=DAC_OVERRIDE", "--cap-add=KILL", "--security-opt=label=disable",
+                 tag, "/turncoat-relay");
+    return status < 0 ? status : tc_tool_start(&words, NULL, tool, err);
+}
+
+/* ---- the replica ---- */
+
+static int act_on_container(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,
+                            struct tc_error *err)
+{
+    struct tc_words words = begin_command(location);
+    TC_WORDS_ADD(&words, verb == TC_STOP ? "stop" : verb == TC_KILL ? "kill" : "start", location->name);
+    return tc_tool_run(&words, (struct tc_slice){0}, NULL, err);
+}
+
+static int follow_output(const struct tc_location *location, const struct tc_instance *instance, bool from_start,
+                         struct tc_tool *tool, struct tc_error *err)
+{
+    struct tc_words words = begin_command(location);
+    TC_WORDS_ADD(&words, "logs", "--follow", from_start ? "--since" : "--tail", from_start ? instance->started : "0",
+                 location->name);
+    return tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, tool, err);
+}
+
+const struct tc_way_class tc_way_engine = {
+    .rights = "turncoat needs access to the engine, as a member of the group docker has it. The engine must allow a "
+              "container with NET_ADMIN, NET_RAW, SYS_PTRACE, DAC_OVERRIDE and KILL",
+    .touches = "a container with a relay joins its network and processes. The image localhost/turncoat-relay stays",
+    .list = list_locations,
+    .start_relay = start_relay,
+    .inspect = inspect_container,
+    .act = act_on_container,
+    .follow = follow_output,
+};

@@ -1,0 +1,113 @@
+/* What the files behind running.h share. */
+#ifndef TC_RUNNING_INTERNAL_H
+#define TC_RUNNING_INTERNAL_H
+
+#include "running.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+enum tc_running_job_kind {
+    TC_JOB_NONE = 0,
+    TC_JOB_ATTACH, /* starts a relay */
+    TC_JOB_CHECK,  /* after its relay has ended: asks the engine whether the container has, too */
+    TC_JOB_ACT     /* lets the engine carry out `verb` */
+};
+
+/* Until it is done, its thread reads the replica's `given`, `location`, `address` and `instance`, and writes only here.
+ */
+struct tc_running_job {
+    enum tc_running_job_kind kind;
+    pthread_t thread;
+    bool has_thread;
+    atomic_bool is_done;
+    enum tc_verb verb;
+    uint64_t known_network; /* of TC_JOB_ATTACH: in this network of the machine a relay searches already; 0: none */
+    /* Results. */
+    struct tc_location location;
+    struct tc_socket_end address;
+    struct tc_contact *contact; /* TC_JOB_CHECK gets the one that has ended, and frees it */
+    struct tc_instance instance;
+    uint64_t network;
+    struct tc_error error; /* TC_JOB_CHECK: the relay was lost */
+};
+
+struct tc_running_replica {
+    uint16_t node;
+    const struct tc_cluster_node *given;
+    struct tc_location location;
+    struct tc_socket_end address; /* its IP address is zero if only the replica's own network knows the name */
+    struct tc_contact *contact;
+    struct tc_loop_watch watch; /* of the contact's loop */
+    struct tc_instance instance;
+    uint64_t network; /* on this machine: the number of its network namespace */
+    struct tc_error missing;
+    struct tc_running_job job;
+    struct tc_tool log; /* the engine's command that prints its output */
+
+    bool is_up;        /* the sink believes that it has a process */
+    bool is_new_relay; /* no process was reported with this contact yet */
+    bool is_lost;      /* for good */
+    bool has_exit;     /* its process has ended, which is reported at `exit_ns` */
+    int exit_status;
+    bool is_removed; /* with its container */
+    uint64_t exit_ns;
+    /* TC_STOP, TC_KILL or TC_RESTART; TC_FORWARD: none. The first was ordered for the present process. */
+    enum tc_verb asked, for_engine, for_next_process;
+    bool is_killed; /* by turncoat, and not started since */
+    bool wants_start;
+    bool is_starting;
+    uint32_t tries; /* to attach since its last process */
+    uint64_t retry_ns;
+};
+
+struct tc_running {
+    const struct tc_cluster_spec *spec;
+    struct tc_running_copy *copies; /* files.c */
+    struct tc_loop *loop;           /* NULL until tc_running_watch */
+    struct tc_running_sink sink;
+    struct tc_loop_watch timer_watch;
+    uint64_t ping_ns;
+    uint16_t count;
+    struct tc_running_replica replicas[];
+};
+
+/* NULL: no cluster is open. */
+extern struct tc_running *tc_running;
+
+/* NULL: there is no such replica. */
+static inline struct tc_running_replica *tc_running_get(uint16_t node)
+{
+    return tc_running && node < tc_running->count ? &tc_running->replicas[node] : NULL;
+}
+
+/* NULL: its relay kills it. */
+static inline const struct tc_way_class *tc_running_engine(const struct tc_running_replica *replica)
+{
+    const struct tc_way_class *way = tc_way_of(replica->location.way);
+    return way && way->inspect ? way : NULL;
+}
+
+/* ---- jobs.c ---- */
+
+/* The replica must have no job. Without a thread, the job is done at once. */
+void tc_running_begin_job(struct tc_running_replica *replica, enum tc_running_job_kind kind);
+/* Waits for the job, and returns its kind. Its results stay until the next one begins. */
+enum tc_running_job_kind tc_running_end_job(struct tc_running_replica *replica);
+/* Takes over the results of TC_JOB_ATTACH. False: it has no contact, and `missing` says why. */
+bool tc_running_take_contact(struct tc_running_replica *replica);
+
+/* ---- watch.c ---- */
+
+/* Brings the replicas back that turncoat has killed, and stops following. */
+void tc_running_unwatch(void);
+
+/* ---- files.c ---- */
+
+/* Follows the replica's log, unless that is a file of this machine or is followed already. TC_EUSAGE, TC_EIO. */
+int tc_running_follow_log(struct tc_running_replica *replica, bool is_first, struct tc_error *err);
+/* Sends the command that starts the replica to its relay. */
+void tc_running_send_start(struct tc_running_replica *replica);
+void tc_running_free_copies(void);
+
+#endif

@@ -1,0 +1,156 @@
+#include "running.h"
+
+#include "internal.h"
+#include "locate.h"
+#include "proxy/base/net/listen.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define FILES_FOR_RELAYS 8 /* descriptors for each */
+#define FILES_RESERVED   1024
+
+struct tc_running *tc_running;
+
+/* ---- opening and closing ---- */
+
+void tc_running_retry(void)
+{
+    struct tc_running_replica *const end = tc_running->replicas + tc_running->count;
+    for (struct tc_running_replica *replica = tc_running->replicas; replica < end; replica++)
+        if (!replica->contact && replica->location.way != TC_WAY_ELSEWHERE)
+            tc_running_begin_job(replica, TC_JOB_ATTACH);
+    for (struct tc_running_replica *replica = tc_running->replicas; replica < end; replica++)
+        if (tc_running_end_job(replica) == TC_JOB_ATTACH)
+            (void)tc_running_take_contact(replica);
+}
+
+int tc_running_open(const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    const uint16_t count = (uint16_t)spec->cluster.n;
+    if (tc_running)
+        return 0;
+    tc_running = calloc(1, sizeof *tc_running + count * sizeof *tc_running->replicas);
+    if (!tc_running)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the replicas of the cluster");
+    tc_running->spec = spec;
+    tc_running->count = count;
+    (void)tc_descriptors_raise(FILES_RESERVED + (size_t)count * (FILES_FOR_RELAYS + 4u * count));
+    for (uint16_t node = 0; node < count; node++) {
+        struct tc_running_replica *replica = &tc_running->replicas[node];
+        replica->node = node;
+        replica->given = &spec->nodes[node];
+        (void)tc_location_parse(replica->given->at, false, &replica->location, NULL); /* its reader has checked it */
+        (void)tc_error_set(&replica->missing, TC_EUNSUPPORTED, "the cluster file says at = \"elsewhere\"");
+    }
+    tc_running_retry();
+    return 0;
+}
+
+bool tc_running_is_open(void)
+{
+    return tc_running != NULL;
+}
+
+/* All relays are dismissed first, so that they restore their networks at the same time. */
+void tc_running_close(void)
+{
+    if (!tc_running)
+        return;
+    tc_running_unwatch();
+    struct tc_running_replica *const end = tc_running->replicas + tc_running->count;
+    for (struct tc_running_replica *replica = tc_running->replicas; replica < end; replica++)
+        tc_contact_dismiss(replica->contact);
+    for (struct tc_running_replica *replica = tc_running->replicas; replica < end; replica++) {
+        tc_contact_close(replica->contact);
+        (void)tc_running_end_job(replica);
+        tc_contact_close(replica->job.contact);
+        (void)tc_tool_end(&replica->log, 0);
+    }
+    tc_running_free_copies();
+    tc_locate_end();
+    free(tc_running);
+    tc_running = NULL;
+}
+
+/* ---- questions ---- */
+
+struct tc_contact *tc_running_contact(uint16_t node)
+{
+    const struct tc_running_replica *replica = tc_running_get(node);
+    return replica ? replica->contact : NULL;
+}
+
+const struct tc_error *tc_running_missing(uint16_t node)
+{
+    static const struct tc_error ended = {TC_ENOT_FOUND, "its process has ended"};
+    const struct tc_running_replica *replica = tc_running_get(node);
+    if (replica && replica->contact && replica->contact->pid)
+        return NULL;
+    return replica && replica->missing.code ? &replica->missing : &ended;
+}
+
+pid_t tc_running_pid(uint16_t node)
+{
+    const struct tc_running_replica *replica = tc_running_get(node);
+    return replica && replica->contact && !tc_way_is_remote(replica->location.way) ? replica->contact->pid : 0;
+}
+
+bool tc_running_inspect(uint16_t node, struct tc_inspected *process)
+{
+    struct tc_contact *contact = tc_running_contact(node);
+    if (tc_running_missing(node))
+        return false;
+    *process =
+        tc_running_pid(node) ? (struct tc_inspected){.pid = contact->pid} : tc_contact_inspect(contact, contact->pid);
+    return true;
+}
+
+bool tc_running_address(uint16_t node, struct tc_socket_end *address)
+{
+    const struct tc_running_replica *replica = tc_running_get(node);
+    if (!replica || !replica->contact || !tc_way_is_remote(replica->location.way))
+        return false;
+    *address = replica->address;
+    if (!tc_contact_has_address(replica->contact, address->ip) && replica->contact->network.address_count > 0)
+        memcpy(address->ip, replica->contact->network.addresses[0], sizeof address->ip);
+    return true;
+}
+
+bool tc_running_has_own_network(uint16_t node)
+{
+    const struct tc_running_replica *replica = tc_running_get(node);
+    struct stat own;
+    if (!replica || !replica->contact || replica->location.way == TC_WAY_SSH)
+        return false;
+    for (uint16_t other = 0; other < tc_running->count; other++) {
+        const struct tc_contact *contact = tc_running_contact(other);
+        if (other != node && contact && strcmp(contact->network.name, replica->contact->network.name) == 0)
+            return false;
+    }
+    return tc_way_is_remote(replica->location.way) ||
+           (stat("/proc/self/ns/net", &own) == 0 && own.st_ino != replica->network);
+}
+
+/* The directory of a container is not this machine's. */
+static bool has_start(const struct tc_running_replica *replica)
+{
+    const struct tc_start_spec *start = &replica->given->start;
+    return start->argument_count > 0 && !tc_start_has_image(start) && start->container.entrypoint.count == 0 &&
+           (replica->location.way == TC_WAY_SSH || !tc_running_has_own_network(replica->node));
+}
+
+const char *tc_running_obstacle(uint16_t node, enum tc_verb verb)
+{
+    const struct tc_running_replica *replica = tc_running_get(node);
+    if (!replica || replica->location.way == TC_WAY_ELSEWHERE)
+        return "turncoat has no access to it";
+    if (verb == TC_PAUSE || verb == TC_RESUME)
+        return NULL;
+    if (verb != TC_STOP && verb != TC_KILL && verb != TC_RESTART)
+        return "turncoat did not start it";
+    if (tc_running_engine(replica))
+        return replica->instance.obstacle;
+    return verb != TC_RESTART || has_start(replica) ? NULL : "turncoat did not start it, and does not know how to";
+}

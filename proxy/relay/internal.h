@@ -1,0 +1,123 @@
+/* What the files of the relay share. README.md describes the design. Functions that return an int return 0 or an
+ * errno. */
+#ifndef TC_RELAY_INTERNAL_H
+#define TC_RELAY_INTERNAL_H
+
+#include "proxy/base/net/listen.h"
+#include "proxy/nodes/sockets/survey.h"
+#include "proxy/relay/mux/mux.h"
+
+#include <limits.h>
+
+/* The firewall mark of the relay's own packets. Its last byte names the source address that they are to get. */
+#define TC_RELAY_MARK        0x74630000u
+#define TC_RELAY_SOURCES_MAX 255
+
+struct tc_relay;
+
+/* A socket on the loopback, to which the table leads. */
+struct tc_relay_door {
+    struct tc_relay *relay;
+    struct tc_loop_watch watch;
+    int fd; /* -1: none */
+    struct tc_socket_end address;
+    bool is_udp;
+};
+
+/* TCP and UDP, each for IPv4 and IPv6. */
+#define TC_RELAY_DOORS 4
+
+struct tc_relay_rules {
+    int fd; /* the netlink socket that owns the table; -1: there is no table */
+    char table[80];
+    uint8_t sources[TC_RELAY_SOURCES_MAX][16];
+    size_t source_count;
+};
+
+struct tc_relay_replica {
+    struct tc_relay_search search; /* its port is 0 until turncoat has sent it */
+    struct tc_socket_end listener;
+    pid_t pid;  /* 0: it has no process now */
+    int pid_fd; /* valid with `pid` */
+    struct tc_loop_watch watch;
+    /* Of its last process: */
+    char program[PATH_MAX], directory[PATH_MAX];
+    struct tc_process_user user;
+    pid_t holder;  /* the child that keeps it paused; 0: none */
+    int holder_fd; /* valid with `holder`, which ends when this is closed */
+};
+
+struct tc_relay {
+    struct tc_loop *loop;
+    struct tc_mux mux;
+    struct tc_survey survey;
+    struct tc_relay_replica replica;
+    struct tc_relay_rules rules;
+    struct tc_relay_door doors[TC_RELAY_DOORS];
+    struct tc_socket_end peers[TC_REPLICAS_MAX]; /* what the replica sends to these is redirected, too */
+    size_t peer_count;
+};
+
+static inline struct tc_socket_end tc_relay_end_of(const struct tc_endpoint *endpoint)
+{
+    struct tc_socket_end end = {.port = tc_endpoint_port(endpoint)};
+    tc_endpoint_ip(endpoint, end.ip);
+    return end;
+}
+
+static inline int tc_relay_family(const struct tc_socket_end *end)
+{
+    return tc_socket_end_is_ipv4(end) ? AF_INET : AF_INET6;
+}
+
+/* ---- rules.c ---- */
+
+/* Makes the table for relay->doors. EEXIST: another relay has redirected the same address. */
+int tc_relay_add_rules(struct tc_relay *relay);
+/* The mark with which a connection to the replica appears to come from `source`. Without room or NAT, it will come
+ * from the replica's own address. */
+uint32_t tc_relay_find_mark(struct tc_relay *relay, const struct tc_socket_end *source);
+/* New connections go their own way from now on. Those that exist still work. */
+void tc_relay_stop_rules(struct tc_relay *relay);
+void tc_relay_remove_rules(struct tc_relay *relay);
+
+/* ---- links.c: one function for each order ---- */
+
+int tc_relay_divert(struct tc_relay *relay, struct tc_slice peers);
+void tc_relay_dial(struct tc_relay *relay, const struct tc_mux_frame *frame);
+void tc_relay_scan(struct tc_relay *relay);
+int tc_relay_cut(struct tc_relay *relay, const struct tc_relay_ends *ends);
+/* Removes the table, and closes the connections. It takes a third of a second if there is a table. */
+void tc_relay_restore(struct tc_relay *relay);
+
+/* ---- datagrams.c ---- */
+
+void tc_relay_receive_datagrams(void *door, uint32_t events);
+/* What cannot be sent is lost. */
+void tc_relay_send_datagram(const struct tc_relay *relay, struct tc_slice payload);
+
+/* ---- process.c ---- */
+
+/* Reads the sockets of this network, and which processes have them: all, or only the replica's. False: it failed. */
+bool tc_relay_survey(struct tc_relay *relay, bool is_whole);
+/* Looks for the replica's process, and watches it. ESRCH: there is none; EPERM: it belongs to another user. */
+int tc_relay_find_process(struct tc_relay *relay);
+enum tc_relay_owner tc_relay_find_owner(struct tc_relay *relay, uint16_t port);
+int tc_relay_act(struct tc_relay *relay, enum tc_verb verb, struct tc_slice command);
+
+/* ---- pause.c ---- */
+
+/* Returns once the process stands still. ETIMEDOUT: it does not, and was resumed. */
+int tc_relay_pause(struct tc_relay_replica *replica);
+void tc_relay_resume(struct tc_relay_replica *replica); /* safe if it is not paused */
+
+/* ---- children.c. A command is a tc_relay_command with its texts; EINVAL: it is malformed ---- */
+
+/* Starts a process that outlives the relay, with the rights of the replica's last one. */
+int tc_relay_start(const struct tc_relay_replica *replica, struct tc_slice command);
+/* For TC_MUX_FOLLOW_FILE and TC_MUX_FOLLOW_COMMAND. A failure resets the stream. */
+void tc_relay_follow(struct tc_relay *relay, const struct tc_mux_frame *frame);
+/* For a forked child: closes all descriptors from this one on. */
+void tc_relay_close_from(int first);
+
+#endif

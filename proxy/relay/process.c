@@ -1,0 +1,184 @@
+/* The replica's process. It is signalled through a pidfd, so that no signal reaches a later process with its pid. */
+#define _GNU_SOURCE
+#include "internal.h"
+#include "proxy/nodes/sockets/facts.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define EXIT_FIELD 52 /* of /proc/PID/stat */
+
+/* struct pidfd_info of Linux 6.15, as far as it is needed. */
+struct pid_info {
+    uint64_t mask, control_group;
+    uint32_t ids[11];
+    int32_t exit_code;
+};
+#define PID_INFO      _IOWR(0xff, 11, struct pid_info)
+#define PID_INFO_EXIT 8u
+
+bool tc_relay_survey(struct tc_relay *relay, bool is_whole)
+{
+    const struct tc_relay_replica *replica = &relay->replica;
+    return tc_survey_update(&relay->survey, is_whole ? NULL : &replica->pid, replica->pid != 0, NULL) == 0 &&
+           relay->survey.space_count > 0;
+}
+
+static int send_signal(int pid_fd, int number)
+{
+    return syscall(SYS_pidfd_send_signal, pid_fd, number, NULL, 0) == 0 ? 0 : errno;
+}
+
+/* ---- its end ---- */
+
+/* Until its parent has waited for the process, /proc has the status. Afterwards newer kernels have it. -1: neither. */
+static int read_status(const struct tc_relay_replica *replica)
+{
+    char path[32], text[1024] = "";
+    struct pid_info info = {.mask = PID_INFO_EXIT};
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)replica->pid);
+    FILE *file = fopen(path, "re");
+    if (file && !fgets(text, sizeof text, file))
+        text[0] = '\0';
+    if (file)
+        (void)fclose(file);
+    const char *at = strrchr(text, ')'); /* the end of the second field */
+    const bool is_zombie = at && strncmp(at, ") Z", 3) == 0;
+    for (int field = 2; at && field < EXIT_FIELD; field++)
+        at = strchr(at + 1, ' ');
+    if (syscall(SYS_ioctl, replica->pid_fd, PID_INFO, &info) == 0 && (info.mask & PID_INFO_EXIT))
+        return info.exit_code;
+    return is_zombie && at ? (int)strtol(at, NULL, 10) : -1;
+}
+
+static void handle_exit(void *self, uint32_t events)
+{
+    struct tc_relay *relay = self;
+    struct tc_relay_replica *replica = &relay->replica;
+    const int status = read_status(replica);
+    const int known = WIFSIGNALED(status) ? -WTERMSIG(status) : WEXITSTATUS(status);
+    tc_relay_resume(replica);
+    tc_loop_remove(relay->loop, &replica->watch);
+    close(replica->pid_fd);
+    replica->pid = 0;
+    tc_mux_tell(&relay->mux, TC_MUX_EXITED, 0, status < 0 ? TC_STATUS_UNKNOWN : known);
+}
+
+/* ---- finding it ---- */
+
+/* The address may be one that only the other replicas know, as that of a Service. */
+static const struct tc_socket *find_listener(const struct tc_relay *relay)
+{
+    const struct tc_socket_end *wanted = &relay->replica.search.address;
+    const struct tc_sockets *table = &relay->survey.spaces[0].sockets;
+    const struct tc_socket *found = NULL;
+    int best = 0;
+    for (const struct tc_socket *one = table->listeners; one < table->listeners + table->listener_count; one++) {
+        if (one->local.port != wanted->port)
+            continue;
+        if (tc_socket_end_compare(&one->local, wanted) == 0)
+            return one;
+        const int fit = tc_socket_end_is_wildcard(&one->local) ? 2 + (tc_relay_family(&one->local) == AF_INET6)
+                                                               : !tc_process_has_address(0, wanted->ip);
+        found = fit > best ? one : found;
+        best = fit > best ? fit : best;
+    }
+    return found;
+}
+
+/* The path without the mark of a file that was replaced. */
+static void read_program(pid_t pid, char path[static PATH_MAX])
+{
+    (void)tc_process_link(pid, "exe", path, PATH_MAX);
+    char *mark = strstr(path, " (deleted)");
+    if (mark)
+        *mark = '\0';
+}
+
+/* A service manager may keep the listener while the replica is down, and must not be taken for the replica. */
+static int choose_process(struct tc_relay *relay, pid_t *pid)
+{
+    struct tc_relay_replica *replica = &relay->replica;
+    char program[PATH_MAX];
+    const bool is_first = !replica->program[0];
+    const struct tc_socket *listener = tc_relay_survey(relay, false) ? find_listener(relay) : NULL;
+    if (listener && relay->rules.fd < 0)
+        replica->listener = listener->local;
+    *pid = is_first ? (pid_t)replica->search.pid : 0;
+    if (*pid || !listener)
+        return *pid ? 0 : ESRCH;
+    const uint32_t inode = listener->inode;
+    const struct tc_process *owner = tc_relay_survey(relay, true) ? tc_survey_owner(&relay->survey, inode) : NULL;
+    if (!owner)
+        return relay->survey.processes.hidden ? EPERM : ESRCH;
+    *pid = owner->pid;
+    read_program(*pid, program);
+    return *pid != 1 || is_first || strcmp(program, replica->program) == 0 ? 0 : ESRCH;
+}
+
+int tc_relay_find_process(struct tc_relay *relay)
+{
+    struct tc_relay_replica *replica = &relay->replica;
+    pid_t pid = 0;
+    int reason = replica->pid ? EINVAL : choose_process(relay, &pid);
+    const int fd = reason ? -1 : (int)syscall(SYS_pidfd_open, pid, 0);
+    if (fd < 0)
+        return reason ? reason : ESRCH;
+    reason = send_signal(fd, 0);
+    if (reason == 0 &&
+        (!tc_process_user(pid, &replica->user) || !tc_process_link(pid, "cwd", replica->directory, PATH_MAX)))
+        reason = errno == EACCES ? EPERM : ESRCH;
+    if (reason == 0 && tc_loop_add(relay->loop, &replica->watch, fd, EPOLLIN, handle_exit, relay))
+        reason = EIO;
+    if (reason) {
+        close(fd);
+        return reason;
+    }
+    read_program(pid, replica->program);
+    replica->pid = pid;
+    replica->pid_fd = fd;
+    return 0;
+}
+
+enum tc_relay_owner tc_relay_find_owner(struct tc_relay *relay, uint16_t port)
+{
+    enum tc_relay_owner owner = TC_OWNER_NONE;
+    size_t holders;
+    /* A new process may have dialled since the last search. */
+    if (!relay->replica.pid && relay->replica.search.address.port && tc_relay_find_process(relay) == 0)
+        tc_mux_tell(&relay->mux, TC_MUX_FOUND, (uint32_t)relay->replica.pid, 0);
+    if (!relay->replica.pid || !tc_relay_survey(relay, false))
+        return owner;
+    const struct tc_sockets *table = &relay->survey.spaces[0].sockets;
+    for (size_t i = 0; i < table->connection_count && owner != TC_OWNER_REPLICA; i++)
+        if (table->connections[i].local.port == port)
+            owner = tc_processes_holders(&relay->survey.processes, table->connections[i].inode, &holders)
+                        ? TC_OWNER_REPLICA
+                        : TC_OWNER_OTHER;
+    return owner;
+}
+
+int tc_relay_act(struct tc_relay *relay, enum tc_verb verb, struct tc_slice command)
+{
+    struct tc_relay_replica *replica = &relay->replica;
+    int reason = 0;
+    if (verb == TC_RESTART)
+        return replica->pid || !replica->program[0] ? EBUSY : tc_relay_start(replica, command);
+    if (!replica->pid)
+        return ESRCH;
+    if (verb == TC_PAUSE)
+        return tc_relay_pause(replica);
+    if (verb == TC_STOP || verb == TC_KILL)
+        reason = send_signal(replica->pid_fd, verb == TC_STOP ? SIGTERM : SIGKILL);
+    else if (verb != TC_RESUME)
+        return EINVAL;
+    tc_relay_resume(replica); /* a paused process cannot handle SIGTERM, and a traced one cannot end */
+    return reason;
+}
