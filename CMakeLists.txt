@@ -277,6 +277,7 @@ install(FILES ${TC_TEXTS}/turncoat.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fis
 install(FILES ${TC_TEXTS}/turncoat.lua DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat/api)
 install(FILES proxy/run/monitor/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat/prometheus)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
+install(FILES /usr/share/doc/musl/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright-of-musl OPTIONAL) # for the relay
 install(DIRECTORY lua/ DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat/lua FILES_MATCHING PATTERN "*.lua" PATTERN "*.proto" PATTERN "*.yml"
         PATTERN host EXCLUDE)
 install(FILES ${TC_SCHEMAS} lua/protocols/fabric.proto DESTINATION ${CMAKE_INSTALL_DATADIR}/turncoat/schemas)

@@ -64,7 +64,7 @@ static int commit_batch(struct batch *b)
     return tc_nl_ask(b->rules->fd, &b->request, NULL, NULL);
 }
 
-/* The kernel accepts a chain that exists already. */
+/* The kernel accepts a chain that exists already. The rule comes before the others of its chain. */
 static void begin_rule(struct batch *b, const struct chain *chain)
 {
     begin_message(b, NFT_MSG_NEWCHAIN, NLM_F_CREATE);
@@ -74,7 +74,7 @@ static void begin_rule(struct batch *b, const struct chain *chain)
     tc_nl_put_number(&b->request, NFTA_HOOK_HOOKNUM, chain->hook);
     tc_nl_put_number(&b->request, NFTA_HOOK_PRIORITY, (uint32_t)chain->priority);
     tc_nl_end(&b->request, hook);
-    begin_message(b, NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND);
+    begin_message(b, NFT_MSG_NEWRULE, NLM_F_CREATE);
     tc_nl_put_text(&b->request, NFTA_RULE_CHAIN, chain->name);
     b->list = tc_nl_nest(&b->request, NFTA_RULE_EXPRESSIONS);
 }
@@ -300,11 +300,28 @@ uint32_t tc_relay_find_mark(struct tc_relay *relay, const struct tc_socket_end *
     return mark;
 }
 
-void tc_relay_stop_rules(struct tc_relay *relay)
+static void bypass_chain(const struct tc_relay *relay, const struct chain *chain)
 {
     struct batch b = {.rules = &relay->rules};
-    begin_message(&b, NFT_MSG_DELRULE, 0); /* without a chain, it deletes the rules of all */
+    begin_rule(&b, chain);
+    begin_expression(&b, "immediate");
+    tc_nl_put_number(&b.request, NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
+    const size_t data = tc_nl_nest(&b.request, NFTA_IMMEDIATE_DATA),
+                 verdict = tc_nl_nest(&b.request, NFTA_DATA_VERDICT);
+    tc_nl_put_number(&b.request, NFTA_VERDICT_CODE, NF_ACCEPT);
+    tc_nl_end(&b.request, verdict);
+    tc_nl_end(&b.request, data);
+    end_expression(&b);
     (void)commit_batch(&b);
+}
+
+/* The rules stay. Without one that uses NAT the kernel may stop tracking connections, and the reset of a leg would then
+ * not reach the replica. */
+void tc_relay_stop_rules(struct tc_relay *relay)
+{
+    bypass_chain(relay, &arrivals);
+    if (relay->peer_count > 0)
+        bypass_chain(relay, &departures);
 }
 
 void tc_relay_remove_rules(struct tc_relay *relay)

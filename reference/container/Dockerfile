@@ -1,4 +1,4 @@
-# turncoat with Docker's client, for amd64 and arm64. reference/manual/container.md says how to build and run it.
+# turncoat with Docker's client, ssh and kubectl, for amd64 and arm64. reference/manual/container.md says how to build and run it.
 # Debian 12 would not do: current engines refuse its Docker client.
 FROM debian:13-slim AS base
 
@@ -15,6 +15,7 @@ RUN if [ "$TARGETARCH" != "$(dpkg --print-architecture)" ]; then \
       apt-get install -y --no-install-recommends -o 'Dpkg::Options::=--path-exclude=/usr/share/man/*' \
         "crossbuild-essential-$TARGETARCH" "pkgconf:$TARGETARCH" $(apt-mark showmanual | sed -n "s/-dev\$/-dev:$TARGETARCH/p"); \
     fi
+RUN bash tests/lib/install relays
 COPY . .
 RUN target=$(dpkg-architecture -a "$TARGETARCH" -q DEB_HOST_GNU_TYPE) && \
     CC=$target-gcc PKG_CONFIG=$target-pkg-config cmake -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DTC_LTO=ON \
@@ -25,7 +26,7 @@ RUN target=$(dpkg-architecture -a "$TARGETARCH" -q DEB_HOST_GNU_TYPE) && \
 FROM base
 RUN --mount=source=tests/lib/install,target=/install \
     bash /install run && \
-    apt-get install -y --no-install-recommends ca-certificates docker-buildx docker-cli tini && \
+    apt-get install -y --no-install-recommends ca-certificates docker-buildx docker-cli kubectl openssh-client tini && \
     rm -r /var/lib/apt/lists/* && \
     mkdir -m 1777 /cache
 COPY --from=build /installed /

@@ -137,12 +137,14 @@ static void add_part(char text[static TC_PATH_MAX], const char *before, const ch
 
 const char *tc_location_text(const struct tc_location *location, char text[static TC_PATH_MAX])
 {
+    const size_t user_len = strchr(location->name, '@') ? strcspn(location->name, "@") + 1 : 0;
     const bool has_colons = strchr(location->name, ':') != NULL;
     (void)snprintf(text, TC_PATH_MAX, "%s", ways[location->way].prefix);
     add_part(text, "", location->context, "/");
     add_part(text, "", location->group, location->name[0] ? "/" : "");
     add_part(text, "", location->kind, "/");
-    add_part(text, has_colons ? "[" : "", location->name, has_colons ? "]" : "");
+    (void)snprintf(text + strlen(text), TC_PATH_MAX - strlen(text), "%.*s", (int)user_len, location->name);
+    add_part(text, has_colons ? "[" : "", location->name + user_len, has_colons ? "]" : "");
     add_part(text, location->way == TC_WAY_SSH ? ":" : "/", location->number, "");
     add_part(text, "?container=", location->container, "");
     add_part(text, location->container[0] ? "&image=" : "?image=", location->image, "");

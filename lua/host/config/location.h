@@ -55,4 +55,10 @@ static inline bool tc_way_is_remote(enum tc_way way)
     return way >= TC_WAY_SSH;
 }
 
+/* True if the replica runs in a container or pod. */
+static inline bool tc_way_has_engine(enum tc_way way)
+{
+    return way > TC_WAY_SSH;
+}
+
 #endif

@@ -43,7 +43,8 @@ struct parts {
 /* NULL: each case has its own. */
 static const char *choose_world_name(const struct tc_arguments *a)
 {
-    return tc_arguments_text(a, TC_OPTION_WORLD, tc_arguments_has(a, TC_OPTION_INTERCEPT) ? "live" : NULL);
+    return tc_arguments_text(a, TC_OPTION_WORLD,
+                             tc_arguments_has(a, TC_OPTION_INTERCEPT) ? TC_WORLD(live)->name : NULL);
 }
 
 /* Applies options of the command line to all entries: names of claims are added, other values replace the suite's. */
@@ -151,7 +152,7 @@ static int fit_running_cluster(const struct tc_arguments *a, struct parts *p, st
 {
     if (!p->request.intercepts)
         return 0;
-    if (strcmp(choose_world_name(a), "live") != 0 || tc_arguments_has(a, TC_OPTION_AGAINST))
+    if (tc_world_of(choose_world_name(a))->has_virtual_time || tc_arguments_has(a, TC_OPTION_AGAINST))
         return tc_error_set(err, TC_EUSAGE,
                             "--intercept tests the running cluster, so it excludes --world and --against");
     p->findings.world = TC_WORLD(live);

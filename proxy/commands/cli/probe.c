@@ -173,6 +173,8 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
         status = choose_jobs(a, p, err);
     if (status < 0)
         return status;
+    for (uint32_t i = 0; !p->request.can_renew && i < p->scenario.cluster.cluster.n; i++)
+        p->request.restarts_unseen |= tc_way_has_engine(tc_location_way(p->scenario.cluster.nodes[i].at));
     p->request.can_repeat = p->world->can_repeat && p->request.can_renew;
     if (p->map.is_demanded && !p->request.can_repeat)
         return tc_error_set(err, TC_EUSAGE, MAP_NEEDS);

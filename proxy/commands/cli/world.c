@@ -27,8 +27,10 @@ int tc_command_reach_cluster(const struct tc_arguments *a, struct tc_cluster_spe
                 "%s: replica %u runs already (at = \"%s\"). Add --intercept to run, probe, gate or proxy",
                 cluster->path, i, cluster->nodes[i].at);
     const bool runs_itself = a->command == TC_COMMAND_RUN || a->command == TC_COMMAND_PROXY;
-    const bool is_live = strcmp(tc_arguments_text(a, TC_OPTION_WORLD, "live"), "live") == 0;
-    if (!runs_itself || !is_live || cluster->start ||
+    const struct tc_world *world = TC_WORLD(live);
+    if (tc_arguments_has(a, TC_OPTION_WORLD) && tc_world_parse(a->values[TC_OPTION_WORLD], &world, err) < 0)
+        return TC_EUSAGE;
+    if (!runs_itself || world->has_virtual_time || cluster->start ||
         (intercepts ? tc_arguments_has(a, TC_OPTION_DRY_RUN) : !has_locations || cluster->commands))
         return 0;
     int status = tc_running_open(cluster, err);

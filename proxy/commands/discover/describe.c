@@ -29,7 +29,7 @@ static bool has_own_log(const struct tc_discovered_cluster *cluster, size_t repl
             strcmp(other->at, own->at) == 0)
             return false;
     }
-    return own->log[0] || own->unit[0] || tc_location_way(own->at) > TC_WAY_SSH;
+    return own->log[0] || own->unit[0] || tc_way_has_engine(tc_location_way(own->at));
 }
 
 static bool is_connected(const struct tc_discovered_cluster *cluster)
@@ -56,7 +56,7 @@ static void add_location(struct tc_buf *t, const struct tc_discovered_cluster *c
     char address[TC_LOCATION_PART_MAX + 8];
     struct tc_location location;
     const bool is_container =
-        tc_location_parse(replica->program.at, false, &location, NULL) == 0 && location.way > TC_WAY_SSH;
+        tc_location_parse(replica->program.at, false, &location, NULL) == 0 && tc_way_has_engine(location.way);
     const size_t len = strcspn(location.name, "*");
     if (is_container && is_connected(cluster))
         snprintf(address, sizeof address, "%.*s:%u", (int)(len - (location.name[len] && len > 0)), location.name,

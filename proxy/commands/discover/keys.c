@@ -148,6 +148,6 @@ void tc_discovered_guess_keys(struct tc_discovered_cluster *cluster)
         (search_named(&search, TC_PROCESS_ARGUMENTS, row) || search_named(&search, TC_PROCESS_ENVIRONMENT, row) ||
          (tc_inspected_text(&first->inspected, TC_PROCESS_DIRECTORY, row, TC_PATH_MAX) && strcmp(row, "/") != 0 &&
           search_path(&search, row, 0)) ||
-         (tc_location_way(first->program.at) > TC_WAY_SSH && search_mounts(&search, row)));
+         (tc_way_has_engine(tc_location_way(first->program.at)) && search_mounts(&search, row)));
     free(row);
 }

@@ -49,13 +49,16 @@ static json_t *make_waived_answer(void)
     return answer;
 }
 
-/* Answers the questions that are waived. */
+/* Answers the questions that are waived, or that this cluster cannot be asked. */
 static void leave_out(struct tc_asking *a)
 {
     for (uint32_t at = 0; at < a->plan->item_count; at++) {
         struct tc_probe_item *item = &a->plan->items[at];
         if (tc_probe_is_named(a->plan, item, a->request->waived))
             item->answer = make_waived_answer();
+        else if (item->question.restarts && a->request->restarts_unseen)
+            item->answer =
+                tc_probe_answer(TC_ANSWER_SKIPPED, "a restarted container gets messages past turncoat for a moment");
     }
 }
 

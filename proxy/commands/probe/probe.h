@@ -112,6 +112,7 @@ struct tc_probe_request {
     const char *required;    /* questions that stay open if they are skipped, likewise */
     uint32_t jobs;           /* 1 to TC_JOBS_MAX */
     bool can_renew;          /* turncoat starts the cluster, so each run has a fresh one */
+    bool restarts_unseen;    /* a restarted replica is connected past turncoat until it has a new relay */
     bool can_repeat;         /* the seed repeats a run, so a finding gets a run without its doubtful message */
     bool keeps_runs;         /* also those without a finding */
     bool shows_findings;     /* as they come */

@@ -154,8 +154,7 @@ static int check_attack(const struct tc_run_nodes *nodes, struct tc_error *err)
         if (tc_script_does(info, verb) && find_start_obstacle(nodes, verb))
             return tc_error_set(err, TC_EUNSUPPORTED,
                                 "attack '%s' needs to %s replicas, but those of %s run already, and for one of them "
-                                "%s. Let turncoat start them, by start = \"…\" in the cluster file and without "
-                                "--intercept",
+                                "%s. Without --intercept, turncoat starts a cluster of its own by start = \"…\"",
                                 info->name, tc_verb_name(verb), tc_run_cluster_path(nodes),
                                 find_start_obstacle(nodes, verb));
     uint16_t node = needs ? find_missing(nodes) : nodes->session->cluster.n;
