@@ -114,7 +114,7 @@ void tc_relay_resume(struct tc_relay_replica *replica); /* safe if it is not pau
 /* ---- children.c. A command is a tc_relay_command with its texts; EINVAL: it is malformed ---- */
 
 /* Starts a process that outlives the relay, with the rights of the replica's last one. */
-int tc_relay_start(const struct tc_relay_replica *replica, struct tc_slice command);
+int tc_relay_start(const struct tc_relay_replica *replica, struct tc_slice bytes);
 /* For TC_MUX_FOLLOW_FILE and TC_MUX_FOLLOW_COMMAND. A failure resets the stream. */
 void tc_relay_follow(struct tc_relay *relay, const struct tc_mux_frame *frame);
 /* For a forked child: closes all descriptors from this one on. */

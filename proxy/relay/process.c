@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/nodes/sockets/facts.h"
+#include "proxy/nodes/sockets/listeners.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -73,24 +74,38 @@ static void handle_exit(void *self, uint32_t events)
 
 /* ---- finding it ---- */
 
+/* Looks for the socket that fits the replica's address best. */
+struct choice {
+    const struct tc_socket_end *wanted;
+    struct tc_socket_end local;
+    uint32_t inode;
+    int fit; /* 0: none was found */
+};
+
 /* The address may be one that only the other replicas know, as that of a Service. */
-static const struct tc_socket *find_listener(const struct tc_relay *relay)
+static void consider_listener(void *self, const struct tc_listener *listener)
 {
-    const struct tc_socket_end *wanted = &relay->replica.search.address;
-    const struct tc_sockets *table = &relay->survey.spaces[0].sockets;
-    const struct tc_socket *found = NULL;
-    int best = 0;
-    for (const struct tc_socket *one = table->listeners; one < table->listeners + table->listener_count; one++) {
-        if (one->local.port != wanted->port)
-            continue;
-        if (tc_socket_end_compare(&one->local, wanted) == 0)
-            return one;
-        const int fit = tc_socket_end_is_wildcard(&one->local) ? 2 + (tc_relay_family(&one->local) == AF_INET6)
-                                                               : !tc_process_has_address(0, wanted->ip);
-        found = fit > best ? one : found;
-        best = fit > best ? fit : best;
-    }
-    return found;
+    struct choice *choice = self;
+    int fit = 4;
+    if (listener->local.port != choice->wanted->port || listener->is_connected)
+        return;
+    if (tc_socket_end_is_wildcard(&listener->local))
+        fit = 2 + (tc_relay_family(&listener->local) == AF_INET6);
+    else if (tc_socket_end_compare(&listener->local, choice->wanted) != 0)
+        fit = !tc_process_has_address(0, choice->wanted->ip);
+    if (fit > choice->fit)
+        *choice = (struct choice){choice->wanted, listener->local, listener->inode, fit};
+}
+
+/* A replica may use only UDP. */
+static struct choice find_listener(struct tc_relay *relay)
+{
+    struct choice choice = {.wanted = &relay->replica.search.address};
+    if (relay->survey.space_count == 0 && !tc_relay_survey(relay, false))
+        return choice;
+    for (int is_udp = 0; is_udp < 2 && choice.fit == 0; is_udp++)
+        (void)tc_listeners_read(tc_netspace_fd(relay->survey.spaces[0].space), is_udp, consider_listener, &choice);
+    return choice;
 }
 
 /* The path without the mark of a file that was replaced. */
@@ -108,13 +123,13 @@ static int choose_process(struct tc_relay *relay, pid_t *pid)
     struct tc_relay_replica *replica = &relay->replica;
     char program[PATH_MAX];
     const bool is_first = !replica->program[0];
-    const struct tc_socket *listener = tc_relay_survey(relay, false) ? find_listener(relay) : NULL;
-    if (listener && relay->rules.fd < 0)
-        replica->listener = listener->local;
+    const struct choice listener = find_listener(relay);
+    if (listener.fit && relay->rules.fd < 0)
+        replica->listener = listener.local;
     *pid = is_first ? (pid_t)replica->search.pid : 0;
-    if (*pid || !listener)
+    if (*pid || !listener.fit)
         return *pid ? 0 : ESRCH;
-    const uint32_t inode = listener->inode;
+    const uint32_t inode = listener.inode;
     const struct tc_process *owner = tc_relay_survey(relay, true) ? tc_survey_owner(&relay->survey, inode) : NULL;
     if (!owner)
         return relay->survey.processes.hidden ? EPERM : ESRCH;

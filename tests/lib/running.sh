@@ -59,6 +59,7 @@ start_on_machines() {
       tar -cf - ./*.py keys/*.pub "keys/node$i.key" | ssh "m$i" tar -C /srv -xf -
       command="env PEERS=$peers /usr/bin/python3 server.py $i"
     fi
+    # shellcheck disable=SC2029 # the command is made here
     ssh "m$i" "cd /srv; while :; do $command >>log 2>&1; sleep 0.5; done >/dev/null 2>&1 </dev/null & echo \$\$ >group"
   done
   [ "$1" = cometbft ] || start_client $peers
@@ -88,7 +89,7 @@ start_by_compose() {
 
 # ---- Kubernetes ----
 
-# start_in_pods SYSTEM: the StatefulSet "validator" in the namespace "testnet". Its pods do not run as root, keep their data on a
+# start_in_pods SYSTEM: the StatefulSet "validator" in the namespace "testnet". Its pods have a sidecar, do not run as root, keep their data on a
 # volume, and dial each other through one Service each, at 10.96.0.20 and so on.
 start_in_pods() {
   local i command port=7000 folder=/data peers=10.96.0.20:7000,10.96.0.21:7000,10.96.0.22:7000,10.96.0.23:7000
@@ -122,7 +123,8 @@ start_in_pods() {
   securityContext: {runAsUser: 1000, runAsNonRoot: true}, volumes: [{name: data, hostPath: {path: '$PWD/volumes'}}],
   containers: [{name: node, image: 'localhost/$1:1', imagePullPolicy: Never, workingDir: $folder, command: [$command],
    env: [{name: PEERS, value: '$peers'}, {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}],
-   volumeMounts: [{name: data, mountPath: $folder, subPathExpr: '\$(POD)'}]}]}}}}"
+   volumeMounts: [{name: data, mountPath: $folder, subPathExpr: '\$(POD)'}]},
+   {name: sidecar, image: 'busybox:1.37', imagePullPolicy: Never, command: [sh, -c, 'trap exit TERM; sleep 999d & wait']}]}}}}"
   } | kubectl --namespace testnet apply --validate=false -f - >/dev/null
   kubectl --namespace testnet rollout status statefulset/validator --timeout 120s >/dev/null
   location=kubernetes://staging/testnet/statefulset/validator

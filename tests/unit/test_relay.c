@@ -148,8 +148,8 @@ static void test_a_paused_process_resumes_when_its_relay_is_killed(void **state)
 {
     int status;
     const pid_t replica = fork();
-    while (replica == 0)
-        pause();
+    if (replica == 0)
+        _exit(pause());
     struct tc_contact *contact = start_relay();
     assert_int_equal(tc_contact_find(contact, &(struct tc_relay_search){.pid = (uint32_t)replica}), 0);
     tc_mux_tell(&contact->mux, TC_MUX_ACT, 0, TC_PAUSE);

@@ -281,7 +281,7 @@ static bool can_be_traitor(const struct tc_power_set *set, uint32_t node)
 }
 
 /* c:traitor(node): that replica or, where votes have weights and it has no power or too much, or no key for an attack
- * that signs, the next suitable one. */
+ * that signs, the next suitable one. A replica that is elsewhere is never suitable. */
 static int context_traitor(lua_State *L)
 {
     struct tc_script *script = tc_script_running(L);
@@ -292,11 +292,12 @@ static int context_traitor(lua_State *L)
     const bool needs_key = tc_script_needs(&script->info, TC_NEEDS_KEYS);
     const uint32_t voters = tc_cluster_voters(script->env.cluster);
     lua_pushinteger(L, wanted >= voters && wanted < n ? voters - 1 : wanted);
-    for (uint32_t i = 0; set && i < n; i++) {
+    const bool must_choose = set || (wanted < n && tc_nodeset_has(&script->elsewhere, wanted));
+    for (uint32_t i = 0; must_choose && i < n; i++) {
         const uint32_t node = (wanted + i) % n;
         const bool lacks_key =
             !script->protocol->signs_without_keys && script->env.keys && !tc_keyring_has_secret(script->env.keys, node);
-        if (!can_be_traitor(set, node) || (needs_key && lacks_key))
+        if (tc_nodeset_has(&script->elsewhere, node) || (set && !can_be_traitor(set, node)) || (needs_key && lacks_key))
             continue;
         script->has_keyless_traitor |= lacks_key;
         lua_pushinteger(L, node);

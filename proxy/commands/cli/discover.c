@@ -68,9 +68,8 @@ static struct tc_discovered_cluster *choose_cluster(uint16_t port, const struct 
     if (found->cluster_count == 0 && found->location_count > 0) {
         tc_error_set(err, TC_ENOT_FOUND,
                      "no cluster found: expected three listening processes of one program that are connected to each "
-                     "other, found %zu listening process%s at %zu location%s",
-                     found->other_count, found->other_count == 1 ? "" : "es", found->location_count,
-                     found->location_count == 1 ? "" : "s");
+                     "other, found only unrelated ones or fewer at %zu location%s",
+                     found->location_count, found->location_count == 1 ? "" : "s");
         return NULL;
     }
     if (found->cluster_count == 0) {

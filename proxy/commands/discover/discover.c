@@ -179,9 +179,9 @@ static void add_clients(const struct group *group, struct tc_discovered_cluster 
             known = cluster->clients[k].pid == dial->from;
         if (known)
             continue;
-        const struct tc_inspected client = dial->from_service == TC_SERVICE_NONE
-                                               ? (struct tc_inspected){.pid = dial->from}
-                                               : group->services->list[dial->from_service].process;
+        struct tc_inspected client = {.pid = dial->from};
+        if (dial->from_service != TC_SERVICE_NONE)
+            client = group->services->list[dial->from_service].process;
         const size_t len = tc_inspected_text(&client, TC_PROCESS_ARGUMENTS, arguments, sizeof arguments);
         cluster->clients[cluster->client_count++] = describe_process(dial->from, arguments, len);
     }

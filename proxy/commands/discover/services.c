@@ -20,8 +20,9 @@ static uint32_t add_service(struct tc_services *services, const struct tc_discov
     if (known != TC_SERVICE_NONE || services->count == TC_SERVICES_MAX)
         return known;
     struct tc_service *service = &services->list[services->count];
-    const struct tc_inspected process =
-        location ? tc_contact_inspect(location->contact, pid) : (struct tc_inspected){.pid = pid};
+    struct tc_inspected process = {.pid = pid};
+    if (location)
+        process = tc_contact_inspect(location->contact, pid);
     *service = (struct tc_service){
         .process = process, .location = location, .space = space, .group = (uint32_t)services->count};
     service->arguments_len =

@@ -32,7 +32,7 @@ void tc_diallers_open(const struct tc_run_nodes *nodes, void (*take)(const struc
     memset(&diallers, 0, sizeof diallers);
     diallers.nodes = nodes;
     diallers.take = take;
-    for (uint16_t node = 0; node < nodes->session->cluster.n; node++) {
+    for (uint16_t node = 0; node < (uint16_t)nodes->session->cluster.n; node++) {
         struct tc_endpoint address = {0};
         (void)tc_endpoint_parse(tc_run_node_address((void *)nodes, node), &address, NULL);
         diallers.addresses[node].port = tc_endpoint_port(&address);

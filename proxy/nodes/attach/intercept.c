@@ -39,7 +39,7 @@ static struct {
     uint64_t led_ns, scan_ns, cut_ns;         /* when these last happened */
     uint64_t diverted_ns[TC_REPLICAS_MAX];    /* likewise */
     uint16_t generations[TC_REPLICAS_MAX];    /* of each replica's relays, for tickets */
-    struct tc_nodeset linked;                 /* replicas with a connection through turncoat so far */
+    struct tc_nodeset linked;                 /* replicas with a link through turncoat so far */
     struct tc_nodeset peers[TC_REPLICAS_MAX]; /* by replica: those without a relay that turncoat dials at the moment */
     bool has_elsewhere, is_handed_over;
     bool has_strangers; /* a connection was closed before its process could be found, which was noted */
@@ -269,6 +269,8 @@ static void handle_datagram(uint16_t node, struct tc_slice payload)
                                         .to = node,
                                         .carriage = TC_CARRY_LINK_DATAGRAMS,
                                         .address = tc_endpoint_of(ends.destination.ip, ends.destination.port)};
+    if (route.from != TC_CLIENT_FIRST)
+        tc_nodeset_add(&state.linked, node);
     tc_live_take_datagram(state.nodes->live, &route, &source,
                           (struct tc_slice){payload.data + sizeof ends, payload.len - sizeof ends});
 }
@@ -381,11 +383,8 @@ static void hide_links(const char *why)
 /* What it has dialled from a new address before its relay was there has counted as a client's. */
 void tc_run_intercept_relay(uint16_t node)
 {
-    char why[96];
     if (!state.nodes)
         return;
-    (void)snprintf(why, sizeof why, "replica %u was connected directly for a moment after its restart", node);
-    hide_links(why);
     divert_replica(node);
     for (uint16_t other = 0; other < count_nodes(); other++) {
         const struct tc_contact *contact = other == node ? NULL : tc_running_contact(other);
@@ -395,10 +394,14 @@ void tc_run_intercept_relay(uint16_t node)
     }
 }
 
+/* Its next process may run for long before a new relay reports it, so the links count as hidden from now on. */
 void tc_run_intercept_detach(uint16_t node)
 {
+    char why[96];
     if (!state.nodes)
         return;
+    (void)snprintf(why, sizeof why, "replica %u lost its relay, and may have been connected directly afterwards", node);
+    hide_links(why);
     struct tc_mux *mux = &tc_running_contact(node)->mux;
     tc_diallers_forget(node);
     for (struct tc_mux_stream *stream = NULL; (stream = tc_mux_next_stream(mux, stream));)
@@ -467,7 +470,7 @@ int tc_run_intercept_check(const struct tc_cluster_spec *spec, struct tc_error *
         if (!tc_is_elsewhere(&spec->nodes[node]) && tc_running_missing(node))
             return tc_run_process_missing(node, err);
     }
-    return 0;
+    return tc_running_check_locations(err);
 }
 
 void tc_run_intercept_listeners(struct tc_run_nodes *nodes)

@@ -9,9 +9,11 @@
 #include <archive_entry.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define LABEL       "com.docker.compose."
 #define FILTER_SIZE (TC_LOCATION_PART_MAX + 64)
@@ -134,7 +136,8 @@ static int inspect_container(const struct tc_location *location, struct tc_insta
     (void)snprintf(instance->id, sizeof instance->id, "%s", tc_tool_text(container, "Id"));
     (void)snprintf(instance->started, sizeof instance->started, "%s",
                    is_running ? tc_tool_text(state, "StartedAt") : "");
-    instance->status = is_running ? TC_STATUS_UNKNOWN : tc_way_status(json_object_get(state, "ExitCode"));
+    const json_t *code = json_object_get(state, "ExitCode");
+    instance->status = is_running || !code ? TC_STATUS_UNKNOWN : tc_way_status(json_integer_value(code));
     if (json_is_true(tc_tool_member(container, "HostConfig.AutoRemove")))
         instance->obstacle = "its container was started with --rm, so it could not be started again";
     json_decref(answer);
@@ -220,6 +223,28 @@ static int start_relay(const struct tc_location *location, const struct tc_insta
 
 /* ---- the replica ---- */
 
+/* A container that runs again has lost its exit code, but Docker's events have it. They also show that the operator has
+ * asked for the exit, which then counts as one by SIGTERM. */
+static void explain_exit(const struct tc_location *location, const struct tc_instance *before, struct tc_instance *now)
+{
+    char filter[FILTER_SIZE], until[32], *events = NULL;
+    struct timespec time;
+    struct tc_words words = begin_command(location);
+    (void)snprintf(filter, sizeof filter, "container=%s", before->id);
+    (void)clock_gettime(CLOCK_REALTIME, &time); /* Docker would round "0s" down to a whole second */
+    (void)snprintf(until, sizeof until, "%lld.%09ld", (long long)time.tv_sec, time.tv_nsec);
+    TC_WORDS_ADD(&words, "events", "--since", before->started, "--until", until, "--filter", filter, "--format",
+                 "{{.Action}}:{{index .Actor.Attributes \"signal\"}}{{index .Actor.Attributes \"exitCode\"}};");
+    if (location->way != TC_WAY_DOCKER || tc_tool_run(&words, (struct tc_slice){0}, &events, NULL) < 0)
+        return;
+    const char *exit = strstr(events, "die:");
+    if (strstr(events, "kill:15;") || strstr(events, "kill:9;") || strstr(events, "stop:"))
+        now->status = -SIGTERM;
+    else if (exit)
+        now->status = tc_way_status(strtoll(exit + strlen("die:"), NULL, 10));
+    free(events);
+}
+
 static int act_on_container(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,
                             struct tc_error *err)
 {
@@ -244,6 +269,7 @@ const struct tc_way_class tc_way_engine = {
     .list = list_locations,
     .start_relay = start_relay,
     .inspect = inspect_container,
+    .explain_exit = explain_exit,
     .act = act_on_container,
     .follow = follow_output,
 };

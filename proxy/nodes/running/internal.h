@@ -57,7 +57,8 @@ struct tc_running_replica {
     bool is_killed; /* by turncoat, and not started since */
     bool wants_start;
     bool is_starting;
-    uint32_t tries; /* to attach since its last process */
+    uint64_t start_ns; /* since when */
+    uint32_t tries;    /* to attach since its last process */
     uint64_t retry_ns;
 };
 

@@ -147,6 +147,8 @@ static void check_container(const struct tc_running_replica *replica, struct tc_
     while (engine && engine->inspect(&replica->location, &job->instance, NULL) == 0) {
         if (strcmp(job->instance.started, replica->instance.started) != 0) {
             job->error = (struct tc_error){0};
+            if (engine->explain_exit)
+                engine->explain_exit(&replica->location, &replica->instance, &job->instance);
             return;
         }
         if (tc_loop_clock_ns() >= until_ns)

@@ -17,9 +17,8 @@
 #define LOOKS_MAX    200
 #define OPTION_SIZE  (TC_LOCATION_PART_MAX + 32)
 
-#define IDLE_SCRIPT                                                                                                    \
-    "idle=0; while [ $idle -lt 60 ]; do sleep 2; idle=$((idle + 1)); "                                                 \
-    "grep -qsx turncoat-relay /proc/[0-9]*/comm && idle=0; done"
+static const char idle_script[] = "idle=0; while [ $idle -lt 60 ]; do sleep 2; idle=$((idle + 1)); "
+                                  "grep -qsx turncoat-relay /proc/[0-9]*/comm && idle=0; done";
 
 static const char relay_rights[] =
     "{\"securityContext\": {\"runAsUser\": 0, \"runAsNonRoot\": false, \"capabilities\": {\"drop\": [\"ALL\"], "
@@ -61,6 +60,15 @@ static const char *get_owner_kind(const json_t *pod)
     return tc_tool_text(json_array_get(tc_tool_member(pod, "metadata.ownerReferences"), 0), "kind");
 }
 
+/* A star stands for the HASH-RANDOM of a Deployment's pod, so "val-*" does not fit the pods of "val-b". */
+static bool has_name(const char *name, const char *pattern)
+{
+    const size_t len = strcspn(pattern, "*");
+    if (!pattern[len] || strncmp(name, pattern, len) != 0)
+        return strcmp(name, pattern) == 0;
+    return strchr(name + len, '-') && strchr(name + len, '-') == strrchr(name + len, '-');
+}
+
 /* Sets *pod, which the caller releases, to NULL if no such pod runs. */
 static int find_pod(const struct tc_location *location, json_t **pod, struct tc_error *err)
 {
@@ -79,7 +87,7 @@ static int find_pod(const struct tc_location *location, json_t **pod, struct tc_
     for (size_t i = 0; i < json_array_size(items); i++) {
         json_t *item = json_array_get(items, i);
         const char *name = tc_tool_text(item, "metadata.name");
-        if (is_serving(item) && strncmp(name, location->name, len) == 0 && count++ == 0)
+        if (is_serving(item) && has_name(name, location->name) && count++ == 0)
             *pod = json_incref(item);
     }
     json_decref(answer);
@@ -109,7 +117,8 @@ static const char *find_obstacle(const json_t *pod, const json_t *container, boo
 static void find_relay(const json_t *pod, struct tc_instance *instance)
 {
     const json_t *all = tc_tool_member(pod, "spec.ephemeralContainers");
-    (void)snprintf(instance->relay, sizeof instance->relay, RELAY_PREFIX "%zu", json_array_size(all) + 1);
+    (void)snprintf(instance->relay, sizeof instance->relay, RELAY_PREFIX "%.40s-%zu", instance->container,
+                   json_array_size(all) + 1);
     for (size_t i = 0; i < json_array_size(all); i++) {
         const char *name = tc_tool_text(json_array_get(all, i), "name");
         if (strncmp(name, RELAY_PREFIX, strlen(RELAY_PREFIX)) == 0 &&
@@ -136,7 +145,8 @@ static int read_instance(const struct tc_location *location, const json_t *pod, 
     const json_t *code = tc_tool_member(status, "state.terminated.exitCode");
     if (tc_tool_member(status, "state.running"))
         copy_text(instance->started, sizeof instance->started, tc_tool_text(status, "containerID"));
-    instance->status = tc_way_status(code ? code : tc_tool_member(status, "lastState.terminated.exitCode"));
+    code = code ? code : tc_tool_member(status, "lastState.terminated.exitCode");
+    instance->status = code ? tc_way_status(json_integer_value(code)) : TC_STATUS_UNKNOWN;
     instance->obstacle = find_obstacle(pod, container, strchr(location->name, '*'));
     find_relay(pod, instance);
     return 0;
@@ -267,7 +277,7 @@ static int request_container(const struct tc_location *location, const struct tc
     close(fd);
     TC_WORDS_ADD(&words, "debug", instance->name, "--quiet", "--container", instance->relay, "--target",
                  instance->container, "--image", choose_image(location, instance), "--image-pull-policy=IfNotPresent",
-                 "--profile=general", "--custom", profile, "--", "sh", "-c", IDLE_SCRIPT);
+                 "--profile=general", "--custom", profile, "--", "sh", "-c", idle_script);
     const int status = is_written ? tc_tool_run(&words, (struct tc_slice){0}, NULL, err)
                                   : tc_error_set(err, TC_EIO, "cannot write %s", profile);
     (void)unlink(profile);

@@ -76,6 +76,32 @@ void tc_running_close(void)
 
 /* ---- questions ---- */
 
+/* Why `at` of one replica cannot be right, in view of the other one; NULL: it can. An address that its own host lacks
+ * may be a public one. */
+static const char *find_conflict(const struct tc_running_replica *one, const struct tc_running_replica *other)
+{
+    if (one == other || !one->contact || !other->contact || !tc_way_is_remote(one->location.way))
+        return NULL;
+    if (strcmp(one->given->at, other->given->at) == 0 && one->address.port == other->address.port &&
+        one->contact->pid == other->contact->pid)
+        return "leads to the same process as";
+    const bool is_swapped = one->location.way == TC_WAY_SSH && !tc_contact_has_address(one->contact, one->address.ip) &&
+                            tc_contact_has_address(other->contact, one->address.ip);
+    return is_swapped ? "does not fit its address, which is on the machine of" : NULL;
+}
+
+int tc_running_check_locations(struct tc_error *err)
+{
+    const struct tc_running_replica *const end = tc_running->replicas + tc_running->count;
+    for (const struct tc_running_replica *one = tc_running->replicas; one < end; one++)
+        for (const struct tc_running_replica *other = tc_running->replicas; other < end; other++)
+            if (find_conflict(one, other))
+                return tc_error_set(err, TC_EUSAGE, "%s:%u: replica %u: at = \"%s\" %s replica %u",
+                                    tc_running->spec->path, one->given->address_line, one->node, one->given->at,
+                                    find_conflict(one, other), other->node);
+    return 0;
+}
+
 struct tc_contact *tc_running_contact(uint16_t node)
 {
     const struct tc_running_replica *replica = tc_running_get(node);
@@ -102,8 +128,9 @@ bool tc_running_inspect(uint16_t node, struct tc_inspected *process)
     struct tc_contact *contact = tc_running_contact(node);
     if (tc_running_missing(node))
         return false;
-    *process =
-        tc_running_pid(node) ? (struct tc_inspected){.pid = contact->pid} : tc_contact_inspect(contact, contact->pid);
+    *process = (struct tc_inspected){.pid = contact->pid};
+    if (!tc_running_pid(node))
+        *process = tc_contact_inspect(contact, contact->pid);
     return true;
 }
 

@@ -43,6 +43,9 @@ void tc_running_close(void);
 /* Searches once more for the replicas without a process. Call it before tc_running_watch. */
 void tc_running_retry(void);
 
+/* TC_EUSAGE with file and line: two replicas have the same process, or a host has the address of another replica. */
+int tc_running_check_locations(struct tc_error *err);
+
 /* Why the replica has no process; NULL: it has one. */
 const struct tc_error *tc_running_missing(uint16_t node);
 

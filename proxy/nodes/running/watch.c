@@ -18,6 +18,7 @@
 #define LAST_LOG_NS UINT64_C(300000000)               /* for the last lines of a crashed replica to arrive */
 #define RETRY_NS    UINT64_C(200000000)               /* between two tries to attach, and */
 #define QUICK_TRIES 100                               /* after so many, ten times as long */
+#define START_NS    UINT64_C(60000000000)             /* for a restarted replica to listen */
 #define REVIVE_NS   UINT64_C(30000000000)             /* at the end, for killed replicas to be started */
 
 /* The sink is not called once the run has ended. */
@@ -120,6 +121,7 @@ static void start_process(struct tc_running_replica *replica)
 {
     replica->wants_start = replica->is_killed = false;
     replica->is_starting = true;
+    replica->start_ns = tc_loop_clock_ns();
     replica->tries = 0;
     if (tc_running_engine(replica))
         replica->for_engine = TC_RESTART;
@@ -261,6 +263,9 @@ static void advance_replica(struct tc_running_replica *replica)
         report_exit(replica);
     if (replica->wants_start)
         start_process(replica);
+    if (replica->is_starting && tc_loop_clock_ns() > replica->start_ns + START_NS)
+        report_failure(replica, TC_RESTART,
+                       "nothing listens on its port after 60 s. Check its log, and its `start` if it has one");
     if (replica->job.kind != TC_JOB_NONE)
         return;
     if (replica->for_engine != TC_FORWARD) {

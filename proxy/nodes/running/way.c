@@ -34,19 +34,18 @@ int tc_way_advise(const struct tc_way_class *way, struct tc_error *err)
     return err->code;
 }
 
-int tc_way_status(const json_t *code)
+int tc_way_status(long long code)
 {
-    const json_int_t value = json_is_integer(code) ? json_integer_value(code) : -1;
-    if (value < 0 || value > UINT8_MAX)
+    if (code < 0 || code > UINT8_MAX)
         return TC_STATUS_UNKNOWN;
-    return value > SIGNALLED && value < SIGNALLED + 32 ? (int)(SIGNALLED - value) : (int)value;
+    return code > SIGNALLED && code < SIGNALLED + 32 ? (int)(SIGNALLED - code) : (int)code;
 }
 
 /* `head` may read more than it prints, so nothing else is sent until the relay has answered. */
 int tc_way_upload(const struct tc_words *words, struct tc_tool *tool, struct tc_error *err)
 {
     char line[128] = "";
-    struct tc_slice program;
+    struct tc_slice program = {0};
     int status = tc_tool_start(words, NULL, tool, err);
     for (int lines = 0; status == 0 && strncmp(line, GREETING, strlen(GREETING)) != 0; lines++)
         if (lines == LINES_MAX || !tc_tool_read_line(tool, line, sizeof line))

@@ -35,6 +35,8 @@ struct tc_way_class {
                        struct tc_error *err);
     /* The rest is NULL without an engine. `inspect` succeeds with a zeroed instance if there is no such container. */
     int (*inspect)(const struct tc_location *location, struct tc_instance *instance, struct tc_error *err);
+    /* Corrects the `status` of `now` for the exit that ended `before`. NULL: `inspect` tells all that is known. */
+    void (*explain_exit)(const struct tc_location *location, const struct tc_instance *before, struct tc_instance *now);
     /* TC_STOP, TC_KILL, or TC_RESTART to start a container that has ended. */
     int (*act)(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,
                struct tc_error *err);
@@ -58,7 +60,7 @@ int tc_locations_add(struct tc_locations *locations, const struct tc_location *l
 int tc_way_advise(const struct tc_way_class *way, struct tc_error *err);
 
 /* An engine's exit code as a status for TC_MUX_EXITED. */
-int tc_way_status(const json_t *code);
+int tc_way_status(long long code);
 
 /* The text for `sh -c` that receives the relay and runs it as root. It is one word in single quotes for another shell,
  * so it contains neither such a quote nor a line end. */

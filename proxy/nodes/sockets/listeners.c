@@ -32,8 +32,10 @@ static void read_listener(void *self, const struct nlmsghdr *header)
 {
     const struct reading *reading = self;
     const struct inet_diag_msg *entry = (const void *)(header + 1);
-    struct tc_listener listener = {
-        .local.port = ntohs(entry->id.idiag_sport), .is_udp = reading->is_udp, .is_connected = entry->id.idiag_dport};
+    struct tc_listener listener = {.local.port = ntohs(entry->id.idiag_sport),
+                                   .inode = entry->idiag_inode,
+                                   .is_udp = reading->is_udp,
+                                   .is_connected = entry->id.idiag_dport};
     if (entry->idiag_family == AF_INET) {
         listener.local.ip[10] = listener.local.ip[11] = 0xff;
         memcpy(listener.local.ip + 12, entry->id.idiag_src, 4);

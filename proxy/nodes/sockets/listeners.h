@@ -7,6 +7,7 @@
 
 struct tc_listener {
     struct tc_socket_end local;
+    uint32_t inode; /* as in struct tc_socket */
     bool is_udp;
     bool is_connected; /* UDP: it receives from one peer only */
     bool is_ipv6_only; /* on every address of IPv6, and on none of IPv4 */

@@ -132,11 +132,13 @@ static void fail_interception(struct tc_live *live, double wait_s)
 {
     const struct tc_live_running *running = &live->config.running;
     struct tc_error err = {0};
-    const char *why = "Does it decide without turncoat, and does a client send requests?";
+    const char *why = "Does it decide without turncoat, and does a client send requests? If its links use TLS, the "
+                      "cluster file needs `tls`.";
     if (!running->is_handed_over(running->self))
         why = "No connection between two replicas came through turncoat. Is `address` the port for their peers?";
     else if (live->pace.top > 0)
-        why = "It decided until its connections were closed. Do the replicas dial again, and are their keys right?";
+        why = "It decided until its connections were closed. Do the replicas dial again, and are their keys and `tls` "
+              "right?";
     tc_error_set(&err, TC_EUNREACHABLE,
                  "the interception failed: the cluster decided nothing through turncoat within %g s " WAIT_ENTRY
                  ". %s turncoat has begun no fault, and restores the network",
