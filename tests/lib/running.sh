@@ -21,7 +21,7 @@ make_ledger() {
 make_cometbft() {
   "$cometbft" testnet --home "$PWD/unused" --v "${2:-4}" --o net --starting-ip-address "$1" >/dev/null
   sed -i -e "s/^timeout_commit = .*/timeout_commit = \"${3:-500ms}\"/" -e 's/^pex = .*/pex = false/' \
-    -e 's/^timeout_propose = .*/timeout_propose = "2s"/' -e 's/^proxy_app = .*/proxy_app = "kvstore"/' net/*/config/config.toml
+    -e 's/^timeout_propose = .*/timeout_propose = "2s"/' -e 's/^proxy_app = .*/proxy_app = "noop"/' net/*/config/config.toml
 }
 
 # pack_image SYSTEM: prints the image "localhost/SYSTEM:1". Neither has a shell.
