@@ -141,6 +141,9 @@ function lead.attempt(c, q, doubt)
   then
     return "skipped", s, "another type of view change is enough"
   end
+  -- If only the traitor has prepared the slot, its genuine view change would make the subject adopt the value rightly.
+  -- So the control leaves it out, unless the old leader has sent none. `divide` may take that one out of the inbox.
+  local withholds_proof = q.prepared == "traitor" and s:find(is_from(s.leader))
   if not divide(c, s, q, b, type) then
     return "skipped", s, "the traitor's view change cannot be the one that is missing"
   end
@@ -154,7 +157,7 @@ function lead.attempt(c, q, doubt)
   if why then return "skipped", s, why end
   local outcome = trial.observe(s, q, function()
     if doubt then
-      local needs_traitor = not s:find(is_from(s.leader))
+      local needs_traitor = not withholds_proof and not s:find(is_from(s.leader))
       return s:give_all(
         function(m) return m.kind == "view_change" and (needs_traitor or scene.author(m) ~= traitor) end
       )
