@@ -82,9 +82,8 @@ wording() {
     "$tests_dir/golden/wording/patterns.tsv"
 }
 
-# count_summary_lines FILE: prints how many lines a summary has beside its list of findings, which is never cut. The progress line and
-# the annotation of each finding belong to that list.
+# count_summary_lines FILE: prints how many lines a summary has beside its list of findings, which is never cut.
 count_summary_lines() {
-  awk '!/^   / { is_listed = /^(found |::|  (could follow|last words|only these|also failed|new|known|waived|quarantined|to accept) )/ }
+  awk '!/^   / { is_listed = /^  (could follow|last words|only these|also failed|new|known|waived|quarantined|to accept) / }
     !is_listed { count++ } END { print count + 0 }' "$1"
 }
