@@ -1,0 +1,299 @@
+#define _GNU_SOURCE
+#include "files.h"
+
+#include <argz.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#define SEAL "turncoat wrote these files, and may delete them:\n" /* the first line of a sealed mark */
+
+int tc_files_fail(const char *path, int reason, struct tc_error *err)
+{
+    const bool is_disk = reason == ENOSPC || reason == EDQUOT || reason == EFBIG || reason == EIO || reason == ENOMEM;
+    const int code =
+        tc_error_set(err, is_disk ? TC_EIO : TC_EUSAGE, "%s: cannot be written: %s", path, strerror(reason));
+    errno = reason;
+    return code;
+}
+
+/* ---- files ---- */
+
+int tc_files_write_all(int fd, const char **bytes, size_t *len)
+{
+    while (*len > 0) {
+        const ssize_t done = write(fd, *bytes, *len);
+        if (done < 0 && errno == EINTR)
+            continue;
+        if (done < 0)
+            return errno;
+        *bytes += done;
+        *len -= (size_t)done;
+    }
+    return 0;
+}
+
+/* 0, or errno. */
+static int write_file(const char *path, int flags, mode_t mode, const char *text, size_t len)
+{
+    const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | flags, mode);
+    if (fd < 0)
+        return errno;
+    int reason = tc_files_write_all(fd, &text, &len);
+    if (close(fd) != 0 && reason == 0)
+        reason = errno;
+    if (reason != 0 && flags & O_EXCL)
+        unlink(path);
+    return reason;
+}
+
+int tc_files_create(const char *path, unsigned mode, const char *text, size_t len, struct tc_error *err)
+{
+    const int reason = write_file(path, O_EXCL, mode, text, len);
+    return reason ? tc_files_fail(path, reason, err) : 0;
+}
+
+/* Writes the file `real` under another name, and renames it. `old` is NULL for a new file. 0, or errno. */
+static int swap_file(const char *real, const struct stat *old, const char *text, size_t len)
+{
+    char fresh[PATH_MAX + 32];
+    int reason = EEXIST;
+    for (unsigned attempt = 0; reason == EEXIST; attempt++) {
+        (void)snprintf(fresh, sizeof fresh, "%s.%u.new", real, attempt);
+        reason = write_file(fresh, O_EXCL, old ? 0600 : 0644, text, len);
+    }
+    if (reason != 0)
+        return reason;
+    const bool is_alike =
+        !old || (chown(fresh, old->st_uid, old->st_gid) == 0 && chmod(fresh, old->st_mode & ALLPERMS) == 0);
+    if (is_alike && rename(fresh, real) == 0)
+        return 0;
+    reason = errno;
+    unlink(fresh);
+    return reason;
+}
+
+int tc_files_replace(const char *path, const char *text, size_t len, struct tc_error *err)
+{
+    char real[PATH_MAX];
+    struct stat old;
+    int reason = EPERM;
+    if (lstat(path, &old) != 0)
+        reason = swap_file(path, NULL, text, len);
+    else if (realpath(path, real) && stat(real, &old) == 0 && S_ISREG(old.st_mode) && old.st_nlink == 1 &&
+             getxattr(real, "system.posix_acl_access", NULL, 0) <= 0)
+        reason = swap_file(real, &old, text, len);
+    /* also another user's file, one in a read-only directory, and a mount point */
+    if (reason == EPERM || reason == EINVAL || reason == EACCES || reason == EROFS || reason == EBUSY)
+        reason = write_file(path, O_TRUNC, 0644, text, len);
+    return reason ? tc_files_fail(path, reason, err) : 0;
+}
+
+/* ---- marks ---- */
+
+static const char *locate_mark(const char *dir, char path[static PATH_MAX])
+{
+    return snprintf(path, PATH_MAX, "%s/" TC_FILES_MARK, dir) < PATH_MAX ? path : "";
+}
+
+bool tc_files_is_marked(const char *dir)
+{
+    char path[PATH_MAX];
+    struct stat mark;
+    return lstat(locate_mark(dir, path), &mark) == 0 && S_ISREG(mark.st_mode);
+}
+
+/* The text of a sealed mark, which the caller frees. NULL: a command still works there, or was killed. A mark that
+ * cannot be read lists nothing. */
+static char *read_listing(const char *dir)
+{
+    char path[PATH_MAX], *text = NULL;
+    size_t size = 0;
+    FILE *mark = fopen(locate_mark(dir, path), "re");
+    const bool has_text = mark && getdelim(&text, &size, '\0', mark) > 0, is_open = mark && !has_text && feof(mark);
+    if (mark)
+        (void)fclose(mark);
+    if (has_text)
+        return text;
+    free(text);
+    return is_open ? NULL : strdup("");
+}
+
+/* ---- trees ---- */
+
+#define LINE_BYTES (PATH_MAX + 64)
+
+struct walk {
+    enum { WALK_LIST, WALK_CHECK, WALK_REMOVE } task;
+    size_t top_len;          /* of the marked directory's path; a listing has paths relative to it */
+    const char *listing;     /* the files that are turncoat's own; NULL: all */
+    const char *const *kept; /* as in tc_files_remove */
+    FILE *out;               /* WALK_LIST */
+    char foreign[256];       /* WALK_CHECK: the first file of the user's; "": none */
+};
+
+static bool is_kept(const struct walk *w, const char *relative)
+{
+    for (const char *const *kept = w->kept; kept && *kept; kept++)
+        if (strncmp(relative, *kept, strlen(*kept)) == 0)
+            return true;
+    return false;
+}
+
+static void visit_file(struct walk *w, const FTSENT *entry)
+{
+    char line[LINE_BYTES];
+    const struct stat *st = entry->fts_statp;
+    const char *name = entry->fts_path + w->top_len + 1;
+    (void)snprintf(line, sizeof line, "\n%lld %lld.%09ld %s\n", (long long)st->st_size, (long long)st->st_mtim.tv_sec,
+                   st->st_mtim.tv_nsec, name);
+    const bool is_own = !w->listing || strstr(w->listing, line);
+    if (w->task == WALK_LIST)
+        (void)fputs(line + 1, w->out);
+    else if (w->task == WALK_REMOVE && is_own)
+        (void)unlink(entry->fts_path);
+    else if (w->task == WALK_CHECK && !is_own && !w->foreign[0])
+        (void)snprintf(w->foreign, sizeof w->foreign, "%s", name);
+}
+
+/* Visits all at and below `path` except the mark at its top. */
+static void walk_tree(const char *path, struct walk *w)
+{
+    const size_t len = strlen(path);
+    FTS *tree = fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+    for (FTSENT *entry; tree && !w->foreign[0] && (entry = fts_read(tree));) {
+        const bool is_below = entry->fts_level > 0, is_removing = w->task == WALK_REMOVE;
+        if (entry->fts_info == FTS_NS || (is_below && is_kept(w, entry->fts_path + len + 1)))
+            continue;
+        if (entry->fts_info == FTS_D && is_below && w->listing && tc_files_is_marked(entry->fts_path)) {
+            fts_set(tree, entry, FTS_SKIP);
+        } else if (entry->fts_info == FTS_D && is_removing && (entry->fts_statp->st_mode & S_IRWXU) != S_IRWXU) {
+            (void)chmod(entry->fts_path, S_IRWXU); /* a node has made it read-only */
+        } else if (entry->fts_info == FTS_DP && is_removing && is_below) {
+            (void)rmdir(entry->fts_path);
+        } else if (!S_ISDIR(entry->fts_statp->st_mode) &&
+                   strcmp(entry->fts_path + w->top_len, "/" TC_FILES_MARK) != 0) {
+            visit_file(w, entry);
+        }
+    }
+    if (tree)
+        fts_close(tree);
+}
+
+void tc_files_discard(const char *path)
+{
+    char mark[PATH_MAX];
+    if (!*path || strcmp(path, "/") == 0 || unlink(path) == 0)
+        return;
+    walk_tree(path, &(struct walk){.task = WALK_REMOVE, .top_len = strlen(path)});
+    (void)unlink(locate_mark(path, mark));
+    (void)rmdir(path);
+}
+
+/* Removes a directory that has nothing but its mark. */
+static void remove_emptied(const char *dir)
+{
+    char mark[PATH_MAX];
+    size_t count = 0;
+    DIR *list = opendir(dir);
+    while (list && readdir(list))
+        count++;
+    if (list && closedir(list) == 0 && count == 3) /* with . and .. */
+        (void)unlink(locate_mark(dir, mark));
+    (void)rmdir(dir);
+}
+
+bool tc_files_remove(const char *path, const char *const *kept)
+{
+    char real[PATH_MAX], top[PATH_MAX];
+    struct stat st;
+    if (lstat(path, &st) != 0 || S_ISLNK(st.st_mode) || !realpath(path, real))
+        return errno == ENOENT && lstat(path, &st) != 0;
+    memcpy(top, real, sizeof top);
+    while (top[0] && !tc_files_is_marked(top))
+        *strrchr(top, '/') = '\0';
+    if (!top[0])
+        return false;
+    char *listing = read_listing(top);
+    walk_tree(real, &(struct walk){.task = WALK_REMOVE, .top_len = strlen(top), .listing = listing, .kept = kept});
+    free(listing);
+    remove_emptied(real);
+    return lstat(real, &st) != 0;
+}
+
+int tc_files_make_path(const char *path, struct tc_error *err)
+{
+    char parent[PATH_MAX];
+    struct stat st;
+    if (snprintf(parent, sizeof parent, "%s", path) >= (int)sizeof parent)
+        return tc_files_fail(path, ENAMETOOLONG, err);
+    if (stat(path, &st) == 0)
+        return S_ISDIR(st.st_mode) ? 0 : tc_files_fail(path, ENOTDIR, err);
+    const int status = (errno == ENOENT || errno == ENOTDIR) && *path ? tc_files_make_path(dirname(parent), err) : 0;
+    if (status < 0 || mkdir(path, 0755) == 0)
+        return status;
+    const int reason = errno; /* another process may have made it meanwhile */
+    return stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? 0 : tc_files_fail(path, reason, err);
+}
+
+int tc_files_mark(const char *dir, struct tc_error *err)
+{
+    char mark[PATH_MAX];
+    if (chmod(dir, S_IRWXU) != 0 && errno != EPERM) /* EPERM: another user's, or a file system without modes */
+        return tc_files_fail(dir, errno, err);
+    const int reason = write_file(locate_mark(dir, mark), O_TRUNC | O_NOFOLLOW, 0600, "", 0);
+    return reason ? tc_files_fail(dir, reason, err) : 0;
+}
+
+static char *claimed; /* the directories that this process has claimed, as an argz vector */
+static size_t claimed_len;
+
+int tc_files_claim(const char *dir, struct tc_error *err)
+{
+    char real[PATH_MAX];
+    const int status = tc_files_make_path(dir, err);
+    if (status < 0 || !realpath(dir, real) || access(real, R_OK | W_OK | X_OK) != 0)
+        return status < 0 ? status : tc_files_fail(dir, errno, err);
+    char *listing = read_listing(real);
+    struct walk w = {.task = WALK_CHECK, .top_len = strlen(real), .listing = listing};
+    if (listing)
+        walk_tree(real, &w);
+    w.task = WALK_REMOVE;
+    if (listing && *listing && !w.foreign[0])
+        walk_tree(real, &w);
+    free(listing);
+    if (w.foreign[0])
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s: expected a directory that is new, empty or turncoat's own, found '%s' in it, which "
+                            "turncoat has not marked; name another directory, or move that file",
+                            dir, w.foreign);
+    return argz_add(&claimed, &claimed_len, real) ? tc_files_fail(dir, ENOMEM, err) : tc_files_mark(dir, err);
+}
+
+static void seal(const char *dir)
+{
+    char path[PATH_MAX];
+    char *listing = read_listing(dir);
+    FILE *mark = listing ? NULL : fopen(locate_mark(dir, path), "we");
+    free(listing);
+    if (!mark)
+        return;
+    (void)fputs(SEAL, mark);
+    walk_tree(dir, &(struct walk){.task = WALK_LIST, .top_len = strlen(dir), .listing = "", .out = mark});
+    (void)fclose(mark);
+}
+
+void tc_files_seal(void)
+{
+    for (const char *dir = NULL; (dir = argz_next(claimed, claimed_len, dir));)
+        seal(dir);
+}

@@ -1,0 +1,53 @@
+/* The only code that deletes or replaces files of the host; tests/tidy/destroyers lists the exceptions.
+ *
+ * A directory is turncoat's own if it has the mark, a file with the name TC_FILES_MARK. While a command works there,
+ * the mark stands for all that is below the directory. At its end the command seals the directory: the mark then lists
+ * each file with its size and time, and a file that is added or changed later is the user's.
+ *
+ * Errors name the path. They are TC_EIO if the disk is the cause, and TC_EUSAGE if the path is. `err` may be NULL. */
+#ifndef TC_FILES_H
+#define TC_FILES_H
+
+#include "proxy/base/error.h"
+
+#define TC_FILES_MARK ".made-by-turncoat"
+
+/* Makes a directory and its parents, unless they exist. They get no mark. */
+int tc_files_make_path(const char *path, struct tc_error *err);
+
+/* Takes a directory for a command's files: makes it with its parents, marks it and sets the mode 0700. A sealed one is
+ * emptied first. TC_EUSAGE, before anything is changed, if it holds a file of the user's. */
+int tc_files_claim(const char *dir, struct tc_error *err);
+
+/* Marks a directory that the caller has made inside its own, and sets the mode 0700. It is never sealed. */
+int tc_files_mark(const char *dir, struct tc_error *err);
+bool tc_files_is_marked(const char *dir);
+
+/* Seals each directory that this process has claimed, unless another has done so. Directories below it with a mark of
+ * their own are left out. */
+void tc_files_seal(void);
+
+/* Removes what is turncoat's own at and below `path`, according to the nearest mark at or above it. The user's files
+ * stay, and so do paths that begin with one of `kept` (relative to `path`; NULL or a list that ends with NULL). Follows
+ * no link and enters no other file system. True if `path` is gone. */
+bool tc_files_remove(const char *path, const char *const *kept);
+
+/* Removes a file or tree without asking for a mark: for one that this process has made, or a node's private copy. */
+void tc_files_discard(const char *path);
+
+/* Writes a new file, with `mode` less the umask. TC_EUSAGE if the path exists. No partial file stays. errno tells the
+ * reason of an error, here and in tc_files_replace. */
+int tc_files_create(const char *path, unsigned mode, const char *text, size_t len, struct tc_error *err);
+
+/* Writes a file that is turncoat's own, or that the user has named for this. A reader sees the old text or the new one.
+ * Links, owner and permissions stay. Where a new file could not keep them, as with a hard link or a device, the text is
+ * written into the old one. */
+int tc_files_replace(const char *path, const char *text, size_t len, struct tc_error *err);
+
+/* Writes all bytes. 0, or errno; `bytes` and `len` are then the part that was not written. */
+int tc_files_write_all(int fd, const char **bytes, size_t *len);
+
+/* The error for a path that could not be made or written, with errno `reason`. */
+int tc_files_fail(const char *path, int reason, struct tc_error *err);
+
+#endif
