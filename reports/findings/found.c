@@ -1,6 +1,8 @@
 /* Keeps a list of findings, and converts it to and from JSON. */
 #include "found.h"
 
+#include "proxy/base/fault_kinds.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -130,6 +132,7 @@ static void merge_entry(struct tc_found *entry, struct tc_found *found)
         *found = earlier;
     }
     add_cases(entry, found->cases);
+    entry->mixes |= found->mixes;
     tc_found_free(found);
 }
 
@@ -205,6 +208,28 @@ static void write_rate(json_t *object, const char *name, struct tc_rate rate)
         tc_json_set(object, name, json_pack("{sI sI}", "shown", (json_int_t)rate.shown, "runs", (json_int_t)rate.runs));
 }
 
+json_t *tc_found_write_mixes(uint16_t mixes)
+{
+    char name[TC_MIX_NAME_SIZE];
+    json_t *names = json_array();
+    for (unsigned mix = 0; mix < TC_MIX_COUNT; mix++)
+        if (tc_mixes_reduce(mixes) & TC_MIX_BIT(mix))
+            json_array_append_new(names, json_string(tc_mix_name(mix, name)));
+    return names;
+}
+
+uint16_t tc_found_read_mixes(const json_t *finding)
+{
+    const json_t *names = json_object_get(finding, "preceded_by");
+    uint16_t mixes = 0;
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const int mix = name ? tc_mix_parse(name) : -1;
+        mixes |= TC_MIX_BIT(mix < 0 ? 0 : mix);
+    }
+    return mixes ? mixes : TC_MIX_BIT(0);
+}
+
 json_t *tc_found_write(const struct tc_found_list *list)
 {
     json_t *array = json_array();
@@ -217,6 +242,7 @@ json_t *tc_found_write(const struct tc_found_list *list)
         TC_FOUND_TEXTS(WRITE_TEXT)
         if (found->has_traitors)
             tc_json_set(object, "traitors", json_integer(found->traitors));
+        tc_json_set(object, "preceded_by", tc_found_write_mixes(found->mixes));
         tc_json_set(object, "cases", found->cases ? json_copy(found->cases) : json_array());
         write_text(object, "age", age_names[found->age]);
         write_rate(object, "rate", found->rate);
@@ -239,6 +265,7 @@ void tc_found_read(const json_t *array, struct tc_found_list *list)
             .harm = tc_harm_of(tc_json_string(object, "harm")),
             .state = (enum tc_found_state)find_word(tc_json_string(object, "state"), state_names, TC_FOUND_STATE_COUNT),
             .age = (enum tc_age)find_word(tc_json_string(object, "age"), age_names, TC_AGE_COUNT),
+            .mixes = tc_found_read_mixes(object),
             .has_traitors = tc_json_has(object, "traitors"),
             .traitors = (uint32_t)tc_json_integer(object, "traitors"),
             .rate = read_rate(json_object_get(object, "rate")),
