@@ -178,7 +178,8 @@ struct tc_cluster_node {
     struct tc_texts log_command;          /* prints its lines, in place of `log` */
     char at[TC_PATH_MAX];                 /* where it runs, for tc_location_parse; "" = not given */
     char rpc[TC_PATH_MAX];
-    bool rpc_given;                                         /* in the cluster file, perhaps as "": none */
+    char rpc_url[TC_PATH_MAX]; /* as it was given, with the login and path that `rpc` lacks; never show it */
+    bool rpc_given;            /* in the cluster file, perhaps as "": none */
     uint32_t address_line, listen_line, log_line, rpc_line; /* lines in the cluster file */
     char home[TC_PATH_MAX];
     bool peers_known;        /* its home could be read, which says */
