@@ -117,6 +117,7 @@ static int receive_event(struct tc_supervisor *supervisor, struct tc_process_eve
     *event = (struct tc_process_event){.node = report.node,
                                        .incarnation = report.incarnation,
                                        .up = report.up,
+                                       .is_asked = report.is_asked,
                                        .status = report.status,
                                        .pid = report.pid,
                                        .stdout_fd = descriptors[0],

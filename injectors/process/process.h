@@ -92,6 +92,7 @@ struct tc_process_event {
     uint16_t node;
     uint32_t incarnation; /* 1, 2, … */
     bool up;              /* true: started; false: exited */
+    bool is_asked;        /* unless up: the supervisor was told to end this very process */
     int status;           /* exit code, or minus the signal */
     int pid;              /* if up */
     int stdout_fd;        /* if up: read end of its standard output, non-blocking, owned by the caller; else -1 */

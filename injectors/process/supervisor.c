@@ -323,13 +323,15 @@ static void handle_exit(struct supervisor *supervisor, uint16_t id, int wait_sta
     struct tc_process_child *node = &supervisor->nodes[id];
     wait_status = node->has_lost_side ? node->side_status : wait_status;
     const int status = WIFSIGNALED(wait_status) ? -WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
+    const bool is_asked = node->is_stopping && !node->has_lost_side;
+    const struct tc_process_report report = {
+        .node = id, .is_asked = is_asked, .incarnation = node->incarnation, .status = status};
     end_group(supervisor, node->pid);
     tc_process_sides_reset(node);
     node->pid = 0;
     node->is_draining = false;
     stop_listening(node);
-    send_report(supervisor, &(struct tc_process_report){.node = id, .incarnation = node->incarnation, .status = status},
-                NULL, 0);
+    send_report(supervisor, &report, NULL, 0);
     if (node->wipe)
         wipe_data(supervisor, id);
     if (node->start_again)

@@ -47,7 +47,7 @@ struct tc_process_command {
 struct tc_process_report {
     uint16_t node;
     bool is_echo; /* no event: it answers ECHO, and only makes the socket readable */
-    bool up;
+    bool up, is_asked;
     uint32_t incarnation;
     int status;
     int pid;
