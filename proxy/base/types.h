@@ -220,6 +220,7 @@ struct tc_faults {
     struct tc_nodeset disk_failed; /* replicas that got an injected disk error, until they start with a working disk */
     uint64_t healed_ns; /* when the last network or process fault ended; TC_NEVER_NS: one lasts; 0: there was none */
     uint64_t effective; /* number of faults that took effect so far */
+    uint8_t kinds;      /* of the faults that the attack has asked for so far: a mix of fault_kinds.h */
     bool active;        /* the attack may still cause faults */
     bool away; /* links that the attack cut and healed are still down, because their nodes have not reconnected yet */
     bool is_settling; /* a replica with a repaired machine is still faulty, but only briefly: the run can wait for it */
