@@ -56,6 +56,7 @@ void tc_found_describe(const json_t *result, const json_t *finding, struct tc_fo
     tc_summary_of_cause(&summary, result, finding);
     found->harm = tc_found_harm(finding);
     count_traitors(finding, found);
+    found->mixes = tc_found_read_mixes(finding);
     tc_buf_add(&found->id, tc_json_string(finding, "id"));
     if (found->id.len == 0)
         add_older_id(finding, &found->id);

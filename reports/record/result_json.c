@@ -1,6 +1,7 @@
 /* result.json: the whole outcome in one model. All reports are made from it and the tables beside it. */
 #include "health.h"
 #include "oracles/facts/text.h"
+#include "proxy/base/formats.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/shell.h"
@@ -507,7 +508,7 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
         return NULL;
     snprintf(seed, sizeof seed, "0x%08llx", (unsigned long long)info->seed);
     tc_json_set(result, "version", tc_json_text(TC_VERSION));
-    tc_json_set(result, "format", json_integer(1));
+    tc_json_set(result, "format", json_integer(tc_format_number(TC_FORMAT_RUN)));
     tc_json_set(result, "name", tc_json_text(info->name));
     tc_json_set(result, "protocol", tc_json_text(info->protocol));
     tc_json_set(result, "world", tc_json_text(info->world));
