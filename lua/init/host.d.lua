@@ -27,7 +27,7 @@
 ---@field stat fun(path: string): string?, "file"|"directory"|"other", integer its real path, kind and size; nothing if
 ---  it is missing
 ---
----@field cluster fun(file: string): Cluster?, string? or nil and the mistake in the file
+---@field cluster fun(file: string): Cluster?, string?, integer? or nil, the mistake in the file and its exit code
 ---@field run fun(commands: string[][], real_s: integer, processor_s: number): Ending[] runs turncoat. The first
 ---  limit is for each command, and the second for all of them
 ---@field trace fun(path: string): string?, string? the segments of a run's capture, for recording.read_sides; or nil
@@ -107,7 +107,6 @@
 ---@field notes string[] what was inferred from a Compose file
 ---@field has_question boolean the last note asks which services vote, or on which port
 ---@field roles string[] the settings of `compose` that would state the roles that were guessed
----@field fallback string? says that this machine's programs stand in for an image
 ---@field secrets string[] variables of a Compose file, as NAME=value, which no output may show
 ---@field has_commands boolean
 ---@field has_adapter boolean

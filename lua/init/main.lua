@@ -4,7 +4,7 @@ local output, start, stated, survey = host.use "output", host.use "start", host.
 local stock, trials, writer = host.use "stock", host.use "trials", host.use "writer"
 local protection = require "init.protection"
 
-local EXIT_CONTRADICTED, EXIT_INCOMPLETE, EXIT_UNREACHABLE = 1, 3, 69
+local EXIT_CONTRADICTED, EXIT_INCOMPLETE, EXIT_UNREACHABLE, EXIT_UNAVAILABLE = 1, 3, 69, 77
 local LEARNING_SHARE = 0.92 -- of the budget; the rest is for stopping the runs and writing the files
 
 local function join_words(words)
@@ -30,7 +30,7 @@ local function print_cluster(setup, model)
   writer.print_line("cluster", ("%s, from %s"):format(join_words(parts), setup.origin), evidence)
   local is_answered = cluster.has_question and (model.proposal or model.stock)
   local notes = is_answered and lists.first(cluster.notes, #cluster.notes - 1) or cluster.notes
-  for _, note in ipairs(lists.join { notes, { cluster.fallback } }) do
+  for _, note in ipairs(notes) do
     writer.print_line("note", note)
   end
   if setup.change then
@@ -126,6 +126,17 @@ local function report(options, setup, written, is_done)
   return EXIT_INCOMPLETE
 end
 
+-- --check writes no suite, and so cannot record another world.
+local function choose_world(options)
+  if options.world then return options.world end
+  if (host.read(options.out .. "/suite.lua") or ""):find('\n%s*world%s*= "live"') then return "live" end
+  if not options.no_virtual_time then return "virtual" end
+  if options.check then host.refuse(options.no_virtual_time, EXIT_UNAVAILABLE) end
+  writer.print_line("world", options.no_virtual_time)
+  writer.print_line("", 'so init writes `world = "live"` into the suites. Live runs take minutes')
+  return "live"
+end
+
 ---@param options table the command line, as proxy/commands/cli/init.c passes it
 ---@return integer exit_code
 return function(options)
@@ -133,12 +144,8 @@ return function(options)
     host.refuse(options.out .. " is not a directory. Name a directory with --out")
   end
   if options.verbose then writer.print_line("runs", "are kept in " .. host.directory) end
-  if options.note then writer.print_line("note", options.note) end
   local setup =
-    { world = options.world, budget = options.check and math.huge or options.budget, is_check = options.check }
-  local was_live = not options.check and (host.read(options.out .. "/suite.lua") or ""):find('\n%s*world%s*= "live"')
-  if was_live and not options.has_world then setup.world = "live" end
-  setup.is_fallback = options.note and not was_live
+    { world = choose_world(options), budget = options.check and math.huge or options.budget, is_check = options.check }
   start.prepare(setup, options)
   if setup.facts.note then writer.print_line("note", setup.facts.note) end
   local first = learn.begin(survey.load(setup))

@@ -114,14 +114,15 @@ end
 ---@param file string absolute
 ---@return Cluster?
 ---@return string? mistake in the file
+---@return integer? exit_code of that mistake
 function project.read_cluster(file)
   local function resolve(path)
     local name, field = path:match("^([^#]*)(.*)")
     local whole = host.stat(name:find("^/") and name or project.folder_of(file) .. "/" .. name)
     return whole and whole .. field
   end
-  local cluster, mistake = host.cluster(file)
-  if not cluster then return nil, mistake end
+  local cluster, mistake, exit = host.cluster(file)
+  if not cluster then return nil, mistake, exit end
   for _, replica in ipairs(cluster) do
     replica.key, replica.mounts =
       replica.key and (resolve(replica.key) or replica.key), lists.map(replica.mounts, resolve)

@@ -5,6 +5,7 @@ local code, facts, sheets, stacks = host.use "code", host.use "facts", host.use 
 local project, wires = host.use "project", host.use "wires"
 local runs = {}
 
+local EXIT_NO_ENGINE = 69
 local REAL_SECONDS_MAX = 600 -- of one run
 local BUDGET_SHARE = 1 / 6 -- of one run
 -- An outline lacks views and certificates, so its findings mean nothing and must not end a run.
@@ -50,7 +51,7 @@ local count = 0
 ---@field is_load_narrow boolean? the client sends to one replica only
 ---@field is_leader_replaced boolean?
 ---@field world string
----@field is_fallback boolean? the world is live only because this machine has no virtual time
+---@field lacks_engine boolean? the cluster needs Docker or Podman, and neither works
 ---@field stack Stack? with its identities
 ---@field is_sealed boolean? its stack could not be opened
 ---@field pace number? seconds from one proposal to the next
@@ -124,14 +125,20 @@ function runs.draft(setup, model, entries)
   return host.create(folder, "cluster.lua", (writer.write_cluster(base, model, folder)))
 end
 
----Reads the cluster as it is set up now. A mistake in its files ends the command.
+---Reads the cluster as it is set up now, without images if no engine works. A mistake in its files ends the command.
 ---@param setup Setup
 ---@param entries? string[] as for `draft`
 ---@return Cluster
 function runs.load(setup, entries)
   setup.has_keys, setup.latency = nil, nil
-  local cluster, mistake = project.read_cluster(runs.draft(setup, nil, entries))
-  if not cluster then host.refuse(facts.relocate(setup.facts, mistake)) end
+  local cluster, mistake, exit = project.read_cluster(runs.draft(setup, nil, entries))
+  if exit == EXIT_NO_ENGINE and not (setup.lacks_engine or setup.is_check or setup.facts.settings.images) then
+    setup.lacks_engine = true
+    writer.print_line("images", mistake:match("neither[^\n]*") or mistake)
+    writer.print_line("", "so init writes `images = false`, and the services run with this machine's programs")
+    return runs.load(setup, entries)
+  end
+  if not cluster then host.refuse(facts.relocate(setup.facts, mistake), exit) end
   setup.is_isolated, setup.has_keys, setup.has_links = cluster.is_isolated, cluster[1].key ~= nil, cluster.has_links
   setup.latency = math.max(writer.LATENCY, cluster.latency)
   return cluster

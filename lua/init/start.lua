@@ -7,6 +7,8 @@ local start = {}
 
 local COMPOSE_FILES = { "compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml" }
 local COMMAND_KEYS = { "n", "directory", "address", "start", "load" }
+local WITHOUT_IMAGES = "-- init found neither Docker nor Podman working. Delete the next line to test your images.\n"
+  .. "  images = false"
 -- Runs beside a replica. It prints the kernel's table of listeners as soon as there is one, and again a second later.
 local SURVEY = [[list() { grep -hsE ':0000 0[A7] ' /proc/net/tcp* /proc/net/udp* | grep -v ':0035 ' ; }; ]]
   .. [[until list; do sleep 0.05; done; sleep 1; list; ]]
@@ -193,7 +195,7 @@ function start.prepare(setup, options)
   setup.has_compose = files[1] and not stated.compose and (is_compose(files[1]) or found.settings.compose ~= nil)
   local list_entries = choose_base(setup, options, files)
   function setup.base(folder, roles)
-    local entries = list_entries(folder, roles)
+    local entries = lists.join { list_entries(folder, roles), { setup.lacks_engine and WITHOUT_IMAGES or nil } }
     return setup.change and not setup.has_compose and move_addresses(entries, setup.change) or entries
   end
   function setup.list_stated(setting)

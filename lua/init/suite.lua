@@ -280,7 +280,7 @@ function suite.write(kind, template, setup, model, tests)
     template = template:gsub(edit[1], edit[2])
   end
   local before, opening, after = template:match("^(.-partial[^\n]*\n)(.-scenarios = {\n).-\n(  },\n.*)")
-  if not has.virtual and not setup.is_fallback then
+  if not has.virtual then
     before = before:gsub('(world%s*= )"virtual",[^\n]*', "%1" .. code.quote(setup.world) .. ",")
   end
   return before .. write_waivers(model, has) .. opening .. table.concat(lines) .. after, subjects

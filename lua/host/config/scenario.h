@@ -261,6 +261,7 @@ struct tc_cluster_spec {
     bool start;    /* reference { … }: turncoat starts replicas of its own */
     bool commands; /* cluster { … }: turncoat starts the replicas by their commands; else they run already */
     enum tc_cluster_network network;          /* only with commands */
+    bool skips_images;                        /* `images = false`: no engine is asked for an image */
     struct tc_start_spec clients;             /* only with commands: what sends requests */
     struct tc_start_spec setup[TC_SETUP_MAX]; /* only with commands */
     uint32_t setup_count;

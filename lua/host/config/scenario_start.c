@@ -568,6 +568,9 @@ void tc_start_check(struct tc_reader *r, int cluster, struct tc_cluster_spec *sp
         check_order(r, spec);
     tc_read_choice(r, cluster, "", "network", networks, 2, &network);
     spec->network = (enum tc_cluster_network)network;
+    spec->skips_images =
+        lua_getfield(r->L, cluster, "images") != LUA_TNIL && !read_flag(r, cluster, "images", "images");
+    lua_pop(r->L, 1);
     if (!r->code && spec->start && started > 0)
         tc_read_fail(r, "replicas",
                      "start: only the replicas of cluster { … } have commands; turncoat knows how to "

@@ -95,8 +95,10 @@ bool tc_command_can_run_twice(const struct tc_arguments *arguments, const struct
 /* Tries whether this machine allows virtual time. If not, `why` gets the error of tc_warp_run. */
 bool tc_command_has_virtual_time(struct tc_error *why);
 
-/* The world of --world; else the simulation for reference replicas, else virtual time, else the live world. `why` gets
- * an error if virtual time is not available. TC_EUSAGE, TC_EINTERRUPTED. */
+/* The world of --world; else the simulation for reference replicas, virtual time for other clusters that turncoat
+ * starts, and the live world for the rest. TC_EUSAGE; the errors of tc_warp_run if virtual time is not available. */
+int tc_command_select_world(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,
+                            const struct tc_world **world, struct tc_error *err);
 int tc_command_choose_world(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,
                             const struct tc_world **world, struct tc_error *why, struct tc_error *err);
 

@@ -34,34 +34,31 @@ static int check_arguments(const struct tc_arguments *a, uint64_t *n, struct tc_
 /* The caller frees *options. */
 static int write_options(const struct tc_arguments *a, uint64_t n, char **options, struct tc_error *err)
 {
-    static struct tc_cluster_spec started;
     const char *out = tc_arguments_text(a, TC_OPTION_OUT, "turncoat");
     char path[PATH_MAX], quoted[2 * PATH_MAX] = "", *suite;
-    const struct tc_world *world;
+    const struct tc_world *world = NULL;
     struct tc_error why = {0};
     uint64_t budget_ns;
-    started.commands = true;
     if (tc_arguments_time_ns(a, TC_OPTION_BUDGET, BUDGET_NS, &budget_ns, err) != 0)
         return err->code;
     if (budget_ns == 0)
         return tc_error_set(err, TC_EUSAGE, "--budget: expected more than 0 seconds");
-    if (tc_command_choose_world(a, &started, &world, &why, err) != 0)
-        return err->code;
-    if (!world->has_processes)
+    if (tc_arguments_has(a, TC_OPTION_WORLD) && tc_world_parse(a->values[TC_OPTION_WORLD], &world, err) < 0)
+        return TC_EUSAGE;
+    if (world && !world->has_processes)
         return tc_error_set(err, TC_EUSAGE, "--world %s runs no programs: expected virtual or live", world->name);
-    if (why.code)
-        tc_error_wrap(&why, "the runs are live, and take minutes");
+    if (!world && !tc_command_has_virtual_time(&why) && why.code == TC_EINTERRUPTED)
+        return tc_error_set(err, why.code, "interrupted");
     snprintf(path, sizeof path, "%s/suite.lua", out);
     tc_shell_add(quoted, sizeof quoted, out);
     if (tc_new_suite_text(tc_command_lua_dir(a), path, "cluster.lua", "ci", &suite, err) != 0)
         return err->code;
-    json_t *root =
-        json_pack("{s:[] s:s s:s s:s s:s s:s* s:s* s:s* s:s* s:i s:b s:b s:f s:b}", "files", "out", out, "quoted_out",
-                  quoted, "suite", suite, "world", world->name, "note", why.code ? why.text : NULL, "start",
-                  tc_arguments_text(a, TC_OPTION_START, NULL), "load", tc_arguments_text(a, TC_OPTION_LOAD, NULL),
-                  "address", tc_arguments_text(a, TC_OPTION_ADDRESS, NULL), "n", (int)n, "check",
-                  tc_arguments_has(a, TC_OPTION_CHECK), "verbose", tc_arguments_has(a, TC_OPTION_VERBOSE), "budget",
-                  (double)budget_ns / 1e9, "has_world", tc_arguments_has(a, TC_OPTION_WORLD));
+    json_t *root = json_pack(
+        "{s:[] s:s s:s s:s s:s* s:s* s:s* s:s* s:s* s:i s:b s:b s:f}", "files", "out", out, "quoted_out", quoted,
+        "suite", suite, "world", world ? world->name : NULL, "no_virtual_time", why.code ? why.text : NULL, "start",
+        tc_arguments_text(a, TC_OPTION_START, NULL), "load", tc_arguments_text(a, TC_OPTION_LOAD, NULL), "address",
+        tc_arguments_text(a, TC_OPTION_ADDRESS, NULL), "n", (int)n, "check", tc_arguments_has(a, TC_OPTION_CHECK),
+        "verbose", tc_arguments_has(a, TC_OPTION_VERBOSE), "budget", (double)budget_ns / 1e9);
     bool is_complete = root != NULL;
     for (size_t i = 0; is_complete && i < a->operand_count; i++)
         is_complete = json_array_append_new(json_object_get(root, "files"), json_string(a->operands[i])) == 0;

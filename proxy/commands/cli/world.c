@@ -57,15 +57,21 @@ bool tc_command_has_virtual_time(struct tc_error *why)
 int tc_command_choose_world(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
                             const struct tc_world **world, struct tc_error *why, struct tc_error *err)
 {
+    return tc_command_select_world(a, cluster, world, err);
+}
+
+int tc_command_select_world(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
+                            const struct tc_world **world, struct tc_error *err)
+{
     if (tc_arguments_has(a, TC_OPTION_WORLD))
         return tc_world_parse(a->values[TC_OPTION_WORLD], world, err) < 0 ? TC_EUSAGE : 0;
     if (cluster->start && tc_replica_find(cluster->protocol) && !tc_arguments_has(a, TC_OPTION_PROGRAM))
         *world = TC_WORLD(sim);
-    else if (tc_command_can_renew(a, cluster) && tc_command_has_virtual_time(why))
-        *world = TC_WORLD(virtual);
     else
-        *world = TC_WORLD(live);
-    return why->code == TC_EINTERRUPTED ? tc_error_set(err, why->code, "interrupted") : 0;
+        *world = tc_command_can_renew(a, cluster) ? TC_WORLD(virtual) : TC_WORLD(live);
+    if (*world != TC_WORLD(virtual) || tc_command_has_virtual_time(err))
+        return 0;
+    return err->code == TC_EINTERRUPTED ? err->code : tc_error_wrap(err, "expected --world live on this machine");
 }
 
 bool tc_command_can_run_twice(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,

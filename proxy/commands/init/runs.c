@@ -89,14 +89,18 @@ static int read_cluster(lua_State *L)
     struct tc_error err = {0};
     memset(spec, 0, sizeof *spec);
     if (tc_cluster_open(host->request->lua_dir, luaL_checkstring(L, 1), false, spec, &err) != 0 ||
-        tc_images_resolve(spec, &err) != 0)
-        return err.code == TC_EUSAGE ? tc_lua_refuse(L, err.text) : tc_init_fail(L, &err);
+        tc_images_resolve(spec, &err) != 0) {
+        if (err.code != TC_EUSAGE && err.code != TC_EUNREACHABLE)
+            return tc_init_fail(L, &err);
+        const int count = tc_lua_refuse(L, err.text);
+        lua_pushinteger(L, tc_error_exit(err.code));
+        return count + 1;
+    }
     tc_names_set_current(tc_cluster_names(spec));
     lua_newtable(L);
     set_open_row(L, "roles", spec->base_roles);
     set_open_row(L, "notes", spec->base_notes);
     set_flag(L, "has_question", spec->has_base_question);
-    tc_init_set_text(L, "fallback", tc_images_note(spec));
     set_open_row(L, "secrets", spec->base_secrets);
     set_flag(L, "has_start_time", spec->start_time_ns > 0);
     set_flag(L, "has_commands", spec->commands);

@@ -56,8 +56,7 @@ static int report_step(const struct tc_run_nodes *nodes, uint32_t index, const c
     const char *name = start->container.names.count > 0 ? start->container.names.row : number;
     if (!start->is_optional && start->runs != TC_RUNS_WITH_LOAD)
         return tc_error_set(err, TC_EUNREACHABLE, "%s: %s: it %s%s%s%s", start->origin, name, what,
-                            lacks_image ? ", on this machine's programs, since neither docker nor podman works here"
-                                        : "",
+                            lacks_image ? ", with this machine's programs in place of its image" : "",
                             *output ? "\nits last output:\n" : "; it printed nothing", output);
     add_note(name, what, output);
     return 0;

@@ -7,7 +7,6 @@
 #include "internal.h"
 #include "proxy/base/random.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -23,9 +22,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Has "KEY=ENGINE:ID:CONTENT," for each question, or "KEY=!CAUSE," if no engine works. */
+/* Has "KEY=ENGINE:ID:CONTENT," for each question. */
 #define ANSWERS     "TURNCOAT_IMAGES"
-#define NO_ENGINE   "neither docker nor podman works here"
 #define CAUSE_MAX   160
 #define QUESTION_MS 20000
 #define WORK_MS     7200000
@@ -115,9 +113,14 @@ static void read_cause(const char *engine, char *tail, char cause[static CAUSE_M
     if (request && strstr(line, "permission denied")) /* the rest says the same again */
         *request = '\0';
     snprintf(cause, CAUSE_MAX, "%.7s: %.150s", engine, line);
-    for (char *at = cause; *at; at++)
-        if (*at == ',' || !isascii(*at) || iscntrl(*at))
-            *at = ' ';
+}
+
+static int refuse_without_engine(const char *cause, struct tc_error *err)
+{
+    return tc_error_set(err, TC_EUNREACHABLE,
+                        "neither docker nor podman works here%s%s%s\nMake one of them work. Or, to run the services "
+                        "with this machine's programs, add this line to the cluster file:\n  images = false,",
+                        cause[0] ? " (" : "", cause, cause[0] ? ")" : "");
 }
 
 /* A client without its daemon does not work. Its complaint goes to `cause`, if that is empty. */
@@ -169,15 +172,6 @@ static bool inspect_image(const char *engine, const char *name, struct tc_image_
 
 /* ---- the answers of one command ---- */
 
-/* A copy, because a run in virtual time replaces the environment. */
-static char fault[sizeof NO_ENGINE + CAUSE_MAX + 3] = NO_ENGINE;
-
-static void note_fault(const char *answer)
-{
-    if (answer[0] == '!')
-        snprintf(fault, sizeof fault, NO_ENGINE " (%.*s)", (int)strcspn(answer + 1, ","), answer + 1);
-}
-
 static bool recall_answer(uint64_t question, struct tc_image_built *out)
 {
     char key[24];
@@ -192,30 +186,19 @@ static bool recall_answer(uint64_t question, struct tc_image_built *out)
             return false;
         snprintf(out->engine, sizeof out->engine, "%s", engines[i]);
     }
-    if (answer)
-        note_fault(answer + len);
-    return answer != NULL;
+    return out->engine[0] != '\0';
 }
 
-static int keep_answer(uint64_t question, const struct tc_image_built *image, const char *cause, struct tc_error *err)
+static int keep_answer(uint64_t question, const struct tc_image_built *image, struct tc_error *err)
 {
     const char *before = getenv(ANSWERS);
-    char *answers, answer[CAUSE_MAX + 1];
-    if (image->engine[0])
-        snprintf(answer, sizeof answer, "%s:%s:%s", image->engine, image->id, image->content);
-    else
-        snprintf(answer, sizeof answer, "%s%s", cause[0] ? "!" : "", cause);
-    note_fault(answer);
-    if (asprintf(&answers, "%s%016" PRIx64 "=%s,", before ? before : "", question, answer) < 0)
+    char *answers;
+    if (asprintf(&answers, "%s%016" PRIx64 "=%s:%s:%s,", before ? before : "", question, image->engine, image->id,
+                 image->content) < 0)
         return tc_error_set(err, TC_EMEMORY, "no memory for the list of images");
     (void)setenv(ANSWERS, answers, 1);
     free(answers);
     return 0;
-}
-
-const char *tc_images_engine_fault(void)
-{
-    return fault;
 }
 
 int tc_image_engine_find(const char *name, struct tc_image_built *out, struct tc_error *err)
@@ -229,14 +212,14 @@ int tc_image_engine_find(const char *name, struct tc_image_built *out, struct tc
         return 0;
     for (size_t i = 0; i < ENGINE_COUNT; i++) {
         if (inspect_image(engines[i], name, out))
-            return keep_answer(question, out, "", err);
+            return keep_answer(question, out, err);
         if (!working && is_working(engines[i], cause))
             working = engines[i];
     }
     if (working)
         return tc_error_set(err, TC_EUSAGE, "%s does not have it, and turncoat pulls nothing: run '%s pull %s'%s%s",
                             working, working, name, cause[0] ? "\n" : "", cause);
-    return keep_answer(question, out, cause, err);
+    return refuse_without_engine(cause, err);
 }
 
 /* ---- building ---- */
@@ -361,7 +344,7 @@ int tc_image_engine_build(const struct tc_container_spec *container, const char 
         question = tc_random_mix_text(question, command.words[i]);
     if (recall_answer(question, out))
         return 0;
-    for (size_t i = 0; i < ENGINE_COUNT && !out->engine[0]; i++) {
+    for (size_t i = 0; i < ENGINE_COUNT; i++) {
         if (!is_working(engines[i], cause))
             continue;
         command.words[0] = engines[i];
@@ -369,10 +352,9 @@ int tc_image_engine_build(const struct tc_container_spec *container, const char 
             fprintf(stderr, "image     %s builds %s\n", engines[i], dockerfile);
         const int status = strcmp(engines[i], "docker") == 0 ? build_with_docker(command, context, out, err)
                                                              : build_with_podman(command, context, out, err);
-        if (status < 0)
-            return status;
+        return status < 0 ? status : keep_answer(question, out, err);
     }
-    return keep_answer(question, out, cause, err);
+    return refuse_without_engine(cause, err);
 }
 
 int tc_image_engine_save(const struct tc_image_built *image, const char *path, struct tc_error *err)

@@ -1,9 +1,8 @@
-/* Completes the entries of a process from its image, or without an engine from its Dockerfile.
+/* Completes the entries of a process from its image, or with `images = false` from its Dockerfile.
  *
- * There is no engine if neither 'docker info' nor 'podman info' succeeds. A process with `build` or an image name
- * then gets a writable copy of the machine's files, and turncoat's user and environment. The result has the note
- * no-engine. CMD, ENTRYPOINT, SHELL, ENV, ARG, WORKDIR, VOLUME and COPY apply, and ADD counts as COPY. RUN, COPY
- * --from and .dockerignore do not apply. If the machine has no `python`, that name runs python3. */
+ * With that key, a process with `build` or an image name gets a writable copy of the machine's files, and turncoat's
+ * user and environment. CMD, ENTRYPOINT, SHELL, ENV, ARG, WORKDIR, VOLUME and COPY apply, and ADD counts as COPY. RUN,
+ * COPY --from and .dockerignore do not apply. If the machine has no `python`, that name runs python3. */
 #define _GNU_SOURCE
 #include "internal.h"
 
@@ -98,12 +97,8 @@ static int set_command(struct tc_start_spec *start, const json_t *settings, stru
         add_list(&row, json_object_get(settings, "Cmd"));
     if (row.count > 0)
         return keep_row(&row, "the command", &start->command, &start->argument_count, err);
-    if (start->container.root)
-        return tc_error_set(err, TC_EUSAGE, "it has no command: give one");
-    return tc_error_set(err, TC_EUSAGE,
-                        "%s, and no command is known: make one of them work, name an archive of "
-                        "'docker save' as the image, or give a command for this machine's programs",
-                        tc_images_engine_fault());
+    return tc_error_set(err, TC_EUSAGE, "it has no command%s: give one",
+                        start->container.root ? "" : " for this machine's programs");
 }
 
 /* The machine's folders follow those that were meant for the image. */
@@ -159,7 +154,7 @@ static int apply_settings(struct tc_start_spec *start, const json_t *settings, s
     return set_environment(start, settings, err);
 }
 
-/* ---- without an engine ---- */
+/* ---- without images ---- */
 
 static bool is_directory(const char *path)
 {
@@ -239,6 +234,7 @@ static bool find_file(const char *folder, const char *image, struct tc_image_sou
     return true;
 }
 
+/* Without `built`, it only reads the Dockerfile. */
 static int build_image(const char *folder, struct tc_container_spec *container, struct tc_image_built *built,
                        json_t **settings, struct tc_error *err)
 {
@@ -249,34 +245,37 @@ static int build_image(const char *folder, struct tc_container_spec *container, 
     join_path(context, container->build.dockerfile, path);
     if (!realpath(path, dockerfile))
         return tc_error_set(err, TC_EUSAGE, "expected a Dockerfile at %s: %s", path, strerror(errno));
-    const int status = tc_image_engine_build(container, context, dockerfile, built, err);
-    return status < 0 || built->engine[0] ? status : read_dockerfile(container, context, dockerfile, settings, err);
+    return built ? tc_image_engine_build(container, context, dockerfile, built, err)
+                 : read_dockerfile(container, context, dockerfile, settings, err);
 }
 
-static int find_image(const char *file, struct tc_container_spec *container, json_t **settings, struct tc_error *err)
+static int find_image(const struct tc_cluster_spec *spec, struct tc_container_spec *container, json_t **settings,
+                      struct tc_error *err)
 {
     struct tc_image_source source = {.tag = ""};
     char folder[TC_PATH_MAX], root[PATH_MAX] = "";
-    const char *slash = strrchr(file, '/');
+    const char *slash = strrchr(spec->path, '/');
     int status = 0;
-    snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - file) : 1, slash ? file : ".");
-    if (!container->image || !find_file(folder, container->image, &source))
-        status = container->build.context ? build_image(folder, container, &source.built, settings, err)
-                                          : tc_image_engine_find(container->image, &source.built, err);
+    snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - spec->path) : 1, slash ? spec->path : ".");
+    const bool is_file = container->image && find_file(folder, container->image, &source);
+    if (!is_file && container->build.context)
+        status = build_image(folder, container, spec->skips_images ? NULL : &source.built, settings, err);
+    else if (!is_file && !spec->skips_images)
+        status = tc_image_engine_find(container->image, &source.built, err);
     if (status == 0 && (source.path[0] || source.built.engine[0]))
         status = tc_image_cache_get(&source, root, settings, err);
     tc_image_engine_release(&source.built);
     return status < 0 ? status : keep_default(root, &container->root, err);
 }
 
-static int resolve_start(const char *file, struct tc_start_spec *start, struct tc_error *err)
+static int resolve_start(const struct tc_cluster_spec *spec, struct tc_start_spec *start, struct tc_error *err)
 {
     struct tc_container_spec *container = &start->container;
     json_t *settings = NULL;
     const bool has_image = tc_start_has_image(start);
     if (container->is_resolved || (!has_image && container->entrypoint.count == 0))
         return 0;
-    int status = has_image ? find_image(file, container, &settings, err) : 0;
+    int status = has_image ? find_image(spec, container, &settings, err) : 0;
     if (status == 0 && has_image)
         status = apply_settings(start, settings, err);
     if (status == 0)
@@ -293,22 +292,25 @@ static int resolve_start(const char *file, struct tc_start_spec *start, struct t
     return tc_error_wrap(err, "%s: %s", start->origin, has_image ? "build" : "entrypoint");
 }
 
-static int resolve_step(const char *file, struct tc_start_spec *step, struct tc_error *err)
+/* An optional step may lack its image. A build that fails, or a missing engine, is an error all the same. */
+static int resolve_step(const struct tc_cluster_spec *spec, struct tc_start_spec *step, struct tc_error *err)
 {
     struct tc_error why = {0};
-    if (!step->is_optional)
-        return resolve_start(file, step, err);
-    if (step->left_out || resolve_start(file, step, &why) == 0)
+    if (step->left_out || resolve_start(spec, step, &why) == 0)
         return 0;
+    if (!step->is_optional || step->container.build.context || why.code != TC_EUSAGE) {
+        *err = why;
+        return why.code;
+    }
     step->left_out = tc_start_keep(why.text, strlen(why.text) + 1);
     return step->left_out ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a message");
 }
 
-static int resolve_sides(const char *file, struct tc_start_spec *start, struct tc_error *err)
+static int resolve_sides(const struct tc_cluster_spec *spec, struct tc_start_spec *start, struct tc_error *err)
 {
     for (uint32_t i = 0; i < start->side_count; i++) {
         struct tc_start_spec side = *start->sides[i];
-        const int status = resolve_step(file, &side, err);
+        const int status = resolve_step(spec, &side, err);
         if (status < 0)
             return status;
         start->sides[i] = tc_start_keep_spec(&side);
@@ -318,18 +320,18 @@ static int resolve_sides(const char *file, struct tc_start_spec *start, struct t
     return 0;
 }
 
-/* Without an engine both images would be this machine's programs, and an upgrade would change nothing. */
-static int resolve_replica(const char *file, struct tc_cluster_node *node, struct tc_error *err)
+/* With `images = false`, both images would be this machine's programs, and an upgrade would change nothing. */
+static int resolve_replica(const struct tc_cluster_spec *spec, struct tc_cluster_node *node, struct tc_error *err)
 {
-    int status = resolve_start(file, &node->start, err);
+    int status = resolve_start(spec, &node->start, err);
     if (status == 0)
-        status = resolve_sides(file, &node->start, err);
+        status = resolve_sides(spec, &node->start, err);
     for (int kind = 0; status == 0 && kind < TC_START_KINDS; kind++) {
         if (!node->others[kind])
             continue;
         struct tc_start_spec other = *node->others[kind];
         if (!other.has_other_image || node->start.container.root)
-            status = resolve_start(file, &other, err);
+            status = resolve_start(spec, &other, err);
         if (other.has_other_image && !other.container.root)
             other.left_out = "a second image needs a replica that runs in a first one, and for both docker, podman or "
                              "an archive of 'docker save'";
@@ -346,30 +348,15 @@ int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err)
     if (!spec->commands)
         return 0;
     for (uint32_t i = 0; status == 0 && i < spec->cluster.n; i++)
-        status = resolve_replica(spec->path, &spec->nodes[i], err);
+        status = resolve_replica(spec, &spec->nodes[i], err);
     for (uint32_t i = 0; status == 0 && i < spec->setup_count; i++)
-        status = resolve_step(spec->path, &spec->setup[i], err);
-    return status < 0 ? status : resolve_start(spec->path, &spec->clients, err);
-}
-
-static bool lacks_image(const struct tc_start_spec *start)
-{
-    return tc_start_has_image(start) && start->container.is_resolved && !start->container.root;
+        status = resolve_step(spec, &spec->setup[i], err);
+    return status < 0 ? status : resolve_start(spec, &spec->clients, err);
 }
 
 const char *tc_images_note(const struct tc_cluster_spec *spec)
 {
-    static char note[400];
-    bool is_lacking = lacks_image(&spec->clients);
-    for (uint32_t i = 0; i < spec->cluster.n; i++)
-        is_lacking |= lacks_image(&spec->nodes[i].start);
-    for (uint32_t i = 0; i < spec->setup_count; i++)
-        is_lacking |= lacks_image(&spec->setup[i]);
-    if (!is_lacking)
-        return NULL;
-    snprintf(note, sizeof note,
-             "%s, so the services ran without their images, using the programs on this machine. "
-             "turncoat skipped RUN and COPY --from in Dockerfiles",
-             tc_images_engine_fault());
-    return note;
+    return spec->skips_images ? "the cluster file has `images = false`, so the services ran with this machine's "
+                                "programs, and without RUN and COPY --from of their Dockerfiles"
+                              : NULL;
 }

@@ -14,15 +14,12 @@
  * virtual time, and before the runs of a command are started: it keeps the engine's answers in the environment, so that
  * neither this process nor its children ask again. A second call changes nothing.
  *
- * TC_EUSAGE with file, line and reason: an image is missing, broken or too large, or a build fails; TC_EIO, TC_EMEMORY.
- */
+ * TC_EUSAGE with file, line and reason: an image is missing, broken or too large, or a build fails.
+ * TC_EUNREACHABLE: an engine is needed, and none works; the first line of the text says why. TC_EIO, TC_EMEMORY. */
 int tc_images_resolve(struct tc_cluster_spec *spec, struct tc_error *err);
 
-/* The sentence which says that this machine's programs stand in for an image; NULL: they do for none. Static. */
+/* The sentence which says that this machine's programs stand in for images; NULL: they do not. Static. */
 const char *tc_images_note(const struct tc_cluster_spec *spec);
-
-/* The clause "neither docker nor podman works here", with the engine's complaint if it had one. Static. */
-const char *tc_images_engine_fault(void);
 
 /* Sets the user and groups of `identity` from "USER" or "USER:GROUP", by /etc/passwd and /etc/group below `root` (NULL:
  * the machine's). `home` is "/" for a number without an entry. TC_EUSAGE: a name has no entry. */

@@ -53,7 +53,7 @@ int tc_image_layout_unpack(int folder_fd, const struct tc_image_layout *layout, 
 /* ---- engine.c ---- */
 
 struct tc_image_built {
-    char engine[8]; /* "docker" or "podman"; "": neither works */
+    char engine[8]; /* "docker" or "podman"; "": no engine was asked */
     char id[TC_IMAGE_DIGEST_SIZE];
     /* A hash of its layers and settings. With the containerd store, each build of the same image has another id. */
     char content[TC_IMAGE_DIGEST_SIZE];
@@ -61,7 +61,7 @@ struct tc_image_built {
     int remover_fd;
 };
 
-/* Asks the engines for the image with this name. That no engine works is no error. */
+/* Asks the engines for the image with this name. TC_EUNREACHABLE: no engine works. */
 int tc_image_engine_find(const char *name, struct tc_image_built *out, struct tc_error *err);
 /* The same for the container's `build`, with these absolute paths. Release `out`, also after an error. */
 int tc_image_engine_build(const struct tc_container_spec *container, const char *context, const char *dockerfile,
