@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "oracles/facts/identity.h"
+#include "oracles/facts/pace.h"
 #include "oracles/facts/text.h"
 
 static void note_step(struct tc_halt_replica *r, enum tc_halt_step step, uint64_t view, uint64_t now_ns)
@@ -145,6 +147,23 @@ static const char *name_failed_step(const struct scene *s)
     return has_step(s, TC_HALT_NEW_VIEW, least) ? "new-view-without-proposal" : "no-new-view";
 }
 
+/* Replicas that stand at different decisions cannot help each other in one slot, which is another cause than a step
+ * that fails. A replica of which no decision was read does not count. */
+static const char *name_lag(const struct scene *s)
+{
+    uint64_t front = 0;
+    struct tc_nodeset behind = {0};
+    for (uint32_t i = 0; i < s->env->cluster->n; i++)
+        if (tc_nodeset_has(&s->correct, i))
+            front = tc_later_ns(front, s->replicas[i].decided);
+    for (uint32_t i = 0; i < s->env->cluster->n; i++)
+        if (tc_nodeset_has(&s->correct, i) && s->replicas[i].decided > 0 && s->replicas[i].decided < front)
+            tc_nodeset_add(&behind, i);
+    if (tc_nodeset_empty(&behind))
+        return "";
+    return are_more_than_f(s, behind) ? "/replica-ahead" : "/replica-behind";
+}
+
 static void add_restart(const struct tc_halt *halt, const struct tc_nodeset *nodes, struct tc_text *t)
 {
     bool has_restarted = false;
@@ -169,8 +188,16 @@ static void sign_halt(const struct tc_halt *halt, const struct tc_protocol_env *
     s.correct = tc_nodeset_without(&s.members, &f->faults.liveness);
     const bool is_changing = strcmp(f->cause, "livelock") == 0 || are_more_than_f(&s, changing);
     struct tc_text t = tc_text_begin(f->signature, sizeof f->signature);
-    tc_text_add(&t, "%s", is_changing ? name_failed_step(&s) : name_standstill(&s));
+    tc_text_add(&t, "%s%s", is_changing ? name_failed_step(&s) : name_standstill(&s), name_lag(&s));
     add_restart(halt, &s.correct, &t);
+}
+
+/* Whether a replica that has forgotten something in a restart can cause the finding. */
+static bool is_of_replica(const struct tc_finding *f)
+{
+    return strcmp(f->oracle, "replica-progress") == 0 || strcmp(f->oracle, "equivocation") == 0 ||
+           strcmp(f->oracle, "justification") == 0 || strcmp(f->oracle, "lock") == 0 ||
+           strcmp(f->oracle, "view-monotonicity") == 0;
 }
 
 void tc_halt_sign(const struct tc_halt *halt, const struct tc_protocol_env *env, struct tc_finding *finding)
@@ -178,9 +205,11 @@ void tc_halt_sign(const struct tc_halt *halt, const struct tc_protocol_env *env,
     if (tc_halt_is_of_cluster(finding)) {
         if (strcmp(finding->cause, "livelock") == 0 || strcmp(finding->cause, "late-decision") == 0)
             sign_halt(halt, env, finding);
-    } else if (strcmp(finding->oracle, "replica-progress") == 0 || strcmp(finding->oracle, "equivocation") == 0) {
-        struct tc_text t = {finding->signature, sizeof finding->signature, strlen(finding->signature)};
-        tc_text_add(&t, "%s", t.len > 0 ? "" : finding->cause);
+    } else if (is_of_replica(finding)) {
+        char id[TC_IDENTITY_MAX];
+        tc_finding_identify(finding, id);
+        struct tc_text t = tc_text_begin(finding->signature, sizeof finding->signature);
+        tc_text_add(&t, "%s", id + strlen(finding->oracle) + 1);
         add_restart(halt, &finding->suspects, &t);
     }
 }

@@ -25,8 +25,9 @@ void tc_halt_observe(struct tc_halt *halt, const struct tc_protocol *protocol, c
 /* Whether the finding says that no replica decides any more. */
 bool tc_halt_is_of_cluster(const struct tc_finding *finding);
 
-/* Sets the signature of such a finding, unless its cause already explains it. If a single replica is stuck or
- * equivocates, the signature says whether it has just restarted. The faults of the finding must be filled in. */
+/* Sets the signature of such a finding, unless its cause already explains it. If a single replica is stuck,
+ * equivocates or breaks a rule, the signature says whether it has restarted since its last decision. The faults of the
+ * finding must be filled in. */
 void tc_halt_sign(const struct tc_halt *halt, const struct tc_protocol_env *env, struct tc_finding *finding);
 
 #endif
