@@ -45,6 +45,7 @@ struct tc_oracle {
     uint64_t seen, served, served_ns;
     uint64_t received[TC_REPLICAS_MAX]; /* different requests, by replica */
     uint64_t attacked_ns;               /* the last time at which a fault was in force */
+    uint64_t hindered_ns;               /* when a replica was last down or hindered; TC_NEVER_NS: one is */
     bool is_attacked;
     bool is_ended;
 };
@@ -112,7 +113,7 @@ static void report_starved(struct tc_oracle *o, struct watch *w, uint64_t now_ns
         tc_text_add(&t, "the client repeated it");
     else
         tc_text_add(&t, "none of %" PRIu64 " more on its connection was served either", w->further);
-    tc_text_add(&t, ", and no attack was active (bound ");
+    tc_text_add(&t, ", and no fault of a correct replica explains it (bound ");
     tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
     tc_text_add(&t, ")");
     t = tc_finding_fact(&f, w->since_ns, w->replica);
@@ -150,12 +151,40 @@ static void record_served(struct tc_oracle *o, const uint8_t value[static TC_VAL
     }
 }
 
-static bool is_calm(const struct tc_oracle *o, const struct tc_message *m)
+/* During an attack, a request is due only if a quorum of correct replicas has received it since their last fault. Fewer
+ * may be unable to replace a leader that ignores it. */
+static bool is_due(const struct tc_oracle *o, const struct request *request, bool is_attacked)
 {
-    const struct tc_faults *faults = o->env->faults;
-    return !faults->active && !tc_nodeset_has(&faults->liveness, m->from) &&
-           !tc_nodeset_has(&faults->liveness, m->to) &&
-           tc_bound_of(&o->env->protocol_env, &faults->liveness, TC_SEQUENCE_LATEST) != TC_BOUND_BEYOND;
+    struct tc_nodeset absent = o->env->faults->liveness;
+    if (is_attacked && (!request || request->first_ns <= o->hindered_ns))
+        return false;
+    for (uint32_t node = 0; is_attacked && node < o->env->protocol_env.cluster->n; node++)
+        if (!(request->receivers >> node % 64 & 1))
+            tc_nodeset_add(&absent, node);
+    return tc_bound_of(&o->env->protocol_env, &absent, TC_SEQUENCE_LATEST) != TC_BOUND_BEYOND;
+}
+
+static bool are_correct(const struct tc_oracle *o, uint16_t client, uint16_t replica)
+{
+    return !tc_nodeset_has(&o->env->faults->liveness, client) && !tc_nodeset_has(&o->env->faults->liveness, replica);
+}
+
+/* What an attack makes a correct replica lose is the client's to send again. */
+static void record_faults(struct tc_oracle *o, const struct tc_faults *faults, uint64_t now_ns)
+{
+    o->attacked_ns = o->is_attacked ? now_ns : o->attacked_ns;
+    o->is_attacked = faults->active || !tc_nodeset_empty(&faults->down);
+    if (!tc_nodeset_empty(&faults->hindered) || !tc_nodeset_empty(&faults->down))
+        o->hindered_ns = TC_NEVER_NS;
+    else if (o->hindered_ns == TC_NEVER_NS)
+        o->hindered_ns = now_ns;
+    for (uint32_t i = o->watch_count; i-- > 0 && (faults->active || !tc_nodeset_empty(&faults->missing));) {
+        struct watch *w = &o->watches[i];
+        if (are_correct(o, w->client, w->replica) && is_due(o, tc_table_find(o->requests, w->key), true))
+            continue;
+        tc_pace_end_miss(o->env, &w->miss, false, now_ns);
+        *w = o->watches[--o->watch_count];
+    }
 }
 
 static void record_request(struct tc_oracle *o, const struct tc_message *m, uint64_t now_ns)
@@ -185,7 +214,8 @@ static void record_request(struct tc_oracle *o, const struct tc_message *m, uint
         w->is_skipped |= request->is_served || !last || last->is_served;
         w->further += key != w->last_key && key != w->key;
         w->last_key = key;
-    } else if (!request->is_served && is_calm(o, m) && o->watch_count < WATCHES_MAX) {
+    } else if (!request->is_served && are_correct(o, m->from, m->to) && is_due(o, request, o->env->faults->active) &&
+               o->watch_count < WATCHES_MAX) {
         o->watches[o->watch_count++] = (struct watch){.key = key,
                                                       .last_key = key,
                                                       .number = o->seen,
@@ -222,10 +252,6 @@ static void client_progress_observe(struct tc_oracle *o, const struct tc_observa
         tc_answers_observe(o->answers, observation);
     if (!o->requests || o->is_ended)
         return;
-    if (observation->kind == TC_OBS_FAULTS) {
-        o->attacked_ns = o->is_attacked ? observation->time_ns : o->attacked_ns;
-        o->is_attacked = observation->faults.active || !tc_nodeset_empty(&observation->faults.down);
-    }
     if (observation->kind == TC_OBS_MESSAGE) {
         record_message(o, observation);
     } else if (observation->kind == TC_OBS_EXECUTED && o->seen > 0) {
@@ -235,10 +261,8 @@ static void client_progress_observe(struct tc_oracle *o, const struct tc_observa
             record_served(o, observation->executed.operations[i].digest, observation->time_ns);
     } else if (observation->kind == TC_OBS_REQUESTED && tc_oracle_is_unordered(o->env, observation)) {
         record_served(o, observation->client.digest.bytes, observation->time_ns); /* or the client has it ordered */
-    } else if (observation->kind == TC_OBS_FAULTS &&
-               (observation->faults.active || !tc_nodeset_empty(&observation->faults.missing))) {
-        while (o->watch_count > 0) /* what an attack makes a replica lose is the client's to send again */
-            tc_pace_end_miss(o->env, &o->watches[--o->watch_count].miss, false, observation->time_ns);
+    } else if (observation->kind == TC_OBS_FAULTS) {
+        record_faults(o, &observation->faults, observation->time_ns);
     } else if (observation->kind == TC_OBS_PHASE) {
         o->is_ended = observation->phase.phase == TC_RUN_ENDED;
     }

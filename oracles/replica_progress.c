@@ -1,8 +1,9 @@
 /* Each correct replica goes on deciding and voting while the others do.
  *
  * A replica has two tracks, for decisions and for votes. A track counts the steps that the others have taken since the
- * replica's last one. Its clock runs while the attack causes no faults, at most f replicas are faulty, and this one is
- * not among them. A breach needs several steps of the others, and the bound.
+ * replica's last one. Its clock runs while at most f replicas are faulty, this one is not among them, and its links to
+ * the correct replicas work. It also runs during the attack, because a traitor never has to stop, and begins anew at
+ * the attack's end. A breach needs several steps of the others, and the bound.
  *
  * This file keeps the tracks; replica_progress_standing.c judges them, and enters the excuses of excuses.def. */
 #include "replica_progress.h"
@@ -33,8 +34,7 @@ static void record_checkpoint(struct tc_oracle *o, uint64_t place, uint64_t now_
     for (uint32_t node = 0; node < count_replicas(o) && !is_busy(o); node++)
         for (int duty = 0; duty < DUTY_COUNT; duty++) {
             struct track *t = &o->replicas[node].tracks[duty];
-            const bool needs_help = t->is_disturbed || waits_in_later_view(o, &o->replicas[node]);
-            if (needs_help && !t->trigger_ns && place > t->place && !is_disturbed(o, node))
+            if (needs_help(o, &o->replicas[node], t) && !t->trigger_ns && place > t->place && !is_hindered(o, node))
                 t->trigger_ns = now_ns;
         }
 }
@@ -181,6 +181,9 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
         tc_progress_record_sync(o, observation);
     if (s && s->kind == TC_KIND_PROPOSE && observation->message.delivered)
         tc_progress_record_offer(o, m, observation->time_ns);
+    if (s && s->kind == TC_KIND_PROPOSE && tc_nodeset_has(&o->faults.liveness, node) &&
+        (o->faults.active || !tc_nodeset_empty(&o->faults.missing)))
+        o->misled_ns = observation->time_ns;
     if (observation->message.delivered && m->to < count_replicas(o) && m->from < count_replicas(o))
         o->replicas[m->to].is_reached = true;
     if (!observation->message.sent || m->touched || !tc_oracle_binds(o->env, node) || m->to >= TC_CLIENT_FIRST)
@@ -217,11 +220,12 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
         tc_progress_clear_refusals(o, node);
         if (is_disturbed(o, node))
             tc_progress_owe_phases(r);
+        if (is_hindered(o, node)) {
+            r->disturbed_ns = now_ns;
+            r->least_lag = r->tracks[DECIDING].trigger_ns = r->tracks[VOTING].trigger_ns = 0;
+        }
         for (int duty = 0; duty < DUTY_COUNT && is_disturbed(o, node); duty++) {
             struct track *t = &r->tracks[duty];
-            r->disturbed_ns = now_ns;
-            r->least_lag = 0;
-            t->trigger_ns = 0;
             if (!t->is_disturbed && is_far_behind(o, t, now_ns)) /* the fault does not explain it */
                 continue;
             t->is_disturbed = true;
@@ -254,6 +258,8 @@ static void replica_progress_observe(struct tc_oracle *o, const struct tc_observ
         record_execution(o, observation);
     } else if (observation->kind == TC_OBS_FAULTS) {
         record_faults(o, observation->time_ns);
+        if (o->faults.active && !observation->faults.active)
+            o->busy_ns = observation->time_ns;
         o->faults = observation->faults;
         o->faults.liveness = tc_nodeset_without(&o->faults.liveness, &o->faults.joining);
         tc_progress_record_hindrance(o);

@@ -75,7 +75,7 @@ struct replica {
     struct join join;
     struct track tracks[DUTY_COUNT];
     struct phase_track phases[TC_PHASE_COUNT];
-    uint64_t disturbed_ns;     /* last time at which it was faulty or lost messages */
+    uint64_t disturbed_ns;     /* last time at which it was hindered */
     uint64_t up_ns, start_ns;  /* first start of its process; time from then to its first step */
     uint64_t exit_ns, down_ns; /* last exit; time from then to its restart */
     uint64_t proposed, voted;  /* 1 + place of its last proposal, and of its foremost vote */
@@ -107,7 +107,8 @@ struct tc_oracle {
     uint64_t places[TC_PHASE_COUNT]; /* of the foremost vote of each phase */
     struct tc_faults faults;         /* in force until the present observation; joining is no fault here */
     uint64_t view;                   /* of the foremost vote */
-    uint64_t busy_ns;                /* last time at which the attack was active, or more than f were faulty */
+    uint64_t busy_ns;                /* the end of the attack, or the last time at which more than f were faulty */
+    uint64_t misled_ns;              /* last proposal of a faulty replica during the attack */
     uint64_t proposals;              /* in a row, of `proposer` */
     uint32_t proposer;
     uint64_t leader_votes;     /* places at which a replica voted beside its own proposal */
@@ -115,6 +116,7 @@ struct tc_oracle {
     uint64_t end_ns;           /* 0: the run goes on */
     enum tc_phase first_phase; /* of the first vote for the foremost sequence number */
     bool has_checkpoints, has_view_changes;
+    bool was_overdue; /* a replica has been behind for longer than the bound, and was not reported */
 };
 
 static inline uint32_t count_replicas(const struct tc_oracle *o)
@@ -124,8 +126,7 @@ static inline uint32_t count_replicas(const struct tc_oracle *o)
 
 static inline bool is_busy(const struct tc_oracle *o)
 {
-    return o->faults.active ||
-           tc_bound_of(&o->env->protocol_env, &o->faults.liveness, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND;
+    return tc_bound_of(&o->env->protocol_env, &o->faults.liveness, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND;
 }
 
 /* A wiped replica stays faulty for the cluster, but has its own duties again once no fault of a process, link or
@@ -137,6 +138,13 @@ static inline bool is_faulty(const struct tc_oracle *o, uint32_t node)
     return tc_nodeset_has(&o->faults.liveness, node);
 }
 
+/* Its clock stands. What a traitor does on its own links hinders no replica. */
+static inline bool is_hindered(const struct tc_oracle *o, uint32_t node)
+{
+    return is_faulty(o, node) || tc_nodeset_has(&o->faults.hindered, node);
+}
+
+/* It may need the others' help to catch up. */
 static inline bool is_disturbed(const struct tc_oracle *o, uint32_t node)
 {
     return is_faulty(o, node) || tc_nodeset_has(&o->faults.missing, node);
@@ -151,6 +159,12 @@ static inline bool is_far_behind(const struct tc_oracle *o, const struct track *
 static inline bool waits_in_later_view(const struct tc_oracle *o, const struct replica *r)
 {
     return !o->env->protocol->views_restart && r->asked_view > o->view;
+}
+
+/* Whether it may catch up only at a checkpoint. During an attack, a lie or a delay may have left any replica behind. */
+static inline bool needs_help(const struct tc_oracle *o, const struct replica *r, const struct track *t)
+{
+    return t->is_disturbed || o->faults.active || waits_in_later_view(o, r);
 }
 
 /* Brings the replica's entries in the ledger of excuses up to date. Call it before and after a change of its state. */

@@ -178,7 +178,7 @@ static void count_refusal(struct tc_oracle *o, uint32_t node, const struct offer
     struct replica *r = &o->replicas[node];
     struct refusals *refusals = &r->refusals;
     /* A traitor may have provoked it. So a refusal during the attack only makes the run wait for further ones. */
-    if (refusals->count == 0 || is_busy(o) || refusals->last.time_ns <= o->busy_ns) {
+    if (refusals->count == 0 || o->faults.active || is_busy(o) || refusals->last.time_ns <= o->busy_ns) {
         refusals->count = 0;
         refusals->first_sequence = offer->sequence;
         refusals->first_ns = offer->time_ns;

@@ -2,7 +2,8 @@
  *
  * A replica owes nothing if it lost messages that its protocol never sends again. If it was faulty or lost messages, it
  * owes nothing before the protocol's next checkpoint, for which the run waits, or once the others have no more work. It
- * owes no vote without voting power, while it asks for a later view than the others vote in, or while it catches up.
+ * owes no vote without voting power, while it asks for a later view than the others vote in, while it catches up, or
+ * while a faulty leader attacks, since that leader can keep its proposals from the replica.
  *
  * reference/manual/liveness.md says when a replica breaks its claim, and when the claim stays open.
  *
@@ -49,7 +50,8 @@ static uint64_t get_bound_ns(const struct tc_oracle *o, const struct replica *r)
 
 static uint64_t get_clock_ns(const struct tc_oracle *o, const struct replica *r, const struct track *t)
 {
-    const uint64_t since_ns = t == &r->tracks[VOTING] ? tc_later_ns(t->since_ns, r->gained_ns) : t->since_ns;
+    const uint64_t excused_ns = t == &r->tracks[VOTING] ? tc_later_ns(r->gained_ns, o->misled_ns) : 0;
+    const uint64_t since_ns = tc_later_ns(t->since_ns, excused_ns);
     return tc_later_ns(tc_later_ns(since_ns, t->trigger_ns), tc_later_ns(r->disturbed_ns, o->busy_ns));
 }
 
@@ -75,21 +77,21 @@ static bool may_be_hidden(const struct tc_oracle *o, const struct replica *r, en
                                : r->unknown_ns > votes->own_ns;
 }
 
-/* The standing of a track with steps of the others, of a replica that owes them once the attack is over. */
+/* The standing of a track with steps of the others, of a replica that owes them. */
 static enum standing weigh_wait(const struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
 {
     const struct replica *r = &o->replicas[node];
     const struct track *t = &r->tracks[duty];
     const uint64_t bound_ns = get_bound_ns(o, r), clock_ns = get_clock_ns(o, r, t);
-    const bool is_held = is_busy(o) || is_disturbed(o, node), is_alone = waits_in_later_view(o, r);
+    const bool may_be_misled = duty == VOTING && o->faults.active && o->proposals == 0; /* no leader is known */
+    const bool is_held = is_busy(o) || is_hindered(o, node) || may_be_misled;
     const uint64_t waited_ns = is_held ? 0 : tc_since_ns(now_ns, clock_ns);
-    const bool needs_help = t->is_disturbed || is_alone;
-    if (!is_moving(o, duty, now_ns) && (needs_help || t->steps < STEPS_MIN))
+    if (!is_moving(o, duty, now_ns) && (needs_help(o, r, t) || t->steps < STEPS_MIN))
         return t->steps < STEPS_MIN ? FOLLOWS : NO_WORK;
-    if (is_alone && duty == VOTING)
+    if (waits_in_later_view(o, r) && duty == VOTING)
         return LATER_VIEW;
-    const bool is_due = !needs_help || ((!o->has_checkpoints || t->trigger_ns) &&
-                                        tc_since_ns(o->fronts[duty].step_ns, clock_ns) > bound_ns);
+    const bool is_due = !needs_help(o, r, t) || ((!o->has_checkpoints || t->trigger_ns) &&
+                                                 tc_since_ns(o->fronts[duty].step_ns, clock_ns) > bound_ns);
     if (is_due && waited_ns > tc_pace_limit_ns(o->env->pace, o->env, bound_ns) && t->steps >= STEPS_MIN)
         return may_be_hidden(o, r, duty) ? UNEXPLAINED : STUCK;
     if (is_far_behind(o, t, now_ns))
@@ -128,13 +130,7 @@ static bool has_refused(const struct tc_oracle *o, uint32_t node)
 
 static bool is_loss_final(const struct tc_oracle *o)
 {
-    return o->env->protocol->loss == TC_LOSS_FINAL || o->env->protocol_env.cluster->loses_for_good;
-}
-
-static enum tc_excuse_kind get_loss_excuse(const struct tc_oracle *o)
-{
-    const bool is_stated = !o->env->protocol->is_loss_assumed || o->env->protocol_env.cluster->loses_for_good;
-    return is_stated ? TC_EXCUSE_LOST_FOR_GOOD : TC_EXCUSE_LOST;
+    return tc_protocol_loss(o->env->protocol, o->env->protocol_env.cluster) == TC_LOSS_FINAL;
 }
 
 static bool lacks_snapshot(const struct replica *r)
@@ -202,11 +198,9 @@ static bool has_excuse(const struct tc_oracle *o, uint32_t node, enum tc_excuse_
     case TC_EXCUSE_FAULTY:
         return is_faulty(o, node);
     case TC_EXCUSE_LOST_FOR_GOOD:
-    case TC_EXCUSE_LOST:
-        return is_loss_final(o) && kind == get_loss_excuse(o) &&
-               (decisions->has_lost || (votes->has_lost && votes->steps > 0));
+        return is_loss_final(o) && (decisions->has_lost || (votes->has_lost && votes->steps > 0));
     case TC_EXCUSE_CHECKPOINT:
-        return o->has_checkpoints && !is_disturbed(o, node) && decisions->is_disturbed && !decisions->trigger_ns;
+        return o->has_checkpoints && !is_hindered(o, node) && decisions->is_disturbed && !decisions->trigger_ns;
     case TC_EXCUSE_CATCHING_UP:
         return r->least_lag > 1 && tc_since_ns(now_ns, r->gained_ns) <= get_bound_ns(o, r);
     case TC_EXCUSE_LATER_VIEW:
@@ -268,7 +262,7 @@ static uint32_t find_grounds(const struct tc_oracle *o, uint32_t node, enum stan
     if (standing == FAULTY)
         return 1U << TC_EXCUSE_FAULTY;
     if (standing == LOST)
-        return 1U << get_loss_excuse(o);
+        return 1U << TC_EXCUSE_LOST_FOR_GOOD;
     if (standing == NO_WORK)
         return 1U << TC_EXCUSE_NO_WORK;
     if (standing == LATER_VIEW)
@@ -341,7 +335,7 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
         tc_text_add(&t, ")%s", track->trigger_ns ? ", since a checkpoint beyond its place" : "");
     }
     if (track->has_lost && !track->is_joining)
-        tc_text_add(&t, "; it had lost messages, which its protocol sends again (loss = \"final\" says otherwise)");
+        tc_text_add(&t, "; it had lost messages, and must catch up with the help of the correct replicas");
     if (r->join.has_asked && !r->join.is_offered && !track->has_stepped)
         tc_text_add(&t, "; it asks for a snapshot, and no peer offers one");
     t = tc_finding_fact(&f, track->own_ns, (uint16_t)node);
@@ -363,6 +357,7 @@ void tc_progress_check(struct tc_oracle *o, uint32_t node, enum duty duty, uint6
     tc_progress_review(o, node, now_ns);
     if (weigh_track(o, node, duty, now_ns) == STUCK)
         report_stuck(o, node, duty, now_ns);
+    o->was_overdue |= tc_oracle_binds(o->env, node) && find_overdue(o, node, now_ns) != 0;
 }
 
 void tc_progress_tick(struct tc_oracle *o, uint64_t now_ns)
@@ -383,8 +378,7 @@ static bool may_end_excuse(const struct tc_oracle *o, uint32_t node, enum standi
         return tc_since_ns(now_ns, debt->since_ns) <= get_bound_ns(o, &o->replicas[node]);
     if (standing == TRAILS)
         return has_excuse(o, node, TC_EXCUSE_CATCHING_UP, now_ns);
-    return (standing == NO_WORK || (standing == LOST && get_loss_excuse(o) == TC_EXCUSE_LOST)) &&
-           o->env->claims_liveness && !o->env->pace->is_done &&
+    return standing == NO_WORK && o->env->claims_liveness && !o->env->pace->is_done &&
            now_ns - asked_ns <= get_bound_ns(o, &o->replicas[node]);
 }
 
@@ -394,8 +388,21 @@ static bool is_worth_waiting(const struct tc_oracle *o, uint32_t node)
     return !o->env->is_past_finding || !o->replicas[node].has_left;
 }
 
+/* True if a replica is far behind although only traitors can have caused that. The attack goes on until the replica
+ * decides or its bound is over, since the attack's end would do the replica's work. */
+static bool is_left_behind(const struct tc_oracle *o, uint32_t node, uint64_t now_ns, uint64_t asked_ns)
+{
+    const struct replica *r = &o->replicas[node];
+    const uint64_t limit_ns = tc_pace_limit_ns(o->env->pace, o->env, get_bound_ns(o, r));
+    return o->faults.active && !is_busy(o) && !is_hindered(o, node) && r->tracks[DECIDING].own_ns < asked_ns &&
+           (now_ns - asked_ns) / 2 <= limit_ns && weigh_track(o, node, DECIDING, now_ns) == UNSETTLED;
+}
+
 bool tc_progress_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
 {
+    for (uint32_t node = 0; phase == TC_RUN_DURING && node < count_replicas(o); node++)
+        if (is_left_behind(o, node, now_ns, asked_ns))
+            return true;
     for (uint32_t node = 0; phase == TC_RUN_AFTER && o->env->has_claims && node < count_replicas(o); node++)
         for (enum duty duty = 0; duty < DUTY_COUNT && is_worth_waiting(o, node); duty++) {
             const enum standing standing = weigh_track(o, node, duty, now_ns);
@@ -454,8 +461,7 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
     else if (lacks_snapshot(&o->replicas[node]))
         tc_text_add(t, "; no peer offered a snapshot: let the application make them (snapshot-interval in app.toml)");
     else if (standing == UNEXPLAINED && track->is_joining && is_loss_final(o))
-        tc_text_add(
-            t, "; if a replica must fetch what it has missed, say so in the protocol file: loss = \"retransmitted\"");
+        tc_text_add(t, "; with loss = \"final\", it need not fetch what it has missed");
     else if (standing == UNSETTLED && o->has_checkpoints && track->is_disturbed && !track->trigger_ns)
         tc_text_add(t, ", and the run ended before the checkpoint that lets it catch up%s", o->env->wait_advice);
     else if (standing == UNSETTLED)
@@ -502,7 +508,7 @@ static bool finish_replica(struct tc_oracle *o, uint32_t node, uint64_t now_ns, 
 void tc_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    bool has_excuses = false;
+    bool has_excuses = o->was_overdue;
     now_ns = o->end_ns ? o->end_ns : now_ns;
     result->status = TC_HOLDS;
     result->compared = tc_group_size(o->env->protocol_env.cluster);

@@ -5,7 +5,7 @@ return attack "pbft-skip-view" {
   source = "Castro and Liskov, OSDI'99, section 4.5.2",
   tags = { "conformance" },
   kinds = { "view_change" },
-  needs = { "rules pbft", "retransmission" },
+  needs = { "rules pbft", "catch-up" },
   phases = { before = 0.1, during = 0.1, after = 0.1 },
   brief = true,
   run = function(c)

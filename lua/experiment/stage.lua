@@ -147,7 +147,7 @@ function Stage:delay(fits, seconds)
   self:after(seconds, function() self.c:release(name) end)
 end
 
----Loses the fitting messages for a while. If replicas never make up for a loss, they are only late.
+---Loses the fitting messages for a while. If only a new connection would make up for that, they are only late.
 ---@param fits fun(m: turncoat.Message): any
 ---@param seconds number
 function Stage:cut(fits, seconds)
@@ -169,7 +169,7 @@ end
 ---The same after connections were reset, unless a replica may never get again what it has missed there.
 ---@param seconds number
 function Stage:press_after_reset(seconds)
-  if self.c.retransmits or self.c.tracks_peers then self:silence_traitor(seconds) end
+  if self.c.catches_up then self:silence_traitor(seconds) end
 end
 
 ---@return turncoat.Verdict verdict for a correct replica's message that a lie is to overtake

@@ -110,7 +110,6 @@ return protocol "kaia" {
   leader = "who proposes",
   gossips = true,
   decides = "always",
-  loss = "retransmitted",
   decided = log(read_decision),
 
   -- A commit also counts as a prepare. A node that is locked on a block commits it at once in a later round.

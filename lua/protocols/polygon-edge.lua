@@ -109,7 +109,6 @@ return protocol "polygon-edge" {
   leader = "who proposes", -- it depends on the validator that sealed the previous block
   quorum = function(n) return 2 * n // 3 + 1 end,
   decides = "always",
-  loss = "retransmitted",
   -- Round r lasts 10 s * 2^r plus the block time, without a ceiling. After a short stall, the bounds assume the timer
   -- of round 2.
   backs_off = true,

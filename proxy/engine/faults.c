@@ -7,9 +7,10 @@
  * fill its 4 MiB: turncoat then stops reading the sender, which counts as a delay.
  *
  * With `loss = "final"`, nothing is due from a link on which a message was dropped, but the nodes must still repair
- * a connection that was cut. Otherwise a link works again after one to two view timers without a fault, also during
- * the attack and while f replicas stay down. Nodes have 10 s (35 s if they gossip) and three times the length of a
- * cut to connect again. After that the link excuses no replica. */
+ * a connection that was cut. By default such a link is faulty until its connection is reset (quiet.c). With
+ * "retransmitted", it works again after one to two view timers without a fault, also during the attack and while f
+ * replicas stay down. Nodes have 10 s (35 s if they gossip) and three times the length of a cut to connect again. After
+ * that the link excuses no replica. */
 #include "injectors/reach.h"
 #include "internal.h"
 #include "machine.h"
@@ -28,11 +29,10 @@ static bool is_signer_fault(const struct tc_engine *e, const struct tc_message *
  * it. */
 static enum tc_loss find_loss(const struct tc_engine *e, const struct tc_message *m)
 {
-    const struct tc_cluster *cluster = e->config.env.cluster;
-    if (cluster && cluster->loses_for_good)
-        return TC_LOSS_FINAL;
+    const enum tc_loss loss = tc_protocol_loss(e->protocol, e->config.env.cluster);
     const bool typed = m->statement_count > 0 && m->statements[0].type < e->protocol->row_count;
-    return typed && e->protocol->rows[m->statements[0].type].sent_once ? TC_LOSS_RESYNCHRONISED : e->protocol->loss;
+    const bool is_sent_once = typed && e->protocol->rows[m->statements[0].type].sent_once;
+    return is_sent_once && loss != TC_LOSS_FINAL ? TC_LOSS_RESYNCHRONISED : loss;
 }
 
 /* A verdict on a message from or to a traitor is a fault of the traitor. On a message between correct nodes it is a
@@ -41,10 +41,11 @@ static enum tc_loss find_loss(const struct tc_engine *e, const struct tc_message
 void tc_engine_record_fault(struct tc_engine *e, const struct tc_message *m, enum tc_verb verb, bool delivered)
 {
     const bool traitors = tc_nodeset_has(&e->traitors, m->from) || tc_nodeset_has(&e->traitors, m->to);
+    const bool is_clients = m->from >= TC_CLIENT_FIRST || m->to >= TC_CLIENT_FIRST;
     const bool signer_fault = is_signer_fault(e, m, verb);
     const bool loses = verb == TC_DROP || verb == TC_HOLD || verb == TC_REPLACE;
     const enum tc_loss loss = loses ? find_loss(e, m) : TC_LOSS_RETRANSMITTED;
-    if (loss == TC_LOSS_RESYNCHRONISED && !delivered)
+    if (loss == TC_LOSS_RESYNCHRONISED && !delivered && !is_clients)
         tc_links_add(&e->unsynced, m->from, m->to);
     if (e->config.quiet_ns)
         tc_engine_quiet_fault(e, m, (loses || verb == TC_SEVER) && !delivered);
@@ -60,7 +61,6 @@ void tc_engine_record_fault(struct tc_engine *e, const struct tc_message *m, enu
         tc_engine_setup_note_loss(e, m);
     /* A client retransmits by its own timer, which the protocol's bound does not cover: the fault ends when the
      * retransmission is seen (tc_engine_heal_client). */
-    const bool is_clients = m->from >= TC_CLIENT_FIRST || m->to >= TC_CLIENT_FIRST;
     if (loses && (is_clients || loss == TC_LOSS_FINAL))
         tc_links_add(&e->lost, m->from, m->to);
     if (tc_links_add(&e->lossy, m->from, m->to)) {
@@ -167,9 +167,9 @@ static void compute_faults(struct tc_engine *e)
     } else if (f->healed_ns == TC_NEVER_NS) {
         f->healed_ns = e->now_ns;
     }
+    f->active = tc_engine_script_active(e) || (!e->ended && has_pending_deliveries(e));
     if (e->config.quiet_ns)
         tc_engine_quiet_missing(e);
-    f->active = tc_engine_script_active(e) || (!e->ended && has_pending_deliveries(e));
 }
 
 void tc_engine_powers_changed(struct tc_engine *e)
@@ -185,9 +185,10 @@ void tc_engine_faults_recompute(struct tc_engine *e)
     if (tc_nodeset_equal(&f->signed_for, &reported->signed_for) &&
         tc_nodeset_equal(&f->liveness, &reported->liveness) && tc_nodeset_equal(&f->down, &reported->down) &&
         tc_nodeset_equal(&f->missing, &reported->missing) && tc_nodeset_equal(&f->wiped, &reported->wiped) &&
-        tc_nodeset_equal(&f->joining, &reported->joining) &&
+        tc_nodeset_equal(&f->joining, &reported->joining) && tc_nodeset_equal(&f->hindered, &reported->hindered) &&
         tc_nodeset_equal(&f->disk_failed, &reported->disk_failed) && f->healed_ns == reported->healed_ns &&
-        f->active == reported->active && f->away == reported->away && f->is_settling == reported->is_settling)
+        f->active == reported->active && f->away == reported->away && f->is_settling == reported->is_settling &&
+        f->kinds == reported->kinds)
         return;
     e->reported = *f;
     tc_engine_observe(e, TC_OBS_FAULTS, TC_NODE_NONE, TC_NODE_NONE)->faults = *f;

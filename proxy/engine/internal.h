@@ -247,6 +247,7 @@ struct tc_engine {
     uint32_t pending_size, pending_free, pending_live, pending_waiting;
     struct tc_held *held;
     size_t held_count, held_size, held_bytes;
+    struct tc_bytes begun_faults; /* instant.c: the decisions of the lasting faults that began at now_ns */
     char hold_names[TC_HOLD_NAMES_MAX][TC_NAME_MAX];
     uint32_t hold_name_count;
     uint64_t refused_verbs; /* bit i: it was noted that verb i has no effect on undecoded bytes */
@@ -305,12 +306,13 @@ struct tc_engine {
     bool lossy_any, cut_any, away_any;
     bool has_mutual_dials;                /* two nodes have had a connection to each other in each direction at once */
     uint64_t attack_ns, cut_ns;           /* when the attack began; when the present cuts began */
-    struct tc_nodeset deciders;           /* setup.c: the replicas that have decided since the last sweep */
+    uint64_t executed_ns[TC_NODES_MAX];   /* time of each replica's last decision; 0: none */
     uint64_t sweep_ns;                    /* quiet.c: time of the next sweep; TC_NEVER_NS: none is due */
     uint64_t started_ns[TC_REPLICAS_MAX]; /* a restarted replica counts as faulty until then */
     uint64_t redial_ns;                   /* by this time the links in `away` have to be up again */
-    struct tc_nodeset missing, missing_before; /* lost messages since the last sweep, and in the period before it */
-    struct tc_faults faults, reported;         /* reported: as last observed */
+    struct tc_nodeset missing, missing_before;   /* lost messages since the last sweep, and in the period before it */
+    struct tc_nodeset hindered, hindered_before; /* those of them that lost a correct replica's messages */
+    struct tc_faults faults, reported;           /* reported: as last observed */
     bool faults_dirty;
     bool asynchronous; /* the network currently keeps no bounds (TC_EV_NETWORK), or timers do not (outage.c) */
 
@@ -334,8 +336,12 @@ struct tc_engine {
 void tc_engine_quiet_fault(struct tc_engine *e, const struct tc_message *m, bool is_lost);
 /* Links that were healed now are down until their nodes reconnect. */
 void tc_engine_quiet_await(struct tc_engine *e);
-/* Sets e->faults.missing, and schedules a sweep if one is needed. */
+/* Resets the connections of these links, and awaits new ones (op.c). */
+void tc_engine_reopen_links(struct tc_engine *e, const struct tc_links *links);
+/* Sets `missing` and `hindered` of e->faults, whose other members must be up to date. */
 void tc_engine_quiet_missing(struct tc_engine *e);
+/* Whether both replicas have decided within the last `span_ns`. */
+bool tc_engine_have_decided(const struct tc_engine *e, uint32_t a, uint32_t b, uint64_t span_ns);
 /* Call it when e->sweep_ns is reached. */
 void tc_engine_quiet_sweep(struct tc_engine *e);
 

@@ -73,7 +73,7 @@ void tc_engine_node_exit(struct tc_engine *e, const struct tc_event *event)
     if (node >= TC_NODES_MAX)
         return;
     e->incarnation[node] = event->incarnation;
-    if (tc_engine_side_exit(e, node, event->text))
+    if (event->ours || tc_engine_side_exit(e, node, event->text))
         tc_nodeset_add(&e->exit_asked, node);
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_NODE_EXIT, node, TC_NODE_NONE);
     o->exit.status = event->status;
@@ -135,8 +135,8 @@ void tc_engine_observed(struct tc_engine *e, const struct tc_observation *observ
         o->client.operation = tc_arena_copy(&e->arena, o->client.operation);
         o->client.result = tc_arena_copy(&e->arena, o->client.result);
     }
-    if (o->kind == TC_OBS_EXECUTED && o->executed.origin == TC_EXEC_EXECUTED)
-        tc_nodeset_add(&e->deciders, o->node);
+    if (o->kind == TC_OBS_EXECUTED && o->executed.origin == TC_EXEC_EXECUTED && o->node < TC_NODES_MAX)
+        e->executed_ns[o->node] = e->now_ns;
     tc_engine_progress_observe(e, o);
 }
 

@@ -166,16 +166,14 @@ void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to)
     e->faults_dirty = true;
 }
 
-/* Closes connections on which messages were lost that the protocol sends again only on a new connection. */
-static void reopen_links(struct tc_engine *e)
+void tc_engine_reopen_links(struct tc_engine *e, const struct tc_links *links)
 {
-    await_links(e, &e->unsynced);
+    await_links(e, links);
     for (uint32_t i = 0; i < e->pair_count; i++) {
         const struct tc_pair *pair = e->pairs[i];
-        if (pair && pair->open && pair->carriage == TC_CARRY_LINK && tc_links_has(&e->unsynced, pair->from, pair->to))
+        if (pair && pair->open && pair->carriage == TC_CARRY_LINK && tc_links_has(links, pair->from, pair->to))
             tc_engine_pair_down(e, TC_CONN_NEAR(i), true, true);
     }
-    e->unsynced.ends = (struct tc_nodeset){0};
 }
 
 bool tc_engine_heal_links(struct tc_engine *e)
@@ -397,8 +395,10 @@ void tc_engine_run_ops(struct tc_engine *e)
 void tc_engine_heal_all(struct tc_engine *e)
 {
     tc_engine_heal_links(e);
-    if (e->config.awaits_links)
-        reopen_links(e);
+    tc_engine_reopen_links(e, &e->unsynced);
+    e->unsynced.ends = (struct tc_nodeset){0};
+    e->hindered = e->missing; /* the traitors' links are repaired, too */
+    e->hindered_before = e->missing_before;
     tc_engine_whole_turn(e, true);
     tc_engine_handshakes_end(e);
     tc_engine_machines_end(e);

@@ -1,6 +1,10 @@
 /* Faults that end while the attack goes on, so that "some loss, then quiet" can be judged. A sweep every
  * config.quiet_ns restores the links without a fault since the sweep before, and those that their nodes should have
- * dialled again by now. */
+ * dialled again by now.
+ *
+ * A stream loses a message only with its connection. Unless the protocol retransmits, such a link is therefore faulty
+ * until that connection is reset. A reset disturbs the script's next steps, so it waits for the end of the attack, or
+ * until one end has not decided for the recovery bound. */
 #include "internal.h"
 #include "note.h"
 #include "outage.h"
@@ -38,6 +42,10 @@ void tc_engine_quiet_fault(struct tc_engine *e, const struct tc_message *m, bool
         return;
     e->faults_dirty |= !tc_nodeset_has(&e->faults.missing, m->to);
     tc_nodeset_add(&e->missing, m->to);
+    if (tc_nodeset_has(&e->traitors, m->from))
+        return;
+    e->faults_dirty |= !tc_nodeset_has(&e->faults.hindered, m->to);
+    tc_nodeset_add(&e->hindered, m->to);
 }
 
 uint64_t tc_engine_redial_ns(const struct tc_engine *e, uint64_t cut_ns)
@@ -56,17 +64,41 @@ void tc_engine_quiet_await(struct tc_engine *e)
     schedule_sweep(e);
 }
 
+/* Whether a link to a correct replica is faulty, or the replica has no other peers than traitors. */
+static bool lacks_correct_link(const struct tc_engine *e, uint32_t node)
+{
+    bool has_peer = tc_links_excludes(&e->linked, node); /* or its links are not known */
+    for (uint32_t peer = 0; peer < e->config.env.cluster->n; peer++) {
+        if (tc_nodeset_has(&e->traitors, peer) || tc_nodeset_has(&e->faults.down, peer))
+            continue;
+        if (tc_links_has(&e->cut, node, peer) || tc_links_has(&e->lossy, node, peer) ||
+            tc_links_has(&e->away, node, peer))
+            return true;
+        has_peer |= tc_links_has(&e->linked, node, peer);
+    }
+    return !has_peer;
+}
+
 void tc_engine_quiet_missing(struct tc_engine *e)
 {
-    struct tc_nodeset *missing = &e->faults.missing;
-    const uint32_t n = e->config.env.cluster->n;
-    *missing = e->missing;
-    tc_nodeset_union(missing, &e->missing_before);
+    struct tc_faults *f = &e->faults;
+    f->missing = e->missing;
+    tc_nodeset_union(&f->missing, &e->missing_before);
+    f->hindered = e->hindered;
+    tc_nodeset_union(&f->hindered, &e->hindered_before);
     /* Each replica misses what one of a twin's two processes sends. */
     const bool do_all_miss = e->asynchronous || !tc_nodeset_empty(&e->twinned);
-    for (uint32_t node = 0; node < n; node++)
+    for (uint32_t node = 0; node < e->config.env.cluster->n; node++) {
         if (do_all_miss || tc_nodeset_has(&e->exited, node) || !tc_links_excludes(&e->cut, node))
-            tc_nodeset_add(missing, node);
+            tc_nodeset_add(&f->missing, node);
+        if (f->active && lacks_correct_link(e, node))
+            tc_nodeset_add(&f->hindered, node);
+    }
+}
+
+bool tc_engine_have_decided(const struct tc_engine *e, uint32_t a, uint32_t b, uint64_t span_ns)
+{
+    return e->now_ns - e->executed_ns[a] <= span_ns && e->now_ns - e->executed_ns[b] <= span_ns;
 }
 
 /* A link with a message that is delayed or held is not quiet, nor one with a handshake that is still to fail. */
@@ -83,18 +115,26 @@ static void mark_busy_links(struct tc_engine *e)
 /* Links of clients are restored by tc_engine_heal_client. True if a later sweep may restore more. */
 static bool restore_quiet_links(struct tc_engine *e)
 {
-    const uint32_t n = e->config.env.cluster->n;
+    const struct tc_cluster *cluster = e->config.env.cluster;
+    const uint64_t bound_ns = e->protocol->recovery_bound_ns(e->protocol, cluster, cluster->view_timeout_ns);
+    struct tc_links stalled = {0};
     bool has_more = false;
     mark_busy_links(e);
-    for (uint32_t a = 0; a < n; a++)
-        for (uint32_t b = a + 1; b < n && !tc_links_excludes(&e->lossy, a); b++) {
-            if (!tc_links_has(&e->lossy, a, b) || tc_links_has(&e->lost, a, b) || tc_links_has(&e->unsynced, a, b))
+    for (uint32_t a = 0; a < cluster->n; a++)
+        for (uint32_t b = a + 1; b < cluster->n && !tc_links_excludes(&e->lossy, a); b++) {
+            if (!tc_links_has(&e->lossy, a, b) || tc_links_has(&e->lost, a, b))
                 continue;
-            if (tc_links_has(&e->recent, a, b))
+            if (tc_links_has(&e->recent, a, b) ||
+                (tc_links_has(&e->unsynced, a, b) && tc_engine_have_decided(e, a, b, bound_ns))) {
                 has_more = true;
-            else
-                tc_links_remove(&e->lossy, a, b);
+                continue;
+            }
+            tc_links_remove(&e->lossy, a, b);
+            if (tc_links_remove(&e->unsynced, a, b))
+                tc_links_add(&stalled, a, b);
         }
+    if (!tc_links_empty(&stalled))
+        tc_engine_reopen_links(e, &stalled);
     e->lossy_any = !tc_links_empty(&e->lossy);
     return has_more;
 }
@@ -111,7 +151,8 @@ void tc_engine_quiet_sweep(struct tc_engine *e)
     }
     e->recent.ends = (struct tc_nodeset){0};
     e->missing_before = e->missing;
-    e->missing = (struct tc_nodeset){0};
+    e->hindered_before = e->hindered;
+    e->missing = e->hindered = (struct tc_nodeset){0};
     e->faults_dirty = true;
     e->sweep_ns = TC_NEVER_NS;
     if (has_more || e->away_any || !tc_nodeset_empty(&e->missing_before))

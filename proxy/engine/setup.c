@@ -54,7 +54,7 @@ void tc_engine_setup_note_loss(struct tc_engine *e, const struct tc_message *m)
 /* Messages of consensus on the connection do not show that their receiver reads them, so both ends must also decide. */
 static bool is_working(const struct tc_engine *e, const struct tc_pair *pair)
 {
-    return has_consensus(pair) && tc_nodeset_has(&e->deciders, pair->from) && tc_nodeset_has(&e->deciders, pair->to);
+    return has_consensus(pair) && tc_engine_have_decided(e, pair->from, pair->to, e->config.quiet_ns);
 }
 
 bool tc_engine_setup_sweep(struct tc_engine *e)
@@ -75,6 +75,5 @@ bool tc_engine_setup_sweep(struct tc_engine *e)
         tc_engine_quiet_await(e);
         tc_engine_pair_down(e, TC_CONN_NEAR(i), true, true);
     }
-    e->deciders = (struct tc_nodeset){0};
     return has_more;
 }

@@ -214,7 +214,6 @@ struct tc_protocol {
     const struct tc_message_row *rows;
     size_t row_count;
     enum tc_loss loss;
-    bool is_loss_assumed; /* `loss` is TC_LOSS_FINAL only because the description does not state it */
     const struct tc_transport_class *transport; /* for encrypted links; NULL: plain TCP */
     const struct tc_http_options *http;         /* for that transport; NULL: its defaults */
     const struct tc_link *link;                 /* its layers (proxy/wire/link/link.h); NULL: it names none */
@@ -519,6 +518,14 @@ int tc_protocol_phase_find(const struct tc_protocol *protocol, const char *name)
 /* The place of a phase in the order of voting, 1 to TC_PHASE_COUNT - 1; 0 for TC_PHASE_NONE. Where that order is not
  * known, all phases have the same place. */
 uint8_t tc_protocol_phase_rank(const struct tc_protocol *protocol, enum tc_phase phase);
+
+/* What becomes of a lost message: the cluster file's word, or else the protocol's. `cluster` may be NULL. */
+static inline enum tc_loss tc_protocol_loss(const struct tc_protocol *protocol, const struct tc_cluster *cluster)
+{
+    if (cluster && cluster->loses_for_good)
+        return TC_LOSS_FINAL;
+    return cluster && cluster->retransmits ? TC_LOSS_RETRANSMITTED : protocol->loss;
+}
 
 /* The largest f that n replicas tolerate: ⌊(n-1)/3⌋. */
 uint32_t tc_protocol_faults_max(uint32_t n);

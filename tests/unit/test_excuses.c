@@ -217,21 +217,20 @@ static void stale_votes_do_not_show_that_a_replica_is_back(void **state)
     bench_close(&c.b);
 }
 
-static void lost_messages_excuse_for_good_also_without_the_key(void **state)
+static void a_final_loss_excuses_for_good(void **state)
 {
-    enum { STATED, ASSUMED, CATCHES_UP };
-    static const char *const states[] = {"lasting", "lasting", "ended"};
-    for (int how = STATED; how <= CATCHES_UP; how++) {
+    enum { STAYS_BEHIND, CATCHES_UP };
+    static const char *const states[] = {"lasting", "ended"};
+    for (int how = STAYS_BEHIND; how <= CATCHES_UP; how++) {
         struct chain c;
         chain_init(&c);
         c.protocol.loss = TC_LOSS_FINAL;
-        c.protocol.is_loss_assumed = how != STATED;
         cut_and_heal(&c, LONG_STEPS);
         chain_steps(&c, 5, OTHERS, OTHERS);
-        assert_int_equal(chain_needs_time(&c, TC_RUN_AFTER, 0), how != STATED);
+        assert_false(chain_needs_time(&c, TC_RUN_AFTER, 0));
         chain_steps(&c, LONG_STEPS, how == CATCHES_UP ? ALL : OTHERS, how == CATCHES_UP ? ALL : OTHERS);
         assert_false(chain_needs_time(&c, TC_RUN_AFTER, LONG_STEPS * STEP));
-        expect(&c, 0, how == STATED ? TC_EXCUSE_LOST_FOR_GOOD : TC_EXCUSE_LOST, states[how]);
+        expect(&c, 0, TC_EXCUSE_LOST_FOR_GOOD, states[how]);
     }
 }
 
@@ -401,7 +400,7 @@ int main(void)
         cmocka_unit_test(a_replica_that_gains_on_the_others_is_waited_for),
         cmocka_unit_test(without_votes_to_see_a_replica_must_become_level),
         cmocka_unit_test(stale_votes_do_not_show_that_a_replica_is_back),
-        cmocka_unit_test(lost_messages_excuse_for_good_also_without_the_key),
+        cmocka_unit_test(a_final_loss_excuses_for_good),
         cmocka_unit_test(a_wiped_replica_may_forget_and_nothing_else),
         cmocka_unit_test(a_wiped_replica_that_exits_without_an_error_shows_nothing),
         cmocka_unit_test(only_lost_votes_may_be_contradicted),

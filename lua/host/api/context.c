@@ -28,6 +28,7 @@ enum field {
     F_GOSSIPS,
     F_TRACKS_PEERS,
     F_RETRANSMITS,
+    F_CATCHES_UP,
     F_AUTHENTICATED,
     F_ROUNDS,
     F_FIRST_ROUND,
@@ -61,6 +62,7 @@ static const struct {
               {"gossips", F_GOSSIPS},
               {"tracks_peers", F_TRACKS_PEERS},
               {"retransmits", F_RETRANSMITS},
+              {"catches_up", F_CATCHES_UP},
               {"authenticated", F_AUTHENTICATED},
               {"rounds", F_ROUNDS},
               {"first_round", F_FIRST_ROUND},
@@ -365,7 +367,7 @@ static bool retransmits(const struct tc_script *script)
     for (size_t i = 0; i < protocol->row_count; i++)
         if (protocol->rows[i].sent_once)
             return false;
-    return protocol->loss == TC_LOSS_RETRANSMITTED && !script->env.cluster->loses_for_good;
+    return tc_protocol_loss(protocol, script->env.cluster) == TC_LOSS_RETRANSMITTED;
 }
 
 /* The fields that say what kind of protocol it is. */
@@ -378,6 +380,8 @@ static bool has_trait(const struct tc_script *script, enum field field)
         return script->protocol->authenticates_links;
     case F_RETRANSMITS:
         return retransmits(script);
+    case F_CATCHES_UP:
+        return tc_protocol_loss(script->protocol, script->env.cluster) != TC_LOSS_FINAL;
     case F_TRACKS_PEERS:
         return script->protocol->tracks_peers;
     default:
@@ -428,6 +432,7 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
     case F_GOSSIPS:
     case F_AUTHENTICATED:
     case F_RETRANSMITS:
+    case F_CATCHES_UP:
     case F_TRACKS_PEERS:
     case F_ROUNDS:
         lua_pushboolean(L, has_trait(script, field));

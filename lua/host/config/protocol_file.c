@@ -100,10 +100,9 @@ static void read_home(struct tc_reader *r, struct tc_protocol_file *file, int ta
 static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
     struct tc_description *d = &file->description;
-    static const char *const losses[] = {"retransmitted", "resynchronised", "final"};
-    static const enum tc_loss loss_of[] = {TC_LOSS_RETRANSMITTED, TC_LOSS_RESYNCHRONISED, TC_LOSS_FINAL};
+    static const char *const losses[] = {"retransmitted", "resynchronised", "final"}; /* as in enum tc_loss */
     static const char *const paces[] = {"on request", "always"};
-    int loss = 2, pace = 0;
+    int loss = TC_LOSS_RESYNCHRONISED, pace = 0;
     if (lua_getfield(r->L, table, "leader") == LUA_TSTRING)
         d->leader_proposes = strcmp(lua_tostring(r->L, -1), "who proposes") == 0;
     d->is_leaderless = lua_isboolean(r->L, -1) && !lua_toboolean(r->L, -1);
@@ -111,8 +110,8 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     lua_settop(r->L, table + 1);
     d->leader = d->leader_proposes ? -1 : tc_protocol_read_leader(r, file, table);
     d->second = read_function(r, file, table, "second");
-    d->is_loss_assumed = !tc_read_choice(r, table, "", "loss", losses, 3, &loss);
-    d->loss = loss_of[loss];
+    tc_read_choice(r, table, "", "loss", losses, 3, &loss);
+    d->loss = (enum tc_loss)loss;
     tc_read_choice(r, table, "", "decides", paces, 2, &pace);
     d->declares_always = pace == 1;
     d->reports_samples = lua_getfield(r->L, table, "sparse") == LUA_TSTRING;

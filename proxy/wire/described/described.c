@@ -292,6 +292,8 @@ static void add_stated_capabilities(struct tc_protocol *base, const struct tc_de
     base->only_complains = d->rules && d->rules->complains;
     base->is_undecoded = d->frame.kind == TC_FRAME_RAW;
     base->is_whole_connection = d->frame.kind == TC_FRAME_CONNECTION;
+    if (base->is_whole_connection && d->loss == TC_LOSS_RESYNCHRONISED) /* no stream outlasts such a message */
+        base->loss = TC_LOSS_RETRANSMITTED;
     base->foreign_keys = is_anything_signed(d);
     base->key_schemes = find_key_schemes(d);
     base->has_foreign_key_files = !d->is_model;
@@ -394,7 +396,6 @@ struct tc_described *tc_described_new(const struct tc_description *description)
         .rows = description->rows,
         .row_count = description->says_count + 1,
         .loss = description->loss,
-        .is_loss_assumed = description->is_loss_assumed,
         .decided_by = find_decided_by(description),
         .files = {description->path, description->schemas, description->schema_files, description->schema_file_count},
         .own_phases = description->own_phases,

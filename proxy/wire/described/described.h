@@ -366,7 +366,6 @@ struct tc_description {
     bool reports_samples;                     /* sparse = "samples" */
     bool is_leaderless;                       /* leader = false */
     enum tc_loss loss;
-    bool is_loss_assumed;
     const struct tc_own_oracles *own_oracles; /* these three as in struct tc_protocol */
     const char *words, *settings;
     const struct tc_transport_class *transport;

@@ -84,7 +84,6 @@ return protocol "qbft" {
   leader  = "who proposes",
   gossips = true,
   decides = "always",
-  loss    = "retransmitted",
   decided = ethereum_blocks {},
   rules   = ibft { catch_up = { "eth/4", "eth/7" } },
 }
