@@ -11,12 +11,12 @@ static const struct {
 #undef TC_FORMAT_ROW
 };
 
-int tc_format_number(enum tc_format format)
+int tc_format_number(enum tc_stored_format format)
 {
     return formats[format].number;
 }
 
-int tc_format_check(enum tc_format format, int64_t found, const char *place, struct tc_error *err)
+int tc_format_check(enum tc_stored_format format, int64_t found, const char *place, struct tc_error *err)
 {
     if (found < 1)
         return tc_error_set(err, TC_EMALFORMED, "%s: expected a whole number from 1 on as the format of %s", place,

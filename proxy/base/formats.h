@@ -22,17 +22,17 @@
     X(FINDING, 2, "the known finding")                                                                                 \
     X(INIT_RECORD, 1, "the record of init")
 
-enum tc_format {
+enum tc_stored_format {
 #define TC_FORMAT_ID(name, number, what) TC_FORMAT_##name,
     TC_FORMAT_TABLE(TC_FORMAT_ID)
 #undef TC_FORMAT_ID
 };
 
 /* The number that this program writes, and the highest that it reads. */
-int tc_format_number(enum tc_format format);
+int tc_format_number(enum tc_stored_format format);
 
 /* 0 if this program reads the number `found`. Otherwise the error begins with `place`, such as a path: TC_EUNSUPPORTED
  * for a higher number, with the advice to upgrade turncoat; TC_EMALFORMED for one below 1. Both exit with 64. */
-int tc_format_check(enum tc_format format, int64_t found, const char *place, struct tc_error *err);
+int tc_format_check(enum tc_stored_format format, int64_t found, const char *place, struct tc_error *err);
 
 #endif
