@@ -60,18 +60,16 @@ end
 ---does not allow.
 local function declare_faults(made, declared)
   local first = declared.draw and declared.draw.runs and declared.draw.runs[1]
-  local actions, oracles, late = first and schedule.use "life".list_actions(first) or {}, {}, {}
+  local actions, late = first and schedule.use "life".list_actions(first) or {}, {}
   for _, f in ipairs(first and schedule.use "life".foresee(first) or declared) do
     local kind = type(f) == "table" and type(f[1]) == "string" and form.find_kind(f[1]) or {}
     for _, action in ipairs(not first and kind.actions or {}) do
       table.insert(actions, action)
     end
     if not first and type(f) == "table" and form.is_crash_point(f.at) then table.insert(actions, "watch_writes") end
-    if kind.oracle and not form.has(oracles, kind.oracle .. "?") then table.insert(oracles, kind.oracle .. "?") end
     if kind.is_incident and f.how == "snapshot" and not first then table.insert(actions, "snapshot") end
     if kind.is_incident and f.late and (not first or f.is_foreseen) then table.insert(late, f) end
   end
-  made.require = oracles
   function made.processes() return actions end
   function made.late(_, n)
     local nodes = {}
@@ -85,9 +83,8 @@ end
 ---@param name string
 ---@param declared table as its file has it
 ---@param where string file and line of the declaration
----@param is_older boolean? the run repeats a recording of an older release
 ---@return table attack
-return function(name, declared, where, is_older)
+return function(name, declared, where)
   local run, plan
   local made = {
     kinds = "all",
@@ -97,7 +94,7 @@ return function(name, declared, where, is_older)
       plan = plan or begin_plan(c, where, declared)
       plan.at = plan.at + 1
       if plan.life then plan.life:note_leaders(c) end
-      run = course.begin(c, declared, plan.parts[plan.at], plan.survey, is_older)
+      run = course.begin(c, declared, plan.parts[plan.at], plan.survey)
     end,
     on_message = function(c, m) return course.handle_message(c, run, m) end,
     on_end = function(c)
@@ -105,7 +102,7 @@ return function(name, declared, where, is_older)
       schedule.use "report"(c, run, plan)
       if plan.parts[plan.at + 1] then
         c:again()
-      elseif run.is_written and not is_older then
+      elseif run.is_written then
         check_fit(c, declared)
       end
     end,
