@@ -6,7 +6,7 @@
 #include "score.h"
 #include "sweep.h"
 
-#include "lua/host/api/frame.h"
+#include "proxy/base/files/files.h"
 #include "proxy/nodes/running/running.h"
 #include "reports/ci/ci.h"
 #include "reports/failure.h"
@@ -109,7 +109,6 @@ int main(int argc, char **argv)
     tc_screen_open();
     if (tc_ci_system() == TC_CI_GITHUB)
         tc_screen_hide_commands();
-    tc_frame_set_own_library(find_own_library());
     if (sodium_init() < 0) {
         tc_failure_print("libsodium could not be initialised");
         return 70;
@@ -136,6 +135,7 @@ int main(int argc, char **argv)
     if (result == 0)
         result = commands[arguments.command](&arguments, &err);
     tc_running_close(); /* if no run has begun */
+    tc_files_seal();
     if (result < 0) {
         fflush(stdout);
         tc_failure_print(err.text[0] ? err.text : tc_error_text(result));
