@@ -41,7 +41,6 @@ static const struct {
     {"faults_max", COUNT},
     {"faulty_for_liveness", COUNT},
     {"findings_total", COUNT},
-    {"format", COUNT},
     {"frame_bytes", COUNT},
     {"honest", COUNT},
     {"inconclusive", COUNT},
@@ -192,12 +191,31 @@ int tc_result_check(const json_t *result, const char *path, struct tc_error *err
     return expected ? tc_error_set(err, TC_EMALFORMED, "%s: expected %s as \"%s\"", path, expected, where) : 0;
 }
 
+int tc_json_check_format(const json_t *object, const char *name, enum tc_stored_format format, const char *place,
+                         struct tc_error *err)
+{
+    const json_t *number = json_object_get(object, name);
+    return number ? tc_format_check(format, json_integer_value(number), place, err) : 0;
+}
+
+static enum tc_stored_format find_format(const json_t *result)
+{
+    if (tc_json_has(result, "hunt"))
+        return TC_FORMAT_HUNT;
+    if (tc_json_has(result, "cases"))
+        return TC_FORMAT_GATE;
+    if (tc_json_has(result, "questions"))
+        return TC_FORMAT_PROBE;
+    return tc_json_has(result, "points") ? TC_FORMAT_SWEEP : TC_FORMAT_RUN;
+}
+
 json_t *tc_result_read(const char *dir, struct tc_error *err)
 {
     char path[640];
     json_t *result = tc_json_load(dir, "result.json", RESULT_MAX, err);
     snprintf(path, sizeof path, "%s/result.json", dir);
-    if (!result || tc_result_check(result, path, err) < 0) {
+    if (!result || tc_json_check_format(result, "format", find_format(result), path, err) < 0 ||
+        tc_result_check(result, path, err) < 0) {
         json_decref(result);
         return NULL;
     }

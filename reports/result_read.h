@@ -4,13 +4,17 @@
 #define TC_RESULT_READ_H
 
 #include "json.h"
-#include "proxy/base/error.h"
+#include "proxy/base/formats.h"
 
-/* DIR/result.json of a run or a hunt, after tc_result_migrate. The caller releases it. NULL with the reason in err:
- * those of tc_json_load, and TC_EMALFORMED for a member of another type than turncoat writes. */
+/* DIR/result.json of any command, after tc_result_migrate. The caller releases it. NULL with the reason in err:
+ * those of tc_json_load and tc_format_check, and TC_EMALFORMED for a member of another type than turncoat writes. */
 json_t *tc_result_read(const char *dir, struct tc_error *err);
 
-/* The same check for a result in memory; `path` names it in the error. 0 or TC_EMALFORMED. */
+/* As tc_format_check, for the member `name` of any stored object. Without that member, it has format 1. */
+int tc_json_check_format(const json_t *object, const char *name, enum tc_stored_format format, const char *place,
+                         struct tc_error *err);
+
+/* The type check for a result in memory; `path` names it in the error. 0 or TC_EMALFORMED. */
 int tc_result_check(const json_t *result, const char *path, struct tc_error *err);
 
 /* Adds to the result of a run, a probe or a sweep the members that older versions did not write. It changes no member

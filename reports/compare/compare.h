@@ -47,7 +47,7 @@ struct tc_runs {
 };
 
 /* Adds one run. TC_EUSAGE: it cannot be counted together with the earlier ones, since its scenario, attack, protocol,
- * configuration or version differs; TC_EMEMORY, and the errors of tc_result_read. */
+ * configuration differs; TC_EMEMORY, and the errors of tc_result_read. */
 int tc_runs_add(struct tc_runs *runs, const char *dir, struct tc_error *err);
 
 /* Adds the run in the directory `path`, or all runs below it. TC_ENOT_FOUND if there is none; errors as tc_runs_add.
@@ -75,7 +75,7 @@ size_t tc_runs_middle(const struct tc_runs *runs);
 
 #define TC_MISMATCH_MAX 320
 
-/* Whether two results have the same protocol, world, cluster, links and version of turncoat. If not, their values
+/* Whether two results have the same protocol, world, cluster and links. If not, their values
  * cannot be compared, and `why` says what differs: "replicas: 4 and 7". */
 bool tc_results_match(const json_t *a, const json_t *b, char why[static TC_MISMATCH_MAX]);
 /* The same for scenario, attack, its arguments and the lengths of the phases: whether both are runs of one case. */
@@ -104,7 +104,7 @@ enum tc_compare_mode {
 };
 
 /* Lists the values that every run of both builds has, for tc_compare_find. The runs and names are borrowed. TC_EUSAGE:
- * the builds are of another protocol, configuration or version, and the error says which; or they have no values in
+ * the builds are of another protocol or configuration, and the error says which; or they have no values in
  * common. */
 int tc_compare(struct tc_comparison *out, const struct tc_runs *a, const struct tc_runs *b, const char *const names[2],
                enum tc_compare_mode mode, struct tc_error *err);

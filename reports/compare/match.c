@@ -49,15 +49,6 @@ static bool is_member_equal(const json_t *a, const json_t *b, const char *name, 
     return is_equal(json_object_get(a, name), json_object_get(b, name), name, said, why);
 }
 
-/* A release with the same number measures the same, whatever its commit. */
-static bool is_version_equal(const json_t *a, const json_t *b, char why[static TC_MISMATCH_MAX])
-{
-    const char *left = tc_json_string(a, "version"), *right = tc_json_string(b, "version");
-    const size_t len = strcspn(left, " +-(");
-    return (len == strcspn(right, " +-(") && strncmp(left, right, len) == 0) ||
-           is_member_equal(a, b, "version", "version of turncoat", why);
-}
-
 static bool is_scheme_equal(const json_t *a, const json_t *b, char why[static TC_MISMATCH_MAX])
 {
     static const char *const names[] = {"name", "bytes", "sign_ns", "verify_ns", "aggregate_ns", "cache", "hidden"};
@@ -74,9 +65,8 @@ bool tc_results_match(const json_t *a, const json_t *b, char why[static TC_MISMA
     const json_t *left = json_object_get(a, "cluster"), *right = json_object_get(b, "cluster");
     const char *name;
     const json_t *value;
-    if (!is_member_equal(a, b, "protocol", "protocol", why) || !is_version_equal(a, b, why) ||
-        !is_member_equal(a, b, "world", "world", why) || !is_member_equal(a, b, "links", "links", why) ||
-        !is_scheme_equal(a, b, why))
+    if (!is_member_equal(a, b, "protocol", "protocol", why) || !is_member_equal(a, b, "world", "world", why) ||
+        !is_member_equal(a, b, "links", "links", why) || !is_scheme_equal(a, b, why))
         return false;
     json_object_foreach((json_t *)left, name, value)
     {

@@ -106,7 +106,7 @@ static void test_damage_is_refused_with_its_line(void **state)
         {"\xff\xfet", "save it as UTF-8"},
         {COUNT, ":1: expected the header"},
         {"turncoat-reactions 1 pbft 4\n", "with tabs between them"},
-        {"turncoat-reactions\t2\n", ":1: the map has format 2"},
+        {"turncoat-reactions\t2\n", ": the map has format 2, but this turncoat reads formats up to 1"},
         {"turncoat-reactions\t1\traft\t4\n", ":1: the map is for the protocol \"raft\""},
         {"turncoat-reactions\t1\tpbft\t7\n", ":1: the map is for 7 replicas"},
         {HEADER COUNT "<<<<<<< HEAD\n", ":3: the map has the marker of a merge"},

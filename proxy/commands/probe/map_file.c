@@ -2,6 +2,7 @@
 #include "map_file.h"
 
 #include "proxy/base/clean.h"
+#include "proxy/base/formats.h"
 #include "reports/out.h"
 
 #include <ctype.h>
@@ -10,7 +11,6 @@
 #include <string.h>
 
 #define MAGIC          "turncoat-reactions"
-#define FORMAT         1
 #define PATH_BYTES_MAX 600
 #define EMPTY_TEXT     "\\e"
 #define PROVISIONAL    "# Recorded beside findings: a reaction that becomes stricter is taken for a fix."
@@ -149,11 +149,10 @@ static int read_header(struct reader *r, char **columns, size_t count)
         return refuse(r, "Check that the path names a map. " RESTORE, "expected the header " MAGIC ", found \"%.60s\"",
                       columns[0]);
     const long format = count > 1 && is_number(columns[1]) ? strtol(columns[1], NULL, 10) : 0;
-    if (format > FORMAT)
-        return refuse(r, "Install a newer turncoat", "the map has format %ld, but this turncoat reads format %d",
-                      format, FORMAT);
-    if (count != 4 || format != FORMAT || !is_number(columns[3]))
-        return refuse(r, RESTORE, "expected " MAGIC ", %d, a protocol and a number, with tabs between them", FORMAT);
+    if (format > 0 && tc_format_check(TC_FORMAT_REACTIONS, format, r->path, r->err) < 0)
+        return TC_EUSAGE;
+    if (count != 4 || format == 0 || !is_number(columns[3]))
+        return refuse(r, RESTORE, "expected " MAGIC ", a format, a protocol and a number, with tabs between them");
     const int rc = unescape(r, "protocol", columns[2]);
     if (rc < 0)
         return rc;
@@ -444,7 +443,8 @@ int tc_map_write(const char *path, const char *protocol, uint32_t n, const json_
         return rc;
     struct tc_buf file = {0};
     const bool is_provisional = tc_json_true(json_array_get(cells, 0), "provisional");
-    tc_buf_format(&file, "%s%s" MAGIC "\t%d\t", preamble, is_provisional ? PROVISIONAL "\n" : "", FORMAT);
+    tc_buf_format(&file, "%s%s" MAGIC "\t%d\t", preamble, is_provisional ? PROVISIONAL "\n" : "",
+                  tc_format_number(TC_FORMAT_REACTIONS));
     add_escaped(&file, protocol, false);
     tc_buf_format(&file, "\t%u", n);
     write_cells(&file, cells);
