@@ -56,8 +56,6 @@ json_t *tc_virtual_json(const struct tc_virtual *r)
                                "mark_ns", tc_json_time(r->mark_ns), "marks", marks, "events", events, "files", files,
                                "other_files", make_hash(r->other_files), "variables", tc_json_text(r->variables));
     add_doubts(r, object);
-    if (r->saves_turns)
-        tc_json_set(object, "saves_turns", json_true());
     return object;
 }
 
@@ -99,7 +97,6 @@ void tc_virtual_read(const json_t *object, struct tc_virtual *r)
     memset(r, 0, sizeof *r);
     (void)tc_virtual_parse_date(tc_json_string(object, "date"), &r->date_s, NULL);
     r->processors = (uint32_t)tc_json_integer(object, "processors");
-    r->saves_turns = json_is_true(json_object_get(object, "saves_turns"));
     r->turn_ns = (uint64_t)tc_json_integer(object, "turn_ns");
     r->poll_ns = (uint64_t)tc_json_integer(object, "poll_ns");
     r->turns = (uint64_t)tc_json_integer(object, "turns");

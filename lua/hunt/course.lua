@@ -20,7 +20,6 @@ local IDLE_MIN, IDLE_MAX = 4, 8
 ---@field survey table?
 ---@field is_brief boolean?
 ---@field is_written boolean a file lists its faults, and no hunt draws them
----@field is_older boolean? it repeats an older recording, whose events had neither names nor roles, and a shorter wait
 ---@field is_dag boolean
 ---@field is_watching boolean a fault waits for a crash point
 ---@field is_flooding boolean
@@ -109,7 +108,7 @@ local function prolong(c, run)
     if at and type(at) ~= "string" then
       needed = math.max(needed, type(at) == "table" and (at.decisions or 0) + (at.nth or 0) + 1 or at)
     end
-    if run.matchers[at] and run.is_written and not run.is_older then -- each replica must have had its turn to lead
+    if run.matchers[at] and run.is_written then -- each replica must have had its turn to lead
       needed = math.max(needed, (at.decisions or 0) + run.n + RECOVERED)
     end
   end
@@ -249,9 +248,8 @@ end
 ---@param declared table the schedule
 ---@param faults Fault[] one of its parts
 ---@param survey table?
----@param is_older boolean?
 ---@return PartRun
-function course.begin(c, declared, faults, survey, is_older)
+function course.begin(c, declared, faults, survey)
   local run = {
     faults = faults,
     n = c.n,
@@ -261,7 +259,6 @@ function course.begin(c, declared, faults, survey, is_older)
     is_brief = declared.brief and not survey,
     is_dag = c.judged.dag ~= nil,
     is_written = not declared.draw,
-    is_older = is_older,
     matchers = {},
     batch_ends = 0,
     is_watching = false,

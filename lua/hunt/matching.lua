@@ -120,7 +120,7 @@ end
 ---@param event ScheduleChoice
 ---@return ScheduleMatcher
 function matching.compile_event(c, run, event)
-  local pattern = make_pattern(event, not run.is_older and event[1] or nil)
+  local pattern = make_pattern(event, event[1])
   pattern.from = c.replicas
   local has_name = compile(c, pattern)
   if not (event.by or event.from or event.to) then return has_name end
@@ -128,7 +128,7 @@ function matching.compile_event(c, run, event)
     if not has_name(m) or event.from and run.is_flooding and m.decoded and m.origin == "relayed" then return false end
     local link = make_pattern {}
     for _, key in ipairs { "by", "from", "to" } do
-      link[key] = event[key] and not run.is_older and matching.make_set(c, run, event[key]) or event[key]
+      link[key] = event[key] and matching.make_set(c, run, event[key])
     end
     return compile(c, link)(m)
   end

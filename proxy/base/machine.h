@@ -19,10 +19,7 @@ struct tc_machine {
     uint64_t turn_ns; /* added to the cost of each turn of one of the node's threads */
     uint64_t sync_ns; /* duration of fsync and its kin */
     bool sync_fails;  /* fsync and its kin return EIO */
-    bool is_full;     /* writes to regular files return ENOSPC, except to standard output and standard error */
-    /* With `is_full`: only writes that need a new block fail. It is false only in replays of older recordings. */
-    bool keeps_blocks;
-    bool has_room;   /* in such a replay: a random part of the next write still fits */
+    bool is_full;     /* writes that need a new block of a regular file return ENOSPC, except to descriptors 1 and 2 */
     bool is_watched; /* no fault: the node stops at each crash point until the driver has seen it */
 };
 

@@ -7,9 +7,8 @@ static const char *const kinds[TC_KIND_COUNT] = {
     "other", "request", "propose", "vote", "certificate", "new_view", "view_change", "checkpoint", "reply", "sync",
 };
 static const char *const phases[TC_PHASE_OWN] = {"", "prepare", "precommit", "commit", "decide", "prevote"};
-static const char *const hows[TC_HOW_COUNT] = {"",       "all",    "suffix",   "torn",    "truncate",
-                                               "flip",   "blocks", "snapshot", "queries", "exact",
-                                               "partly", "off",    "no-blocks"};
+static const char *const hows[TC_HOW_COUNT] = {"",       "all",      "suffix",  "torn",  "truncate", "flip",
+                                               "blocks", "snapshot", "queries", "exact", "off"};
 static const char *const observations[TC_OBS_COUNT] = {
     "message",   "executed", "view",      "stable",      "requested",    "replied",  "complaint", "node_up",
     "node_exit", "link_up",  "link_down", "spliced",     "overflow",     "phase",    "faults",    "note",
@@ -59,7 +58,7 @@ int tc_how_parse(enum tc_verb verb, const char *word)
         [TC_HOW_ALL] = TC_POWER_OFF,    [TC_HOW_SUFFIX] = TC_POWER_OFF, [TC_HOW_TORN] = TC_POWER_OFF,
         [TC_HOW_TRUNCATE] = TC_DAMAGE,  [TC_HOW_FLIP] = TC_DAMAGE,      [TC_HOW_BLOCKS] = TC_JOIN,
         [TC_HOW_SNAPSHOT] = TC_JOIN,    [TC_HOW_QUERIES] = TC_BURST,    [TC_HOW_EXACT] = TC_OUTAGE,
-        [TC_HOW_PARTLY] = TC_FILL_DISK, [TC_HOW_OFF] = TC_WATCH_WRITES, [TC_HOW_NO_BLOCKS] = TC_FILL_DISK,
+        [TC_HOW_OFF] = TC_WATCH_WRITES,
     };
     const int how = parse_name(hows, TC_HOW_COUNT, word);
     return how <= TC_HOW_ANY || owners[how] == verb ? how : -1;

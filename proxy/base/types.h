@@ -149,12 +149,8 @@ enum tc_how {
     TC_HOW_QUERIES,
     /* TC_OUTAGE */
     TC_HOW_EXACT,
-    /* TC_FILL_DISK in older recordings */
-    TC_HOW_PARTLY,
     /* TC_WATCH_WRITES */
     TC_HOW_OFF,
-    /* TC_FILL_DISK */
-    TC_HOW_NO_BLOCKS,
     TC_HOW_COUNT
 };
 
@@ -170,6 +166,7 @@ struct tc_decision {
     uint16_t from, to; /* link of the message, or node(s) acted on; TC_NODE_NONE: not applicable */
     uint16_t node;     /* for process actions */
     bool effective;    /* the fault took effect: it changed what was delivered, or the state of a process */
+    bool is_undone;    /* the attack ended the fault in the instant in which it began; it is not recorded */
     uint64_t key;      /* identity of the affected message, and its occurrence */
     uint32_t occurrence;
     uint32_t count; /* duplicates requested, replacement frames, links cut */
@@ -263,7 +260,7 @@ enum tc_observation_kind {
     TC_OBS_TRANSACTION, /* a transaction of a chain has reached a stage at a node */
     TC_OBS_OUTAGE,      /* an event of an outage, or of the link from `node` to `peer` after it */
     TC_OBS_CLOCK,       /* a replica reports the time of a decision, or the attack has changed its clock; its id is 0 */
-    TC_OBS_UNDECODED,   /* `node` sent `peer` bytes beside their link, which nothing decodes; its id is 0 */
+    TC_OBS_UNDECODED,   /* `node` sent `peer` bytes beside their link, which nothing decodes */
     TC_OBS_COUNT
 };
 

@@ -48,7 +48,6 @@ struct tc_virtual_file {
 struct tc_virtual {
     int64_t date_s;   /* the wall clock at the start, in seconds since 1970 */
     uint64_t poll_ns; /* a thread that polls sleeps at least so long */
-    bool saves_turns; /* false only where an older recording is repeated: see tc_warp_config */
     /* drawn from the seed */
     uint32_t processors;
     uint64_t turn_ns;

@@ -36,7 +36,7 @@ enum tc_event_kind {
     TC_EV_TIMER,   /* the deadline was reached */
     TC_EV_NODE_UP, /* node, incarnation; text: the name of its second program, if it runs that */
     TC_EV_NODE_STOPPING, /* node: the world asks it to exit if it runs, and will start it again */
-    TC_EV_NODE_EXIT,     /* node, incarnation, status (exit code or minus signal) */
+    TC_EV_NODE_EXIT,     /* node, incarnation, status (exit code or minus signal); ours: the world ended it */
     TC_EV_OBSERVED,      /* observation: a log line, a client's history line, an RPC fact */
     TC_EV_VERIFIED,      /* token, ok */
     TC_EV_PHASE,         /* phase: the run enters it (DURING: the attack begins) */
@@ -185,7 +185,6 @@ struct tc_engine_config {
     uint64_t latency_ns;       /* the most that the world adds to a message after the engine has sent it */
     uint64_t start_time_ns;    /* that a replica needs to start; 0: not known */
     bool measures_start;       /* the time until the first phase takes its place */
-    bool is_older_recording;   /* as in struct tc_decisions_header */
     size_t lane_budget_bytes;  /* per lane, scheduled and queued together; 0 = 4 MiB */
     size_t schedule_items_max; /* 0 = 1 Mi */
     size_t schedule_bytes_max; /* 0 = 256 MiB */

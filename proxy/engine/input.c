@@ -14,8 +14,6 @@ static void observe_undecoded(struct tc_engine *e, const struct tc_lane *lane, s
     struct tc_observation *o = tc_engine_observe(e, TC_OBS_UNDECODED, lane->from, lane->to);
     o->undecoded.bytes = len;
     o->undecoded.is_datagram = is_datagram;
-    o->id = 0; /* so that the other observations keep the ids that older recordings have */
-    e->next_observation--;
 }
 
 static void handle_datagram(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_slice bytes)

@@ -110,8 +110,6 @@ static enum tc_machine_part apply_op(const struct tc_op *op, struct tc_machine *
         m->sync_fails = true;
         return TC_MACHINE_DISK;
     case TC_FILL_DISK:
-        m->keeps_blocks = op->how == TC_HOW_NO_BLOCKS;
-        m->has_room = op->how == TC_HOW_PARTLY;
         m->is_full = true;
         return TC_MACHINE_DISK;
     case TC_WATCH_WRITES:

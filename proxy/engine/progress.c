@@ -25,7 +25,7 @@ struct tc_engine_progress {
 bool tc_engine_progress_open(struct tc_engine *e)
 {
     const struct tc_cluster *cluster = e->config.env.cluster;
-    if (!cluster || e->config.is_older_recording)
+    if (!cluster)
         return true;
     struct tc_engine_progress *p = calloc(1, sizeof *p + cluster->n * sizeof *p->places);
     if (!p)
@@ -213,9 +213,8 @@ void tc_engine_progress_observe(struct tc_engine *e, const struct tc_observation
 void tc_engine_progress_send(struct tc_engine *e, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
-    const bool begins_view = e->config.env.cluster && tc_leaders_observe(&e->leaders, e->protocol, &e->config.env, s);
-    if (begins_view && e->config.is_older_recording && e->protocol->hides_views)
-        call_derived_view(e, s->signer, s->view, 0);
+    if (e->config.env.cluster)
+        tc_leaders_observe(&e->leaders, e->protocol, &e->config.env, s);
     struct place *place = find_tally(e) ? find_place(e, m->from) : NULL;
     if (!place || m->touched)
         return;

@@ -5,7 +5,7 @@
 
 #include "engine.h"
 
-/* Creates e->progress, unless the engine has no cluster or repeats an older recording. False: out of memory. */
+/* Creates e->progress, unless the engine has no cluster. False: out of memory. */
 bool tc_engine_progress_open(struct tc_engine *e);
 void tc_engine_progress_free(struct tc_engine *e);
 

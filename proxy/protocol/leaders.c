@@ -21,8 +21,8 @@ static bool is_at(const struct tc_turn *turn, uint64_t view, uint64_t sequence)
     return turn->is_set && turn->view == view && turn->sequence == sequence;
 }
 
-/* Moves on to the turn if it is later than all before. True: its view is higher. */
-static bool advance(struct tc_leaders *leaders, const struct tc_protocol *protocol, const struct tc_turn *turn)
+/* Moves on to the turn if it is later than all before. */
+static void advance(struct tc_leaders *leaders, const struct tc_protocol *protocol, const struct tc_turn *turn)
 {
     const struct tc_turn *latest = &leaders->latest;
     leaders->rotates |= is_at(latest, turn->view, turn->sequence - 1) && latest->leader != turn->leader;
@@ -34,13 +34,11 @@ static bool advance(struct tc_leaders *leaders, const struct tc_protocol *protoc
     const bool is_later =
         restarts || turn->view == latest->view ? turn->sequence > latest->sequence : turn->view > latest->view;
     if (latest->is_set && !is_later)
-        return false;
-    const bool rises = turn->view > leaders->view;
+        return;
     leaders->latest = *turn;
     leaders->view = turn->view;
     if (turn->sequence > leaders->sequence)
         leaders->sequence = turn->sequence;
-    return rises;
 }
 
 /* Forgets the turns if the proposal begins an epoch in which views restart. False: it is of an earlier epoch. */
@@ -54,14 +52,14 @@ static bool follow_epoch(struct tc_leaders *leaders, const struct tc_statement *
     return true;
 }
 
-bool tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *protocol,
+void tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *protocol,
                         const struct tc_protocol_env *env, const struct tc_statement *s)
 {
     if ((s->kind != TC_KIND_PROPOSE && s->kind != TC_KIND_NEW_VIEW) || s->signer >= env->cluster->n)
-        return false;
+        return;
     const bool proposes = s->kind == TC_KIND_PROPOSE;
     if (proposes && !follow_epoch(leaders, s))
-        return false;
+        return;
     const uint64_t unnamed = proposes ? 0 : leaders->sequence;
     const struct tc_turn turn = {.view = s->has_view ? s->view : 0,
                                  .sequence = s->has_sequence ? s->sequence : unnamed,
@@ -69,18 +67,13 @@ bool tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *pr
                                  .is_set = true};
     struct tc_turn *kept = &leaders->turns[(turn.view + turn.sequence) % TC_TURNS_KEPT];
     if (proposes ? is_at(kept, turn.view, turn.sequence) : turn.view <= leaders->view)
-        return false;
+        return;
     const uint16_t leader = ask_protocol(protocol, env, turn.view, turn.sequence);
     if (leader != TC_NODE_NONE && leader != turn.leader)
-        return false;
+        return;
     if (proposes)
         *kept = turn;
-    /* Where each proposal has a view of its own, the next one of the same leader is no view change. */
-    const bool goes_on = proposes && turn.view == leaders->view + 1 &&
-                         turn.leader == (leader == TC_NODE_NONE && leaders->latest.is_set
-                                             ? leaders->latest.leader
-                                             : ask_protocol(protocol, env, leaders->view, turn.sequence));
-    return advance(leaders, protocol, &turn) && !goes_on;
+    advance(leaders, protocol, &turn);
 }
 
 void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, uint64_t sequence)

@@ -27,8 +27,8 @@ struct tc_leaders {
 };
 
 /* Learns from the first statement of a message as a node sent it. Only proposals and new views of their leader count.
- * True: it begins a higher view, and is not just the same leader's next proposal. */
-bool tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *protocol,
+ */
+void tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *protocol,
                         const struct tc_protocol_env *env, const struct tc_statement *s);
 
 /* Learns from a replica's decision. Its view counts as long as no proposal was seen, as on undecoded links. */

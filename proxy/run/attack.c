@@ -261,8 +261,6 @@ static void read_savings(struct tc_run *run)
 {
     const struct tc_decisions_header *header = run->request->header;
     const struct tc_script_info *info = run->session.script ? tc_script_info(run->session.script) : NULL;
-    if (header && header->takes_all_turns)
-        return;
     run->attack.pace_ns = info ? info->pace_ns : header ? header->pace_ns : 0;
     run->attack.is_brief = run->request->world->has_machines && (info ? info->is_brief : header && header->is_brief);
     run->checks.is_brief = run->attack.is_brief;
@@ -292,9 +290,6 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
                                      .observations = seen.observations,
                                      .exit_code = exit_code,
                                      .virtual_record = run->virtual_record};
-    end->follows_transactions = run->session.protocol->transactions && !run->session.config.ignores_transactions;
-    end->confirms_halts = !run->session.config.is_bound_exact &&
-                          (run->virtual_record || (summary->first && summary->first->miss.bound_ns > 0));
     end->earlier = run->again.earlier;
     memcpy(end->added_ns, run->added_ns, sizeof end->added_ns);
     snprintf(end->verdict, sizeof end->verdict, "%s", tc_status_name(summary->status));

@@ -84,14 +84,13 @@ static bool is_confirming(struct tc_run *run, uint64_t now_ns)
     return would_wait && !run->ends_early;
 }
 
-/* An older recording was lengthened by other rules, so in virtual time it repeats only with its own lengths. So does
- * a flood, since its length depends on samples. */
+/* In virtual time, a flood repeats only with its recorded lengths, since these depend on samples. */
 static bool has_recorded_length(const struct tc_run *run)
 {
     const struct tc_run_request *request = run->request;
     const struct tc_decisions_header *header =
         request->variables && !tc_warp_is_listing(request->variables) ? request->header : NULL;
-    return request->replay || (header && (header->is_bound_exact || header->takes_all_turns || tc_run_has_flood(run)));
+    return request->replay || (header && tc_run_has_flood(run));
 }
 
 static uint64_t get_recorded_ns(const struct tc_run *run, enum tc_run_phase phase)

@@ -26,22 +26,23 @@ static FILE *open_observations(const char *dir)
     return fopen(path, "re");
 }
 
-/* Reads the next line, without the lines and members that the recordings of older versions lack. "" at the end of the
- * file. `line` and `size` are as for getline. */
+/* Reads the next observation, without the members that a replay does not repeat. "" at the end of the file. `line` and
+ * `size` are as for getline. */
 static const char *read_hashed_line(FILE *file, char **line, size_t *size)
 {
     static const char end[] = "}\n";
     do {
         if (getline(line, size, file) <= 0)
             return "";
-    } while (strstr(*line, "\"e\":\"clock\""));
+    } while (strstr(*line, "\"e\":\"format\""));
     char *unhashed = strstr(*line, TC_RECORD_UNHASHED);
     if (unhashed)
         memcpy(unhashed, end, sizeof end);
     return *line;
 }
 
-static void find_difference(const struct tc_repetition *r, struct difference *d)
+/* False: one of the files does not exist. */
+static bool find_difference(const struct tc_repetition *r, struct difference *d)
 {
     FILE *then = open_observations(r->then_dir), *now = open_observations(r->now_dir);
     char *then_buffer = NULL, *now_buffer = NULL;
@@ -64,6 +65,13 @@ static void find_difference(const struct tc_repetition *r, struct difference *d)
         fclose(then);
     if (now)
         fclose(now);
+    return then && now;
+}
+
+int tc_repetition_compare_observations(const struct tc_repetition *r)
+{
+    static struct difference d;
+    return find_difference(r, &d) ? d.line == 0 : -1;
 }
 
 /* The line's time; UINT64_MAX: it has none. */
@@ -97,8 +105,11 @@ static void add_wire_difference(const struct tc_virtual *a, const struct tc_virt
 static void add_difference(const struct tc_repetition *r, struct tc_buf *out)
 {
     static struct difference d;
+    const bool is_virtual = r->then->virtual_record && r->now->virtual_record;
     find_difference(r, &d);
-    if (r->then->virtual_record->wire != r->now->virtual_record->wire)
+    if (!is_virtual && !d.line)
+        tc_buf_add(out, "differs   from the recording in its messages or in the verdict\n");
+    else if (is_virtual && r->then->virtual_record->wire != r->now->virtual_record->wire)
         add_wire_difference(r->then->virtual_record, r->now->virtual_record, out);
     else if (!d.line)
         tc_buf_add(out, "differs   not on the wire, but in what the nodes report or in the verdict\n");
@@ -144,7 +155,7 @@ static uint32_t add_changed_files(const struct tc_repetition *r, struct tc_buf *
     return 1;
 }
 
-static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
+static void add_virtual_cause(const struct tc_repetition *r, struct tc_buf *out)
 {
     const struct tc_virtual *then = r->then->virtual_record, *now = r->now->virtual_record;
     struct tc_buf events = {0};
@@ -152,26 +163,46 @@ static void add_cause(const struct tc_repetition *r, struct tc_buf *out)
     /* Every run of such a machine has this event, so another environment is the likelier cause. */
     const bool is_routine =
         now->event_count == 1 && then->event_count == 1 && then->events[0].kind == TC_VIRTUAL_REAL_COUNTER;
-    tc_buf_add(out, "cause     likely ");
-    if (r->is_attack_changed)
-        tc_buf_add(out, "the scenario or its attack, which was changed after the recording");
-    else if (then->machine != now->machine)
+    if (then->machine != now->machine)
         tc_buf_add(out, "the machine: it has another kernel or processor than that of the recording");
     else if (events.len > 0 && !(is_routine && then->environment != now->environment)) {
         tc_buf_format(out, "real time: in %s, ", then->event_count ? "the recording" : "this run");
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&events));
     } else if (then->environment != now->environment)
         tc_buf_add(out, "the environment variables, which differ from those of the recording");
-    else if (!r->then->confirms_halts)
-        tc_buf_add(out, "the older turncoat that made the recording: it imitated signals, timers and TCP's timeouts "
-                        "differently, and started a JVM without -Xbatch; or another path of the cluster's directory");
     else if (r->has_moved)
         tc_buf_add(out, "the cluster's directory, which has another path: shells pass it on as PWD");
     else
         tc_buf_add(out, "what is not recorded: a library of the system, another build of turncoat, the times of files, "
                         "or what a program reads in /proc");
-    tc_buf_add(out, "\n");
     tc_buf_free(&events);
+}
+
+static void add_verdicts(const struct tc_repetition *r, struct tc_buf *out)
+{
+    const struct tc_decisions_end *then = r->then, *now = r->now;
+    tc_buf_format(out, "verdict   now %s%s%s, recorded ", now->verdict, *now->oracle ? " " : "", now->oracle);
+    tc_buf_escape(out, TC_ESCAPE_TERMINAL, then->verdict);
+    tc_buf_add(out, *then->oracle ? " " : "");
+    tc_buf_escape(out, TC_ESCAPE_TERMINAL, then->oracle);
+    tc_buf_add(out, "\n");
+}
+
+void tc_repetition_explain_difference(const struct tc_repetition *r, struct tc_buf *out)
+{
+    add_difference(r, out);
+    tc_buf_add(out, "cause     likely ");
+    if (r->earlier_version) {
+        tc_buf_add(out, "the upgrade: turncoat ");
+        tc_buf_escape(out, TC_ESCAPE_TERMINAL, r->earlier_version);
+        tc_buf_add(out, " made the recording, and this version runs it by its own rules");
+    } else if (r->is_attack_changed) {
+        tc_buf_add(out, "the scenario or its attack, which was changed after the recording");
+    } else {
+        add_virtual_cause(r, out);
+    }
+    tc_buf_add(out, "\n");
+    add_verdicts(r, out);
 }
 
 enum tc_repetition_outcome tc_repetition_explain(const struct tc_repetition *r, struct tc_buf *out)
@@ -192,14 +223,9 @@ enum tc_repetition_outcome tc_repetition_explain(const struct tc_repetition *r, 
                       *now->oracle ? " " : "", now->oracle);
         return TC_REPETITION_IDENTICAL;
     }
-    if (!is_other_build) {
-        add_difference(r, out);
-        add_cause(r, out);
-    }
-    tc_buf_format(out, "verdict   now %s%s%s, recorded ", now->verdict, *now->oracle ? " " : "", now->oracle);
-    tc_buf_escape(out, TC_ESCAPE_TERMINAL, then->verdict);
-    tc_buf_add(out, *then->oracle ? " " : "");
-    tc_buf_escape(out, TC_ESCAPE_TERMINAL, then->oracle);
-    tc_buf_add(out, "\n");
+    if (is_other_build)
+        add_verdicts(r, out);
+    else
+        tc_repetition_explain_difference(r, out);
     return is_other_build ? TC_REPETITION_OTHER_BUILD : TC_REPETITION_DIFFERENT;
 }

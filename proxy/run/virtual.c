@@ -210,8 +210,6 @@ static int run_scheduled(const struct tc_run_request *request, const struct tc_w
                                           .result = &outcome,
                                           .result_size = sizeof outcome,
                                           .variables = request->variables,
-                                          .resumes_all_waits = request->header && request->header->is_bound_exact,
-                                          .takes_all_turns = request->header && request->header->takes_all_turns,
                                           .trial = trial};
     tc_recorder_fix_date(time(NULL));
     const int status = tc_warp_run(&config, err);

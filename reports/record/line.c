@@ -310,9 +310,6 @@ static const char *find_kind(const struct tc_observation *o)
     switch (o->kind) {
     case TC_OBS_NOTE:
     case TC_OBS_OVERFLOW:
-        /* Many attacks make notes, and the files of their runs stay the same to the byte as in released versions. */
-        if (!o->note.table && (o->note.kind == TC_NOTE_PLAIN || o->note.kind == TC_NOTE_SCRIPT))
-            return NULL;
         return tc_note_kind_name(o->note.kind);
     case TC_OBS_NODE_EXIT:
     case TC_OBS_HALTED:

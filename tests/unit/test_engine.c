@@ -179,46 +179,6 @@ static void test_executions_are_counted_once(void **state)
     fixture_end(&f);
 }
 
-/* In older recordings of replicas that log no views, only the leader's first proposal tells the script. */
-static void test_a_proposal_tells_the_view(void **state)
-{
-    for (int described = 0; described < 2; described++) {
-        struct fixture f;
-        fixture_init(&f);
-        f.protocol.hides_views = described;
-        f.config.is_older_recording = true;
-        attack_on_link(&f, 0, 1, 2);
-        receive(&f, 0, "P111");
-        receive(&f, 0, "P112");
-        receive(&f, 0, "P121"); /* replica 2 leads view 2 */
-        assert_int_equal(f.last.view, 1);
-        assert_int_equal(f.calls[TC_CALL_VIEW], described);
-        fixture_end(&f);
-    }
-}
-
-static uint16_t always_lead(const struct tc_protocol *self, const struct tc_cluster *cluster, uint64_t view)
-{
-    return 1;
-}
-
-/* Chained protocols propose each block in a view of its own. Older recordings count only a view left out. */
-static void test_the_same_leader_goes_on(void **state)
-{
-    struct fixture f;
-    fixture_init(&f);
-    f.protocol.hides_views = true;
-    f.config.is_older_recording = true;
-    f.protocol.leader = always_lead;
-    attack_on_link(&f, 0, 1, 2);
-    receive(&f, 0, "P111");
-    receive(&f, 0, "P121");
-    assert_int_equal(f.calls[TC_CALL_VIEW], 0);
-    receive(&f, 0, "P141");
-    assert_int_equal(f.calls[TC_CALL_VIEW], 1);
-    fixture_end(&f);
-}
-
 static void test_verify_all(void **state)
 {
     struct fixture f;
@@ -306,8 +266,6 @@ int main(void)
         cmocka_unit_test(test_reset),
         cmocka_unit_test(test_a_hello_names_the_link),
         cmocka_unit_test(test_executions_are_counted_once),
-        cmocka_unit_test(test_a_proposal_tells_the_view),
-        cmocka_unit_test(test_the_same_leader_goes_on),
         cmocka_unit_test(test_verify_all),
         cmocka_unit_test(test_observation_ids_rise),
         cmocka_unit_test(test_many_writes_before_their_facts),

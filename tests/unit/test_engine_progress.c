@@ -186,15 +186,6 @@ static void the_first_reply_is_a_decision(void **state)
     check_frames(f, "Q121ar|Q121ar|Q122br", "a in 2;b in 2;");
 }
 
-static void older_recordings_get_what_was_reported(void **state)
-{
-    struct fixture *f = *state;
-    f->config.is_older_recording = true;
-    f->protocol.decided_by = TC_DECIDED_BY_REPLIES;
-    check_frames(f, "V111a|V011aq|Q111ar", "");
-    check_decision(f, 2, 1, 0, "? in 0;");
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -211,7 +202,6 @@ int main(void)
         TEST(a_quorum_tells_the_value),
         TEST(another_digest_is_replaced_until_one_fits),
         TEST(the_first_reply_is_a_decision),
-        TEST(older_recordings_get_what_was_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,7 +16,7 @@ static void begin(const struct tc_protocol *chosen)
     leaders = (struct tc_leaders){0};
 }
 
-static bool propose(uint16_t signer, uint64_t view, uint64_t sequence)
+static void propose(uint16_t signer, uint64_t view, uint64_t sequence)
 {
     const struct tc_statement s = {.kind = TC_KIND_PROPOSE,
                                    .signer = signer,
@@ -24,7 +24,7 @@ static bool propose(uint16_t signer, uint64_t view, uint64_t sequence)
                                    .sequence = sequence,
                                    .has_view = true,
                                    .has_sequence = true};
-    return tc_leaders_observe(&leaders, protocol, &env, &s);
+    tc_leaders_observe(&leaders, protocol, &env, &s);
 }
 
 static uint16_t find(uint64_t view, uint64_t sequence)
@@ -35,10 +35,11 @@ static uint16_t find(uint64_t view, uint64_t sequence)
 static void test_a_stable_leader_is_that_of_the_view(void **state)
 {
     begin(tc_protocol_find("pbft"));
-    assert_false(propose(0, 0, 7));
-    assert_false(propose(2, 1, 8)); /* not its view */
-    assert_true(propose(1, 1, 8));
-    assert_false(propose(0, 0, 9)); /* the old leader has not noticed */
+    propose(0, 0, 7);
+    propose(2, 1, 8); /* not its view */
+    assert_int_equal(leaders.view, 0);
+    propose(1, 1, 8);
+    propose(0, 0, 9); /* the old leader has not noticed */
     assert_int_equal(leaders.view, 1);
     assert_int_equal(find(1, 100), 1);
 }
@@ -49,7 +50,7 @@ static void test_each_height_has_rounds_of_its_own(void **state)
     assert_int_equal(find(0, 0), 0);
     assert_int_equal(find(0, 3), 2);
     assert_int_equal(find(2, 3), 0);
-    assert_true(propose(3, 1, 3));
+    propose(3, 1, 3);
     assert_int_equal(leaders.view, 1);
     propose(3, 0, 4);
     propose(0, 2, 3); /* late */
@@ -132,11 +133,11 @@ static void test_views_restart_with_an_epoch(void **state)
     begin(tc_protocol_find("pbft"));
     propose(3, 7, 0);
     s.epoch = 1;
-    assert_true(tc_leaders_observe(&leaders, protocol, &env, &s));
+    tc_leaders_observe(&leaders, protocol, &env, &s);
     assert_int_equal(leaders.view, 1);
     s.epoch = 0;
     s.view = 9;
-    assert_false(tc_leaders_observe(&leaders, protocol, &env, &s));
+    tc_leaders_observe(&leaders, protocol, &env, &s);
     assert_int_equal(leaders.view, 1);
 }
 

@@ -264,9 +264,6 @@ static void check_nil_vote(struct world *w, const struct tc_message *proposal, c
           "c:note(m.value .. ' ' .. tostring(m:vote_for(c.state.p).value == c.state.p.value))");
     handles(w, vote);
     assert_string_equal(w->plan->notes[0], "NIL true");
-    w->script->is_older_recording = true;
-    handles(w, vote);
-    assert_string_equal(w->plan->notes[0], "NIL false");
 }
 
 static void a_vote_without_its_field_gets_a_value(void **state)

@@ -207,10 +207,7 @@ static void another_verdict_is_a_difference(void **state)
 static void the_likeliest_cause_is_named(void **state)
 {
     now_end.hash++;
-    then_end.confirms_halts = true;
     explain(TC_REPETITION_DIFFERENT, "cause     likely what is not recorded");
-    then_end.confirms_halts = false;
-    explain(TC_REPETITION_DIFFERENT, "likely the older turncoat");
     now.environment--;
     explain(TC_REPETITION_DIFFERENT, "likely the environment variables");
     add_event(&now, TC_VIRTUAL_FULL_WINDOW, "", 1);

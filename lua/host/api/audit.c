@@ -203,7 +203,7 @@ int tc_audit_open(struct tc_script *script, struct tc_error *err)
 {
     const bool is_frame = tc_frame_is(script, TC_FRAME_PROBE) || tc_frame_is(script, TC_FRAME_SCHEDULE);
     const bool is_shipped = script->is_of_library || strcmp(script->source.chunk, "init/experiment.lua") == 0;
-    if (script->is_older_recording || is_frame || (is_shipped && !script->steps))
+    if (is_frame || (is_shipped && !script->steps))
         return 0;
     return tc_sandbox_protect(&script->box, open_audit, NULL, err);
 }

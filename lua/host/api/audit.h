@@ -5,8 +5,8 @@
 
 #include "lua/host/sandbox/sandbox.h"
 
-/* Call it once the arguments are set. It leaves script->audit NULL for probes, schedules, the library's scripts without
- * steps, and older recordings. The other functions accept such a script. TC_ELIMIT: the script has no memory left. */
+/* Call it once the arguments are set. It leaves script->audit NULL for probes, schedules, and the library's scripts
+ * without steps. The other functions accept such a script. TC_ELIMIT: the script has no memory left. */
 int tc_audit_open(struct tc_script *script, struct tc_error *err);
 
 /* Call it after each handler. When the attack ends, it adds the table "unexecuted" to the plan, and may leave the

@@ -242,7 +242,7 @@ static int message_vote_for(lua_State *L)
         return tc_lua_expected(L, 1, "a vote");
     if (proposal && (!proposal->decoded || proposal->statements[0].kind != TC_KIND_PROPOSE))
         return tc_lua_expected(L, 2, "a proposal");
-    const bool keeps_nil = script->is_older_recording || read_keep_nil(L);
+    const bool keeps_nil = read_keep_nil(L);
     if (keeps_nil && proposal && vote->statements[0].value.state == TC_VALUE_NIL)
         return message_copy(L);
     struct tc_decoded *decoded = tc_decoded_new(L, vote->frame.len);

@@ -7,11 +7,9 @@
 #include "lua/host/sandbox/module.h"
 #include "sites.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define OWN_MODULES "tc.own_modules" /* registry: the paths for tc_script_each_module, as a list and as keys */
 #define OWNER       "tc.owner"       /* registry: the frame of which a part is being loaded, as light userdata */
@@ -22,7 +20,7 @@ struct frame {
     const char *file;      /* below the library; NULL: the form is an attack already */
     const char *beside;    /* the first folder of NAME.use, beside the script; NULL: none */
     const char *shared[4]; /* its further folders, below the library, up to a NULL */
-    bool owns_shared;      /* the files in `shared` are parts of the frame, and come from the same library */
+    bool owns_shared;      /* the files in `shared` are parts of the frame */
 };
 
 static const struct frame frames[] = {
@@ -30,21 +28,6 @@ static const struct frame frames[] = {
     {TC_FRAME_PROBE, "probe_prelude.lua", "lib", {"probes/lib"}, false},
     {TC_FRAME_SCHEDULE, "hunt/schedule.lua", NULL, {"hunt", "probes/lib", "attacks/lib"}, true},
 };
-
-static const char *own_library;
-
-void tc_frame_set_own_library(const char *lua_dir)
-{
-    own_library = lua_dir;
-    tc_module_set_own_library(lua_dir);
-}
-
-const char *tc_frame_library(const char *lua_dir)
-{
-    char encoder[PATH_MAX];
-    snprintf(encoder, sizeof encoder, "%s/" TC_FRAME_ENCODER, lua_dir);
-    return own_library && access(encoder, F_OK) != 0 ? own_library : lua_dir;
-}
 
 /* All functions have the environment and their frame as the first upvalues. */
 static const struct frame *get_frame(lua_State *L)
@@ -98,13 +81,13 @@ static void set_owner(lua_State *L, const struct frame *owner)
 }
 
 /* As push_module, for the first of the frame's shared folders that has the file. */
-static bool push_shared(lua_State *L, const struct frame *frame, const char *library, const char *name)
+static bool push_shared(lua_State *L, const struct frame *frame, const char *name)
 {
     const struct frame *owner = get_owner(L);
     bool is_found = false;
     set_owner(L, frame->owns_shared ? frame : NULL);
     for (const char *const *shared = frame->shared; *shared && !is_found; shared++)
-        is_found = push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", library, *shared, name));
+        is_found = push_module(L, lua_pushfstring(L, "%s/%s/%s.lua", tc_sandbox_of(L)->lua_dir, *shared, name));
     set_owner(L, owner);
     return is_found;
 }
@@ -121,7 +104,6 @@ static int use_module(lua_State *L)
         return tc_lua_expected(L, 1, "a name of lower-case letters, digits and dashes");
     const char *own = box->source ? box->source->path : "", *slash = strrchr(own, '/');
     const char *folder = lua_pushlstring(L, own, slash ? (size_t)(slash - own) + 1 : 0);
-    const char *library = frame->owns_shared ? tc_frame_library(box->lua_dir) : box->lua_dir;
     const char *beside = frame->beside ? lua_pushfstring(L, "%s%s/%s.lua", folder, frame->beside, name) : NULL;
     struct tc_error err = {0};
     if (beside && !frame->file && box->script && box->script->sites && tc_sites_add_file(box->script, beside, &err))
@@ -131,17 +113,17 @@ static int use_module(lua_State *L)
             list_own_module(L, beside);
         return 1;
     }
-    if (push_shared(L, frame, library, name))
+    if (push_shared(L, frame, name))
         return 1;
     const char *first = frame->beside ? lua_pushfstring(L, "%s%s or ", folder, frame->beside) : "";
-    return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, library, frame->shared[0]);
+    return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, box->lua_dir, frame->shared[0]);
 }
 
 /* by_signer(handler). Its file is loaded at the first call. */
 static int wrap_by_signer(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TFUNCTION);
-    if (!push_module(L, lua_pushfstring(L, "%s/gossip.lua", tc_frame_library(tc_sandbox_of(L)->lua_dir))))
+    if (!push_module(L, lua_pushfstring(L, "%s/gossip.lua", tc_sandbox_of(L)->lua_dir)))
         return lua_error(L);
     lua_pushvalue(L, 1);
     tc_lua_push_gossip_tools(L);
@@ -188,13 +170,12 @@ static int declare_table(lua_State *L)
     const int line = (int)lua_tointeger(L, lua_upvalueindex(4));
     if (!lua_istable(L, 1))
         return luaL_error(L, "expected %s \"name\" { … }, found %s", frame->name, tc_lua_found(L, 1));
-    if (!push_module(L, lua_pushfstring(L, "%s/%s", tc_frame_library(box->lua_dir), frame->file)))
+    if (!push_module(L, lua_pushfstring(L, "%s/%s", box->lua_dir, frame->file)))
         return lua_error(L);
     lua_pushvalue(L, lua_upvalueindex(3));
     lua_pushvalue(L, 1);
     lua_pushfstring(L, "%s:%d", box->source ? box->source->chunk : frame->name, line);
-    lua_pushboolean(L, box->script && box->script->is_older_recording);
-    lua_call(L, 4, 2);
+    lua_call(L, 3, 2);
     lua_setfield(L, LUA_REGISTRYINDEX, frame->name);
     box->declared_line = (uint32_t)line;
     return 1;

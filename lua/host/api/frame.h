@@ -21,11 +21,4 @@ bool tc_frame_is(struct tc_script *script, const char *name);
 
 #define TC_FRAME_ENCODER "hunt/data.lua" /* in a library: makes a schedule fit for c:report */
 
-/* Frames hand their results to this program as tables, which the frames in a copy of an older library do not do.
- * Returns the library from which frames are taken: `lua_dir`, or for such a copy the one that came with the program. */
-const char *tc_frame_library(const char *lua_dir);
-
-/* Names the library that came with the program, once at its start. The path is borrowed for good. */
-void tc_frame_set_own_library(const char *lua_dir);
-
 #endif

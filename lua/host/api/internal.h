@@ -108,7 +108,6 @@ struct tc_script {
     struct tc_error refusal; /* why an action was refused in the current call; code 0: none was */
     bool is_refused;         /* that ends the run even if the script catches the error */
     bool is_simulated;       /* as in struct tc_script_config */
-    bool is_older_recording; /* likewise */
     bool is_unfit;           /* as of tc_script_is_unfit */
     bool declares_processes;
     bool has_keyless_traitor; /* c:traitor has chosen a replica whose secret key is not known */

@@ -74,7 +74,7 @@ static int context_fail_sync(lua_State *L)
 
 static int context_fill_disk(lua_State *L)
 {
-    add_replica_op(L, TC_FILL_DISK)->how = TC_HOW_NO_BLOCKS;
+    add_replica_op(L, TC_FILL_DISK);
     return 0;
 }
 

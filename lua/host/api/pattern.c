@@ -262,7 +262,7 @@ static void check_possible(const struct reader *r)
 static bool is_exempt(struct tc_script *script)
 {
     const bool is_in_library = strncmp(script->info.path, script->info.lua_dir, strlen(script->info.lua_dir)) == 0;
-    return !script->steps && (is_in_library || script->is_older_recording || tc_frame_is(script, TC_FRAME_PROBE));
+    return !script->steps && (is_in_library || tc_frame_is(script, TC_FRAME_PROBE));
 }
 
 struct tc_filter *tc_pattern_read(lua_State *L, int table, const struct tc_pattern_use *use)

@@ -140,7 +140,6 @@ static int load_script(const struct tc_script_config *config, struct tc_script *
     script->ledger = config->ledger;
     script->seed = config->seed;
     script->is_simulated = config->is_simulated;
-    script->is_older_recording = config->is_older_recording;
     script->organisations = config->organisations;
     script->elsewhere = config->elsewhere;
     script->traitors_of = config->traitors_of;

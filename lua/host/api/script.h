@@ -70,7 +70,6 @@ struct tc_script_config {
     struct tc_nodeset elsewhere;      /* replicas that cannot be traitors, because turncoat has no access to them */
     const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
     bool is_simulated;                /* there are no processes; this matters to a script that gets no host */
-    bool is_older_recording;          /* as in struct tc_decisions_header */
     uint64_t steps_max;               /* instructions for each call; 0 = 10 million */
     size_t memory_max;                /* bytes; 0 = 64 MiB */
 };

@@ -147,7 +147,7 @@ static void load_module(lua_State *L, struct tc_script *script)
                                      {"is_message", test_message},
                                      {"find_proposal", find_proposal},
                                      {NULL, NULL}};
-    const char *path = lua_pushfstring(L, "%s/forgeries.lua", tc_frame_library(script->box.lua_dir));
+    const char *path = lua_pushfstring(L, "%s/forgeries.lua", script->box.lua_dir);
     if (!tc_lua_push_module(L, path, lua_upvalueindex(1)))
         lua_error(L);
     lua_newtable(L);

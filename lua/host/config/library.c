@@ -60,11 +60,11 @@ static int names_add(const char *lua_dir, const char *subfolder, struct names *n
     return rc;
 }
 
-/* The conformance tests are attacks in a folder of their own, which the library of an older version lacks. */
+/* The conformance tests are attacks in a folder of their own. */
 static int names_read(const char *lua_dir, const char *kind, struct names *names)
 {
     const int rc = strcmp(kind, "attacks") == 0 ? names_add(lua_dir, TC_SCRIPT_CONFORMANCE, names) : 0;
-    return rc == 0 || rc == TC_EIO ? names_add(lua_dir, kind, names) : rc;
+    return rc == 0 ? names_add(lua_dir, kind, names) : rc;
 }
 
 /* Writes the path that a name of this kind has in the library. Returns false if it is too long. */

@@ -176,17 +176,6 @@ static void get_name(lua_State *L, int table, const char *key, char name[static 
     tc_text_add(&t, "%s", lua_tostring(L, -1));
 }
 
-/* Families that were written before the member `rule` begin their explanation with "rule NAME". */
-static void get_older_rule(const char *explanation, char rule[static TC_NAME_MAX])
-{
-    static const char prefix[] = "rule ";
-    if (strncmp(explanation, prefix, strlen(prefix)) != 0)
-        return;
-    const char *name = explanation + strlen(prefix);
-    struct tc_text t = tc_text_begin(rule, TC_NAME_MAX);
-    tc_text_add(&t, "%.*s", (int)strcspn(name, " (,;:"), name);
-}
-
 /* o:report(oracle, finding) */
 static int context_report(lua_State *L)
 {
@@ -205,7 +194,6 @@ static int context_report(lua_State *L)
         tc_text_add(&t, "%s", lua_tostring(L, -1));
     tc_finding_set_cause(&f, f.oracle);
     get_name(L, 3, "cause", f.cause);
-    get_older_rule(f.because, f.rule);
     get_name(L, 3, "rule", f.rule);
     f.has_view = get_number(L, 3, "view", &f.view);
     f.has_sequence = get_number(L, 3, "sequence", &f.sequence);

@@ -6,13 +6,6 @@
 #define MODULES        "tc.modules" /* registry: path → what the file returned; false while it runs */
 #define NAME_BYTES_MAX 128
 
-static const char *own_library;
-
-void tc_module_set_own_library(const char *lua_dir)
-{
-    own_library = lua_dir;
-}
-
 /* Pushes the file as a function, or an error's text. Returns TC_ENOT_FOUND, another negative code, or 0. */
 static int push_chunk(lua_State *L, const char *path)
 {
@@ -63,10 +56,8 @@ static int require_module(lua_State *L)
     if (len == 0 || len > NAME_BYTES_MAX || strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") != len)
         return tc_lua_expected(L, 1, "the name of a module of turncoat's library, like \"probes.lib.scene\"");
     const char *file = luaL_gsub(L, name, ".", "/");
-    const char *const libraries[] = {tc_sandbox_of(L)->lua_dir, own_library};
-    for (size_t i = 0; i < sizeof libraries / sizeof *libraries && libraries[i]; i++)
-        if (tc_lua_push_module(L, lua_pushfstring(L, "%s/%s.lua", libraries[i], file), lua_upvalueindex(1)))
-            return 1;
+    if (tc_lua_push_module(L, lua_pushfstring(L, "%s/%s.lua", tc_sandbox_of(L)->lua_dir, file), lua_upvalueindex(1)))
+        return 1;
     return luaL_error(L, "require: turncoat's library has no module '%s'; attack.use and probe.use load your own files",
                       name);
 }

@@ -12,8 +12,4 @@ bool tc_lua_push_module(lua_State *L, const char *path, int env);
 /* Adds `require` to the environment on top. It loads only files of the library. */
 void tc_module_open(lua_State *L);
 
-/* Names the program's own library, which must outlive all scripts. `require` takes from it what the copy of an older
- * library lacks. */
-void tc_module_set_own_library(const char *lua_dir);
-
 #endif

@@ -1,6 +1,5 @@
 /* turncoat hunt on processes: its world, and its runs, which are those of `turncoat run` with the same options. */
 #include "command.h"
-#include "lua/host/api/frame.h"
 #include "lua/host/api/script.h"
 #include "lua/host/config/overrides.h"
 #include "proxy/commands/hunt/hunt.h"
@@ -65,7 +64,7 @@ static int load_scenario(const struct tc_arguments *a, const char *own_attack, s
     const bool is_own_attack = own_attack != NULL;
     const struct tc_recorded recorded = {.has_attack = is_own_attack && run->has_scenario, .has_args = is_own_attack};
     char blank[2 * TC_PATH_MAX];
-    snprintf(blank, sizeof blank, "%s/" TC_HUNT_BLANK, tc_frame_library(lua_dir));
+    snprintf(blank, sizeof blank, "%s/" TC_HUNT_BLANK, lua_dir);
     const char *named = is_own_attack ? own_attack : blank, *attack = NULL;
     if (run->has_scenario) {
         named = a->operands[0];

@@ -47,18 +47,9 @@ static void add_script(void *self, const struct tc_script_info *info)
         add_entry(list, info->name, info->summary);
 }
 
-static bool has_attacks(const char *lua_dir)
-{
-    char path[TC_PATH_MAX];
-    snprintf(path, sizeof path, "%s/attacks", lua_dir);
-    return access(path, R_OK) == 0;
-}
-
 static int list_scripts(struct listing *list, const char *kind, struct tc_error *err)
 {
-    int result = tc_script_each(list->lua_dir, kind, add_script, list);
-    if (result == TC_EIO && has_attacks(list->lua_dir))
-        result = 0; /* the library of an older version has fewer folders */
+    const int result = tc_script_each(list->lua_dir, kind, add_script, list);
     if (result < 0)
         return tc_error_set(err, result == TC_EMEMORY ? result : TC_EUSAGE,
                             "cannot read %s/%s; --lua-dir must be the directory of the library", list->lua_dir, kind);

@@ -1,6 +1,7 @@
 /* turncoat replay and shrink: restore a run from its decisions file and repeat it. */
 #define _GNU_SOURCE
 #include "command.h"
+#include "proxy/base/formats.h"
 #include "proxy/commands/gate/prune.h"
 #include "proxy/commands/hunt/hunt.h"
 #include "proxy/commands/hunt/shrink.h"
@@ -9,7 +10,6 @@
 #include "proxy/run/repetition.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"
-#include "reports/record/line.h"
 #include "sweep.h"
 
 #include <inttypes.h>
@@ -123,17 +123,6 @@ static int check_recorded_scenario(const char *lua_dir, const char *path, const 
     return status;
 }
 
-/* Whether the recording has a fault that the same script would now make in another way. */
-static bool has_former_fault(const struct tc_tape *tape)
-{
-    for (uint32_t i = 0; i < tape->item_count; i++) {
-        const struct tc_tape_item *item = &tape->items[i];
-        if (item->kind == TC_TAPE_OP && item->op->verb == TC_FILL_DISK && item->op->how != TC_HOW_NO_BLOCKS)
-            return true;
-    }
-    return false;
-}
-
 /* Gives the nodes the variables of the recording. TC_EINTERRUPTED. */
 static int restore_environment(const struct tc_virtual *recorded, struct tc_run_request *request, struct tc_error *err)
 {
@@ -145,7 +134,7 @@ static int restore_environment(const struct tc_virtual *recorded, struct tc_run_
 }
 
 /* Restores the scenario of a decisions file, and a request that repeats the run. `a` belongs to the command that reads
- * the file. TC_EUSAGE: recorded by another version or with another protocol; errors of tc_scenario_load,
+ * the file. TC_EUSAGE: recorded with another protocol; errors of tc_scenario_load,
  * tc_command_apply and tc_command_request. */
 static int restore_request(const struct tc_arguments *a, const char *path, const struct tc_decisions *decisions,
                            struct tc_scenario *scenario, struct tc_run_request *request,
@@ -155,10 +144,9 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     const struct tc_decisions_header *h = &decisions->header;
     memset(&then, 0, sizeof then);
     then.command = TC_COMMAND_RUN;
-    if (strcmp(h->version, TC_VERSION) != 0)
-        return tc_error_set(err, TC_EUSAGE, "%s: recorded by turncoat %s; only that version can repeat it, this is %s",
-                            path, h->version, TC_VERSION);
     int status = restore_options(h, path, &then, err);
+    for (size_t i = 0; i < a->set_count && then.set_count < TC_OPTION_SETS_MAX; i++) /* values that were withheld */
+        then.sets[then.set_count++] = a->sets[i];
     const char *lua_dir = choose_library(a, &then);
     if (status == 0)
         status = tc_command_set(&then, err);
@@ -187,7 +175,7 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
     request->lengths = &decisions->end;
     request->has_claims = h->has_claims;
     /* Another build may send other values, for which only the script itself can sign. */
-    if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy && !has_former_fault(&decisions->tape))
+    if (tc_world_of(h->world)->has_processes && !*changed && !*h->strategy)
         request->replay = NULL;
     status = tc_command_apply_virtual(&then, request, err);
     if (status == 0)
@@ -200,85 +188,61 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
 
 /* ---- comparing the two runs ---- */
 
-static FILE *open_observations(const char *path, bool directory)
+/* The exit code of a run that differs from its recording although the programs are the same. */
+static int judge_difference(const struct tc_repetition *r, int exit_code)
 {
-    char name[1200];
-    const char *slash = strrchr(path, '/');
-    const int len = directory ? (int)strlen(path) : slash ? (int)(slash - path) : 0;
-    snprintf(name, sizeof name, "%.*s%sobservations.jsonl", len, path, len ? "/" : "");
-    return fopen(name, "re");
+    if (exit_code != 0 || r->then->exit_code == 0)
+        return exit_code;
+    printf("          the programs are the same, so this pass shows no fix\n");
+    return 3;
 }
 
-/* The length of a line up to its closing brace, without the members that a recording does not repeat. */
-static size_t measure_hashed(const char *line)
+/* Returns the exit code. A simulation depends on nothing but turncoat, so it may differ only after an upgrade:
+ * otherwise TC_EINTERNAL. */
+static int compare_simulated(const char *path, const struct tc_repetition *r, int exit_code, const char *changed,
+                             struct tc_error *err)
 {
-    const char *end = strstr(line, TC_RECORD_UNHASHED);
-    if (!end)
-        end = strrchr(line, '}');
-    return end ? (size_t)(end - line) : strlen(line);
-}
-
-static bool has_same_lines(FILE *then, FILE *now)
-{
-    char *a = NULL, *b = NULL;
-    size_t a_size = 0, b_size = 0;
-    bool is_same = true;
-    while (is_same && getline(&a, &a_size, then) > 0) {
-        const size_t len = measure_hashed(a);
-        is_same = getline(&b, &b_size, now) > 0 && measure_hashed(b) == len && memcmp(a, b, len) == 0;
+    const struct tc_decisions_end *then = r->then, *now = r->now;
+    const int observations = tc_repetition_compare_observations(r);
+    struct tc_buf text = {0};
+    if (then->hash == now->hash && strcmp(then->verdict, now->verdict) == 0 && observations != 0) {
+        printf("repeated  to the byte: %" PRIu64 " faults, hash %016" PRIx64 "%s, %s%s%s as recorded\n", now->decisions,
+               now->hash, observations == 1 ? ", observations.jsonl equal" : "", now->verdict, *now->oracle ? " " : "",
+               now->oracle);
+        return exit_code;
     }
-    free(a);
-    free(b);
-    return is_same && getc(now) == EOF;
-}
-
-/* Compares observations.jsonl of both runs. 1: equal; 0: different; -1: one of the files does not exist. */
-static int compare_observations(const char *decisions, const char *dir)
-{
-    FILE *then = open_observations(decisions, false), *now = open_observations(dir, true);
-    const int equal = then && now ? has_same_lines(then, now) : -1;
-    if (then)
-        fclose(then);
-    if (now)
-        fclose(now);
-    return equal;
-}
-
-static int check_repetition(const char *path, const struct tc_decisions *recorded, const struct tc_run_result *result,
-                            const char *changed, struct tc_error *err)
-{
-    const struct tc_decisions_end *then = &recorded->end, *now = &result->end;
-    const int observations = compare_observations(path, result->dir);
-    if (then->hash != now->hash || strcmp(then->verdict, now->verdict) != 0 || observations == 0)
+    if (!r->earlier_version)
         return tc_error_set(err, TC_EINTERNAL,
                             "%s: the run did not repeat: recorded %s, hash %016" PRIx64 "; now %s, hash %016" PRIx64
                             "%s%s",
                             path, then->verdict, then->hash, now->verdict, now->hash,
                             observations == 0 ? "; observations.jsonl differs" : "", changed);
-    printf("repeated  to the byte: %" PRIu64 " faults, hash %016" PRIx64 "%s, %s%s%s as recorded\n", now->decisions,
-           now->hash, observations == 1 ? ", observations.jsonl equal" : "", now->verdict, *now->oracle ? " " : "",
-           now->oracle);
-    return 0;
+    tc_repetition_explain_difference(r, &text);
+    printf("%s", tc_buf_get(&text));
+    tc_buf_free(&text);
+    return judge_difference(r, exit_code);
 }
 
-/* Prints how a replay in virtual time compares, and returns the exit code. A pass of the same programs that did not
- * repeat a failed run shows no fix. */
-static int explain_repetition(const struct tc_decisions *recorded, const struct tc_run_result *result,
-                              const char *changed)
+/* Prints how a replay compares with its recording. Returns the exit code, or the error of compare_simulated. */
+static int compare_runs(const char *path, const struct tc_decisions *recorded, const struct tc_run_result *result,
+                        const char *changed, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    const struct tc_decisions_header *h = &recorded->header;
+    const bool is_earlier = h->format < tc_format_number(TC_FORMAT_DECISIONS);
     const struct tc_repetition repetition = {.then = &recorded->end,
                                              .now = &result->end,
                                              .then_dir = checkout.folder,
                                              .now_dir = result->dir,
                                              .is_attack_changed = *changed != '\0',
+                                             .earlier_version = is_earlier ? h->version : NULL,
                                              .has_moved = tc_checkout_has_moved(&checkout)};
-    const bool is_unexplained = tc_repetition_explain(&repetition, &text) == TC_REPETITION_DIFFERENT &&
-                                result->exit_code == 0 && recorded->end.exit_code != 0;
-    printf("%s%s", tc_buf_get(&text),
-           is_unexplained ? "          the programs are the same, so this pass shows no fix\n" : "");
+    struct tc_buf text = {0};
+    if (!recorded->end.virtual_record || !result->end.virtual_record)
+        return compare_simulated(path, &repetition, result->exit_code, changed, err);
+    const bool differs = tc_repetition_explain(&repetition, &text) == TC_REPETITION_DIFFERENT;
+    printf("%s", tc_buf_get(&text));
     tc_buf_free(&text);
-    return is_unexplained ? 3 : result->exit_code;
+    return differs ? judge_difference(&repetition, result->exit_code) : result->exit_code;
 }
 
 /* Puts --program among the recorded options, where it replaces an earlier one. TC_EUSAGE. */
@@ -334,17 +298,15 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
         tc_ci_show_run("replay", path, result.dir);
     const bool is_compared =
         status == 0 && tc_run_is_in_recorded_world(&request) && !decisions.cut && result.exit_code != 130;
-    if (is_compared && decisions.end.virtual_record && result.end.virtual_record)
-        result.exit_code = explain_repetition(&decisions, &result, changed);
-    else if (is_compared)
-        status = check_repetition(path, &decisions, &result, changed, err);
+    if (is_compared)
+        status = result.exit_code = compare_runs(path, &decisions, &result, changed, err);
     else if (status == 0 && !request.replay)
         printf("replayed  the attack with the recorded seed%s\n",
                decisions.cut ? "; the recording is incomplete, so nothing is compared" : "");
     else if (status == 0)
         printf("replayed  %u of %u faults matched the message that they name%s\n", result.replay_matched,
                result.replay_wanted, decisions.cut ? "; the recording is incomplete, so a pass proves nothing" : "");
-    if (status == 0)
+    if (status >= 0)
         tc_dump_finding(a->values[TC_OPTION_DUMP], &request, &result);
     tc_decisions_free(&decisions);
     return status < 0 ? status : decisions.cut && result.exit_code == 0 ? 3 : result.exit_code;
@@ -362,8 +324,6 @@ static int shrink_simulated_run(const struct tc_decisions *decisions, const stru
         lengthened.phase_ns[phase] += decisions->end.added_ns[phase];
     const struct tc_trial_setup setup = {.scenario = &lengthened,
                                          .has_claims = decisions->header.has_claims,
-                                         .is_bound_exact = decisions->header.is_bound_exact,
-                                         .is_older_recording = decisions->header.is_older_recording,
                                          .lua_dir = request->lua_dir,
                                          .strategy = tc_adversary_find(decisions->header.strategy),
                                          .limits = decisions->header.limits,

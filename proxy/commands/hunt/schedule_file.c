@@ -218,7 +218,7 @@ int tc_schedule_reader_open(const char *lua_dir, struct tc_schedule_reader **out
     if (!reader)
         return tc_error_set(err, TC_EMEMORY, "no memory to read schedules");
     reader->box.open_api = define_nil;
-    int status = tc_sandbox_open(&reader->box, STEPS_MAX, 0, tc_frame_library(lua_dir), err);
+    int status = tc_sandbox_open(&reader->box, STEPS_MAX, 0, lua_dir, err);
     if (status == 0)
         status = tc_sandbox_run_library(&reader->box, TC_FRAME_ENCODER, err);
     if (status == 0)

@@ -1,7 +1,7 @@
 /* Decisions files: decisions.jsonl of a run, shrunk.jsonl of a hunt. They contain what an attack did, and everything
  * that a replay needs to repeat it.
  *
- *   first line   {"turncoat":"0.1.0","scenario":…,…}            identifies the run (struct tc_decisions_header)
+ *   first line   {"turncoat":"0.2.0","format":2,…}              identifies the run (struct tc_decisions_header)
  *   lines        {"id":87,…,"m":12,"call":"message",…}           a decision, and the moment at which it was made
  *                {"m":1,"call":"begin",…,"traitors":[0]}         other answers of the attack: traitors, signed, note,
  *                                                               check, finish, after_ns
@@ -23,7 +23,8 @@
 
 /* The first line: identifies the run. Texts are truncated to their size. */
 struct tc_decisions_header {
-    char version[32];
+    char version[32];   /* of the turncoat that wrote it; only for people */
+    int format;         /* as read; the writer always states that of formats.h */
     char scenario[512]; /* as given on the command line */
     char path[512];     /* of the scenario's file */
     uint64_t content;   /* hash of the scenario's file and of its attack's */
@@ -42,15 +43,9 @@ struct tc_decisions_header {
     bool always, goes_on;
     struct tc_nodeset late;
     bool has_claims;           /* tc_session_config.has_claims */
-    bool has_fitted_phases;    /* as in struct tc_scenario; older recordings never have them */
-    bool is_bound_exact;       /* it was read from an older recording: that run ended as soon as a bound was missed */
-    bool ignores_transactions; /* likewise: that run lacked the oracle inclusion, which may query the nodes */
-    bool takes_all_turns;      /* likewise: as in struct tc_warp_config, and no attack was brief */
+    bool has_fitted_phases;    /* as in struct tc_scenario */
     bool is_brief;             /* as in struct tc_script_info */
     uint64_t pace_ns;          /* likewise */
-    /* The line lacks "script_api". Its script is run as it was then: it sees views and decisions as the logs give them,
-     * and m:vote_for leaves a vote for NIL unchanged. */
-    bool is_older_recording;
 };
 
 /* The turns of an attack before its last one, if it began again: by how much their phases were lengthened. */
@@ -67,10 +62,6 @@ struct tc_decisions_end {
     struct tc_earlier_attacks earlier;
     int exit_code;
     char verdict[32], oracle[TC_NAME_MAX], rule[96]; /* oracle, rule: of the first violation; "": none */
-    /* Bounds had an error, and a miss was followed up. It is set only where a replay must know that: in virtual time,
-     * and if the first violation is such a miss. Other recordings stay as older versions wrote them. */
-    bool confirms_halts;
-    bool follows_transactions;               /* the protocol has transactions, and the oracle inclusion followed them */
     const struct tc_virtual *virtual_record; /* NULL: none */
 };
 
@@ -94,8 +85,8 @@ struct tc_decisions {
 };
 
 /* Reads a file; of an incomplete one, all complete lines. TC_EMALFORMED with file, line and the expected content, also
- * for a live run and for one with too many decisions to replay; TC_ENOT_FOUND, TC_EIO, TC_ELIMIT, TC_EMEMORY. Call
- * tc_decisions_free in every case. */
+ * for a live run and for one with too many decisions to replay; TC_EUNSUPPORTED for a higher format;
+ * TC_ENOT_FOUND, TC_EIO, TC_ELIMIT, TC_EMEMORY. Call tc_decisions_free in every case. */
 int tc_decisions_read(const char *path, struct tc_decisions *out, struct tc_error *err);
 void tc_decisions_free(struct tc_decisions *decisions);
 

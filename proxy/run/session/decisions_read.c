@@ -1,12 +1,12 @@
 #define _GNU_SOURCE
 #include "decisions_internal.h"
 
-#include "oracles/facts/oracle.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 #include "proxy/base/worlds.h"
 #include "reports/json_lines.h"
+#include "reports/result_read.h"
 #include "reports/virtual.h"
 
 #include <errno.h>
@@ -52,6 +52,10 @@ static void read_options(struct tc_decisions_reader *r, const json_t *line)
 static void read_header(struct tc_decisions_reader *r, const json_t *line)
 {
     struct tc_decisions_header *h = &r->out->header;
+    r->status = tc_json_check_format(line, "format", TC_FORMAT_DECISIONS, r->path, r->err);
+    if (r->status == 0)
+        r->status = tc_json_check_format(line, "script_api", TC_FORMAT_SCRIPT_API, r->path, r->err);
+    h->format = (int)tc_decisions_number(r, line, "format", 1);
     if (!json_string_value(json_object_get(line, "turncoat")))
         tc_decisions_error(r, TC_EMALFORMED,
                            "expected the first line of a decisions file, {\"turncoat\":…}: this is not one");
@@ -79,7 +83,6 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->has_fitted_phases = json_is_true(json_object_get(line, "fitted_phases"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
     h->is_brief = json_is_true(json_object_get(line, "brief"));
-    h->is_older_recording = !json_object_get(line, "script_api");
     h->pace_ns = tc_decisions_number(r, line, "pace_ns", 0);
     if (h->pace_ns > ADDED_MAX_NS)
         tc_decisions_error(r, TC_EMALFORMED, "expected a pace of at most a day");
@@ -87,14 +90,6 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
         tc_decisions_error(
             r, TC_EMALFORMED,
             "expected the faults of a simulated run, or of one with --world virtual: a live one does not repeat");
-}
-
-static bool is_of_liveness(const char *oracle)
-{
-    for (size_t i = 0; tc_oracle_classes[i]; i++)
-        if (strcmp(tc_oracle_classes[i]->name, oracle) == 0)
-            return tc_oracle_classes[i]->property == TC_LIVENESS;
-    return false;
 }
 
 static void read_lengths(struct tc_decisions_reader *r, const json_t *object, uint64_t *added_ns)
@@ -130,17 +125,11 @@ static void read_end(struct tc_decisions_reader *r, const json_t *line)
     tc_decisions_text(r, line, "verdict", end->verdict, sizeof end->verdict);
     tc_decisions_text(r, line, "oracle", end->oracle, sizeof end->oracle);
     tc_decisions_text(r, line, "rule", end->rule, sizeof end->rule);
-    const bool is_virtual = tc_world_of(r->out->header.world)->has_machines;
-    end->follows_transactions = json_is_true(json_object_get(line, "follows_transactions"));
-    r->out->header.ignores_transactions = !end->follows_transactions;
-    end->confirms_halts = json_is_true(json_object_get(line, "confirms_halts"));
-    r->out->header.is_bound_exact = !end->confirms_halts && (is_virtual || is_of_liveness(end->oracle));
-    if (!is_virtual)
+    if (!tc_world_of(r->out->header.world)->has_machines)
         return;
     (void)tc_decisions_hash(r, json_object_get(line, "virtual"), "wire");
     tc_virtual_read(json_object_get(line, "virtual"), &r->out->virtual_record);
     end->virtual_record = &r->out->virtual_record;
-    r->out->header.takes_all_turns = !r->out->virtual_record.saves_turns;
 }
 
 /* ---- answers of the attack ---- */
@@ -239,7 +228,8 @@ static int64_t read_signed(struct tc_decisions_reader *r, const json_t *line, co
 
 static void read_variant(struct tc_decisions_reader *r, const json_t *line, struct tc_op *op)
 {
-    const char *word = json_string_value(json_object_get(line, "how"));
+    /* Format 1 has several kinds of a full disk. */
+    const char *word = op->verb == TC_FILL_DISK ? NULL : json_string_value(json_object_get(line, "how"));
     const int how = tc_how_parse(op->verb, word ? word : "");
     const int64_t count = read_signed(r, line, "request_count"), bytes = read_signed(r, line, "request_bytes");
     if (how < 0 || count < 0 || count > TC_BURST_COUNT_MAX || bytes < 0 || bytes > TC_BURST_BYTES_MAX) {

@@ -1,5 +1,6 @@
 #include "decisions_internal.h"
 
+#include "proxy/base/formats.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "reports/virtual.h"
@@ -77,6 +78,8 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
     tc_buf_add(out, "{\"turncoat\":\"");
     tc_buf_escape(out, TC_ESCAPE_JSON, h->version);
     tc_buf_add(out, "\"");
+    add_number(out, "format", (uint64_t)tc_format_number(TC_FORMAT_DECISIONS));
+    add_number(out, "script_api", (uint64_t)tc_format_number(TC_FORMAT_SCRIPT_API));
     add_text(out, "scenario", h->scenario);
     add_text(out, "path", h->path);
     add_hash(out, "content", h->content);
@@ -108,8 +111,6 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
         add_bool(out, "brief", true);
     if (h->pace_ns)
         add_number(out, "pace_ns", h->pace_ns);
-    if (!h->is_older_recording)
-        add_number(out, "script_api", 2);
     tc_buf_add(out, "}\n");
 }
 
@@ -133,10 +134,6 @@ void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *en
     add_text(out, "verdict", end->verdict);
     add_text(out, "oracle", end->oracle);
     add_text(out, "rule", end->rule);
-    if (end->follows_transactions)
-        add_bool(out, "follows_transactions", true);
-    if (end->confirms_halts)
-        add_bool(out, "confirms_halts", true);
     if (end->added_ns[TC_RUN_DURING])
         add_number(out, "added_during_ns", end->added_ns[TC_RUN_DURING]);
     if (end->added_ns[TC_RUN_AFTER])

@@ -171,7 +171,6 @@ int tc_session_script(struct tc_session *s, struct tc_script **out, struct tc_er
                                             .elsewhere = elsewhere,
                                             .traitors_of = scenario->traitors_of,
                                             .is_simulated = s->config.is_simulated,
-                                            .is_older_recording = s->config.is_older_recording,
                                             .args = args,
                                             .arg_count = scenario->arg_count};
     return tc_script_load(&config, out, err);
@@ -216,15 +215,12 @@ static uint64_t get_quiet_ns(const struct tc_session *s)
 
 static int open_engine(struct tc_session *s, struct tc_error *err)
 {
-    /* Strategies draw faults at views, so they keep the older events: a seed of a hunt stays the same run. */
-    const bool has_older_events = s->config.is_older_recording || s->config.strategy;
     struct tc_engine_config config = {.protocol = s->protocol,
                                       .env = s->env,
                                       .handler = s->handler,
                                       .ledger = s->ledger,
                                       .seed = s->config.seed,
                                       .quiet_ns = s->config.has_claims ? get_quiet_ns(s) : 0,
-                                      .is_older_recording = has_older_events,
                                       .observe = true,
                                       .broadcasts = true};
     if (s->config.hooks && s->config.hooks->engine)
@@ -282,8 +278,7 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
                                      .env = s->env,
                                      .recovery_bound_ns = tc_scenario_recovery_bound_ns(scenario),
                                      .is_simulated = s->config.is_simulated,
-                                     .is_bound_exact =
-                                         s->config.is_bound_exact || (s->config.is_simulated && !s->config.has_claims),
+                                     .is_bound_exact = s->config.is_simulated && !s->config.has_claims,
                                      .has_executions = true,
                                      .has_client_history = true,
                                      .has_messages = !s->protocol->is_undecoded,
@@ -293,9 +288,6 @@ static int open_judge(struct tc_session *s, struct tc_error *err)
                                      .expect = tc_session_expected(scenario),
                                      .expect_evidence = scenario->expect_evidence == TC_EXPECT_YES};
     set_claims(s, &config);
-    static const char *const newer[] = {"inclusion", NULL};
-    if (s->config.ignores_transactions && s->protocol->transactions)
-        config.disabled = newer;
     if (s->protocol->has_unknown_messages && scenario->cluster.checkpoints_given)
         config.checkpoint_interval = s->cluster.checkpoint_interval;
     if (s->config.hooks && s->config.hooks->judge)

@@ -42,9 +42,6 @@ struct tc_session_config {
     /* The run makes the claims of its attack, and is judged for each replica and client and for quiet after loss.
      * False (hunts, captures, recordings of 0.1.0 without claims): it claims safety, and what the scenario requires. */
     bool has_claims;
-    bool is_bound_exact;       /* as in struct tc_judge_config; implied for a simulated run without claims */
-    bool ignores_transactions; /* as in struct tc_decisions_header */
-    bool is_older_recording;   /* likewise */
     bool unjudged;             /* no oracles */
     bool is_simulated;         /* the run is opened by tc_watch_open */
     const struct tc_session_hooks *hooks;

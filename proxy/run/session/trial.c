@@ -80,8 +80,6 @@ static int open_trial(struct tc_trial *trial, struct tc_error *err)
                                              .bugs = setup->bugs,
                                              .properties = setup->properties,
                                              .has_claims = setup->has_claims,
-                                             .is_bound_exact = setup->is_bound_exact,
-                                             .is_older_recording = setup->is_older_recording,
                                              .is_simulated = true,
                                              .hooks = &hooks,
                                              .observed = record_observation,

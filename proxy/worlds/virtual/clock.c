@@ -71,7 +71,6 @@ void tc_warp_set_machine(struct tc_warp_node *node, const struct tc_machine *mac
     node->elapsed_ns = get_elapsed_ns(node);
     node->changed_ns = tc_warp.now_ns;
     node->machine = *machine;
-    node->has_used_room &= machine->is_full;
     if (machine->offset_ns == 0 && machine->drift_ppm == 0)
         node->corrected_ns = node->elapsed_ns - tc_warp.now_ns;
     node->turn_at_ns = NEVER; /* its next turn is charged anew */
@@ -144,8 +143,8 @@ int64_t tc_warp_read_timeout(struct tc_warp_thread *t, clockid_t clock)
                        : (int)argument < 0             ? NEVER
                                                        : (int)argument * MS_NS;
     /* Go rounds the timeout of epoll down to milliseconds. Without slack it wakes twice for each timer. */
-    const bool has_slack = tc_warp.shared->record.saves_turns && t->call->handle == tc_warp_on_epoll &&
-                           t->call->unit == MILLISECONDS && ns > MS_NS && ns != NEVER && !tc_warp_is_host(t);
+    const bool has_slack = t->call->handle == tc_warp_on_epoll && t->call->unit == MILLISECONDS && ns > MS_NS &&
+                           ns != NEVER && !tc_warp_is_host(t);
     if (!t->is_repeated && ns >= 0)
         t->deadline = tc_warp_deadline(t->process->node, ns + (has_slack ? MS_NS : 0), clock);
     return ns;

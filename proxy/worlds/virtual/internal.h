@@ -60,7 +60,6 @@ struct tc_warp_node {
     int64_t active_ns;                              /* its last input or output */
     uint32_t handoffs;                              /* turns in a row that followed at once on another */
     enum { WORK_DONE, WORK_OWED, WORK_BEGUN } work; /* between its waking and its first write to the network */
-    bool has_used_room;                             /* of its full disk */
     uint64_t random, tickets, processes;
 };
 
@@ -207,7 +206,6 @@ extern struct tc_warp {
     int host_status;        /* of waitpid; -1: it runs */
     bool has_news;          /* a signal was sent or a thread has died: tc_warp_notice is due */
     bool has_io_signals;    /* a descriptor of a node has an owner, so any turn may have caused SIGIO */
-    bool resumes_all_waits; /* as in struct tc_warp_config */
     bool is_recording;
     const struct tc_warp_trial *trial; /* likewise */
 } tc_warp;

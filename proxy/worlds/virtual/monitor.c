@@ -34,7 +34,7 @@ static bool is_first_sleep(struct tc_warp_thread *t)
 
 int64_t tc_warp_monitor_rest_ns(struct tc_warp_thread *t)
 {
-    if (!tc_warp.shared->record.saves_turns || (!t->is_monitor && !is_first_sleep(t)))
+    if (!t->is_monitor && !is_first_sleep(t))
         return 0;
     t->is_monitor = true;
     for (uint32_t i = 0; i < tc_warp.thread_count; i++)

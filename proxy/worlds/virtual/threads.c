@@ -249,7 +249,7 @@ static bool is_ended_by_pause(const struct tc_warp_thread *t)
 void tc_warp_notice_thread(struct tc_warp_thread *t)
 {
     const bool is_interrupted = tc_warp_check_signals(t);
-    if (t->process->is_paused && !tc_warp.resumes_all_waits && is_ended_by_pause(t)) {
+    if (t->process->is_paused && is_ended_by_pause(t)) {
         tc_warp_close_watches(t);
         tc_warp_answer(t, t->done ? (long)t->done : -EINTR);
         tc_warp_make_ready(t);

@@ -262,19 +262,6 @@ static long write_part(struct tc_warp_thread *t, int copy, uint64_t size)
     return done;
 }
 
-/* Whether the node's full disk does not take the whole call. `room_bytes` is then set if it takes a part. */
-static bool lacks_room(const struct tc_warp_thread *t, int copy, const struct stat *file, uint64_t *room_bytes)
-{
-    struct tc_warp_node *node = t->process->node;
-    if (node->machine.keeps_blocks)
-        return tc_warp_needs_block(t, copy, file, room_bytes);
-    const uint64_t size = t->call->buffer == NO_BUFFER ? 0 : tc_warp_count_bytes(t);
-    if (node->machine.has_room && !node->has_used_room && size > 1)
-        *room_bytes = 1 + tc_warp_draw(&node->random) % (MIN(size, PIECE_BYTES) - 1);
-    node->has_used_room = true;
-    return true;
-}
-
 enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
 {
     struct tc_warp_node *node = t->process->node;
@@ -286,7 +273,7 @@ enum tc_warp_next tc_warp_on_disk_write(struct tc_warp_thread *t)
     const int copy = tc_warp_borrow(t->process, fd);
     const bool is_file = fstat(copy, &file) == 0 && S_ISREG(file.st_mode), waits = is_file && is_synchronous(t, copy);
     uint64_t room_bytes = 0;
-    const bool is_refused = is_file && node->machine.is_full && lacks_room(t, copy, &file, &room_bytes);
+    const bool is_refused = is_file && node->machine.is_full && tc_warp_needs_block(t, copy, &file, &room_bytes);
     const long written = is_refused ? write_part(t, copy, room_bytes) : 0;
     close(copy);
     if (!is_refused)

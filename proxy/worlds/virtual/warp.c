@@ -16,6 +16,7 @@
 #include "disk.h"
 #include "injectors/process/process.h"
 #include "injectors/process/rights.h"
+#include "proxy/base/files/files.h"
 #include "snapshot.h"
 
 #include <assert.h>
@@ -258,7 +259,7 @@ static _Noreturn void run_host(const struct tc_warp_config *config, int traced, 
 static void draw_settings(const struct tc_warp_config *config)
 {
     /* One processor needs the fewest turns, and several allow more races. */
-    static const uint32_t processors[] = {1, 1, 1, 1, 1, 2, 2, 4}, older_processors[] = {1, 2, 2, 4};
+    static const uint32_t processors[] = {1, 1, 1, 1, 1, 2, 2, 4};
     static const uint64_t turns_us[] = {10, 20, 50, 100, 200, 400};
     struct tc_virtual *record = &tc_warp.shared->record;
     struct utsname kernel = {0};
@@ -266,11 +267,7 @@ static void draw_settings(const struct tc_warp_config *config)
     (void)uname(&kernel);
     record->date_s = config->date_s;
     record->poll_ns = MS_NS;
-    tc_warp.resumes_all_waits = config->resumes_all_waits;
-    record->saves_turns = !config->takes_all_turns;
-    const uint64_t drawn = tc_random_mix_text(tc_warp.seed, "processors");
-    record->processors =
-        record->saves_turns ? processors[drawn % COUNT(processors)] : older_processors[drawn % COUNT(older_processors)];
+    record->processors = processors[tc_random_mix_text(tc_warp.seed, "processors") % COUNT(processors)];
     record->turn_ns = 1000 * turns_us[tc_random_mix_text(tc_warp.seed, "turn") % COUNT(turns_us)];
     nodes_environment = tc_warp_settle_environment(config->variables, record);
     record->machine = tc_random_mix_text(tc_warp_hash_processor(), kernel.release);
@@ -372,7 +369,7 @@ static _Noreturn void run_janitor(const struct tc_warp_config *config, pid_t cal
     kill(scheduler, SIGKILL);
     while (waitpid(scheduler, NULL, 0) < 0 && errno == EINTR)
         ;
-    tc_process_remove_directory(tc_warp.shared->scratch);
+    tc_files_discard(tc_warp.shared->scratch);
     _exit(0);
 }
 

@@ -27,9 +27,6 @@ struct tc_warp_config {
     /* NULL, or `variables` of a recording. Even the number and the length of variables change the schedule of a Go
      * program, so nodes then get only these: with today's value, or a stand-in of the same length if there is none. */
     const char *variables;
-    bool resumes_all_waits; /* a pause interrupts no call, unlike on Linux: older recordings repeat only so */
-    /* Likewise: Go's monitor thread never rests, epoll ends on time, and more seeds give a node several processors. */
-    bool takes_all_turns;
     const struct tc_warp_trial *trial; /* borrowed; NULL: nothing is spared */
 };
 

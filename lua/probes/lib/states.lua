@@ -1,2 +1,0 @@
--- Users' copies of released probes load the states by `probe.use "states"`.
-return require "experiment.states"
