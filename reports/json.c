@@ -208,16 +208,9 @@ static int save_as(const char *dir, const char *name, const json_t *value, size_
 
 int tc_json_save(const char *dir, const char *name, const json_t *value, struct tc_error *err)
 {
-    char fresh[128], from[700], to[700];
-    snprintf(fresh, sizeof fresh, "%s.new", name);
-    snprintf(from, sizeof from, "%s/%s", dir, fresh);
-    snprintf(to, sizeof to, "%s/%s", dir, name);
-    int rc = save_as(dir, fresh, value, JSON_INDENT(2), err);
-    if (rc == TC_EIO) /* the indented file may not fit on the disk, so the compact one is tried */
-        rc = save_as(dir, fresh, value, JSON_COMPACT, err);
-    if (rc == 0 && rename(from, to) < 0)
-        rc = tc_error_set(err, TC_EIO, "%s: %s", to, strerror(errno));
-    return rc;
+    const int rc = save_as(dir, name, value, JSON_INDENT(2), err);
+    /* the indented file may not fit on the disk, so the compact one is tried */
+    return rc == TC_EIO ? save_as(dir, name, value, JSON_COMPACT, err) : rc;
 }
 
 /* Replaces a value that is a whole number by an integer, also inside arrays and objects. Returns the integer or

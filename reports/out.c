@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,27 +18,12 @@ int tc_out_open(struct tc_out *out, const char *path, struct tc_error *err)
     out->_buffer = malloc(TC_OUT_BUFFER);
     if (!out->_buffer)
         return tc_error_set(err, TC_EMEMORY, "%s: no memory for its buffer", path);
-    out->fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    out->fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
     if (out->fd >= 0)
         return 0;
     free(out->_buffer);
     out->_buffer = NULL;
     return tc_error_set(err, TC_EIO, "%s: cannot be written: %s", path, strerror(errno));
-}
-
-/* 0, or errno; bytes and len are then the part not written. */
-static int write_all(int fd, const char **bytes, size_t *len)
-{
-    while (*len > 0) {
-        ssize_t done = write(fd, *bytes, *len);
-        if (done < 0 && errno == EINTR)
-            continue;
-        if (done < 0)
-            return errno;
-        *bytes += done;
-        *len -= (size_t)done;
-    }
-    return 0;
 }
 
 static bool is_full(int reason)
@@ -66,7 +52,7 @@ static void write_out(struct tc_out *out, const char *bytes, size_t len)
     if (out->error != 0)
         return;
     do
-        out->error = write_all(out->fd, &bytes, &len);
+        out->error = tc_files_write_all(out->fd, &bytes, &len);
     while (is_full(out->error) && make_room_for(out));
 }
 
@@ -132,35 +118,11 @@ static size_t find_worth(const char *name)
     return SPARES;
 }
 
-/* Truncates the file before unlinking it, because a process may still hold it open. */
-static bool remove_file(const char *path)
-{
-    return truncate(path, 0) == 0 && unlink(path) == 0;
-}
-
-/* True if the folder had files. */
-static bool remove_files_in(const char *folder)
-{
-    char path[1024];
-    bool removed = false;
-    DIR *files = opendir(folder);
-    for (struct dirent *entry; files && (entry = readdir(files));) {
-        snprintf(path, sizeof path, "%s%s", folder, entry->d_name);
-        removed |= entry->d_name[0] != '.' && remove_file(path);
-    }
-    if (files)
-        closedir(files);
-    return removed;
-}
-
 bool tc_out_make_room(const char *dir, const char *name)
 {
-    char path[640];
-    for (size_t i = 0; i < find_worth(name); i++) {
-        snprintf(path, sizeof path, "%s/%s", dir, spares[i]);
-        if (is_folder(spares[i]) ? remove_files_in(path) : remove_file(path))
+    for (size_t i = 0; i < find_worth(name); i++)
+        if (tc_files_free(dir, spares[i]))
             return true;
-    }
     return false;
 }
 
@@ -207,49 +169,20 @@ const char *tc_out_spare_names(unsigned set, char names[static 96])
     return names;
 }
 
-/* 0, or errno. */
-static int write_whole(const char *path, const struct tc_buf *text)
+int tc_out_replace(const char *dir, const char *name, const struct tc_buf *text, struct tc_error *err)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0)
-        return errno;
-    const char *bytes = tc_buf_get(text);
-    size_t len = text->len;
-    int failed = write_all(fd, &bytes, &len);
-    if (close(fd) != 0 && failed == 0)
-        failed = errno;
-    /* a truncated report could be taken for a complete one */
-    if (failed != 0)
-        unlink(path);
-    return failed;
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", dir, name);
+    return text->failed ? tc_error_set(err, TC_EMEMORY, "%s: too large to be made", path)
+                        : tc_files_replace(path, tc_buf_get(text), text->len, err);
 }
 
 int tc_out_file(const char *dir, const char *name, const struct tc_buf *text, struct tc_error *err)
 {
-    char path[640];
-    int failed;
-    snprintf(path, sizeof path, "%s/%s", dir, name);
-    if (text->failed)
-        return tc_error_set(err, TC_EMEMORY, "%s: too large to be made", path);
-    do
-        failed = write_whole(path, text);
-    while (is_full(failed) && tc_out_make_room(dir, name));
-    return failed == 0 ? 0 : tc_error_set(err, TC_EIO, "%s: cannot be written: %s", path, strerror(failed));
-}
-
-int tc_out_replace(const char *dir, const char *name, const struct tc_buf *text, struct tc_error *err)
-{
-    char path[640], fresh[680];
-    snprintf(path, sizeof path, "%s/%s", dir, name);
-    snprintf(fresh, sizeof fresh, "%s/.%s.%ld", dir, name, (long)getpid());
-    if (text->failed)
-        return tc_error_set(err, TC_EMEMORY, "%s: too large to be made", path);
-    int failed = write_whole(fresh, text);
-    if (failed == 0 && rename(fresh, path) != 0) {
-        failed = errno;
-        unlink(fresh);
-    }
-    return failed == 0 ? 0 : tc_error_set(err, TC_EIO, "%s: cannot be written: %s", path, strerror(failed));
+    int status = tc_out_replace(dir, name, text, NULL);
+    while (status == TC_EIO && is_full(errno) && tc_out_make_room(dir, name))
+        status = tc_out_replace(dir, name, text, NULL);
+    return status < 0 ? tc_out_replace(dir, name, text, err) : 0; /* only a final failure sets `err` */
 }
 
 int tc_out_read(const char *dir, const char *name, size_t bytes_max, struct tc_buf *text, struct tc_error *err)

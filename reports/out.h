@@ -3,7 +3,7 @@
 #define TC_OUT_H
 
 #include "buf.h"
-#include "proxy/base/error.h"
+#include "proxy/base/files/files.h"
 
 #include <time.h>
 
@@ -32,17 +32,13 @@ void tc_out_flush(struct tc_out *out);
  * opened. */
 int tc_out_close(struct tc_out *out, struct tc_error *err);
 
-/* Writes the whole file DIR/NAME. A file that could not be written completely is removed (TC_EIO with path and reason).
- * A text that failed gives TC_EMEMORY and writes nothing. On a full disk less important files are deleted
- * (tc_out_make_room). */
+/* Writes the whole file DIR/NAME, as tc_files_replace does. A text that failed gives TC_EMEMORY and writes nothing. */
+int tc_out_replace(const char *dir, const char *name, const struct tc_buf *text, struct tc_error *err);
+/* The same in a run directory: on a full disk less important files are deleted (tc_out_make_room). */
 int tc_out_file(const char *dir, const char *name, const struct tc_buf *text, struct tc_error *err);
 
-/* Replaces the whole file DIR/NAME at once: a reader sees the old text or the new one. Deletes nothing on a full disk,
- * since DIR is no run directory. TC_EIO, TC_EMEMORY. */
-int tc_out_replace(const char *dir, const char *name, const struct tc_buf *text, struct tc_error *err);
-
 /* Deletes the next file of the run directory that is less important than DIR/NAME: trace.pcap, then observations.jsonl,
- * then messages.tsv, metrics.tsv, the plots, the logs. False: none is left. */
+ * then messages.tsv, metrics.tsv, the plots, the logs, as far as this run wrote them. False: none is left. */
 bool tc_out_make_room(const char *dir, const char *name);
 
 /* Whether `bytes` more fit on the disk of the run directory. Files that are less important than NAME are deleted for
@@ -57,23 +53,20 @@ const char *tc_out_spare_names(unsigned set, char names[static 96]);
 /* Reads a whole file of at most bytes_max bytes into `text`. TC_ENOT_FOUND if there is none, TC_EIO, TC_ELIMIT. */
 int tc_out_read(const char *dir, const char *name, size_t bytes_max, struct tc_buf *text, struct tc_error *err);
 
-/* Makes a directory; one that exists is no error. Errors as tc_out_refused. */
-int tc_out_directory(const char *path, struct tc_error *err);
-/* The same, with all parent directories. */
-int tc_out_path(const char *path, struct tc_error *err);
-/* The error for a directory that could not be made: TC_EIO if the disk is the cause, TC_EUSAGE if the path is. */
-int tc_out_refused(const char *path, int reason, struct tc_error *err);
+#define tc_out_directory tc_files_make_path
+#define tc_out_path      tc_files_make_path
 
 /* Turns a name into a directory name that cannot lead out of its parent. */
 void tc_out_safe_name(const char *name, char *safe, size_t size);
-/* Makes PARENT/TIME-SEED followed by `suffix`, and by -2, -3 … if that exists, and writes its path to `path`.
- * TC_EUSAGE: the path is too long; errors as tc_out_refused. */
+/* Makes and claims PARENT/TIME-SEED followed by `suffix`, and by -2, -3 … if that exists, and writes its path to
+ * `path`. Points the link PARENT/latest, followed by `suffix`, to it. Errors as in files.h. */
 int tc_out_new_directory(const char *parent, time_t now, uint64_t seed, const char *suffix, char *path, size_t size,
                          struct tc_error *err);
 /* Removes PARENT/TIME-SEED if it is empty; PARENT/latest then points to the newest directory that is left, and PARENT
  * is removed if there is none. */
 void tc_out_forget_directory(const char *path);
-/* Makes a symbolic link. An old one is replaced at once, so that the link always exists. TC_EIO. */
+/* Points `link` to the run directory `target` beside it, in one step. TC_EUSAGE if `link` exists and is not such a
+ * link; TC_EIO. */
 int tc_out_link(const char *link, const char *target, struct tc_error *err);
 
 #endif

@@ -5,7 +5,9 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,37 +16,18 @@
 
 #define ATTEMPTS_MAX 1000 /* directories of one second and seed */
 
-int tc_out_refused(const char *path, int reason, struct tc_error *err)
+static bool is_run_name(const char *name)
 {
-    const bool disk = reason == ENOSPC || reason == EDQUOT || reason == EIO || reason == ENOMEM;
-    return tc_error_set(err, disk ? TC_EIO : TC_EUSAGE, "%s: this directory cannot be made: %s%s", path,
-                        strerror(reason), disk ? "" : "; --out says where results go");
+    return fnmatch("[0-9]???????T??????Z-*", name, FNM_PATHNAME) == 0;
 }
 
-int tc_out_directory(const char *path, struct tc_error *err)
+/* TC_EUSAGE if `link` exists, and is no link to a run directory beside it. */
+static int check_link(const char *link, struct tc_error *err)
 {
-    struct stat found;
-    if (mkdir(path, 0755) == 0)
+    char target[PATH_MAX] = "";
+    if (readlink(link, target, sizeof target - 1) < 0 ? errno != EINVAL : is_run_name(target))
         return 0;
-    const int reason = errno;
-    if (reason == EEXIST && stat(path, &found) == 0 && S_ISDIR(found.st_mode))
-        return 0;
-    return tc_out_refused(path, reason == EEXIST ? ENOTDIR : reason, err);
-}
-
-int tc_out_path(const char *path, struct tc_error *err)
-{
-    char part[700];
-    if ((size_t)snprintf(part, sizeof part, "%s", path) >= sizeof part)
-        return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", path);
-    for (char *slash = strchr(part + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        const int status = tc_out_directory(part, err);
-        if (status < 0)
-            return status;
-        *slash = '/';
-    }
-    return tc_out_directory(part, err);
+    return tc_error_set(err, TC_EUSAGE, "%s is not turncoat's link to its newest run; move it, or change --out", link);
 }
 
 void tc_out_safe_name(const char *name, char *safe, size_t size)
@@ -64,8 +47,12 @@ void tc_out_safe_name(const char *name, char *safe, size_t size)
 int tc_out_new_directory(const char *parent, time_t now, uint64_t seed, const char *suffix, char *path, size_t size,
                          struct tc_error *err)
 {
-    char stamp[32], number[16] = "";
+    char stamp[32], number[16] = "", link[PATH_MAX];
     struct tm utc;
+    snprintf(link, sizeof link, "%s/latest%s", parent, suffix);
+    const int status = check_link(link, err) < 0 ? TC_EUSAGE : tc_files_make_path(parent, err);
+    if (status < 0)
+        return status;
     gmtime_r(&now, &utc);
     strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &utc);
     for (int attempt = 1;; attempt++) {
@@ -74,16 +61,18 @@ int tc_out_new_directory(const char *parent, time_t now, uint64_t seed, const ch
         const int len = snprintf(path, size, "%s/%s-%08" PRIx64 "%s%s", parent, stamp, seed, suffix, number);
         if (len < 0 || (size_t)len >= size)
             return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", parent);
-        if (mkdir(path, 0755) == 0)
-            return 0;
+        if (mkdir(path, 0700) == 0)
+            return tc_files_claim(path, err) < 0 ? TC_EIO : tc_out_link(link, path + strlen(parent) + 1, err);
         if (errno != EEXIST || attempt == ATTEMPTS_MAX)
-            return tc_out_refused(path, errno, err);
+            return tc_files_fail(path, errno, err);
     }
 }
 
 int tc_out_link(const char *link, const char *target, struct tc_error *err)
 {
     char fresh[720]; /* runs in virtual time have the same process id */
+    if (check_link(link, err) < 0)
+        return TC_EUSAGE;
     snprintf(fresh, sizeof fresh, "%s.%ld.%" PRIx64, link, (long)getpid(), tc_random_mix_text(0, target));
     unlink(fresh);
     if (symlink(target, fresh) == 0 && rename(fresh, link) == 0)
@@ -95,7 +84,7 @@ int tc_out_link(const char *link, const char *target, struct tc_error *err)
 
 static int is_run_directory(const struct dirent *entry)
 {
-    return entry->d_name[0] >= '0' && entry->d_name[0] <= '9'; /* begins with the year */
+    return is_run_name(entry->d_name);
 }
 
 void tc_out_forget_directory(const char *path)
@@ -104,14 +93,14 @@ void tc_out_forget_directory(const char *path)
     struct dirent **left = NULL;
     snprintf(parent, sizeof parent, "%s", path);
     char *slash = strrchr(parent, '/');
-    if (!slash || rmdir(path) != 0)
+    if (!slash || !tc_files_remove(path, (const char *const[]){"", NULL}))
         return;
     *slash = '\0';
     snprintf(latest, sizeof latest, "%s/latest", parent);
     const int count = scandir(parent, &left, is_run_directory, alphasort);
     if (count > 0)
         (void)tc_out_link(latest, left[count - 1]->d_name, NULL);
-    else
+    else if (check_link(latest, NULL) == 0)
         unlink(latest);
     for (int i = 0; i < count; i++)
         free(left[i]);

@@ -9,6 +9,8 @@
 #include "rights.h"
 #include "terminal.h"
 
+#include "proxy/base/files/files.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -136,7 +138,7 @@ void tc_process_child_empty_memory(const struct tc_process_child *child)
     for (; child; child = child->next_side)
         for (size_t i = 0; i < child->mount_count; i++)
             if (child->mounts[i].kind == TC_MOUNT_MEMORY)
-                tc_process_remove_directory(child->mounts[i].by); /* the mount makes it again */
+                tc_files_discard(child->mounts[i].by); /* the mount makes it again */
 }
 
 /* Writes to standard error, which is the node's log by now. */

@@ -4,6 +4,8 @@
 #include "paths.h"
 #include "process.h"
 
+#include "proxy/base/files/files.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
@@ -86,7 +88,7 @@ static bool make_entry(const FTSENT *entry, const char *to, uint64_t *room_bytes
     if (unlink(to) && errno == EISDIR) {
         if (entry->fts_info == FTS_D)
             return true;
-        tc_process_remove_directory(to);
+        tc_files_discard(to);
     }
     switch (entry->fts_info) {
     case FTS_D:

@@ -6,6 +6,7 @@
 #include "copy.h"
 #include "paths.h"
 #include "process.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/pattern.h"
 #include "proxy/base/random.h"
 
@@ -159,10 +160,10 @@ static int save_copy(struct task *task)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/%u", task->state->disk->copies, (unsigned)task->copy);
-    tc_process_remove_directory(path);
+    tc_files_discard(path);
     const int status = visit_folders(task, save_folder);
     if (status < 0)
-        tc_process_remove_directory(path);
+        tc_files_discard(path);
     return status == TC_ELIMIT ? tc_error_set(task->err, status, "it has more than 1 GiB to copy") : status;
 }
 

@@ -6,7 +6,7 @@
 #define TC_PROCESS_H
 
 #include "disk.h"
-#include "proxy/base/error.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/types.h"
 
 /* A directory or file that the process sees in place of the machine's. */
@@ -130,8 +130,7 @@ bool tc_process_report_restart(uint16_t node);
 /* Tells the observer, if there is one, of such a directory. */
 void tc_process_report_scratch(const char *path);
 
-/* Removes the directory with its contents, as far as possible. Nothing for "" and "/". */
-void tc_process_remove_directory(const char *path);
+#define tc_process_remove_directory tc_files_discard
 
 /* Forks the supervisor. TC_EIO, TC_EMEMORY. */
 int tc_supervisor_start(struct tc_supervisor **out, struct tc_error *err);

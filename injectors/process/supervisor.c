@@ -11,7 +11,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -148,32 +147,6 @@ static void kill_process_tree(pid_t pid)
     kill(pid, SIGKILL);
 }
 
-/* ---- removing ---- */
-
-static int remove_entry(const char *path, const struct stat *info, int kind, struct FTW *walk)
-{
-    if (walk->level > 0)
-        remove(path); /* ignore failures: the replica reports an old state that it finds */
-    return 0;
-}
-
-/* An ordinary user cannot empty a directory that a node has made read-only. */
-static int unlock_directory(const char *path, const struct stat *info, int kind, struct FTW *walk)
-{
-    if ((kind == FTW_D || kind == FTW_DNR) && (info->st_mode & S_IRWXU) != S_IRWXU)
-        chmod(path, S_IRWXU);
-    return 0;
-}
-
-void tc_process_remove_directory(const char *path)
-{
-    if (!*path || strcmp(path, "/") == 0)
-        return;
-    nftw(path, unlock_directory, 16, FTW_PHYS | FTW_MOUNT);
-    nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-    rmdir(path); /* removed already after a normal exit */
-}
-
 /* Kills all descendants and exits. Orphans are reparented to this process (subreaper), so the loop terminates. */
 static _Noreturn void kill_all_and_exit(struct supervisor *supervisor)
 {
@@ -188,8 +161,8 @@ static _Noreturn void kill_all_and_exit(struct supervisor *supervisor)
         if (dead < 0 && errno == ECHILD) {
             for (size_t i = 0; i < TC_NODES_MAX; i++)
                 if (supervisor->nodes[i].disk.disk)
-                    tc_process_remove_directory(supervisor->nodes[i].disk.disk->copies);
-            tc_process_remove_directory(supervisor->scratch ? supervisor->scratch : "");
+                    tc_files_discard(supervisor->nodes[i].disk.disk->copies);
+            tc_files_discard(supervisor->scratch ? supervisor->scratch : "");
             _exit(0);
         }
     }
@@ -289,7 +262,7 @@ static bool empty_data_dir(struct tc_process_child *child)
     child->disk.is_wiped = child->disk.is_wiped_since_backup = true;
     if (child->data_dir[0] == '\0' || strcmp(child->data_dir, "/") == 0)
         return false;
-    nftw(child->data_dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    tc_files_discard_contents(child->data_dir);
     mkdir(child->data_dir, 0700);
     return true;
 }

@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "lua/host/api/script.h"
 #include "outcome.h"
+#include "proxy/base/files/files.h"
 #include "proxy/nodes/attach/sampler.h"
 #include "proxy/run/session/feed.h"
 
@@ -104,7 +105,7 @@ void tc_run_usage_end(struct tc_run *run, struct tc_run_result *result)
     char logs[sizeof run->dir + 8];
     snprintf(logs, sizeof logs, "%s/logs", run->dir);
     if (run->recorder) /* a directory that the request names is used again, and logs are appended to */
-        tc_process_remove_directory(logs);
+        (void)tc_files_remove(logs, NULL);
     tc_recorder_discard(run->recorder);
 }
 

@@ -2,6 +2,7 @@
 #include "client.h"
 
 #include "client_internal.h"
+#include "proxy/base/files/files.h"
 #include "proxy/protocol/wire.h"
 
 #include <errno.h>
@@ -102,14 +103,13 @@ static void stop_on_closed_output(void *self)
 /* Each start reserves the next 2^32 timestamps of the client, so that the file is written only once. */
 static int reserve_timestamps(const struct tc_load_run *run, uint16_t id, uint64_t *first)
 {
-    char path[PATH_SIZE], next[PATH_SIZE + 8];
+    char path[PATH_SIZE], text[24];
     unsigned long long taken = 0;
     const char *dir = run->options->data_dir ? run->options->data_dir : run->options->key_dir;
     *first = run->options->first_timestamp;
     if (*first > 0)
         return 0;
     (void)snprintf(path, sizeof path, "%s/node%u.timestamp", dir, (unsigned)id);
-    (void)snprintf(next, sizeof next, "%s.next", path);
     FILE *file = fopen(path, "re");
     if (file) {
         int items = fscanf(file, "%llu", &taken);
@@ -117,14 +117,8 @@ static int reserve_timestamps(const struct tc_load_run *run, uint16_t id, uint64
         if (items != 1)
             return tc_error_set(run->err, TC_EMALFORMED, "%s: expected a number", path);
     }
-    file = fopen(next, "we");
-    bool ok = file && fprintf(file, "%llu\n", taken + INCARNATION) > 0;
-    if (file && fclose(file) != 0)
-        ok = false;
-    if (!ok || rename(next, path) < 0)
-        return tc_error_set(run->err, TC_EIO, "%s: cannot be written: %s", path, strerror(errno));
     *first = taken + 1;
-    return 0;
+    return tc_files_replace(path, text, (size_t)snprintf(text, sizeof text, "%llu\n", taken + INCARNATION), run->err);
 }
 
 /* ---- opening and closing ---- */

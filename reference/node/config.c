@@ -5,6 +5,7 @@
 #include "config.h"
 
 #include "proxy/base/clean.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/protocol.h"
 
@@ -370,10 +371,7 @@ int tc_node_config_write(const char *path, const struct tc_node_config *config, 
         free(text);
         return tc_error_set(err, TC_EMEMORY, "%s: out of memory", path);
     }
-    FILE *file = fopen(path, "we");
-    bool ok = file && fprintf(file, "%s\n", text) > 0;
-    if (file && fclose(file) != 0)
-        ok = false;
+    const int rc = tc_files_replace(path, text, strlen(text), err);
     free(text);
-    return ok ? 0 : tc_error_set(err, TC_EIO, "%s: cannot write it: %s", path, strerror(errno));
+    return rc;
 }

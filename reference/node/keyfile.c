@@ -3,6 +3,7 @@
 #include "config.h"
 
 #include "proxy/base/clean.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/nodeset.h"
 
 #include <errno.h>
@@ -90,15 +91,10 @@ int tc_key_add(struct tc_keyring *keys, const struct tc_node_config *config, con
 int tc_key_write(const char *path, const uint8_t seed[static TC_SECRET_SEED_SIZE], struct tc_error *err)
 {
     char text[KEY_DIGITS + 1];
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return tc_error_set(err, TC_EIO, "%s: cannot make the key file: %s", path, strerror(errno));
     sodium_bin2hex(text, sizeof text, seed, TC_SECRET_SEED_SIZE);
     text[KEY_DIGITS] = '\n';
-    /* an existing file keeps its mode without fchmod */
-    bool ok = fchmod(fd, 0600) == 0 && write(fd, text, sizeof text) == (ssize_t)sizeof text;
+    tc_files_discard(path); /* an existing file would keep its mode */
+    const int rc = tc_files_create(path, 0600, text, sizeof text, err);
     sodium_memzero(text, sizeof text);
-    if (close(fd) < 0)
-        ok = false;
-    return ok ? 0 : tc_error_set(err, TC_EIO, "%s: cannot write the key file: %s", path, strerror(errno));
+    return rc;
 }

@@ -136,7 +136,7 @@ int tc_compare_plots(const struct tc_comparison *c, const char *dir, json_t *mad
 {
     char path[TC_RUN_PATH_MAX + 16];
     snprintf(path, sizeof path, "%s/plots", dir);
-    if (tc_out_path(path, err) < 0)
+    if (tc_files_make_path(path, err) < 0)
         return err->code;
     plot_distribution(c, dir, made);
     for (size_t i = 0; i < sizeof timelines / sizeof *timelines; i++) {

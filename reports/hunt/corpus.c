@@ -46,7 +46,7 @@ int tc_hunt_merge_corpus(const char *from, const char *to, uint64_t *size, struc
     DIR *source = opendir(from);
     if (!source)
         return tc_error_set(err, errno == ENOENT ? TC_ENOT_FOUND : TC_EIO, "%s: %s", from, strerror(errno));
-    int status = tc_out_path(to, err);
+    int status = tc_files_make_path(to, err);
     DIR *target = status == 0 ? opendir(to) : NULL;
     if (target) {
         for (const struct dirent *entry; status == 0 && (entry = readdir(source));)

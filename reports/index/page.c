@@ -9,7 +9,6 @@
 #include <string.h>
 
 #define TITLE       "All runs" /* of the page; tells it from a page of the user */
-#define HEAD_MAX    2048       /* bytes up to the end of the title */
 #define CHOICES_MAX 500u       /* values of a filter; further ones are only in the table */
 
 /* The different values of a member, with the number of runs that have each. */
@@ -298,26 +297,12 @@ static void write_page(const char *out_dir, const struct tc_index_runs *runs, st
     tc_doc_free(&document);
 }
 
-/* TC_EUSAGE if OUT/index.html is a page that turncoat did not make: --out may name the directory of a web site. */
-static int check_page(const char *out_dir, struct tc_error *err)
-{
-    char path[640], head[HEAD_MAX + 1];
-    snprintf(path, sizeof path, "%s/index.html", out_dir);
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return 0;
-    head[fread(head, 1, HEAD_MAX, file)] = '\0';
-    fclose(file);
-    return strstr(head, "<title>" TITLE " · turncoat</title>")
-               ? 0
-               : tc_error_set(err, TC_EUSAGE, "%s is not turncoat's, and stays as it is", path);
-}
-
 int tc_index_update(const char *out_dir, struct tc_error *err)
 {
     struct tc_index_runs runs;
     struct tc_buf page = {0};
-    int status = check_page(out_dir, err);
+    /* --out may name the directory of a web site */
+    int status = tc_files_check(out_dir, "index.html", "<title>" TITLE " · turncoat</title>", err);
     if (status < 0)
         return status;
     status = tc_index_runs_read(out_dir, &runs, err);

@@ -45,7 +45,7 @@ static int open_list(const char *path, struct tc_error *err)
 {
     struct stat file;
     for (;;) {
-        const int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+        const int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
         if (fd < 0)
             return tc_error_set(err, TC_EIO, "%s: %s", path, strerror(errno));
         if (!lock_file(fd)) {

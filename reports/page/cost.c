@@ -235,7 +235,7 @@ int tc_cost_write(const struct tc_cost_table *table, const char *dir, struct tc_
     add_table(table, true, &plot);
     add_script(table, &script);
     snprintf(plots, sizeof plots, "%s/plots", dir);
-    int rc = tc_out_directory(plots, err);
+    int rc = tc_files_make_path(plots, err);
     if (rc == 0)
         rc = tc_out_file(dir, "cost.tsv", &tsv, err);
     if (rc == 0)

@@ -168,12 +168,10 @@ int tc_report_render(const char *dir, struct tc_error *err)
     int rc = 0;
     if (tc_json_has(result, "gate"))
         rc = tc_error_set(err, TC_EUSAGE, "%s: expected the directory of a run, found that of a gate", dir);
-    if (rc == 0)
-        rc = tc_out_directory(dir, err);
     char plots[600];
     snprintf(plots, sizeof plots, "%s/plots", dir);
     if (rc == 0)
-        rc = tc_out_directory(plots, err);
+        rc = tc_files_make_path(plots, err);
     if (rc == 0)
         rc = tc_render(dir, result, err);
     json_decref(result);

@@ -3,6 +3,7 @@
 #include "window_parts.h"
 
 #include "line.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 #include "reports/json.h"
 #include "reports/story/disk.h"
@@ -11,9 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #define HALT_CHECK_NS UINT64_C(100000000) /* between two searches for a finding that is no violation */
+#define DIR_MAX       448                 /* bytes of a run directory's path, which leaves room for the names in it */
 #define FINDINGS_KEPT 1u                  /* findings kept for each oracle if the disk has no room for all */
 
 void tc_recorder_note_error(struct tc_recorder *r, const struct tc_error *err)
@@ -44,19 +45,6 @@ static time_t store_start_time(struct tc_recorder *r)
     return now;
 }
 
-/* Points `latest` to the new directory, and stores its old target for tc_recorder_discard. */
-static void point_latest(struct tc_recorder *r, const char *parent)
-{
-    char latest[600];
-    struct tc_error err = {0};
-    snprintf(latest, sizeof latest, "%s/latest", parent);
-    const ssize_t len = readlink(latest, r->before, sizeof r->before - 1);
-    r->before[len > 0 ? len : 0] = '\0';
-    r->made = true;
-    if (tc_out_link(latest, r->dir + strlen(parent) + 1, &err) < 0)
-        tc_recorder_note_error(r, &err);
-}
-
 static int open_logs(struct tc_recorder *r, struct tc_error *err)
 {
     static const char *const folders[] = {"plots", "evidence", "logs", "nodes"};
@@ -64,7 +52,7 @@ static int open_logs(struct tc_recorder *r, struct tc_error *err)
     int rc = 0;
     for (size_t i = 0; i < sizeof folders / sizeof *folders && rc == 0; i++) {
         snprintf(path, sizeof path, "%s/%s", r->dir, folders[i]);
-        rc = tc_out_directory(path, err);
+        rc = tc_files_make_path(path, err);
     }
     if (rc == 0) {
         snprintf(path, sizeof path, "%s/decisions.jsonl", r->dir);
@@ -91,36 +79,31 @@ static struct tc_recorder *recorder_new(struct tc_error *err)
     return NULL;
 }
 
-/* Makes the directory and points `latest` to it. */
-static int make_named(struct tc_recorder *r, const char *out_dir, const char *name, uint64_t seed, struct tc_error *err)
+static int make_named(const char *out_dir, const char *name, time_t now, uint64_t seed, char path[static 512],
+                      struct tc_error *err)
 {
     char safe[TC_NAME_MAX], parent[512];
     tc_out_safe_name(name, safe, sizeof safe);
-    const int len = snprintf(parent, sizeof parent, "%s/%s", out_dir, safe);
-    if (len < 0 || (size_t)len >= sizeof parent)
+    if ((size_t)snprintf(parent, sizeof parent, "%s/%s", out_dir, safe) >= sizeof parent)
         return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", out_dir);
-    int rc = tc_out_path(parent, err);
-    if (rc == 0)
-        rc = tc_out_new_directory(parent, store_start_time(r), seed, "", r->dir, sizeof r->dir - 64, err);
-    if (rc == 0)
-        point_latest(r, parent);
-    return rc;
+    return tc_out_new_directory(parent, now, seed, "", path, DIR_MAX, err);
 }
 
 int tc_recorder_directory(const char *out_dir, const char *name, uint64_t seed, char path[static 512],
                           struct tc_error *err)
 {
-    struct tc_recorder *r = recorder_new(err);
-    if (!r)
-        return TC_EMEMORY;
-    int rc = make_named(r, out_dir, name, seed, err);
-    snprintf(path, 512, "%s", r->dir);
-    if (rc == 0 && r->first_error.code) {
-        *err = r->first_error;
-        rc = r->first_error.code;
-    }
-    tc_recorder_free(r);
-    return rc;
+    return make_named(out_dir, name, fixed_date ? fixed_date : time(NULL), seed, path, err);
+}
+
+void tc_recorder_discard(struct tc_recorder *r)
+{
+    if (!r || !r->made)
+        return;
+    r->made = false;
+    tc_out_close(&r->decisions, NULL);
+    tc_out_close(&r->observations, NULL);
+    (void)tc_files_remove(r->dir, NULL);
+    tc_out_forget_directory(r->dir);
 }
 
 /* Completes the opening of a recorder; `rc` is the result of making its directory. */
@@ -145,7 +128,8 @@ int tc_recorder_open(const char *out_dir, const char *name, uint64_t seed, char 
     struct tc_recorder *r = recorder_new(err);
     if (!r)
         return TC_EMEMORY;
-    return finish_opening(r, make_named(r, out_dir, name, seed, err), path, out, err);
+    r->made = true;
+    return finish_opening(r, make_named(out_dir, name, store_start_time(r), seed, r->dir, err), path, out, err);
 }
 
 int tc_recorder_open_at(const char *dir, char path[static 512], struct tc_recorder **out, struct tc_error *err)
@@ -154,8 +138,8 @@ int tc_recorder_open_at(const char *dir, char path[static 512], struct tc_record
     struct tc_recorder *r = recorder_new(err);
     if (!r)
         return TC_EMEMORY;
-    int rc = strlen(dir) < sizeof r->dir - 64 ? tc_out_path(dir, err)
-                                              : tc_error_set(err, TC_EUSAGE, "%s: the path is too long", dir);
+    int rc = strlen(dir) < DIR_MAX ? tc_files_claim(dir, err)
+                                   : tc_error_set(err, TC_EUSAGE, "%s: the path is too long", dir);
     snprintf(r->dir, sizeof r->dir, "%s", dir);
     store_start_time(r);
     return finish_opening(r, rc, path, out, err);

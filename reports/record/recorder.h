@@ -84,7 +84,7 @@ void tc_recorder_set_protocol(struct tc_recorder *r, const struct tc_protocol *p
 int tc_recorder_set_judge(struct tc_recorder *r, const struct tc_judge *judge, const struct tc_protocol_env *env,
                           struct tc_error *err);
 
-/* As tc_recorder_open, in exactly this directory, which may exist already. */
+/* As tc_recorder_open, in exactly this directory, which it takes by tc_files_claim. */
 int tc_recorder_open_at(const char *dir, char path[static 512], struct tc_recorder **out, struct tc_error *err);
 
 /* Writes observations of log lines to observations.jsonl, and keeps messages in a bounded window for the sequence

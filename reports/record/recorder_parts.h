@@ -20,7 +20,6 @@ struct tc_recorder_delays {
 struct tc_recorder {
     char dir[512];
     char started[32]; /* UTC, ISO 8601 */
-    char before[64];  /* target of `latest` before this run; "" none */
     bool made;        /* `dir` was made for this run */
     struct tc_out decisions, observations;
     struct tc_buf line;

@@ -386,7 +386,7 @@ static void add_picture(const json_t *result, const json_t *plot, const json_t *
     add_caption(&p, made);
     if (json_array_size(list) == PICTURES_MAX)
         tc_json_set(made, "error", json_sprintf("a page has at most %d", PICTURES_MAX));
-    else if (tc_out_directory(folder, &err) == 0 && draw_picture(&p, dir, name, &err) == 0)
+    else if (tc_files_make_path(folder, &err) == 0 && draw_picture(&p, dir, name, &err) == 0)
         tc_json_set(made, "svg", json_sprintf("plots/%s.svg", name));
     else
         tc_json_set(made, "error", tc_json_text(err.text));

@@ -1,6 +1,7 @@
 /* Arbitrary bytes as the archive of an image. Nothing may appear beside the directory into which it is unpacked. */
 #define _GNU_SOURCE
 #include "injectors/process/paths.h"
+#include "proxy/base/files/files.h"
 #include "proxy/nodes/images/internal.h"
 
 #include <fcntl.h>
@@ -30,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     json_decref(layout.layers);
     close(root);
     close(fd);
-    tc_process_remove_directory(path);
+    tc_files_discard(path);
     if (rmdir(top))
         abort();
     return 0;

@@ -32,7 +32,7 @@ static void write_result(const char *dir, struct made made)
     struct tc_error err = {0};
     char path[600];
     snprintf(path, sizeof path, "%s/%s", top, dir);
-    assert_int_equal(tc_out_path(path, &err), 0);
+    assert_int_equal(tc_files_make_path(path, &err), 0);
     tc_buf_add(&text, "{\"version\":\"0.1.0\",\"name\":\"");
     tc_buf_escape(&text, TC_ESCAPE_JSON, made.name);
     tc_buf_format(&text,
@@ -112,7 +112,7 @@ static void directories_that_are_refused(void **state)
     write_result("ended/one", other);
     expect_refusal("ended", "no run in it came to its end");
     snprintf(empty, sizeof empty, "%s/empty/below", top);
-    assert_int_equal(tc_out_path(empty, &err), 0);
+    assert_int_equal(tc_files_make_path(empty, &err), 0);
     expect_refusal("empty", "found no result.json");
     expect_refusal("nowhere", "No such file");
 }

@@ -34,7 +34,8 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    return chdir("/") || tc_remove_tree(top, NULL);
+    tc_files_discard(top);
+    return chdir("/");
 }
 
 static void entries_keep_their_kind_permissions_and_times(void **state)

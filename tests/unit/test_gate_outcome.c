@@ -42,7 +42,7 @@ static void write_result(const char *text)
     struct tc_error err = {0};
     snprintf(dir, sizeof dir, "%s/a/1", out);
     snprintf(path, sizeof path, "%s/result.json", dir);
-    assert_int_equal(tc_out_path(dir, &err), 0);
+    assert_int_equal(tc_files_make_path(dir, &err), 0);
     unlink(path);
     FILE *file = text ? fopen(path, "w") : NULL;
     assert_true(!text || (file && fputs(text, file) >= 0 && fclose(file) == 0));

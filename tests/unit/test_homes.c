@@ -32,7 +32,7 @@ static void write_text(const char *name, const char *content)
     struct tc_error failed = {0};
     snprintf(path, sizeof path, "%s/%s", directory, name);
     *strrchr(path, '/') = '\0';
-    if (tc_make_directories(path, &failed) < 0)
+    if (tc_files_make_path(path, &failed) < 0)
         fail_msg("%s", failed.text);
     snprintf(path, sizeof path, "%s/%s", directory, name);
     FILE *file = fopen(path, "w");
@@ -89,7 +89,8 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    return tc_remove_tree(directory, NULL);
+    tc_files_discard(directory);
+    return 0;
 }
 
 /* Reads a cluster file beside the homes. */

@@ -519,7 +519,7 @@ static void write_text(const char *folder, const char *name, char path[static 25
     struct tc_buf text = {0};
     snprintf(path, 256, "%s/%s", dir, folder);
     tc_buf_add(&text, name);
-    assert_int_equal(tc_out_path(path, &err), 0);
+    assert_int_equal(tc_files_make_path(path, &err), 0);
     assert_int_equal(tc_out_file(path, name, &text, &err), 0);
     tc_buf_free(&text);
 }

@@ -198,7 +198,7 @@ static void the_corpus_keeps_what_is_new_and_reads_it_again(void **state)
     assert_int_equal(tc_corpus_size(corpus), 1);
     assert_true(json_equal(tc_corpus_pick(corpus, 0, 1), first));
     tc_corpus_free(corpus);
-    tc_process_remove_directory(dir);
+    tc_files_discard(dir);
     json_decref(first);
     json_decref(second);
 }
@@ -250,7 +250,7 @@ static void known_findings_leave_room_and_do_not_stop_the_hunt(void **state)
 static int make_scratch(void *path, struct tc_error *err)
 {
     const bool is_made = tc_make_scratch("/tmp", path, SCRATCH_SIZE);
-    tc_process_remove_directory(is_made ? path : "");
+    tc_files_discard(is_made ? path : "");
     return is_made ? 0 : TC_EIO;
 }
 

@@ -1,5 +1,6 @@
 /* The page of all runs: complete, cheap, and repaired by the next run whatever happened to its files. */
 #define _GNU_SOURCE
+#include "proxy/base/files/files.h"
 #include "report_fixture.h"
 #include "reports/index/index.h"
 
@@ -26,7 +27,7 @@ static void add_run(const char *run, const char *name, const char *verdict, int 
     char path[256];
     struct tc_error err = {0};
     path_of(run, "", path);
-    assert_int_equal(tc_out_path(path, &err), 0);
+    assert_int_equal(tc_files_make_path(path, &err), 0);
     json_t *result = json_pack("{ss ss ss ss si ss s[{ss si sf}]}", "name", name, "protocol", "pbft", "world", "sim",
                                "verdict", verdict, "exit", exit_code, "sentence", text, "phases", "name", "during",
                                "latency_p50_ns", 2000000, "decisions_per_s", 900.0);

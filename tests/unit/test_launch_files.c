@@ -38,9 +38,9 @@ static void test_a_scratch_directory(void **state)
 {
     char path[64];
     assert_true(tc_make_scratch("/tmp", path, sizeof path));
-    assert_true(tc_scratch_is_used(path));
+    assert_false(tc_scratch_is_left(path));
     assert_int_equal(access(path, W_OK), 0);
-    assert_int_equal(tc_remove_tree(path, NULL), 0);
+    tc_files_discard(path);
     assert_false(tc_make_scratch("/tmp", path, 10));
     assert_false(tc_make_scratch("/no/such/place", path, sizeof path));
 }

@@ -1,6 +1,7 @@
 /* The files of logs as programs write them: with patterns for names, written anew, without a last newline, and with
  * lines that repeat. */
 #include "live_harness.h"
+#include "proxy/base/files/files.h"
 #include "proxy/protocol/protocol.h"
 
 static char dir[64];
@@ -81,7 +82,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    tc_process_remove_directory(dir);
+    tc_files_discard(dir);
     return 0;
 }
 

@@ -18,14 +18,14 @@ static int enter_folder(void **state)
 
 static int leave_folder(void **state)
 {
-    tc_process_remove_directory(folder);
+    tc_files_discard(folder);
     return chdir("/");
 }
 
 static void put(const char *directory, const char *name, const char *text)
 {
     char path[128];
-    assert_int_equal(tc_make_directories(directory, NULL), 0);
+    assert_int_equal(tc_files_make_path(directory, NULL), 0);
     snprintf(path, sizeof path, "%s/%s", directory, name);
     FILE *file = fopen(path, "w");
     assert_true(file && fputs(text, file) >= 0 && fclose(file) == 0);

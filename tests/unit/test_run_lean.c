@@ -2,6 +2,7 @@
  * clients. */
 #define _GNU_SOURCE
 #include "injectors/process/process.h"
+#include "proxy/base/files/files.h"
 #include "proxy/commands/cli/command.h"
 #include "proxy/run/outcome.h"
 #include "proxy/run/run.h"
@@ -112,7 +113,7 @@ static int make_directory(void **state)
 
 static int remove_directory(void **state)
 {
-    tc_process_remove_directory(out_dir);
+    tc_files_discard(out_dir);
     return 0;
 }
 

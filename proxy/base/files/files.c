@@ -20,8 +20,8 @@
 int tc_files_fail(const char *path, int reason, struct tc_error *err)
 {
     const bool is_disk = reason == ENOSPC || reason == EDQUOT || reason == EFBIG || reason == EIO || reason == ENOMEM;
-    const int code =
-        tc_error_set(err, is_disk ? TC_EIO : TC_EUSAGE, "%s: cannot be written: %s", path, strerror(reason));
+    const char *why = reason == EEXIST ? "it exists already; choose another name" : strerror(reason);
+    const int code = tc_error_set(err, is_disk ? TC_EIO : TC_EUSAGE, "%s: cannot be written: %s", path, why);
     errno = reason;
     return code;
 }
@@ -98,6 +98,20 @@ int tc_files_replace(const char *path, const char *text, size_t len, struct tc_e
     return reason ? tc_files_fail(path, reason, err) : 0;
 }
 
+int tc_files_check(const char *dir, const char *name, const char *signature, struct tc_error *err)
+{
+    char path[PATH_MAX], head[4096];
+    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT || errno == ENOTDIR ? 0 : tc_files_fail(path, errno, err);
+    const ssize_t len = read(fd, head, sizeof head);
+    close(fd);
+    if (len == 0 || (len > 0 && memmem(head, (size_t)len, signature, strlen(signature))))
+        return 0;
+    return tc_error_set(err, TC_EUSAGE, "%s is not turncoat's, and stays as it is", path);
+}
+
 /* ---- marks ---- */
 
 static const char *locate_mark(const char *dir, char path[static PATH_MAX])
@@ -132,12 +146,23 @@ static char *read_listing(const char *dir)
 
 #define LINE_BYTES (PATH_MAX + 64)
 
+enum task {
+    WALK_LIST,    /* writes the listing */
+    WALK_CHECK,   /* looks for a file of the user's */
+    WALK_EMPTY,   /* removes the listed files */
+    WALK_REMOVE,  /* the same, and those of the marked directories below */
+    WALK_DISCARD, /* removes all, marks too */
+    WALK_FREE     /* as tc_files_free */
+};
+
 struct walk {
-    enum { WALK_LIST, WALK_CHECK, WALK_REMOVE } task;
+    enum task task;
     size_t top_len;          /* of the marked directory's path; a listing has paths relative to it */
     const char *listing;     /* the files that are turncoat's own; NULL: all */
     const char *const *kept; /* as in tc_files_remove */
     FILE *out;               /* WALK_LIST */
+    struct timespec since;   /* WALK_FREE: when the directory was claimed */
+    bool has_freed;          /* WALK_FREE */
     char foreign[256];       /* WALK_CHECK: the first file of the user's; "": none */
 };
 
@@ -149,53 +174,84 @@ static bool is_kept(const struct walk *w, const char *relative)
     return false;
 }
 
-static void visit_file(struct walk *w, const FTSENT *entry)
+static bool is_mark(const struct walk *w, const char *path)
+{
+    return w->task != WALK_DISCARD && strcmp(path + w->top_len, "/" TC_FILES_MARK) == 0;
+}
+
+/* Truncates the file before unlinking it, because a process may still hold it open. */
+static void free_file(struct walk *w, const char *path, const struct stat *st)
+{
+    const bool is_older = st->st_mtim.tv_sec == w->since.tv_sec ? st->st_mtim.tv_nsec < w->since.tv_nsec
+                                                                : st->st_mtim.tv_sec < w->since.tv_sec;
+    if (S_ISREG(st->st_mode) && st->st_nlink == 1 && !is_older)
+        w->has_freed |= truncate(path, 0) == 0 && unlink(path) == 0;
+}
+
+static void visit_file(struct walk *w, const char *path, const struct stat *st)
 {
     char line[LINE_BYTES];
-    const struct stat *st = entry->fts_statp;
-    const char *name = entry->fts_path + w->top_len + 1;
+    const char *name = path + w->top_len + 1;
     (void)snprintf(line, sizeof line, "\n%lld %lld.%09ld %s\n", (long long)st->st_size, (long long)st->st_mtim.tv_sec,
                    st->st_mtim.tv_nsec, name);
     const bool is_own = !w->listing || strstr(w->listing, line);
     if (w->task == WALK_LIST)
         (void)fputs(line + 1, w->out);
-    else if (w->task == WALK_REMOVE && is_own)
-        (void)unlink(entry->fts_path);
-    else if (w->task == WALK_CHECK && !is_own && !w->foreign[0])
+    else if (w->task == WALK_FREE)
+        free_file(w, path, st);
+    else if (w->task == WALK_CHECK && !is_own)
         (void)snprintf(w->foreign, sizeof w->foreign, "%s", name);
+    else if (w->task != WALK_CHECK && is_own)
+        (void)unlink(path);
 }
 
-/* Visits all at and below `path` except the mark at its top. */
-static void walk_tree(const char *path, struct walk *w)
+/* Visits all at and below `path` except the mark at its top. A directory with a mark of its own is not entered. */
+static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recursion): as deep as marks are nested */
 {
-    const size_t len = strlen(path);
+    const bool is_removing = w->task == WALK_EMPTY || w->task == WALK_REMOVE || w->task == WALK_DISCARD;
     FTS *tree = fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
     for (FTSENT *entry; tree && !w->foreign[0] && (entry = fts_read(tree));) {
-        const bool is_below = entry->fts_level > 0, is_removing = w->task == WALK_REMOVE;
-        if (entry->fts_info == FTS_NS || (is_below && is_kept(w, entry->fts_path + len + 1)))
+        const char *at = entry->fts_path;
+        const bool is_below = entry->fts_level > 0, is_entering = entry->fts_info == FTS_D;
+        if (entry->fts_info == FTS_NS || (is_below && is_kept(w, at + strlen(path) + 1)))
             continue;
-        if (entry->fts_info == FTS_D && is_below && w->listing && tc_files_is_marked(entry->fts_path)) {
+        if (is_entering && is_below && w->task != WALK_DISCARD && tc_files_is_marked(at)) {
             fts_set(tree, entry, FTS_SKIP);
-        } else if (entry->fts_info == FTS_D && is_removing && (entry->fts_statp->st_mode & S_IRWXU) != S_IRWXU) {
-            (void)chmod(entry->fts_path, S_IRWXU); /* a node has made it read-only */
+            if (w->task == WALK_REMOVE && entry->fts_statp->st_dev == entry->fts_parent->fts_statp->st_dev)
+                (void)tc_files_remove(at, NULL);
+        } else if (is_entering && is_removing && (entry->fts_statp->st_mode & S_IRWXU) != S_IRWXU) {
+            (void)chmod(at, S_IRWXU); /* a node has made it read-only */
         } else if (entry->fts_info == FTS_DP && is_removing && is_below) {
-            (void)rmdir(entry->fts_path);
-        } else if (!S_ISDIR(entry->fts_statp->st_mode) &&
-                   strcmp(entry->fts_path + w->top_len, "/" TC_FILES_MARK) != 0) {
-            visit_file(w, entry);
+            (void)rmdir(at);
+        } else if (!S_ISDIR(entry->fts_statp->st_mode) && !is_mark(w, at)) {
+            visit_file(w, at, entry->fts_statp);
         }
     }
     if (tree)
         fts_close(tree);
 }
 
+bool tc_files_free(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat mark;
+    if (lstat(locate_mark(dir, path), &mark) != 0 || mark.st_size > 0)
+        return false;
+    struct walk w = {.task = WALK_FREE, .top_len = strlen(dir), .since = mark.st_mtim};
+    (void)snprintf(path, sizeof path, "%s/%.*s", dir, (int)strcspn(name, "/"), name);
+    walk_tree(path, &w);
+    return w.has_freed;
+}
+
+void tc_files_discard_contents(const char *dir)
+{
+    if (*dir && strcmp(dir, "/") != 0)
+        walk_tree(dir, &(struct walk){.task = WALK_DISCARD});
+}
+
 void tc_files_discard(const char *path)
 {
-    char mark[PATH_MAX];
-    if (!*path || strcmp(path, "/") == 0 || unlink(path) == 0)
-        return;
-    walk_tree(path, &(struct walk){.task = WALK_REMOVE, .top_len = strlen(path)});
-    (void)unlink(locate_mark(path, mark));
+    tc_files_discard_contents(path);
     (void)rmdir(path);
 }
 
@@ -216,8 +272,10 @@ bool tc_files_remove(const char *path, const char *const *kept)
 {
     char real[PATH_MAX], top[PATH_MAX];
     struct stat st;
-    if (lstat(path, &st) != 0 || S_ISLNK(st.st_mode) || !realpath(path, real))
-        return errno == ENOENT && lstat(path, &st) != 0;
+    if (lstat(path, &st) != 0)
+        return errno == ENOENT;
+    if (S_ISLNK(st.st_mode) || !realpath(path, real))
+        return false;
     memcpy(top, real, sizeof top);
     while (top[0] && !tc_files_is_marked(top))
         *strrchr(top, '/') = '\0';
@@ -248,6 +306,9 @@ int tc_files_make_path(const char *path, struct tc_error *err)
 int tc_files_mark(const char *dir, struct tc_error *err)
 {
     char mark[PATH_MAX];
+    const int status = tc_files_make_path(dir, err);
+    if (status < 0)
+        return status;
     if (chmod(dir, S_IRWXU) != 0 && errno != EPERM) /* EPERM: another user's, or a file system without modes */
         return tc_files_fail(dir, errno, err);
     const int reason = write_file(locate_mark(dir, mark), O_TRUNC | O_NOFOLLOW, 0600, "", 0);
@@ -257,26 +318,40 @@ int tc_files_mark(const char *dir, struct tc_error *err)
 static char *claimed; /* the directories that this process has claimed, as an argz vector */
 static size_t claimed_len;
 
-int tc_files_claim(const char *dir, struct tc_error *err)
+/* Opens the mark for this process, after `task` has been done to the files that it lists. */
+static int take_directory(const char *dir, enum task task, struct tc_error *err)
 {
     char real[PATH_MAX];
-    const int status = tc_files_make_path(dir, err);
-    if (status < 0 || !realpath(dir, real) || access(real, R_OK | W_OK | X_OK) != 0)
-        return status < 0 ? status : tc_files_fail(dir, errno, err);
+    if (!realpath(dir, real) || access(real, R_OK | W_OK | X_OK) != 0)
+        return tc_files_fail(dir, errno, err);
     char *listing = read_listing(real);
     struct walk w = {.task = WALK_CHECK, .top_len = strlen(real), .listing = listing};
     if (listing)
         walk_tree(real, &w);
-    w.task = WALK_REMOVE;
+    w.task = task;
     if (listing && *listing && !w.foreign[0])
         walk_tree(real, &w);
     free(listing);
     if (w.foreign[0])
         return tc_error_set(err, TC_EUSAGE,
                             "%s: expected a directory that is new, empty or turncoat's own, found '%s' in it, which "
-                            "turncoat has not marked; name another directory, or move that file",
+                            "turncoat has not marked or which has changed since; name another directory, or move that",
                             dir, w.foreign);
     return argz_add(&claimed, &claimed_len, real) ? tc_files_fail(dir, ENOMEM, err) : tc_files_mark(dir, err);
+}
+
+int tc_files_claim(const char *dir, struct tc_error *err)
+{
+    const int status = tc_files_make_path(dir, err);
+    return status < 0 ? status : take_directory(dir, WALK_EMPTY, err);
+}
+
+void tc_files_reopen(const char *dir)
+{
+    char *listing = read_listing(dir);
+    if (listing && *listing)
+        (void)take_directory(dir, WALK_CHECK, NULL);
+    free(listing);
 }
 
 static void seal(const char *dir)

@@ -19,7 +19,11 @@ int tc_files_make_path(const char *path, struct tc_error *err);
  * emptied first. TC_EUSAGE, before anything is changed, if it holds a file of the user's. */
 int tc_files_claim(const char *dir, struct tc_error *err);
 
-/* Marks a directory that the caller has made inside its own, and sets the mode 0700. It is never sealed. */
+/* Lets this process add files to a sealed directory, which tc_files_seal then lists. Nothing is deleted. Does nothing
+ * if the directory holds a file of the user's, and the added files then count as the user's too. */
+void tc_files_reopen(const char *dir);
+
+/* Makes and marks a working directory, with the mode 0700, without a look at what it holds. It is never sealed. */
 int tc_files_mark(const char *dir, struct tc_error *err);
 bool tc_files_is_marked(const char *dir);
 
@@ -32,8 +36,14 @@ void tc_files_seal(void);
  * no link and enters no other file system. True if `path` is gone. */
 bool tc_files_remove(const char *path, const char *const *kept);
 
+/* Frees the space of the file or folder DIR/NAME, also if it is open. Takes only plain files that were written since
+ * DIR was claimed, and none once it is sealed. False: there was none. */
+bool tc_files_free(const char *dir, const char *name);
+
 /* Removes a file or tree without asking for a mark: for one that this process has made, or a node's private copy. */
 void tc_files_discard(const char *path);
+/* The same, but a directory itself stays. */
+void tc_files_discard_contents(const char *dir);
 
 /* Writes a new file, with `mode` less the umask. TC_EUSAGE if the path exists. No partial file stays. errno tells the
  * reason of an error, here and in tc_files_replace. */
@@ -43,6 +53,10 @@ int tc_files_create(const char *path, unsigned mode, const char *text, size_t le
  * Links, owner and permissions stay. Where a new file could not keep them, as with a hard link or a device, the text is
  * written into the old one. */
 int tc_files_replace(const char *path, const char *text, size_t len, struct tc_error *err);
+
+/* For a file outside of turncoat's directories, whose mark is a text in its first 4096 bytes. TC_EUSAGE if DIR/NAME
+ * exists, is not empty and lacks that `signature`. */
+int tc_files_check(const char *dir, const char *name, const char *signature, struct tc_error *err);
 
 /* Writes all bytes. 0, or errno; `bytes` and `len` are then the part that was not written. */
 int tc_files_write_all(int fd, const char **bytes, size_t *len);

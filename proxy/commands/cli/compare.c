@@ -13,7 +13,7 @@ static int report_comparison(const struct tc_arguments *a, const struct tc_compa
     struct tc_buf text = {0};
     tc_out_safe_name(tc_json_string(comparison->a->first, "name"), name, sizeof name);
     snprintf(dir, sizeof dir, "%.400s/compare-%s", tc_arguments_text(a, TC_OPTION_OUT, "out"), name);
-    int status = tc_out_path(dir, err);
+    int status = tc_files_claim(dir, err);
     if (status == 0)
         status = tc_compare_table(comparison, dir, err);
     if (status == 0)

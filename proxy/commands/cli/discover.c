@@ -93,22 +93,6 @@ static struct tc_discovered_cluster *choose_cluster(uint16_t port, const struct 
     return chosen;
 }
 
-/* Never replaces a file: it may have been edited. */
-static int write_new_file(const char *path, const struct tc_buf *text, struct tc_error *err)
-{
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (fd < 0)
-        return tc_error_set(err, TC_EUSAGE, "%s: %s", path,
-                            errno == EEXIST ? "there is such a file already; give another name" : strerror(errno));
-    const ssize_t written = write(fd, tc_buf_get(text), text->len);
-    const int reason = errno;
-    close(fd);
-    if (written == (ssize_t)text->len)
-        return 0;
-    unlink(path);
-    return tc_error_set(err, TC_EIO, "%s: %s", path, written < 0 ? strerror(reason) : "the disk is full");
-}
-
 static void print_next_step(const struct tc_discovered_cluster *cluster, const char *path, bool has_protocol)
 {
     char word[2 * PATH_MAX] = "";
@@ -196,7 +180,7 @@ static int write_cluster(const struct tc_arguments *a, struct tc_discovered_clus
         tc_discovered_guess_keys(cluster);
     tc_discovered_describe(cluster, folder, learning == 0 ? name : NULL, !given, &text);
     const int result = text.failed ? tc_error_set(err, TC_EMEMORY, "no memory for the cluster file")
-                                   : write_new_file(path, &text, err);
+                                   : tc_files_create(path, 0644, tc_buf_get(&text), text.len, err);
     tc_buf_free(&text);
     if (result == 0)
         print_next_step(cluster, path, is_known || learning == 0);
@@ -217,9 +201,10 @@ static int clean(struct tc_error *err)
     }
     int result = 0;
     for (size_t i = 0; result == 0 && i < found.gl_pathc; i++) {
-        if (tc_scratch_is_used(found.gl_pathv[i]) || access(found.gl_pathv[i], W_OK))
+        if (!tc_scratch_is_left(found.gl_pathv[i]))
             continue;
-        result = tc_remove_tree(found.gl_pathv[i], err);
+        if (!tc_files_remove(found.gl_pathv[i], NULL))
+            result = tc_error_set(err, TC_EIO, "%s: cannot be removed completely", found.gl_pathv[i]);
         removed += result == 0;
     }
     globfree(&found);

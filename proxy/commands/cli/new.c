@@ -143,13 +143,9 @@ static void print_commands(const char *text)
 
 static int save_text(const char *path, const char *text, struct tc_error *err)
 {
-    FILE *file = fopen(path, "wxe");
-    if (!file)
-        return tc_error_set(err, errno == EEXIST || errno == ENOENT ? TC_EUSAGE : TC_EIO, "%s: %s", path,
-                            errno == EEXIST ? "exists already; choose another name" : strerror(errno));
-    const bool has_failed = fputs(text, file) < 0;
-    if (fclose(file) != 0 || has_failed)
-        return tc_error_set(err, TC_EIO, "%s: %s", path, strerror(errno));
+    const int status = tc_files_create(path, 0666, text, strlen(text), err);
+    if (status < 0)
+        return status;
     printf("written   %s\n", path);
     print_commands(text);
     return 0;
@@ -243,7 +239,7 @@ static int write_workflow(const char *lua_dir, bool is_github, const char *clust
     if (status == 0 && access(workflow.path, F_OK) == 0)
         status = tc_error_set(err, TC_EUSAGE, "%s: exists already; delete it to get a new one", workflow.path);
     if (status == 0 && is_github)
-        status = tc_out_path(GITHUB_FOLDER, err);
+        status = tc_files_make_path(GITHUB_FOLDER, err);
     if (status == 0)
         status = write_file(lua_dir, is_github ? "github.yml" : "gitlab.yml", &workflow, err);
     if (status == 0 && access(suite.path, F_OK) == 0)
@@ -301,7 +297,7 @@ static int write_adapter(const char *lua_dir, const char *path, struct tc_error 
         return err->code;
     snprintf(skeleton, sizeof skeleton, "%s/%s", library, language->skeleton);
     snprintf(folder, sizeof folder, "%s", path);
-    if (read_template(skeleton, text, err) < 0 || tc_out_path(dirname(folder), err) < 0 ||
+    if (read_template(skeleton, text, err) < 0 || tc_files_make_path(dirname(folder), err) < 0 ||
         save_text(path, text, err) < 0)
         return err->code;
     tc_shell_add(word, sizeof word, library);

@@ -115,6 +115,14 @@ static int report_hunt_result(const struct tc_arguments *a, const struct tc_hunt
     return status < 0 ? status : tc_hunt_exit_code(result);
 }
 
+/* The user may have copied a result beside a page or a JUnit file of another program. */
+static int open_result(const char *dir, struct tc_error *err)
+{
+    tc_files_reopen(dir);
+    const int status = tc_files_check(dir, "report.html", " · turncoat</title>", err);
+    return status < 0 ? status : tc_files_check(dir, "junit.xml", "<testsuites name=\"turncoat", err);
+}
+
 static int render_run(const char *dir, struct tc_error *err)
 {
     json_t *result = tc_result_read(dir, err);
@@ -167,7 +175,7 @@ static int merge_shards(const struct tc_arguments *a, const struct shards *s, st
     status = tc_hunt_parent(tc_arguments_text(a, TC_OPTION_OUT, "out"), whole.name, parent, err);
     snprintf(dir, sizeof dir, "%s/merged", parent);
     if (status == 0)
-        status = tc_out_path(dir, err);
+        status = tc_hunt_is(dir) ? open_result(dir, err) : tc_files_claim(dir, err); /* its corpus grows */
     if (status == 0)
         status = merge_corpora(s, dir, &whole, err);
     if (status == 0)
@@ -205,7 +213,9 @@ static int report_results(const struct tc_arguments *a, struct shards *s, struct
     int status = find_sharded_hunt(s, sharded, err), worst = 0;
     for (size_t i = 0; status >= 0 && i < s->count; i++) {
         const bool is_hunt = tc_hunt_is(s->list[i].dir);
-        status = is_hunt ? tc_hunt_read(s->list[i].dir, &one, err) : render_run(s->list[i].dir, err);
+        status = open_result(s->list[i].dir, err);
+        if (status == 0)
+            status = is_hunt ? tc_hunt_read(s->list[i].dir, &one, err) : render_run(s->list[i].dir, err);
         if (status == 0 && is_hunt && (one.shards > 1 || strcmp(one.name, sharded) == 0))
             s->list[shards++] = s->list[i];
         else if (status == 0 && is_hunt)

@@ -168,7 +168,9 @@ static int report_scores(const char *dir, struct tc_scores *scores, struct tc_er
     int status = tc_scores_write(scores, &terminal, &csv, err);
     tc_screen_painted(tc_buf_get(&terminal));
     if (status == 0)
-        status = tc_out_path(dir, err);
+        status = tc_files_make_path(dir, err);
+    if (status == 0)
+        status = tc_files_check(dir, "scores.csv", "group,case,detector,", err);
     if (status == 0)
         status = tc_out_replace(dir, "scores.csv", &csv, err);
     if (status == 0)

@@ -6,36 +6,31 @@
 #define _GNU_SOURCE
 #include "prune.h"
 
+#include "proxy/base/files/files.h"
 #include "reports/json.h"
 #include "reports/page/html_links.h"
 #include "reports/page/report.h"
 #include "reports/result_read.h"
 
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 
-#define OPEN_DIRECTORIES 16
 #define NOTE                                                                                                           \
     "the gate deleted the messages, decisions, logs and plots of this run, because it passed; the command under "      \
     "'repeat' makes a complete run, and 'turncoat gate --keep-files' keeps all files"
 
 /* Beginnings of the paths that stay: what the page links to, and what comparisons, the index and `repeat` read. */
-static const char *const kept[] = {"result.json",     "junit.xml",         "report.html",      "metrics.tsv",
-                                   "evidence/",       "plots/latency.tsv", "plots/series.tsv", "plots/latency_cdf.tsv",
-                                   "environment.txt", TC_HTML_GATE_FILE};
-
-static size_t prefix_len; /* of the run directory with its slash; nftw passes no argument on */
-
-static int remove_unless_kept(const char *path, const struct stat *status, int kind, struct FTW *at)
-{
-    bool is_kept = at->level == 0;
-    for (size_t i = 0; !is_kept && i < sizeof kept / sizeof *kept; i++)
-        is_kept = strncmp(path + prefix_len, kept[i], strlen(kept[i])) == 0;
-    if (!is_kept)
-        (void)remove(path); /* fails for a folder with a file that stays */
-    return 0;
-}
+static const char *const kept[] = {"result.json",
+                                   "junit.xml",
+                                   "report.html",
+                                   "metrics.tsv",
+                                   "evidence/",
+                                   "plots/latency.tsv",
+                                   "plots/series.tsv",
+                                   "plots/latency_cdf.tsv",
+                                   "environment.txt",
+                                   TC_HTML_GATE_FILE,
+                                   NULL};
 
 /* Marks the result first, so that files are never missing without an explanation. */
 static int prune_run(const char *dir, struct tc_error *err)
@@ -49,8 +44,7 @@ static int prune_run(const char *dir, struct tc_error *err)
     json_decref(result);
     if (status < 0)
         return status;
-    prefix_len = strlen(dir) + 1;
-    (void)nftw(dir, remove_unless_kept, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    (void)tc_files_remove(dir, kept);
     return tc_report_render(dir, err);
 }
 

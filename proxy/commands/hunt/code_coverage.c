@@ -44,7 +44,7 @@ void tc_code_coverage_open(const char *dir, const struct tc_hunt_result *result)
     if (!realpath(dir, hunt_dir))
         return;
     snprintf(folder, sizeof folder, "%s/" FOLDER, hunt_dir);
-    tc_process_remove_directory(folder);
+    (void)tc_files_remove(folder, NULL);
     is_resumed = tc_hunt_total(result).runs > 0;
     counters = tc_counters_open(folder);
 }
@@ -267,7 +267,7 @@ void tc_code_coverage_finish(struct tc_hunt_result *result)
         snprintf(r.dir, sizeof r.dir, "%s/%d", counters->dir, i);
         if (read_program(&r)) {
             tc_code_list_unreached(&r.code, r.result, &lists);
-            tc_process_remove_directory(r.dir);
+            tc_files_discard(r.dir);
         } else {
             snprintf(r.result->data, sizeof r.result->data, FOLDER "/%d", i);
         }

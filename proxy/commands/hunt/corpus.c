@@ -111,7 +111,7 @@ int tc_corpus_open(const char *dir, struct tc_schedule_reader *reader, struct tc
     if (!corpus)
         return tc_error_set(err, TC_EMEMORY, "no memory for the corpus");
     corpus->dir = dir;
-    if (dir && tc_out_path(dir, err) < 0)
+    if (dir && tc_files_make_path(dir, err) < 0)
         return tc_error_set(err, TC_EUSAGE, "cannot make the directory %s for the corpus; --corpus names another", dir);
     const int count = dir ? scandir(dir, &files, is_lua_file, compare_names) : 0;
     if (count < 0)

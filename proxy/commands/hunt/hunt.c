@@ -5,6 +5,7 @@
 #define _GNU_SOURCE
 #include "parent.h"
 
+#include "proxy/base/files/files.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/base/random.h"
 #include "proxy/commands/jobs/pool.h"
@@ -80,18 +81,16 @@ uint32_t tc_hunt_strategy(const struct tc_hunt_request *request, uint64_t index)
 
 int tc_hunt_copy(const char *from, const char *to, struct tc_error *err)
 {
-    char bytes[16384];
+    char *text = NULL;
+    size_t size = 0;
     FILE *in = fopen(from, "re");
-    FILE *out = in ? fopen(to, "we") : NULL;
-    bool failed = !out;
-    for (size_t n; out && (n = fread(bytes, 1, sizeof bytes, in)) > 0;)
-        failed |= fwrite(bytes, 1, n, out) != n;
-    failed |= in && ferror(in);
-    if (out)
-        failed |= fclose(out) != 0;
+    const ssize_t len = in ? getdelim(&text, &size, '\0', in) : -1;
+    const int status = len < 0 ? tc_error_set(err, TC_EIO, "cannot copy %s to %s", from, to)
+                               : tc_files_replace(to, text, (size_t)len, err);
     if (in)
         fclose(in);
-    return failed ? tc_error_set(err, TC_EIO, "cannot copy %s to %s", from, to) : 0;
+    free(text);
+    return status;
 }
 
 /* ---- time and result ---- */

@@ -255,7 +255,7 @@ static int write_attack(struct tc_job_work *w, bool is_named, struct tc_run_requ
     add_comment(&text, job->finding.text);
     tc_schedule_write(&file, &text);
     json_decref(signed_types);
-    int status = tc_out_path(job->dir, &job->error);
+    int status = tc_files_mark(job->dir, &job->error);
     if (status == 0 && has_schedules(w->request))
         status = tc_out_file(job->dir, "attack.lua", &text, &job->error);
     tc_buf_free(&text);
@@ -281,15 +281,15 @@ static void execute_stored(struct tc_job_work *w, struct tc_run_request run, con
     snprintf(dir, sizeof dir, "%s/%s", job->dir, name);
     snprintf(from, sizeof from, "%s/decisions.jsonl", dir);
     snprintf(to, sizeof to, "%s/%s", job->dir, file);
-    tc_process_remove_directory(dir);
+    (void)tc_files_remove(dir, NULL);
     run.dir = dir;
     run.command = job->command;
     run.repeats[0] = w->request->repeat;
     execute_run(w, &run);
     job->stored++;
     if (!tc_job_find_again(job) && tc_hunt_interrupted()) { /* its report would not show the finding */
-        tc_process_remove_directory(dir);
-        (void)remove(to);
+        (void)tc_files_remove(dir, NULL);
+        (void)tc_files_remove(to, NULL);
     } else if (run.world->can_repeat && job->outcome.is_finished) {
         (void)tc_hunt_copy(from, to, &job->error);
     }
@@ -391,7 +391,7 @@ void tc_schedule_job_do(struct tc_hunt *hunt, uint32_t worker, void *shared)
     if (job->error.code || !begin_work(hunt, job, &w))
         return;
     snprintf(w.dir, sizeof w.dir, "%s/" TC_HUNT_SCRATCH "/%03u", hunt->request->dir, worker);
-    if (tc_out_path(w.dir, &job->error) == 0)
+    if (tc_files_mark(w.dir, &job->error) == 0)
         do_work(&w);
     json_decref(w.faults);
     job->took_ns = tc_loop_clock_ns() - w.began_ns;

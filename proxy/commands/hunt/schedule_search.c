@@ -7,6 +7,7 @@
 
 #include "code_coverage.h"
 #include "injectors/process/process.h"
+#include "proxy/base/files/files.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -203,7 +204,7 @@ static int finish_search(struct tc_hunt *hunt, int status, struct tc_error *err)
         tc_search_count_states(s);
     }
     snprintf(scratch, sizeof scratch, "%s/" TC_HUNT_SCRATCH, hunt->request->dir);
-    tc_process_remove_directory(scratch);
+    (void)tc_files_remove(scratch, NULL);
     tc_code_coverage_finish(hunt->result);
     tc_examiner_free(&s->examiner);
     tc_corpus_free(s->corpus);

@@ -7,6 +7,8 @@
 #define _GNU_SOURCE
 #include "trial_search.h"
 
+#include "proxy/base/files/files.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -147,7 +149,10 @@ static int store_run(struct examination *e, const char *sub, const char *file, u
     run->junit_path = NULL;
     run->scenario = e->request->scenario;
     run->seed = seed;
-    int status = tc_run(run, &result, e->err);
+    int status = tc_files_mark(e->dir, e->err);
+    (void)tc_files_remove(dir, NULL); /* of a hunt that was killed */
+    if (status == 0)
+        status = tc_run(run, &result, e->err);
     if (status == 0 && strcmp(result.end.verdict, "violated") != 0)
         status =
             tc_error_set(e->err, TC_EINTERNAL, "%s: expected the violation that the hunt found, found a run that is %s",

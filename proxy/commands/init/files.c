@@ -2,12 +2,10 @@
 #define _GNU_SOURCE
 #include "host.h"
 
-#include "proxy/nodes/driver/launch_files.h"
+#include "proxy/base/files/files.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -34,48 +32,27 @@ static int read_file(lua_State *L)
     return tc_init_push_buffer(L);
 }
 
-/* Writes the text at 3, or raises an error. */
-static void write_new_file(lua_State *L, const char *path)
+/* Writes the text at 3 to the folder at 1 under the name at 2, and returns the path. */
+static int write_file(lua_State *L, bool is_new)
 {
     struct tc_error err = {0};
     size_t len;
-    const char *text = luaL_checklstring(L, 3, &len);
-    FILE *stream = fopen(path, "wxe");
-    const bool is_written = stream && fwrite(text, 1, len, stream) == len;
-    if (stream && fclose(stream) == 0 && is_written)
-        return;
-    tc_error_set(&err, stream ? TC_EIO : TC_EUSAGE, "cannot write %s: %s", path, strerror(errno));
-    if (stream)
-        unlink(path);
-    tc_init_fail(L, &err);
+    const char *folder = luaL_checkstring(L, 1), *text = luaL_checklstring(L, 3, &len);
+    const char *path = lua_pushfstring(L, "%s/%s", folder, luaL_checkstring(L, 2));
+    int status = tc_files_make_path(folder, &err);
+    if (status == 0)
+        status = is_new ? tc_files_create(path, 0666, text, len, &err) : tc_files_replace(path, text, len, &err);
+    return status < 0 ? tc_init_fail(L, &err) : 1;
 }
 
 static int create_file(lua_State *L)
 {
-    struct tc_error err = {0};
-    const char *folder = luaL_checkstring(L, 1);
-    if (tc_make_directories(folder, &err) != 0)
-        return tc_init_fail(L, &err);
-    write_new_file(L, lua_pushfstring(L, "%s/%s", folder, luaL_checkstring(L, 2)));
-    return 1;
+    return write_file(L, true);
 }
 
-/* The new text takes the place of the old one in one step. A link and the file's permissions stay as they are. */
 static int replace_file(lua_State *L)
 {
-    char whole[PATH_MAX];
-    struct stat status;
-    struct tc_error err = {0};
-    const char *path = lua_pushfstring(L, "%s/%s", luaL_checkstring(L, 1), luaL_checkstring(L, 2));
-    if (!realpath(path, whole) || stat(whole, &status) != 0)
-        return create_file(L);
-    const char *temporary = lua_pushfstring(L, "%s.%d.new", whole, (int)getpid());
-    write_new_file(L, temporary);
-    if (chmod(temporary, status.st_mode & ALLPERMS) == 0 && rename(temporary, whole) == 0)
-        return 0;
-    tc_error_set(&err, TC_EIO, "cannot write %s: %s", path, strerror(errno));
-    unlink(temporary);
-    return tc_init_fail(L, &err);
+    return write_file(L, false);
 }
 
 static int remove_file(lua_State *L)

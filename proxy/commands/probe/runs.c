@@ -5,26 +5,19 @@
 #define _GNU_SOURCE
 #include "probe.h"
 
+#include "proxy/base/files/files.h"
 #include "reports/page/report.h"
 
 #include <dirent.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define OPEN_DIRECTORIES 16
-
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *at)
-{
-    return remove(path);
-}
 
 void tc_probe_remove_run(const char *dir, const char *run)
 {
     char path[TC_SUBPATH_MAX];
     snprintf(path, sizeof path, "%s/%s", dir, run);
-    (void)nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    (void)tc_files_remove(path, NULL);
 }
 
 void tc_probe_render_run(const char *dir, const char *run)

@@ -4,9 +4,7 @@
 #include "injectors/process/process.h"
 #include "proxy/base/random.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,39 +12,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-
-#define TREE_DEPTH_FDS 16
-
-int tc_make_directories(const char *path, struct tc_error *err)
-{
-    char part[1024];
-    size_t len = strlen(path);
-    if (len == 0 || len >= sizeof part)
-        return tc_error_set(err, TC_EUSAGE, "'%s': expected a path of 1 to %zu bytes", path, sizeof part - 1);
-    memcpy(part, path, len + 1);
-    for (size_t i = 1; i <= len; i++) {
-        if (part[i] != '/' && part[i] != '\0')
-            continue;
-        char kept = part[i];
-        part[i] = '\0';
-        if (mkdir(part, 0777) < 0 && errno != EEXIST)
-            return tc_error_set(err, TC_EIO, "%s: cannot create the directory: %s", part, strerror(errno));
-        part[i] = kept;
-    }
-    return 0;
-}
-
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-    return remove(path);
-}
-
-int tc_remove_tree(const char *path, struct tc_error *err)
-{
-    if (nftw(path, remove_one, TREE_DEPTH_FDS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 || errno == ENOENT)
-        return 0;
-    return tc_error_set(err, TC_EIO, "%s: cannot be removed: %s", path, strerror(errno));
-}
 
 uint64_t tc_free_bytes(const char *path)
 {
@@ -97,16 +62,16 @@ bool tc_make_scratch(const char *parent, char *path, size_t size)
     lock_fd = open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock_fd >= 0)
         (void)flock(lock_fd, LOCK_EX | LOCK_NB);
-    return true;
+    return tc_files_mark(path, NULL) == 0;
 }
 
-bool tc_scratch_is_used(const char *path)
+bool tc_scratch_is_left(const char *path)
 {
     char name[1024];
     snprintf(name, sizeof name, "%s/" LOCK_FILE, path);
     const int fd = open(name, O_RDWR | O_CLOEXEC);
-    const bool is_used = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0;
+    const bool is_left = fd >= 0 && tc_files_is_marked(path) && flock(fd, LOCK_EX | LOCK_NB) == 0;
     if (fd >= 0)
         close(fd);
-    return is_used;
+    return is_left;
 }

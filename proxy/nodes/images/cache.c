@@ -37,7 +37,7 @@ static int report_errno(const struct cache *cache, struct tc_error *err)
 static bool open_folder(struct cache *cache)
 {
     struct stat st;
-    if (tc_make_directories(cache->path, NULL) < 0)
+    if (tc_files_make_path(cache->path, NULL) < 0)
         return false;
     cache->fd = open(cache->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (cache->fd < 0)
@@ -161,11 +161,11 @@ static int add_locked(const struct cache *cache, const struct tc_image_source *s
     if (faccessat(cache->fd, link, F_OK, 0) == 0)
         return 0;
     snprintf(work, sizeof work, "%s/partial", cache->path);
-    tc_process_remove_directory(work); /* of a process that was killed */
-    if (access(work, F_OK) == 0)       /* its files would become part of this image */
+    tc_files_discard(work);      /* of a process that was killed */
+    if (access(work, F_OK) == 0) /* its files would become part of this image */
         return tc_error_set(err, TC_EIO, "the cache is damaged: remove %s", work);
     const int status = add_image(cache, source, link, err);
-    tc_process_remove_directory(work);
+    tc_files_discard(work);
     return status;
 }
 

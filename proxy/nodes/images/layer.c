@@ -8,6 +8,7 @@
 #define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"
+#include "proxy/base/files/files.h"
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -83,7 +84,7 @@ static void remove_entry(int parent, const char *name)
     char path[NAME_MAX + 40];
     snprintf(path, sizeof path, "/proc/self/fd/%d/%s", parent, name);
     if (is_own_name(name) && unlinkat(parent, name, 0) && errno == EISDIR)
-        tc_process_remove_directory(path);
+        tc_files_discard(path);
 }
 
 /* ---- whiteouts ---- */

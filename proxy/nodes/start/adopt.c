@@ -52,7 +52,7 @@ static int adopt_entry(const FTSENT *entry, const char *to, uint64_t *bytes_left
     char path[PATH_SIZE], *slash;
     snprintf(path, sizeof path, "%s", to);
     if (entry->fts_info == FTS_D)
-        return tc_make_directories(path, err);
+        return tc_files_make_path(path, err);
     if ((uint64_t)st->st_size > *bytes_left)
         return tc_error_set(err, TC_EUSAGE,
                             "%s belongs to another user or group, and with files like it is too large to copy: run "
@@ -61,7 +61,7 @@ static int adopt_entry(const FTSENT *entry, const char *to, uint64_t *bytes_left
     *bytes_left -= (uint64_t)st->st_size;
     slash = strrchr(path, '/');
     *slash = '\0';
-    const int status = tc_make_directories(path, err);
+    const int status = tc_files_make_path(path, err);
     return status < 0 ? status : tc_copy_file(entry->fts_accpath, to, st->st_mode & 0777, err);
 }
 

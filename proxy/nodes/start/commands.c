@@ -73,7 +73,7 @@ static int create_empty(const char *path, struct tc_error *err)
 {
     char folder[TC_PATH_MAX];
     snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
-    const int status = tc_make_directories(folder, err);
+    const int status = tc_files_make_path(folder, err);
     const int fd = status < 0 ? -1 : open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     if (fd < 0)
         return status < 0 ? status : tc_error_set(err, TC_EIO, "%s: %s", path, strerror(errno));
@@ -393,7 +393,7 @@ static int copy_for_twin(const struct tc_commands *c, uint16_t node, char path[s
     snprintf(from, sizeof from, "%s%s", path, part);
     snprintf(to, sizeof to, "%s%s", copy, part);
     memcpy(path, copy, sizeof copy);
-    const int status = *part || !*copy ? tc_make_directories(copy, err) : 0;
+    const int status = *part || !*copy ? tc_files_make_path(copy, err) : 0;
     return status < 0 ? status : tc_copy_changes(from, to, room_bytes, err);
 }
 
@@ -484,6 +484,6 @@ void tc_commands_free(struct tc_commands *c)
         free(c->views[i]);
     }
     if (c->scratch[0])
-        (void)tc_remove_tree(c->scratch, NULL);
+        tc_files_discard(c->scratch);
     free(c);
 }

@@ -212,11 +212,8 @@ static int bind_source(struct tc_commands *c, const char *named, struct tc_view_
 
 static int write_content(const char *path, const char *content, struct tc_error *err)
 {
-    FILE *file = fopen(path, "wxe");
-    const bool is_written = file && fputs(content, file) >= 0 && fchmod(fileno(file), 0644) == 0;
-    if (!file || fclose(file) || !is_written)
-        return tc_error_set(err, TC_EIO, "%s: cannot write: %s", path, strerror(errno));
-    return 0;
+    const int status = tc_files_create(path, 0644, content, strlen(content), err);
+    return status < 0 || chmod(path, 0644) == 0 ? status : tc_files_fail(path, errno, err);
 }
 
 /* The mounts of all processes that name the volume. */
@@ -236,7 +233,7 @@ static int make_wiped(const struct tc_commands *c, uint16_t node, struct tc_erro
 {
     struct tc_view *view = c->views[node];
     snprintf(view->wiped, sizeof view->wiped, "%.490s/%u.wiped", c->scratch, node);
-    const int status = tc_make_directories(view->wiped, err);
+    const int status = tc_files_make_path(view->wiped, err);
     if (status == 0 && view->identity.has_user)
         (void)!chown(view->wiped, view->identity.user, view->identity.group);
     return status;
@@ -326,7 +323,7 @@ static int add_mounts(struct tc_commands *c, uint16_t node, struct tc_error *err
     if (!view->binds)
         return tc_error_set(err, TC_EMEMORY, "no memory for its mounts");
     snprintf(folder, sizeof folder, "%s" TC_VIEW_VOLUMES, c->scratch);
-    int status = tc_make_directories(folder, err);
+    int status = tc_files_make_path(folder, err);
     for (uint32_t i = 0; status == 0 && i < container->mount_count; i++)
         status = add_mount(c, node, &container->mounts[i], err);
     for (uint32_t i = 0; status == 0 && i < container->volumes.count; i++, volume += strlen(volume) + 1)

@@ -120,14 +120,17 @@ static uint64_t estimate_state_bytes(const struct tc_launch *launch)
     return launch->replicas * (STATE_BYTES + run_ns / UINT64_C(1000000000) * STATE_BYTES_S);
 }
 
-/* Creates the directory that the scenario names, or a new one. That is on tmpfs, or in `other` if tmpfs is
- * too small (in containers it often has 64 MiB) and `other` has more space. */
+/* Creates an empty directory in the one that the scenario names, or a new one. That is on tmpfs, or in `other` if tmpfs
+ * is too small (in containers it often has 64 MiB) and `other` has more space. */
 static int make_data_dir(struct tc_launch *launch, const char *other, struct tc_error *err)
 {
     const char *chosen = launch->scenario.cluster.data_dir;
     if (chosen[0]) {
-        (void)snprintf(launch->data_dir, sizeof launch->data_dir, "%s", chosen);
-        return tc_make_directories(launch->data_dir, err);
+        (void)snprintf(launch->data_dir, sizeof launch->data_dir, "%s/turncoat-data", chosen);
+        const int rc = tc_files_claim(launch->data_dir, err);
+        if (rc == 0) /* the state of an earlier run of this command, or of one that was killed */
+            (void)tc_files_remove(launch->data_dir, NULL);
+        return rc < 0 ? rc : tc_files_mark(launch->data_dir, err);
     }
     const uint64_t needed = estimate_state_bytes(launch);
     const bool has_tmpfs = access(TMPFS, W_OK | X_OK) == 0;
@@ -148,8 +151,8 @@ static int make_file_dirs(struct tc_launch *launch, const char *dir, struct tc_e
 {
     (void)snprintf(launch->nodes_dir, sizeof launch->nodes_dir, "%.1000s/nodes", dir);
     (void)snprintf(launch->logs_dir, sizeof launch->logs_dir, "%.1000s/logs", dir);
-    const int rc = tc_make_directories(launch->nodes_dir, err);
-    return rc == 0 ? tc_make_directories(launch->logs_dir, err) : rc;
+    const int rc = tc_files_make_path(launch->nodes_dir, err);
+    return rc == 0 ? tc_files_make_path(launch->logs_dir, err) : rc;
 }
 
 const char *tc_launch_note(const struct tc_launch *launch)
@@ -174,7 +177,6 @@ bool tc_launch_is_full(const struct tc_launch *launch, char text[static TC_LAUNC
     return is_full;
 }
 
-/* Removes the state of earlier runs, because the scenario can name a directory that was used before. */
 static int make_node_files(const struct tc_launch *launch, struct tc_error *err)
 {
     char path[TEXT_MAX + 64];
@@ -186,12 +188,9 @@ static int make_node_files(const struct tc_launch *launch, struct tc_error *err)
         tc_keyring_derive_seed(launch->seed, id, seed);
         rc = tc_key_write(path, seed, err);
         explicit_bzero(seed, sizeof seed);
-        if (rc == 0 && (id < TC_CLIENT_FIRST || launch->model)) {
-            (void)snprintf(path, sizeof path, "%s/node%u", launch->data_dir, (unsigned)id);
-            rc = tc_remove_tree(path, err);
-        }
+        (void)snprintf(path, sizeof path, "%s/node%u", launch->data_dir, (unsigned)id);
         if (rc == 0 && (id < TC_CLIENT_FIRST || launch->model))
-            rc = tc_make_directories(path, err);
+            rc = tc_files_make_path(path, err);
     }
     return rc;
 }
@@ -420,6 +419,6 @@ void tc_launch_free(struct tc_launch *launch)
     if (launch->launcher)
         launch->launcher->free(launch->launched);
     if (launch->has_own_data_dir)
-        (void)tc_remove_tree(launch->data_dir, NULL);
+        tc_files_discard(launch->data_dir);
     free(launch);
 }

@@ -89,7 +89,7 @@ static bool copy_directory(const char *from, const char *to)
 {
     static const char opaque[] = "user.overlay.opaque";
     char path[PATH_MAX];
-    if (tc_make_directories(to, NULL) < 0 || setxattr(to, opaque, "y", 1, 0))
+    if (tc_files_make_path(to, NULL) < 0 || setxattr(to, opaque, "y", 1, 0))
         return false;
     FTS *walk = open_walk(from);
     bool is_complete = walk != NULL;

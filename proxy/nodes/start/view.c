@@ -117,7 +117,7 @@ int tc_view_place_copy(const struct tc_commands *c, struct tc_view_copy *copy, c
     if (snprintf(copy->by, sizeof copy->by, "%s/%s.%zu", c->scratch, owner, number) >= (int)sizeof copy->by)
         return tc_error_set(err, TC_EUSAGE, "%s: path too long", c->scratch);
     snprintf(path, sizeof path, "%s/changes", copy->by);
-    return tc_make_directories(path, err);
+    return tc_files_make_path(path, err);
 }
 
 /* True if another of the directories holds directories[i]. Of equal ones, the first holds the others. */
@@ -164,7 +164,7 @@ static int make_shared_parents(const struct tc_commands *c, const char *director
 {
     char changes[TC_PATH_MAX];
     const int found = geteuid() == 0 ? 0 : find_changes(c->temporary, c->temporary_count, directory, changes, err);
-    return found > 0 ? tc_make_directories(changes, err) : found;
+    return found > 0 ? tc_files_make_path(changes, err) : found;
 }
 
 /* Lets an ordinary user rename directories. Those in `data` and `home` are the most likely ones, and come first. */
@@ -202,7 +202,7 @@ static int add_changed(struct tc_commands *c, size_t index, char (*directories)[
         status = find_changes(view->changed, view->changed_count, directories[i], changes, err);
         assert(status != 0);
         if (status > 0)
-            status = tc_make_directories(changes, err);
+            status = tc_files_make_path(changes, err);
         if (status == 0)
             status = tc_adopt_files(directories[i], changes, ADOPTED_BYTES, err);
     }
@@ -254,7 +254,7 @@ static int add_temporary(struct tc_commands *c, struct tc_error *err)
     for (size_t i = 0; status == 0 && geteuid() != 0 && i < count; i++) {
         status = find_changes(c->temporary, c->temporary_count, directories[i], changes, err);
         if (status > 0)
-            status = tc_make_directories(changes, err);
+            status = tc_files_make_path(changes, err);
         if (status == 0)
             (void)chmod(changes, modes[i] | S_IRWXU);
     }

@@ -228,26 +228,6 @@ static const uint8_t *testnet_node_key(const struct tc_launched *net, uint16_t n
 
 /* ---- home directories ---- */
 
-static int write_file(const char *path, mode_t mode, const char *text, size_t len, struct tc_error *err)
-{
-    const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-    if (fd < 0)
-        return tc_error_set(err, TC_EIO, "%s: cannot write: %s", path, strerror(errno));
-    size_t at = 0;
-    while (at < len) {
-        const ssize_t n = write(fd, text + at, len - at);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0) {
-            tc_error_set(err, TC_EIO, "%s: cannot write: %s", path, strerror(errno));
-            close(fd);
-            return TC_EIO;
-        }
-        at += (size_t)n;
-    }
-    return close(fd) == 0 ? 0 : tc_error_set(err, TC_EIO, "%s: cannot write: %s", path, strerror(errno));
-}
-
 static int write_text(const struct tc_launched *net, uint32_t i, const char *name, mode_t mode, const char *text,
                       int len, struct tc_error *err)
 {
@@ -255,7 +235,7 @@ static int write_text(const struct tc_launched *net, uint32_t i, const char *nam
     if (len < 0)
         return tc_error_set(err, TC_ELIMIT, "%s of node %u is too long", name, (unsigned)i);
     snprintf(path, sizeof path, "%s/node%u/%s", net->data_dir, (unsigned)i, name);
-    return write_file(path, mode, text, (size_t)len, err);
+    return tc_files_create(path, mode, text, (size_t)len, err);
 }
 
 /* Lists the peers to which node `i` connects: those with higher numbers, so that each pair has one connection. */
@@ -295,11 +275,10 @@ static int write_home(const struct tc_launched *net, uint32_t i, const char *pee
     const struct tc_cometbft_net description = {net->chain_id, net->nodes, net->count, net->vote_extensions,
                                                 net->powers};
     const struct tc_cometbft_place place = {i, net->p2p[i], net->rpc[i], peers, net->application, net->propose_ns};
-    snprintf(path, sizeof path, "%s/node%u", net->data_dir, (unsigned)i);
-    int rc = tc_remove_tree(path, err);
+    int rc = 0;
     for (int part = 0; rc == 0 && part < 2; part++) {
         snprintf(path, sizeof path, "%s/node%u/%s", net->data_dir, (unsigned)i, part ? "data" : "config");
-        rc = tc_make_directories(path, err);
+        rc = tc_files_make_path(path, err);
     }
     if (rc == 0)
         rc = write_keys(net, i, text, err);
