@@ -385,6 +385,8 @@ const char *tc_audit_explain_failure(lua_State *L, const char *why, char *text, 
         describe_message(&t, script->protocol, call->message);
     else if (call->observation)
         describe_event(&t, script->protocol, call);
+    else if (script->routine.has_timed_out)
+        tc_text_add(&t, ", after a wait had timed out");
     else if (call->kind == TC_CALL_BEGIN || call->kind == TC_CALL_END)
         tc_text_add(&t, ", when the attack %s", call->kind == TC_CALL_BEGIN ? "began" : "ended");
     t = tc_text_begin(text, size);

@@ -66,6 +66,7 @@ struct tc_routine {
     uint64_t continued_ns;          /* when it last ran */
     uint64_t timer_ns;              /* when its timer is due; TC_NEVER_NS: none is set */
     uint64_t token;                 /* of that timer */
+    bool has_timed_out;             /* while it runs: its wait for a pattern or a condition has just timed out */
     int64_t steps_left;             /* its budget after the deadline */
 };
 
