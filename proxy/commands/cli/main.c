@@ -122,14 +122,16 @@ int main(int argc, char **argv)
         tc_help_command(arguments.command);
         return 0;
     }
+    /* An old report must not outlive a mistake in a later option either. */
+    const int prepared = tc_junit_prepare(arguments.values[TC_OPTION_JUNIT], result == 0 ? &err : NULL);
+    if (result == 0)
+        result = prepared;
     if (result == 0)
         result = tc_command_read_findings(argc, argv, &arguments, &err);
     if (result == 0)
         result = tc_command_add_setup(&arguments, &err);
     if (result == 0)
         result = tc_command_set(&arguments, &err);
-    if (result == 0)
-        result = tc_junit_prepare(arguments.values[TC_OPTION_JUNIT], &err);
     if (result == 0 && tc_arguments_has(&arguments, TC_OPTION_INTERCEPT))
         tc_command_survive();
     if (result == 0)
