@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "lua/host/config/overrides.h"
 #include "outcome.h"
+#include "proxy/base/files/files.h"
 #include "proxy/nodes/attach/adapter.h"
 #include "proxy/nodes/attach/keys.h"
 #include "proxy/nodes/attach/rpc.h"
@@ -311,7 +312,7 @@ int tc_run_here(const struct tc_run_request *request, const struct tc_run_world 
     if (result->unprepared && run.dir[0]) { /* a directory that the user has named is not discarded */
         char logs[TC_SUBPATH_MAX];
         snprintf(logs, sizeof logs, "%s/logs", run.dir);
-        tc_live_remove_copies(logs);
+        (void)tc_files_remove(logs, NULL);
     }
     return outcome;
 }

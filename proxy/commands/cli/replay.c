@@ -1,6 +1,7 @@
 /* turncoat replay and shrink: restore a run from its decisions file and repeat it. */
 #define _GNU_SOURCE
 #include "command.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
 #include "proxy/commands/gate/prune.h"
 #include "proxy/commands/hunt/hunt.h"
@@ -13,6 +14,7 @@
 #include "sweep.h"
 
 #include <inttypes.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -358,10 +360,15 @@ static void make_shrunk_path(const char *path, char *out, size_t size)
 static int store_smallest_run(const char *path, struct tc_run_request *request, const struct tc_decisions *decisions,
                               const struct tc_hunt_shrunk *shrunk, struct tc_run_result *result, struct tc_error *err)
 {
-    static char to[1100], from[700], repeat[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX], note[600];
+    static char to[1100], from[PATH_MAX], repeat[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX], note[600];
     make_shrunk_path(path, to, sizeof to);
     if (strcmp(to, path) == 0)
         return tc_error_set(err, TC_EUSAGE, "%s: the result would overwrite this file; rename it first", path);
+    snprintf(from, sizeof from, "%s", path);
+    const char *dir = dirname(from);
+    if (tc_files_check(dir, "shrunk.jsonl", "{\"turncoat\":", err) < 0)
+        return TC_EUSAGE;
+    tc_files_reopen(dir);
     tc_shell_line(repeat, sizeof repeat, "replay", to);
     tc_shell_line(whole, sizeof whole, "replay", path);
     if (shrunk->result.kept == 0)
