@@ -27,11 +27,12 @@ static FILE *open_observations(const char *dir)
 }
 
 /* Reads the next observation, without the members that a replay does not repeat. "" at the end of the file. `line` and
- * `size` are as for getline. */
-static const char *read_hashed_line(FILE *file, char **line, size_t *size)
+ * `size` are as for getline, and `number` counts the lines. */
+static const char *read_hashed_line(FILE *file, char **line, size_t *size, uint64_t *number)
 {
     static const char end[] = "}\n";
     do {
+        ++*number;
         if (getline(line, size, file) <= 0)
             return "";
     } while (strstr(*line, "\"e\":\"format\""));
@@ -48,9 +49,9 @@ static bool find_difference(const struct tc_repetition *r, struct difference *d)
     char *then_buffer = NULL, *now_buffer = NULL;
     size_t then_size = 0, now_size = 0;
     d->line = 0;
-    for (uint64_t line = 1; then && now && !d->line; line++) {
-        const char *then_line = read_hashed_line(then, &then_buffer, &then_size);
-        const char *now_line = read_hashed_line(now, &now_buffer, &now_size);
+    for (uint64_t line = 0, now_number = 0; then && now && !d->line;) {
+        const char *then_line = read_hashed_line(then, &then_buffer, &then_size, &line);
+        const char *now_line = read_hashed_line(now, &now_buffer, &now_size, &now_number);
         if (!then_line[0] && !now_line[0])
             break;
         if (strcmp(then_line, now_line) == 0)
