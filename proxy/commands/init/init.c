@@ -7,6 +7,7 @@
 
 #include "lua/host/api/plain.h"
 #include "lua/host/sandbox/module.h"
+#include "proxy/base/files/files.h"
 #include "proxy/nodes/driver/launch_files.h"
 #include "reports/screen.h"
 
@@ -164,7 +165,7 @@ static void close_host(struct tc_init_host *host)
     tc_bytes_free(&host->buffer);
     free(host->scenario);
     if (host->directory[0] && !host->request->keeps_runs)
-        (void)tc_remove_tree(host->directory, &(struct tc_error){0});
+        (void)tc_files_remove(host->directory, NULL);
 }
 
 int tc_init_run(const struct tc_init_request *request, struct tc_error *err)

@@ -5,6 +5,7 @@
  * command would compile the user's program anew. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 
 #include <errno.h>
@@ -322,7 +323,7 @@ static int build_with_podman(struct command command, const char *context, struct
     add_option(&command, "--", context);
     const bool is_built = run_engine(command.words, -1, WORK_MS, tail);
     read_tail(open(file, O_RDONLY | O_CLOEXEC), id);
-    tc_process_remove_directory(folder);
+    tc_files_discard(folder);
     return is_built && inspect_image("podman", id, out) ? 0 : refuse_build("podman", tail, err);
 }
 
