@@ -1,9 +1,17 @@
 /* Faults that end while the attack goes on. */
 #include "verdict_fixture.h"
 
+#include "proxy/engine/internal.h"
+
 #define QUIET (100 * MS)
+#define BOUND (10 * QUIET)
 
 static uint64_t start_time_ns;
+
+static uint64_t get_bound_ns(const struct tc_protocol *protocol, const struct tc_cluster *cluster, uint64_t timeout_ns)
+{
+    return BOUND;
+}
 
 static void begin_quiet(struct fixture *f, enum tc_loss loss, struct tc_verdict verdict)
 {
@@ -13,6 +21,7 @@ static void begin_quiet(struct fixture *f, enum tc_loss loss, struct tc_verdict 
     match = "V";
     f->answer = answer;
     f->protocol.loss = loss;
+    f->protocol.recovery_bound_ns = get_bound_ns;
     f->config.quiet_ns = QUIET;
     f->config.start_time_ns = start_time_ns;
     f->config.awaits_links = true;
@@ -121,6 +130,45 @@ static void a_replica_that_starts_slowly_is_faulty_meanwhile(void **state)
     }
 }
 
+static void a_connection_that_lost_a_message_is_reset_once_a_replica_stalls(void **state)
+{
+    for (int retransmits = 0; retransmits < 2; retransmits++) {
+        struct fixture f;
+        begin_quiet(&f, TC_LOSS_RESYNCHRONISED, (struct tc_verdict){.verb = TC_DROP});
+        f.cluster.retransmits = retransmits;
+        receive(&f, 0, "V001");
+        wait_until(&f, BOUND - QUIET);
+        assert_int_equal(count_faulty(&f), !retransmits);
+        assert_false(tc_engine_faults(f.e)->away);
+        wait_until(&f, BOUND + 2 * QUIET);
+        assert_int_equal(tc_engine_faults(f.e)->away, !retransmits);
+        accept_pair(&f, 1, 0, 1);
+        dialled(&f, 1);
+        receive(&f, TC_CONN_NEAR(1), "H000");
+        assert_int_equal(count_faulty(&f), 0);
+        fixture_end(&f);
+    }
+}
+
+static void only_a_link_to_a_correct_replica_hinders(void **state)
+{
+    for (int is_traitor = 0; is_traitor < 2; is_traitor++) {
+        struct fixture f;
+        begin_quiet(&f, TC_LOSS_RETRANSMITTED, (struct tc_verdict){.verb = TC_DROP});
+        if (is_traitor)
+            tc_nodeset_add(&f.e->traitors, 0);
+        receive(&f, 0, "V001");
+        assert_true(tc_nodeset_has(&tc_engine_faults(f.e)->missing, 1));
+        assert_true(tc_nodeset_has(&tc_engine_faults(f.e)->hindered, 1)); /* it has no other peer yet */
+        accept_pair(&f, 1, 2, 1);
+        dialled(&f, 1);
+        receive(&f, TC_CONN_NEAR(1), "H002");
+        assert_int_equal(tc_nodeset_has(&tc_engine_faults(f.e)->hindered, 1), !is_traitor);
+        assert_false(tc_nodeset_has(&tc_engine_faults(f.e)->hindered, 2));
+        fixture_end(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +177,8 @@ int main(void)
         cmocka_unit_test(a_link_that_is_never_dialled_again_excuses_no_replica_for_ever),
         cmocka_unit_test(a_kill_that_overtakes_the_report_of_a_restart_is_no_crash),
         cmocka_unit_test(a_replica_that_starts_slowly_is_faulty_meanwhile),
+        cmocka_unit_test(a_connection_that_lost_a_message_is_reset_once_a_replica_stalls),
+        cmocka_unit_test(only_a_link_to_a_correct_replica_hinders),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,8 +2,10 @@
  * these texts turns their known findings into new ones. */
 #include "claims_bench.h"
 
+#include "oracles/facts/identity.h"
 #include "oracles/facts/text.h"
 #include "oracles/judge/causes.h"
+#include "oracles/judge/halt.h"
 #include "reports/page/found_run.h"
 #include "reports/record/recorder_parts.h"
 
@@ -279,6 +281,48 @@ static void other_identities_have_the_rule_and_the_cause(void **state)
     }
 }
 
+static void a_halt_says_whether_replicas_stand_at_different_decisions(void **state)
+{
+    static const struct {
+        unsigned deciders;
+        const char *found;
+    } rows[] = {{ALL, "halt bounded-recovery/no-view-change"},
+                {BACKUPS, "halt bounded-recovery/no-view-change/replica-behind"},
+                {0x2, "halt bounded-recovery/no-view-change/replica-ahead"}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct chain c;
+        begin(&c, NULL);
+        chain_steps(&c, 1, rows[i].deciders, ALL);
+        stand_still(&c, 2 * BOUND_NS);
+        expect_found(&c, rows[i].found);
+    }
+}
+
+static void a_broken_rule_says_whether_its_replica_has_just_restarted(void **state)
+{
+    static const struct {
+        uint16_t restarted;
+        bool has_decided;
+        const char *id;
+    } rows[] = {{2, false, "justification/reports/after-restart"},
+                {2, true, "justification/reports"},
+                {1, false, "justification/reports"}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct tc_halt halt = {0};
+        struct tc_finding f = {.oracle = "justification", .rule = "reports"};
+        char id[TC_IDENTITY_MAX];
+        tc_nodeset_add(&f.suspects, 2);
+        tc_halt_observe(&halt, &toy_protocol,
+                        &(struct tc_observation){.kind = TC_OBS_NODE_UP, .node = rows[i].restarted, .incarnation = 2});
+        if (rows[i].has_decided)
+            tc_halt_observe(&halt, &toy_protocol,
+                            &(struct tc_observation){.kind = TC_OBS_EXECUTED, .node = 2, .executed.sequence = 1});
+        tc_halt_sign(&halt, NULL, &f);
+        tc_finding_identify(&f, id);
+        assert_string_equal(id, rows[i].id);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +339,8 @@ int main(void)
         cmocka_unit_test(a_run_that_goes_on_waits_until_it_has_halted),
         cmocka_unit_test(a_run_that_goes_on_waits_only_for_replicas_that_run),
         cmocka_unit_test(other_identities_have_the_rule_and_the_cause),
+        cmocka_unit_test(a_halt_says_whether_replicas_stand_at_different_decisions),
+        cmocka_unit_test(a_broken_rule_says_whether_its_replica_has_just_restarted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -111,6 +111,31 @@ static void requests_that_no_decision_names_are_not_claimed(void **state)
     bench_close(&c.b);
 }
 
+static void under_attack_a_request_is_due_if_a_quorum_of_correct_replicas_has_it(void **state)
+{
+    enum { DUE, TOO_FEW, HINDERED };
+    for (int how = DUE; how <= HINDERED; how++) {
+        struct chain c;
+        chain_init(&c);
+        chain_open(&c);
+        tc_nodeset_add(&c.b.faults.liveness, 3);
+        if (how == HINDERED)
+            tc_nodeset_add(&c.b.faults.hindered, 1);
+        chain_attack(&c, true);
+        for (int step = 0; step <= LONG_STEPS; step++) {
+            serve_other(&c);
+            for (uint16_t node = 0; step % 5 == 0 && node < (how == TOO_FEW ? 2 : 3); node++) {
+                c.b.conn = 4 + 2 * node;
+                bench_message(&c.b, TC_CLIENT_FIRST, node,
+                              &(struct toy){.type = TOY_REQUEST, .value = '!', .signer = TC_CLIENT_FIRST}, 1);
+            }
+        }
+        chain_finish(&c);
+        assert_int_equal(chain_claim(&c, "clients")->outcome, how == DUE ? TC_BROKEN : TC_SHOWN);
+        bench_close(&c.b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -119,6 +144,7 @@ int main(void)
         cmocka_unit_test(the_end_waits_for_a_request_that_is_passed_over),
         cmocka_unit_test(a_repeated_request_is_no_pass_where_it_is_not_seen_what_is_served),
         cmocka_unit_test(requests_that_no_decision_names_are_not_claimed),
+        cmocka_unit_test(under_attack_a_request_is_due_if_a_quorum_of_correct_replicas_has_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

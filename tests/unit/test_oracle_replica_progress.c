@@ -239,6 +239,51 @@ static void a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing(void **stat
     chain_expect(&c, 3, "replicas", TC_OPEN);
 }
 
+/* The traitor 0 withholds its messages from replica 3, and the attack goes on. */
+static void withhold(struct chain *c)
+{
+    chain_init(c);
+    chain_begin(c);
+    tc_nodeset_add(&c->b.faults.liveness, 0);
+    tc_nodeset_add(&c->b.faults.missing, 3);
+    chain_attack(c, true);
+}
+
+static void only_a_fault_of_a_correct_link_stops_the_clock_during_an_attack(void **state)
+{
+    for (int is_hindered = 0; is_hindered < 2; is_hindered++) {
+        struct chain c;
+        withhold(&c);
+        if (is_hindered)
+            tc_nodeset_add(&c.b.faults.hindered, 3);
+        chain_faults(&c);
+        chain_steps(&c, LONG_STEPS / 2, OTHERS, OTHERS);
+        assert_int_equal(chain_needs_time(&c, TC_RUN_DURING, 0), !is_hindered);
+        chain_steps(&c, LONG_STEPS, OTHERS, OTHERS);
+        c.b.faults.missing = c.b.faults.hindered = (struct tc_nodeset){0};
+        chain_attack(&c, false);
+        chain_steps(&c, LONG_STEPS, ALL, ALL);
+        chain_expect(&c, !is_hindered, "replicas", is_hindered ? TC_SHOWN : TC_BROKEN);
+    }
+}
+
+static void under_attack_a_vote_is_owed_only_to_a_correct_leader(void **state)
+{
+    for (uint16_t leader = 0; leader < 2; leader++) {
+        struct chain c;
+        withhold(&c);
+        for (int step = 0; step < LONG_STEPS; step++) {
+            bench_broadcast(
+                &c.b, (struct toy){.type = TOY_PROPOSE, .sequence = c.height + 1, .value = 'a', .signer = leader});
+            chain_steps(&c, 1, ALL, OTHERS);
+        }
+        c.b.faults.missing = (struct tc_nodeset){0};
+        chain_attack(&c, false);
+        chain_steps(&c, LONG_STEPS, ALL, ALL);
+        chain_expect(&c, leader, "replicas", leader == 0 ? TC_SHOWN : TC_BROKEN);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +303,8 @@ int main(void)
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
         cmocka_unit_test(a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing),
+        cmocka_unit_test(only_a_fault_of_a_correct_link_stops_the_clock_during_an_attack),
+        cmocka_unit_test(under_attack_a_vote_is_owed_only_to_a_correct_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
