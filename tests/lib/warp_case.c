@@ -381,10 +381,9 @@ const struct warp_outcome *warp_run_case(const struct warp_case *c, uint64_t see
     memset(&outcome, 0, sizeof outcome);
     current = c;
     alarm(HANG_REAL_S);
-    const int status =
-        tc_warp_run(&(struct tc_warp_config){seed, WARP_DATE_S, run_host, &outcome.record, &outcome.record,
-                                             sizeof outcome.record, NULL, false, false, NULL},
-                    &err);
+    const int status = tc_warp_run(&(struct tc_warp_config){seed, WARP_DATE_S, run_host, &outcome.record,
+                                                            &outcome.record, sizeof outcome.record, NULL, NULL},
+                                   &err);
     alarm(0);
     close(NOTES_FD);
     assert_true(read(notes, outcome.notes, sizeof outcome.notes - 1) >= 0);
