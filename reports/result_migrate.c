@@ -1,9 +1,12 @@
-/* Gives results of older versions the members that they held only in their sentences. No other code reads a sentence
- * that turncoat wrote. The phrases here are those of the released versions: they stay when a message is reworded. */
+/* Gives results of older versions the members that they lack, or held only in their sentences. No other code reads a
+ * sentence that turncoat wrote. The phrases here are those of the released versions: they stay when a message is
+ * reworded. */
 #include "oracles/facts/cause.h"
+#include "oracles/facts/identity.h"
 #include "result_read.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -103,7 +106,36 @@ static void migrate_findings(const json_t *list)
         migrate_finding(json_array_get(list, i));
 }
 
+static void migrate_id(json_t *finding, const char *rule, const char *cause)
+{
+    struct tc_finding named = {.oracle = tc_json_string(finding, "oracle")};
+    char id[TC_IDENTITY_MAX];
+    if (!json_is_object(finding) || *tc_json_string(finding, "id"))
+        return;
+    snprintf(named.rule, sizeof named.rule, "%s", rule);
+    snprintf(named.cause, sizeof named.cause, "%s", cause);
+    tc_finding_identify(&named, id);
+    tc_json_set(finding, "id", tc_json_text(id));
+}
+
 /* ---- the verdict ---- */
+
+/* "1 traitor of 1 allowed" */
+static json_t *recover_blame(const json_t *result)
+{
+    const json_t *first = json_object_get(result, "first"), *cluster = json_object_get(result, "cluster");
+    const bool is_liveness = strcmp(tc_json_string(first, "property"), "liveness") == 0;
+    const json_t *nodes = json_object_get(first, is_liveness ? "faulty_for_liveness" : "signed_for");
+    const long long allowed =
+        tc_json_integer(cluster, tc_json_has(cluster, "faults_borne") ? "faults_borne" : "faults_max");
+    size_t count = 0;
+    if (!json_is_array(nodes))
+        nodes = json_object_get(result, "traitors");
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        count += json_integer_value(json_array_get(nodes, i)) < TC_CLIENT_FIRST;
+    return json_sprintf("%zu %s%s of %lld allowed", count, is_liveness ? "faulty replica" : "traitor",
+                        count == 1 ? "" : "s", allowed);
+}
 
 /* "VIOLATED agreement, with 1 traitor: …" has the headline "agreement violated, with 1 traitor". */
 static json_t *recover_headline(const json_t *result)
@@ -267,8 +299,37 @@ static void migrate_sweep_runs(const json_t *runs)
     }
 }
 
+/* Whatever a hunt called a rule was one, unless it came from a crash, a halt or a restart. */
+static void migrate_hunt_groups(const json_t *groups)
+{
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        json_t *group = json_array_get(groups, i);
+        const char *oracle = tc_json_string(group, "oracle"), *rule = tc_json_string(group, "rule");
+        const bool is_cause = strcmp(oracle, "crashes") == 0 || strcmp(oracle, "bounded-recovery") == 0 ||
+                              strcmp(rule, "after-restart") == 0;
+        set_if_missing(group, "has_rule", json_boolean(*rule && !is_cause));
+        if (tc_json_true(group, "has_rule"))
+            migrate_id(group, rule, "");
+        else
+            migrate_id(group, "", rule);
+    }
+}
+
+/* In format 1, a quarantine could set a finding aside. */
+static void migrate_gate_findings(const json_t *findings)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++)
+        if (strcmp(tc_json_string(json_array_get(findings, i), "state"), "quarantined") == 0)
+            tc_json_set(json_array_get(findings, i), "state", json_string("waived"));
+}
+
 void tc_result_migrate(json_t *result)
 {
+    json_t *first = json_object_get(result, "first");
+    if (tc_json_has(result, "hunt"))
+        migrate_hunt_groups(json_object_get(result, "violations"));
+    if (tc_json_has(result, "cases"))
+        migrate_gate_findings(json_object_get(result, "findings"));
     const json_t *points = json_object_get(result, "points");
     for (size_t i = 0; i < json_array_size(points); i++)
         migrate_sweep_runs(json_object_get(json_array_get(points, i), "runs"));
@@ -279,4 +340,7 @@ void tc_result_migrate(json_t *result)
     /* The result of a run got "note_kinds" together with its other new members. */
     if (tc_json_has(result, "oracles") && !tc_json_has(result, "note_kinds"))
         migrate_run(result);
+    migrate_id(first, tc_json_string(first, "rule"), tc_json_string(first, "cause"));
+    if (json_is_object(first) && !tc_json_has(result, "blame"))
+        tc_json_set(result, "blame", recover_blame(result));
 }

@@ -17,9 +17,8 @@ int tc_json_check_format(const json_t *object, const char *name, enum tc_stored_
 /* The type check for a result in memory; `path` names it in the error. 0 or TC_EMALFORMED. */
 int tc_result_check(const json_t *result, const char *path, struct tc_error *err);
 
-/* Adds to the result of a run, a probe or a sweep the members that older versions did not write. It changes no member
- * that exists, and no other kind of result. A finding's cause that cannot be recovered is null. `result` may be NULL.
- */
+/* Adds to a result the members that older versions did not write, and renames the values that have changed. A finding's
+ * cause that cannot be recovered is null. `result` may be NULL. */
 void tc_result_migrate(json_t *result);
 
 #endif

@@ -34,6 +34,7 @@ static json_t *migrate_finding(const char *oracle, const char *text, const char 
                                 "text", evidence);
     json_t *result =
         migrate(json_pack("{so s[{s[O]}]}", "first", json_deep_copy(finding), "oracles", "findings", finding));
+    assert_int_equal(json_object_del(json_object_get(result, "first"), "id"), 0);
     assert_true(json_equal(finding, json_object_get(result, "first")));
     json_decref(result);
     return finding;
@@ -164,7 +165,8 @@ static void the_notes_of_a_sweep_get_keys(void **state)
 static void the_sentences_of_other_results_are_not_read(void **state)
 {
     json_t *const results[] = {
-        json_pack("{s[] s[] s{ss}}", "oracles", "note_kinds", "first", "because", "rule of thumb"),
+        json_pack("{s[] s[] ss s{ss ss}}", "oracles", "note_kinds", "blame", "none", "first", "id", "checks/mine",
+                  "because", "rule of thumb"),
         json_pack("{s[{ss si}]}", "violations", "because", "rule commit", "cause", 1),
     };
     for (size_t i = 0; i < 2; i++) {
@@ -176,13 +178,53 @@ static void the_sentences_of_other_results_are_not_read(void **state)
     }
 }
 
+static void a_first_finding_gets_its_identity_and_blame(void **state)
+{
+    json_t *result = migrate(json_pack("{s{ss ss s[iii]} s{si}}", "first", "oracle", "justification", "because",
+                                       "rule commit (PBFT)", "signed_for", 0, 2, 128, "cluster", "faults_max", 1));
+    assert_string_equal(tc_json_string(json_object_get(result, "first"), "id"), "justification/commit");
+    assert_string_equal(tc_json_string(result, "blame"), "2 traitors of 1 allowed");
+    json_decref(result);
+}
+
+static void a_hunt_gets_its_identities(void **state)
+{
+    json_t *result = json_pack("{si s[{ss ss} {ss ss} {ss ss ss}]}", "hunt", 1, "violations", "oracle", "justification",
+                               "rule", "commit", "oracle", "crashes", "rule", "a.go:7", "oracle", "agreement", "rule",
+                               "", "id", "agreement/fork/in-one-view");
+    const json_t *groups = json_object_get(result, "violations");
+    tc_result_migrate(result);
+    assert_true(tc_json_true(json_array_get(groups, 0), "has_rule"));
+    assert_string_equal(tc_json_string(json_array_get(groups, 0), "id"), "justification/commit");
+    assert_false(tc_json_true(json_array_get(groups, 1), "has_rule"));
+    assert_string_equal(tc_json_string(json_array_get(groups, 1), "id"), "crashes/a.go:7");
+    assert_string_equal(tc_json_string(json_array_get(groups, 2), "id"), "agreement/fork/in-one-view");
+    json_decref(result);
+}
+
+static void a_quarantined_finding_of_a_gate_is_waived(void **state)
+{
+    json_t *result = json_pack("{s[] s[{ss} {ss}]}", "cases", "findings", "state", "quarantined", "state", "new");
+    tc_result_migrate(result);
+    assert_string_equal(tc_json_string(json_array_get(json_object_get(result, "findings"), 0), "state"), "waived");
+    assert_string_equal(tc_json_string(json_array_get(json_object_get(result, "findings"), 1), "state"), "new");
+    json_decref(result);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(findings_get_rule_and_cause),   cmocka_unit_test(a_remark_that_was_cut_still_counts),
-        cmocka_unit_test(the_sentence_is_split),         cmocka_unit_test(notes_get_their_kinds),
-        cmocka_unit_test(the_claim_run_gets_its_cause),  cmocka_unit_test(the_items_of_a_probe_get_their_fields),
-        cmocka_unit_test(the_notes_of_a_sweep_get_keys), cmocka_unit_test(the_sentences_of_other_results_are_not_read),
+        cmocka_unit_test(a_first_finding_gets_its_identity_and_blame),
+        cmocka_unit_test(a_hunt_gets_its_identities),
+        cmocka_unit_test(a_quarantined_finding_of_a_gate_is_waived),
+        cmocka_unit_test(findings_get_rule_and_cause),
+        cmocka_unit_test(a_remark_that_was_cut_still_counts),
+        cmocka_unit_test(the_sentence_is_split),
+        cmocka_unit_test(notes_get_their_kinds),
+        cmocka_unit_test(the_claim_run_gets_its_cause),
+        cmocka_unit_test(the_items_of_a_probe_get_their_fields),
+        cmocka_unit_test(the_notes_of_a_sweep_get_keys),
+        cmocka_unit_test(the_sentences_of_other_results_are_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
