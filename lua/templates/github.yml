@@ -14,6 +14,7 @@ env:
   REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
   REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
   REPLICA_PROGRAM: ""                   # their program, such as "build/node", to try timings and new findings on the base branch too
+  UPLOAD: junit.xml                     # what to upload. "out" adds all runs, with their captures, logs and working attacks, for all who can read the job
 jobs:
   turncoat:
     runs-on: ubuntu-24.04
@@ -61,7 +62,7 @@ jobs:
         env:
           BASE_BRANCH: ${{ github.base_ref || github.event.repository.default_branch }}
         run: |-
-          bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua
+          bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua --junit junit.xml
       - uses: actions/cache/save@v5 # also after a gate that failed
         if: always() && steps.corpus.outcome == 'success' && hashFiles('.turncoat/corpus/*') != ''
         with:
@@ -73,5 +74,6 @@ jobs:
         with:
           name: turncoat
           path: |
-            out
+            junit.xml
+            ${{ env.UPLOAD }}
             !out/*/latest/**

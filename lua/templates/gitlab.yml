@@ -14,6 +14,7 @@ turncoat:
     REPLICA_PACKAGES: ""                  # Debian packages that your replicas need, such as "python3"
     REPLICA_BUILD: ""                     # the command that builds them, such as "make node"
     REPLICA_PROGRAM: ""                   # their program, such as "build/node", to try timings and new findings on the base branch too
+    UPLOAD: junit.xml                     # what to upload. "out" adds all runs, with their captures, logs and working attacks, for all who can read the job
     GIT_SUBMODULE_STRATEGY: recursive
     DEBIAN_FRONTEND: noninteractive
     DOCKER_HOST: tcp://docker:2376
@@ -47,6 +48,6 @@ turncoat:
       bash "$TURNCOAT_SOURCE/reports/ci/run-gate" turncoat-suite.lua --junit junit.xml
   artifacts:
     when: always
-    paths: [out]
+    paths: [junit.xml, $UPLOAD]
     reports:
       junit: junit.xml
