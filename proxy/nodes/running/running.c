@@ -179,5 +179,5 @@ const char *tc_running_obstacle(uint16_t node, enum tc_verb verb)
         return "turncoat did not start it";
     if (tc_running_engine(replica))
         return replica->instance.obstacle;
-    return verb != TC_RESTART || has_start(replica) ? NULL : "the cluster file gives no `start` by which to do that";
+    return has_start(replica) ? NULL : "the cluster file gives no `start` by which to start it again";
 }

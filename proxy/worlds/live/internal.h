@@ -244,6 +244,8 @@ struct tc_live {
     uint64_t start_ns;        /* when tc_live_run began */
     uint64_t phase_end_ns;
     struct tc_nodeset reached; /* nodes that accepted a connection */
+    struct tc_nodeset linked;  /* replicas that have had a link to another one through turncoat */
+    bool is_bypassed;          /* a connection between replicas does not pass through turncoat */
     struct tc_live_pace pace;
     uint64_t voted_top;  /* the highest sequence number of a vote before the attack */
     uint64_t direct_top; /* the highest one that may have been decided before the hand-over */

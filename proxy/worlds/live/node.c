@@ -1,6 +1,7 @@
 /* Processes: forwards events of the supervisor to the engine, and actions of the engine to the supervisor. */
 #include "internal.h"
 #include "proxy/base/names.h"
+#include "proxy/base/nodeset.h"
 #include "side.h"
 #include "upgrade.h"
 
@@ -34,6 +35,7 @@ static void handle_process_event(struct tc_live *live, const struct tc_process_e
     } else {
         tc_live_source_finish(live, what->node); /* report its remaining output before its exit */
         event.kind = TC_EV_NODE_EXIT;
+        event.ours = what->is_asked;
         event.text = tc_live_panic_text(live, what->node);
         if (!tc_live_upgrade_event(live, &event) || tc_live_start_exited(live, what->node, what->status))
             return;
@@ -90,6 +92,19 @@ static void join_node(struct tc_live *live, uint16_t node, enum tc_how how)
         tc_live_fail(live, tc_error_wrap(&err, "replica %u cannot join", node), &err);
 }
 
+/* A run whose links bypass turncoat can have no verdict, so it ends before it harms a replica of the user's. */
+static int act_on_running(struct tc_live *live, uint16_t node, enum tc_verb verb, struct tc_error *err)
+{
+    const struct tc_live_running *running = &live->config.running;
+    if (running->dial || verb == TC_RESUME || (!live->is_bypassed && tc_nodeset_has(&live->linked, node)))
+        return running->act(running->self, node, verb, err);
+    tc_error_set(err, TC_EUNREACHABLE,
+                 "turncoat does not %s replica %u, because the links of the cluster bypass it: add --intercept",
+                 tc_verb_name(verb), node);
+    tc_live_fail(live, err->code, err);
+    return err->code;
+}
+
 void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, const struct tc_op *op)
 {
     struct tc_error err = {0};
@@ -112,7 +127,7 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
     else if (live->config.supervisor)
         result = tc_supervisor_act(live->config.supervisor, node, verb, &err);
     else if (live->config.running.act)
-        result = live->config.running.act(live->config.running.self, node, verb, &err);
+        result = act_on_running(live, node, verb, &err);
     else
         result = tc_error_set(&err, TC_ENOT_FOUND, "its process is not ours");
     if (result)

@@ -80,6 +80,15 @@ static bool may_wait(const struct tc_live *live, const struct tc_observation *o)
     return o->message.message->decoded && o->message.message->statements->kind == TC_KIND_VOTE;
 }
 
+static void record_link(struct tc_live *live, const struct tc_observation *o)
+{
+    live->is_bypassed |= o->kind == TC_OBS_BYPASS;
+    if (o->kind == TC_OBS_LINK_UP && o->node < TC_REPLICAS_MAX && o->peer < TC_REPLICAS_MAX) {
+        tc_nodeset_add(&live->linked, o->node);
+        tc_nodeset_add(&live->linked, o->peer);
+    }
+}
+
 static void execute_action(struct tc_live *live, const struct tc_action *action)
 {
     if (action->kind != TC_ACT_WRITE && action->kind != TC_ACT_OBSERVE)
@@ -92,6 +101,7 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
             tc_live_write(live, action->conn, action->bytes);
         break;
     case TC_ACT_OBSERVE:
+        record_link(live, action->observation);
         if (tc_live_phase_needs(live, action->observation))
             tc_live_phase_observe(live, action->observation);
         if (!may_wait(live, action->observation) || !tc_backlog_add(&live->backlog, action->observation))
