@@ -3,6 +3,8 @@
 
 #include "sides.h"
 
+#include "proxy/base/shell.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
@@ -16,8 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SHOWN_MAX 100 /* bytes of a command in a message */
-#define TICK_MS   20  /* between two looks at a side service that is starting */
+#define TICK_MS 20 /* between two looks at a side service that is starting */
 
 static volatile sig_atomic_t is_stopping;
 
@@ -28,14 +29,9 @@ static void note_stop(int number)
 
 static void report_failure(int fd, const char *const *arguments, int wait_status)
 {
-    char name[SHOWN_MAX + 1] = "";
-    const bool is_line = strcmp(arguments[0], "/bin/sh") == 0 && arguments[1] && strcmp(arguments[1], "-c") == 0;
-    size_t len = 0;
-    for (const char *const *word = arguments + (is_line ? 2 : 0); *word && len < sizeof name; word++)
-        len += (size_t)snprintf(name + len, sizeof name - len, "%s%s", len ? " " : "", *word);
-    name[strcspn(name, "\r\n")] = '\0';
+    char name[TC_SHELL_PROGRAM_MAX];
     const bool is_signal = WIFSIGNALED(wait_status);
-    dprintf(fd, TC_PROCESS_BESIDE_FAILED "%s\" %s %d\n", name,
+    dprintf(fd, TC_PROCESS_BESIDE_FAILED "%s\" %s %d\n", tc_shell_program(arguments, name),
             is_signal ? "was ended by signal" : "ended with exit code",
             is_signal ? WTERMSIG(wait_status) : WEXITSTATUS(wait_status));
 }

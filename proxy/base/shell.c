@@ -4,12 +4,12 @@
 #include <string.h>
 
 #define TRUNCATED " …"
+#define PLAIN     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+./-"
 
 /* True if no shell treats any character of the word specially. */
 static bool needs_no_quotes(const char *word)
 {
-    static const char safe[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_@%+=:,./-";
-    return *word && word[strspn(word, safe)] == 0;
+    return *word && word[strspn(word, PLAIN "@%=:,")] == 0;
 }
 
 static size_t count_quoted_bytes(const char *word)
@@ -73,6 +73,24 @@ void tc_shell_line(char *line, size_t size, const char *command, const char *ope
     tc_shell_add(line, size, "turncoat");
     tc_shell_add(line, size, command);
     tc_shell_add(line, size, operand);
+}
+
+const char *tc_shell_program(const char *const *words, char out[static TC_SHELL_PROGRAM_MAX])
+{
+    const bool is_line = strcmp(words[0], "/bin/sh") == 0 && words[1] && strcmp(words[1], "-c") == 0 && words[2];
+    const char *name = is_line ? words[2] + (strncmp(words[2], "exec ", 5) == 0 ? 5 : 0) : words[0];
+    const size_t len = strspn(name, PLAIN);
+    const bool is_plain = len > 0 && strchr(" \t\n;&|", name[len]);
+    snprintf(out, TC_SHELL_PROGRAM_MAX, "%.*s", is_plain ? (int)len : 2, is_plain ? name : "sh");
+    return out;
+}
+
+const char *tc_shell_origin(const char *url, char *out, size_t size)
+{
+    const size_t name_len = strspn(url, PLAIN), scheme = strncmp(url + name_len, "://", 3) == 0 ? name_len + 3 : 0;
+    const char *login_end = strrchr(url, '@'), *host = login_end ? login_end + 1 : url + scheme;
+    snprintf(out, size, "%.*s%.*s", (int)scheme, url, (int)strcspn(host, "/?#"), host);
+    return out;
 }
 
 bool tc_shell_push(struct tc_shell_words *words, const char *word)

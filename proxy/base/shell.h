@@ -16,6 +16,20 @@ void tc_shell_option(char *line, size_t size, const char *name, const char *valu
 /* Starts a new line: turncoat, a command, and its operand. */
 void tc_shell_line(char *line, size_t size, const char *command, const char *operand);
 
+/* ---- what results may show: a command or a URL can hold a password ---- */
+
+#define TC_SHELL_WITHHELD    "…" /* stands for a value that may be secret */
+#define TC_SHELL_PROGRAM_MAX 100
+
+/* Copies the program of a command, which is NULL-terminated words or "/bin/sh", "-c" and a line. It is "sh" if the line
+ * does not begin with a plain name. Returns `out`. */
+const char *tc_shell_program(const char *const *words, char out[static TC_SHELL_PROGRAM_MAX]);
+
+/* Copies a URL without its login, path and query. Returns `out`. */
+const char *tc_shell_origin(const char *url, char *out, size_t size);
+
+/* ---- words ---- */
+
 #define TC_SHELL_WORDS_MAX 256
 
 /* The words of a command line. Initialise with {0}; it can be copied. */

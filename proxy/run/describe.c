@@ -93,16 +93,14 @@ static void add_powers(struct tc_buf *t, const struct tc_cluster *c)
         tc_buf_format(t, "%s%" PRIu64 "%s", i ? ", " : "  powers = { ", c->powers[i], i + 1 == c->n ? " },\n" : "");
 }
 
-/* For 'turncoat check --adapter'. */
+/* For 'turncoat check --adapter'. The command may hold a password, so the copy only names the file that has it. */
 static void add_adapter(struct tc_buf *t, const struct tc_cluster_spec *spec)
 {
-    char directory[TC_PATH_MAX], whole[PATH_MAX];
-    tc_run_resolve_path(spec->path, spec->adapter.directory[0] ? spec->adapter.directory : ".", directory);
-    if (!spec->adapter.start[0] || !realpath(directory, whole))
+    char path[PATH_MAX];
+    if (!spec->adapter.start[0] || !realpath(spec->path, path))
         return;
-    tc_buf_format(t, "  adapter = { deadline = %.9g", (double)spec->adapter.deadline_ns / 1e9);
-    add_field(t, "start", spec->adapter.start);
-    add_field(t, "directory", whole);
+    tc_buf_add(t, "  adapter = { of = ");
+    tc_buf_lua(t, path);
     tc_buf_add(t, " },\n");
 }
 
@@ -170,7 +168,7 @@ static int write_copy(const char *dir, const char *name, struct tc_slice bytes, 
     char *slash = strrchr(folder, '/');
     *slash = '\0';
     tc_buf_bytes(&text, (const char *)bytes.data, bytes.len);
-    int result = tc_out_path(folder, err);
+    int result = tc_files_make_path(folder, err);
     if (result == 0)
         result = tc_out_file(folder, slash + 1, &text, err);
     tc_buf_free(&text);

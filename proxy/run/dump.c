@@ -143,11 +143,11 @@ static bool write_stacks(const struct tc_snapshot_process *p, const char *path)
 
 static void show_process(const struct tc_snapshot *s, const struct tc_snapshot_process *p, const char *dir)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], program[TC_SHELL_PROGRAM_MAX];
     struct command c;
     make_command(p, p->runtime, &c);
     printf("  %s, process %d%s\n", s->names[p->node], (int)p->pid, p->is_failing ? ", just before its end" : "");
-    print_line("command", p->command);
+    print_line("program", tc_shell_program((const char *[]){p->command, NULL}, program));
     snprintf(path, sizeof path, "%s/logs/node-%u.log", dir, p->node);
     if (access(path, F_OK) == 0)
         print_line("log", path);
@@ -161,7 +161,7 @@ static void show_process(const struct tc_snapshot *s, const struct tc_snapshot_p
             print_line("note", "Delve needs a build without -ldflags '-s -w', but --dump stacks does not");
     } else {
         unlink(c.core);
-        tc_process_remove_directory(c.files);
+        tc_files_discard(c.files);
     }
 }
 
@@ -192,8 +192,8 @@ static int take_snapshot(const struct tc_run_request *request, const struct tc_r
     struct tc_run_result stopped;
     whole = *result->end.virtual_record;
     snprintf(s->dir, sizeof s->dir, "%s/dumps", result->dir);
-    tc_process_remove_directory(s->dir);
-    int status = tc_out_directory(s->dir, err);
+    (void)tc_files_remove(s->dir, NULL);
+    int status = tc_files_make_path(s->dir, err);
     if (status < 0)
         return status;
     tc_snapshot_plan(s);

@@ -79,9 +79,17 @@ static bool export_keys(void *self, uint32_t conn, const char *label, struct tc_
     return tc_live_export(run->nodes.live, conn, label, context, out, len);
 }
 
-static bool has_capture(const struct tc_run_request *request)
+/* The plaintext of a cluster that runs already is its owner's, and is written only on request. */
+static bool is_capture_withheld(const struct tc_run *run)
 {
-    return request->capture && !request->is_lean;
+    const struct tc_transport_class *transport = run->session.protocol->transport;
+    const bool is_encrypted = tc_run_tls_identities(&run->nodes) || (transport && transport->needs_identities);
+    return run->request->capture && !run->request->captures_plaintext && run->nodes.is_running && is_encrypted;
+}
+
+static bool has_capture(const struct tc_run *run)
+{
+    return run->request->capture && !run->request->is_lean && !is_capture_withheld(run);
 }
 
 /* The tightest limit that the user has declared for a wait of the replicas; 0: none. */
@@ -108,7 +116,7 @@ static void set_engine(struct tc_run *run, struct tc_engine_config *config)
 {
     config->links_certain = are_links_certain(run);
     config->exporter = (struct tc_exporter){.self = run, .read = export_keys};
-    config->show_plain = has_capture(run->request);
+    config->show_plain = has_capture(run);
     config->can_dial_late = !tc_run_tls_identities(&run->nodes); /* the dialler's handshake needs the other's */
     config->broadcasts = false;
     config->awaits_links = true;
@@ -268,7 +276,7 @@ static void configure_recording(struct tc_run *run, struct tc_live_config *confi
     const struct tc_run_request *request = run->request;
     snprintf(capture_path, sizeof capture_path, "%s/trace.pcap", run->dir);
     snprintf(log_dir, sizeof log_dir, "%s%s", run->dir, request->is_lean ? "" : "/logs");
-    config->capture_path = has_capture(request) ? capture_path : NULL;
+    config->capture_path = has_capture(run) ? capture_path : NULL;
     config->capture_plain = run->session.protocol->transport != NULL;
     config->captures_dials = run->session.protocol->is_undecoded;
     config->captures_datagrams = run->session.protocol->is_undecoded || run->session.protocol->is_whole_connection;
@@ -419,6 +427,8 @@ static const char *describe_missing_packets(const struct tc_run *run)
     static char text[160];
     struct tc_live_stats stats = {0};
     tc_live_stats(run->nodes.live, &stats);
+    if (is_capture_withheld(run))
+        return "the run has no trace.pcap, which would hold the plaintext of encrypted links; --capture writes it";
     if (stats.capture_missing == 0)
         return NULL;
     snprintf(text, sizeof text, "trace.pcap lacks %" PRIu64 " packets: %.100s", stats.capture_missing,
@@ -459,7 +469,6 @@ const struct tc_run_world tc_run_live_world = {
     .poll = poll_nodes,
     .abort = abort_live,
     .stop = stop_nodes,
-    .source = "wire",
     .describe_trace = describe_missing_packets,
     .add_notes = add_notes,
     .close = close_live,

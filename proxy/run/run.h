@@ -50,6 +50,7 @@ struct tc_run_request {
     bool pass_through;         /* forward bytes only, without decoding or judging (proxy --observe none) */
     bool interrupt_ends;       /* an interrupt is the normal end of this run (proxy without --duration) */
     bool silent;               /* print nothing */
+    bool captures_plaintext;   /* also of the encrypted links of a cluster that runs already */
     bool drop_logs;            /* if the run passes, delete observations.jsonl and trace.pcap */
     bool tests_protection;     /* write protection.json */
     bool is_unrendered;        /* make no plots, page and junit.xml */

@@ -37,7 +37,7 @@ static void test_a_failure_ends_the_node_and_is_named(void **state)
     const struct tc_process_event up = start_two(supervisor, 1, "sleep 600", "kill -KILL $$");
     expect_exit(supervisor, &up, -SIGKILL);
     read_line(up.stderr_fd, line, sizeof line);
-    assert_string_equal(line, TC_PROCESS_BESIDE_FAILED "kill -KILL $$\" was ended by signal 9");
+    assert_string_equal(line, TC_PROCESS_BESIDE_FAILED "kill\" was ended by signal 9");
     finish(supervisor, &up);
 }
 

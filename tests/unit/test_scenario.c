@@ -207,13 +207,9 @@ static void errors_in_models_name_the_line(void **state)
 
 static void rpc_accepts_an_address_or_a_url(void **state)
 {
-    static const char *const good[] = {"127.0.0.1:26657",
-                                       "tcp://127.0.0.1:26657/",
-                                       "http://localhost",
-                                       "[::1]:1",
-                                       "http://[::1]",
-                                       "https://a:443/rpc/x/",
-                                       ""};
+    static const char *const good[] = {
+        "127.0.0.1:26657", "tcp://127.0.0.1:26657/", "http://localhost",        "[::1]:1",
+        "http://[::1]",    "https://a:443/rpc/x/",   "https://me:pw@a:443/key", ""};
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
         char text[256];
         struct tc_error err = {0};
@@ -222,7 +218,7 @@ static void rpc_accepts_an_address_or_a_url(void **state)
                  "replicas = { { id = 0, address = \"a:1\", rpc = \"%s\" }, { id = 1, address = \"a:2\" } } } }",
                  good[i]);
         assert_int_equal(load_text(text, &err), 0);
-        assert_string_equal(scenario->cluster.nodes[0].rpc, good[i]);
+        assert_string_equal(scenario->cluster.nodes[0].rpc_url, good[i]);
     }
 }
 

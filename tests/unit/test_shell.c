@@ -72,6 +72,34 @@ static void test_a_full_line_is_an_error(void **state)
     }
 }
 
+static void test_only_the_program_of_a_command_is_shown(void **state)
+{
+    static const char *const lines[][2] = {{"./node --password x", "./node"},
+                                           {"exec node x", "node"},
+                                           {"true", "true"},
+                                           {"PW=x node", "sh"},
+                                           {"no'x'de", "sh"},
+                                           {"a;x", "a"},
+                                           {"", "sh"}};
+    char name[TC_SHELL_PROGRAM_MAX];
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
+        assert_string_equal(tc_shell_program((const char *[]){"/bin/sh", "-c", lines[i][0], NULL}, name), lines[i][1]);
+    assert_string_equal(tc_shell_program((const char *[]){"/bin/node", "x", NULL}, name), "/bin/node");
+}
+
+static void test_only_the_origin_of_a_url_is_shown(void **state)
+{
+    static const char *const urls[][2] = {{"a:1", "a:1"},
+                                          {"tcp://[::1]:1/", "tcp://[::1]:1"},
+                                          {"me:x@a:1", "a:1"},
+                                          {"https://me:x/y@z@a:1/key", "https://a:1"},
+                                          {"http://a?key=x", "http://a"},
+                                          {"", ""}};
+    char origin[64];
+    for (size_t i = 0; i < sizeof urls / sizeof *urls; i++)
+        assert_string_equal(tc_shell_origin(urls[i][0], origin, sizeof origin), urls[i][1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -79,6 +107,8 @@ int main(void)
         cmocka_unit_test(test_words_are_joined_to_a_line),
         cmocka_unit_test(test_a_shell_reads_the_words),
         cmocka_unit_test(test_a_full_line_is_an_error),
+        cmocka_unit_test(test_only_the_program_of_a_command_is_shown),
+        cmocka_unit_test(test_only_the_origin_of_a_url_is_shown),
     };
     return cmocka_run_group_tests_name("shell", tests, NULL, NULL);
 }

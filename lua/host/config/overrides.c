@@ -1,7 +1,9 @@
+#define _GNU_SOURCE
 #include "overrides.h"
 #include "lua/host/compose/compose.h"
 #include "scenario_read.h"
 
+#include <fnmatch.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +17,7 @@
 struct override {
     char name[TC_NAME_MAX], value[TC_OVERRIDE_VALUE_MAX];
     bool is_used;
+    bool is_declared; /* as a number, or in a file that has the value as a word */
 };
 
 static struct {
@@ -55,14 +58,6 @@ void tc_overrides_reset(bool has_cluster_file)
 {
     overrides.count = overrides.parameter_count = 0;
     overrides.has_cluster_file = has_cluster_file;
-}
-
-const char *tc_overrides_get(size_t index, const char **value)
-{
-    if (index >= overrides.count)
-        return NULL;
-    *value = overrides.list[index].value;
-    return overrides.list[index].name;
 }
 
 static struct override *find_override(const char *name, size_t len)
@@ -109,6 +104,88 @@ const char *tc_overrides_take(const char *name, const char *otherwise)
     return entry->value;
 }
 
+/* ---- what results show ---- */
+
+static bool fits(const char *text, const char *pattern)
+{
+    return fnmatch(pattern, text, FNM_CASEFOLD | FNM_EXTMATCH) == 0;
+}
+
+static bool is_public(const char *text)
+{
+    const size_t len = strcspn(text, "=");
+    const char *value = text + len + (text[len] != '\0');
+    const struct override *entry = find_override(text, len);
+    const bool is_number = fits(value, "?(-)*([0-9.,])?(us|ms|s|m)");
+    if (fits(value, "@(true|false)") || (is_number && !fits(value, "*[0-9][0-9][0-9][0-9]*")))
+        return true;
+    if (fits(text, "?(*([!=]).)@(start|stop|upgrade|join|beside|setup|adapter|entrypoint|healthy|environment|build|"
+                   "compose|rpc|password|key_password)[.=]*"))
+        return false;
+    if (entry && !tc_overrides_is_parameter(entry->name))
+        return true;
+    if (fits(text, "*([!=.])@(key|token|secret|pass|pw|pin|auth|cred|priv|seed|salt|code|otp)*([!=.])=*"))
+        return false;
+    return !entry || (entry->is_declared && strcmp(entry->value, value) == 0) ||
+           (is_number && !fits(value, "*[0-9][0-9][0-9][0-9][0-9][0-9]*"));
+}
+
+const char *tc_overrides_show(const char *text, char out[static TC_OVERRIDE_TEXT_MAX])
+{
+    snprintf(out, TC_OVERRIDE_TEXT_MAX, "%.*s=" TC_SHELL_WITHHELD, (int)strcspn(text, "="), text);
+    return is_public(text) ? text : out;
+}
+
+const char *tc_overrides_get(size_t index, const char **value)
+{
+    char text[TC_OVERRIDE_TEXT_MAX];
+    if (index >= overrides.count)
+        return NULL;
+    const struct override *entry = &overrides.list[index];
+    snprintf(text, sizeof text, "%s=%s", entry->name, entry->value);
+    *value = is_public(text) ? entry->value : TC_SHELL_WITHHELD;
+    return entry->name;
+}
+
+void tc_overrides_show_command(const char *const *words, size_t count, char line[static TC_SHELL_LINE_MAX])
+{
+    char shown[TC_OVERRIDE_TEXT_MAX];
+    snprintf(line, TC_SHELL_LINE_MAX, "turncoat");
+    for (size_t i = 1; i < count; i++) {
+        const char *word = words[i], *equals = strchr(word, '=');
+        if (!fits(word, "--@(set|on-finding)?(=*)") || (!equals && i + 1 == count)) {
+            tc_shell_add(line, TC_SHELL_LINE_MAX, word);
+            continue;
+        }
+        const char *value = equals ? equals + 1 : words[++i];
+        if (fits(word, "--set*"))
+            tc_shell_option(line, TC_SHELL_LINE_MAX, "set", tc_overrides_show(value, shown));
+        else
+            tc_shell_option(line, TC_SHELL_LINE_MAX, "on-finding", TC_SHELL_WITHHELD);
+    }
+}
+
+int tc_overrides_check_given(struct tc_error *err)
+{
+    for (const struct override *entry = overrides.list; entry < overrides.list + overrides.count; entry++)
+        if (strcmp(entry->value, TC_SHELL_WITHHELD) == 0)
+            return tc_error_set(err, TC_EUSAGE,
+                                "the value of %s was not recorded, because it may be secret: add --set %s=VALUE",
+                                entry->name, entry->name);
+    return 0;
+}
+
+static bool has_word(const struct tc_source *source, const char *word)
+{
+    const size_t len = strlen(word);
+    for (const char *at = source->text; len > 0 && (at = strstr(at, word)); at++)
+        if ((at == source->text || !strchr(NAME_LETTERS, at[-1])) && strspn(at + len, NAME_LETTERS) == 0)
+            return true;
+    return false;
+}
+
+/* ---- parameter(name, default) ---- */
+
 /* Pushes a number or a boolean if the text is one, else the text. Returns the type. */
 static int push_value(lua_State *L, const char *text)
 {
@@ -125,8 +202,6 @@ static int push_value(lua_State *L, const char *text)
     return lua_type(L, -1);
 }
 
-/* ---- parameter(name, default) ---- */
-
 static int read_parameter(lua_State *L)
 {
     const char *name = luaL_checkstring(L, 1);
@@ -142,6 +217,7 @@ static int read_parameter(lua_State *L)
     if (!entry)
         return 1;
     entry->is_used = true;
+    entry->is_declared |= type == LUA_TNUMBER || has_word(tc_sandbox_of(L)->source, entry->value);
     if (type == LUA_TSTRING)
         lua_pushstring(L, entry->value);
     else if (push_value(L, entry->value) != type)

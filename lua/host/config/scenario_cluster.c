@@ -1,6 +1,7 @@
 /* Reads cluster { … } (replicas that run already) and reference { … } (replicas that turncoat starts). */
 #include "protocol_file.h"
 #include "proxy/base/names.h"
+#include "proxy/base/shell.h"
 #include "proxy/wire/described/described.h"
 #include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
@@ -114,32 +115,29 @@ static bool read_address(struct tc_reader *r, int table, const char *path, const
 }
 
 /* Accepts host:port, or an http URL; tcp://host:port is the form in CometBFT's own files. */
-static bool is_rpc_address(const char *text)
+static bool is_rpc_address(const char *text, const char *origin)
 {
-    char host[TC_PATH_MAX];
-    const bool is_tcp = strncmp(text, "tcp://", 6) == 0;
-    const size_t scheme = strncmp(text, "http://", 7) == 0 ? 7 : strncmp(text, "https://", 8) == 0 ? 8 : 0;
-    const char *rest = text + (is_tcp ? 6 : scheme);
-    const size_t len = strcspn(rest, "/");
-    for (const char *at = rest; *at; at++)
+    const bool is_url = strncmp(text, "http://", 7) == 0 || strncmp(text, "https://", 8) == 0;
+    const char *host = is_url || strncmp(text, "tcp://", 6) == 0 ? strchr(origin, '/') + 2 : origin;
+    const char *after = host[0] == '[' ? strchr(host, ']') : host;
+    for (const char *at = text; *at; at++)
         if ((unsigned char)*at <= ' ' || *at == '"')
             return false;
-    if (len == 0 || len >= sizeof host || (!scheme && rest[len + strspn(rest + len, "/")]))
-        return false;
-    snprintf(host, sizeof host, "%.*s", (int)len, rest);
-    const char *after = host[0] == '[' ? strchr(host, ']') : host;
-    return is_address(host) || (scheme && after && !strchr(after, ':'));
+    if (is_url)
+        return is_address(host) || (*host && after && !strchr(after, ':'));
+    return is_address(host) && strspn(text + strlen(origin), "/") == strlen(text) - strlen(origin);
 }
 
 static void read_rpc(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node)
 {
     char full[160];
-    node->rpc_given = tc_read_string(r, table, path, "rpc", node->rpc, sizeof node->rpc);
-    if (!node->rpc_given || !node->rpc[0] || is_rpc_address(node->rpc))
+    node->rpc_given = tc_read_string(r, table, path, "rpc", node->rpc_url, sizeof node->rpc_url);
+    tc_shell_origin(node->rpc_url, node->rpc, sizeof node->rpc);
+    if (!node->rpc_url[0] || is_rpc_address(node->rpc_url, node->rpc))
         return;
     snprintf(full, sizeof full, "%s.rpc", path);
-    lua_pushstring(r->L, node->rpc);
-    tc_read_mistake(r, full, "host:port or a URL (as in \"127.0.0.1:26657\")", -1);
+    tc_read_fail(r, full, "%s: expected host:port or a URL (as in \"127.0.0.1:26657\"), found \"%s%s\"", full,
+                 node->rpc, strcmp(node->rpc, node->rpc_url) == 0 ? "" : TC_SHELL_WITHHELD);
 }
 
 static void read_link_ports(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node)
@@ -411,8 +409,10 @@ static void read_tunables(struct tc_reader *r, int table, struct tc_cluster_spec
         tc_read_seconds(r, table, "", "decision_timeout", 0, 86400, &spec->decision_timeout_ns);
     if (tc_read_choice(r, table, "", "authentication", ways, 2, &way))
         cluster->request_authentication = (enum tc_authentication)way;
-    if (tc_read_choice(r, table, "", "loss", losses, 2, &way))
+    if (tc_read_choice(r, table, "", "loss", losses, 2, &way)) {
+        cluster->retransmits = way == 0;
         cluster->loses_for_good = way == 1;
+    }
     tc_reads_read(r, table, spec);
     read_udp(r, table, spec);
     if (cluster->view_timeout_max_ns < cluster->view_timeout_ns)

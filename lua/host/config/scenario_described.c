@@ -87,14 +87,34 @@ void tc_client_home_read(struct tc_reader *r, int load, struct tc_cluster_spec *
         tc_read_fail(r, "load.home", "load.home: the protocol does not say which files a home has; give `tls` instead");
 }
 
+/* Takes the adapter of the cluster file at the absolute `path`. A run is also judged on machines that lack that file,
+ * so the cluster then has no adapter. */
+static void borrow_adapter(const char *lua_dir, const char *path, struct tc_adapter_spec *adapter)
+{
+    static struct tc_cluster_spec other;
+    static bool is_loading; /* the file could name itself */
+    if (is_loading || path[0] != '/')
+        return;
+    is_loading = true;
+    if (tc_cluster_load(lua_dir, path, &other, &(struct tc_error){0}) == 0) {
+        const int folder_len = other.adapter.directory[0] == '/' ? 0 : (int)(strrchr(path, '/') + 1 - path);
+        *adapter = other.adapter;
+        snprintf(adapter->directory, sizeof adapter->directory, "%.*s%s", folder_len, path, other.adapter.directory);
+    }
+    is_loading = false;
+}
+
 void tc_adapter_spec_read(struct tc_reader *r, int cluster, struct tc_adapter_spec *adapter)
 {
-    static const char *const keys[] = {"start", "directory", "deadline"};
+    static const char *const keys[] = {"start", "directory", "deadline", "of"};
+    char path[TC_PATH_MAX];
     const int top = lua_gettop(r->L);
     *adapter = (struct tc_adapter_spec){.deadline_ns = DEADLINE_NS};
     if (lua_getfield(r->L, cluster, "adapter") == LUA_TTABLE) {
         tc_read_keys(r, top + 1, "adapter", "adapter", keys, sizeof keys / sizeof *keys);
-        if (!tc_read_string(r, top + 1, "adapter", "start", adapter->start, sizeof adapter->start))
+        if (tc_read_string(r, top + 1, "adapter", "of", path, sizeof path))
+            borrow_adapter(tc_sandbox_of(r->L)->lua_dir, path, adapter);
+        else if (!tc_read_string(r, top + 1, "adapter", "start", adapter->start, sizeof adapter->start))
             tc_read_fail(r, "adapter", "adapter: expected start = \"COMMAND\"");
         tc_read_string(r, top + 1, "adapter", "directory", adapter->directory, sizeof adapter->directory);
         tc_read_seconds(r, top + 1, "adapter", "deadline", 0.01, 9, &adapter->deadline_ns); /* below the watchdog's */

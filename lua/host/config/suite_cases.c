@@ -1,4 +1,5 @@
 /* Lists the cases of a suite: scenarios × protocols × attacks × arguments. */
+#include "overrides.h"
 #include "suite.h"
 
 #include "lua/host/api/probe.h"
@@ -81,7 +82,8 @@ static void write_case_name(struct tc_suite_case *c, const char *scenario)
     for (uint32_t i = 0; i < c->arg_count && used < (int)sizeof c->name; i++)
         used += snprintf(c->name + used, sizeof c->name - (size_t)used, " %s", c->args[i]);
     for (uint32_t i = 0; !c->is_probe && !c->is_hunt && i < c->entry->setting_count && used < (int)sizeof c->name; i++)
-        used += snprintf(c->name + used, sizeof c->name - (size_t)used, " %s", c->entry->settings[i]);
+        used += snprintf(c->name + used, sizeof c->name - (size_t)used, " %s",
+                         tc_overrides_show(c->entry->settings[i], (char[TC_OVERRIDE_TEXT_MAX]){0}));
 }
 
 /* Adds a copy of `made` with its name. */

@@ -152,6 +152,9 @@ static int parse_option(struct tc_arguments *out, int argc, char *const *argv, i
     if (option == TC_OPTION_REQUIRE || option == TC_OPTION_WAIVE || option == TC_OPTION_ASK ||
         option == TC_OPTION_ACCEPT)
         return add_name(out, option, value, err);
+    if (option == TC_OPTION_ON_FINDING && strcmp(value, TC_SHELL_WITHHELD) == 0)
+        return tc_error_set(err, TC_EUSAGE,
+                            "--on-finding: give the command again; it may be secret, and was not recorded");
     if (option == TC_OPTION_ARG)
         return add_value(option, value, out->args, &out->arg_count, TC_OPTION_ARGS_MAX, err);
     if (option == TC_OPTION_THRESHOLD)
@@ -179,8 +182,10 @@ static int parse_short_option(struct tc_arguments *out, const char *name, int ar
 
 static void store_line(int argc, char *const *argv, struct tc_arguments *out)
 {
-    for (int i = 0; i < argc; i++)
+    for (int i = 0; i < argc && i < TC_SHELL_WORDS_MAX; i++) {
+        out->words[out->word_count++] = argv[i];
         tc_shell_add(out->line, sizeof out->line, i == 0 ? "turncoat" : argv[i]);
+    }
 }
 
 int tc_arguments_parse(int argc, char *const *argv, struct tc_arguments *out, struct tc_error *err)

@@ -64,7 +64,9 @@ struct tc_arguments {
     char asked[TC_OPTION_ASKED_MAX]; /* likewise for --ask of a probe, and --accept of a gate */
     const char *operands[TC_OPERANDS_MAX];
     size_t operand_count;
-    char line[TC_SHELL_LINE_MAX]; /* the whole line, quoted for a shell */
+    const char *words[TC_SHELL_WORDS_MAX]; /* argv, as far as it fits */
+    size_t word_count;
+    char line[TC_SHELL_LINE_MAX]; /* the whole line, quoted for a shell; not for results, since --set may be secret */
 };
 
 /* Parses `turncoat COMMAND …`; without a command, the command is `help`. TC_EUSAGE: an unknown command or option (the

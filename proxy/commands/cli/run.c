@@ -256,7 +256,7 @@ void tc_command_repeat_option(const struct tc_arguments *a, enum tc_option_id id
 void tc_command_record_options(const struct tc_arguments *a, struct tc_recorded recorded,
                                const struct tc_run_request *request, char *out, size_t size)
 {
-    char date[TC_VIRTUAL_DATE_SIZE], path[PATH_MAX];
+    char date[TC_VIRTUAL_DATE_SIZE], path[PATH_MAX], shown[TC_OVERRIDE_TEXT_MAX];
     out[0] = 0;
     for (size_t i = 0; i < sizeof repeated_options / sizeof *repeated_options; i++)
         if (is_recorded(a, recorded, repeated_options[i]))
@@ -268,7 +268,7 @@ void tc_command_record_options(const struct tc_arguments *a, struct tc_recorded 
     for (size_t i = 0; i < a->threshold_count; i++)
         tc_shell_option(out, size, tc_options[TC_OPTION_THRESHOLD].name, a->thresholds[i]);
     for (size_t i = 0; i < a->set_count; i++)
-        tc_shell_option(out, size, tc_options[TC_OPTION_SET].name, a->sets[i]);
+        tc_shell_option(out, size, tc_options[TC_OPTION_SET].name, tc_overrides_show(a->sets[i], shown));
     if (request->world->has_machines)
         tc_shell_option(out, size, "date", tc_virtual_format_date(request->date_s, date));
 }
@@ -284,7 +284,7 @@ static const char *resolve_path(const char *value, bool is_file, char path[stati
 void tc_command_record_header(const struct tc_arguments *a, struct tc_recorded recorded, const char *named,
                               struct tc_decisions_header *out)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], shown[TC_OVERRIDE_TEXT_MAX];
     memset(out, 0, sizeof *out);
     snprintf(out->scenario, sizeof out->scenario, "%s", named);
     for (size_t i = 0; i < sizeof repeated_options / sizeof *repeated_options; i++)
@@ -304,7 +304,8 @@ void tc_command_record_header(const struct tc_arguments *a, struct tc_recorded r
     for (size_t i = 0; i < a->threshold_count && out->option_count < TC_DECISIONS_OPTIONS_MAX; i++)
         snprintf(out->options[out->option_count++], sizeof out->options[0], "threshold=%s", a->thresholds[i]);
     for (size_t i = 0; i < a->set_count && out->option_count < TC_DECISIONS_OPTIONS_MAX; i++)
-        snprintf(out->options[out->option_count++], sizeof out->options[0], "set=%s", a->sets[i]);
+        snprintf(out->options[out->option_count++], sizeof out->options[0], "set=%s",
+                 tc_overrides_show(a->sets[i], shown));
 }
 
 void tc_command_header(const struct tc_arguments *a, const char *named, struct tc_decisions_header *out)
@@ -354,13 +355,14 @@ static int apply_world(const struct tc_arguments *a, struct tc_run_request *requ
 int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *scenario, struct tc_run_request *request,
                        struct tc_error *err)
 {
-    static char program[512], repeat_with[TC_SHELL_LINE_MAX];
+    static char program[512], repeat_with[TC_SHELL_LINE_MAX], command[TC_SHELL_LINE_MAX];
+    tc_overrides_show_command(a->words, a->word_count, command);
     *request = (struct tc_run_request){
         .scenario = scenario,
         .lua_dir = tc_command_lua_dir(a),
         .program = program,
         .out_dir = tc_arguments_text(a, TC_OPTION_OUT, "out"),
-        .command = a->line,
+        .command = command,
         .named = a->operand_count ? a->operands[0] : scenario->name,
         .junit_path = a->values[TC_OPTION_JUNIT],
         .dir = a->values[TC_OPTION_RUN_DIR],
@@ -372,6 +374,7 @@ int tc_command_request(const struct tc_arguments *a, const struct tc_scenario *s
         .bug = scenario->cluster.bug,
         .repeat_with = repeat_with,
         .capture = !tc_arguments_has(a, TC_OPTION_NO_CAPTURE),
+        .captures_plaintext = tc_arguments_has(a, TC_OPTION_CAPTURE),
         .starts_adapter = tc_arguments_has(a, TC_OPTION_ADAPTER),
         .verify_all = tc_arguments_has(a, TC_OPTION_VERIFY_ALL),
         .intercept = tc_arguments_has(a, TC_OPTION_INTERCEPT),
@@ -537,7 +540,7 @@ int tc_command_proxy(const struct tc_arguments *a, struct tc_error *err)
     if ((result = tc_command_apply(a, lua_dir, &scenario, err)) < 0 ||
         (result = tc_command_request(a, &scenario, &request, err)) < 0)
         return result;
-    snprintf(repeat, sizeof repeat, "%s", a->line);
+    snprintf(repeat, sizeof repeat, "%s", request.command);
     snprintf(seed, sizeof seed, "0x%08" PRIx64, request.seed);
     if (!tc_arguments_has(a, TC_OPTION_SEED))
         tc_shell_option(repeat, sizeof repeat, "seed", seed);

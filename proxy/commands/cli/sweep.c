@@ -1,6 +1,7 @@
 /* turncoat sweep: joins the scenario's sweep and the options, checks every point, runs them and reports. */
 #include "sweep.h"
 
+#include "proxy/base/formats.h"
 #include "proxy/commands/sweep/sweep.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"
@@ -30,7 +31,7 @@ int tc_command_set(const struct tc_arguments *a, struct tc_error *err)
     for (size_t i = 0; i < a->set_count; i++)
         if (tc_overrides_add(a->sets[i], err) < 0)
             return tc_error_wrap(err, "--set");
-    return 0;
+    return tc_overrides_check_given(err);
 }
 
 /* Whether both texts begin with the same "NAME=". */
@@ -256,7 +257,6 @@ static int prepare_sweep(struct tc_arguments *a, struct tc_scenario *scenario, s
                          struct tc_error *err)
 {
     static const enum tc_option_id single[] = {TC_OPTION_TIMES, TC_OPTION_RUN_DIR, TC_OPTION_DRY_RUN};
-    struct tc_error why = {0};
     bool has_output = false;
     for (size_t i = 0; i < sizeof single / sizeof *single; i++)
         if (tc_arguments_has(a, single[i]))
@@ -273,11 +273,9 @@ static int prepare_sweep(struct tc_arguments *a, struct tc_scenario *scenario, s
          i++)
         a->listed[a->listed_count++] = (struct tc_listed_option){TC_OPTION_MEASURE, default_measures[i]};
     if ((status = check_points(a, scenario, err)) < 0 || (status = tc_command_request(a, scenario, run, err)) < 0 ||
-        (status = tc_command_choose_world(a, &scenario->cluster, &run->world, &why, err)) < 0 ||
+        (status = tc_command_select_world(a, &scenario->cluster, &run->world, err)) < 0 ||
         (status = tc_command_apply_virtual(a, run, err)) < 0)
         return status;
-    if (why.code)
-        printf("note      the runs are live, since virtual time is not available: %s\n", why.text);
     for (uint32_t i = 0; i < plan.variable_count && status == 0; i++)
         status = check_variable(a, run->world, plan.variables[i].name, err);
     return status < 0 ? status : check_variable(a, run->world, plan.bisection.name, err);
@@ -301,11 +299,14 @@ static json_t *describe_replicas(const struct tc_arguments *a, const struct tc_c
 
 static json_t *begin_result(const struct tc_arguments *a, const struct tc_run_request *run, uint64_t seed)
 {
-    return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:[o]}", "version", TC_VERSION, "name",
-                     tc_json_text(run->scenario->name), "summary", tc_json_text(run->scenario->summary), "world",
-                     run->world->name, "protocol", tc_json_text(run->scenario->cluster.protocol), "replicas_text",
+    char line[TC_SHELL_LINE_MAX];
+    tc_overrides_show_command(a->words, a->word_count, line);
+    return json_pack("{s:s, s:i, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:[o]}", "version", TC_VERSION, "format",
+                     tc_format_number(TC_FORMAT_SWEEP), "name", tc_json_text(run->scenario->name), "summary",
+                     tc_json_text(run->scenario->summary), "world", run->world->name, "protocol",
+                     tc_json_text(run->scenario->cluster.protocol), "replicas_text",
                      describe_replicas(a, &run->scenario->cluster), "seed", json_sprintf("0x%08" PRIx64, seed),
-                     "command", tc_json_text(a->line), "repeat", tc_json_text(a->line));
+                     "command", tc_json_text(line), "repeat", tc_json_text(line));
 }
 
 static void print_head(const json_t *result, const struct tc_run_request *run, const struct tc_sweep_request *request)
@@ -379,7 +380,7 @@ int tc_command_sweep(const struct tc_arguments *given, struct tc_error *err)
         status = tc_recorder_directory(run.out_dir, scenario.name, request.first_seed, dir, err);
     snprintf(runs, sizeof runs, "%s/runs", dir);
     if (status == 0)
-        status = tc_out_directory(runs, err);
+        status = tc_files_make_path(runs, err);
     if (status == 0 && !run.quiet)
         print_head(result, &run, &request);
     if (status == 0)

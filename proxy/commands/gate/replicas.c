@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "gate.h"
 
-#include "lua/host/config/compose_output.h"
 #include "proxy/nodes/driver/launcher.h"
 #include "proxy/nodes/images/images.h"
 #include "proxy/nodes/start/driver.h"
@@ -69,19 +68,16 @@ static int find_program(const struct tc_gate_request *request, const struct tc_c
     return 0;
 }
 
-/* The command of the first replica. */
-static const char *quote_command(const struct tc_cluster_spec *spec, char line[static TC_SHELL_LINE_MAX])
+/* The program of the first replica. Its arguments may hold a password. */
+static const char *name_program(const struct tc_cluster_spec *spec, char path[static PATH_MAX])
 {
-    static const char shell[] = "/bin/sh\0-c";
     const struct tc_start_spec *start = &spec->nodes[0].start;
-    const char *word = start->command;
-    char shown[TC_SHELL_LINE_MAX];
-    if (start->argument_count == 3 && memcmp(word, shell, sizeof shell) == 0)
-        return tc_compose_hide_secrets(spec, word + sizeof shell, line, TC_SHELL_LINE_MAX);
-    line[0] = '\0';
-    for (uint32_t i = 0; i < start->argument_count; i++, word += strlen(word) + 1)
-        tc_shell_add(line, TC_SHELL_LINE_MAX, tc_compose_hide_secrets(spec, word, shown, sizeof shown));
-    return line;
+    const char *words[4] = {start->command};
+    if (tc_cluster_find_program(spec, 0, "", path, &(struct tc_error){0}) == 0)
+        return strrchr(path, '/') + 1;
+    for (uint32_t i = 1; i < 3 && i < start->argument_count; i++)
+        words[i] = words[i - 1] + strlen(words[i - 1]) + 1;
+    return start->argument_count > 0 ? tc_shell_program(words, path) : "of its image";
 }
 
 void tc_gate_describe_own(const char *protocol, const char *bug, const char *world, char *text, size_t size)
@@ -96,7 +92,7 @@ void tc_gate_describe_own(const char *protocol, const char *bug, const char *wor
 void tc_gate_describe_replicas(const struct tc_gate_request *request, const struct tc_suite_case *what, char *text,
                                size_t size)
 {
-    char path[PATH_MAX], line[TC_SHELL_LINE_MAX];
+    char path[PATH_MAX];
     struct tc_error ignored = {0}; /* the runs report it */
     const struct tc_cluster_spec *spec = load_cluster(request, what, &ignored);
     const char *file = what->entry->cluster[0] || !spec ? what->entry->cluster : spec->path;
@@ -105,8 +101,8 @@ void tc_gate_describe_replicas(const struct tc_gate_request *request, const stru
         return;
     const char *bug = request->bug ? request->bug : spec->bug;
     if (spec->commands && !request->intercepts)
-        (void)snprintf(text, size, "yours, of %s (%s), started as: %s", file, spec->protocol,
-                       quote_command(spec, line));
+        (void)snprintf(text, size, "yours, of %s (%s), with the program %s", file, spec->protocol,
+                       name_program(spec, path));
     else if (!spec->start)
         (void)snprintf(text, size, "yours, of %s (%s), not started by turncoat", file, spec->protocol);
     else if (find_launcher(spec))

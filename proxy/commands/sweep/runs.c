@@ -8,7 +8,7 @@
 #include "sweep.h"
 
 #include "injectors/process/process.h"
-#include "proxy/base/shell.h"
+#include "lua/host/config/overrides.h"
 #include "reports/index/entry.h"
 #include "reports/page/report.h"
 #include "reports/result_read.h"
@@ -75,8 +75,8 @@ static void start_run(struct sweep *s, struct task *task)
     snprintf(seed, sizeof seed, "%" PRIu64, s->request->first_seed + task->index % plan->seeds);
     words[count++] = "--seed";
     words[count++] = seed;
-    task->repeat[0] = '\0';
-    for (size_t i = 0; i < count; i++)
+    tc_overrides_show_command(words, s->request->word_count, task->repeat);
+    for (size_t i = s->request->word_count; i < count; i++) /* the varied values name the points of the sweep */
         tc_shell_add(task->repeat, sizeof task->repeat, words[i]);
     task->number = ++s->runs;
     snprintf(dir, sizeof dir, "%s/runs/%u", s->request->dir, task->number);
@@ -95,7 +95,7 @@ static void keep_or_remove(struct sweep *s, const struct task *task, const char 
     const bool is_marked = strcmp(tc_json_string(run, "verdict"), "holds") != 0;
     struct tc_error ignored = {0};
     if (!s->request->keeps_all && (!is_marked || s->kept[tc_json_true(run, "fails")]++ >= KEPT_MAX))
-        tc_process_remove_directory(dir);
+        (void)tc_files_remove(dir, NULL);
     else if (has_result && tc_report_render(dir, &ignored) == 0)
         tc_json_set(run, "run", json_integer(task->number));
 }
@@ -140,7 +140,7 @@ static json_t *read_run(struct sweep *s, const struct tc_jobs_end *end, json_t *
     task->has_begun = tc_json_integer(result, "duration_ns") > 0;
     *conditions = json_incref(json_object_get(file, "holds"));
     if (code == INTERRUPTED || (s->status < 0 && !is_judged))
-        tc_process_remove_directory(dir);
+        (void)tc_files_remove(dir, NULL);
     else
         keep_or_remove(s, task, dir, result != NULL, run);
     json_decref(file);

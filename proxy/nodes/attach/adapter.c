@@ -333,8 +333,8 @@ int tc_adapter_start(const struct tc_cluster_spec *spec, const struct tc_protoco
     int rc = spawn(a, spec, log, err);
     if (rc == 0 && greet(a, spec->cluster.n) != 0) {
         read_tail(a, text, sizeof text); /* a run that does not begin leaves no directory */
-        rc = tc_error_set(err, TC_EUSAGE, "%s: the adapter '%.200s' did not start: %s%s%s", spec->path,
-                          spec->adapter.start, a->ended.text, text[0] ? "\n" : "", text);
+        rc = tc_error_set(err, TC_EUSAGE, "%s: the adapter did not start: %s%s%s", spec->path, a->ended.text,
+                          text[0] ? "\n" : "", text);
     }
     if (rc != 0) {
         tc_adapter_stop(a);

@@ -85,8 +85,9 @@ static enum place find_place(const struct tc_run_nodes *nodes, uint16_t node)
     const pid_t pid = tc_running_pid(node);
     struct tc_socket_end end, own;
     find_numeric(given);
+    const char *rpc = numeric[node][0] ? numeric[node] : given->rpc;
     if (!nodes->driver->rpc || !read_end(tc_run_node_address((void *)nodes, node), &own) ||
-        !read_end(given->rpc[0] ? tc_run_rpc_address(nodes, node) : tc_run_node_address((void *)nodes, node), &end))
+        !read_end(rpc[0] ? rpc : tc_run_node_address((void *)nodes, node), &end))
         return PLACE_HERE;
     if (contact && nodes->intercept && tc_socket_end_compare(&end, &own) == 0)
         return PLACE_INSIDE;
@@ -131,9 +132,10 @@ int tc_run_rpc_open(const struct tc_run_nodes *nodes, struct tc_error *err)
 
 const char *tc_run_rpc_address(const struct tc_run_nodes *nodes, uint16_t node)
 {
+    const struct tc_cluster_node *given = &nodes->scenario->cluster.nodes[node];
     if (places[node] == PLACE_OUT_OF_REACH)
         return "";
-    return numeric[node][0] ? numeric[node] : nodes->scenario->cluster.nodes[node].rpc;
+    return numeric[node][0] ? numeric[node] : given->rpc_given ? given->rpc_url : given->rpc;
 }
 
 /* A replica that is elsewhere may be in reach only for its peers. */

@@ -183,7 +183,7 @@ static void handle_failure(struct node *node, CURLcode code)
     snprintf(node->unanswered, sizeof node->unanswered, "%s", reason);
     if (is_permanent(code) && !is_grpc(node->follow)) { /* a node that is killed breaks a handshake */
         const bool is_untrusted = strstr(reason, "certificate problem") != NULL; /* as opposed to a wrong host name */
-        snprintf(text, sizeof text, "%s: %s%s", node->target.base, reason,
+        snprintf(text, sizeof text, "%s: %s%s", node->target.shown, reason,
                  is_untrusted ? "; set rpc_ca = \"FILE\" in the cluster file to the certificates that verify it" : "");
         report_trouble(node, text);
     }
@@ -207,10 +207,10 @@ static int parse_answer(struct node *node, struct tc_slice body)
         return 0;
     }
     if (node->is_too_long)
-        snprintf(text, sizeof text, "%s: expected an answer of at most %zu KiB, found a longer one", node->target.base,
+        snprintf(text, sizeof text, "%s: expected an answer of at most %zu KiB, found a longer one", node->target.shown,
                  most >> 10);
     else
-        snprintf(text, sizeof text, "%s: %.400s", node->target.base, err.text);
+        snprintf(text, sizeof text, "%s: %.400s", node->target.shown, err.text);
     if (f->config.class->posts_json) {
         snprintf(node->unanswered, sizeof node->unanswered, "%.*s", CURL_ERROR_SIZE - 1, err.text);
         f->config.class->unanswered(node->rpc);

@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include "transfers.h"
 
+#include "proxy/base/shell.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -196,9 +198,10 @@ static int set_base(struct tc_target *target, const char *address, struct tc_err
     while (len > 0 && rest[len - 1] == '/')
         len--;
     if (len == 0 || len > sizeof target->base - 16)
-        return tc_error_set(err, TC_EUSAGE, "rpc of replica %u: expected host:port or a URL, found \"%.100s\"",
-                            target->number, address);
+        return tc_error_set(err, TC_EUSAGE, "rpc of replica %u: expected host:port or a URL of at most %zu bytes",
+                            target->number, sizeof target->base - 16);
     snprintf(target->base, sizeof target->base, "%s%.*s", is_url ? "" : "http://", (int)len, rest);
+    tc_shell_origin(target->base, target->shown, sizeof target->shown);
     return 0;
 }
 

@@ -28,8 +28,9 @@ void tc_transfers_free(struct tc_transfers *t);
 struct tc_target {
     const struct tc_follow_config *config; /* borrowed */
     uint16_t number;
-    char base[TC_TARGET_URL_MAX]; /* its URL, without a slash at the end */
-    CURLSH *connections;          /* its own; NULL: those of all nodes */
+    char base[TC_TARGET_URL_MAX];  /* its URL, without a slash at the end */
+    char shown[TC_TARGET_URL_MAX]; /* for messages: without a login and a path */
+    CURLSH *connections;           /* its own; NULL: those of all nodes */
 };
 
 /* The caller closes it, also after an error. TC_EUSAGE: the address is invalid; TC_EIO. */
