@@ -40,11 +40,11 @@ end
 
 -- The ports on which each replica listens, in rising order. Each has a host of its own here, so that it sees only its
 -- own.
-local function survey_ports(options)
+local function survey_ports(options, world)
   local setup = {
     facts = facts.make_empty(),
     budget = options.budget,
-    world = options.world,
+    world = world,
     base = make_base(options, write_template("10.77.0.{id+1}:1"), false),
   }
   local cluster = runs.draft(
@@ -71,8 +71,8 @@ local function survey_ports(options)
 end
 
 -- The lowest port that differs between the replicas. survey.lua corrects it if they connect to another one.
-local function find_address(options)
-  local ports = survey_ports(options)
+local function find_address(options, world)
+  local ports = survey_ports(options, world)
   for place = 1, #ports[0] do
     local chosen = {}
     for id = 0, options.n - 1 do
@@ -157,7 +157,8 @@ local function choose_base(setup, options, files)
     return function(folder, roles) return list_file_entries(setup, files, folder, roles) end
   end
   if options.start then
-    return make_base(options, options.address and write_template(options.address) or find_address(options), true)
+    local address = options.address and write_template(options.address) or find_address(options, setup.world)
+    return make_base(options, address, true)
   end
   local own = sheets.index(setup.facts.cluster, true)
   return function()
