@@ -232,6 +232,15 @@ void warp_connect_datagrams(int ends[static 2])
     check_equal(connect(ends[1], (struct sockaddr *)&address, sizeof address), 0);
 }
 
+int warp_open_disk_file(void)
+{
+    char path[] = "/tmp/tc-warp-XXXXXX";
+    const int fd = mkstemp(path);
+    check(fd >= 0);
+    check_equal(unlink(path), 0);
+    return fd;
+}
+
 int warp_open_file(void)
 {
     const int fd = memfd_create("file", 0);

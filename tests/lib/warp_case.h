@@ -124,8 +124,10 @@ int warp_listen(int family, int backlog, struct sockaddr_in6 *address);
 void warp_connect(int ends[static 2]);
 /* Two UDP sockets, of which the second is connected to the first. */
 void warp_connect_datagrams(int ends[static 2]);
-/* An empty regular file without a name. */
+/* An empty regular file without a name. It is in memory, so a full disk spares it. */
 int warp_open_file(void);
+/* The same in /tmp, where it needs blocks of the disk. */
+int warp_open_disk_file(void);
 /* Writes until no more fits; the number of bytes. */
 size_t warp_fill(int fd);
 

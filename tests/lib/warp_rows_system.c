@@ -46,7 +46,7 @@ static void mend_disk_in_an_hour(pid_t node)
 static long extend(int fd)
 {
     const struct iovec part = {(char[]){"abcd"}, 4};
-    const int source = warp_open_file();
+    const int source = warp_open_disk_file();
     check_equal(ftruncate(source, 4), 0);
     if (warp_is("fallocate"))
         return raw("fallocate", fd, 0, 4, 4);
@@ -57,7 +57,7 @@ static long extend(int fd)
 
 static void row_disk_write(void)
 {
-    const int fd = warp_open_file();
+    const int fd = warp_open_disk_file();
     check_equal(extend(fd), -ENOSPC);
     check_equal(lseek(fd, 0, SEEK_END), 0);
     check_equal(extend(999), -EBADF);

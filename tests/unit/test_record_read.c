@@ -272,7 +272,7 @@ static void kinds_and_tables_are_read(void **state)
     for (int kind = 0; kind < TC_NOTE_KINDS; kind++) {
         sent = (struct tc_observation){.kind = TC_OBS_OVERFLOW, .note = {.kind = (uint8_t)kind}};
         read_back(&sent, &read);
-        assert_int_equal(read.note.kind, kind == TC_NOTE_SCRIPT ? TC_NOTE_PLAIN : kind);
+        assert_int_equal(read.note.kind, kind);
         assert_null(read.note.table);
     }
     sent = (struct tc_observation){.kind = TC_OBS_NODE_EXIT, .exit = {.is_endless = true}};

@@ -153,12 +153,12 @@ static void count_refused_writes(pid_t node)
 {
     warp_sleep(WARP_HOUR);
     check_equal(tc_warp_machines.count_effects(0, TC_MACHINE_DISK), 2);
-    warp_write_byte(warp_open_file());
+    warp_write_byte(warp_open_disk_file());
 }
 
 static void a_full_disk_spares_pipes_sockets_and_the_log(void)
 {
-    const int file = warp_open_file();
+    const int file = warp_open_disk_file();
     int ends[2];
     check_equal(raw("write", file, "x", 1), -ENOSPC);
     check_equal(pipe(ends), 0);

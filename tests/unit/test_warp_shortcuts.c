@@ -101,7 +101,7 @@ static void blocking_reads_still_wait(void)
 
 static void faults_of_the_disk_still_apply(void)
 {
-    const int fd = warp_open_file();
+    const int fd = warp_open_disk_file();
     for (int i = 0; i < WARM_CALLS; i++) {
         check_equal(transfer(SYS_write, fd, "x", 1), -ENOSPC);
         check_equal(call(SYS_fsync, fd, 0, 0, 0), -EIO);
