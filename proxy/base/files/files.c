@@ -311,8 +311,21 @@ int tc_files_mark(const char *dir, struct tc_error *err)
         return status;
     if (chmod(dir, S_IRWXU) != 0 && errno != EPERM) /* EPERM: another user's, or a file system without modes */
         return tc_files_fail(dir, errno, err);
-    const int reason = write_file(locate_mark(dir, mark), O_TRUNC | O_NOFOLLOW, 0600, "", 0);
+    const int reason = write_file(locate_mark(dir, mark), O_TRUNC | O_NOFOLLOW, 0644, "", 0);
     return reason ? tc_files_fail(dir, reason, err) : 0;
+}
+
+/* Under sudo and in a container, root's private directory would shut out the user whose project it is. That user gets
+ * it only at a place of that user's. Overwrites `real`. */
+static void hand_over(const char *dir, char *real)
+{
+    struct stat project, above = {0};
+    if (geteuid() != 0 || stat(".", &project) != 0 || project.st_uid == 0)
+        return;
+    while (real[0] && stat(real, &above) == 0 && above.st_uid == 0)
+        *strrchr(real, '/') = '\0';
+    if (above.st_uid == project.st_uid)
+        (void)!chown(dir, project.st_uid, project.st_gid);
 }
 
 static char *claimed; /* the directories that this process has claimed, as an argz vector */
@@ -337,7 +350,10 @@ static int take_directory(const char *dir, enum task task, struct tc_error *err)
                             "%s: expected a directory that is new, empty or turncoat's own, found '%s' in it, which "
                             "turncoat has not marked or which has changed since; name another directory, or move that",
                             dir, w.foreign);
-    return argz_add(&claimed, &claimed_len, real) ? tc_files_fail(dir, ENOMEM, err) : tc_files_mark(dir, err);
+    const int status =
+        argz_add(&claimed, &claimed_len, real) ? tc_files_fail(dir, ENOMEM, err) : tc_files_mark(dir, err);
+    hand_over(dir, real);
+    return status;
 }
 
 int tc_files_claim(const char *dir, struct tc_error *err)

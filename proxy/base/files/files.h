@@ -16,7 +16,8 @@
 int tc_files_make_path(const char *path, struct tc_error *err);
 
 /* Takes a directory for a command's files: makes it with its parents, marks it and sets the mode 0700. A sealed one is
- * emptied first. TC_EUSAGE, before anything is changed, if it holds a file of the user's. */
+ * emptied first. TC_EUSAGE, before anything is changed, if it holds a file of the user's. Root gives it to the owner of
+ * the working directory, if it lies in a directory of that user. */
 int tc_files_claim(const char *dir, struct tc_error *err);
 
 /* Lets this process add files to a sealed directory, which tc_files_seal then lists. Nothing is deleted. Does nothing
