@@ -3,6 +3,7 @@
 
 #include "reports/json_lines.h"
 #include "reports/page/html_links.h"
+#include "reports/result_read.h"
 #include "scan.h"
 
 #include <errno.h>
@@ -16,7 +17,6 @@
 
 #define LIST       ".index.jsonl"
 #define FORMAT     1 /* of the entries; a list of another format is made again */
-#define RESULT_MAX ((size_t)64 << 20)
 #define LOCK_TRIES 200
 #define LOCK_NS    50000000L /* between two tries */
 
@@ -104,7 +104,7 @@ static uint64_t changed_ns(const struct stat *file)
 static json_t *make_entry(const char *dir, const struct tc_index_found *found, const struct stat *file)
 {
     struct tc_error err = {0};
-    json_t *result = tc_json_load(dir, "result.json", RESULT_MAX, &err), *entry;
+    json_t *result = tc_result_read(dir, &err), *entry;
     if (result) {
         entry = tc_index_entry(result);
     } else {

@@ -4,6 +4,7 @@
 
 #include "line.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/formats.h"
 #include "proxy/base/random.h"
 #include "reports/json.h"
 #include "reports/story/disk.h"
@@ -61,6 +62,10 @@ static int open_logs(struct tc_recorder *r, struct tc_error *err)
     if (rc == 0) {
         snprintf(path, sizeof path, "%s/observations.jsonl", r->dir);
         rc = tc_out_open(&r->observations, path, err);
+    }
+    if (rc == 0) {
+        tc_buf_format(&r->line, "{\"t\":0,\"e\":\"format\",\"format\":%d}\n", tc_format_number(TC_FORMAT_OBSERVATIONS));
+        tc_out_write(&r->observations, tc_buf_get(&r->line), r->line.len);
     }
     return rc;
 }
@@ -212,13 +217,6 @@ void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
     if (o->kind == TC_OBS_MESSAGE) {
         if (r->hashed)
             hash_message(r, o);
-        return;
-    }
-    /* These are neither counted nor hashed, because older recordings lack them. */
-    if (o->kind == TC_OBS_CLOCK || o->kind == TC_OBS_UNDECODED) {
-        begin_line(r);
-        tc_record_observation(&r->line, o);
-        write_line(r, &r->observations);
         return;
     }
     r->observation_count++;

@@ -149,10 +149,14 @@ static int merge_corpora(const struct shards *s, const char *dir, struct tc_hunt
         struct tc_error why = {0};
         snprintf(own, sizeof own, "%s/corpus", s->list[i].dir);
         status = tc_hunt_read(s->list[i].dir, &one, err);
-        if (status == 0 && one.corpus[0] &&
-            tc_hunt_merge_corpus(access(own, F_OK) == 0 ? own : one.corpus, whole->corpus, &whole->corpus_size, &why) <
-                0)
+        if (status < 0 || !one.corpus[0])
+            continue;
+        const char *from = access(own, F_OK) == 0 ? own : one.corpus;
+        const int merged = tc_hunt_merge_corpus(from, whole->corpus, &whole->corpus_size, &why);
+        if (merged == TC_ENOT_FOUND) /* the shard's artefact has no corpus */
             fprintf(stderr, "turncoat: the corpus of %s is not merged completely: %s\n", s->list[i].dir, why.text);
+        else if (merged < 0)
+            status = tc_error_set(err, merged, "%s", why.text);
     }
     if (whole->corpus_size == 0)
         whole->corpus[0] = 0;

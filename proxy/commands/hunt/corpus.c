@@ -1,13 +1,14 @@
-/* The corpus: one file for each schedule that reached a new state, named by the hash of its content. Its first line
- * lists these states, so the directories of several hunts can be copied together.
+/* The corpus: one file for each schedule that reached a new state, named by the hash of its content. Its head has
+ * the format and these states, so the directories of several hunts can be copied together.
  *
  * A state is how far the replicas lag behind each other in view and height, together with the step that each replica
- * is at. A new kind of log line is also a state. A file that is too large or is not a schedule is named on standard
- * error and left out. Schedules are never cut, so a drawn schedule that is too large ends the hunt with an error. A
- * shard varies only the schedules that it began with or found itself. Merging shards also merges their corpora. */
+ * is at. A new kind of log line is also a state. Schedules are never cut, so a drawn schedule that is too large ends
+ * the hunt with an error. A shard varies only the schedules that it began with or found itself. Merging shards also
+ * merges their corpora. */
 #define _GNU_SOURCE
 #include "corpus.h"
 
+#include "proxy/base/formats.h"
 #include "proxy/base/random.h"
 #include "reports/out.h"
 
@@ -22,6 +23,7 @@
 #define ENTRIES_MAX 16384
 #define STATES_SIZE (UINT32_C(1) << 21) /* places of the hash table; half of them are used at most */
 #define FILE_MAX    131072              /* bytes */
+#define FORMAT_HEAD "-- corpus format: "
 #define STATES_HEAD "-- new states:"
 
 struct entry {
@@ -67,29 +69,27 @@ static void read_states(struct tc_corpus *corpus, const char *text)
     }
 }
 
-static void print_refusal(const char *name, const char *reason)
-{
-    struct tc_buf line = {0};
-    tc_buf_escape(&line, TC_ESCAPE_TERMINAL, name);
-    tc_buf_add(&line, " of the corpus is left out: ");
-    tc_buf_escape_bytes(&line, TC_ESCAPE_TERMINAL, reason, strcspn(reason, "\n"));
-    fprintf(stderr, "turncoat: %s\n", tc_buf_get(&line));
-    tc_buf_free(&line);
-}
-
-static void read_entry(struct tc_corpus *corpus, struct tc_schedule_reader *reader, const char *name)
+static int read_entry(struct tc_corpus *corpus, struct tc_schedule_reader *reader, const char *name,
+                      struct tc_error *err)
 {
     struct tc_buf text = {0};
-    struct tc_error err = {0};
+    struct tc_error why = {0};
     json_t *faults = NULL;
-    if (tc_out_read(corpus->dir, name, FILE_MAX, &text, &err) < 0 || tc_schedule_read(reader, &text, &faults, &err) < 0)
-        print_refusal(name, err.text);
-    else
-        read_states(corpus, tc_buf_get(&text));
+    int status = tc_out_read(corpus->dir, name, FILE_MAX, &text, &why);
+    const char *format = strstr(tc_buf_get(&text), FORMAT_HEAD);
+    if (status == 0 && format)
+        status = tc_format_check(TC_FORMAT_CORPUS, strtoll(format + strlen(FORMAT_HEAD), NULL, 10), name, &why);
+    if (status == 0)
+        status = tc_schedule_read(reader, &text, &faults, &why);
+    read_states(corpus, tc_buf_get(&text));
     if (tc_schedule_count(faults) > 0)
         add_entry(corpus, faults, 0);
     json_decref(faults);
     tc_buf_free(&text);
+    if (status == 0)
+        return 0;
+    return tc_error_set(err, TC_EUSAGE, "%s/%s cannot be read as a schedule of the corpus; mend or delete it: %s",
+                        corpus->dir, name, why.text);
 }
 
 static int is_lua_file(const struct dirent *file)
@@ -116,13 +116,14 @@ int tc_corpus_open(const char *dir, struct tc_schedule_reader *reader, struct tc
     const int count = dir ? scandir(dir, &files, is_lua_file, compare_names) : 0;
     if (count < 0)
         return tc_error_set(err, TC_EUSAGE, "cannot read the corpus %s: %s", dir, strerror(errno));
+    int status = 0;
     for (int i = 0; i < count; i++) {
-        if (corpus->entry_count < ENTRIES_MAX)
-            read_entry(corpus, reader, files[i]->d_name);
+        if (status == 0 && corpus->entry_count < ENTRIES_MAX)
+            status = read_entry(corpus, reader, files[i]->d_name, err);
         free(files[i]);
     }
     free((void *)files);
-    return 0;
+    return status;
 }
 
 void tc_corpus_free(struct tc_corpus *corpus)
@@ -139,7 +140,7 @@ int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, json_t
     struct tc_buf text = {0};
     char name[32];
     int status = 0;
-    tc_buf_add(&text, STATES_HEAD);
+    tc_buf_format(&text, FORMAT_HEAD "%d\n" STATES_HEAD, tc_format_number(TC_FORMAT_CORPUS));
     for (uint32_t i = 0; i < reach->state_count; i++)
         if (add_state(corpus, reach->states[i]))
             tc_buf_format(&text, " %" PRIx64, reach->states[i]);
