@@ -5,10 +5,8 @@
 
 #include "proxy/base/names.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -84,15 +82,4 @@ void tc_live_copies_close(struct tc_live *live)
     for (size_t i = 0; i < TC_NODES_MAX; i++)
         if (live->log_fds[i] >= 0)
             close(live->log_fds[i]);
-}
-
-void tc_live_remove_copies(const char *log_dir)
-{
-    DIR *folder = opendir(log_dir);
-    if (!folder)
-        return;
-    for (const struct dirent *entry; (entry = readdir(folder));)
-        if (fnmatch("node-*.log", entry->d_name, 0) == 0 || strcmp(entry->d_name, "times.tsv") == 0)
-            (void)unlinkat(dirfd(folder), entry->d_name, 0);
-    closedir(folder);
 }

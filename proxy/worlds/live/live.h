@@ -274,8 +274,4 @@ void tc_live_free(struct tc_live *live);
 /* Restarts the watchdog's limit for the current step, after a wait that has a deadline of its own. Any thread. */
 void tc_live_note_progress(void);
 
-/* Deletes the copies of the nodes' output that a run has left in its config.log_dir, since another run would append to
- * them. Other files stay, and errors are ignored. */
-void tc_live_remove_copies(const char *log_dir);
-
 #endif
