@@ -1,16 +1,17 @@
 #define _GNU_SOURCE
 #include "files.h"
 
-#include <argz.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -328,8 +329,28 @@ static void hand_over(const char *dir, char *real)
         (void)!chown(dir, project.st_uid, project.st_gid);
 }
 
-static char *claimed; /* the directories that this process has claimed, as an argz vector */
-static size_t claimed_len;
+/* The directories that this command has claimed. The memory is shared, because a run in virtual time and the workers of
+ * a hunt are forked processes. Directories that do not fit are never sealed. */
+static struct {
+    atomic_size_t len;
+    char paths[4 << 20]; /* each ends with NUL */
+} * claimed;
+
+__attribute__((constructor)) static void map_claimed(void)
+{
+    void *memory = mmap(NULL, sizeof *claimed, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    claimed = memory == MAP_FAILED ? NULL : memory;
+}
+
+static void add_claimed(const char *dir)
+{
+    const size_t size = strlen(dir) + 1;
+    if (!claimed)
+        return;
+    const size_t at = atomic_fetch_add(&claimed->len, size);
+    if (at + size < sizeof claimed->paths)
+        memcpy(claimed->paths + at, dir, size);
+}
 
 /* Opens the mark for this process, after `task` has been done to the files that it lists. */
 static int take_directory(const char *dir, enum task task, struct tc_error *err)
@@ -350,10 +371,9 @@ static int take_directory(const char *dir, enum task task, struct tc_error *err)
                             "%s: expected a directory that is new, empty or turncoat's own, found '%s' in it, which "
                             "turncoat has not marked or which has changed since; name another directory, or move that",
                             dir, w.foreign);
-    const int status =
-        argz_add(&claimed, &claimed_len, real) ? tc_files_fail(dir, ENOMEM, err) : tc_files_mark(dir, err);
+    add_claimed(real);
     hand_over(dir, real);
-    return status;
+    return tc_files_mark(dir, err);
 }
 
 int tc_files_claim(const char *dir, struct tc_error *err)
@@ -385,6 +405,6 @@ static void seal(const char *dir)
 
 void tc_files_seal(void)
 {
-    for (const char *dir = NULL; (dir = argz_next(claimed, claimed_len, dir));)
+    for (const char *dir = claimed ? claimed->paths : ""; *dir; dir += strlen(dir) + 1)
         seal(dir);
 }

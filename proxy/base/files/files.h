@@ -28,8 +28,8 @@ void tc_files_reopen(const char *dir);
 int tc_files_mark(const char *dir, struct tc_error *err);
 bool tc_files_is_marked(const char *dir);
 
-/* Seals each directory that this process has claimed, unless another has done so. Directories below it with a mark of
- * their own are left out. */
+/* Seals each directory that this process or a fork of it has claimed, unless another command has done so. Directories
+ * below it with a mark of their own are left out. */
 void tc_files_seal(void);
 
 /* Removes what is turncoat's own at and below `path`, according to the nearest mark at or above it. The user's files
