@@ -6,7 +6,6 @@
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 
-#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -157,34 +156,9 @@ void tc_json_threshold_value(const json_t *threshold, struct tc_buf *out)
         tc_buf_add(out, "no samples");
 }
 
-static size_t count_cluster(const json_t *nodes)
-{
-    const json_t *node;
-    size_t i, count = 0;
-    json_array_foreach(nodes, i, node) count += json_integer_value(node) < TC_CLIENT_FIRST;
-    return count;
-}
-
-/* The bound by which the judge weighed findings (tc_protocol_bearable); results without it have the cluster's f. */
-static long long read_bearable(const json_t *cluster)
-{
-    return tc_json_integer(cluster, tc_json_has(cluster, "faults_borne") ? "faults_borne" : "faults_max");
-}
-
-/* Results of older versions have no `blame` text: it is made from their other members. */
 void tc_json_blame(const json_t *result, struct tc_buf *out)
 {
-    if (tc_json_has(result, "blame")) {
-        tc_buf_add(out, tc_json_string(result, "blame"));
-        return;
-    }
-    const json_t *first = json_object_get(result, "first");
-    bool liveness = strcmp(tc_json_string(first, "property"), "liveness") == 0;
-    const json_t *nodes = json_object_get(first, liveness ? "faulty_for_liveness" : "signed_for");
-    size_t count = count_cluster(json_is_array(nodes) ? nodes : json_object_get(result, "traitors"));
-    const json_t *cluster = json_object_get(result, "cluster");
-    tc_buf_format(out, "%zu %s%s of %lld allowed", count, liveness ? "faulty replica" : "traitor",
-                  count == 1 ? "" : "s", read_bearable(cluster));
+    tc_buf_add(out, tc_json_string(result, "blame"));
 }
 
 bool tc_json_beyond(const json_t *result)

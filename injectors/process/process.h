@@ -130,8 +130,6 @@ bool tc_process_report_restart(uint16_t node);
 /* Tells the observer, if there is one, of such a directory. */
 void tc_process_report_scratch(const char *path);
 
-#define tc_process_remove_directory tc_files_discard
-
 /* Forks the supervisor. TC_EIO, TC_EMEMORY. */
 int tc_supervisor_start(struct tc_supervisor **out, struct tc_error *err);
 
