@@ -13,6 +13,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -115,12 +116,16 @@ static int report_hunt_result(const struct tc_arguments *a, const struct tc_hunt
     return status < 0 ? status : tc_hunt_exit_code(result);
 }
 
-/* The user may have copied a result beside a page or a JUnit file of another program. */
+/* The user may have copied a result beside a page or a JUnit file of another program. Each release's pages have this
+ * policy, and a JUnit file beside such a page is turncoat's. */
 static int open_result(const char *dir, struct tc_error *err)
 {
+    char page[PATH_MAX];
+    snprintf(page, sizeof page, "%s/report.html", dir);
     tc_files_reopen(dir);
-    const int status = tc_files_check(dir, "report.html", " · turncoat</title>", err);
-    return status < 0 ? status : tc_files_check(dir, "junit.xml", "<testsuites name=\"turncoat", err);
+    if (access(page, F_OK) == 0)
+        return tc_files_check(dir, "report.html", "\"Content-Security-Policy\" content=\"default-src 'none'; ", err);
+    return tc_files_check(dir, "junit.xml", "<testsuites name=\"turncoat", err);
 }
 
 static int render_run(const char *dir, struct tc_error *err)
