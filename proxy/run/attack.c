@@ -218,7 +218,6 @@ static void fill_header(const struct tc_run *run, struct tc_decisions_header *h)
     if (request->world->has_machines && tc_world_of(request->header->world) != request->world)
         add_virtual_options(request, h);
     h->seed = request->seed;
-    h->has_fitted_phases = request->scenario->has_fitted_phases;
     h->has_claims = request->has_claims;
     h->is_brief = run->attack.is_brief;
     h->pace_ns = run->attack.pace_ns;

@@ -154,7 +154,6 @@ void tc_scenario_fit_phases(struct tc_scenario *scenario)
         if (scenario->phase_ns[phase] == 0 || scenario->phase_ns[phase] >= least_ns[phase])
             continue;
         scenario->phase_ns[phase] = least_ns[phase];
-        scenario->has_fitted_phases = true;
     }
 }
 

@@ -154,7 +154,6 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
         status = tc_command_set(&then, err);
     if (status == 0)
         status = load_recorded_scenario(lua_dir, h, scenario, err);
-    scenario->has_fixed_phases |= !h->has_fitted_phases;
     if (status == 0)
         status = tc_command_apply(&then, lua_dir, scenario, err);
     if (status == 0 && *h->bug)

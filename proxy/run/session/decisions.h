@@ -43,7 +43,6 @@ struct tc_decisions_header {
     bool always, goes_on;
     struct tc_nodeset late;
     bool has_claims;           /* tc_session_config.has_claims */
-    bool has_fitted_phases;    /* as in struct tc_scenario */
     bool is_brief;             /* as in struct tc_script_info */
     uint64_t pace_ns;          /* likewise */
 };

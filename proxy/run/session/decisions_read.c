@@ -80,7 +80,6 @@ static void read_header(struct tc_decisions_reader *r, const json_t *line)
     h->goes_on = json_is_true(json_object_get(line, "goes_on"));
     if (json_object_get(line, "late"))
         h->late = tc_decisions_set(r, json_object_get(line, "late"));
-    h->has_fitted_phases = json_is_true(json_object_get(line, "fitted_phases"));
     h->has_claims = json_is_true(json_object_get(line, "claims"));
     h->is_brief = json_is_true(json_object_get(line, "brief"));
     h->pace_ns = tc_decisions_number(r, line, "pace_ns", 0);

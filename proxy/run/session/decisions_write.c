@@ -105,8 +105,6 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
         add_nodes(out, "late", &h->late);
     if (h->has_claims)
         add_bool(out, "claims", true);
-    if (h->has_fitted_phases)
-        add_bool(out, "fitted_phases", true);
     if (h->is_brief)
         add_bool(out, "brief", true);
     if (h->pace_ns)

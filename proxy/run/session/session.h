@@ -40,7 +40,7 @@ struct tc_session_config {
     uint32_t properties;        /* only oracles of these properties: TC_PROPERTY_BITs; 0: all */
     uint64_t metrics_bucket_ns; /* width of the metrics' time slots; 0: no metrics */
     /* The run makes the claims of its attack, and is judged for each replica and client and for quiet after loss.
-     * False (hunts, captures, recordings of 0.1.0 without claims): it claims safety, and what the scenario requires. */
+     * False (hunts, captures, recordings without claims): it claims safety, and what the scenario requires. */
     bool has_claims;
     bool unjudged;             /* no oracles */
     bool is_simulated;         /* the run is opened by tc_watch_open */
