@@ -1,5 +1,7 @@
 #include "buf.h"
 
+#include "oracles/facts/text.h"
+
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -72,27 +74,6 @@ void tc_buf_vformat(struct tc_buf *t, const char *format, va_list args)
         t->len += (size_t)len;
     }
     va_end(again);
-}
-
-/* Decodes one code point of UTF-8: its length in bytes, or 0 if the bytes at `s` are not the shortest form of one. */
-static size_t decode_point(const unsigned char *s, size_t len, uint32_t *point)
-{
-    static const uint32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
-    size_t need = s[0] < 0x80 ? 1 : s[0] >= 0xc2 && s[0] < 0xe0 ? 2 : (s[0] & 0xf0) == 0xe0 ? 3 : 0;
-    if (s[0] >= 0xf0 && s[0] < 0xf5)
-        need = 4;
-    if (need == 0 || need > len)
-        return 0;
-    uint32_t value = need == 1 ? s[0] : s[0] & (0x7fu >> need);
-    for (size_t i = 1; i < need; i++) {
-        if ((s[i] & 0xc0) != 0x80)
-            return 0;
-        value = (value << 6) | (s[i] & 0x3f);
-    }
-    if (value < smallest[need] || value > 0x10ffff || (value >= 0xd800 && value < 0xe000))
-        return 0;
-    *point = value;
-    return need;
 }
 
 static bool is_control(uint32_t point)
@@ -188,7 +169,7 @@ void tc_buf_escape_bytes(struct tc_buf *t, enum tc_escape escape, const char *te
     size_t plain = 0; /* start of the run of unchanged bytes */
     for (size_t i = 0; i < len;) {
         uint32_t point = 0;
-        size_t used = decode_point((const unsigned char *)text + i, len - i, &point);
+        size_t used = tc_text_read_point((const uint8_t *)text + i, len - i, &point);
         const char *instead = used ? substitute(escape, point, buffer) : REPLACEMENT;
         size_t next = i + (used ? used : 1);
         if (instead) {

@@ -10,39 +10,20 @@
 
 #define LINE_BYTES 400 /* of a line's beginning that are read */
 #define WORDS_MAX  12
-#define WORD_BYTES 40  /* a longer word is data */
+#define WORD_WIDTH 40 /* a word of more characters is data */
 #define HEX_BYTES  4   /* so is one of this many hexadecimal digits */
 #define CUT_BYTES  500 /* a longer message may have been cut, at a word that depends on its numbers */
 #define SIGNALLED  128 /* a shell exits with this plus the signal that ended its command */
 #define SIGNAL_MAX 31
 
-static bool is_letter(uint8_t c)
-{
-    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
-}
+#define SIGNS "+/_-.'" /* base64, paths and host names are one word each, so that one digit removes all of it */
 
-/* Base64, paths and host names are one word each, so that one digit removes all of it. */
-static bool is_in_word(uint8_t c)
+static bool is_constant(const uint8_t *text, const struct tc_log_word *word)
 {
-    return is_letter(c) || (c >= '0' && c <= '9') || c >= 0x80 || c == '+' || c == '/' || c == '_' || c == '-' ||
-           c == '.';
-}
-
-static bool is_apostrophe(const uint8_t *at, const uint8_t *end)
-{
-    return *at == '\'' && at + 1 < end && is_letter(at[1]);
-}
-
-static bool is_constant(const uint8_t *word, size_t len)
-{
-    size_t letters = 0, hex = 0;
-    for (size_t i = 0; i < len; i++) {
-        if ((word[i] >= '0' && word[i] <= '9') || word[i] >= 0x80)
-            return false;
-        letters += is_letter(word[i]);
-        hex += (word[i] | 0x20) >= 'a' && (word[i] | 0x20) <= 'f';
-    }
-    return letters > 0 && len <= WORD_BYTES && (hex < letters || hex < HEX_BYTES);
+    size_t hex = 0;
+    for (size_t i = 0; i < word->len; i++)
+        hex += (text[i] | 0x20) >= 'a' && (text[i] | 0x20) <= 'f';
+    return !word->is_data && word->letters > 0 && word->width <= WORD_WIDTH && (hex < word->letters || hex < HEX_BYTES);
 }
 
 /* Raw or escaped bytes, between which letters occur by chance. */
@@ -65,15 +46,16 @@ size_t tc_coverage_words(struct tc_slice line, bool keeps_values, char *buffer, 
     size_t len = 0, words = 0;
     for (size_t at = 0; at < end && words < WORDS_MAX && !begins_data(line.data + at, line.data + end);) {
         const size_t first = at;
-        while (at < end &&
-               (is_in_word(line.data[at]) || (at > first && is_apostrophe(line.data + at, line.data + end))))
-            at++;
+        const struct tc_log_word word = tc_log_scan_word((struct tc_slice){line.data + at, end - at}, SIGNS);
+        uint32_t point;
+        at += word.len;
         const bool is_cut =
             at < line.len && (at == end || begins_data(line.data + at, line.data + end)) && line.data[at] != '\r';
         if (at == first) {
-            at++;
-        } else if (!is_cut && (keeps_values || !is_value(line.data, first)) &&
-                   is_constant(line.data + first, at - first) && len + 1 + at - first < size) {
+            const size_t width = tc_text_read_point(line.data + at, end - at, &point);
+            at += width > 0 ? width : end - at; /* only a character that was cut begins no word */
+        } else if (!is_cut && (keeps_values || !is_value(line.data, first)) && is_constant(line.data + first, &word) &&
+                   len + 1 + at - first < size) {
             if (words++ > 0)
                 buffer[len++] = ' ';
             memcpy(buffer + len, line.data + first, at - first);

@@ -10,12 +10,13 @@
 
 #include "proxy/base/random.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define DIGITS       "0123456789"
 #define HEADER_WORDS 12 /* before the level */
 #define LOGGER_WORDS 4  /* between the level and the place */
-#define WORD_BYTES   40 /* a longer word is data */
+#define WORD_WIDTH   40 /* a word of more characters is data */
 #define BASE64_BYTES 6  /* so is one of this many letters that are often capitals */
 
 static bool is_digit(char c)
@@ -82,6 +83,94 @@ const char *tc_log_find_location(const char *text)
     return NULL;
 }
 
+/* ---- characters ---- */
+
+enum character { SEPARATOR, LETTER, UNSPACED /* a letter of a script without spaces */, DATA };
+
+static enum character classify(uint32_t point)
+{
+    /* The first range that has the point counts. */
+    static const struct {
+        uint32_t first, last;
+        enum character kind;
+    } ranges[] = {
+        {'0', '9', DATA},
+        {'A', 'Z', LETTER},
+        {'a', 'z', LETTER},
+        {0xb5, 0xb5, LETTER},
+        {0, 0xbf, SEPARATOR},
+        {0x660, 0x669, DATA},
+        {0x6f0, 0x6f9, DATA},
+        {0xe50, 0xe59, DATA},
+        {0xed0, 0xed9, DATA},
+        {0xf20, 0xf29, DATA},
+        {0x1040, 0x1049, DATA},
+        {0x17e0, 0x17e9, DATA},
+        {0xe00, 0x109f, UNSPACED},
+        {0x1780, 0x17ff, UNSPACED},
+        {0x2026, 0x2026, DATA},
+        {0x2000, 0x3004, SEPARATOR},
+        {0x3008, 0x303f, SEPARATOR},
+        {0xff10, 0xff19, DATA},
+        {0xff00, 0xff20, SEPARATOR},
+        {0xff3b, 0xff40, SEPARATOR},
+        {0xff5b, 0xff65, SEPARATOR},
+        {0xfe00, 0xfe6f, SEPARATOR},
+        {0xfffd, 0xfffd, DATA},
+        {0x1f000, 0x1ffff, SEPARATOR},
+        {0x3005, 0x3ffff, UNSPACED},
+    };
+    if (point >= 0x900 && point < 0xe00 && point % 0x80 >= 0x66 && point % 0x80 <= 0x6f) /* the Indic scripts */
+        return DATA;
+    for (size_t i = 0; i < sizeof ranges / sizeof *ranges; i++)
+        if (point >= ranges[i].first && point <= ranges[i].last)
+            return ranges[i].kind;
+    return LETTER;
+}
+
+/* Sets the length of the first character. One that the end of the text has cut is a separator. */
+static enum character read_character(const uint8_t *at, size_t left, size_t *len)
+{
+    uint32_t point;
+    *len = tc_text_read_point(at, left, &point);
+    if (*len > 0)
+        return classify(point);
+    const bool is_cut = *at >= 0xc2 && left < 2u + (*at >= 0xe0) + (*at >= 0xf0);
+    *len = is_cut ? left : 1;
+    return is_cut ? SEPARATOR : DATA;
+}
+
+struct tc_log_word tc_log_scan_word(struct tc_slice text, const char *signs)
+{
+    struct tc_log_word word = {0};
+    for (size_t len; word.len < text.len; word.len += len) {
+        const uint8_t *at = text.data + word.len;
+        const enum character kind = read_character(at, text.len - word.len, &len);
+        const bool is_sign = *at && strchr(signs, *at) &&
+                             (*at != '\'' || (word.len > 0 && word.len + 1 < text.len && is_letter((char)at[1])));
+        const bool is_stray = *at >= 0x80 && len == 1; /* it spoils a word of either sort */
+        if ((kind == SEPARATOR && !is_sign) || (word.len > 0 && !is_stray && (kind == UNSPACED) != (word.width == 0)))
+            break;
+        word.letters += kind == LETTER || kind == UNSPACED;
+        word.width += kind != UNSPACED;
+        word.is_data |= kind == DATA;
+    }
+    return word;
+}
+
+/* The length up to the next space, or to the punctuation or the next letter of a script without spaces. */
+static size_t measure_token(const char *text)
+{
+    const size_t end = strcspn(text, " ");
+    size_t at = 0;
+    for (size_t len; at < end; at += len) {
+        const enum character kind = read_character((const uint8_t *)text + at, end - at, &len);
+        if (kind == UNSPACED || (kind == SEPARATOR && (uint8_t)text[at] >= 0xe3))
+            break;
+    }
+    return at;
+}
+
 /* ---- the parts of a line ---- */
 
 static enum tc_log_level read_level(const char *word)
@@ -133,6 +222,21 @@ static const char *find_field(const char *text, const char *const *keys)
     return NULL;
 }
 
+/* Appends the character beyond ASCII that JSON writes with these four digits. False: they are none. */
+static bool add_escaped(struct tc_log_line *line, size_t *len, const char *digits)
+{
+    char four[5] = "", *end;
+    memcpy(four, digits, strnlen(digits, 4));
+    const unsigned long point = strtoul(four, &end, 16);
+    if (end != four + 4 || point < 0x80)
+        return false;
+    line->message[(*len)++] = (char)(point < 0x800 ? 0xc0 | point >> 6 : 0xe0 | point >> 12);
+    if (point >= 0x800)
+        line->message[(*len)++] = (char)(0x80 | (point >> 6 & 0x3f));
+    line->message[(*len)++] = (char)(0x80 | (point & 0x3f));
+    return true;
+}
+
 /* Appends a field's value to the message, up to the end of the value's first line. A value without quotes ends before
  * one of the characters in `ends`. */
 static void add_value(struct tc_log_line *line, const char *value, const char *ends)
@@ -146,6 +250,11 @@ static void add_value(struct tc_log_line *line, const char *value, const char *e
     for (value += is_quoted; !strchr(is_quoted ? "\"" : ends, *value) && len + 1 < sizeof line->message; value++) {
         if (value[0] == '\\' && value[1] == 'n')
             break;
+        if (value[0] == '\\' && value[1] == 'u' && len + 4 < sizeof line->message &&
+            add_escaped(line, &len, value + 2)) {
+            value += strlen("u0000");
+            continue;
+        }
         value += value[0] == '\\' && (value[1] == '"' || value[1] == '\\');
         line->message[len++] = *value;
     }
@@ -165,7 +274,7 @@ static const char *skip_header(const char *at, struct tc_log_line *line)
                                         "dec", "mon", "tue", "wed", "thu", "fri", "sat", "sun", "am",  "pm",  NULL};
     for (at += strspn(at, " "); *at; at += strspn(at, " ")) {
         const char *close = *at == '[' ? strchr(at, ']') : NULL;
-        const size_t len = close ? (size_t)(close + 1 - at) : strcspn(at, " ");
+        const size_t len = close ? (size_t)(close + 1 - at) : measure_token(at);
         if (!read_place(at, len, line) && !close && !strchr(DIGITS "]:|->", *at) && !is_one_of(at, len, dates))
             break;
         at += len;
@@ -259,27 +368,22 @@ static bool is_node_name(const char *word, size_t len)
     return is_capital(word[len - 1]) && is_one_of(word, len - 1, roles);
 }
 
-static bool is_constant(const char *word, size_t len)
+static bool is_constant(const char *word, size_t len, const struct tc_log_word *scanned)
 {
     static const char *const english[] = {"add", "added", "bad", "be", "db", "dead", "fee", NULL};
-    size_t letters = 0, capitals = 0, hex = 0;
+    const size_t letters = scanned->letters;
+    size_t capitals = 0, hex = 0;
     for (size_t i = 0; i < len; i++) {
-        if (is_digit(word[i]) || word[i] == '/' || word[i] == '+' || word[i] == '\\' || (uint8_t)word[i] >= 0x80)
+        if (scanned->is_data || word[i] == '/' || word[i] == '+' || word[i] == '\\')
             return false;
-        letters += is_letter(word[i]);
         capitals += i > 0 && is_capital(word[i]);
         hex += (word[i] | 0x20) >= 'a' && (word[i] | 0x20) <= 'f';
     }
-    const bool is_host = word[len] == ':' && is_digit(word[len + 1]);
+    const bool is_host = (uint8_t)*word < 0x80 && word[len] == ':' && is_digit(word[len + 1]);
     const bool is_base64 = letters >= BASE64_BYTES && capitals + 1 < letters && 3 * capitals >= letters;
-    const bool is_long = len > WORD_BYTES && !memchr(word, '.', len);
+    const bool is_long = scanned->width > WORD_WIDTH && !memchr(word, '.', len);
     const bool is_hex = hex == letters && !is_one_of(word, len, english);
     return letters > 0 && !is_host && !is_base64 && !is_long && !is_hex && !is_node_name(word, len);
-}
-
-static bool is_in_word(char c)
-{
-    return is_letter(c) || is_digit(c) || (uint8_t)c >= 0x80 || (c && strchr("+/\\_-.", c));
 }
 
 /* Skips data in braces, a value after "=", a quotation of escaped bytes, or else one character. */
@@ -289,7 +393,12 @@ static const char *skip_data(const char *at)
     if (memchr(at + 1, '\\', quoted))
         return at + 1 + quoted + (at[1 + quoted] != 0);
     if (*at == '=')
-        return at[1] == '"' ? at + 2 + strcspn(at + 2, "\"") : at + strcspn(at, " ");
+        return at[1] == '"' ? at + 2 + strcspn(at + 2, "\"") : at + measure_token(at);
+    size_t len;
+    if (*at != '{') {
+        read_character((const uint8_t *)at, strnlen(at, 4), &len);
+        return at + len;
+    }
     int depth = 0;
     do {
         depth += (*at == '{') - (*at == '}');
@@ -303,13 +412,13 @@ static struct tc_slice read_word(const char **at)
 {
     while (**at) {
         const char *word = *at;
-        size_t len = 0;
-        while (is_in_word(word[len]))
-            len++;
+        const struct tc_log_word scanned =
+            tc_log_scan_word((struct tc_slice){(const uint8_t *)word, strlen(word)}, "+/\\_-.");
+        size_t len = scanned.len;
         *at = len > 0 ? word + len : skip_data(word);
         while (len > 0 && word[len - 1] == '.')
             len--;
-        if (len > 0 && is_constant(word, len))
+        if (len > 0 && is_constant(word, len, &scanned))
             return (struct tc_slice){(const uint8_t *)word, len};
     }
     return (struct tc_slice){0};

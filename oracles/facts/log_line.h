@@ -21,6 +21,19 @@ void tc_log_clean(struct tc_slice line, char *to, size_t size);
 /* Reads a clean line. One of an unknown format is all message. */
 void tc_log_split(const char *text, struct tc_log_line *line);
 
+/* A word in any script. Scripts without spaces, such as Chinese, form words of their own, so that a number within a
+ * sentence ends a word and does not spoil it. */
+struct tc_log_word {
+    size_t len;     /* in bytes; 0: no word begins here */
+    size_t letters; /* of any script */
+    size_t width;   /* in characters; 0 in a script without spaces */
+    bool is_data;   /* it has a digit of any script, an ellipsis, or bytes that are not UTF-8 */
+};
+
+/* The word at the beginning of the text. The ASCII characters in `signs` belong to a word; an apostrophe among them
+ * does so only between letters. */
+struct tc_log_word tc_log_scan_word(struct tc_slice text, const char *signs);
+
 /* Whether the message has a word such as "cannot" or "invalid". */
 bool tc_log_is_complaint(const char *message);
 

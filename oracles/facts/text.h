@@ -19,6 +19,9 @@ struct tc_text tc_text_begin(char *buffer, size_t size);
 /* Appends, printf-like. Cold: texts are written for findings and results, never for each message. */
 void tc_text_add(struct tc_text *t, const char *format, ...) __attribute__((cold, format(printf, 2, 3)));
 
+/* Decodes one code point from `len` ≥ 1 bytes of UTF-8. Returns its length in bytes; 0: it is not valid. */
+size_t tc_text_read_point(const uint8_t *s, size_t len, uint32_t *point);
+
 /* Appends at most `len_max` ≥ 3 bytes: the text, or whole characters of its beginning and "…". */
 void tc_text_shortened(struct tc_text *t, const char *text, size_t len_max);
 

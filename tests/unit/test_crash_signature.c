@@ -78,6 +78,14 @@ static void a_signature_survives_a_rebuild_and_differs_from_its_neighbour(void *
         {"wal.go: no start short", "10:00\tFATAL\ta/wal.go:3\tno start\t{\"error\": \"short\"}\nmain.main\n\t/a/m.go:1",
          "level=fatal caller=wal.go:9 msg=\"no start\" err=short\n" PAUSE "cannot flush",
          "10:00\tFATAL\ta/wal.go:3\tno start\t{\"error\": \"locked\"}"},
+        {"区块损坏", "FATAL 区块损坏 (17)", "FATAL 区块损坏 (2018)", "FATAL 密钥丢失 (17)"},
+        {"高度 的区块损坏", "FATAL 高度17的区块损坏", "FATAL 高度２０１８的区块损坏", "FATAL 高度17的密钥丢失"},
+        {"号区块损坏", "FATAL 17号区块损坏。", "FATAL 9号区块损坏。\xe5\x8c", "FATAL 17号密钥丢失。"},
+        {"高度 区块损坏", "FATAL 高度=17，区块损坏", "FATAL 高度=ab，区块损坏", "FATAL 高度=17，密钥丢失"},
+        {"блок повреждён", "FATAL блок 7 повреждён: узел3", "FATAL блок ٤٢ повреждён: \xff\xd0\xb0",
+         "FATAL блок 7 потерян"},
+        {"clé 区块", "{\"level\":\"fatal\",\"msg\":\"cl\\u00e9 \\u533a\\u5757\"}", "FATAL clé 9f…gh 区块",
+         "FATAL clè 区块"},
         {NULL, WRAPPED WRAPPED WRAPPED "1 is short", WRAPPED "2000 " WRAPPED WRAPPED "is short",
          WRAPPED WRAPPED WRAPPED "1 is locked"},
     };
@@ -119,6 +127,7 @@ static void the_last_words_are_quoted_and_are_the_cause(void **state)
     assert_string_equal(f.last_words, "Cannot read journal 3");
     assert_non_null(strstr(f.text, f.last_words));
     assert_string_equal(f.cause, "Cannot read journal");
+    assert_string_equal(crash_after("FATAL 高度１７的区块损坏，réessayez", 1).cause, "FATAL 高度 的区块损坏 réessayez");
 }
 
 static void a_crash_that_is_reported_twice_has_one_signature(void **state)
