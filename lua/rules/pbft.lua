@@ -1,5 +1,5 @@
--- PBFT (Castro and Liskov, OSDI'99, sections 4.2 and 4.4). Add `reports` and `adopts` where view changes list what was
--- prepared.
+-- PBFT (Castro and Liskov, OSDI'99, sections 4.2 and 4.4). `reports` and `adopts` are on wherever the protocol file
+-- describes what a view change lists.
 return preset "pbft" {
   phases = { "prepare", "commit" },
   prepare = proposal,

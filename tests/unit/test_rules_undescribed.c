@@ -7,6 +7,7 @@
 #define TENDERMINT(more) "rules = tendermint { phases = { 'prepare', 'commit' }, " more " }"
 #define SAYS(rows)       "says = { prepare = vote('prepare', slot), commit = vote('commit', slot), " rows " }, "
 #define WITH_LAST        SAYS("p = propose(slot), vc = view_change { view = 'v', carries = { last = 'commit' } }")
+#define WITH_PROPOSAL    SAYS("p = propose(slot), vc = view_change { view = 'v', carries = { last = 'p' } }")
 #define TIMEOUTS         SAYS("p = propose(slot), vc = view_change { view = function(m) return m.v + 1 end }")
 
 #define PREPARED     "0>* " PROPOSE(0, 1, a) "1>* " PREPARE(0, 1, a) "2>* " PREPARE(0, 1, a)
@@ -57,6 +58,9 @@ static void a_due_report_is_missing_or_its_field_is_named(void **state)
         {"rules = pbft { adopts = true }", OWES(",'held':'a'"), "", "vc.held", true},
         {"rules = pbft { adopts = true }", OWES(""), "", "", false},
         {"rules = pbft {}", OWES(",'held':'a'"), "", "", false},
+        {WITH_PROPOSAL "rules = pbft {}", OWES(""), "reports", "", false},
+        {WITH_PROPOSAL "rules = pbft {}", OWES(",'last':" STATEMENT("p", 0, 1, a) "}"), "", "", false},
+        {WITH_PROPOSAL "rules = pbft { reports = false }", OWES(""), "", "", false},
     };
     judge_all(histories, sizeof histories / sizeof *histories);
 }

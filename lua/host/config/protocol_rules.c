@@ -15,7 +15,7 @@ struct job {
     struct tc_reader *r;
     struct tc_protocol_file *file;
     struct tc_rules *rules;
-    int table;
+    int written, table;                             /* the rules as in the file, and with their defaults */
     const char *keys[ENTRIES_MAX + TC_PHASE_COUNT]; /* the entries of rules.def, then the phases */
     size_t entry_count;
     uint32_t premise_count;
@@ -394,6 +394,22 @@ static bool holds_reports(const struct tc_rules *rules, const struct tc_descript
     return holds;
 }
 
+/* PBFT has the duties `reports` and `adopts` wherever a view change's contents are described, unless the file says
+ * otherwise. Returns whether that turns this one on. */
+static bool imply_duty(struct job *job, const char *key)
+{
+    lua_State *L = job->r->L;
+    const bool is_unstated = lua_getfield(L, job->written, key) == LUA_TNIL;
+    const bool is_pbft =
+        lua_getfield(L, job->table, "preset") == LUA_TSTRING && strcmp(lua_tostring(L, -1), "pbft") == 0;
+    lua_pop(L, 2);
+    if (!is_unstated || !is_pbft || !job->rules->has_reports)
+        return false;
+    lua_pushboolean(L, true);
+    lua_setfield(L, job->table, key);
+    return true;
+}
+
 static void read_entries(struct job *job)
 {
     struct tc_rules *rules = job->rules;
@@ -424,9 +440,11 @@ static void read_entries(struct job *job)
     rules->unlocks = read_flag(job, "unlocks");
     rules->reports = read_carried(job, "reports", TC_KIND_VIEW_CHANGE, &rules->has_reports);
     rules->adopts = read_carried(job, "adopts", TC_KIND_NEW_VIEW, &has_orders);
-    rules->needs_changes |= rules->reports || rules->adopts;
     for (uint32_t row = 1; row <= d->says_count; row++)
         rules->has_reports |= d->rows[row].kind == TC_KIND_VIEW_CHANGE && holds_reports(rules, d, row);
+    rules->reports |= imply_duty(job, "reports");
+    rules->adopts |= imply_duty(job, "adopts");
+    rules->needs_changes |= rules->reports || rules->adopts;
     d->has_rounds = rules->has_rounds;
 }
 
@@ -456,7 +474,7 @@ void tc_protocol_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
         return;
     const int written = lua_gettop(r->L);
     call_part(r->L, "complete", written);
-    struct job job = {.r = r, .file = file, .table = written + 1};
+    struct job job = {.r = r, .file = file, .written = written, .table = written + 1};
     job.rules = allocate(&job, sizeof *job.rules);
     if (job.rules) {
         job.rules->ask = tc_protocol_rules_ask;
