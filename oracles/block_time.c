@@ -6,10 +6,10 @@
  * decisions early, so after a halt some decisions are as old as the halt. The oracle therefore marks a decision every
  * quarter of the tolerance. A time is too far behind if it precedes the MARKS_BACK-th mark before its own by more than
  * the tolerance. The first decisions of a run are exempt, because they may carry the time of the genesis or of an
- * earlier run.
+ * earlier run. So are those from before the run that a starting replica reports again from its store.
  *
- * A time that cannot go back stays ahead after more than f wrong clocks have moved it. That is expected until a
- * decision is near the true time again. */
+ * A time that cannot go back stays ahead after more than f wrong clocks have moved it. Nothing is promised then, until
+ * a decision is near the true time again. Only a run that is about this breach reports it, as expected. */
 #include <stdio.h>
 
 #include "oracles/facts/oracles.h"
@@ -40,6 +40,7 @@ struct tc_oracle {
     bool has_reported[BREACH_COUNT][2];       /* by is_displaced */
     uint64_t compared, highest_compared;
     bool has_times;
+    bool has_attack_begun;
 };
 
 static uint64_t get_tolerance_ns(const struct tc_oracle *o)
@@ -104,7 +105,8 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
     const bool is_expected = breach != WENT_BACK && o->is_displaced;
     const struct tc_nodeset wrong = find_wrong(o, find_earliest_ns(o, stamp->sequence));
     struct tc_finding f;
-    if (o->has_reported[breach][is_expected])
+    const bool is_wanted = o->env->tell_standstill || tc_oracle_is_required(o->env, tc_oracle_block_time.name);
+    if (o->has_reported[breach][is_expected] || (is_expected && !is_wanted))
         return;
     o->has_reported[breach][is_expected] = true;
     tc_finding_begin(&f, &tc_oracle_block_time, stamp->seen_ns);
@@ -141,6 +143,9 @@ static void compare_with_clock(struct tc_oracle *o, uint16_t node, const struct 
     const uint64_t earliest_ns = find_earliest_ns(o, stamp->sequence);
     if (earliest_ns == TC_NEVER_NS || stamp->sequence <= o->highest_compared)
         return;
+    const bool is_starting = !o->has_attack_begun && o->compared == 0 && o->mark_count <= MARKS_BACK;
+    if (is_starting && measure_lead_ns(true_ns, stamp->carried_ns) > stamp->seen_ns && stamp->sequence > o->exempt)
+        o->exempt = stamp->sequence;
     const struct tc_nodeset wrong = find_wrong(o, earliest_ns);
     const uint64_t ahead_ns = measure_lead_ns(stamp->carried_ns, true_ns);
     const uint64_t behind_ns = stamp->sequence > o->exempt ? measure_lead_ns(true_ns, stamp->carried_ns) : 0;
@@ -172,7 +177,8 @@ static void judge_time(struct tc_oracle *o, const struct tc_observation *observa
 
 static void block_time_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    if (observation->node >= TC_REPLICAS_MAX)
+    o->has_attack_begun |= observation->kind == TC_OBS_PHASE && observation->phase.phase >= TC_RUN_DURING;
+    if (observation->kind == TC_OBS_PHASE || observation->node >= TC_REPLICAS_MAX)
         return;
     if (observation->kind == TC_OBS_CLOCK && observation->clock.carried_ns == 0)
         o->wrong_until_ns[observation->node] = observation->clock.is_wrong ? TC_NEVER_NS : observation->time_ns;
@@ -200,7 +206,7 @@ static void block_time_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_or
         tc_oracle_not_judged(result, o->has_times ? "only the first decisions were seen, whose times may be old"
                                                   : "no decision had a time: CometBFT needs its RPC for that, and a "
                                                     "protocol file needs the number `time` in the result of `decided`");
-        result->foreign = !tc_oracle_is_required(o->env, tc_oracle_block_time.name);
+        result->foreign = !o->has_times;
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
@@ -212,8 +218,7 @@ const struct tc_oracle_class tc_oracle_block_time = {
     .name = "block-time",
     .summary = "the time of decisions never goes back, and stays near the correct clocks",
     .property = TC_SAFETY,
-    .observations = TC_OBS_BIT(TC_OBS_CLOCK) | TC_OBS_BIT(TC_OBS_EXECUTED),
-    .is_optional = true,
+    .observations = TC_OBS_BIT(TC_OBS_CLOCK) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_PHASE),
     .size = sizeof(struct tc_oracle),
     .observe = block_time_observe,
     .needs_time = block_time_needs_time,

@@ -12,7 +12,8 @@
  * only holder does not vote and has never gossiped it, every block counts, with or without room.
  *
  * A second decision is a repeat if the built-in load sent the transaction, or no node gossiped it after the first one.
- * Gossip that begins again after a silence shows that a client sent it again. Other gossip leaves the claim open. */
+ * Gossip that begins again after a silence shows that a client sent it again. Other gossip leaves the claim open.
+ * A node that has restarted cannot know an older transaction, so gossip to it also counts as a new submission. */
 #include "inclusion.h"
 
 #include <assert.h>
@@ -23,7 +24,7 @@
 
 #define ROWS_MAX     131072 /* transactions that are remembered */
 #define PASSED_MIN   8      /* blocks with room that pass over a stuck transaction; also at least n */
-#define IGNORED_MIN  5      /* if so many wait and none is decided, the finding counts without being required */
+#define IGNORED_MIN  5      /* if so many wait and none is decided, the chain ignores all transactions */
 #define IN_FLIGHT_NS UINT64_C(500000000) /* a node may take so long to check a transaction and pass it on */
 
 static bool inclusion_init(struct tc_oracle *o)
@@ -136,7 +137,6 @@ static void report_stuck(struct tc_oracle *o, const struct row *row, uint64_t no
     o->has_stuck = true;
     o->has_ignored |= is_ignored;
     struct tc_text t = begin_finding(&f, is_ignored ? "none-included" : "stuck", row, now_ns);
-    f.is_binding = is_ignored;
     tc_text_add(&t, " was left out of %" PRIu32 " blocks in ", row->missed);
     tc_text_duration(&t, tc_since_ns(now_ns, row->since_ns));
     tc_text_add(&t, "%s", is_ignored ? ", like every other accepted transaction" : ", although blocks had room");
@@ -245,6 +245,8 @@ static void record_gossip(struct tc_oracle *o, const struct tc_observation *obse
     struct tc_transaction transaction;
     for (size_t i = 0; o->class->read_gossip(m->statements, i, &transaction); i++) {
         struct row *row = put_row(o, &transaction);
+        if (observation->message.delivered && row->sequence > 0 && m->to < TC_REPLICAS_MAX)
+            row->is_resubmitted |= row->sequence <= o->unknown_tops[m->to];
         if (observation->message.sent && !m->touched) {
             if (is_sent_again(o, row, m->from, now_ns))
                 *row = (struct row){.transaction = transaction, .place = row->place};
@@ -318,8 +320,8 @@ static uint64_t record_decided(struct tc_oracle *o, struct row *row, uint64_t no
         o->decided++;
         o->slowest_ns = tc_later_ns(o->slowest_ns, tc_since_ns(now_ns, row->accepted_ns));
     } else if (row->number > 0 && row->is_echoed && !row->is_own) {
-        o->doubled++;
-    } else if (row->number > 0 && !o->has_repeat) {
+        o->doubled += !row->is_resubmitted;
+    } else if (row->number > 0 && !row->is_resubmitted && !o->has_repeat) {
         report_repeat(o, row, now_ns);
     }
     if (row->number > 0)
@@ -385,6 +387,8 @@ static void inclusion_observe(struct tc_oracle *o, const struct tc_observation *
         record_answer(o, observation);
     } else if (observation->kind == TC_OBS_NODE_EXIT) {
         remove_holder(o, observation->node, false, observation->time_ns);
+        if (observation->node < TC_REPLICAS_MAX) /* its last decision may not have been reported */
+            o->unknown_tops[observation->node] = o->top + 1;
     } else if (observation->kind == TC_OBS_FAULTS) {
         record_faults(o, observation->time_ns);
     } else if (observation->kind == TC_OBS_PHASE) {
@@ -408,11 +412,15 @@ static void inclusion_tick(struct tc_oracle *o, uint64_t now_ns)
         review_waits(o, now_ns);
 }
 
+static bool is_claimed(const struct tc_oracle *o)
+{
+    return o->env->claims_liveness || tc_oracle_is_required(o->env, tc_oracle_inclusion.name);
+}
+
 static bool inclusion_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
 {
     const struct row *row;
-    if (!o->class || phase != TC_RUN_AFTER ||
-        !(o->is_ignoring || tc_oracle_is_required(o->env, tc_oracle_inclusion.name)))
+    if (!o->class || phase != TC_RUN_AFTER || !(o->is_ignoring || is_claimed(o)))
         return false;
     for (uint32_t i = 0; (row = tc_table_row(o->rows, i)) != NULL; i++)
         if (is_waiting(row) && row->accepted_ns <= o->cutoff_ns &&
@@ -429,7 +437,7 @@ struct rest {
 
 static struct rest count_rest(const struct tc_oracle *o, uint64_t now_ns)
 {
-    const bool was_awaited = o->cutoff_ns != TC_NEVER_NS && tc_oracle_is_required(o->env, tc_oracle_inclusion.name);
+    const bool was_awaited = o->cutoff_ns != TC_NEVER_NS && is_claimed(o);
     const struct row *row;
     struct rest rest = {0};
     for (uint32_t i = 0; (row = tc_table_row(o->rows, i)) != NULL; i++) {
@@ -532,8 +540,6 @@ const struct tc_oracle_class tc_oracle_inclusion = {
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_TRANSACTION) |
                     TC_OBS_BIT(TC_OBS_NODE_EXIT) | TC_OBS_BIT(TC_OBS_PHASE) | TC_OBS_BIT(TC_OBS_FAULTS),
     .kinds = TC_KIND_BIT(TC_KIND_REQUEST) | TC_KIND_BIT(TC_KIND_SYNC),
-    .is_optional = true,
-    .waits_unasked = true,
     .size = sizeof(struct tc_oracle),
     .init = inclusion_init,
     .wants = inclusion_wants,

@@ -26,6 +26,7 @@ struct row {
     bool is_evicted;                             /* a node that may have held it listed its mempool without it */
     bool is_unsure;                              /* it may be in a block that was not read */
     bool is_echoed;                              /* it was gossiped after its decision */
+    bool is_resubmitted;                         /* and reached a node that had restarted since */
 };
 
 /* A node's answers to the built-in load. A refusal is calm if nothing explains it (inclusion_nodes.c). */
@@ -47,6 +48,7 @@ struct tc_oracle {
     struct tc_table *rows;
     uint64_t places, open_place;         /* rows so far; all rows before open_place are decided, or have no holder */
     uint64_t top, tops[TC_REPLICAS_MAX]; /* highest decided sequence number, of any node and of each */
+    uint64_t unknown_tops[TC_REPLICAS_MAX]; /* up to it, the node's process has not seen the blocks */
     uint64_t count_max, bytes_max;       /* the most that a block has held */
     uint64_t accepted, decided, refused;
     uint64_t forgotten, doubled; /* undecided rows that the table dropped; second decisions that may be the client's */

@@ -39,7 +39,6 @@ static void report_link(struct tc_oracle *o, const struct tc_observation *link)
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_reconnection, link->time_ns);
     tc_finding_set_cause(&f, has_given_up ? "gave-up" : "not-accepted");
-    f.is_binding = true;
     f.stated = TC_VIOLATED; /* the missing links themselves make more than f replicas unreachable */
     tc_nodeset_add(&f.suspects, has_given_up ? link->node : link->peer);
     if (link->outage.dials == 0 && !link->outage.is_directed)
@@ -141,7 +140,7 @@ static void reconnection_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
 {
     result->status = TC_HOLDS;
     result->compared = o->back;
-    result->foreign = !o->has_outage;
+    result->foreign = !o->has_outage || (!o->is_awaiting && !o->env->faults->away && o->idle + o->back == 0);
     snprintf(result->unit, sizeof result->unit, "links");
     if (find_doubt(o)) {
         tc_oracle_not_judged(result, find_doubt(o));
@@ -169,7 +168,6 @@ const struct tc_oracle_class tc_oracle_reconnection = {
     .summary = "after an outage, the links between correct replicas come back",
     .property = TC_LIVENESS,
     .observations = TC_OBS_BIT(TC_OBS_OUTAGE) | TC_OBS_BIT(TC_OBS_EXECUTED),
-    .is_optional = true,
     .size = sizeof(struct tc_oracle),
     .observe = reconnection_observe,
     .finish = reconnection_finish,

@@ -265,11 +265,12 @@ static void view_monotonicity_finish(struct tc_oracle *o, uint64_t now_ns, struc
     if (o->pending && tc_votes_outlasts_view(o->env->votes, o->pending->view)) {
         o->env->report(o->env->judge, o->pending);
     } else if (o->pending && lacks_rounds(o)) {
-        /* By default, views may restart with each sequence number, so the result only mentions this. */
+        result->status = TC_INCONCLUSIVE;
         tc_text_add(&t,
                     "%.160s. If views restart with each sequence number, add `rounds = true` to the protocol file; "
-                    "otherwise add `rules` with `enter`; ",
+                    "otherwise add `rules` with `enter`",
                     o->pending->text);
+        return;
     }
     tc_text_number(&t, o->compared);
     tc_text_words(&t, o->env->protocol, " messages that name a view");

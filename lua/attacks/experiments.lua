@@ -95,7 +95,6 @@ return attack "experiments" {
     only = { "", "the only disturbances or moments, or the beginnings of their names, in the same form; or none" },
     without = { "", "the states, disturbances or moments to leave out, in the same form" },
   },
-  require = { "block-time?" },
   expect = { safety = true, liveness = true },
   phases = { before = 1, during = 0.1, after = 0.5 },
   brief = true,

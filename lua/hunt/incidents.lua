@@ -1,7 +1,7 @@
 -- The kinds of fault that operators meet: of disks, joining, upgrades, outages, requests, resources, clocks, side
 -- services and addresses. They have the form of faults.lua; operations.lua and sides.lua draw them. Three more keys:
 --
---   oracle       An optional oracle whose findings count in a schedule with this fault.
+--   oracle       The oracle that this fault is meant for. It needs a run of its own.
 --   cuts_power   It needs the unsynced data of the disks to be followed.
 --   words        The values that its key `how` may have.
 

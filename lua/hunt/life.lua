@@ -78,7 +78,7 @@ function Life.list_actions(first)
   return actions
 end
 
----An optional oracle or a late replica holds for the whole life.
+---An incident with an oracle of its own, or a late replica, affects the whole life.
 local function is_alone(offered)
   for _, f in ipairs(Life.foresee(offered)) do
     if f.late or kinds[f[1]] and kinds[f[1]].oracle then return true end

@@ -118,7 +118,7 @@ void tc_oracle_not_judged(struct tc_oracle_result *result, const char *reason)
 bool tc_oracle_is_required(const struct tc_oracle_env *env, const char *name)
 {
     for (const char *at = env->require; at && *(at += strspn(at, ", ")); at += strcspn(at, ","))
-        if (strcspn(at, "?,") == strlen(name) && strncmp(at, name, strlen(name)) == 0)
+        if (strcspn(at, ",") == strlen(name) && strncmp(at, name, strlen(name)) == 0)
             return true;
     return false;
 }

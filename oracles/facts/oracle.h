@@ -81,7 +81,6 @@ struct tc_finding {
     bool has_view, has_sequence;
     bool is_unprovoked; /* a described protocol's rule that was broken before any fault: the run goes on past it */
     bool binds_wiped;   /* it does not rest on anything that a replica may have lost with its disk */
-    bool is_binding;    /* it counts even if its oracle is optional and not required */
     /* TC_VIOLATED or TC_EXPECTED where the oracle knows whether the faults exceed the protocol's bound; else 0, and
      * the judge weighs the faulty replicas */
     enum tc_status stated;
@@ -179,11 +178,7 @@ struct tc_oracle_class {
     uint32_t kinds;
     /* needs every message: once a connection is spliced, its findings are dropped and it is not judged */
     bool needs_links;
-    bool binds_wiped; /* a replica that lost its disk has its duties, though it is in the Byzantine set */
-    /* Unless the run requires the oracle, its findings are only a note, and it opens no claim and lengthens no phase.
-     */
-    bool is_optional;
-    bool waits_unasked;    /* though optional, it may lengthen a phase for a finding that would be binding */
+    bool binds_wiped;      /* a replica that lost its disk has its duties, though it is in the Byzantine set */
     bool needs_simulation; /* other worlds neither run nor list it */
     size_t size;           /* of the class's struct tc_oracle; the judge allocates it, zeroed but for env */
     /* Initialises the struct; NULL if zeroes are enough. False: out of memory; `release` is called nevertheless. */

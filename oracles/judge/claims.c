@@ -16,11 +16,11 @@
  * - premise comes with any attack. It is shown if a fault took effect, the lies were delivered, and what the attack
  *   states came true.
  * - A check of the attack has the outcome of its last report, but a broken check stays broken.
- * - An optional oracle is a claim of its own, which is made only if it is required.
- * - run and roles are listed only if they are open.
+ * - inclusion and reconnection come with `expect.liveness`, if the run had transactions or an outage.
+ * - run, roles, traffic, description and thresholds are listed only if they are open.
  *
- * A required oracle or check must be judged and hold, and an unknown required name stays open. A note lists the
- * waivers that matched nothing. */
+ * A required oracle or check must be judged and hold, and a required check that was never reported stays open. A note
+ * lists the waivers that matched nothing. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,8 +34,11 @@
 
 /* ---- names that the user gives ---- */
 
-/* Copies the next name of a list with commas, and advances the list. False at its end. */
-static bool take_name(const char **list, char name[static TC_NAME_MAX])
+const char *const tc_claim_names[] = {"safety",     "progress", "replicas",     "clients", "evidence",
+                                      "premise",    "run",      TC_ROLES_CLAIM, "traffic", "description",
+                                      "thresholds", "steps",    "load",         "walk",    NULL};
+
+bool tc_claim_take_name(const char **list, char name[static TC_NAME_MAX])
 {
     if (!*list || !*(*list += strspn(*list, ", ")))
         return false;
@@ -48,16 +51,15 @@ static bool take_name(const char **list, char name[static TC_NAME_MAX])
 static bool is_listed(const char *list, const char *name)
 {
     char listed[TC_NAME_MAX];
-    while (take_name(&list, listed))
+    while (tc_claim_take_name(&list, listed))
         if (strcmp(listed, name) == 0)
             return true;
     return false;
 }
 
-/* True if the oracle only writes notes in this run. */
-static bool is_advisory(const struct tc_judge *judge, const struct tc_oracle_class *oracle)
+static bool has_own_claim(const struct tc_oracle_class *oracle)
 {
-    return oracle->is_optional && !tc_oracle_is_required(&judge->env, oracle->name);
+    return oracle == &tc_oracle_inclusion || oracle == &tc_oracle_reconnection;
 }
 
 /* The claim to which an oracle's findings belong; NULL: none. */
@@ -65,7 +67,7 @@ static const char *find_claim_name(const struct tc_oracle_class *oracle)
 {
     if (oracle == &tc_oracle_checks || oracle->property == TC_MEASURE)
         return NULL;
-    if (oracle->is_optional)
+    if (has_own_claim(oracle))
         return oracle->name;
     if (oracle->property != TC_LIVENESS)
         return "safety";
@@ -104,7 +106,7 @@ static struct tc_text add_outcome(struct tc_judge *judge, const char *name, enum
     claim->outcome = outcome;
     claim->oracle = oracle;
     claim->cause = NULL;
-    claim->is_waived = outcome == TC_OPEN && is_listed(judge->config.waive, name);
+    claim->is_waived = outcome == TC_OPEN && is_listed(judge->config.waive, name) && strcmp(name, TC_ROLES_CLAIM) != 0;
     return tc_text_begin(claim->text, sizeof claim->text);
 }
 
@@ -125,40 +127,26 @@ void tc_judge_record_check(struct tc_judge *judge, const struct tc_observation *
     snprintf(check->text, sizeof check->text, "%s", observation->text);
 }
 
+void tc_judge_leave_open(struct tc_judge *judge, const char *name, const char *why)
+{
+    struct tc_claim *gap = why && *why ? find_claim(judge->gaps, &judge->gap_count, GAPS_MAX, name) : NULL;
+    if (gap && !gap->text[0])
+        snprintf(gap->text, sizeof gap->text, "%s", why);
+}
+
 /* The name by which the user has set this finding aside: of its check, its rule or its oracle. False: none. */
 static bool find_waiver(const struct tc_judge *judge, const struct tc_finding *f, char name[static TC_NAME_MAX])
 {
     const bool is_check = strcmp(f->oracle, tc_oracle_checks.name) == 0;
-    for (const char *list = judge->config.waive; take_name(&list, name);)
+    for (const char *list = judge->config.waive; tc_claim_take_name(&list, name);)
         if (strcmp(name, f->oracle) == 0 || strcmp(name, is_check ? f->cause : f->rule) == 0)
             return true;
     return false;
 }
 
-static void note_finding(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding)
-{
-    const size_t used = strlen(judge->noted);
-    struct tc_text t = tc_text_begin(judge->noted + used, sizeof judge->noted - used);
-    if (subscriber->has_noted)
-        return;
-    subscriber->has_noted = true;
-    tc_text_add(&t, "%s", used > 0 ? "; " : "");
-    tc_text_words(&t, judge->config.protocol, finding->text);
-    tc_text_add(&t, " (add --require %s to judge this)", finding->oracle);
-}
-
-const char *tc_judge_noted_findings(const struct tc_judge *judge)
-{
-    return judge->noted;
-}
-
 bool tc_judge_set_aside(struct tc_judge *judge, struct subscriber *subscriber, const struct tc_finding *finding)
 {
     char name[TC_NAME_MAX];
-    if (is_advisory(judge, subscriber->judgement.oracle) && !finding->is_binding) {
-        note_finding(judge, subscriber, finding);
-        return true;
-    }
     const bool is_caught =
         finding->property == TC_DETECTOR && tc_judge_are_traitors(judge, &finding->suspects, finding->binds_wiped);
     if (is_caught || !find_waiver(judge, finding, name))
@@ -214,8 +202,7 @@ bool tc_judge_needs_time(const struct tc_judge *judge, enum tc_run_phase phase, 
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         const struct subscriber *subscriber = &judge->subscribers[i];
         const struct tc_oracle_class *oracle = subscriber->judgement.oracle;
-        if (oracle->needs_time && (!is_advisory(judge, oracle) || oracle->waits_unasked) &&
-            !tc_judge_is_blameless(judge, subscriber) && !tc_judge_replaced(judge, subscriber) &&
+        if (oracle->needs_time && !tc_judge_is_blameless(judge, subscriber) && !tc_judge_replaced(judge, subscriber) &&
             !is_listed(judge->config.waive, oracle->name) &&
             (subscriber->oracle ? oracle->needs_time(subscriber->oracle, phase, now_ns, now_ns - added_ns)
                                 : tc_judge_groups_need_time(judge, subscriber, phase, now_ns, now_ns - added_ns)))
@@ -349,8 +336,9 @@ static void add_judgement(struct tc_judge *judge, const char *name, const struct
     const struct tc_oracle_result *result = &judgement->result;
     const enum tc_status status = judgement->status;
     const bool is_broken = (status == TC_VIOLATED || status == TC_EXPECTED) && judgement->finding_count > 0;
-    const bool is_doubt = status == TC_INCONCLUSIVE && judgement->oracle->property != TC_DETECTOR &&
-                          !is_advisory(judge, judgement->oracle) && !subscriber->marked[0];
+    const bool is_unweighed = tc_judge_is_blameless(judge, subscriber) && judgement->finding_count > 0;
+    const bool is_doubt = is_unweighed || (status == TC_INCONCLUSIVE && judgement->oracle->property != TC_DETECTOR &&
+                                           !subscriber->marked[0]);
     const bool is_shown_anyway = status == TC_NOT_JUDGED && result->shown[0] && judgement->finding_count == 0 &&
                                  strcmp(name, judgement->oracle->name) != 0;
     const bool is_shown = (status == TC_HOLDS || status == TC_CAUGHT || is_shown_anyway) && !result->untested[0];
@@ -402,8 +390,8 @@ static void add_safety(struct tc_judge *judge)
         const struct tc_judgement *judgement = &subscriber->judgement;
         const struct tc_oracle_class *oracle = judgement->oracle;
         unjudged += judgement->status == TC_NOT_JUDGED;
-        holding += oracle->property == TC_SAFETY && !oracle->is_optional && oracle != &tc_oracle_checks &&
-                   judgement->status == TC_HOLDS && judgement->result.compared > 0;
+        holding += oracle->property == TC_SAFETY && oracle != &tc_oracle_checks && judgement->status == TC_HOLDS &&
+                   judgement->result.compared > 0;
         if (oracle != &tc_oracle_agreement && oracle != &tc_oracle_justification)
             continue;
         if (judgement->status != TC_NOT_JUDGED || subscriber->set_aside > 0)
@@ -446,7 +434,7 @@ static bool is_claimed_of(const struct tc_judge *judge, const struct tc_judgemen
 {
     const struct tc_oracle_class *oracle = judgement->oracle;
     if (oracle->property != TC_LIVENESS || oracle == &tc_oracle_livelock || oracle->needs_simulation ||
-        oracle->is_optional || (oracle->bind && judgement->status == TC_NOT_JUDGED))
+        (has_own_claim(oracle) && judgement->result.foreign) || (oracle->bind && judgement->status == TC_NOT_JUDGED))
         return false;
     const bool is_unseen =
         oracle == &tc_oracle_client_progress && judgement->status == TC_NOT_JUDGED && !judgement->result.untested[0];
@@ -471,38 +459,26 @@ static void add_evidence(struct tc_judge *judge)
     tc_text_add(&t, " caught");
 }
 
-/* True for "ORACLE?", which makes the oracle's findings count, but makes no claim. */
-static bool is_conditional(const struct tc_judge *judge, const char *name)
-{
-    char oracle[TC_NAME_MAX];
-    const size_t len = strcspn(name, "?");
-    snprintf(oracle, sizeof oracle, "%.*s", (int)len, name);
-    return name[len] && find_oracle(judge, oracle);
-}
-
 static void add_required_oracle(struct tc_judge *judge, const char *name, const struct subscriber *subscriber)
 {
     const struct tc_judgement *judgement = &subscriber->judgement;
     add_judgement(judge, name, subscriber, true);
     for (struct tc_claim *claim = judge->claims; claim < judge->claims + judge->claim_count; claim++)
-        if (claim->outcome == TC_OPEN && strcmp(claim->name, name) == 0 && judgement->oracle->is_optional &&
-            judgement->result.foreign)
+        if (claim->outcome == TC_OPEN && strcmp(claim->name, name) == 0 && judgement->result.foreign)
             claim->cause = "not-applicable";
 }
 
 static void add_required(struct tc_judge *judge)
 {
     char name[TC_NAME_MAX];
-    for (const char *list = judge->config.require; take_name(&list, name);) {
+    for (const char *list = judge->config.require; tc_claim_take_name(&list, name);) {
         const struct subscriber *subscriber = find_oracle(judge, name);
         const size_t count = judge->claim_count;
-        if (is_conditional(judge, name))
-            continue;
         if (subscriber)
             add_required_oracle(judge, name, subscriber);
         else if (!is_listed(judge->config.waive, name) &&
                  find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, name) && judge->claim_count > count)
-            add_text(judge, name, TC_OPEN, "it is required, but this run has no claim, oracle or check of this name");
+            add_text(judge, name, TC_OPEN, "it is required, but this run has not tested anything of this name");
     }
 }
 
@@ -520,8 +496,9 @@ static void add_asides(struct tc_judge *judge)
 
 static bool is_known_name(const struct tc_judge *judge, const char *name)
 {
-    bool is_known = is_listed("safety,progress,replicas,clients,evidence,premise,run," TC_ROLES_CLAIM, name) ||
-                    find_oracle(judge, name);
+    bool is_known = find_oracle(judge, name);
+    for (size_t i = 0; tc_claim_names[i]; i++)
+        is_known |= strcmp(tc_claim_names[i], name) == 0;
     for (size_t i = 0; i < judge->check_count; i++)
         is_known |= strcmp(judge->checks[i].name, name) == 0;
     for (size_t i = 0; i < judge->aside_count; i++)
@@ -534,7 +511,7 @@ const char *tc_judge_unknown_waivers(const struct tc_judge *judge, char text[sta
     char name[TC_NAME_MAX];
     const char *before = "waivers without effect, misspelt or of a rule that was not broken: ";
     struct tc_text t = tc_text_begin(text, 240);
-    for (const char *list = judge->config.waive; take_name(&list, name);)
+    for (const char *list = judge->config.waive; tc_claim_take_name(&list, name);)
         if (!is_known_name(judge, name)) {
             tc_text_add(&t, "%s'%s'", before, name);
             before = ", ";
@@ -566,6 +543,8 @@ void tc_judge_list_claims(struct tc_judge *judge)
     add_open_steps(judge);
     add_premise_and_checks(judge);
     add_safety(judge);
+    for (size_t i = 0; i < judge->gap_count; i++)
+        add_text(judge, judge->gaps[i].name, TC_OPEN, judge->gaps[i].text);
     for (size_t i = 0; i < judge->subscriber_count; i++) {
         const struct subscriber *subscriber = &judge->subscribers[i];
         const char *name = find_claim_name(subscriber->judgement.oracle);

@@ -352,13 +352,6 @@ static void settle_aside(struct subscriber *subscriber)
                 subscriber->set_aside == 1 ? " is" : "s are");
 }
 
-static void settle_noted(struct tc_judgement *judgement)
-{
-    tc_oracle_not_judged(&judgement->result, "the run does not require it, so its finding is only a note");
-    judgement->status = TC_NOT_JUDGED;
-    judgement->result.foreign = false;
-}
-
 /* There is a finding, and the voting powers that decide whether it is a violation are not known. */
 static void settle_unweighed(const struct tc_judge *judge, struct subscriber *subscriber)
 {
@@ -402,8 +395,6 @@ void tc_judge_settle(struct tc_judge *judge)
             tc_judge_settle_marked(subscriber);
         else if (subscriber->set_aside > 0)
             settle_aside(subscriber);
-        else if (subscriber->has_noted)
-            settle_noted(judgement);
         else if (judgement->status == TC_HOLDS && judgement->result.compared == 0)
             settle_empty(judgement);
         put_decisive_first(judge, subscriber, judgement->status);

@@ -13,6 +13,7 @@
 #include "resets.h"
 
 #define SUBSCRIBERS_MAX (40 + TC_OWN_ORACLES_MAX)
+#define GAPS_MAX        4  /* names that tc_judge_leave_open gets */
 #define ASIDES_MAX      16 /* names by which findings are set aside */
 
 /* One oracle with its findings. */
@@ -23,7 +24,6 @@ struct subscriber {
     size_t findings_size;
     uint64_t violations, expected; /* among findings that were not kept */
     uint64_t set_aside;            /* findings that the user has waived */
-    bool has_noted;                /* it is optional and not required, and has found something */
     struct tc_nodeset named;       /* detectors: all nodes ever named */
     char marked[544];              /* its first finding that rests on a mark, with that mark; "": none */
     uint64_t marked_ns;            /* the time of that finding */
@@ -49,7 +49,6 @@ struct tc_judge {
     struct tc_oracle_env env;
     struct tc_faults faults; /* as of the last TC_OBS_FAULTS; oracles read it through env */
     uint32_t n, f;
-    char noted[1536];       /* the first finding of each oracle that has_noted; "": none */
     uint64_t attack_end_ns; /* when the attack last could cause faults; 0: it still can, or there is none */
     uint64_t decided;       /* highest sequence number executed */
     size_t subscriber_count;
@@ -92,12 +91,13 @@ struct tc_judge {
     struct leader_watch leader;
     struct tc_finding *waived; /* the first waived violation of each identity, at most TC_FINDINGS_MAX; owned */
     size_t waived_count;
-    size_t check_count, aside_count, claim_count;
+    size_t check_count, gap_count, aside_count, claim_count;
     char discarded[1];
     /* placed last: tc_judge_new does not zero them */
     struct subscriber subscribers[SUBSCRIBERS_MAX];
     struct tc_lies lies;                   /* zeroed up to `waiting` */
     struct tc_claim checks[TC_CHECKS_MAX]; /* the script's last reports */
+    struct tc_claim gaps[GAPS_MAX];        /* of tc_judge_leave_open */
     struct tc_claim asides[ASIDES_MAX];    /* for each waived name, the first finding that it has set aside */
     struct tc_claim claims[TC_CLAIMS_MAX]; /* as of the last summary */
 };

@@ -64,6 +64,12 @@ struct tc_claim {
     char text[544];     /* with what it was shown, how it was broken, or what is missing */
 };
 
+/* The names of the claims that turncoat itself makes, ended by NULL. */
+extern const char *const tc_claim_names[];
+
+/* Copies the next name of a list with commas, which may be NULL, and advances the list. False at its end. */
+bool tc_claim_take_name(const char **list, char name[static TC_NAME_MAX]);
+
 struct tc_verdict_summary {
     const struct tc_claim *claims; /* worst first; owned by the judge, valid until its next summary */
     size_t claim_count;
@@ -118,6 +124,10 @@ void tc_judge_set_resigned(struct tc_judge *judge, uint16_t node, bool has_resig
  * call's `why` is copied. */
 void tc_judge_unsure(struct tc_judge *judge, const char *why);
 
+/* Opens the claim "run", "traffic", "description" or "thresholds", since a part of the run was not checked. The first
+ * `why` of each name is copied; NULL or "" opens nothing. */
+void tc_judge_leave_open(struct tc_judge *judge, const char *name, const char *why);
+
 /* The set-up kept replicas from reaching each other: findings about liveness accuse no replica, and make the run
  * inconclusive for this reason. The first reason stays. */
 void tc_judge_excuse(struct tc_judge *judge, const char *why);
@@ -164,12 +174,12 @@ void tc_judge_finish(struct tc_judge *judge, uint64_t now_ns);
  * some moment. NULL: all were read. Call after tc_judge_finish. */
 const char *tc_judge_partial(const struct tc_judge *judge, char text[static 240]);
 
+/* Whether a connection could not be read, although turncoat had every link before it. */
+bool tc_judge_has_spliced(const struct tc_judge *judge);
+
 /* Returns `text`, with a sentence on the waivers that name nothing in this run, as misspelt ones do; "" if there are
  * none. Call after tc_judge_finish. */
 const char *tc_judge_unknown_waivers(const struct tc_judge *judge, char text[static 240]);
-
-/* What optional oracles have found that the run does not require; "" if nothing. Valid as long as the judge. */
-const char *tc_judge_noted_findings(const struct tc_judge *judge);
 
 /* The number of oracles that are not left out, and the outcome of each in the order of the table; NULL past the end.
  * Borrowed until free. */
@@ -182,10 +192,6 @@ const char *tc_judge_get_mark(const struct tc_judge *judge, size_t index, const 
 
 /* The verdict over all oracles. thresholds_missed comes from metrics. */
 void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct tc_verdict_summary *out);
-
-/* Restricts a verdict that holds to what could be read of `source` ("capture"). `partial` says what is missing. Other
- * verdicts stay as they are. */
-void tc_verdict_restrict(struct tc_verdict_summary *summary, const char *source, const char *partial);
 
 /* The number of findings so far that make the run violated (for the progress line and for stopping early). */
 uint64_t tc_judge_violations(const struct tc_judge *judge);

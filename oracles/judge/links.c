@@ -32,6 +32,11 @@ const char *tc_judge_partial(const struct tc_judge *judge, char text[static 240]
     return text;
 }
 
+bool tc_judge_has_spliced(const struct tc_judge *judge)
+{
+    return judge->spliced && !judge->hidden[0] && judge->env.has_messages;
+}
+
 void tc_judge_settle_spliced(const struct tc_judge *judge, struct tc_judgement *judgement)
 {
     struct tc_oracle_result *result = &judgement->result;

@@ -5,6 +5,7 @@
 
 #include "internal.h"
 #include "oracles/facts/oracles.h"
+#include "proxy/runner/verdict.h"
 
 const char *tc_status_name(enum tc_status status)
 {
@@ -269,21 +270,23 @@ static void describe_holds(struct tc_text *t, const struct tc_judge *judge, cons
     describe_waived(t, judge);
 }
 
-static int choose_exit_code(enum tc_status status, enum tc_status expect, bool as_expected)
+/* A scenario that expects a breach names it, and with it the claims that such a breach leaves open. */
+static int choose_exit_code(const struct tc_judge *judge, const struct tally *tally, uint32_t missed,
+                            enum tc_status status)
 {
-    if (as_expected)
-        return 0;
-    if (status == expect && status != TC_VIOLATED) /* only the evidence is missing */
-        return 3;
-    switch (status) {
-    case TC_VIOLATED:
-    case TC_EXPECTED: /* a breach that the scenario did not expect */
-        return 1;
-    case TC_THRESHOLD:
-        return 2;
-    default: /* inconclusive, or the expected breach or evidence is missing */
-        return 3;
-    }
+    const bool is_named = status != TC_HOLDS && status == judge->config.expect;
+    struct tc_parts parts = {0};
+    tc_parts_add(&parts, TC_PART_HELD, false, tally->of[TC_HOLDS]);
+    tc_parts_add(&parts, TC_PART_VIOLATED, is_named, tally->of[TC_VIOLATED]);
+    tc_parts_add(&parts, TC_PART_VIOLATED, is_named || judge->config.expect == TC_EXPECTED, tally->of[TC_EXPECTED]);
+    tc_parts_add(&parts, status == TC_EXPECTED ? TC_PART_VIOLATED : TC_PART_MISSED, is_named, missed);
+    tc_parts_add(&parts, TC_PART_STALE, false, judge->config.expect != TC_HOLDS && !is_named);
+    for (const struct tc_claim *claim = judge->claims; claim < judge->claims + judge->claim_count; claim++)
+        if (claim->outcome == TC_OPEN)
+            tc_parts_add(&parts, TC_PART_OPEN, claim->is_waived || (is_named && !is_evidence(claim)), 1);
+        else /* a breach that is not waived is among those of the oracles */
+            tc_parts_add(&parts, claim->is_waived ? TC_PART_VIOLATED : TC_PART_HELD, claim->is_waived, 1);
+    return tc_parts_exit_code(&parts);
 }
 
 /* Missed thresholds are expected for MACs: a client or a fault on the way can damage the MACs of a request for some
@@ -368,19 +371,9 @@ void tc_judge_summary(struct tc_judge *judge, uint32_t thresholds_missed, struct
         if (!describe_inconclusive(&doubt, judge, "inconclusive: ") && uncaught)
             tc_text_add(&doubt, "%s", uncaught->text);
     }
-    out->as_expected = out->status == expect && !uncaught;
-    out->exit_code = choose_exit_code(out->status, expect, out->as_expected);
+    out->exit_code = choose_exit_code(judge, &tally, thresholds_missed, out->status);
+    out->as_expected = out->exit_code == 0;
     if (!out->first)
         add_unmet(&t, judge, out->status);
     write_sentence(judge, out);
-}
-
-void tc_verdict_restrict(struct tc_verdict_summary *summary, const char *source, const char *partial)
-{
-    char headline[sizeof summary->headline];
-    if (summary->status != TC_HOLDS)
-        return;
-    snprintf(headline, sizeof headline, "as far as the %s can be read (%s): %s", source, partial, summary->headline);
-    snprintf(summary->headline, sizeof summary->headline, "%s", headline);
-    snprintf(summary->sentence, sizeof summary->sentence, "holds %s", headline);
 }

@@ -4,6 +4,8 @@
 
 #include "types.h"
 
+#include <string.h>
+
 /* Each returns a static lower-case word, e.g. "view_change", "prepare", "replace", "before";
  * "?" for a number outside the enum. */
 const char *tc_kind_name(enum tc_kind kind);
@@ -40,5 +42,19 @@ const char *tc_value_brief(const struct tc_value *value, char buffer[static TC_V
 /* "shown", "open", "broken". Parsing is false for any other name, and for NULL. */
 const char *tc_outcome_name(enum tc_outcome outcome);
 bool tc_outcome_parse(const char *name, enum tc_outcome *outcome);
+
+/* Whether the names differ by one wrong letter, two swapped ones, or up to two missing ones. This is stricter than
+ * tc_lua_nearest, because it changes a verdict: `min` is no misspelling of `max`, nor `x` of `n`. */
+static inline bool tc_is_misspelling(const char *a, const char *b)
+{
+    size_t same = 0;
+    for (; *a && *a == *b; a++, b++)
+        same++;
+    size_t len_a = strlen(a), len_b = strlen(b);
+    for (; len_a > 0 && len_b > 0 && a[len_a - 1] == b[len_b - 1]; len_a--, len_b--)
+        same++;
+    const bool is_swap = len_a == 2 && len_b == 2 && a[0] == b[1] && a[1] == b[0];
+    return is_swap || (same >= 2 && len_a + len_b <= 2);
+}
 
 #endif

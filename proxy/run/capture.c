@@ -391,7 +391,6 @@ const struct tc_run_world tc_run_capture_world = {
     .run = run_capture,
     .now_ns = get_now_ns,
     .abort = abort_capture,
-    .source = "capture",
     .describe_partial = tc_run_check_partial,
     .add_notes = tc_run_check_notes,
     .close = close_capture,

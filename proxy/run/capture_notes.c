@@ -1,5 +1,6 @@
 /* Notes about a capture for the terminal and the report: its source, and what is missing in it. */
 #include "capture_internal.h"
+#include "oracles/facts/text.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -31,52 +32,13 @@ __attribute__((format(printf, 3, 4))) static void add_note(struct tc_checking *c
     va_end(values);
 }
 
-const char *tc_run_check_partial(const struct tc_run *run, char text[static TC_RUN_PARTIAL_MAX])
-{
-    const struct tc_checking *c = run->world_state;
-    const struct tc_capture_counts *read = &c->counts;
-    const uint64_t late = tc_capture_world_counts(c->world)->middle_streams;
-    const struct {
-        uint64_t count;
-        const char *what;
-    } lacks[] = {{read->gaps, "gap"},
-                 {read->cut, "packet cut short"},
-                 {read->damaged, "packet damaged"},
-                 {read->over, "packet of streams too many"},
-                 {c->dropped, "packet dropped by the kernel"},
-                 {late, "stream begun before the capture"}};
-    size_t used = 0;
-    text[0] = 0;
-    if (read->ended_early)
-        used = (size_t)snprintf(text, 240, "it ends within a packet");
-    for (size_t i = 0; i < sizeof lacks / sizeof *lacks && used < 200; i++) {
-        const size_t noun = strcspn(lacks[i].what, " ");
-        if (lacks[i].count > 0)
-            used +=
-                (size_t)snprintf(text + used, 240 - used, "%s%" PRIu64 " %.*s%s%s", used ? ", " : "", lacks[i].count,
-                                 (int)noun, lacks[i].what, lacks[i].count == 1 ? "" : "s", lacks[i].what + noun);
-    }
-    if (*c->hidden && used < 200)
-        snprintf(text + used, 240 - used, "%s%s", used ? ", " : "", c->hidden);
-    return *text ? text : NULL;
-}
-
-void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info)
+/* Adds a note for each thing that the oracles lacked. */
+static void note_gaps(const struct tc_run *run)
 {
     struct tc_checking *c = run->world_state;
     const struct tc_capture_counts *read = &c->counts;
     const struct tc_capture_world_counts *seen = tc_capture_world_counts(c->world);
     const struct tc_engine_stats *stats = tc_engine_stats(run->session.engine);
-    add_note(c, TC_NOTE_CAPTURE_READ,
-             "read %" PRIu64 " packets: %" PRIu64 " streams of the cluster (%s), %" PRIu64 " of others, %" PRIu64
-             " packets without TCP",
-             read->packets, seen->streams, seen->proxied ? "both legs of a proxy" : "no proxy in between",
-             seen->foreign_streams, read->not_tcp);
-    if (stats->undecodable || stats->spliced)
-        add_note(c, TC_NOTE_CAPTURE_UNDECODED,
-                 "of %" PRIu64 " messages %" PRIu64 " could not be decoded, and %" PRIu64
-                 " streams could not be split into messages",
-                 stats->messages, stats->undecodable, stats->spliced);
     if (stats->spliced && run->nodes.driver->identities)
         add_note(
             c, TC_NOTE_CAPTURE_ENCRYPTED,
@@ -100,27 +62,54 @@ void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info)
     if (c->dropped)
         add_note(c, TC_NOTE_CAPTURE_DROPPED,
                  "the kernel dropped %" PRIu64 " packets: this machine is too slow to watch all of them", c->dropped);
-    if (seen->middle_streams || seen->undecided_bytes)
+    if (seen->middle_streams)
         add_note(c, TC_NOTE_CAPTURE_LATE,
                  "%" PRIu64 " streams began before the capture: their earlier messages are unknown",
                  seen->middle_streams);
     if (c->sources[0].stream && !tc_record_stream_ended(c->sources[0].stream))
         add_note(c, TC_NOTE_RECORD_CUT, "%s ends before its run did: later faults and executions are unknown",
                  c->run->request->check->observations);
+    if (seen->streams == 0)
+        add_note(c, TC_NOTE_CAPTURE_FOREIGN, "no stream goes to an address of %s: is it the cluster that was captured?",
+                 run->scenario->cluster.path);
+}
+
+const char *tc_run_check_partial(const struct tc_run *run, char text[static TC_RUN_PARTIAL_MAX])
+{
+    const struct tc_checking *c = run->world_state;
+    struct tc_text t = tc_text_begin(text, TC_RUN_PARTIAL_MAX);
+    note_gaps(run);
+    tc_text_add(&t, "%s",
+                c->note_count > 0 ? c->notes[0].text
+                : c->is_short     ? "the capture ends before its run"
+                                  : c->hidden);
+    return *text ? text : NULL;
+}
+
+void tc_run_check_notes(const struct tc_run *run, struct tc_run_info *info)
+{
+    struct tc_checking *c = run->world_state;
+    const struct tc_capture_counts *read = &c->counts;
+    const struct tc_capture_world_counts *seen = tc_capture_world_counts(c->world);
+    const struct tc_engine_stats *stats = tc_engine_stats(run->session.engine);
+    add_note(c, TC_NOTE_CAPTURE_READ,
+             "read %" PRIu64 " packets: %" PRIu64 " streams of the cluster (%s), %" PRIu64 " of others, %" PRIu64
+             " packets without TCP",
+             read->packets, seen->streams, seen->proxied ? "both legs of a proxy" : "no proxy in between",
+             seen->foreign_streams, read->not_tcp);
+    if (stats->undecodable || stats->spliced)
+        add_note(c, TC_NOTE_CAPTURE_UNDECODED,
+                 "of %" PRIu64 " messages %" PRIu64 " could not be decoded, and %" PRIu64
+                 " streams could not be split into messages",
+                 stats->messages, stats->undecodable, stats->spliced);
     if (c->shift_ns)
         add_note(c, TC_NOTE_CLOCK_SHIFT,
                  "the capture's clock is %.1f ms ahead of the run's, as the nodes' lines and messages show: its times "
                  "were corrected",
                  (double)c->shift_ns / 1e6);
-    if (c->sources[0].stream && tc_record_stream_unknown(c->sources[0].stream) > 0)
-        add_note(c, TC_NOTE_RECORD_UNKNOWN, "%" PRIu64 " lines of %s have an unknown kind and were skipped",
-                 tc_record_stream_unknown(c->sources[0].stream), c->run->request->check->observations);
     if (c->left_out)
         add_note(c, TC_NOTE_RECORD_LATE, "%" PRIu64 " lines of nodes after the cluster's last packet were skipped",
                  c->left_out);
-    if (seen->streams == 0)
-        add_note(c, TC_NOTE_CAPTURE_FOREIGN, "no stream goes to an address of %s: is it the cluster that was captured?",
-                 run->scenario->cluster.path);
     for (size_t i = 0; i < c->note_count; i++)
         tc_run_note(info, c->notes[i].kind, c->notes[i].text);
 }

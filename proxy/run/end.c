@@ -8,6 +8,7 @@
 #include "proxy/nodes/diagnose/follow.h"
 #include "proxy/nodes/diagnose/signers.h"
 #include "proxy/run/session/feed.h"
+#include "proxy/runner/verdict.h"
 #include "repeat.h"
 #include "reports/failure.h"
 #include "reports/findings/known.h"
@@ -37,20 +38,31 @@ static int judge_thresholds(struct tc_run *run, struct tc_report_input *input, u
         input->thresholds[i].basis =
             tc_metrics_threshold_basis(run->session.metrics, scenario->thresholds[i].metric,
                                        scenario->thresholds[i].condition, input->thresholds[i].value);
-        *missed += !input->thresholds[i].met && input->thresholds[i].basis != TC_PROCESSOR_BOUND;
+        if (input->thresholds[i].basis == TC_PROCESSOR_BOUND)
+            tc_judge_leave_open(
+                run->session.judge, "thresholds",
+                "a threshold depends on the speed of the processor, which virtual time does not measure");
+        else
+            *missed += !input->thresholds[i].met;
     }
     input->threshold_count = scenario->threshold_count;
     return 0;
 }
 
-/* The exit code: the verdict's, or the error's if one ended the run. A violation that was found before the error takes
- * precedence, except over an interrupt, a mistake in a file, and a cluster that never began. */
+/* An error that ended the run is one more part. Only a violation outlasts it, and none outlasts a mistake in a file or
+ * a cluster that never began. */
 static int choose_exit_code(int ended, const struct tc_verdict_summary *summary)
 {
-    if (ended == 0 || (summary->status == TC_VIOLATED && ended != TC_EINTERRUPTED && ended != TC_EUSAGE &&
-                       ended != TC_ESIGNATURE && ended != TC_EUNREACHABLE))
+    const bool is_void = ended == TC_EUSAGE || ended == TC_ESIGNATURE || ended == TC_EUNREACHABLE;
+    struct tc_parts parts = {0};
+    if (ended == 0)
         return summary->exit_code;
-    return tc_error_exit(ended);
+    tc_parts_add(&parts, TC_PART_VIOLATED, summary->as_expected, summary->status == TC_VIOLATED && !is_void);
+    if (ended == TC_EINTERRUPTED || ended == TC_EPOINTLESS)
+        tc_parts_add(&parts, ended == TC_EINTERRUPTED ? TC_PART_INTERRUPTED : TC_PART_OPEN, false, 1);
+    else
+        tc_parts_add_error(&parts, tc_error_exit(ended));
+    return tc_parts_exit_code(&parts);
 }
 
 /* The exit of a second program that does not start at all is an error of the set-up, and decides no verdict. */
@@ -140,20 +152,31 @@ static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char t
                            tc_run_silence_ns(&run->checks.silence, &run->session.cluster), text);
 }
 
-static const char *describe_assumed_loss(const struct tc_verdict_summary *summary)
+/* Opens a claim for each part of the run that was not checked. Returns what the oracles could not read, or NULL. */
+static const char *open_gaps(struct tc_run *run, char partial[static TC_RUN_PARTIAL_MAX])
 {
-    struct tc_excuse excuse;
-    for (size_t cursor = 0; summary->excuses && tc_excuses_next(summary->excuses, &cursor, &excuse);)
-        if (excuse.kind == TC_EXCUSE_LOST && excuse.end_ns == TC_NEVER_NS)
-            return "a replica stayed behind after it had lost messages. A protocol file without `loss` allows that; "
-                   "write loss = \"retransmitted\" if the replica must catch up, or else loss = \"final\"";
-    return NULL;
+    char unused[200], description[TC_RUN_DESCRIPTION_MAX], unread[TC_UNREAD_SIZE];
+    struct tc_judge *judge = run->session.judge;
+    const char *missing = run->world->describe_partial ? run->world->describe_partial(run, partial) : NULL;
+    tc_judge_leave_open(judge, "traffic", missing);
+    missing = missing ? missing : tc_judge_partial(judge, partial);
+    if (tc_judge_has_spliced(judge))
+        tc_judge_leave_open(judge, "traffic", missing);
+    if (tc_run_unread_is_unweighed(&run->checks))
+        tc_judge_leave_open(judge, "traffic", tc_run_unread_note(&run->checks, unread));
+    tc_judge_leave_open(judge, "run", tc_run_unused_models(run, unused));
+    tc_judge_leave_open(judge, "description", tc_run_description_failure(&run->checks));
+    if (!run->session.script && !tc_judge_must_stop(judge))
+        tc_judge_leave_open(judge, "description", tc_run_description_fault(&run->checks, description));
+    if (tc_engine_faults(run->session.engine)->effective > 0)
+        tc_judge_leave_open(judge, "description", tc_run_relaying_note(&run->checks.relaying));
+    return missing;
 }
 
 /* Adds the report's notes. Their texts are valid until the next run. */
 static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summary, struct tc_run_info *info)
 {
-    static char unused[200], added[200], waivers[240], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
+    static char added[200], waivers[240], left_out[TC_RUN_LEFT_OUT_MAX], silent[TC_RUN_SILENCES_MAX],
         description[TC_RUN_DESCRIPTION_MAX], unread[TC_UNREAD_SIZE], health[TC_HEALTH_NOTE_SIZE];
     const struct tc_run_request *request = run->request;
     for (size_t i = 0; i < sizeof request->notes / sizeof *request->notes; i++)
@@ -163,7 +186,6 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     if (summary->status == TC_EXPECTED)
         tc_run_note(info, TC_NOTE_SCENARIO, run->scenario->summary);
     tc_run_signatures_report(run, info);
-    tc_run_note(info, TC_NOTE_NOT_REQUIRED, tc_judge_noted_findings(run->session.judge));
     tc_run_note(info, TC_NOTE_HEALTH, tc_health_note(run->session.metrics, health));
     tc_run_note(info, TC_NOTE_UNKNOWN_WAIVERS, tc_judge_unknown_waivers(run->session.judge, waivers));
     tc_run_note(info, TC_NOTE_LENGTHENED, tc_run_length_note(run, added));
@@ -172,16 +194,13 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
                     run->world->describe_trace(run));
     tc_run_note(info, TC_NOTE_LEFT_OUT, tc_run_left_out(&run->checks, left_out));
     tc_run_note(info, TC_NOTE_SILENCE, describe_silences(run, info->duration_ns, silent));
-    tc_run_note(info, TC_NOTE_UNUSED_MODELS, tc_run_unused_models(run, unused));
     tc_run_note(info, TC_NOTE_KEY_MODE, run->nodes.key_warning);
     tc_run_note(info, TC_NOTE_ASSUMED, tc_compose_join_notes(&run->scenario->cluster));
-    tc_run_note(info, TC_NOTE_ASSUMED_LOSS, describe_assumed_loss(summary));
     tc_run_note(info, TC_NOTE_TLS, tc_run_tls_note(&run->nodes));
-    tc_run_note(info, TC_NOTE_DESCRIPTION_FAILURE, tc_run_description_failure(&run->checks));
-    tc_run_note(info, TC_NOTE_UNREAD, tc_run_unread_note(&run->checks, unread));
-    tc_run_note(info, TC_NOTE_RELAYED, tc_run_relaying_note(&run->checks.relaying));
+    if (!tc_run_unread_is_unweighed(&run->checks))
+        tc_run_note(info, TC_NOTE_UNREAD, tc_run_unread_note(&run->checks, unread));
     tc_run_note(info, TC_NOTE_SIGNERS, tc_run_signers_note(&run->checks));
-    if (!run->session.script)
+    if (!run->session.script && tc_judge_must_stop(run->session.judge))
         tc_run_note(info, TC_NOTE_DESCRIPTION_FAULT, tc_run_description_fault(&run->checks, description));
     if (run->world->add_notes)
         run->world->add_notes(run, info);
@@ -240,14 +259,12 @@ void tc_run_report(struct tc_run *run, int ended, const struct tc_error *why, st
         why = &err;
         tc_failure_print(err.text);
     }
+    const char *missing = open_gaps(run, partial);
     tc_session_verdict(&run->session, missed, &summary);
     if (run->is_upgrade_broken)
         withdraw_crash(&summary);
     fill_info(run, ended, why, now_ns, &info);
-    info.partial = run->world->describe_partial ? run->world->describe_partial(run, partial)
-                                                : tc_judge_partial(run->session.judge, partial);
-    if (info.partial)
-        tc_verdict_restrict(&summary, run->world->source, info.partial);
+    info.partial = missing;
     info.exit_code = result->exit_code = choose_exit_code(ended, &summary);
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
         result->effective += tc_engine_stats(run->session.engine)->effective[verb];

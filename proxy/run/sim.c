@@ -62,7 +62,6 @@ const struct tc_run_world tc_run_sim_world = {
     .open = open_sim,
     .run = run_sim,
     .now_ns = get_now_ns,
-    .source = "wire",
     .describe_trace = describe_trace,
     .close = close_sim,
 };

@@ -46,8 +46,8 @@ struct tc_run_world {
     int (*stop)(struct tc_run *run, int ended);
 
     /* For the report. Texts are valid until the next run; NULL or "": there is nothing to say. */
-    const char *source; /* completes "holds as far as the … can be read" */
-    /* Which messages the oracles lacked. NULL: as tc_judge_partial says. */
+    /* What the oracles lacked, beyond what tc_judge_partial says. It is called once, before `add_notes`; may be NULL.
+     */
     const char *(*describe_partial)(const struct tc_run *run, char text[static TC_RUN_PARTIAL_MAX]);
     const char *(*describe_trace)(const struct tc_run *run);               /* what trace.pcap lacks; may be NULL */
     void (*add_notes)(const struct tc_run *run, struct tc_run_info *info); /* may be NULL */

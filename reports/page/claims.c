@@ -24,12 +24,6 @@ static void add_word(struct tc_doc *parent, const char *word)
     tc_page_status(parent, tone, word);
 }
 
-static void add_waiver(struct tc_doc *cell, const char *waiver)
-{
-    tc_doc_add(tc_doc_add(tc_doc_only(cell, TC_PAGE), TC_DOC_SMALL, "To pass without it: "), TC_DOC_CODE, waiver);
-    tc_doc_addf(cell, TC_DOC_PARAGRAPH, "to pass without it: %s", waiver)->formats = TC_TERMINAL;
-}
-
 /* The excuses that the claims rely on. */
 static void add_excuses(struct tc_doc *table, const json_t *result)
 {
@@ -44,7 +38,7 @@ static void add_excuses(struct tc_doc *table, const json_t *result)
     }
 }
 
-/* Of a run that ended by an error, only what was found counts. A waiver helps only a run without a breach. */
+/* Of a run that ended by an error, only what was found counts. */
 void tc_page_claims(struct tc_doc *parent, const json_t *result)
 {
     static const struct tc_column columns[] = {{.width = TC_PAGE_STATUS_WIDTH}, {.width = TC_PAGE_NAME_WIDTH}, {0}};
@@ -61,9 +55,7 @@ void tc_page_claims(struct tc_doc *parent, const json_t *result)
         struct tc_doc *row = tc_doc_row(table);
         add_word(tc_doc_cell(row, NULL), tc_claim_word(claim));
         tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(claim, "name"));
-        struct tc_doc *text = tc_doc_cell(row, tc_json_string(claim, "text"));
-        if (*tc_json_string(claim, "waiver") && tc_json_integer(result, "exit") == 3)
-            add_waiver(text, tc_json_string(claim, "waiver"));
+        tc_doc_cell(row, tc_json_string(claim, "text"));
     }
     add_excuses(table, result);
     tc_doc_add(parent, TC_DOC_GAP, NULL);

@@ -1,16 +1,15 @@
 /* Lists the findings of a run. */
 #include "found_run.h"
 
-#include "oracles/facts/identity.h"
 #include "reports/findings/logged.h"
 #include "reports/replica_names.h"
+#include "reports/steps.h"
 #include "summary.h"
 
-#include <stdio.h>
 #include <string.h>
 
-/* Any other oracle of liveness finds a halt. All the rest count as rules of safety, also checks and a user's oracles.
- */
+/* Any other oracle of liveness finds a halt, and so does a check that has waited in vain. All the rest count as rules
+ * of safety, also a user's oracles. */
 static const struct {
     const char *oracle;
     enum tc_harm harm;
@@ -23,22 +22,23 @@ static const struct {
     {"reconnection", TC_HARM_OTHER}, {"slowdown", TC_HARM_OTHER},
 };
 
+/* The words are those of lua/host/api/step_waits.c and audit.c. */
+bool tc_found_is_timeout(const json_t *finding)
+{
+    const char *text = tc_json_string(finding, "text");
+    if (tc_steps_read_finding(finding))
+        return strstr(text, ", and none came") != NULL;
+    return strcmp(tc_json_string(finding, "oracle"), "checks") == 0 && strstr(text, ", after a wait had timed out)");
+}
+
 enum tc_harm tc_found_harm(const json_t *finding)
 {
     for (size_t i = 0; i < sizeof harms / sizeof *harms; i++)
         if (strcmp(tc_json_string(finding, "oracle"), harms[i].oracle) == 0)
             return harms[i].harm;
+    if (tc_found_is_timeout(finding) || strcmp(tc_json_string(finding, "cause"), "lone-request") == 0)
+        return TC_HARM_HALT;
     return strcmp(tc_json_string(finding, "property"), "liveness") == 0 ? TC_HARM_HALT : TC_HARM_SAFETY;
-}
-
-static void add_older_id(const json_t *finding, struct tc_buf *out)
-{
-    struct tc_finding older = {.oracle = tc_json_string(finding, "oracle")};
-    char id[TC_IDENTITY_MAX];
-    snprintf(older.rule, sizeof older.rule, "%s", tc_json_string(finding, "rule"));
-    snprintf(older.cause, sizeof older.cause, "%s", tc_json_string(finding, "cause"));
-    tc_finding_identify(&older, id);
-    tc_buf_add(out, id);
 }
 
 /* A traitor that only withholds messages is not in the Byzantine set: a fault of the network does the same. */
@@ -58,8 +58,6 @@ void tc_found_describe(const json_t *result, const json_t *finding, struct tc_fo
     count_traitors(finding, found);
     found->mixes = tc_found_read_mixes(finding);
     tc_buf_add(&found->id, tc_json_string(finding, "id"));
-    if (found->id.len == 0)
-        add_older_id(finding, &found->id);
     tc_buf_add(&found->oracle, oracle);
     tc_buf_add(&found->rule, tc_json_string(finding, strcmp(oracle, "checks") == 0 ? "cause" : "rule"));
     tc_names_apply(tc_names_of(result), tc_buf_get(&summary.headline), &found->headline);
@@ -107,7 +105,7 @@ static void add_finding(const json_t *result, const json_t *finding, const char 
 void tc_found_of_run(const json_t *result, const char *dir, struct tc_found_list *list)
 {
     const json_t *causes = json_object_get(result, "causes");
-    if (!json_is_array(causes)) /* an older result */
+    if (!json_is_array(causes)) /* a run that was stopped */
         add_finding(result, json_object_get(result, "first"), dir, list);
     for (size_t i = 0; i < json_array_size(causes); i++)
         add_finding(result, json_array_get(causes, i), dir, list);

@@ -8,9 +8,11 @@
 enum tc_harm tc_found_harm(const json_t *finding);
 
 /* Fills an empty entry with all that such a finding tells, which is not its state, command or directory. It needs
- * `oracle` and `text`. Without `id`, as in an older result, that is made of its rule and cause. `result` gives the
- * replicas' names, and may be NULL. */
+ * `id`, `oracle` and `text`. `result` gives the replicas' names, and may be NULL. */
 void tc_found_describe(const json_t *result, const json_t *finding, struct tc_found *found);
+
+/* Whether the finding is a c:must for which nothing came in time, or a check that failed as a c:await timed out. */
+bool tc_found_is_timeout(const json_t *finding);
 
 /* Adds the findings in the result.json of a run, whose directory is `dir`. Each is new or waived. A run that exits with
  * 1 because of an oracle has at least one that is new. */

@@ -78,8 +78,6 @@ static void add_claim_case(struct junit *j, const json_t *claim)
     struct tc_buf name = {0}, message = {0};
     tc_buf_format(&name, "claim %s", tc_json_string(claim, "name"));
     tc_buf_format(&message, "%s: %s", word, tc_json_string(claim, "text"));
-    if (tc_json_has(claim, "waiver"))
-        tc_buf_format(&message, " (to pass without it: %s)", tc_json_string(claim, "waiver"));
     open_case(j, tc_buf_get(&name), 0);
     if (strcmp(word, "broken") == 0 && exit_code == 1) {
         add_failure(j, TC_CASE_FAILED, word, tc_buf_get(&message), NULL);

@@ -67,7 +67,8 @@ __attribute__((format(printf, 2, 3))) static void add_sentence(struct tc_buf *ou
 static const struct tc_advice *find_advice(const json_t *finding)
 {
     const bool is_own_check = tc_page_is(finding, "cause", TC_STEPS_KEY) && !tc_steps_read_finding(finding);
-    return tc_advice_find(tc_json_string(finding, "oracle"), tc_json_string(finding, "rule"),
+    return tc_advice_find(tc_json_string(finding, "oracle"),
+                          tc_found_is_timeout(finding) ? "timeout" : tc_json_string(finding, "rule"),
                           is_own_check ? NULL : tc_json_string(finding, "cause"));
 }
 
@@ -162,7 +163,7 @@ static void add_missed(struct tc_buf *out, const json_t *result)
     }
 }
 
-/* For an older result or a run that was stopped, which have no list of their findings. */
+/* For a run that was stopped, which has no list of its findings. */
 static void add_other_failures(struct tc_buf *out, const json_t *result, const json_t *first)
 {
     const json_t *oracle;
@@ -322,32 +323,25 @@ static const struct tc_claim_advice *find_claim_advice(const json_t *result, con
 static void describe_open(struct tc_summary *summary, const json_t *result, const json_t *open)
 {
     const struct tc_claim_advice *advice = find_claim_advice(result, open);
-    const bool is_step = tc_steps_is_claim(open); /* no waiver is offered, since the run would then test nothing */
     const json_t *claim;
     size_t i;
-    if (is_step) {
+    if (tc_steps_is_claim(open)) {
         tc_buf_escape(&summary->headline, TC_ESCAPE_TERMINAL, tc_json_string(open, "text"));
         add_decisive_step(summary, result);
         add_sentence(&summary->means, "%s, so the run has not tested the whole scenario", advice->headline);
-        tc_buf_add(&summary->check, advice->cure);
     } else {
         tc_buf_format(&summary->headline, "%s (open claim: %s)", advice->headline, tc_json_string(open, "name"));
         add_sentence(&summary->happened, "%s", tc_json_string(open, "text"));
         tc_buf_add(&summary->means, "A claim is something that a run must demonstrate to pass. This run neither "
                                     "demonstrated nor refuted this claim.");
-        tc_buf_format(&summary->check, "%s To pass without testing this, add", advice->cure);
     }
+    tc_buf_add(&summary->check, advice->cure);
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
-        if (!tc_claim_is_open(claim))
-            continue;
-        if (!is_step)
-            tc_buf_format(&summary->check, " %s", tc_json_string(claim, "waiver"));
-        if (claim != open)
+        if (tc_claim_is_open(claim) && claim != open)
             tc_buf_format(tc_summary_entry(&summary->also), "%s: %s", tc_json_string(claim, "name"),
                           tc_json_string(claim, "text"));
     }
-    tc_buf_add(&summary->check, is_step ? "" : ".");
 }
 
 static void describe_inconclusive(struct tc_summary *summary, const json_t *result)
@@ -380,8 +374,6 @@ static void add_pass_headline(struct tc_buf *out, const json_t *result)
         return;
     }
     tc_buf_add(out, "no violation was found");
-    if (*tc_json_string(result, "partial"))
-        tc_buf_add(out, " in the readable traffic");
     if (is_shown(result, "premise") && *tc_json_string(result, "attack"))
         tc_buf_format(out, " under the attack %s", tc_json_string(result, "attack"));
     tc_buf_add(out, waived > 0 ? ", apart from what was waived" : "");

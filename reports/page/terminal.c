@@ -102,13 +102,10 @@ static void add_remarks(struct tc_doc *root, const json_t *result, bool has_brea
 /* "PASS", and what the pass leaves out. */
 static void add_pass(struct tc_doc *line, const json_t *result)
 {
-    const size_t unjudged = tc_json_count_unjudged(result);
     const char *before = " with waivers: ";
     const json_t *claim;
     size_t i;
     tc_doc_add(line, TC_DOC_STRONG, "PASS")->tone = TC_TONE_GOOD;
-    if (*tc_json_string(result, "partial"))
-        tc_doc_format(line, " of what was readable: %s ", tc_json_string(result, "partial"));
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
         if (!tc_json_true(claim, "waived"))
@@ -116,8 +113,6 @@ static void add_pass(struct tc_doc *line, const json_t *result)
         tc_doc_format(line, "%s%s", before, tc_json_string(claim, "name"));
         before = ", ";
     }
-    if (unjudged > 0)
-        tc_doc_format(line, " (%zu threshold%s not judged)", unjudged, unjudged == 1 ? "" : "s");
 }
 
 static void add_last_line(struct tc_doc *root, const json_t *result, const char *report_path)

@@ -391,7 +391,6 @@ static json_t *make_claims(const struct tc_verdict_summary *summary)
     json_t *list = json_array();
     for (size_t i = 0; summary && i < summary->claim_count; i++) {
         const struct tc_claim *claim = &summary->claims[i];
-        char waiver[TC_SHELL_LINE_MAX] = "";
         json_t *o = json_object();
         tc_json_set(o, "name", tc_json_text(claim->name));
         tc_json_set(o, "outcome", tc_json_text(tc_outcome_name(claim->outcome)));
@@ -401,9 +400,6 @@ static json_t *make_claims(const struct tc_verdict_summary *summary)
             tc_json_set(o, "oracle", tc_json_text(claim->oracle));
         if (claim->cause)
             tc_json_set(o, "cause", tc_json_text(claim->cause));
-        tc_shell_option(waiver, sizeof waiver, "waive", claim->name);
-        if (claim->outcome == TC_OPEN && !claim->is_waived)
-            tc_json_set(o, "waiver", tc_json_text(waiver));
         json_array_append_new(list, o);
     }
     return list;
@@ -414,8 +410,8 @@ static void set_sentence_parts(json_t *result, const struct tc_report_input *inp
 {
     const struct tc_verdict_summary *summary = input->summary;
     if (has_failed) {
-        const bool is_plain_pass = summary->status == TC_HOLDS && !input->info->partial;
-        tc_json_set(result, "judged_brief", tc_json_text(is_plain_pass ? summary->headline : summary->sentence));
+        tc_json_set(result, "judged_brief",
+                    tc_json_text(summary->status == TC_HOLDS ? summary->headline : summary->sentence));
         return;
     }
     tc_json_set(result, "headline", tc_json_text(summary->headline));

@@ -65,8 +65,7 @@ static void keep_note(const json_t *run_result, size_t index, json_t *run)
     case TC_NOTE_PLAIN:
     case TC_NOTE_COMMAND:
     case TC_NOTE_SIGNATURE_GAPS:
-    case TC_NOTE_UNKNOWN_WAIVERS:
-    case TC_NOTE_UNUSED_MODELS: /* These may state other facts at each point. */
+    case TC_NOTE_UNKNOWN_WAIVERS: /* These may state other facts at each point. */
         append_note(run, kind, "", text);
         break;
     default: /* The others state one fact, with the figures of their run. */

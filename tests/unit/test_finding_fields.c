@@ -127,7 +127,6 @@ static void only_an_expected_breach_has_a_bound(void **state)
         bench_execute(&b, 3, 0, 1, 'b');
         const struct tc_finding *f = bench_finish(&b, "agreement")->findings;
         tc_judge_summary(b.judge, 0, &summary);
-        tc_verdict_restrict(&summary, "capture", "1 gap");
         assert_int_equal(summary.bound[0] != '\0', traitors == 2);
         assert_non_null(strstr(summary.headline, summary.blame));
         assert_null(strstr(summary.headline, f->text));

@@ -135,6 +135,33 @@ static void a_required_name_must_be_shown(void **state)
     }
 }
 
+static void what_was_not_checked_is_no_pass_unless_it_is_waived(void **state)
+{
+    for (int is_waived = 0; is_waived < 2; is_waived++) {
+        struct chain c;
+        chain_init(&c);
+        c.b.config.waive = is_waived ? "traffic" : "safety";
+        run_attack(&c);
+        end_attack(&c);
+        tc_judge_leave_open(c.b.judge, "description", "");
+        tc_judge_leave_open(c.b.judge, "traffic", "packets are missing");
+        assert_int_equal(chain_finish(&c), is_waived ? 0 : 3);
+        bench_close(&c.b);
+    }
+}
+
+static void no_waiver_excuses_a_finding_under_an_unconfirmed_role(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    c.b.config.waive = "roles";
+    run_attack(&c);
+    report_check(&c, "roles", TC_OPEN, "it may be no bug");
+    end_attack(&c);
+    assert_int_equal(chain_finish(&c), 3);
+    bench_close(&c.b);
+}
+
 static void progress_that_is_not_claimed_is_listed_only_if_it_is_in_doubt(void **state)
 {
     for (int pauses = 0; pauses < 2; pauses++) {
@@ -161,6 +188,8 @@ int main(void)
         cmocka_unit_test(a_waiver_excuses_an_open_claim_but_not_its_violation),
         cmocka_unit_test(a_finding_that_is_set_aside_hides_no_other),
         cmocka_unit_test(a_required_name_must_be_shown),
+        cmocka_unit_test(what_was_not_checked_is_no_pass_unless_it_is_waived),
+        cmocka_unit_test(no_waiver_excuses_a_finding_under_an_unconfirmed_role),
         cmocka_unit_test(progress_that_is_not_claimed_is_listed_only_if_it_is_in_doubt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -156,7 +156,6 @@ static void reports_name_what_is_not_judged(void **state)
     tc_terminal_write(result, "", false, true, &terminal);
     expect_text(tc_buf_get(&terminal), "not judged   decisions  rate>1: " TC_JSON_UNJUDGED);
     expect_text(tc_buf_get(&terminal), "met          view_changes  count<1, modelled 0");
-    expect_text(tc_buf_get(&terminal), "PASS (1 threshold not judged)");
     tc_junit_write(result, "", &junit);
     expect_text(tc_buf_get(&junit), "<skipped message=\"not judged: " TC_JSON_UNJUDGED);
     char *page = page_of(result);

@@ -31,13 +31,23 @@ static void set_clock(uint16_t node, bool is_wrong)
     bench_observe(&b, (struct tc_observation){.kind = TC_OBS_CLOCK, .node = node, .clock.is_wrong = is_wrong});
 }
 
-static void begin_chain(void)
+static void open_chain(const char *require)
 {
-    bench_open_config(&b, 4, 1, NAME, (struct tc_judge_config){.has_executions = true, .require = NAME});
+    bench_open_config(&b, 4, 1, NAME, (struct tc_judge_config){.has_executions = true, .require = require});
     height = 0;
+}
+
+static void begin_required_chain(const char *require)
+{
+    open_chain(require);
     decide(-86400);
     for (int i = 0; i < 300; i++)
         decide(0);
+}
+
+static void begin_chain(void)
+{
+    begin_required_chain(NULL);
 }
 
 static void expect_violation(const char *cause)
@@ -90,9 +100,9 @@ static void test_the_tolerance_can_be_raised(void **state)
 }
 
 /* Two clocks move the time ahead, and it stands still until the true time has reached it. */
-static void displace_time(void)
+static void displace_time(const char *require)
 {
-    begin_chain();
+    begin_required_chain(require);
     set_clock(0, true);
     set_clock(2, true);
     decide(100);
@@ -104,11 +114,25 @@ static void displace_time(void)
 
 static void test_too_many_wrong_clocks_excuse_until_the_time_is_back(void **state)
 {
-    displace_time();
+    displace_time(NULL);
+    assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+    displace_time(NAME);
     assert_int_equal(bench_verdict(&b, NAME), TC_EXPECTED);
-    displace_time();
+    displace_time(NULL);
     decide(50);
     expect_violation("ahead");
+}
+
+static void test_old_decisions_are_reported_again_only_at_the_start(void **state)
+{
+    for (int is_late = 0; is_late < 2; is_late++) {
+        open_chain(NULL);
+        for (int i = 0; i < 8; i++)
+            decide(-86400);
+        bench_observe(&b, (struct tc_observation){.kind = TC_OBS_PHASE, .phase.phase = TC_RUN_DURING});
+        decide(is_late ? -86400 : 0);
+        assert_int_equal(bench_verdict(&b, NAME), is_late ? TC_VIOLATED : TC_HOLDS);
+    }
 }
 
 static void test_reports_of_a_traitor_are_ignored(void **state)
@@ -128,6 +152,7 @@ int main(void)
         cmocka_unit_test(test_one_clock_moves_the_time),
         cmocka_unit_test(test_the_tolerance_can_be_raised),
         cmocka_unit_test(test_too_many_wrong_clocks_excuse_until_the_time_is_back),
+        cmocka_unit_test(test_old_decisions_are_reported_again_only_at_the_start),
         cmocka_unit_test(test_reports_of_a_traitor_are_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

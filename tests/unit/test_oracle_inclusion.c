@@ -120,7 +120,7 @@ static void mempools_tell_stuck_from_evicted(void **state)
         {NAME, "a", "", 0, TC_TRANSACTION_SOME_LISTED, TC_NOT_JUDGED},
         {NAME, "a", NULL, 0, TC_TRANSACTION_ALL_LISTED, TC_NOT_JUDGED},
         {NAME, "a", NULL, 4, TC_TRANSACTION_ALL_LISTED, TC_NOT_JUDGED},
-        {"", "abcd", "", 4, TC_TRANSACTION_ALL_LISTED, TC_NOT_JUDGED},
+        {"", "abcd", "", 4, TC_TRANSACTION_ALL_LISTED, TC_VIOLATED},
         {"", "abcde", "", 4, TC_TRANSACTION_ALL_LISTED, TC_VIOLATED},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -286,6 +286,18 @@ static void a_repeat_needs_evidence_that_it_was_sent_once(void **state)
     assert_int_equal(bench_verdict(&bench, NAME), TC_HOLDS);
 }
 
+/* Replica 1 has lost its cache of transactions, and is sent an old one. */
+static void a_restarted_node_may_accept_a_decided_transaction(void **state)
+{
+    open_chain("", "");
+    answer(0, TC_TRANSACTION_ACCEPTED, 'y');
+    decide("y", 1);
+    bench_observe(&bench, (struct tc_observation){.kind = TC_OBS_NODE_EXIT, .node = 1, .text = ""});
+    gossip("y");
+    decide("y", 1);
+    assert_int_equal(bench_verdict(&bench, NAME), TC_HOLDS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -299,6 +311,7 @@ int main(void)
         cmocka_unit_test(a_halt_under_attack_does_not_count),
         cmocka_unit_test(an_old_transaction_can_wait_again),
         cmocka_unit_test(a_repeat_needs_evidence_that_it_was_sent_once),
+        cmocka_unit_test(a_restarted_node_may_accept_a_decided_transaction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

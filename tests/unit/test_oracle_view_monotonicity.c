@@ -165,7 +165,7 @@ static void a_traitor_may_return_to_a_lower_view(void **state)
 }
 
 /* Every fifth height needs a second round; or each of ten does, as under a leader that is down. */
-static void rounds_that_are_not_stated_may_restart(void **state)
+static void rounds_that_are_not_stated_leave_it_open(void **state)
 {
     for (int variant = 0; variant < 3; variant++) {
         struct bench b;
@@ -176,7 +176,7 @@ static void rounds_that_are_not_stated_may_restart(void **state)
                 send_vote(&b, TOY_VIEW_CHANGE, 1 + (height == 6), 0, 0);
             bench_round(&b, is_late, height, 'a');
         }
-        assert_int_equal(bench_verdict(&b, NAME), TC_HOLDS);
+        assert_int_equal(bench_verdict(&b, NAME), TC_INCONCLUSIVE);
     }
 }
 
@@ -256,7 +256,7 @@ int main(void)
         cmocka_unit_test(a_vote_from_before_the_connection_holds),
         cmocka_unit_test(a_vote_that_waited_for_its_receiver_holds),
         cmocka_unit_test(a_traitor_may_return_to_a_lower_view),
-        cmocka_unit_test(rounds_that_are_not_stated_may_restart),
+        cmocka_unit_test(rounds_that_are_not_stated_leave_it_open),
         cmocka_unit_test(a_described_replica_may_help_with_a_lower_view_change),
         cmocka_unit_test(a_described_return_within_a_height_is_a_breach),
         cmocka_unit_test(a_return_is_a_breach_where_described_views_last),

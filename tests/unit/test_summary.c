@@ -2,6 +2,7 @@
 #include "oracles/facts/oracle.h"
 #include "report_fixture.h"
 #include "reports/advice.h"
+#include "reports/page/found_run.h"
 #include "reports/page/summary.h"
 
 #define FINDING(oracle) "'first':{'oracle':'" oracle "','suspects':[2],'text':'replica 2 @','because':'@'}"
@@ -100,7 +101,7 @@ static void every_outcome_is_brief(void **state)
 static void caveats_stay_visible(void **state)
 {
     static const char *const caveats[][2] = {
-        {"'partial':'it is cut'", "in the readable traffic"},
+        {"'partial':'it is cut'", "what could not be read: it is cut"},
         {"'claims':[{'name':'lock','outcome':'broken','waived':true}]", "`lock` failed, but is waived"},
         {"'claims':[{'name':'progress','outcome':'open','waived':true}]", "not tested     the claim progress"},
         {"'claims':[{'name':'safety','outcome':'shown','cause':'derived'}]", "derived from messages"},
@@ -119,6 +120,37 @@ static void caveats_stay_visible(void **state)
         json_t *result = make_result(PASS, 0);
         update(result, caveats[i][0], 0);
         expect_words(print(result), caveats[i][1]);
+    }
+}
+
+static void no_waiver_is_advised(void **state)
+{
+    const char *text =
+        print(make_result("'verdict':'inconclusive','exit':3,'claims':[" OPEN("roles") "," OPEN("progress") "]", 3));
+    expect_words(text, "delete its `unconfirmed`");
+    assert_null(strstr(text, "waive"));
+}
+
+static void a_wait_in_vain_is_a_halt(void **state)
+{
+    static const struct {
+        const char *text;
+        enum tc_harm harm;
+    } rows[] = {
+        {"steps: a.lua:3 expected a commit, and none came within 2 s", TC_HARM_HALT},
+        {"steps: a.lua:3 expected a commit to be one of view 1, but replica 2 sent one of view 0", TC_HARM_SAFETY},
+        {"steps: a.lua:3 forbids a commit, but replica 2 sent one", TC_HARM_SAFETY},
+        {"resumed: the check failed (at a.lua:3, after a wait had timed out)", TC_HARM_HALT},
+        {"resumed: the check failed (at a.lua:3)", TC_HARM_SAFETY},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        json_t *finding = json_pack("{ss ss ss}", "oracle", "checks", "property", "safety", "text", rows[i].text);
+        struct tc_summary summary = {0};
+        tc_summary_of_finding(&summary, finding);
+        assert_int_equal(tc_found_harm(finding), rows[i].harm);
+        assert_int_equal(strstr(tc_buf_get(&summary.means), "stalls") != NULL, rows[i].harm == TC_HARM_HALT);
+        tc_summary_free(&summary);
+        json_decref(finding);
     }
 }
 
@@ -160,6 +192,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_outcome_is_brief),        cmocka_unit_test(caveats_stay_visible),
+        cmocka_unit_test(no_waiver_is_advised),          cmocka_unit_test(a_wait_in_vain_is_a_halt),
         cmocka_unit_test(what_cannot_apply_is_left_out), cmocka_unit_test(unread_traffic_explains_an_open_premise),
         cmocka_unit_test(every_oracle_has_advice),       cmocka_unit_test(a_rule_counts_before_its_cause),
     };

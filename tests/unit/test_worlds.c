@@ -37,7 +37,7 @@ static void each_world_has_its_functions(void **state)
     for (size_t i = 0; i < TC_WORLD_COUNT; i++) {
         const struct tc_run_world *functions = tc_run_world_of(&tc_worlds[i]);
         assert_true(functions->contain || (functions->open_cluster && functions->open && functions->run &&
-                                           functions->now_ns && functions->close && functions->source));
+                                           functions->now_ns && functions->close));
         assert_true(functions->contain || (functions->abort != NULL) == tc_worlds[i].has_wire);
         for (size_t other = 0; other < i; other++)
             assert_ptr_not_equal(functions, tc_run_world_of(&tc_worlds[other]));

@@ -186,6 +186,7 @@ function Trail:report(c, untried, is_spent)
     result.untried = reason and { reason = reason, names = clean_all(untried) }
     if reason then text = ("the attack gives up, because %s; result.json lists what stayed untried"):format(reason) end
   end
+  if result.rest or result.untried then c:check("walk", nil, ("%d of its points were not tried"):format(#untried)) end
   c:report("trail", result, text)
 end
 

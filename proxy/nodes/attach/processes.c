@@ -36,6 +36,9 @@ static void report_exit(void *self, uint16_t node, int status, enum tc_exit_caus
     const struct tc_observation note = {
         .kind = TC_OBS_NOTE, .note.kind = TC_NOTE_NODE, .node = node, .peer = TC_NODE_NONE, .text = text};
     (void)snprintf(text, sizeof text, "the process of replica %u ended, and turncoat did not end it", node);
+    /* Exit code 0 may be the replica's own decision, or its answer to an operator's signal. */
+    if (cause == TC_EXIT_STOPPED && status == 0 && tc_live_has_begun(nodes->live) && nodes->session->judge)
+        tc_judge_leave_open(nodes->session->judge, "run", text);
     /* Until the run begins, the operator of replicas that dial turncoat may configure and restart them. */
     if (cause == TC_EXIT_STOPPED || (cause == TC_EXIT_CRASHED && !nodes->intercept && !tc_live_has_begun(nodes->live)))
         tc_live_tell_fact(nodes->live, &note);

@@ -3,7 +3,6 @@
 #include "checks.h"
 
 #include "oracles/facts/identity.h"
-#include "oracles/facts/text.h"
 #include "proxy/nodes/attach/identities.h"
 #include "reports/findings/known.h"
 
@@ -26,16 +25,6 @@ void tc_run_description_open(const struct tc_run_checks *checks)
 const char *tc_run_description_failure(const struct tc_run_checks *checks)
 {
     return tc_audit_get_failures(checks->session->protocol).any;
-}
-
-/* Appends " --waive NAME" for each oracle with a finding. */
-static void add_waivers(const struct tc_judge *judge, struct tc_text *t)
-{
-    for (size_t i = 0; i < tc_judge_count(judge); i++) {
-        const struct tc_judgement *judgement = tc_judge_get(judge, i);
-        if (judgement->finding_count > 0 && !judgement->findings[0].is_unprovoked)
-            tc_text_add(t, " --waive %s", judgement->oracle->name);
-    }
 }
 
 /* A mistake in the protocol file cannot explain a crash. */
@@ -85,13 +74,12 @@ const char *tc_run_description_fault(const struct tc_run_checks *checks, char te
         return NULL;
     if (has_known_finding(checks->session->judge))
         return NULL;
-    struct tc_text t = tc_text_begin(text, TC_RUN_DESCRIPTION_MAX);
-    tc_text_add(&t, "%s. %sTo test everything else, add",
-                has_only_crashes(checks->session->judge)
-                    ? "a replica crashed without any attack. Check its log"
-                    : "correct replicas seem to break rules without any attack. Either the program or the protocol "
-                      "file is wrong",
-                checks->session->script ? "Run with --attack none to see the finding. " : "");
-    add_waivers(checks->session->judge, &t);
+    snprintf(text, TC_RUN_DESCRIPTION_MAX,
+             "%s. %sIf it is a bug that you will mend later, accept it with 'turncoat gate --accept' to test the rest",
+             has_only_crashes(checks->session->judge)
+                 ? "a replica crashed without any attack. Check its log"
+                 : "correct replicas seem to break rules without any attack. Either the program or the protocol "
+                   "file is wrong",
+             checks->session->script ? "Run with --attack none to see the finding. " : "");
     return text;
 }

@@ -257,6 +257,15 @@ static void add_unframed(const struct tc_session *session)
                                    tc_engine_unframed_bytes(session->engine, from, to));
 }
 
+bool tc_run_unread_is_unweighed(const struct tc_run_checks *checks)
+{
+    const struct tc_unread_account *account = tc_judge_unread_account(checks->session->judge);
+    for (uint32_t i = 0; account && i < account->kind_count; i++)
+        if (account->kinds[i].what.weight != TC_UNREAD_HARMLESS && account->kinds[i].sum.messages > 0)
+            return find_judged(checks) && !checks->session->protocol->has_stated_rules;
+    return false;
+}
+
 const char *tc_run_unread_note(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
 {
     struct tc_text t = tc_text_begin(text, TC_UNREAD_SIZE);

@@ -43,6 +43,10 @@ const char *tc_run_unread_end(struct tc_run_checks *checks, uint64_t now_ns, cha
 /* The note that names the unread traffic which may matter, in `text`; NULL: there is none. Call it after that. */
 const char *tc_run_unread_note(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE]);
 
+/* Whether such messages were sent in a protocol with votes, but without the rules that would notice a step which rests
+ * on one of them. */
+bool tc_run_unread_is_unweighed(const struct tc_run_checks *checks);
+
 /* Each of these returns the reason in `text`, or NULL if everything was read. */
 
 /* unread.c: messages that could not be framed or decoded. */

@@ -33,7 +33,7 @@ static void record_exit(struct tc_running_replica *replica, int status, bool is_
         return;
     const bool awaits_log = replica->asked == TC_FORWARD && tc_running_has_output(replica->node);
     replica->has_exit = true;
-    replica->exit_status = status;
+    replica->exit_status = is_removed ? TC_STATUS_UNKNOWN : status;
     replica->is_removed = is_removed;
     replica->exit_ns = tc_loop_clock_ns() + (awaits_log ? LAST_LOG_NS : 0);
 }
