@@ -1,4 +1,5 @@
 /* Calls the script and executes its plan. */
+#include "instant.h"
 #include "internal.h"
 #include "note.h"
 
@@ -263,6 +264,7 @@ static void end_attack(struct tc_engine *e)
     for (uint32_t i = 0; i < e->hold_name_count; i++)
         if (tc_engine_is_only_late(e->hold_names[i]))
             tc_engine_release(e, &(struct tc_op){.verb = TC_RELEASE, .name = e->hold_names[i]});
+    tc_engine_instant_undo(e, NULL);
     tc_engine_heal_all(e);
     tc_engine_release_chunks(e);
     tc_engine_drop_held(e, UINT32_MAX);

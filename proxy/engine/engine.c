@@ -1,4 +1,5 @@
 /* The step function: one switch; each kind of event is handled in a file of its own. */
+#include "instant.h"
 #include "internal.h"
 #include "machine.h"
 #include "outage.h"
@@ -96,6 +97,7 @@ void tc_engine_free(struct tc_engine *e)
         free(e->link_conn[i]);
     free(e->sealing);
     tc_bytes_free(&e->shared);
+    tc_bytes_free(&e->begun_faults);
     free(e->unframed);
     free(e->machines);
     free(e->outage);
@@ -118,6 +120,7 @@ static void end_run(struct tc_engine *e)
     tc_engine_resolve_all_pending(e);
     e->attacking = false;
     e->ended = true;
+    tc_engine_instant_end(e);
     e->faults_dirty = true;
 }
 
@@ -207,9 +210,11 @@ static void handle_event(struct tc_engine *e, const struct tc_event *event)
 
 int tc_engine_step(struct tc_engine *e, const struct tc_event *event, struct tc_actions *out)
 {
-    if (event->now_ns > e->now_ns)
-        e->now_ns = event->now_ns;
     tc_engine_output_begin(e);
+    if (event->now_ns > e->now_ns) {
+        e->now_ns = event->now_ns;
+        tc_engine_instant_end(e);
+    }
     e->event_bytes = event->bytes;
     bool gone = is_connection_loss(event);
     if (!e->ended && !gone)

@@ -1,5 +1,6 @@
 /* The output of a step: actions on the world first, then observations and decisions, so that an observation follows the
  * write that it describes. */
+#include "instant.h"
 #include "internal.h"
 #include "retain.h"
 
@@ -190,16 +191,20 @@ void tc_engine_write_pair(struct tc_engine *e, struct tc_pair *pair, uint32_t co
 
 void tc_engine_resolve(struct tc_engine *e, const struct tc_decision *decision)
 {
+    const bool is_end = tc_action_has(decision->verb, TC_ENDS_FAULT);
+    if (is_end)
+        tc_engine_instant_undo(e, decision);
+    if (tc_engine_instant_keep(e, decision))
+        return;
     struct tc_decision *copy = tc_pool_take(&e->decisions);
     if (!copy) {
         e->out_of_memory = true;
         return;
     }
     *copy = *decision;
-    if (decision->effective) {
-        e->stats.effective[decision->verb]++;
-        e->faults.effective++;
-    }
+    copy->effective &= !copy->is_undone;
+    e->stats.effective[copy->verb] += copy->effective;
+    e->faults.effective += copy->effective && !is_end && copy->verb != TC_RELEASE;
     append_action(e, &e->later, TC_ACT_DECISION)->decision = copy;
 }
 

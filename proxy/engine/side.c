@@ -8,6 +8,7 @@
  * not restarted, since no supervisor would notice. */
 #include "side.h"
 
+#include "instant.h"
 #include "internal.h"
 #include "note.h"
 #include "outage.h"
@@ -108,6 +109,7 @@ void tc_engine_side_op(struct tc_engine *e, const struct tc_op *op)
     if (is_replica)
         tc_nodeset_remove(&e->damaged, op->node);
     d.type = side ? e->sides[op->node].names[side - 1] : ""; /* the record calls it "side" */
+    tc_engine_instant_undo(e, &d);
     if (state && state->awaits_start && (op->verb == TC_RESTART_SIDE || op->verb == TC_RESUME_SIDE)) {
         d.effective = apply_verb(e, op->node, side, op->verb);
     } else if (state && is_running(e, op->node) && apply_verb(e, op->node, side, op->verb)) {

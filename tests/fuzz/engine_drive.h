@@ -225,7 +225,7 @@ static inline uint64_t drive(const struct tc_protocol *protocol, struct tc_slice
     uint64_t asked = 0, effective = 0;
     for (size_t i = 0; i < TC_VERB_COUNT; i++) {
         asked += stats->asked[i];
-        effective += stats->effective[i];
+        effective += tc_action_has(i, TC_ENDS_FAULT) || i == TC_RELEASE ? 0 : stats->effective[i];
     }
     drive_require(asked == d.told_count && effective <= asked);
     drive_require(tc_engine_faults(d.e)->effective == effective && !tc_engine_faults(d.e)->active);

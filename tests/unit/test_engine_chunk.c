@@ -125,8 +125,9 @@ static void test_a_cut_applies(void **state)
     planned_ops[0] = (struct tc_op){.verb = TC_SEVER, .from = 1, .to = 2};
     planned_op_count = 1;
     receive(&f, 0, "~two");
-    expect_trace(&f, "close 0 reset\nclose 1 reset\ndecision 1 sever 1>2 x1 bitten\n"
-                     "faults s{} l{1} down{} healed never active\n");
+    expect_trace(&f, "close 0 reset\nclose 1 reset\nfaults s{} l{1} down{} healed never active\n");
+    timer_at(&f, 1);
+    expect_trace(&f, "decision 1 sever 1>2 x1 bitten\n");
     fixture_end(&f);
 }
 

@@ -272,11 +272,12 @@ static void test_sever_and_heal(void **state)
     clear_trace(&f);
     run_op(&f, (struct tc_op){.verb = TC_SEVER, .from = 1, .to = 0});
     /* The current message is lost with its connection. */
-    expect_trace(&f, "close 0 reset\nclose 1 reset\nlink_down 0 1\ndecision 1 sever 1>0 x1 bitten\n"
+    expect_trace(&f, "close 0 reset\nclose 1 reset\nlink_down 0 1\n"
                      "said 0>1 P001\nfaults s{} l{0} down{} healed never active\n");
     accept_pair(&f, 0, 0, 1);
     expect_trace(&f, "close 0 reset\n");
-    f.now_ns = 9 * MS;
+    timer_at(&f, 9 * MS);
+    expect_trace(&f, "decision 1 sever 1>0 x1 bitten\n");
     match = "V";
     planned_ops[0] = (struct tc_op){.verb = TC_HEAL};
     receive(&f, 2, "H200|V201");
@@ -298,6 +299,7 @@ static void test_partition_takes_effect_with_a_connection(void **state)
     accept_pair(&f, 1, TC_CLIENT_FIRST, 3); /* clients are in no group */
     expect_trace(&f, "dial 3 to 3\n");
     accept_pair(&f, 2, 2, 3);
+    timer_at(&f, MS);
     expect_trace(&f, "close 4 reset\ndecision 1 partition x3 bitten\n");
     accept_pair(&f, 4, TC_NODE_NONE, 3); /* named by its hello, then rejected */
     dialled(&f, 4);
@@ -365,17 +367,46 @@ static void test_a_killed_node_that_is_back_is_not_restarted(void **state)
     }
 }
 
+/* The number of faults that took effect if `then` follows `first` after so long. */
+static uint64_t count_effective(struct tc_op first, uint64_t after_ns, struct tc_op then)
+{
+    struct fixture f;
+    begin(&f);
+    accept_pair(&f, 1, 2, 1);
+    dialled(&f, 1);
+    run_op(&f, first);
+    f.now_ns += after_ns;
+    run_op(&f, then);
+    timer_at(&f, f.now_ns + MS);
+    const uint64_t count = tc_engine_faults(f.e)->effective;
+    fixture_end(&f);
+    return count;
+}
+
+static void test_a_fault_of_no_length_has_no_effect(void **state)
+{
+    const struct tc_op sever = {.verb = TC_SEVER, .from = 2, .to = 1}, heal = {.verb = TC_HEAL};
+    const struct tc_op pause = {.verb = TC_PAUSE, .node = 3}, resume = {.verb = TC_RESUME, .node = 3};
+    assert_int_equal(count_effective(sever, 0, heal), 0);
+    assert_int_equal(count_effective(sever, 1, heal), 1);
+    assert_int_equal(count_effective(heal, 0, sever), 1);
+    assert_int_equal(count_effective(pause, 0, resume), 0);
+    assert_int_equal(count_effective(pause, 1, resume), 1);
+    assert_int_equal(count_effective(pause, 0, heal), 1);
+    assert_int_equal(count_effective(pause, 0, (struct tc_op){.verb = TC_RESUME, .node = 2}), 1);
+}
+
 static void test_pause_and_resume(void **state)
 {
     struct fixture f;
     begin(&f);
     run_op(&f, (struct tc_op){.verb = TC_PAUSE, .node = 3});
-    expect_trace(&f, "node 3 pause\nwrite 1 P001\ndecision 1 pause node 3 bitten\nsaid+heard 0>1 P001\n"
+    expect_trace(&f, "node 3 pause\nwrite 1 P001\nsaid+heard 0>1 P001\n"
                      "faults s{} l{3} down{3} healed never active\n");
     run_op(&f, (struct tc_op){.verb = TC_PAUSE, .node = 3}); /* already paused */
-    assert_int_equal(tc_engine_stats(f.e)->effective[TC_PAUSE], 1);
     clear_trace(&f);
-    f.now_ns = 2 * MS;
+    timer_at(&f, 2 * MS);
+    expect_trace(&f, "decision 1 pause node 3 bitten\ndecision 2 pause node 3\n");
     run_op(&f, (struct tc_op){.verb = TC_RESUME, .node = 3});
     expect_trace(&f, "node 3 resume\nwrite 1 P001\ndecision 3 resume node 3 bitten\nsaid+heard 0>1 P001\n"
                      "faults s{} l{} down{} healed 2 active\n");
@@ -458,6 +489,7 @@ int main(void)
         cmocka_unit_test(test_kill_and_wipe),
         cmocka_unit_test(test_a_killed_node_that_is_back_is_not_restarted),
         cmocka_unit_test(test_pause_and_resume),
+        cmocka_unit_test(test_a_fault_of_no_length_has_no_effect),
         cmocka_unit_test(test_reset_drops_delayed_messages),
         cmocka_unit_test(test_fin_waits_for_delayed_messages),
         cmocka_unit_test(test_stop_resolves_all_decisions),
