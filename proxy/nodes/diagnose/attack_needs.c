@@ -20,14 +20,6 @@ static bool needs_keys(const struct tc_run_checks *checks)
            !protocol->signs_without_keys;
 }
 
-static bool needs_time(const struct tc_script_info *info)
-{
-    for (uint32_t i = 0; i < info->need_count; i++)
-        if (strcmp(info->needs[i], "time") == 0)
-            return true;
-    return false;
-}
-
 struct fitting {
     const struct tc_script_info *test;
     struct tc_buf names; /* of the simulated protocols that fit the test, with " or " between them */
@@ -62,9 +54,9 @@ int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err
 {
     const struct tc_script_info *info = tc_script_info(checks->session->script);
     const bool is_conformance = tc_script_has_tag(info, TC_SCRIPT_CONFORMANCE);
-    const char *lacks = checks->session->protocol->has_partial_rows || is_conformance || needs_time(info)
-                            ? tc_protocol_lacks(checks->session->protocol, info)
-                            : NULL;
+    const bool is_particular = is_conformance || info->need_count > 0 || info->protocol_count > 0;
+    const struct tc_protocol *protocol = checks->session->protocol;
+    const char *lacks = protocol->has_partial_rows || is_particular ? tc_protocol_lacks(protocol, info) : NULL;
     if (lacks && is_conformance && tc_replica_find(checks->session->protocol->name))
         return suggest_protocol(info, lacks, err);
     if (lacks)
