@@ -131,21 +131,50 @@ static bool get_connected(void *is_connected, uint16_t from, uint16_t to)
     return *(bool *)is_connected;
 }
 
-static void test_amnesia_waits_for_the_link_of_the_restarted_replica(void **state)
+static uint64_t timers[8];
+static size_t timer_count;
+
+static void keep_timers(const struct world *w)
+{
+    for (uint32_t i = 0; i < w->plan->timer_count; i++)
+        timers[timer_count++] = w->plan->timers[i].token;
+}
+
+/* Fires the timers that are pending. Returns the number of messages that the attack sends. */
+static size_t fire_timers(struct world *w, bool is_connected)
+{
+    uint64_t due[8];
+    const size_t count = timer_count;
+    size_t sent = 0;
+    memcpy(due, timers, sizeof due);
+    timer_count = 0;
+    w->now_ns += 100 * MS;
+    for (size_t i = 0; i < count; i++) {
+        call(w, (struct tc_call){
+                    .kind = TC_CALL_TIMER, .token = due[i], .is_connected = get_connected, .engine = &is_connected});
+        keep_timers(w);
+        for (uint32_t op = 0; op < w->plan->op_count; op++)
+            sent += w->plan->ops[op].verb == TC_SEND;
+    }
+    return sent;
+}
+
+static void test_amnesia_offers_until_the_restarted_replica_takes_part(void **state)
 {
     struct world *w = begin("amnesia", 0);
-    bool is_connected = false;
-    struct tc_call timer = {.kind = TC_CALL_TIMER, .is_connected = get_connected, .engine = &is_connected};
     pass(w, make_slot(w, "pre-prepare", 0, 2, 0, 1, 1));
     pass(w, make_slot(w, "prepare", 2, 0, 0, 1, 1));
-    for (int i = 0; i < 5; i++) { /* the restart, the wait, and three looks at the link */
-        assert_int_equal(premise, TC_OPEN);
-        assert_int_equal(w->plan->timer_count, 1);
-        timer.token = w->plan->timers[0].token;
-        is_connected = i == 4;
-        call(w, timer);
-    }
+    keep_timers(w);
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(fire_timers(w, false), 0);
+    for (int i = 0; i < 30; i++)
+        assert_int_equal(fire_timers(w, true), 1);
+    pass(w, make_slot(w, "commit", 1, 3, 0, 1, 1));
+    assert_int_equal(w->plan->verdict.verb, TC_HOLD);
+    assert_int_equal(premise, TC_OPEN);
+    pass(w, make_slot(w, "prepare", 2, 1, 1, 1, 1));
     assert_int_equal(premise, TC_SHOWN);
+    assert_int_equal(fire_timers(w, true), 0);
     world_free(w);
 }
 
@@ -158,6 +187,6 @@ int main(void)
                                        cmocka_unit_test(test_without_proposals_the_views_of_decisions_tell),
                                        cmocka_unit_test(test_without_views_a_stall_tells),
                                        cmocka_unit_test(test_a_second_proposal_must_be_voted_for),
-                                       cmocka_unit_test(test_amnesia_waits_for_the_link_of_the_restarted_replica)};
+                                       cmocka_unit_test(test_amnesia_offers_until_the_restarted_replica_takes_part)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,9 @@
 local amnesia = {}
 
 local RESTED = 5 -- sequence numbers between a restart and the next kill
-local REPEATS = { 0.1, 0.5 } -- seconds after which the second proposal is sent again
+local WAKING = 15 -- seconds beyond the cluster's start_time that a restarted victim has to take part again
+local STALL = "late messages of the others" -- under a name that begins so, a hold does not count as a loss
+local IS_STEP = { propose = true, vote = true, view_change = true, new_view = true }
 
 -- Without votes, a replica's promise is its proposal. Only the traitor receives that one, and keeps it to itself: the
 -- replica has nothing but its disk to keep it from making another. After the restart the traitor sends it a second
@@ -73,6 +75,51 @@ function amnesia.start(c, a, hooks)
   premise_open(c, "replica %d sent no %s in a view that replica %d led", s.victim, s.after, s.traitor)
 end
 
+local function send_offer(c)
+  local s = c.state
+  if not s.offer or (s.offered_at or c.now) == c.now or not c:is_connected(s.traitor, s.victim) then return end
+  s.offered_at = c.now
+  c:send(s.offer, { from = s.traitor, to = s.victim })
+end
+
+local function end_offer(c)
+  c.state.offer = nil
+  c:release(STALL)
+end
+
+-- A restarted replica may have its links long before it reads proposals. The offer therefore lasts until it takes part.
+local function repeat_offer(c, offer, since)
+  if c.state.offer ~= offer then return end
+  if c.now > since + c.start_time + WAKING then return end_offer(c) end
+  if c.now > since + 2 * c.view_timeout then c:prolong(c.start_time + c.recovery_bound, true) end
+  send_offer(c)
+  c:after(math.min(0.1, c.view_timeout / 4), function() repeat_offer(c, offer, since) end)
+end
+
+-- The others must not decide meanwhile, or the victim could fetch the slot. No statement reaches it before the offer.
+local function guard_offer(c, m)
+  local s = c.state
+  local is_earlier = m.kind == "vote" and m:has("sequence") and s.first:has("sequence") and m.sequence < s.first.sequence
+  if not IS_STEP[m.kind] or is_earlier then return end
+  if m.from == s.victim and (is_own(m) or not m:has("signer")) then
+    if not s.offered_at then return end
+    end_offer(c)
+    if s.gap then return premise_open(c, "%s", s.gap) end
+    if s.is_late then return premise_open(c, "replica %d left the view before the second proposal", s.victim) end
+    premise_shown(c, "replica %d took part again after its %s and a restart, and had a proposal for that view", s.victim, s.after)
+  elseif m.to ~= s.victim then
+    return m.kind == "vote" and hold(STALL, "until the victim takes part again") or nil
+  elseif s.offered_at then
+    send_offer(c)
+    return delay(c.latency + c.view_timeout / 200, "the second proposal is to come first")
+  end
+end
+
+local function end_round(c)
+  if c.state.offer then return c:after(0.1, end_round) end
+  c.state.view = nil
+end
+
 local function handle_message(c, m, a)
   local s = c.state
   if s.hooks.is_busy and s.hooks.is_busy(c) and m.kind == "propose" and s.view == nil then return end
@@ -106,7 +153,7 @@ local function handle_message(c, m, a)
       s.second, s.left = s.hooks.prepare and second or s.hooks.sign(second, s.traitor), s.left - 1
       s.first = m:copy()
       if s.hooks.prepare then s.hooks.prepare(c, s.victim) end
-      c:after(amnesia.get_round_time(c), function(c) s.view = nil end)
+      c:after(amnesia.get_round_time(c), end_round)
     end
     -- No other replica receives it, and the view decides nothing more.
     if m.view ~= s.view then return end
@@ -127,19 +174,13 @@ local function handle_message(c, m, a)
   if s.hooks.prepare then second = s.hooks.sign(second, s.traitor) end
   local function send_second(c)
     if not c:is_connected(s.traitor, victim) then return c:after(0.01, send_second) end
-    c:send(second, { from = s.traitor, to = victim })
-    s.deaf, s.is_restarting = false, false
+    s.deaf, s.is_restarting, s.offered_at = false, false, -1
     c:after(0.02, function(c) c:release("deaf") end)
-    for _, seconds in ipairs(s.hooks.may_fall_behind and REPEATS or {}) do
-      c:after(seconds, function() c:send(second, { from = s.traitor, to = victim }) end)
-    end
-    if s.gap then return premise_open(c, "%s", s.gap) end
-    if s.is_late then
-      return premise_open(c, "replica %d left the view before it had reconnected to " .. "the traitor", victim)
-    end
-    premise_shown(c, "replica %d was restarted after its %s, and then sent a proposal for that view", victim, s.after)
+    premise_open(c, "replica %d did not take part after its restart. If it starts slowly, set `start_time`", victim)
+    send_offer(c)
   end
-  s.is_restarting, s.is_late = true, false
+  s.is_restarting, s.is_late, s.offer, s.offered_at = true, false, second, nil
+  repeat_offer(c, second, c.now + a.down + a.wait)
   s.hooks.stop(c, victim)
   c:after(a.down, function(c)
     c:restart(victim)
@@ -156,7 +197,10 @@ local handle_by_signer = by_signer(handle_message)
 ---@param m table a message
 ---@param a table the arguments
 ---@return table? action
-function amnesia.on_message(c, m, a) return (c.gossips and handle_by_signer or handle_message)(c, m, a) end
+function amnesia.on_message(c, m, a)
+  local is_offering = c.state.offer
+  return (c.gossips and handle_by_signer or handle_message)(c, m, a) or is_offering and guard_offer(c, m) or nil
+end
 
 ---@param c table the context
 ---@return boolean is_tempting a round is under way, so another stop could keep the victim from breaking its promise

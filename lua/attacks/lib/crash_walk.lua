@@ -37,6 +37,7 @@ local IS_AFTER_START = { recovery = true, ["catch-up"] = true }
 ---@field is_in_series boolean? the victim has crashed in its recovery or catch-up
 ---@field is_reread table<string, true> the files after whose torn write a replica was started twice
 ---@field is_stalled boolean?
+---@field waking number? seconds by which a stall was too short for a restarted replica
 ---@field lost LostProposal?
 ---@field failure string? why the walk cannot go on
 ---@field is_complete boolean?
@@ -146,11 +147,17 @@ function Walk:await_decisions(c, count)
 end
 
 -- A replica that has forgotten its promise contradicts it only while the others have not decided that slot.
+-- If it takes part only long after the stall, it may have been starting still, so the crash is tried again with a longer one.
 function Walk:tempt(c)
-  local r = self.survey.replicas[self.victim]
-  self:await(c, function() return not r.is_restarted end, c.start_time + STALL_TIMEOUTS * c.view_timeout)
+  local r, crash = self.survey.replicas[self.victim], self.latest
+  local function has_spoken() return not r.is_restarted end
+  self:await(c, has_spoken, c.start_time + STALL_TIMEOUTS * c.view_timeout + (self.waking or 0))
   self.is_stalled = false
   c:release(STALL)
+  local released = c.now
+  if self.waking or not self:await(c, function() return self.is_down or has_spoken() end, get_patience(c)) then return end
+  if self.is_down or c.now - released < c.view_timeout then return end
+  self.waking, crash.is_tried = c.now - released, false
 end
 
 -- Waits until the victim is back, or has crashed again. It is back once it has voted, and has decided with the others.
