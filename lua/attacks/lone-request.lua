@@ -1,7 +1,7 @@
 local lone = attack.use "lone"
 
 local function report(c, s)
-  if s.verdict ~= nil then c:check(lone.CHECK, s.verdict, s.outcome) end
+  lone.check(c, s)
   if s.verdict ~= nil or s.request and not s.must_forward then
     premise_shown(c, "%s", s.outcome)
   else

@@ -27,7 +27,7 @@
 -- - sent(m) and delivered(m) get a message as attacks see it, with m.statements, m.fields and m:verify(), once for each
 -- link. A message
 --   that an attack made is only delivered.
--- - decided(d) gets node, sequence, view, value, state and origin.
+-- - decided(d) gets node, sequence, value, state and origin, and view if that is known.
 -- - view(v) gets node, view and active.
 -- - fact(f) gets the fact's fields, with `fact` and `node`. The node is nil for the load.
 -- - called(r) and done(r) get node, number and value from the clients of a model.
@@ -47,11 +47,8 @@
 -- a model.
 -- - o:keep(m, text) returns a message as evidence that stays valid after the handler.
 -- - o:report(oracle, { text, because, cause, rule, suspects, view, sequence, evidence }) reports a finding. `cause` and
--- `rule` are
---   optional names, of which 63 bytes count. The default cause is the oracle's name. The default rule is NAME if
---   `because` begins with
---   "rule NAME". `evidence` lists kept messages and texts. The finding is weighed by the faulty replicas at `sequence`,
---   unless
+--   `rule` are optional names, of which 63 bytes count. The default cause is the oracle's name. `evidence` lists kept
+--   messages and texts. The finding is weighed by the faulty replicas at `sequence`, unless
 --   `is_beyond` says whether they exceed the protocol's bound.
 -- - o:count(oracle [, number]) counts checked items. An oracle without any is not judged.
 -- - o:open(oracle, why) makes an oracle inconclusive. o:skip(oracle, why) marks it as not judged.

@@ -38,7 +38,6 @@ struct tc_tally {
     uint8_t ranks[TC_PHASE_COUNT];
     bool logs_views;     /* a decision had a view other than 0 */
     bool logs_values;    /* a decision had the value of a message */
-    bool has_views;      /* a proposal or vote had one. Without views, scripts see everything in view 0. */
     bool has_unnumbered; /* a candidate was UNNUMBERED */
     struct candidate candidates[];
 };
@@ -99,7 +98,6 @@ static struct candidate *choose_entry(struct candidate *all, uint64_t sequence)
 static struct candidate *open_candidate(struct tc_tally *tally, uint16_t node, const struct tc_statement *s)
 {
     const uint64_t sequence = s->has_sequence ? s->sequence : s->view | UNNUMBERED;
-    tally->has_views |= s->has_view;
     tally->has_unnumbered |= !s->has_sequence;
     struct candidate *all = get_candidates(tally, node, sequence);
     for (struct candidate *c = all; c < all + CANDIDATES; c++)
@@ -211,7 +209,7 @@ bool tc_tally_complete(struct tc_tally *tally, struct tc_observation *decision)
     }
     if (has_view)
         return true;
-    if (!choice.best || (!choice.best->has_view && tally->has_views))
+    if (!choice.best || !choice.best->has_view)
         return false;
     if (choice.has_other_view && (choice.evidence == MENTIONED || choice.has_other_value))
         return false;

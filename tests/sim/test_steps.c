@@ -357,13 +357,42 @@ static void impossible_steps_are_refused(void **state)
     CHECK_ROWS(rows);
 }
 
+#define FIRST "local first = c:given { 'propose', view = 0 }\n"
+
+static void conditions_that_test_nothing_are_refused(void **state)
+{
+    static const struct row rows[] = {
+        {PBFT, "c:never { 'prepare', where = function(m) local big = m.size > 1 end }", REFUSED, "never be true"},
+        {PBFT, "c:never { 'prepare', where = function(m) if m.to then return false end end }", REFUSED,
+         "never be true"},
+        {PBFT, "c:await(function() c:decided(v) end, T) c:must { 'decide' }", REFUSED, "never be true"},
+        {PBFT, "c:must { 'prepare', where = function(m) if m.to == v then return true end end }", TC_SHOWN, ""},
+        {PBFT, "c:must { 'prepare', where = function(m) return m.to == v and m.size end }", TC_SHOWN, ""},
+        {PBFT, FIRST "c:never { 'prepare', where = function(m) return m.sequence == first.sequence end }", REFUSED,
+         "real sequence"},
+        {PBFT, FIRST "local view = first.view\nc:never { 'prepare', where = function(m) return m.view > view end }",
+         REFUSED, "real view"},
+        {PBFT,
+         "local s = c:given { 'propose' }.sequence\nc:never { 'prepare', where = function(m) return m.sequence == s "
+         "end }",
+         REFUSED, "real sequence"},
+        {PBFT, "c:never { 'prepare', where = function(m) return m.view > c.view end }", REFUSED, "real view"},
+        {PBFT,
+         FIRST "c:must { 'prepare', view = first.view, where = function(m) return m.view == first.message.view end }",
+         TC_SHOWN, ""},
+        {PBFT, FIRST "c:must { 'decide', where = function(e) return e.sequence == first.sequence end }", TC_SHOWN, ""},
+    };
+    CHECK_ROWS(rows);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_count_from_the_slot_under_test), cmocka_unit_test(faults_have_their_effects),
-        cmocka_unit_test(votes_are_followed_into_their_carriers), cmocka_unit_test(traitors_forge_and_are_not_judged),
-        cmocka_unit_test(false_assertions_name_the_message),      cmocka_unit_test(steps_without_evidence_stay_open),
-        cmocka_unit_test(a_sent_message_must_be_able_to_arrive),  cmocka_unit_test(impossible_steps_are_refused),
+        cmocka_unit_test(numbers_count_from_the_slot_under_test),   cmocka_unit_test(faults_have_their_effects),
+        cmocka_unit_test(votes_are_followed_into_their_carriers),   cmocka_unit_test(traitors_forge_and_are_not_judged),
+        cmocka_unit_test(false_assertions_name_the_message),        cmocka_unit_test(steps_without_evidence_stay_open),
+        cmocka_unit_test(a_sent_message_must_be_able_to_arrive),    cmocka_unit_test(impossible_steps_are_refused),
+        cmocka_unit_test(conditions_that_test_nothing_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

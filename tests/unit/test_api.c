@@ -111,7 +111,7 @@ static void events_have_the_fields_of_the_reference(void **state)
     world_free(w);
 }
 
-static void an_unknown_view_is_noted_when_it_is_read(void **state)
+static void an_unknown_view_cannot_be_read(void **state)
 {
     struct world *w = world_new(4);
     assert_int_equal(
@@ -125,9 +125,8 @@ static void an_unknown_view_is_noted_when_it_is_read(void **state)
     assert_int_equal(world_call(w, call), 0);
     assert_int_equal(w->plan->note_count, 0);
     call.first = true;
-    assert_int_equal(world_call(w, call), 0);
-    assert_int_equal(w->plan->note_count, 1);
-    assert_non_null(strstr(w->plan->notes[0], ":3: e.view may be wrong"));
+    assert_int_equal(world_call(w, call), TC_ESCRIPT);
+    assert_non_null(strstr(w->err.text, ":3: no message or log line shows the view"));
     call =
         (struct tc_call){.kind = TC_CALL_VIEW, .observation = &viewed, .has_view_sequence = true, .view_sequence = 7};
     assert_int_equal(world_call(w, call), 0);
@@ -232,7 +231,7 @@ int main(void)
         cmocka_unit_test(the_reference_lists_what_the_sandbox_offers),
         cmocka_unit_test(rows_are_complete_and_grouped_by_scope),
         cmocka_unit_test(events_have_the_fields_of_the_reference),
-        cmocka_unit_test(an_unknown_view_is_noted_when_it_is_read),
+        cmocka_unit_test(an_unknown_view_cannot_be_read),
         cmocka_unit_test(lists_are_set_as_a_whole),
         cmocka_unit_test(ranges_are_checked_at_load),
         cmocka_unit_test(errors_name_script_and_line_first),

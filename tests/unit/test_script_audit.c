@@ -150,6 +150,51 @@ static void unexecuted_calls_are_named(void **state)
     assert_string_equal(find_open(w, "assertions"), "");
 }
 
+static void each_check_must_be_executed_or_meant_to_be_left_out(void **state)
+{
+    static const struct {
+        const char *body;
+        bool is_open;
+    } rows[] = {
+        {"c:check('x', true)\nif c.n == 9 then c:check('y', c.f == 2) end", true},
+        {"premise_shown(c, 'x')\nif c.n == 9 then c:check('y', c.f == 2) end", true},
+        {"if c.n == 4 then c:kill(1)\nelse c:check('y', c.f == 2) end", true},
+        {"if c.n == 4 then c:check('x', true)\nelse c:check('y', c.f == 2) end", false},
+        {"c:check('x', true)\nif c.n == 9 then c:check('x', c.f == 2) end", false},
+        {"c:check('x', true)\nif a.max > 1 then c:check('y', c.f == 2) end", false},
+        {"c:check('applicable', nil)\nif c.n == 9 then c:check('y', c.f == 2) end", false},
+    };
+    struct world *w = *state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_int_equal(begin(w, rows[i].body, ""), 0);
+        end_attack(w);
+        if ((strstr(find_open(w, "assertions"), ":3") != NULL) != rows[i].is_open)
+            fail_msg("%s", rows[i].body);
+    }
+}
+
+static void a_result_is_no_verdict(void **state)
+{
+    static const char *const refused[] = {"return false", "return c.n == 4", "return 'FAIL'", "return 1",
+                                          "return drop()"};
+    struct world *w = *state;
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
+        assert_int_equal(begin(w, refused[i], ""), TC_ESCRIPT);
+        assert_has(w->err.text, "its result is no verdict");
+    }
+    assert_int_equal(begin(w, "return c:finish()", "on_end = function(c) return c.n > 9 end"), 0);
+    assert_int_equal(world_call(w, (struct tc_call){.kind = TC_CALL_END}), TC_ESCRIPT);
+}
+
+static void a_fault_of_no_length_leaves_a_claim_open(void **state)
+{
+    struct world *w = *state;
+    const struct tc_mishaps mishaps = {.undone = TC_PAUSE};
+    assert_int_equal(begin(w, "c:pause(1) c:resume(1)", ""), 0);
+    assert_int_equal(world_call(w, (struct tc_call){.kind = TC_CALL_END, .mishaps = &mishaps}), 0);
+    assert_has(find_open(w, "faults"), "pause");
+}
+
 static void a_handler_after_the_attack_corrects_the_report(void **state)
 {
     struct world *w = *state;
@@ -198,6 +243,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(scripts_may_go_on_for_ever, setup, teardown),
         cmocka_unit_test_setup_teardown(each_wait_gets_its_time_once, setup, teardown),
         cmocka_unit_test_setup_teardown(unexecuted_calls_are_named, setup, teardown),
+        cmocka_unit_test_setup_teardown(each_check_must_be_executed_or_meant_to_be_left_out, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_result_is_no_verdict, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_fault_of_no_length_leaves_a_claim_open, setup, teardown),
         cmocka_unit_test_setup_teardown(a_handler_after_the_attack_corrects_the_report, setup, teardown),
         cmocka_unit_test_setup_teardown(undeclared_arguments_are_named, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failed_check_names_its_place, setup, teardown),

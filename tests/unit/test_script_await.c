@@ -198,7 +198,7 @@ static void misuse_is_named(void **state)
         {"c:await { hold = 1 }", "", "true or a name as 'hold'"},
         {"c:await { event = 'crash' }", "", "It has decide, view"},
         {"c:await { event = 'view', to = 1 }", "", "unknown key 'to'"},
-        {"c:await(function() c:await(1) end)", "", "does not work in a function that a condition"},
+        {"c:await(function() return c:await(1) end)", "", "does not work in a function that a condition"},
         {"table.sort({ 1, 2 }, function() c:await(1) end)", "", "does not work in a function"},
         {"", "on_start = function(c) c:await(1) end", "in the attack's `run` only"},
         {"", "traitors = function(c) c:betray(1) end", "once the attack has begun"},

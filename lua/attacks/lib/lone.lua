@@ -304,4 +304,11 @@ function lone.handle_decision(c, s)
   if s.stage and s.ends_at_decision then s.stage(c, s) end
 end
 
+---Sets the attack's check, unless the protocol promises nothing about the request.
+---@param c table the context
+---@param s table the state
+function lone.check(c, s)
+  if s.verdict ~= nil then c:check(lone.CHECK, s.verdict, s.outcome) end
+end
+
 return lone

@@ -33,7 +33,8 @@ struct search {
     size_t helper_count, lookup_count;
 };
 
-bool tc_ahead_has_premise(const struct tc_script *script)
+/* Whether the script calls premise_open or premise_shown, and so says itself when its faults have done enough. */
+static bool has_premise(const struct tc_script *script)
 {
     const struct tc_outline *o;
     for (size_t i = 0; (o = tc_sites_get_file(script, i)); i++)
@@ -317,7 +318,7 @@ static uint32_t find_waiting_call(const struct tc_outline *o, const lua_Debug *f
 struct tc_ahead tc_ahead_find(struct tc_script *script)
 {
     const struct tc_routine *routine = &script->routine;
-    struct search s = {.script = script, .has_premise = tc_ahead_has_premise(script)};
+    struct search s = {.script = script, .has_premise = has_premise(script)};
     const char *callee = NULL;
     lua_Debug frame;
     for (int level = 0; !s.is_endless && lua_getstack(routine->thread, level, &frame); level++) {

@@ -19,9 +19,6 @@ struct tc_ahead {
 /* Call it only while `run` waits. It runs no Lua code, and does not raise. */
 struct tc_ahead tc_ahead_find(struct tc_script *script);
 
-/* Whether the script calls premise_open or premise_shown, and so says itself when its faults have done enough. */
-bool tc_ahead_has_premise(const struct tc_script *script);
-
 /* Whether the call is a c:check, and its outcome is not written as a constant that fails or leaves it open. */
 bool tc_ahead_can_pass(const struct tc_outline *file, uint32_t call);
 

@@ -225,11 +225,11 @@ static void append_entry(lua_State *L, const char *file, uint32_t line, const ch
     lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }
 
-/* Whether the result already says that the script has not got far enough. */
-static bool has_open_steps(const struct tc_script *script)
+/* Whether the script has a check of this name that is open or broken. */
+static bool is_unshown(const struct tc_script *script, const char *name)
 {
     for (uint32_t i = 0; i < script->check_count; i++)
-        if (strcmp(script->checks[i].name, "steps") == 0)
+        if (strcmp(script->checks[i].name, name) == 0)
             return script->checks[i].outcome != TC_SHOWN;
     return false;
 }
@@ -241,7 +241,7 @@ static void push_unexecuted_sites(lua_State *L, struct tc_script *script, struct
     const size_t count = tc_sites_list(script, &sites);
     lua_newtable(L);
     for (const struct tc_site *site = sites; count > 0 && site < sites + count; site++) {
-        if (site->was_executed || (site->is_step && has_open_steps(script)))
+        if (site->was_executed || (site->is_step && is_unshown(script, "steps")))
             continue;
         tc_text_add(note, "%s%s at %s:%u", note->len ? ", " : "the script never executed ", site->name, site->file,
                     site->line);
@@ -267,18 +267,40 @@ static void push_undeclared_arguments(lua_State *L, const struct tc_audit *audit
     }
 }
 
-/* If the script has asserted nothing, its first check that could have passed. Otherwise NULL. */
+/* Whether the token is inside an `if` that begins with an argument of the attack, such as `if a.strict`. */
+static bool depends_on_argument(const struct tc_outline *o, uint32_t at)
+{
+    while ((at = tc_outline_parent(o, at)) != TC_NO_TOKEN) {
+        const uint32_t name = at + 1 + tc_outline_is(o, at + 1, "not");
+        if (tc_outline_is(o, at, "if") && (tc_outline_is(o, name, "a args") || tc_outline_is(o, name + 2, "args")))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the script has executed a check with the same name as this one. */
+static bool has_namesake(const struct tc_script *script, const struct tc_site *site)
+{
+    char name[TC_NAME_MAX];
+    const size_t len = strlen(tc_outline_text(site->outline, site->token + 2, name));
+    for (uint32_t i = 0; len > 2 && i < script->check_count; i++)
+        if (strlen(script->checks[i].name) == len - 2 && strncmp(script->checks[i].name, name + 1, len - 2) == 0)
+            return true;
+    return false;
+}
+
+/* The first check that could have passed, and that the script has neither executed nor meant to leave out; or NULL. */
 static const struct tc_site *find_missed_assertion(struct tc_script *script)
 {
-    const struct tc_site *sites, *missed = NULL;
-    const size_t count = tc_sites_list(script, &sites);
-    for (size_t i = 0; i < count; i++) {
-        if (sites[i].was_executed && tc_outline_is(sites[i].outline, sites[i].token, "check must never"))
-            return NULL;
-        if (!missed && tc_ahead_can_pass(sites[i].outline, sites[i].token))
-            missed = &sites[i];
-    }
-    return has_open_steps(script) || tc_ahead_has_premise(script) ? NULL : missed;
+    const struct tc_site *sites;
+    const size_t count =
+        is_unshown(script, "steps") || is_unshown(script, "applicable") ? 0 : tc_sites_list(script, &sites);
+    for (size_t i = 0; i < count; i++)
+        if (!sites[i].was_executed && tc_ahead_can_pass(sites[i].outline, sites[i].token) &&
+            !tc_sites_is_alternative(script, &sites[i]) && !has_namesake(script, &sites[i]) &&
+            !depends_on_argument(sites[i].outline, sites[i].token))
+            return &sites[i];
+    return NULL;
 }
 
 static int report_unexecuted(lua_State *L)
@@ -288,12 +310,19 @@ static int report_unexecuted(lua_State *L)
     const struct tc_plan *plan = script->plan;
     const struct tc_site *missed = find_missed_assertion(script);
     if (missed)
-        leave_check_open(L, "assertions",
-                         lua_pushfstring(L, "the script executed none of its checks, such as the one at %s:%d",
-                                         missed->file, (int)missed->line));
+        leave_check_open(
+            L, "assertions",
+            lua_pushfstring(L, "the script never executed its check at %s:%d", missed->file, (int)missed->line));
     else if (audit->has_open_assertions)
         tc_plan_check(L, "assertions", TC_SHOWN, "the script executed a check after the attack");
     audit->has_open_assertions = missed != NULL;
+    const struct tc_mishaps *mishaps = script->call->mishaps;
+    if (script->has_run && mishaps && mishaps->undone)
+        leave_check_open(
+            L, "faults",
+            lua_pushfstring(L,
+                            "the script ended its %s in the instant in which it began. Wait for something in between",
+                            tc_action_name(mishaps->undone)));
     char text[TC_WHY_MAX];
     struct tc_text note = tc_text_begin(text, sizeof text);
     lua_newtable(L);

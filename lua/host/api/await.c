@@ -4,6 +4,7 @@
 #include "internal.h"
 
 #include "pattern.h"
+#include "sites.h"
 
 /* Registry keys: the coroutine; the filter or function that it waits for; that pattern's `hold`; the function of
  * c:intercept. */
@@ -61,6 +62,7 @@ static int context_await(lua_State *L)
         awaited = TC_AWAITS_PATTERN;
         timeout = 3;
     } else if (lua_isfunction(L, 2)) {
+        tc_sites_check_condition(L, 2, "await", false);
         awaited = TC_AWAITS_CONDITION;
         timeout = 3;
     } else if (lua_type(L, 2) != LUA_TNUMBER) {
@@ -122,6 +124,10 @@ void tc_routine_continue(lua_State *L, int arguments)
     routine->awaited = TC_AWAITS_NOTHING;
     routine->continued_ns = script->call->now_ns;
     tc_sandbox_resume(L, routine->thread, arguments);
+    if (lua_status(routine->thread) == LUA_OK) {
+        lua_xmove(routine->thread, L, 1);
+        tc_sites_check_result(L, "run");
+    }
     script->unreturned = unreturned;
     set_timer(L, script);
 }
@@ -189,6 +195,7 @@ static bool push_result(lua_State *L, struct tc_script *script, bool is_own_time
     if (!is_own_timer || call->now_ns < routine->deadline_ns)
         return false;
     script->box.steps_left = routine->steps_left;
+    script->routine.has_timed_out = routine->awaited != TC_AWAITS_TIME;
     lua_pushnil(L);
     return true;
 }
@@ -206,6 +213,7 @@ bool tc_routine_follow(lua_State *L)
         tc_routine_continue(L, 1);
     else
         set_timer(L, script);
+    routine->has_timed_out = false;
     return is_over;
 }
 

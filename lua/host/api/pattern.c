@@ -2,6 +2,7 @@
 
 #include "frame.h"
 #include "internal.h"
+#include "sites.h"
 #include "steps.h"
 
 #include <assert.h>
@@ -235,6 +236,7 @@ static void read_conditions(const struct reader *r)
     if (push_entry(r, "where", TC_FILTER_WHERE)) {
         if (!lua_isfunction(L, -1))
             luaL_error(L, "%s: expected a function as 'where', found %s", r->use.verb, tc_lua_found(L, -1));
+        tc_sites_check_condition(L, -1, r->use.verb, r->is_relative && !(r->f->kinds & TC_SIGHTING_EVENTS));
         lua_setiuservalue(L, r->filter, AT_WHERE);
         r->f->carrier = TC_CARRIER_NONE; /* the function would get the carrier, and not what it expects */
     }

@@ -3,6 +3,7 @@
 #include "audit.h"
 #include "frame.h"
 #include "internal.h"
+#include "sites.h"
 #include "steps.h"
 
 #include "proxy/base/names.h"
@@ -103,32 +104,20 @@ static void set_crash_point(lua_State *L, const struct tc_observation *o)
     lua_setfield(L, -2, "exclusive");
 }
 
-/* __index of a decision with an unknown view. Released scripts compute with e.view, so it stays a number. */
-static int index_unknown_view(lua_State *L)
+/* __index of a decision with an unknown view. */
+static int refuse_unknown_view(lua_State *L)
 {
-    static const char noted_key = 0;
     if (lua_type(L, 2) != LUA_TSTRING || strcmp(lua_tostring(L, 2), "view") != 0)
         return 0;
-    if (lua_rawgetp(L, LUA_REGISTRYINDEX, &noted_key) == LUA_TNIL) {
-        lua_pushboolean(L, true);
-        lua_rawsetp(L, LUA_REGISTRYINDEX, &noted_key);
-        luaL_where(L, 1);
-        tc_plan_note(L, lua_pushfstring(L,
-                                        "%se.view may be wrong, because no message shows the view of this decision. "
-                                        "Test e.view_unknown first",
-                                        lua_tostring(L, -1)));
-    }
-    lua_pushvalue(L, lua_upvalueindex(1));
-    return 1;
+    return tc_lua_raise_mistake(L, "no message or log line shows the view of this decision. Test e.view_unknown first");
 }
 
-static void set_unknown_view(lua_State *L, uint64_t reported)
+static void set_unknown_view(lua_State *L)
 {
     lua_pushboolean(L, true);
     lua_setfield(L, -2, "view_unknown");
     lua_createtable(L, 0, 1);
-    lua_pushinteger(L, (lua_Integer)reported);
-    lua_pushcclosure(L, index_unknown_view, 1);
+    lua_pushcfunction(L, refuse_unknown_view);
     lua_setfield(L, -2, "__index");
     lua_setmetatable(L, -2);
 }
@@ -150,7 +139,7 @@ void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool 
         lua_setfield(L, -2, "timeout");
     } else if (o->kind == TC_OBS_EXECUTED) {
         if (call->is_view_unknown)
-            set_unknown_view(L, o->executed.view);
+            set_unknown_view(L);
         else
             set_integer(L, "view", o->executed.view);
         if (o->text && o->text[0])
@@ -325,6 +314,8 @@ static int call_other(lua_State *L)
     lua_call(L, extra + 2, 1);
     if (luaL_testudata(L, -1, TC_META_VERDICT))
         return luaL_error(L, "only on_message and on_hear return actions");
+    if (script->call->kind == TC_CALL_END)
+        tc_sites_check_result(L, "on_end");
     return 0;
 }
 

@@ -251,6 +251,26 @@ size_t tc_sites_count_executed(const struct tc_script *script)
     return script->sites ? script->sites->executed_count : 0;
 }
 
+bool tc_sites_is_alternative(const struct tc_script *script, const struct tc_site *site)
+{
+    const struct tc_outline *text = site->outline;
+    const struct tc_sites *sites = script->sites;
+    uint32_t branch = site->token;
+    for (uint32_t at = site->token; at < tc_outline_end(text, site->token + 1); at++)
+        if (tc_outline_is(text, at, "optional"))
+            return true;
+    while (branch != TC_NO_TOKEN && !tc_outline_is(text, branch, "if"))
+        branch = tc_outline_parent(text, branch);
+    uint32_t body = branch;
+    while (body < site->token && !tc_outline_is(text, body, "then"))
+        body++;
+    for (const struct tc_site *s = sites->all; branch != TC_NO_TOKEN && s < sites->all + sites->listed_count; s++)
+        if (s->was_executed && (site->is_step || s->name == site->name) && s->outline == text && s->token > body &&
+            s->token < tc_outline_end(text, branch))
+            return true;
+    return false;
+}
+
 /* The call of the method on this line; TC_NO_TOKEN: there is none, or more than one. */
 static uint32_t find_only_call(const struct tc_outline *o, const char *name, uint32_t line)
 {
@@ -304,4 +324,73 @@ const char *tc_sites_find_nil_key(lua_State *L, const char *name, int argument)
             return key;
     }
     return NULL;
+}
+
+static bool can_return_true(const struct tc_outline *o, uint32_t function)
+{
+    const uint32_t end = tc_outline_end(o, function);
+    for (uint32_t at = function; at < end; at++)
+        if (tc_outline_is(o, at, "return") && !tc_outline_is(o, at + 1, "false nil end else elseif ;"))
+            return true;
+    return tc_outline_type(o, function + 2) == ')' && end <= function + 5;
+}
+
+/* Whether the name at `at` is a local variable that is declared with the result of c:given or c:must. */
+static bool is_match(const struct tc_outline *o, uint32_t at)
+{
+    return !tc_outline_is_member(o, at) && tc_outline_is(o, tc_outline_find_declaration(o, at) + 4, "given must");
+}
+
+/* Whether the name at `at` is `key` of a match or of the context, or a local variable that is declared with it. */
+static bool is_relative(const struct tc_outline *o, uint32_t at, const char *key)
+{
+    if (tc_outline_type(o, at) == 'n' && !tc_outline_is_member(o, at))
+        at = tc_outline_find_declaration(o, at) + 4;
+    if (tc_outline_is(o, at, "given must"))
+        return tc_outline_is(o, tc_outline_end(o, at + 1) + 2, key);
+    return tc_outline_is(o, at, key) && tc_outline_is_member(o, at) && (is_match(o, at - 2) || is_context(o, at - 2));
+}
+
+/* Whether the function reads `key` both of its own argument, and as a number that counts from the slot under test. */
+static bool mixes_numbers(const struct tc_outline *o, uint32_t function, const char *key)
+{
+    bool has_real = false, has_relative = false;
+    for (uint32_t at = function; at < tc_outline_end(o, function); at++) {
+        const bool is_key = tc_outline_is(o, at, key) && tc_outline_is_member(o, at);
+        has_real |=
+            is_key && tc_outline_parent(o, tc_outline_parent(o, tc_outline_find_declaration(o, at - 2))) == function;
+        has_relative |= is_relative(o, at, key);
+    }
+    return has_real && has_relative;
+}
+
+void tc_sites_check_condition(lua_State *L, int index, const char *verb, bool may_mix)
+{
+    lua_Debug f;
+    lua_pushvalue(L, index);
+    lua_getinfo(L, ">S", &f);
+    const struct tc_outline *o = tc_sites_find_file(tc_script_of(L), &f);
+    for (uint32_t at = 0; o && at < o->source.token_count && (int)tc_outline_line(o, at) <= f.linedefined; at++) {
+        if ((int)tc_outline_line(o, at) != f.linedefined || !tc_outline_is(o, at, "function") ||
+            (int)tc_outline_line(o, tc_outline_end(o, at)) != f.lastlinedefined)
+            continue;
+        if (!can_return_true(o, at))
+            luaL_error(L, "%s: the function can never be true. Write `return` before its condition", verb);
+        const char *key = may_mix && mixes_numbers(o, at, "view") ? "view" : "sequence";
+        if (may_mix && mixes_numbers(o, at, key))
+            luaL_error(L,
+                       "%s: `where` mixes a message's real %s with one that counts from the slot under test. Compare "
+                       "with first.message.%s, or write %s = first.%s in the pattern",
+                       verb, key, key, key, key);
+    }
+}
+
+void tc_sites_check_result(lua_State *L, const char *name)
+{
+    const struct tc_script *script = tc_script_of(L);
+    if (lua_isboolean(L, -1) || lua_isstring(L, -1) || luaL_testudata(L, -1, TC_META_VERDICT))
+        luaL_error(L, "%s:%d: `%s` returned %s, but its result is no verdict. Write c:check(\"name\", condition)",
+                   script->source.chunk, (int)tc_source_line(&script->source, name, script->box.declared_line), name,
+                   tc_lua_found(L, -1));
+    lua_pop(L, 1);
 }

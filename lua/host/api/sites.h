@@ -30,11 +30,24 @@ size_t tc_sites_list(struct tc_script *script, const struct tc_site **sites);
 void tc_sites_mark(lua_State *L, const char *name);
 size_t tc_sites_count_executed(const struct tc_script *script);
 
+/* Whether the script means to leave the site out: it is optional, or another branch of its `if` had a step or a
+ * fault. For a check, that branch must have had a check. */
+bool tc_sites_is_alternative(const struct tc_script *script, const struct tc_site *site);
+
 /* If the caller of the running method `name` has written the argument at this stack index as a table literal, returns
  * the first key that is missing because its expression was nil, or that has too short a list. A local variable counts
  * as the literal of its declaration. The first entry without a key is "1". NULL: there is
  * none, or the line has two such calls. A literal `nil` does not count. The text is valid until the next call. */
 const char *tc_sites_find_nil_key(lua_State *L, const char *name, int argument);
+
+/* Raises if the function at `index` is in the script's text, and has no `return` that could give a true value.
+ * `function() end` and `function() return false end` are allowed. `may_mix`: it gets real numbers in a `run` that
+ * counts from the slot under test, so it must not use both kinds of view or sequence number. `verb` begins the error.
+ */
+void tc_sites_check_condition(lua_State *L, int index, const char *verb, bool may_mix);
+
+/* Pops the result of the attack's function `name`. Raises if it looks like a verdict, which nothing would read. */
+void tc_sites_check_result(lua_State *L, const char *name);
 
 /* The file of a function, after lua_getinfo with "S"; NULL: it is not part of the text. */
 const struct tc_outline *tc_sites_find_file(const struct tc_script *script, const lua_Debug *function);

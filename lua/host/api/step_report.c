@@ -55,32 +55,12 @@ static void explain_idle_fault(const struct tc_steps *steps, struct tc_step *fau
 
 /* ---- the check ---- */
 
-/* Whether the script means to leave the step out: it is optional, or another branch of its `if` had a step. */
-static bool is_alternative(const struct tc_site *site, const struct tc_site *sites, size_t count)
-{
-    const struct tc_outline *text = site->outline;
-    uint32_t branch = site->token;
-    for (uint32_t at = site->token; at < tc_outline_end(text, site->token + 1); at++)
-        if (tc_outline_is(text, at, "optional"))
-            return true;
-    while (branch != TC_NO_TOKEN && !tc_outline_is(text, branch, "if"))
-        branch = tc_outline_parent(text, branch);
-    uint32_t body = branch;
-    while (body < site->token && !tc_outline_is(text, body, "then"))
-        body++;
-    for (size_t i = 0; branch != TC_NO_TOKEN && i < count; i++)
-        if (sites[i].was_executed && sites[i].outline == text && sites[i].token > body &&
-            sites[i].token < tc_outline_end(text, branch))
-            return true;
-    return false;
-}
-
 static const struct tc_site *find_skipped_step(struct tc_script *script)
 {
     const struct tc_site *sites;
     const size_t count = tc_sites_list(script, &sites);
     for (size_t i = 0; i < count; i++)
-        if (sites[i].is_step && !sites[i].was_executed && !is_alternative(&sites[i], sites, count))
+        if (sites[i].is_step && !sites[i].was_executed && !tc_sites_is_alternative(script, &sites[i]))
             return &sites[i];
     return NULL;
 }

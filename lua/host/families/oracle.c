@@ -130,7 +130,7 @@ static void push_message(lua_State *L, const struct tc_message *m)
     luaL_setmetatable(L, TC_META_MESSAGE);
 }
 
-static void push_event(lua_State *L, const struct tc_observation *o)
+static void push_event(lua_State *L, const struct tc_protocol *protocol, const struct tc_observation *o)
 {
     if (o->kind != TC_OBS_FACT)
         lua_createtable(L, 0, 6);
@@ -138,7 +138,8 @@ static void push_event(lua_State *L, const struct tc_observation *o)
         luaL_error(L, "a fact was not read: %s", o->text);
     if (o->kind == TC_OBS_EXECUTED) {
         set_number(L, "sequence", o->executed.sequence);
-        set_number(L, "view", o->executed.view);
+        if (o->executed.view > 0 || !protocol->hides_views) /* else its log may lack the view */
+            set_number(L, "view", o->executed.view);
         set_value(L, "value", &o->executed.value);
         set_value(L, "state", &o->executed.state);
         lua_pushstring(L, tc_execution_origin_name(o->executed.origin));
@@ -164,7 +165,7 @@ static int call_handler(lua_State *L)
     if (call->handler <= DELIVERED)
         push_message(L, o->message.message);
     else if (call->handler <= DONE)
-        push_event(L, o);
+        push_event(L, call->run->env->protocol, o);
     else if (call->handler == STARTED)
         lua_pushinteger(L, o->node);
     else if (call->handler == PHASE || call->handler == WAITS)
