@@ -136,8 +136,8 @@ static void read_rpc(struct tc_reader *r, int table, const char *path, struct tc
     if (!node->rpc_url[0] || is_rpc_address(node->rpc_url, node->rpc))
         return;
     snprintf(full, sizeof full, "%s.rpc", path);
-    tc_read_fail(r, full, "%s: expected host:port or a URL (as in \"127.0.0.1:26657\"), found \"%s%s\"", full,
-                 node->rpc, strcmp(node->rpc, node->rpc_url) == 0 ? "" : TC_SHELL_WITHHELD);
+    lua_pushfstring(r->L, "%s%s", node->rpc, strcmp(node->rpc, node->rpc_url) == 0 ? "" : TC_SHELL_WITHHELD);
+    tc_read_mistake(r, full, "host:port or a URL (as in \"127.0.0.1:26657\")", -1);
 }
 
 static void read_link_ports(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node)
