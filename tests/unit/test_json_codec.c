@@ -105,7 +105,7 @@ static void test_strings(void **state)
     assert_encodes(fields, text);
     assert_int_equal(set_text(fields, "b", 0, "tab\tquote\"back\\é\x01"), 0);
     assert_encodes(fields,
-                   "{\"a\":\"\\u00e9\\ud83d\\ude00\\n\\/\\\"\",\"\\u0062\":\"tab\\u0009quote\\\"back\\\\é\\u0001\","
+                   "{\"a\":\"\\u00e9\\ud83d\\ude00\\n\\/\\\"\",\"\\u0062\":\"tab\\tquote\\\"back\\\\\\u00e9\\u0001\","
                    "\"c\":\"x\\u0000\"}");
 }
 
@@ -151,7 +151,7 @@ static void test_objects_in_a_list(void **state)
     assert_int_equal(set_number(get(fields, "l", 2).message, "a", 0, 3), 0);
     assert_int_equal(tc_fields_duplicate(fields, "l", 0, 3, &arena), 0);
     assert_encodes(fields,
-                   "{\"l\":[{\"a\": 1,\"b\": \"new\"},{\"b\":\"x\",\"a\":2},{\"a\":3},{\"a\": 1,\"b\": \"new\"}],"
+                   "{\"l\":[{\"a\": 1, \"b\": \"new\"},{\"b\":\"x\",\"a\":2},{\"a\":3},{\"a\": 1, \"b\": \"new\"}],"
                    "\"m\":[{\"a\":1},{\"a\":\"1\"}]}");
 }
 

@@ -104,7 +104,7 @@ static void test_long_forms_stay(void **state)
     assert_encodes(fields, "de0003 d90161 cf0000000000000001 a162 dc0002 cd0002 cd012c a163 81 a178 da000179");
     assert_int_equal(tc_fields_duplicate(fields, "b", 1, 0, &arena), 0);
     set_bytes(get(fields, "c", 0), "x", 0, "zz");
-    assert_encodes(fields, "de0003 d90161 cf0000000000000001 a162 93 cd012c cd0002 cd012c a163 81 a178 a27a7a");
+    assert_encodes(fields, "de0003 d90161 cf0000000000000001 a162 dc0003 cd012c cd0002 cd012c a163 81 a178 da00027a7a");
 }
 
 /* Vote(Vote { view, block, name, proof: (u8, Option<u8>), weight, parent: None }), as rmp-serde writes it. */
@@ -122,7 +122,7 @@ static void test_struct_as_an_array(void **state)
     set_bytes(fields, "Vote", 5, "b");
     assert_int_equal(tc_fields_duplicate(fields, "Vote", 3, 0, &arena), 0);
     assert_int_equal(tc_fields_remove(fields, "Vote", 1), 0);
-    assert_encodes(fields, "81 a4566f7465 96 920708 c40162 a162 920708 cb4000000000000000 c40162");
+    assert_encodes(fields, "81 a4566f7465 96 920708 c40162 a162 920708 ca40000000 c40162");
     set_bytes(fields, "Vote", 4, "two");
     assert_int_equal(tc_msgpack_codec.encode(NULL, fields, (struct tc_slice){NULL, 0}, &arena, &(struct tc_slice){0}),
                      TC_EUSAGE);

@@ -223,7 +223,7 @@ static void test_lists_keep_their_other_elements(void **state)
     assert_int_equal(tc_fields_duplicate(f->fields, "votes", 2, 0, &f->arena), 0);
     assert_encodes(f, f->original, ROUND UNKNOWN VIEW INNER "22041005780d" VOTE_1 VOTE_2 VOTE_3 LIST ONE_OF);
     assert_int_equal(tc_fields_remove(f->fields, "list", 0), 0);
-    assert_encodes(f, f->original, ROUND UNKNOWN VIEW INNER "22041005780d" VOTE_1 VOTE_2 VOTE_3 "2a0102" ONE_OF);
+    assert_encodes(f, f->original, ROUND UNKNOWN VIEW INNER "22041005780d" VOTE_1 VOTE_2 VOTE_3 "2802" ONE_OF);
 }
 
 static void test_new_fields(void **state)

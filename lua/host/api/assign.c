@@ -13,6 +13,7 @@ struct writer {
     lua_State *L;
     const struct tc_syntax *syntax;
     struct tc_output out;
+    unsigned spelling; /* of the message that the value is for */
     bool is_spaced;
     unsigned depth;
 };
@@ -25,10 +26,15 @@ static int free_writer(lua_State *L)
     return 0;
 }
 
-static struct writer *push_writer(lua_State *L, const struct tc_syntax *syntax, bool is_spaced, struct tc_arena *arena)
+static struct writer *push_writer(lua_State *L, const struct tc_syntax *syntax, unsigned spelling,
+                                  struct tc_arena *arena)
 {
     struct writer *w = lua_newuserdatauv(L, sizeof *w, 0);
-    *w = (struct writer){.L = L, .syntax = syntax, .out = {.arena = arena}, .is_spaced = is_spaced};
+    *w = (struct writer){.L = L,
+                         .syntax = syntax,
+                         .out = {.arena = arena},
+                         .spelling = spelling,
+                         .is_spaced = spelling & TC_SPELT_SPACED};
     if (luaL_newmetatable(L, META_WRITER)) {
         lua_pushcfunction(L, free_writer);
         lua_setfield(L, -2, "__gc");
@@ -60,6 +66,11 @@ static struct tc_slice pop_writer(struct writer *w)
 
 static void put_value(struct writer *w, const struct tc_field_value *like);
 
+static void put_plain(struct writer *w, unsigned kinds, const struct tc_field_value *value)
+{
+    w->syntax->put(&w->out, kinds, value, (struct tc_tree_like){.spelling = w->spelling});
+}
+
 static void put_mark(struct writer *w, const char *mark)
 {
     tc_output_word(&w->out, mark);
@@ -77,7 +88,7 @@ static struct tc_field_value find_like(struct tc_fields fields, const char *name
 
 static void put_list(struct writer *w, int table, size_t count, const struct tc_field_value *like)
 {
-    w->syntax->put_head(&w->out, TC_TREE_ARRAY, count);
+    w->syntax->put_head(&w->out, TC_TREE_ARRAY, count, NULL);
     for (size_t i = 0; i < count; i++) {
         if (i > 0)
             put_mark(w, w->syntax->comma);
@@ -94,7 +105,7 @@ static void put_object(struct writer *w, int table, size_t count, struct tc_fiel
     const size_t known = tc_fields_count(like);
     size_t done = 0;
     tc_sandbox_charge(L, known);
-    w->syntax->put_head(&w->out, TC_TREE_OBJECT, count);
+    w->syntax->put_head(&w->out, TC_TREE_OBJECT, count, NULL);
     for (size_t i = 0; i < known + count; i++, lua_settop(L, table + 1)) {
         if (i < known)
             lua_pushstring(L, tc_fields_name(like, i));
@@ -107,7 +118,7 @@ static void put_object(struct writer *w, int table, size_t count, struct tc_fiel
             continue;
         if (done++ > 0)
             put_mark(w, w->syntax->comma);
-        tc_tree_put_name(w->syntax, &w->out, name);
+        tc_tree_put_name(w->syntax, &w->out, name, w->spelling);
         put_mark(w, w->syntax->colon);
         put_value(w, &member);
     }
@@ -161,7 +172,7 @@ static void put_string(struct writer *w, const struct tc_field_value *like)
     tc_sandbox_charge(w->L, value.bytes.len / 8);
     for (size_t i = 0; is_text && like->type != TC_FIELD_STRING && i < value.bytes.len; i++)
         is_text = value.bytes.data[i] >= ' ' && value.bytes.data[i] <= '~';
-    w->syntax->put(&w->out, is_text ? TC_TREE_STRING : TC_TREE_BYTES, &value);
+    put_plain(w, is_text ? TC_TREE_STRING : TC_TREE_BYTES, &value);
 }
 
 /* Writes the value on top, and pops it. */
@@ -173,13 +184,14 @@ static void put_value(struct writer *w, const struct tc_field_value *like)
     if (lua_isnil(L, -1)) {
         tc_output_word(&w->out, w->syntax->null);
     } else if (lua_isinteger(L, -1)) {
-        w->syntax->put(&w->out, 0, &(struct tc_field_value){.type = TC_FIELD_INT, .int_value = lua_tointeger(L, -1)});
+        put_plain(w, 0, &(struct tc_field_value){.type = TC_FIELD_INT, .int_value = lua_tointeger(L, -1)});
     } else if (lua_isboolean(L, -1)) {
         value = (struct tc_field_value){.type = TC_FIELD_BOOL, .uint_value = (uint64_t)lua_toboolean(L, -1)};
-        w->syntax->put(&w->out, 0, &value);
+        put_plain(w, 0, &value);
     } else if (lua_type(L, -1) == LUA_TNUMBER && isfinite(lua_tonumber(L, -1))) {
-        value.bytes.data = (const uint8_t *)lua_tolstring(L, -1, &value.bytes.len);
-        w->syntax->put(&w->out, TC_TREE_FLOAT, &value);
+        char digits[TC_NUMERAL_SIZE];
+        value.bytes = tc_lua_format_number(L, -1, (struct tc_slice){(const uint8_t *)"1.0", 3}, digits);
+        put_plain(w, TC_TREE_FLOAT, &value);
     } else if (lua_type(L, -1) == LUA_TSTRING) {
         put_string(w, like);
     } else if (lua_istable(L, -1)) {
@@ -195,12 +207,22 @@ static void put_value(struct writer *w, const struct tc_field_value *like)
 
 /* ---- interface ---- */
 
-struct tc_slice tc_lua_encode_value(lua_State *L, int index, const struct tc_syntax *syntax, struct tc_arena *arena)
+struct tc_slice tc_lua_format_number(lua_State *L, int index, struct tc_slice old, char out[static TC_NUMERAL_SIZE])
+{
+    int is_whole;
+    const lua_Integer whole = lua_tointegerx(L, index, &is_whole);
+    return is_whole ? tc_numeral_like(whole < 0 ? -(uint64_t)whole : (uint64_t)whole, whole < 0, old, out)
+                    : tc_numeral_of_float(lua_tonumber(L, index), out);
+}
+
+struct tc_slice tc_lua_encode_value(lua_State *L, int index, const struct tc_syntax *syntax, struct tc_fields like,
+                                    struct tc_arena *arena)
 {
     if (lua_isuserdata(L, index))
         return encode_part(L, index, syntax, arena);
     luaL_checkany(L, index);
-    struct writer *w = push_writer(L, syntax, false, arena);
+    struct writer *w = push_writer(L, syntax, tc_tree_spelling(like), arena);
+    w->is_spaced = false; /* the option `spaces` of encode says that */
     lua_pushvalue(L, index);
     put_value(w, &(struct tc_field_value){0});
     return pop_writer(w);
@@ -209,7 +231,7 @@ struct tc_slice tc_lua_encode_value(lua_State *L, int index, const struct tc_syn
 void tc_lua_replace_member(lua_State *L, struct tc_fields fields, const char *name, int index, struct tc_arena *arena)
 {
     const struct tc_field_value like = find_like(fields, name);
-    struct writer *w = push_writer(L, tc_tree_syntax(fields.descriptor), tc_tree_is_spaced(fields), arena);
+    struct writer *w = push_writer(L, tc_tree_syntax(fields.descriptor), tc_tree_spelling(fields), arena);
     lua_pushvalue(L, index);
     put_value(w, &like);
     check_result(L, tc_tree_replace(fields, name, pop_writer(w), arena));
@@ -219,7 +241,7 @@ void tc_lua_replace_element(lua_State *L, struct tc_fields fields, const char *n
                             struct tc_arena *arena)
 {
     const struct tc_field_value like = find_like(fields, name);
-    struct writer *w = push_writer(L, tc_tree_syntax(fields.descriptor), tc_tree_is_spaced(fields), arena);
+    struct writer *w = push_writer(L, tc_tree_syntax(fields.descriptor), tc_tree_spelling(fields), arena);
     struct tc_slice old;
     struct tc_tree list = {0};
     const int rc = tc_json_member(fields, name, arena, &old);
@@ -228,7 +250,7 @@ void tc_lua_replace_element(lua_State *L, struct tc_fields fields, const char *n
     const size_t had = tc_tree_scan(&s, 0, &list) && list.kind == TC_TREE_ARRAY ? list.count : 0;
     struct tc_tree_elements elements = tc_tree_elements(w->syntax, had > 0 ? &list : NULL);
     const size_t count = had + (element >= had);
-    w->syntax->put_head(&w->out, TC_TREE_ARRAY, count);
+    w->syntax->put_head(&w->out, TC_TREE_ARRAY, count, NULL);
     for (size_t i = 0; i < count; i++) {
         const struct tc_tree *kept = tc_tree_next(&elements);
         if (i > 0)

@@ -4,6 +4,7 @@
 #define TC_LUA_ASSIGN_H
 
 #include "internal.h"
+#include "proxy/wire/schema/numeral.h"
 
 struct tc_syntax;
 
@@ -15,8 +16,13 @@ bool tc_lua_to_part(lua_State *L, int index, struct tc_fields *fields, const cha
  * message without a schema in a protocol file: NULL. */
 const char *tc_lua_field_name(lua_State *L, struct tc_fields fields, const char *name);
 
-/* The value at `index` in this syntax, in `arena`. Parts of messages keep their bytes. */
-struct tc_slice tc_lua_encode_value(lua_State *L, int index, const struct tc_syntax *syntax, struct tc_arena *arena);
+/* Writes the number at `index` into `out`, a whole one in the form of `old`. */
+struct tc_slice tc_lua_format_number(lua_State *L, int index, struct tc_slice old, char out[static TC_NUMERAL_SIZE]);
+
+/* The value at `index` in this syntax, spelt as the message `like` is, in `arena`. Parts of messages keep their bytes.
+ */
+struct tc_slice tc_lua_encode_value(lua_State *L, int index, const struct tc_syntax *syntax, struct tc_fields like,
+                                    struct tc_arena *arena);
 
 /* Makes the value at `index` the member `name` of a message of JSON or MessagePack, which need not have one yet. The
  * members of a table are ordered and spaced as those that it replaces. */

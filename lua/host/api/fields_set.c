@@ -3,6 +3,9 @@
 
 #include "proxy/wire/schema/tree.h"
 
+#include <math.h>
+#include <string.h>
+
 /* The nested message of a Lua value: a handle on fields, or a message (its body or its envelope, depending on the type
  * of the field). */
 static struct tc_fields read_nested_fields(lua_State *L, int value, const void *descriptor)
@@ -121,6 +124,25 @@ static bool needs_replacement(lua_State *L, struct tc_fields fields, const Proto
     return !tc_tree_scan(&s, 0, &(struct tc_tree){0}) || !tc_tree_scan_end(&s);
 }
 
+/* A number that replaces one in text, such as 1.0 or "0x1", is written alike: it becomes a string, in its
+ * place on the stack. */
+static void spell_number(lua_State *L, struct tc_fields fields, const ProtobufCFieldDescriptor *field, size_t index,
+                         int value)
+{
+    struct tc_field_value old;
+    char digits[TC_NUMERAL_SIZE];
+    if (lua_type(L, value) != LUA_TNUMBER || !isfinite(lua_tonumber(L, value)) ||
+        field->flags & TC_FIELDS_FLAG_VARIANT || tc_fields_get(fields, field->name, index, &old) != 0 ||
+        old.type != TC_FIELD_STRING || !tc_numeral_is(old.bytes))
+        return;
+    tc_lua_format_number(L, value, old.bytes, digits);
+    /* Python writes a whole float with a fraction; Go and JavaScript do not. */
+    const bool is_float =
+        tc_tree_spelling(fields) & (TC_SPELT_SPACED | TC_SPELT_ASCII) && memchr(old.bytes.data, '.', old.bytes.len);
+    lua_pushfstring(L, "%s%s", digits, is_float && !strpbrk(digits, ".eE") ? ".0" : "");
+    lua_replace(L, value);
+}
+
 /* The message has the field `shown`, or a replacement with that name. */
 static void set_element(lua_State *L, struct target to, const char *shown, size_t index, int value)
 {
@@ -133,6 +155,7 @@ static void set_element(lua_State *L, struct target to, const char *shown, size_
     tc_tree_follow(&fields, &name);
     const ProtobufCFieldDescriptor *field = tc_fields_find(fields, name);
     tc_sandbox_charge(L, 20);
+    spell_number(L, fields, field, index, value);
     if (needs_replacement(L, fields, field, value)) {
         if (field->label == PROTOBUF_C_LABEL_REPEATED)
             tc_lua_replace_element(L, to.fields, shown, index, value, arena);

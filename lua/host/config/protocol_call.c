@@ -102,7 +102,7 @@ static struct tc_fields take_fields(lua_State *L, int index, struct tc_arena *ar
     const struct tc_codec_class *codec = syntax == tc_json_codec.syntax ? &tc_json_codec : &tc_msgpack_codec;
     if (!syntax || !tc_protocol_file_of(L)->made.changed)
         return fields;
-    if (codec->decode(NULL, NULL, tc_lua_encode_value(L, index, syntax, arena), arena, &fields, NULL) != 0)
+    if (codec->decode(NULL, NULL, tc_lua_encode_value(L, index, syntax, fields, arena), arena, &fields, NULL) != 0)
         luaL_error(L, "the result is too long, or nested too deep");
     return fields;
 }

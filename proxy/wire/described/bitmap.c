@@ -99,9 +99,12 @@ static int write_bytes(const struct tc_saying *says, const struct tc_parts *part
     uint8_t bytes[WORDS_MAX];
     const char *const characters = w->has_crosses ? "_x" : "01";
     struct tc_field_value value = {.type = w->type, .bytes = {bytes, w->count}};
+    struct tc_slice present = {NULL, 0};
     for (size_t i = 0; i < w->count; i++)
         bytes[i] = w->form == FORM_BYTES ? (uint8_t)w->items[i] : (uint8_t)characters[w->items[i]];
-    const int rc = says->bitmap.in_text ? tc_text_encode(value.bytes, says->bitmap.in_hex, arena, &value.bytes) : 0;
+    (void)tc_path_get_bytes(&says->signers, parts, message, &present);
+    const int rc =
+        says->bitmap.in_text ? tc_text_encode_like(value.bytes, says->bitmap.in_hex, present, arena, &value.bytes) : 0;
     return rc != 0 ? rc : tc_path_set(&says->signers, parts, message, &value, arena);
 }
 

@@ -6,6 +6,7 @@
 #include "names.h"
 #include "proxy/protocol/base.h"
 #include "proxy/wire/schema/layout.h"
+#include "proxy/wire/schema/numeral.h"
 #include "proxy/wire/schema/rewrite.h"
 
 #include <inttypes.h>
@@ -43,13 +44,13 @@ int tc_described_write_number(const struct tc_term *term, const struct tc_statem
                               struct tc_arena *arena)
 {
     struct tc_field_value value;
-    char digits[24];
+    char digits[TC_NUMERAL_SIZE];
     if (term->kind != TC_TERM_PATH || tc_path_get(&term->path, s->parts, s->fields, &value) != 0)
         return TC_ENOT_FOUND;
-    value = (struct tc_field_value){.type = value.type, .uint_value = number, .int_value = (int64_t)number};
+    value.uint_value = number;
+    value.int_value = (int64_t)number;
     if (value.type == TC_FIELD_STRING)
-        value.bytes =
-            (struct tc_slice){(const uint8_t *)digits, (size_t)snprintf(digits, sizeof digits, "%" PRIu64, number)};
+        value.bytes = tc_numeral_like(number, false, value.bytes, digits);
     return tc_path_set(&term->path, s->parts, s->fields, &value, arena);
 }
 
@@ -443,8 +444,11 @@ static int pack(const struct tc_protocol *self, struct tc_fields fields, struct 
                 struct tc_arena *arena, struct tc_slice *bytes)
 {
     const struct tc_description *d = tc_described_of(self)->description;
-    const int rc = d->codec ? d->codec->encode(d->schema, fields, (struct tc_slice){NULL, 0}, arena, bytes) : TC_EUSAGE;
-    return rc == 0 && is_base64_object(d, original) ? tc_text_encode(*bytes, false, arena, bytes) : rc;
+    const bool is_text = d->codec && is_base64_object(d, original);
+    const int rc = d->codec
+                       ? d->codec->encode(d->schema, fields, is_text ? (struct tc_slice){0} : original, arena, bytes)
+                       : TC_EUSAGE;
+    return rc == 0 && is_text ? tc_text_encode_like(*bytes, false, original, arena, bytes) : rc;
 }
 
 const struct tc_editor tc_described_editor = {

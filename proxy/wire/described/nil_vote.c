@@ -38,7 +38,8 @@ static int add_member(const struct tc_description *d, const struct tc_statement 
     struct tc_slice text;
     const char *name;
     if (!like || !find_member(d, like, &holder, &name) || tc_json_member(holder, name, arena, &text) != 0) {
-        d->codec->syntax->put(&out, value->type == TC_FIELD_STRING ? TC_TREE_STRING : TC_TREE_BYTES, value);
+        d->codec->syntax->put(&out, value->type == TC_FIELD_STRING ? TC_TREE_STRING : TC_TREE_BYTES, value,
+                              (struct tc_tree_like){.spelling = tc_tree_spelling(vote->fields)});
         if (tc_output_finish(&out, &text) != 0)
             return TC_ELIMIT;
     }

@@ -1,4 +1,5 @@
 /* What replicas are called in messages. */
+#include "proxy/wire/schema/numeral.h"
 #include "signers.h"
 
 #include <inttypes.h>
@@ -36,13 +37,13 @@ int tc_described_name(const struct tc_described *p, uint16_t node, const struct 
         return tc_signers_write_name(p, node, present, arena, out);
     const bool is_named = d->has_names && node < TC_REPLICAS_MAX;
     const uint64_t number = is_named ? d->name_numbers[node] : node;
-    char digits[24];
+    const struct tc_slice old = present->bytes;
+    char digits[TC_NUMERAL_SIZE];
     *out = (struct tc_field_value){.type = present->type, .uint_value = number, .int_value = (int64_t)number};
     if (is_named && d->name_texts[node].data) {
         *out = (struct tc_field_value){.type = present->type, .bytes = d->name_texts[node]};
     } else if (present->type == TC_FIELD_STRING) {
-        const int len = snprintf(digits, sizeof digits, "%" PRIu64, number);
-        out->bytes = tc_arena_copy(arena, (struct tc_slice){(const uint8_t *)digits, (size_t)len});
+        out->bytes = tc_arena_copy(arena, tc_numeral_like(number, false, old, digits));
         return out->bytes.data ? 0 : TC_ELIMIT;
     }
     return 0;

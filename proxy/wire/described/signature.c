@@ -141,32 +141,15 @@ static struct tc_slice skip_zeros(struct tc_slice number)
     return number;
 }
 
-/* Replaces the bytes by text. It keeps the present signature's "0x", or its alphabet and padding of base64. */
-static int encode_text(const struct tc_signing *signing, const struct tc_parts *parts, struct tc_fields message,
-                       struct tc_slice *digits, struct tc_arena *arena)
-{
-    struct tc_slice present = {NULL, 0};
-    const bool has_form = tc_path_get_bytes(&signing->into, parts, message, &present) == 0 && present.len >= 2;
-    if (has_form && !signing->in_hex)
-        return tc_text_encode_like(*digits, false, present, arena, digits);
-    const int rc = tc_text_encode(*digits, signing->in_hex, arena, digits);
-    if (rc != 0 || !has_form || memcmp(present.data, "0x", 2) != 0)
-        return rc;
-    uint8_t *text = tc_arena_alloc(arena, digits->len + 2);
-    if (!text)
-        return TC_ELIMIT;
-    memcpy(text, present.data, 2);
-    memcpy(text + 2, digits->data, digits->len);
-    *digits = (struct tc_slice){text, digits->len + 2};
-    return 0;
-}
-
 int tc_signature_set(const struct tc_signing *signing, const struct tc_parts *parts, struct tc_fields message,
                      struct tc_slice signature, struct tc_arena *arena)
 {
     if (signing->numbers == TC_NUMBERS_JSON)
         return set_object(signing, parts, message, signature, arena);
-    int rc = signing->in_text ? encode_text(signing, parts, message, &signature, arena) : 0;
+    struct tc_slice present = {NULL, 0};
+    if (signing->in_text)
+        (void)tc_path_get_bytes(&signing->into, parts, message, &present);
+    int rc = signing->in_text ? tc_text_encode_like(signature, signing->in_hex, present, arena, &signature) : 0;
     if (rc != 0 || signing->into_s.count == 0)
         return rc != 0 ? rc : set_field(&signing->into, parts, message, signature, signing->in_text, arena);
     for (size_t i = 0; rc == 0 && i < 2; i++) {

@@ -36,7 +36,7 @@ static bool is_usual_size(size_t size)
 
 static struct tc_slice skip_0x(struct tc_slice text)
 {
-    const bool has_0x = text.len > 2 && text.data[0] == '0' && (text.data[1] | 0x20) == 'x';
+    const bool has_0x = text.len >= 2 && text.data[0] == '0' && (text.data[1] | 0x20) == 'x';
     return has_0x ? (struct tc_slice){text.data + 2, text.len - 2} : text;
 }
 
@@ -218,17 +218,18 @@ int tc_text_encode_like(struct tc_slice bytes, bool in_hex, struct tc_slice pres
                         struct tc_slice *out)
 {
     const struct tc_slice digits = skip_0x(present);
-    const size_t front = present.len - digits.len;
-    uint8_t *text = tc_arena_zalloc(arena, 2 * bytes.len + 4);
+    const size_t front = present.len - digits.len, len = in_hex ? front + 2 * bytes.len : (bytes.len + 2) / 3 * 4;
+    uint8_t *text = tc_arena_alloc(arena, len);
     if (!text)
         return TC_ELIMIT;
     if (in_hex) {
-        memcpy(text, present.data, front);
+        for (size_t i = 0; i < front; i++)
+            text[i] = present.data[i];
         encode_hex(bytes.data, bytes.len, has_upper(digits), text + front);
-        *out = (struct tc_slice){text, front + 2 * bytes.len};
+        *out = (struct tc_slice){text, len};
     } else {
         encode_base64(bytes.data, bytes.len, text);
-        *out = (struct tc_slice){text, adapt_base64(present, text, (bytes.len + 2) / 3 * 4)};
+        *out = (struct tc_slice){text, present.len > 1 ? adapt_base64(present, text, len) : len};
     }
     return 0;
 }
@@ -245,16 +246,7 @@ int tc_value_write(struct tc_slice digest, const struct tc_field_value *present,
 
 int tc_text_encode(struct tc_slice bytes, bool in_hex, struct tc_arena *arena, struct tc_slice *text)
 {
-    const size_t size = in_hex ? 2 * bytes.len : (bytes.len + 2) / 3 * 4;
-    uint8_t *out = tc_arena_alloc(arena, size);
-    if (!out)
-        return TC_ELIMIT;
-    if (in_hex)
-        encode_hex(bytes.data, bytes.len, false, out);
-    else
-        encode_base64(bytes.data, bytes.len, out);
-    *text = (struct tc_slice){out, size};
-    return 0;
+    return tc_text_encode_like(bytes, in_hex, (struct tc_slice){NULL, 0}, arena, text);
 }
 
 static bool is_text_of_bytes(struct tc_slice text, bool in_hex)

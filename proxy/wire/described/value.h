@@ -20,7 +20,7 @@ int tc_value_write(struct tc_slice digest, const struct tc_field_value *present,
 /* Bytes as text and back: base64, or hexadecimal digits. TC_EMALFORMED, TC_ELIMIT. */
 int tc_text_encode(struct tc_slice bytes, bool in_hex, struct tc_arena *arena, struct tc_slice *text);
 int tc_text_decode(struct tc_slice text, bool in_hex, struct tc_arena *arena, struct tc_slice *bytes);
-/* tc_text_encode with the prefix, case, alphabet and padding of `present`, which is not empty. */
+/* tc_text_encode with the prefix, case, alphabet and padding of `present`, which may be empty. */
 int tc_text_encode_like(struct tc_slice bytes, bool in_hex, struct tc_slice present, struct tc_arena *arena,
                         struct tc_slice *out);
 

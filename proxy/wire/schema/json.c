@@ -6,6 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The ASCII characters that encoders differ in writing as "\u", in the order of their bits from TC_SPELT_ESCAPED on. */
+static const char optional[] = "<>&'=+`\"\\\x7f\b\f\n\r\t";
+#define SPELT_HTML (7u * TC_SPELT_ESCAPED) /* the first three */
+
+/* The escapes of one letter. */
+static const char letters[] = "bfnrt\"\\/", meant[] = "\b\f\n\r\t\"\\/";
+
 static const uint8_t *skip_spaces(const uint8_t *at, const uint8_t *end)
 {
     while (at < end && (*at == ' ' || *at == '\t' || *at == '\n' || *at == '\r'))
@@ -19,6 +26,7 @@ static bool take(struct tc_scanner *s, uint8_t wanted)
     if (s->at == s->end || *s->at != wanted)
         return false;
     s->at++;
+    s->spelling |= s->at < s->end && *s->at == ' ' ? TC_SPELT_SPACED : 0;
     return true;
 }
 
@@ -56,12 +64,36 @@ static int32_t read_unit(const uint8_t *at, const uint8_t *end)
     return unit;
 }
 
+/* The bit of enum tc_spelling that says that this character is written as "\u"; 0: there is no choice. */
+static unsigned get_escape_bit(uint32_t c)
+{
+    const char *listed = c > 0 && c < 0x80 ? strchr(optional, (int)c) : NULL;
+    if (c < 0x80)
+        return listed ? (unsigned)TC_SPELT_ESCAPED << (listed - optional) : 0;
+    return c == 0x2028 || c == 0x2029 ? TC_SPELT_LINES : TC_SPELT_ASCII;
+}
+
+/* `digits` are the four of a unit. Encoders that leave other characters alone also escape half a surrogate pair, and
+ * Go writes U+FFFD for invalid UTF-8. */
+static unsigned learn_escape(uint32_t unit, const uint8_t *digits, const uint8_t *end)
+{
+    const bool is_pair = unit >= 0xd800 && unit < 0xdc00 && end - digits > 6 && digits[4] == '\\' && digits[5] == 'u';
+    const bool is_forced = unit == 0xfffd || (unit >= 0xd800 && unit < 0xe000 && !is_pair);
+    unsigned spelling = is_forced ? 0 : get_escape_bit(unit);
+    for (int i = 0; i < 4; i++)
+        spelling |= digits[i] >= 'A' && digits[i] <= 'F' ? TC_SPELT_UPPER : 0;
+    return spelling;
+}
+
 static bool scan_string(struct tc_scanner *s, bool *has_nul)
 {
+    uint8_t bits = 0;
     *has_nul = false;
     for (s->at++; s->at < s->end && *s->at >= 0x20; s->at++) {
+        bits |= *s->at;
         if (*s->at == '"') {
             s->at++;
+            s->spelling |= bits & 0x80 ? TC_SPELT_UTF8 : 0;
             return true;
         }
         if (*s->at != '\\')
@@ -73,8 +105,11 @@ static bool scan_string(struct tc_scanner *s, bool *has_nul)
             if (unit < 0)
                 break;
             *has_nul |= unit == 0;
+            s->spelling |= learn_escape((uint32_t)unit, s->at + 1, s->end);
             s->at += 4;
-        } else if (!*s->at || !strchr("\"\\/bfnrt", *s->at)) {
+        } else if (*s->at == '/') {
+            s->spelling |= TC_SPELT_SLASH;
+        } else if (!*s->at || !strchr(letters, *s->at)) {
             break;
         }
     }
@@ -113,7 +148,6 @@ static const uint8_t *unescape_unit(const uint8_t *at, const uint8_t *end, char 
 /* The characters of a string, with a NUL behind them. Data NULL: the arena is full. */
 static struct tc_slice unescape(struct tc_slice quoted, struct tc_arena *arena)
 {
-    static const char letters[] = "bfnrt", meant[] = "\b\f\n\r\t";
     char *text = tc_arena_alloc(arena, quoted.len), *out = text; /* no escape is shorter than what it stands for */
     const uint8_t *at = quoted.data + 1, *end = quoted.data + quoted.len - 1;
     if (!text)
@@ -128,12 +162,10 @@ static struct tc_slice unescape(struct tc_slice quoted, struct tc_arena *arena)
             break;
         const uint8_t c = at[1];
         at += 2;
-        if (c == 'u') {
+        if (c == 'u')
             at = unescape_unit(at, end, &out);
-        } else {
-            const char *letter = strchr(letters, c);
-            *out++ = (char)(letter ? meant[letter - letters] : c);
-        }
+        else
+            *out++ = meant[strchr(letters, c) - letters];
     }
     *out = '\0';
     return (struct tc_slice){(const uint8_t *)text, (size_t)(out - text)};
@@ -278,30 +310,80 @@ static int64_t measure(struct tc_slice stream)
 
 /* ---- writing ---- */
 
-static void put_head(struct tc_output *out, enum tc_tree_kind kind, size_t count)
+static void put_head(struct tc_output *out, enum tc_tree_kind kind, size_t count, const struct tc_tree *old)
 {
     tc_output_put(out, kind == TC_TREE_OBJECT ? "{" : "[", 1);
 }
 
-static void put_string(struct tc_output *out, struct tc_slice text)
+/* Adds what the encoder would do with characters that the message lacks, by the encoders that are known to write what
+ * it has. The string that is replaced counts most, because a message may quote the text of another sender. */
+static unsigned complete_spelling(struct tc_tree_like like)
 {
-    char escape[8];
+    struct tc_scanner old = tc_tree_scanner(NULL, like.old ? like.old->text : (struct tc_slice){0}, 0, NULL);
+    if (old.at < old.end && *old.at == '"')
+        (void)scan_string(&old, &(bool){false});
+    unsigned spelling = like.spelling | old.spelling;
+    if (old.spelling & TC_SPELT_UTF8)
+        spelling &= ~(unsigned)TC_SPELT_ASCII;
+    if (spelling & (SPELT_HTML | get_escape_bit('='))) /* Go, Gson, .NET */
+        spelling |= SPELT_HTML | TC_SPELT_LINES;
+    if (spelling & get_escape_bit('=')) /* Gson */
+        spelling |= get_escape_bit('\'');
+    if (!(spelling & (TC_SPELT_UTF8 | SPELT_HTML)) && spelling & (TC_SPELT_SPACED | TC_SPELT_SLASH)) /* Python, PHP */
+        spelling |= TC_SPELT_ASCII;
+    if (spelling & TC_SPELT_ASCII) /* of the two, only Python escapes DEL */
+        spelling |= TC_SPELT_LINES | (spelling & TC_SPELT_SLASH ? 0 : get_escape_bit(0x7f));
+    return spelling;
+}
+
+/* Reads the character at `at`, and returns its bytes; 0: it is no UTF-8. Halves of surrogate pairs are accepted. */
+static size_t read_utf8(const uint8_t *at, const uint8_t *end, uint32_t *c)
+{
+    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
+    const size_t len = *at < 0x80 ? 1 : *at < 0xc0 ? 0 : *at < 0xe0 ? 2 : *at < 0xf0 ? 3 : 4;
+    *c = len == 1 ? *at : *at & 0xffu >> len;
+    for (size_t i = 1; i < len; i++) {
+        if (at + i == end || (at[i] & 0xc0) != 0x80)
+            return 0;
+        *c = *c << 6 | (at[i] & 0x3f);
+    }
+    return *c >= least[len] && *c <= 0x10ffff ? len : 0;
+}
+
+/* Writes the escape of a character, and returns its length; 0: the character stands for itself. */
+static int format_escape(uint32_t c, unsigned spelling, char out[static 16])
+{
+    const bool is_chosen = spelling & get_escape_bit(c), is_upper = spelling & TC_SPELT_UPPER;
+    const char *short_form = c > 0 && c < 0x80 && !is_chosen ? strchr(meant, (int)c) : NULL;
+    if (short_form)
+        return c != '/' || spelling & TC_SPELT_SLASH ? snprintf(out, 16, "\\%c", letters[short_form - meant]) : 0;
+    if (!is_chosen && c >= 0x20 && (c < 0xd800 || c >= 0xe000))
+        return 0;
+    if (c < 0x10000)
+        return snprintf(out, 16, is_upper ? "\\u%04X" : "\\u%04x", c);
+    return snprintf(out, 16, is_upper ? "\\u%04X\\u%04X" : "\\u%04x\\u%04x", 0xd7c0 + (c >> 10), 0xdc00 + (c & 0x3ff));
+}
+
+static void put_string(struct tc_output *out, struct tc_slice text, unsigned spelling)
+{
     size_t done = 0;
     tc_output_put(out, "\"", 1);
-    for (size_t i = 0; i < text.len; i++) {
-        const uint8_t c = text.data[i];
-        if (c >= 0x20 && c != '"' && c != '\\')
+    for (size_t i = 0, len; i<text.len; i += len> 0 ? len : 1) {
+        char escape[16];
+        uint32_t c;
+        len = read_utf8(text.data + i, text.data + text.len, &c);
+        if (len == 0 || format_escape(c, spelling, escape) == 0)
             continue;
         tc_output_put(out, text.data + done, i - done);
-        tc_output_put(out, escape, (size_t)snprintf(escape, sizeof escape, c < 0x20 ? "\\u%04x" : "\\%c", c));
-        done = i + 1;
+        tc_output_word(out, escape);
+        done = i + len;
     }
     if (done < text.len)
         tc_output_put(out, text.data + done, text.len - done);
     tc_output_put(out, "\"", 1);
 }
 
-static void put(struct tc_output *out, unsigned kinds, const struct tc_field_value *value)
+static void put(struct tc_output *out, unsigned kinds, const struct tc_field_value *value, struct tc_tree_like like)
 {
     char text[24] = "";
     if (value->type == TC_FIELD_BOOL)
@@ -313,7 +395,7 @@ static void put(struct tc_output *out, unsigned kinds, const struct tc_field_val
     else if (kinds == TC_TREE_FLOAT)
         tc_output_put(out, value->bytes.data, value->bytes.len);
     else
-        put_string(out, value->bytes);
+        put_string(out, value->bytes, complete_spelling(like));
     tc_output_put(out, text, strlen(text));
 }
 

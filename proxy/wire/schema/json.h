@@ -1,7 +1,7 @@
 /* JSON (RFC 8259) as a codec. JSON describes itself: each decoded message has descriptors of its own in the arena,
  * `type` and `schema` are NULL, and `find` finds nothing. What is not changed keeps its exact text: spaces, the order
- * of members, escapes, the format of numbers. Each message remembers its text, also as a copy in another place or
- * arena.
+ * of members, escapes, the format of numbers. A changed string has its sender's escapes (enum tc_spelling). Each
+ * message remembers its text, also as a copy in another place or arena.
  *
  *   JSON                                   field
  *   string                                 string

@@ -1,5 +1,6 @@
 /* MessagePack as a codec. It describes itself, and works as the JSON codec does (json.h): `type` and `schema` are NULL,
- * and what is not changed keeps its exact bytes, also a number or length that is longer than it need be.
+ * and what is not changed keeps its exact bytes, also a number or length that is longer than it need be. A changed
+ * value has the format that its sender would choose, as far as the message shows it (enum tc_spelling).
  *
  *   MessagePack     field
  *   integer         int64; uint64 where one is above INT64_MAX
@@ -7,7 +8,7 @@
  *   str             string, of any bytes
  *   bin             bytes
  *   ext             bytes: its type, then its data
- *   float           string: the number in decimal digits, "1.5"; a changed one is written with 64 bits
+ *   float           string: the number in decimal digits, "1.5"
  *   map             message. A key is the name: text, an integer in decimal, bin in hexadecimal; others name no field
  *   array           repeated; an array in an array, like a message that is no map, is a message with a field "value"
  *   nil             absent

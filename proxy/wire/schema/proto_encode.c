@@ -125,7 +125,7 @@ static void put_packed(struct output *out, const ProtobufCMessage *message)
     tc_arena_reset(&out->packed);
 }
 
-/* One field, as protobuf-c packs a message in which all others are absent. Nothing if it is absent itself. */
+/* One field, as protobuf-c packs a message that has no other. Nothing if it is absent itself. */
 static void put_field(struct output *out, const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
 {
     const bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
@@ -141,7 +141,21 @@ static void put_field(struct output *out, const ProtobufCFieldDescriptor *field,
                is_list ? sizeof(size_t) : sizeof(uint32_t));
     memcpy((uint8_t *)alone + field->offset, get_value(message, field->offset),
            is_list ? sizeof(void *) : tc_fields_element_size(field));
+    ProtobufCMessageDescriptor type = *message->descriptor;
+    type.fields = field;
+    type.n_fields = 1;
+    alone->descriptor = &type;
     put_packed(out, alone);
+}
+
+/* A list of numbers is packed if the field with this tag was, whatever the schema says. */
+static void put_like(struct output *out, ProtobufCFieldDescriptor field, const ProtobufCMessage *message, uint64_t tag)
+{
+    if (field.type != PROTOBUF_C_TYPE_STRING && field.type != PROTOBUF_C_TYPE_BYTES) {
+        field.flags &= ~(uint32_t)PROTOBUF_C_FIELD_FLAG_PACKED;
+        field.flags |= (tag & 7) == PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED ? PROTOBUF_C_FIELD_FLAG_PACKED : 0;
+    }
+    put_field(out, &field, message);
 }
 
 /* The message is written first, and then moved behind its length. */
@@ -293,7 +307,7 @@ static void put_fields(struct output *out, const struct change *change, uint8_t 
             if (field->type == PROTOBUF_C_TYPE_MESSAGE)
                 put_elements(out, field, change);
             else
-                put_field(out, field, change->now);
+                put_like(out, *field, change->now, tag);
         }
     }
     put_new(out, change, places, &next, UINT64_MAX);

@@ -51,6 +51,7 @@ struct writer {
     const struct tc_syntax *syntax;
     struct tc_output out;
     struct tc_arena scratch;
+    unsigned spelling;
 };
 
 static void put_value(struct writer *w, const struct tc_tree *value, const struct tc_rewrite *how);
@@ -87,13 +88,13 @@ static void put_empty(struct writer *w, const struct tc_tree *old)
         old->kind & (TC_TREE_STRING | TC_TREE_NULL) || (old->kind == TC_TREE_TEXT && *old->text.data == '"');
     struct tc_field_value value = {.type = old->kind == TC_TREE_BOOL ? TC_FIELD_BOOL : TC_FIELD_UINT};
     if (old->kind & (TC_TREE_OBJECT | TC_TREE_ARRAY)) {
-        w->syntax->put_head(&w->out, old->kind, 0);
+        w->syntax->put_head(&w->out, old->kind, 0, old);
         tc_output_word(&w->out, old->kind == TC_TREE_ARRAY ? w->syntax->array_end : w->syntax->object_end);
         return;
     }
     if (is_bytes || is_text)
         value = (struct tc_field_value){.type = TC_FIELD_BYTES, .bytes = {old->text.data, 0}};
-    w->syntax->put(&w->out, is_bytes ? TC_TREE_BYTES : TC_TREE_STRING, &value);
+    w->syntax->put(&w->out, is_bytes ? TC_TREE_BYTES : TC_TREE_STRING, &value, (struct tc_tree_like){w->spelling, old});
 }
 
 static void put_part(struct writer *w, const struct tc_tree *part, size_t index, const struct tc_rewrite *how)
@@ -152,7 +153,7 @@ static void put_parts(struct writer *w, const struct tc_tree *value, const struc
     if (count == value->count)
         tc_output_put(&w->out, value->text.data, value->head);
     else
-        w->syntax->put_head(&w->out, value->kind, count);
+        w->syntax->put_head(&w->out, value->kind, count, value);
     for (size_t i = 0; i < count; i++) {
         const size_t index = (size_t)(kept[i] - parts), gap = how->is_sorted || i == 0 ? i : index;
         put_gap(w, gap > 0 ? get_end(&parts[gap - 1]) : inside, get_start(&parts[gap]), how);
@@ -177,7 +178,9 @@ int tc_rewrite_text(const struct tc_syntax *syntax, struct tc_slice text, const 
     struct tc_tree value = {0};
     tc_arena_init(&w.scratch, 2 * TC_MESSAGE_ARENA_MAX);
     struct tc_scanner s = tc_tree_scanner(syntax, text, TC_TREE_DEPTH_MAX, &w.scratch);
-    if (tc_tree_scan(&s, 0, &value) && tc_tree_scan_end(&s))
+    const bool is_whole = tc_tree_scan(&s, 0, &value) && tc_tree_scan_end(&s);
+    w.spelling = s.spelling;
+    if (is_whole)
         put_value(&w, &value, how);
     else
         tc_output_fail(&w.out, s.rc);

@@ -45,11 +45,38 @@ struct tc_tree {
     struct tc_slice key;          /* of a member, as it is written */
 };
 
+/* What a message shows of its sender's encoder, in the choices that the encoding leaves to it. A replica may encode a
+ * message again to verify its digest or signature, so a changed value must be written as that encoder would. */
+enum tc_spelling {
+    TC_SPELT_MEMBERS = 1 << 0,  /* an object has three members or more, so that their order means something */
+    TC_SPELT_UNSORTED = 1 << 1, /* the members of an object are not in the order of their names */
+    /* JSON */
+    TC_SPELT_SPACED = 1 << 2,  /* a space follows a comma or colon */
+    TC_SPELT_UTF8 = 1 << 3,    /* a character beyond ASCII stands for itself */
+    TC_SPELT_ASCII = 1 << 4,   /* one is escaped */
+    TC_SPELT_UPPER = 1 << 5,   /* an escape has a digit from A to F */
+    TC_SPELT_LINES = 1 << 6,   /* U+2028 or U+2029 is escaped */
+    TC_SPELT_SLASH = 1 << 7,   /* "\/" */
+    TC_SPELT_ESCAPED = 1 << 8, /* this bit and the next 14: the ASCII characters that json.c lists have "\u" */
+    /* MessagePack */
+    TC_SPELT_WIDE = 1 << 24,   /* an integer has more bytes than it needs */
+    TC_SPELT_SIGNED = 1 << 25, /* a positive one has a signed format */
+    TC_SPELT_SINGLE = 1 << 26, /* a float has 32 bits */
+    TC_SPELT_NO_STR8 = 1 << 27 /* a str of 32 to 255 bytes has a length of 16 bits, as in the first specification */
+};
+
+/* How to write a value. */
+struct tc_tree_like {
+    unsigned spelling;         /* enum tc_spelling, of the message */
+    const struct tc_tree *old; /* the value that it replaces, or NULL */
+};
+
 struct tc_scanner {
     const struct tc_syntax *syntax;
     const uint8_t *at, *end;
     struct tc_arena *arena; /* for values that are kept */
     unsigned levels;        /* values nested in more others are only checked */
+    unsigned spelling;      /* enum tc_spelling, of all that was read */
     int rc;
     const char *expected; /* with TC_EMALFORMED: what should stand at `at` */
 };
@@ -78,10 +105,10 @@ struct tc_syntax {
      * not complete; -1: no message begins so. */
     int64_t (*measure)(struct tc_slice stream);
 
-    /* Writes the beginning of an object or array. */
-    void (*put_head)(struct tc_output *out, enum tc_tree_kind kind, size_t count);
+    /* Writes the beginning of an object or array, in place of `old`, which may be NULL. */
+    void (*put_head)(struct tc_output *out, enum tc_tree_kind kind, size_t count, const struct tc_tree *old);
     /* Writes a plain value of a field that takes these kinds. */
-    void (*put)(struct tc_output *out, unsigned kinds, const struct tc_field_value *value);
+    void (*put)(struct tc_output *out, unsigned kinds, const struct tc_field_value *value, struct tc_tree_like like);
 };
 
 /* ---- tree_scan.c ---- */
@@ -119,8 +146,12 @@ struct tc_codec_fault tc_tree_explain(const struct tc_syntax *syntax, struct tc_
 
 /* Makes one descriptor in `arena` for all `values`, which are linked by `peer`: objects, or, if `is_bare`, values that
  * are each the field "value" of a message. NULL: an arena is full. */
-const ProtobufCMessageDescriptor *tc_tree_make_type(const struct tc_syntax *syntax, struct tc_tree *values,
-                                                    bool is_bare, struct tc_arena *arena, struct tc_arena *scratch);
+const ProtobufCMessageDescriptor *tc_tree_make_type(const struct tc_syntax *syntax, unsigned spelling,
+                                                    struct tc_tree *values, bool is_bare, struct tc_arena *arena,
+                                                    struct tc_arena *scratch);
+
+/* The enum tc_spelling of the whole message that these fields were decoded in; 0 for another encoding. */
+unsigned tc_tree_spelling(struct tc_fields fields);
 
 /* Whether the message is no object but a value alone. The descriptor must have a syntax. */
 bool tc_tree_is_bare(const ProtobufCMessageDescriptor *type);
@@ -146,15 +177,12 @@ struct tc_tree_replacement tc_tree_replacement(struct tc_fields fields, size_t i
 
 /* ---- tree_decode.c, tree_encode.c ---- */
 
-/* Decodes any value, also an object, as the field "value" of a message, which borrows `text`. */
-int tc_tree_decode_bare(const struct tc_syntax *syntax, struct tc_slice text, struct tc_arena *arena,
-                        struct tc_fields *out);
-
-/* Whether the message came as JSON with a space behind its first colon or comma. */
-bool tc_tree_is_spaced(struct tc_fields fields);
+/* Decodes any value, also an object, as the field "value" of a message, which borrows `text` and has the encoding and
+ * spelling of `outer`. */
+int tc_tree_decode_bare(struct tc_fields outer, struct tc_slice text, struct tc_arena *arena, struct tc_fields *out);
 
 /* Writes the key of a member. */
-void tc_tree_put_name(const struct tc_syntax *syntax, struct tc_output *out, const char *name);
+void tc_tree_put_name(const struct tc_syntax *syntax, struct tc_output *out, const char *name, unsigned spelling);
 
 /* ---- the functions of a codec ---- */
 

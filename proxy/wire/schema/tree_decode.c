@@ -12,7 +12,8 @@
 struct maker {
     const struct tc_syntax *syntax;
     struct tc_arena *arena;
-    bool is_bare; /* also an object becomes the field "value" */
+    bool is_bare;      /* also an object becomes the field "value" */
+    unsigned spelling; /* of the message around it */
 };
 
 static int make_message(const struct maker *m, const ProtobufCMessageDescriptor *type, const struct tc_tree *value,
@@ -141,7 +142,7 @@ static int decode_source(const struct maker *m, const ProtobufCMessageDescriptor
     if (type && (tc_tree_syntax(type) != m->syntax || tc_tree_is_bare(type) != is_bare))
         return TC_EMALFORMED;
     if (!type)
-        type = tc_tree_make_type(m->syntax, &value, is_bare, m->arena, scratch);
+        type = tc_tree_make_type(m->syntax, m->spelling | s.spelling, &value, is_bare, m->arena, scratch);
     const int rc = type ? make_message(m, type, &value, &message) : TC_ELIMIT;
     if (rc != 0)
         return rc;
@@ -167,17 +168,17 @@ int tc_tree_decode(const struct tc_syntax *syntax, const void *type, struct tc_s
     if (!source.data)
         return TC_ELIMIT;
     tc_arena_init(&scratch, 2 * TC_MESSAGE_ARENA_MAX);
-    const int rc = decode_source(&(struct maker){syntax, arena, false}, type, source, &scratch, out);
+    const int rc = decode_source(&(struct maker){syntax, arena, false, 0}, type, source, &scratch, out);
     tc_arena_free(&scratch);
     return rc;
 }
 
-int tc_tree_decode_bare(const struct tc_syntax *syntax, struct tc_slice text, struct tc_arena *arena,
-                        struct tc_fields *out)
+int tc_tree_decode_bare(struct tc_fields outer, struct tc_slice text, struct tc_arena *arena, struct tc_fields *out)
 {
+    const struct maker m = {tc_tree_syntax(outer.descriptor), arena, true, tc_tree_spelling(outer)};
     struct tc_arena scratch;
     tc_arena_init(&scratch, 2 * TC_MESSAGE_ARENA_MAX);
-    const int rc = decode_source(&(struct maker){syntax, arena, true}, NULL, text, &scratch, out);
+    const int rc = decode_source(&m, NULL, text, &scratch, out);
     tc_arena_free(&scratch);
     return rc;
 }

@@ -1,5 +1,6 @@
 /* From messages to bytes. The bytes that a message came from are written again, and only what differs is replaced. */
 #include "json.h"
+#include "rewrite.h"
 #include "tree.h"
 
 #include <string.h>
@@ -10,6 +11,7 @@ struct writer {
     struct tc_arena scratch; /* members of the objects that were read */
     struct tc_arena text;    /* one string at a time */
     struct tc_slice comma;   /* where the source has none to go by */
+    unsigned spelling;       /* of the outermost message */
     unsigned depth;          /* replacements around the present value */
 };
 
@@ -39,7 +41,7 @@ static void put_head(struct writer *w, enum tc_tree_kind kind, size_t count, con
     if (old && (!w->syntax->has_counts || old->count == count))
         put_slice(w, (struct tc_slice){old->text.data, old->head});
     else
-        w->syntax->put_head(&w->out, kind, count);
+        w->syntax->put_head(&w->out, kind, count, old);
 }
 
 /* ---- values ---- */
@@ -88,11 +90,11 @@ static void put_text(struct writer *w, struct tc_slice text)
         tc_output_fail(&w->out, TC_EUSAGE);
 }
 
-/* `same`: a value of the source that is equal to it, or NULL. */
-static void put_value(struct writer *w, const struct value *value, const struct tc_tree *same)
+/* `old`: the value of the source whose place it takes, or NULL. */
+static void put_value(struct writer *w, const struct value *value, const struct tc_tree *old)
 {
-    if (same)
-        put_slice(w, same->text);
+    if (is_same(w, value, old))
+        put_slice(w, old->text);
     else if (value->kinds == TC_TREE_NULL)
         tc_output_word(&w->out, w->syntax->null);
     else if (value->kinds == TC_TREE_TEXT)
@@ -100,7 +102,7 @@ static void put_value(struct writer *w, const struct value *value, const struct 
     else if (value->is.type == TC_FIELD_MESSAGE)
         put_message(w, value->is.message, (struct tc_slice){NULL, 0});
     else
-        w->syntax->put(&w->out, value->kinds, &value->is);
+        w->syntax->put(&w->out, value->kinds, &value->is, (struct tc_tree_like){w->spelling, old});
 }
 
 /* `old`: the array that was read, which has elements, or NULL. An element is compared with the one that was at its
@@ -128,7 +130,7 @@ static void put_list(struct writer *w, struct tc_fields fields, const ProtobufCF
         const struct value value = get_value(fields, field, i);
         if (i > 0)
             put_slice(w, gap);
-        put_value(w, &value, is_same(w, &value, near) ? near : is_same(w, &value, far) ? far : NULL);
+        put_value(w, &value, !near || (!is_same(w, &value, near) && is_same(w, &value, far)) ? far : near);
     }
     put_slice(w, last && old ? between(last, end_of(old)) : slice_of(w->syntax->array_end));
 }
@@ -156,7 +158,7 @@ static void put_field(struct writer *w, struct tc_fields fields, const ProtobufC
         return;
     if (field->label != PROTOBUF_C_LABEL_REPEATED) {
         const struct value value = get_value(fields, field, 0);
-        put_value(w, &value, is_same(w, &value, old) ? old : NULL);
+        put_value(w, &value, old);
         return;
     }
     const size_t count = *(const size_t *)tc_fields_at(&fields, field->quantifier_offset);
@@ -226,7 +228,7 @@ static void put_new_key(struct writer *w, struct tc_fields fields, const char *n
     if (field)
         put_slice(w, TC_TREE_KEY(field));
     else
-        tc_tree_put_name(w->syntax, &w->out, name);
+        tc_tree_put_name(w->syntax, &w->out, name, w->spelling);
     put_slice(w, last ? between(last->key.data + last->key.len, last->text.data) : slice_of(w->syntax->colon));
 }
 
@@ -244,11 +246,26 @@ static void put_new_members(struct writer *w, struct tc_fields fields, const str
     }
 }
 
-/* Writes the object up to the end of its last member, and returns that place in the source. */
-static const uint8_t *put_members(struct writer *w, struct tc_fields fields, const struct object *object)
+/* Moves new members of the object that was written from `start` on to their places, if the sender sorts. */
+static void sort_members(struct writer *w, size_t start)
+{
+    struct tc_slice sorted;
+    if ((w->spelling & (TC_SPELT_MEMBERS | TC_SPELT_UNSORTED)) != TC_SPELT_MEMBERS || w->out.rc != 0)
+        return;
+    const struct tc_slice text = {w->out.data + start, w->out.len - start};
+    const int rc = tc_rewrite_text(w->syntax, text, &(struct tc_rewrite){.is_sorted = true}, &w->scratch, &sorted);
+    w->out.len = start;
+    if (rc == 0)
+        put_slice(w, sorted);
+    else
+        tc_output_fail(&w->out, rc);
+}
+
+static void put_object(struct writer *w, struct tc_fields fields, const struct object *object)
 {
     const ProtobufCMessageDescriptor *type = fields.descriptor;
     const uint8_t *from = object->value.text.data + object->value.head;
+    const size_t start = w->out.len;
     size_t count = object->value.count;
     for (size_t i = 0; i < type->n_fields + tc_tree_replacement_count(fields); i++)
         count += get_new_name(fields, object, i) != NULL;
@@ -261,7 +278,9 @@ static const uint8_t *put_members(struct writer *w, struct tc_fields fields, con
         from = end_of(member);
     }
     put_new_members(w, fields, object);
-    return from;
+    put_slice(w, between(from, end_of(&object->value)));
+    if (count > object->value.count || tc_tree_replacement_count(fields) > 0)
+        sort_members(w, start);
 }
 
 static void put_message(struct writer *w, struct tc_fields fields, struct tc_slice original)
@@ -277,36 +296,28 @@ static void put_message(struct writer *w, struct tc_fields fields, struct tc_sli
     put_slice(w, between(source.data, object.value.text.data));
     if (is_bare)
         put_field(w, fields, type->fields, &object.value);
-    const uint8_t *rest = is_bare ? end_of(&object.value) : put_members(w, fields, &object);
-    put_slice(w, between(rest, source.data + source.len));
+    else
+        put_object(w, fields, &object);
+    put_slice(w, between(end_of(&object.value), source.data + source.len));
 }
 
 /* ---- interface ---- */
 
-void tc_tree_put_name(const struct tc_syntax *syntax, struct tc_output *out, const char *name)
+void tc_tree_put_name(const struct tc_syntax *syntax, struct tc_output *out, const char *name, unsigned spelling)
 {
-    syntax->put(out, TC_TREE_STRING, &(struct tc_field_value){.type = TC_FIELD_STRING, .bytes = slice_of(name)});
-}
-
-bool tc_tree_is_spaced(struct tc_fields fields)
-{
-    const struct tc_slice source = tc_json_source(fields);
-    if (source.len == 0 || !tc_tree_syntax(fields.descriptor)->skip)
-        return false;
-    for (size_t i = 0; i + 1 < source.len; i++)
-        if (source.data[i] == ':' || source.data[i] == ',')
-            return source.data[i + 1] == ' ';
-    return false;
+    const struct tc_field_value key = {.type = TC_FIELD_STRING, .bytes = slice_of(name)};
+    syntax->put(out, TC_TREE_STRING, &key, (struct tc_tree_like){.spelling = spelling});
 }
 
 /* False: no message of such an encoding. */
 static bool open_writer(struct writer *w, struct tc_fields fields, struct tc_arena *arena)
 {
-    *w = (struct writer){.syntax = tc_tree_syntax(fields.descriptor), .out = {.arena = arena}};
+    *w = (struct writer){
+        .syntax = tc_tree_syntax(fields.descriptor), .out = {.arena = arena}, .spelling = tc_tree_spelling(fields)};
     tc_arena_init(&w->scratch, 2 * TC_MESSAGE_ARENA_MAX);
     tc_arena_init(&w->text, TC_MESSAGE_ARENA_MAX);
     if (w->syntax)
-        w->comma = slice_of(tc_tree_is_spaced(fields) ? ", " : w->syntax->comma);
+        w->comma = slice_of(w->spelling & TC_SPELT_SPACED ? ", " : w->syntax->comma);
     return (fields.base && w->syntax) || tc_output_fail(&w->out, TC_EUSAGE);
 }
 

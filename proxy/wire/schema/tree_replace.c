@@ -52,7 +52,7 @@ int tc_tree_replace(struct tc_fields fields, const char *name, struct tc_slice t
     if (!notes || !made || !copy.data || index == REPLACEMENTS_MAX)
         return TC_ELIMIT;
     made->name = (const char *)copy.data;
-    const int rc = tc_tree_decode_bare(tc_tree_syntax(fields.descriptor), text, arena, &made->bare);
+    const int rc = tc_tree_decode_bare(fields, text, arena, &made->bare);
     if (rc != 0)
         return rc;
     if (message->n_unknown_fields > 0)

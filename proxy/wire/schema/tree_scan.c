@@ -1,6 +1,8 @@
 /* Checks the input and remembers where its values stand. */
 #include "tree.h"
 
+#include <string.h>
+
 struct tc_scanner tc_tree_scanner(const struct tc_syntax *syntax, struct tc_slice text, unsigned levels,
                                   struct tc_arena *arena)
 {
@@ -37,6 +39,7 @@ static bool is_nested(const struct tc_tree *value)
 static bool scan_parts(struct tc_scanner *s, unsigned depth, struct tc_tree *parent)
 {
     struct tc_tree **link = &parent->first;
+    const char *last_name = NULL;
     const bool is_kept = depth < s->levels, is_object = parent->kind == TC_TREE_OBJECT;
     for (; s->syntax->scan_gap(s, parent, parent->count); parent->count++) {
         struct tc_tree part = {0};
@@ -47,6 +50,11 @@ static bool scan_parts(struct tc_scanner *s, unsigned depth, struct tc_tree *par
         if ((is_object && !s->syntax->scan_key(s, depth + 1, is_kept, &part)) || !tc_tree_scan(s, depth + 1, &part))
             return false;
         parent->kinds |= part.kind;
+        if (last_name && part.name && !(s->spelling & TC_SPELT_UNSORTED))
+            s->spelling |= strcmp(last_name, part.name) >= 0 ? TC_SPELT_UNSORTED
+                           : parent->count > 1               ? TC_SPELT_MEMBERS
+                                                             : 0;
+        last_name = part.name;
         if (!is_kept || !(is_object || is_nested(&part)))
             continue;
         *link = tc_arena_alloc(s->arena, sizeof part);

@@ -28,6 +28,7 @@ struct entry {
 
 struct maker {
     const struct tc_syntax *syntax;
+    unsigned spelling;
     struct tc_arena *arena, *scratch;
 };
 
@@ -57,6 +58,12 @@ const struct tc_syntax *tc_tree_syntax(const void *descriptor)
 {
     const ProtobufCMessageDescriptor *type = descriptor;
     return type && type->package_name == package ? type->reserved2 : NULL;
+}
+
+unsigned tc_tree_spelling(struct tc_fields fields)
+{
+    const ProtobufCMessageDescriptor *type = fields.descriptor;
+    return tc_tree_syntax(type) ? (unsigned)(uintptr_t)type->reserved3 : 0;
 }
 
 bool tc_tree_is_bare(const ProtobufCMessageDescriptor *type)
@@ -162,7 +169,8 @@ static ProtobufCMessageDescriptor *make_descriptor(const struct maker *m, const 
                                          .fields_sorted_by_name = by_name,
                                          .n_field_ranges = count > 0,
                                          .field_ranges = ranges,
-                                         .reserved2 = (void *)m->syntax};
+                                         .reserved2 = (void *)m->syntax,
+                                         .reserved3 = (void *)(uintptr_t)m->spelling};
     return type;
 }
 
@@ -184,8 +192,8 @@ static bool set_plain(const struct maker *m, ProtobufCFieldDescriptor *field, co
     field->flags |= plain->kinds << TC_TREE_KINDS_SHIFT | (plain->is_text ? TC_FIELDS_FLAG_TEXT : 0);
     if (plain->type != PROTOBUF_C_TYPE_MESSAGE)
         return true;
-    field->descriptor = tc_tree_make_type(m->syntax, take_kind(values, plain->kinds), plain->kinds == TC_TREE_ARRAY,
-                                          m->arena, m->scratch);
+    field->descriptor = tc_tree_make_type(m->syntax, m->spelling, take_kind(values, plain->kinds),
+                                          plain->kinds == TC_TREE_ARRAY, m->arena, m->scratch);
     return field->descriptor != NULL;
 }
 
@@ -255,10 +263,11 @@ static const ProtobufCMessageDescriptor *make_bare(const struct maker *m, struct
     return fill_field(m, field, values) ? make_descriptor(m, m->syntax->bare_name, field, by_name, 1) : NULL;
 }
 
-const ProtobufCMessageDescriptor *tc_tree_make_type(const struct tc_syntax *syntax, struct tc_tree *values,
-                                                    bool is_bare, struct tc_arena *arena, struct tc_arena *scratch)
+const ProtobufCMessageDescriptor *tc_tree_make_type(const struct tc_syntax *syntax, unsigned spelling,
+                                                    struct tc_tree *values, bool is_bare, struct tc_arena *arena,
+                                                    struct tc_arena *scratch)
 {
-    const struct maker m = {syntax, arena, scratch};
+    const struct maker m = {syntax, spelling, arena, scratch};
     unsigned count = 0;
     if (is_bare)
         return make_bare(&m, values);
