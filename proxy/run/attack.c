@@ -268,9 +268,9 @@ static void read_savings(struct tc_run *run)
 int tc_run_attack_open(void *self, struct tc_session *session, struct tc_error *err)
 {
     struct tc_run *run = self;
-    int result = run->request->replay ? open_replay(run, err) : 0;
+    int result = run->request->replay ? open_replay(run, err) : tc_run_check_claim_names(run, err);
     read_savings(run);
-    if (session->script) {
+    if (result == 0 && session->script) {
         format_digest(session->attack_path, run->attack.digest);
         result = host_script(run, err);
         run->attack.is_unfit = result < 0 && result != TC_EKEY;
