@@ -41,6 +41,7 @@ static const struct {
     {"faults_max", COUNT},
     {"faulty_for_liveness", COUNT},
     {"findings_total", COUNT},
+    {"format", COUNT},
     {"frame_bytes", COUNT},
     {"honest", COUNT},
     {"inconclusive", COUNT},

@@ -10,6 +10,7 @@
 #include "proxy/base/notes.h"
 #include "proxy/protocol/protocol.h"
 #include "proxy/protocol/transactions.h"
+#include "reports/result_read.h"
 #include "reports/story/disk.h"
 
 /* The recorder writes numbers above 63 bits as hexadecimal texts; other programs may write any number as one. */
@@ -416,6 +417,19 @@ int tc_record_kind(const json_t *line)
         if (strcmp(kind, tc_observation_name((enum tc_observation_kind)i)) == 0)
             return i;
     return -1;
+}
+
+int tc_record_check_kind(const json_t *line, const char *path, uint64_t number, struct tc_error *err)
+{
+    const char *kind = tc_json_string(line, "e");
+    if (strcmp(kind, "format") == 0)
+        return tc_json_check_format(line, "format", TC_FORMAT_OBSERVATIONS, path, err);
+    if (tc_record_kind(line) >= 0 || strcmp(kind, "wall") == 0 || strcmp(kind, "end") == 0)
+        return 0;
+    return tc_error_set(err, TC_EMALFORMED,
+                        "%s:%llu: expected a kind of observation as \"e\", found \"%.40s\". If a newer version wrote "
+                        "the file, upgrade turncoat",
+                        path, (unsigned long long)number, kind);
 }
 
 bool tc_record_parse(const json_t *line, struct tc_arena *arena, struct tc_observation *o)

@@ -55,7 +55,8 @@ static void shift_events(struct tc_record_events *events, uint64_t start_ns)
     }
 }
 
-static int read_event_lines(struct tc_json_lines *lines, struct tc_record_events *events, struct tc_error *err)
+static int read_event_lines(struct tc_json_lines *lines, const char *path, struct tc_record_events *events,
+                            struct tc_error *err)
 {
     struct tc_arena arena;
     json_t *line;
@@ -64,7 +65,8 @@ static int read_event_lines(struct tc_json_lines *lines, struct tc_record_events
     tc_arena_init(&arena, LINE_ARENA_MAX);
     while ((status = tc_json_lines_next(lines, &line, err)) == 1) {
         struct tc_observation o;
-        if (read_observation(line, &arena, &o))
+        status = tc_record_check_kind(line, path, lines->line, err);
+        if (status == 0 && read_observation(line, &arena, &o))
             status = add_event(events, tc_record_number(line, "t"), &o, err);
         if (start_ns == TC_NEVER_NS && tc_record_kind(line) == TC_OBS_LINK_UP)
             start_ns = tc_record_number(line, "t");
@@ -93,7 +95,7 @@ int tc_record_events_read(const char *trace, struct tc_record_events *out, struc
     }
     out->present = status == 0;
     if (status == 0)
-        status = read_event_lines(&lines, out, err);
+        status = read_event_lines(&lines, path, out, err);
     tc_json_lines_close(&lines);
     return status;
 }

@@ -21,7 +21,6 @@ struct tc_record_stream {
     bool has_wall;
     uint64_t start_wall_ns, first_link_ns, last_ns;
     bool ended;
-    uint64_t unknown; /* lines */
 };
 
 /* 1 with the next line; 0 at the end, also if the last line was cut off when the run ended; or an error. */
@@ -68,10 +67,9 @@ static int note_line(struct tc_record_stream *s, const json_t *line, struct tc_e
     const uint16_t node = tc_record_node(line, "node");
     const bool is_wall = strcmp(tc_json_string(line, "e"), "wall") == 0;
     s->ended = strcmp(tc_json_string(line, "e"), "end") == 0;
-    if (kind < 0 && !is_wall && !s->ended) {
-        s->unknown++;
-        return 0;
-    }
+    const int status = tc_record_check_kind(line, s->path, s->lines.line, err);
+    if (status < 0)
+        return status;
     if (time_ns > s->last_ns)
         s->last_ns = time_ns;
     if (is_wall)
@@ -161,11 +159,6 @@ uint32_t tc_record_stream_kinds(const struct tc_record_stream *s)
 bool tc_record_stream_ended(const struct tc_record_stream *s)
 {
     return s->ended;
-}
-
-uint64_t tc_record_stream_unknown(const struct tc_record_stream *s)
-{
-    return s->unknown;
 }
 
 uint64_t tc_record_stream_last_ns(const struct tc_record_stream *s)

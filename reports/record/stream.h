@@ -8,7 +8,7 @@
 struct tc_record_stream;
 
 /* Opens the file and looks for its wall-clock time. TC_ENOT_FOUND, TC_EIO with path and reason; TC_EMALFORMED: no line
- * is one of observations.jsonl. */
+ * is one of observations.jsonl; errors of tc_record_check_kind. */
 int tc_record_stream_open(const char *path, struct tc_record_stream **out, struct tc_error *err);
 void tc_record_stream_close(struct tc_record_stream *stream);
 
@@ -19,14 +19,11 @@ int tc_record_stream_next(struct tc_record_stream *stream, struct tc_observation
 /* Whether the file has its last line. If not, the file or the run was cut off. */
 bool tc_record_stream_ended(const struct tc_record_stream *stream);
 
-/* The number of lines of unknown kinds, such as those of a newer version; they are skipped. */
-uint64_t tc_record_stream_unknown(const struct tc_record_stream *stream);
-
 /* The largest run time in it. */
 uint64_t tc_record_stream_last_ns(const struct tc_record_stream *stream);
 
-/* The wall-clock time of run time 0, in nanoseconds since 1970. False: the file does not contain it (older
- * versions). */
+/* The wall-clock time of run time 0, in nanoseconds since 1970. False: the file does not contain it (a simulated
+ * run). */
 bool tc_record_stream_wall(const struct tc_record_stream *stream, uint64_t *start_wall_ns);
 
 /* The kinds of observations in the file, a bit for each enum tc_observation_kind. */

@@ -124,11 +124,37 @@ static void a_value_of_a_wrong_type_is_an_error(void **state)
     }
 }
 
+static void an_unknown_kind_or_a_higher_format_is_an_error(void **state)
+{
+    static const struct {
+        const char *line;
+        int status;
+    } rows[] = {
+        {"{\"t\":0,\"e\":\"format\",\"format\":1}", 0},
+        {"{\"e\":\"format\",\"format\":99}", TC_EUNSUPPORTED},
+        {"{\"e\":\"format\",\"format\":\"one\"}", TC_EMALFORMED},
+        {"{\"t\":1,\"e\":\"View\"}", TC_EMALFORMED},
+        {"{\"t\":1}", TC_EMALFORMED},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct tc_record_events events;
+        struct tc_record_stream *stream;
+        struct tc_error err = {0};
+        char text[256];
+        snprintf(text, sizeof text, "%s\n{\"t\":1,\"e\":\"wall\",\"ns\":5}\n", rows[i].line);
+        write_observations(text);
+        assert_int_equal(tc_record_stream_open(path, &stream, &err), rows[i].status);
+        assert_int_equal(tc_record_events_read(trace, &events, &err), rows[i].status);
+        tc_record_stream_close(stream);
+        tc_record_events_free(&events);
+        clean();
+    }
+}
+
 /* Saved by editors and other programs: byte-order mark, line endings, spacing, order, empty lines. */
 static const char saved[] = "\xef\xbb\xbf{\"ns\": 1000000000, \"e\": \"wall\", \"t\": 5.0}\r\n"
                             "{\"node\": 1, \"t\": 10, \"e\": \"link_up\"}\r\n\r\n"
                             "{ \"active\" : true, \"e\" : \"view\", \"node\" : 2.0, \"t\" : 30, \"view\" : 4.0 }\r\n"
-                            "{\"e\": \"View\", \"t\": 35}\r\n"
                             "{\"e\": \"end\", \"t\": \"40\"}\r\n \r\n";
 
 static void files_saved_by_editors_are_read(void **state)
@@ -149,7 +175,6 @@ static void files_saved_by_editors_are_read(void **state)
     assert_int_equal(wall_ns, 999999995);
     assert_true(tc_record_stream_ended(stream));
     assert_int_equal(tc_record_stream_last_ns(stream), 40);
-    assert_int_equal(tc_record_stream_unknown(stream), 1); /* this kind of line is unknown */
     assert_int_equal(tc_record_stream_first_link_ns(stream), 10);
     assert_int_equal(tc_record_stream_kinds(stream), 1u << TC_OBS_LINK_UP | 1u << TC_OBS_VIEW);
     assert_true(tc_nodeset_has(tc_record_stream_sources(stream), 2));
@@ -304,6 +329,7 @@ int main(void)
         cmocka_unit_test(a_missing_file_is_accepted_and_a_malformed_line_is_not),
         cmocka_unit_test(a_value_of_a_wrong_type_is_an_error),
         cmocka_unit_test(files_saved_by_editors_are_read),
+        cmocka_unit_test(an_unknown_kind_or_a_higher_format_is_an_error),
         cmocka_unit_test(members_and_accusations_are_read),
         cmocka_unit_test(numbers_of_64_bits_are_read),
         cmocka_unit_test(kinds_and_tables_are_read),

@@ -141,7 +141,7 @@ static void flushed_lines_are_in_the_files(void **state)
     feed_run(&r, false);
     tc_recorder_flush(r.recorder);
     assert_int_equal(count_lines(r.dir, "decisions.jsonl"), 1 + 2);
-    assert_int_equal(count_lines(r.dir, "observations.jsonl"), 4 + 3 + 400);
+    assert_int_equal(count_lines(r.dir, "observations.jsonl"), 1 /* the format */ + 4 + 3 + 400);
     end(&r);
 }
 

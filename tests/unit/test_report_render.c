@@ -59,6 +59,7 @@ static void terminal_is_golden(void **state)
         char file[32];
         struct tc_buf t = {0};
         json_t *result = golden_result(names[i]);
+        tc_result_migrate(result);
         tc_terminal_write(result, "out/equivocate-half/latest/report.html", false, false, &t);
         snprintf(file, sizeof file, "%s.terminal.txt", names[i]);
         compare_golden(file, &t);
