@@ -22,9 +22,7 @@ int tc_files_fail(const char *path, int reason, struct tc_error *err)
 {
     const bool is_disk = reason == ENOSPC || reason == EDQUOT || reason == EFBIG || reason == EIO || reason == ENOMEM;
     const char *why = reason == EEXIST ? "it exists already; choose another name" : strerror(reason);
-    const int code = tc_error_set(err, is_disk ? TC_EIO : TC_EUSAGE, "%s: cannot be written: %s", path, why);
-    errno = reason;
-    return code;
+    return tc_error_set(err, is_disk ? TC_EIO : TC_EUSAGE, "%s: cannot be written: %s", path, why);
 }
 
 /* ---- files ---- */
@@ -96,7 +94,9 @@ int tc_files_replace(const char *path, const char *text, size_t len, struct tc_e
     /* also another user's file, one in a read-only directory, and a mount point */
     if (reason == EPERM || reason == EINVAL || reason == EACCES || reason == EROFS || reason == EBUSY)
         reason = write_file(path, O_TRUNC, 0644, text, len);
-    return reason ? tc_files_fail(path, reason, err) : 0;
+    const int status = reason ? tc_error_set(err, TC_EIO, "%s: cannot be written: %s", path, strerror(reason)) : 0;
+    errno = reason;
+    return status;
 }
 
 int tc_files_check(const char *dir, const char *name, const char *signature, struct tc_error *err)
@@ -216,11 +216,13 @@ static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recurs
         const bool is_below = entry->fts_level > 0, is_entering = entry->fts_info == FTS_D;
         if (entry->fts_info == FTS_NS || (is_below && is_kept(w, at + strlen(path) + 1)))
             continue;
-        if (is_entering && is_below && w->task != WALK_DISCARD && tc_files_is_marked(at)) {
+        if (is_entering && is_below && entry->fts_statp->st_dev != entry->fts_parent->fts_statp->st_dev) {
+            visit_file(w, at, entry->fts_statp); /* a mount point may hide files of the user's */
+        } else if (is_entering && is_below && w->task != WALK_DISCARD && tc_files_is_marked(at)) {
             fts_set(tree, entry, FTS_SKIP);
-            if (w->task == WALK_REMOVE && entry->fts_statp->st_dev == entry->fts_parent->fts_statp->st_dev)
+            if (w->task == WALK_REMOVE)
                 (void)tc_files_remove(at, NULL);
-        } else if (is_entering && is_removing && (entry->fts_statp->st_mode & S_IRWXU) != S_IRWXU) {
+        } else if (is_entering && is_removing && !w->listing && (entry->fts_statp->st_mode & S_IRWXU) != S_IRWXU) {
             (void)chmod(at, S_IRWXU); /* a node has made it read-only */
         } else if (entry->fts_info == FTS_DP && is_removing && is_below) {
             (void)rmdir(at);
@@ -398,6 +400,7 @@ static void seal(const char *dir)
     free(listing);
     if (!mark)
         return;
+    (void)!ftruncate(fileno(mark), 1); /* on a full disk the mark lists nothing, but is sealed all the same */
     (void)fputs(SEAL, mark);
     walk_tree(dir, &(struct walk){.task = WALK_LIST, .top_len = strlen(dir), .listing = "", .out = mark});
     (void)fclose(mark);

@@ -46,13 +46,12 @@ void tc_files_discard(const char *path);
 /* The same, but a directory itself stays. */
 void tc_files_discard_contents(const char *dir);
 
-/* Writes a new file, with `mode` less the umask. TC_EUSAGE if the path exists. No partial file stays. errno tells the
- * reason of an error, here and in tc_files_replace. */
+/* Writes a new file, with `mode` less the umask. TC_EUSAGE if the path exists. No partial file stays. */
 int tc_files_create(const char *path, unsigned mode, const char *text, size_t len, struct tc_error *err);
 
 /* Writes a file that is turncoat's own, or that the user has named for this. A reader sees the old text or the new one.
  * Links, owner and permissions stay. Where a new file could not keep them, as with a hard link or a device, the text is
- * written into the old one. */
+ * written into the old one. Each error is TC_EIO, and errno tells its reason. */
 int tc_files_replace(const char *path, const char *text, size_t len, struct tc_error *err);
 
 /* For a file outside of turncoat's directories, whose mark is a text in its first 4096 bytes. TC_EUSAGE if DIR/NAME
