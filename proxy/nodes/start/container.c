@@ -151,20 +151,6 @@ static int add_copies(struct tc_commands *c, struct tc_view *view, const char *o
     return status;
 }
 
-/* Images have `python`, and many machines only `python3`. */
-static int link_python(const struct tc_view *view, struct tc_error *err)
-{
-    char program[PATH_MAX], folder[2 * TC_PATH_MAX];
-    if (!tc_images_find_program("python3", program))
-        return 0;
-    snprintf(folder, sizeof folder, "%s/changes" TC_IMAGES_PROGRAMS, view->root.by);
-    const int fd = tc_path_make(AT_FDCWD, folder, true);
-    const bool is_linked = fd >= 0 && symlinkat(program, fd, "python") == 0;
-    if (fd >= 0)
-        close(fd);
-    return is_linked ? 0 : tc_error_set(err, TC_EIO, "%s: %s", folder, strerror(errno));
-}
-
 static int add_root(struct tc_commands *c, uint16_t node, struct tc_error *err)
 {
     struct tc_view *view = c->views[node];
@@ -172,10 +158,8 @@ static int add_root(struct tc_commands *c, uint16_t node, struct tc_error *err)
     snprintf(owner, sizeof owner, "%u.root", node);
     view->root.from = view->start->container.root;
     int status = tc_view_place_copy(c, &view->root, owner, 0, err);
-    if (status == 0 && tc_start_has_image(view->start) && !view->root.from) {
+    if (status == 0 && tc_start_has_image(view->start) && !view->root.from)
         make_writable(c, view, "/var/tmp");
-        status = link_python(view, err);
-    }
     if (status == 0)
         status = add_copies(c, view, owner, err);
     make_writable(c, view, view->directory);
