@@ -1,9 +1,9 @@
 -- Run it on your cluster: turncoat gate operations --cluster mine.lua
+-- Few clusters have all that its cases need. Copy it into your project, where --accept can name the others as untested.
 return suite "operations" {
   summary = "Lost power, damaged disks, joining, upgrades, a long outage, bursts of requests, "
     .. "a flood, wrong clocks, failing side services and new addresses, in virtual time.",
   world = "virtual",
-  partial = true,
   scenarios = {
     "power-loss",
     "lost-fsync",

@@ -1,6 +1,8 @@
 /* A decision is emitted once it is known whether it took effect. Until then it is stored here. */
 #include "internal.h"
 
+#include "proxy/base/fault_kinds.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,6 +20,8 @@ struct tc_decision tc_engine_decide(struct tc_engine *e, enum tc_verb verb, cons
                             .type = "",
                             .why = ""};
     e->stats.asked[verb]++;
+    e->faults_dirty |= (tc_fault_kind_of(verb) & ~e->faults.kinds) != 0;
+    e->faults.kinds |= tc_fault_kind_of(verb);
     if (!m)
         return d;
     d.from = m->from;

@@ -78,7 +78,7 @@ void tc_run_outcome_begin_again(struct tc_run *run, uint64_t real_ns)
 
 /* ---- findings ---- */
 
-/* Quarantines of released suites have the rule, or the cause of a crash or of refused proposals. */
+/* The rule, the step of a halt, or the cause of a crash, of a check or of refused proposals. */
 static void name_finding(const struct tc_finding *f, char name[static TC_CAUSE_MAX])
 {
     const bool is_by_cause = strcmp(f->oracle, "crashes") == 0 || strcmp(f->oracle, "checks") == 0 ||
@@ -98,6 +98,7 @@ void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome
     snprintf(out->because, sizeof out->because, "%s", finding->because);
     snprintf(out->last_words, sizeof out->last_words, "%s", finding->last_words);
     out->property = finding->property;
+    out->mix = finding->faults.kinds;
     out->has_rule = finding->rule[0] != 0;
     out->is_unprovoked = finding->is_unprovoked;
 }
@@ -152,22 +153,22 @@ static bool is_slow_to_start(const struct tc_run *run)
     return protocol->recovery_bound_ns && first_ns > protocol->recovery_bound_ns(protocol, &run->session.cluster, 0);
 }
 
-static const struct tc_claim *find_open_claim(const struct tc_verdict_summary *summary, const char *name)
-{
-    for (size_t i = 0; i < summary->claim_count && summary->status != TC_VIOLATED; i++) {
-        const struct tc_claim *claim = &summary->claims[i];
-        if (claim->outcome == TC_OPEN && !claim->is_waived && strcmp(claim->name, name) == 0)
-            return claim;
-    }
-    return NULL;
-}
-
+/* A drawn schedule may find no opening, so an open premise is no doubt. Evidence is open as long as the premise is. */
 static void set_doubt(const struct tc_verdict_summary *summary, const char *error, struct tc_run_outcome *out)
 {
-    const struct tc_claim *open = find_open_claim(summary, TC_ROLES_CLAIM);
-    out->is_unconfirmed = open && !*error;
-    open = open ? open : find_open_claim(summary, "run");
-    open = open ? open : find_open_claim(summary, "safety");
+    const struct tc_claim *open = NULL;
+    out->has_missed = false;
+    for (size_t i = 0; i < summary->claim_count && summary->status != TC_VIOLATED; i++) {
+        const struct tc_claim *claim = &summary->claims[i];
+        if (claim->outcome != TC_OPEN || claim->is_waived)
+            continue;
+        if (strcmp(claim->name, "premise") == 0)
+            out->has_missed = true;
+        else if (strcmp(claim->name, TC_ROLES_CLAIM) == 0 ||
+                 (!open && !(out->has_missed && strcmp(claim->name, "evidence") == 0)))
+            open = claim;
+    }
+    out->is_unconfirmed = open && !*error && strcmp(open->name, TC_ROLES_CLAIM) == 0;
     snprintf(out->doubt, sizeof out->doubt, "%.*s", (int)sizeof out->doubt - 1, *error || !open ? error : open->text);
 }
 

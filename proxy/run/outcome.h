@@ -15,6 +15,7 @@ struct tc_outcome_finding {
     char rule[TC_CAUSE_MAX]; /* the short name that a hunt gives it beside its oracle; may be "" */
     char text[512], because[768], last_words[256];
     enum tc_property property;
+    uint8_t mix;        /* the kinds of fault before it */
     bool has_rule;      /* `rule` is a rule of the protocol */
     bool is_unprovoked; /* as in struct tc_finding */
 };
@@ -30,8 +31,9 @@ struct tc_outcome_mark {
 struct tc_run_outcome {
     bool is_finished;    /* the run came to its end, and the rest is filled in */
     bool is_unconfirmed; /* the doubt is a finding that rests on a mark of the protocol file */
+    bool has_missed;     /* the premise of its attack is open */
     enum tc_status status;
-    char doubt[512]; /* why the run says nothing: an error, or safety was not judged; "": it has a verdict */
+    char doubt[512]; /* why the run has no verdict: an error, or an open claim; "": it has a verdict */
     /* As tc_judge_list_causes and tc_judge_list_waived give them. A run that passes may have waived ones. */
     uint32_t finding_count, waived_count;
     struct tc_outcome_finding findings[TC_OUTCOME_FINDINGS_MAX], waived[TC_OUTCOME_FINDINGS_MAX];

@@ -26,8 +26,7 @@ enum tc_part_status tc_parts_judge(const struct tc_parts *parts)
     for (enum tc_part_status status = TC_PART_STATUS_COUNT - 1; status > TC_PART_HELD; status--)
         if (parts->unnamed[status] > 0 || (parts->named[status] > 0 && !statuses[status].can_be_named))
             return status;
-    const uint64_t checked = parts->unnamed[TC_PART_HELD] + parts->named[TC_PART_HELD] + parts->named[TC_PART_MISSED] +
-                             parts->named[TC_PART_VIOLATED];
+    const uint64_t checked = parts->unnamed[TC_PART_HELD] + parts->named[TC_PART_HELD] + parts->named[TC_PART_VIOLATED];
     return checked > 0 ? TC_PART_HELD : TC_PART_OPEN;
 }
 

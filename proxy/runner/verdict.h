@@ -16,7 +16,7 @@
     X(HELD, 0, false)                                                                                                  \
     X(UNAVAILABLE, 77, false) /* its world does not work on this machine */                                            \
     X(UNTESTED, 3, true)      /* it could not be tried, or something else ended it first */                            \
-    X(STALE, 3, false)        /* a file names a violation that is gone, and would hide its return */                   \
+    X(STALE, 3, false)        /* a file expects a violation that did not occur */                                      \
     X(OPEN, 3, true)          /* it was tried, but has no verdict */                                                   \
     X(MISSED, 2, true)        /* a threshold */                                                                        \
     X(ERROR, 70, false)                                                                                                \

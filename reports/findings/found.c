@@ -165,16 +165,16 @@ struct tc_found *tc_found_get(const struct tc_found_list *list, const char *id)
     return NULL;
 }
 
-bool tc_found_has_ended_run(const struct tc_found_list *list)
+const struct tc_found *tc_found_get_ending(const struct tc_found_list *list)
 {
     for (uint32_t i = 0; i < list->count; i++) {
         const struct tc_found *found = &list->items[i];
         const bool is_lesser = found->harm == TC_HARM_SAFETY || found->harm == TC_HARM_OTHER;
         const bool is_step = strncmp(tc_buf_get(&found->id), TC_FOUND_STEP, strlen(TC_FOUND_STEP)) == 0;
         if (found->state != TC_FOUND_WAIVED && (!is_lesser || is_step))
-            return true;
+            return found;
     }
-    return false;
+    return NULL;
 }
 
 static unsigned rank_finding(const struct tc_found *found)

@@ -30,9 +30,9 @@ enum tc_harm { TC_HARMS(TC_HARM_ENUM) TC_HARM_COUNT };
     X(EXPIRED, "expired", true)           /* the last day that its file names has passed */                            \
     X(PRESENT, "present", true)           /* the gate was asked about this finding alone */                            \
     X(INCONCLUSIVE, "inconclusive", true) /* the attack of its file gave no verdict */                                 \
+    X(UNMARKED, "unmarked", true)         /* it is fixed, but its file did not say so */                               \
     X(KNOWN, "known", false)                                                                                           \
     X(UNTESTED, "untested", false) /* it was fixed, but this gate could not confirm that */                            \
-    X(QUARANTINED, "quarantined", false)                                                                               \
     X(WAIVED, "waived", false)                                                                                         \
     X(FIXED, "fixed", false)
 
@@ -108,8 +108,9 @@ void tc_found_list_free(struct tc_found_list *list);
 struct tc_found *tc_found_add(struct tc_found_list *list, struct tc_found *found);
 /* The first entry with this id, or NULL. */
 struct tc_found *tc_found_get(const struct tc_found_list *list, const char *id);
-/* Whether a finding of this run may have ended it, or its script, early. A run goes on past a broken rule. */
-bool tc_found_has_ended_run(const struct tc_found_list *list);
+/* The first finding of this run that may have ended it, or its script, early; NULL: none. A run goes on past a broken
+ * rule. */
+const struct tc_found *tc_found_get_ending(const struct tc_found_list *list);
 /* Whether tc_found_add would merge the finding with an entry. */
 bool tc_found_has(const struct tc_found_list *list, const struct tc_found *found);
 bool tc_found_has_case(const struct tc_found *found, const char *name);

@@ -2,11 +2,12 @@
 #define _GNU_SOURCE
 #include "gate.h"
 
+#include "proxy/base/files/files.h"
+#include "proxy/runner/verdict.h"
 #include "reports/json.h"
 #include "reports/out.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +16,7 @@
 static void free_texts(struct tc_gate_run *run)
 {
     char *const texts[] = {run->dir,    run->finding,  run->text, run->because, run->evidence, run->first_bad,
-                           run->repeat, run->unjudged, run->map,  run->nearest, run->id};
+                           run->repeat, run->unjudged, run->map,  run->nearest, run->id,       run->ended_by};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         free(texts[i]);
     tc_summary_free(&run->summary);
@@ -34,12 +35,15 @@ void tc_gate_result_free(struct tc_gate_result *r)
 {
     for (uint32_t i = 0; i < r->run_count; i++)
         free_texts(&r->runs[i]);
-    for (uint32_t i = 0; i < r->case_count; i++)
+    for (uint32_t i = 0; i < r->case_count; i++) {
         json_decref(r->cases[i].remarks);
+        json_decref(r->cases[i].omissions);
+    }
     tc_found_list_free(&r->findings);
     tc_buf_free(&r->accept);
     json_decref(r->untested);
-    r->untested = NULL;
+    json_decref(r->omissions);
+    r->untested = r->omissions = NULL;
     free(r->order);
     r->order = NULL;
     free(r->runs);
@@ -134,46 +138,56 @@ uint32_t tc_gate_count(const struct tc_gate_result *r, enum tc_gate_verdict verd
     return count;
 }
 
-enum tc_gate_verdict tc_gate_total(const struct tc_gate_result *r)
+/* For each verdict of a case: its name, and what it is as a part. */
+static const struct {
+    const char *name;
+    enum tc_part_status status;
+    bool is_named;
+} verdicts[TC_GATE_VERDICTS] = {
+    [TC_GATE_PASSED] = {"passed", TC_PART_HELD, false},
+    [TC_GATE_UNTESTED] = {"not tested", TC_PART_UNTESTED, true},
+    [TC_GATE_KNOWN] = {"known", TC_PART_VIOLATED, true},
+    [TC_GATE_QUARANTINED] = {"quarantined", TC_PART_OPEN, true},
+    [TC_GATE_SKIPPED] = {"skipped", TC_PART_UNAVAILABLE, false},
+    [TC_GATE_INCONCLUSIVE] = {"inconclusive", TC_PART_OPEN, false},
+    [TC_GATE_NOT_RUN] = {"not run", TC_PART_UNTESTED, false},
+    [TC_GATE_THRESHOLD] = {"threshold", TC_PART_MISSED, false},
+    [TC_GATE_ERROR] = {"error", TC_PART_ERROR, false},
+    [TC_GATE_VIOLATED] = {"violated", TC_PART_VIOLATED, false},
+};
+
+/* The attacks of known findings can fail a suite, but cannot pass in its place. */
+static struct tc_parts count_cases(const struct tc_gate_result *r)
 {
-    for (int verdict = TC_GATE_VERDICTS - 1; verdict > TC_GATE_QUARANTINED; verdict--)
-        if (tc_gate_count(r, (enum tc_gate_verdict)verdict) > 0)
-            return (enum tc_gate_verdict)verdict;
+    struct tc_parts parts = {0};
+    for (uint32_t i = 0; i < r->run_count; i++)
+        if (r->runs[i].verdict == TC_GATE_ERROR)
+            tc_parts_add_error(&parts, r->runs[i].exit_code);
     for (uint32_t i = 0; i < r->case_count; i++) {
         const struct tc_gate_case *c = &r->cases[i];
-        if ((c->verdict == TC_GATE_PASSED || c->verdict == TC_GATE_KNOWN) && (r->is_single || !c->is_finding))
-            return TC_GATE_PASSED;
+        if (!c->is_finding || r->is_single || tc_gate_fails(c->verdict))
+            tc_parts_add(&parts, verdicts[c->verdict].status, verdicts[c->verdict].is_named, 1);
     }
-    return TC_GATE_INCONCLUSIVE;
+    return parts;
 }
 
-static int find_error_exit(const struct tc_gate_result *r)
+enum tc_gate_verdict tc_gate_total(const struct tc_gate_result *r)
 {
-    for (uint32_t i = 0; i < r->run_count; i++)
-        if (r->runs[i].verdict == TC_GATE_ERROR && r->runs[i].exit_code > 3)
-            return r->runs[i].exit_code;
-    return 70;
+    const struct tc_parts parts = count_cases(r);
+    if (tc_parts_judge(&parts) == TC_PART_HELD)
+        return TC_GATE_PASSED;
+    for (enum tc_gate_verdict verdict = TC_GATE_VERDICTS - 1; tc_gate_fails(verdict); verdict--)
+        if (tc_gate_count(r, verdict) > 0)
+            return verdict;
+    return TC_GATE_INCONCLUSIVE;
 }
 
 int tc_gate_exit_code(const struct tc_gate_result *r)
 {
-    if (r->interrupted)
-        return 130;
-    switch (tc_gate_total(r)) {
-    case TC_GATE_VIOLATED:
-        return 1;
-    case TC_GATE_ERROR:
-        return find_error_exit(r);
-    case TC_GATE_THRESHOLD:
-        return 2;
-    case TC_GATE_INCONCLUSIVE:
-    case TC_GATE_NOT_RUN:
-        return r->is_single ? TC_GATE_CANNOT_TELL : 3;
-    case TC_GATE_SKIPPED:
-        return 77;
-    default:
-        return 0;
-    }
+    struct tc_parts parts = count_cases(r);
+    tc_parts_add(&parts, TC_PART_INTERRUPTED, false, r->interrupted);
+    const int code = tc_parts_exit_code(&parts);
+    return r->is_single && code == 3 ? TC_GATE_CANNOT_TELL : code;
 }
 
 const char *tc_gate_why(const struct tc_gate_result *r)
@@ -185,12 +199,7 @@ const char *tc_gate_why(const struct tc_gate_result *r)
 
 const char *tc_gate_verdict_name(enum tc_gate_verdict verdict)
 {
-    static const char *const names[TC_GATE_VERDICTS] = {
-        [TC_GATE_PASSED] = "passed",     [TC_GATE_QUARANTINED] = "quarantined", [TC_GATE_INCONCLUSIVE] = "inconclusive",
-        [TC_GATE_NOT_RUN] = "not run",   [TC_GATE_THRESHOLD] = "threshold",     [TC_GATE_ERROR] = "error",
-        [TC_GATE_VIOLATED] = "violated", [TC_GATE_SKIPPED] = "skipped",         [TC_GATE_UNTESTED] = "not tested",
-        [TC_GATE_KNOWN] = "known"};
-    return names[verdict];
+    return verdicts[verdict].name;
 }
 
 bool tc_gate_fails(enum tc_gate_verdict verdict)
@@ -215,15 +224,6 @@ const struct tc_gate_run *tc_gate_decisive(const struct tc_gate_result *r, uint3
 
 /* ---- files ---- */
 
-static int write_named(const char *path, const struct tc_buf *text, struct tc_error *err)
-{
-    FILE *file = fopen(path, "we");
-    bool ok = file && fputs(tc_buf_get(text), file) >= 0;
-    const int reason = errno;
-    ok = file && fclose(file) == 0 && ok;
-    return ok ? 0 : tc_error_set(err, TC_EIO, "cannot write %s: %s", path, strerror(reason));
-}
-
 int tc_gate_write(const struct tc_gate_result *r, const char *junit, struct tc_error *err)
 {
     struct tc_buf text = {0};
@@ -233,8 +233,7 @@ int tc_gate_write(const struct tc_gate_result *r, const char *junit, struct tc_e
     tc_gate_junit(r, &text);
     if (status == 0)
         status = tc_out_file(r->dir, "junit.xml", &text, err);
-    if (status == 0 && junit)
-        status = write_named(junit, &text, err);
+    const int named = junit ? tc_files_replace(junit, tc_buf_get(&text), text.len, status < 0 ? NULL : err) : 0;
     tc_buf_free(&text);
-    return status;
+    return status < 0 ? status : named;
 }

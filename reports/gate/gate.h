@@ -17,9 +17,9 @@
 /* By weight: the gate's verdict is the heaviest of its cases', and a case's the heaviest of its runs'. */
 enum tc_gate_verdict {
     TC_GATE_PASSED = 0,
-    TC_GATE_UNTESTED,     /* its files lack a part, and the suite allows that: fails nothing */
+    TC_GATE_UNTESTED,     /* the suite names it as untested, or it does not apply: fails nothing */
     TC_GATE_KNOWN,        /* all that was found is known: counts as passed */
-    TC_GATE_QUARANTINED,  /* all that was found is in quarantine: counts as passed */
+    TC_GATE_QUARANTINED,  /* all that was missed is in quarantine: fails nothing */
     TC_GATE_SKIPPED,      /* its world cannot run on this machine */
     TC_GATE_INCONCLUSIVE, /* also after repetitions, if it missed its premise */
     TC_GATE_NOT_RUN,      /* the time was over, or the gate was interrupted */
@@ -43,6 +43,8 @@ struct tc_gate_run {
     char *dir;                 /* run directory, from the current directory */
     char *finding;             /* what failed the run: an oracle, or the metric of a threshold */
     char *id;                  /* of the gravest finding that gave it its verdict; NULL: no listed finding did */
+    char *ended_by;            /* the name of the finding that may have ended it early; NULL: none did */
+    bool lacks_own_check;      /* it had not come to the checks of its attack or to its thresholds by then */
     char *text;                /* the same in a sentence; of a run without a verdict the error */
     char *because;             /* the rule that was broken */
     char *nearest;             /* the closest miss of `step` */
@@ -73,12 +75,13 @@ struct tc_gate_case {
     const char *file;           /* of its scenario; NULL: not known */
     char whose[640];            /* which replicas run; "": the case has none */
     char need[288];             /* why it is not tested; "": it is */
-    bool may_need_sign; /* its attack changes messages, and the protocol file of a partial suite has no `sign` */
-    bool is_provided;   /* turncoat sets up its replicas: reference replicas, a model or stock nodes */
-    bool is_finding;    /* it stands for the file of a known finding, and not for an entry of the suite */
-    bool is_exclusive;  /* no other run may take place beside one of its own */
+    bool may_need_sign;         /* its attack changes messages, and the protocol file has no `sign` */
+    bool is_provided;           /* turncoat sets up its replicas: reference replicas, a model or stock nodes */
+    bool is_finding;            /* it stands for the file of a known finding, and not for an entry of the suite */
+    bool is_exclusive;          /* no other run may take place beside one of its own */
     enum tc_gate_verdict verdict;
-    json_t *remarks; /* see tc_gate_remark; NULL: none */
+    json_t *remarks;   /* see tc_gate_remark; NULL: none */
+    json_t *omissions; /* the reasons for the parts that could not be tested, by their names; NULL: none */
 };
 
 struct tc_gate_result {
@@ -100,8 +103,9 @@ struct tc_gate_result {
     uint32_t note_count;
     struct tc_found_list findings;         /* of all runs, sorted */
     uint32_t questions, questions_skipped; /* of all probes */
-    struct tc_buf accept;                  /* the command line that accepts the new findings; empty: there are none */
-    json_t *untested;                      /* see untested.h; owned */
+    struct tc_buf accept; /* the command line that writes what is new into the user's files; may be empty */
+    json_t *omissions;    /* those of all cases, as result.json lists them; owned; may be NULL */
+    json_t *untested;     /* see untested.h; owned */
 };
 
 void tc_gate_result_free(struct tc_gate_result *result);
@@ -155,8 +159,7 @@ uint32_t tc_gate_nth(const struct tc_gate_result *result, uint32_t nth);
 uint32_t tc_gate_count(const struct tc_gate_result *result, enum tc_gate_verdict verdict);
 /* The verdict of all cases. A gate without a case that passed has proved nothing: it is inconclusive. */
 enum tc_gate_verdict tc_gate_total(const struct tc_gate_result *result);
-/* 130 interrupted, 1 violated, that of the first run with an error, 2 threshold, 3 inconclusive or not run, 77 skipped,
- * else 0. */
+/* By the rule of proxy/runner/verdict.h, with each case as a part. */
 int tc_gate_exit_code(const struct tc_gate_result *result);
 /* Why a gate fails in which no case does; NULL for all others. Static. */
 const char *tc_gate_why(const struct tc_gate_result *result);

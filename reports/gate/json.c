@@ -2,13 +2,10 @@
  * run names its `directory`. `date` is the date at which all virtual runs began. */
 #include "gate.h"
 
+#include "proxy/base/formats.h"
 #include "reports/json.h"
 
 #include <stdio.h>
-
-#ifndef TC_VERSION
-#define TC_VERSION "unversioned"
-#endif
 
 static void set_text(json_t *object, const char *name, const char *text)
 {
@@ -76,7 +73,7 @@ json_t *tc_gate_json(const struct tc_gate_result *r)
     if (!o)
         return NULL;
     tc_json_set(o, "version", tc_json_text(TC_VERSION));
-    tc_json_set(o, "format", json_integer(1));
+    tc_json_set(o, "format", json_integer(tc_format_number(TC_FORMAT_GATE)));
     tc_json_set(o, "gate", tc_json_text(r->name));
     tc_json_set(o, "name", tc_json_text(r->name));
     tc_json_set(o, "command", tc_json_text(r->command));
@@ -93,6 +90,7 @@ json_t *tc_gate_json(const struct tc_gate_result *r)
     for (uint32_t i = 0; i < r->note_count; i++)
         json_array_append_new(notes, tc_json_text(r->notes[i]));
     tc_json_set(o, "notes", notes);
+    tc_json_set(o, "omissions", r->omissions ? json_incref(r->omissions) : json_array());
     tc_json_set(o, "untested", r->untested ? json_incref(r->untested) : json_array());
     return o;
 }

@@ -8,7 +8,7 @@
  *   may not repeat   a virtual run that was influenced by real time, with its seed and the cause
  *   repeated         an earlier try, with its seed, the premise that it missed, and its directory
  *   not compared     why the case, or one of its values, was not compared with the baseline
- *   recorded         a map of reactions or a finding's file that the case wrote, and that must be committed
+ *   recorded         a map of reactions that the case wrote, and that must be committed
  *   map              what a map shows that fails nothing, such as new fields
  *   replicas         which replicas ran: turncoat's own replicas, or the replicas of a cluster file
  *   judged           how many oracles were tested, and which were not, in the run that tested the fewest oracles

@@ -38,6 +38,7 @@ static void describe_group(const struct tc_hunt_result *r, const struct tc_hunt_
     tc_json_set(finding, "text", tc_json_text(g->text));
     tc_json_set(finding, "because", tc_json_text(g->because));
     tc_json_set(finding, "last_words", tc_json_text(g->last_words));
+    tc_json_set(finding, "preceded_by", tc_found_write_mixes(g->mixes));
     describe_finding(r, finding, found);
 }
 
@@ -78,6 +79,7 @@ static void add_group(const struct tc_hunt_result *r, const struct tc_hunt_group
     else
         tc_buf_add(&found.repeat, r->command);
 
+    found.mixes |= g->mixes;
     const bool needs_none = g->is_unprovoked || g->cause == TC_HUNT_NETWORK;
     found.traitors = needs_none ? 0 : tc_nodeset_count(&g->traitors);
     if (!needs_none && g->cause == TC_HUNT_FORGED) /* a sender without a key is more than a faulty network */

@@ -3,6 +3,7 @@
 #include "reports/out.h"
 
 #include "proxy/base/nodeset.h"
+#include "proxy/runner/verdict.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -56,11 +57,6 @@ struct tc_hunt_first tc_hunt_first_find(const struct tc_hunt_result *r, uint32_t
     return first;
 }
 
-static bool has_failed_mostly(const struct tc_hunt_result *r)
-{
-    return r->failed_runs > tc_hunt_total(r).runs / 2;
-}
-
 static bool can_do_nothing(const struct tc_hunt_result *r)
 {
     for (uint32_t i = 0; i < r->strategy_count; i++)
@@ -79,9 +75,8 @@ static const struct tc_hunt_doubt *find_doubt(const struct tc_hunt_result *r)
         [UNCONFIRMED] = {"a finding rests on an unconfirmed line of the protocol file",
                          "a finding rests on a line of the protocol file that no test has confirmed",
                          "Delete that line's `unconfirmed` if it is right, or correct it, and hunt again."},
-        [NO_VERDICT] = {"more than half of the runs ended without a verdict",
-                        "more than half of the runs ended without a verdict",
-                        "Fix the error that ended the first of these runs, and hunt again."},
+        [NO_VERDICT] = {"some runs ended without a verdict", "some runs ended without a verdict",
+                        "Fix what kept the first of these runs from its verdict, and hunt again."},
         [MISSING_SHARD] = {"some shards are missing: their results are not known", "some shards are missing",
                            "Run the missing shards, and give all shards to 'turncoat report'."},
         [CUT_SHARD] = {"a shard was interrupted: the results of its other runs are not known",
@@ -101,13 +96,13 @@ static const struct tc_hunt_doubt *find_doubt(const struct tc_hunt_result *r)
         return &doubts[NO_STRATEGY];
     if (r->unconfirmed[0])
         return &doubts[UNCONFIRMED];
-    if (has_failed_mostly(r))
+    if (r->failed_runs > 0)
         return &doubts[NO_VERDICT];
     if (r->shards_merged > 0 && r->shards_merged < r->shards)
         return &doubts[MISSING_SHARD];
     if (!r->complete)
         return &doubts[r->shards_merged > 0 ? CUT_SHARD : CUT];
-    if (tc_hunt_total(r).effective > 0)
+    if (tc_hunt_total(r).effective > 0 && tc_hunt_total(r).runs > tc_hunt_total(r).inconclusive)
         return NULL;
     return &doubts[tc_hunt_total(r).runs == 0 ? NO_RUN : NO_EFFECT];
 }
@@ -117,30 +112,33 @@ static bool is_violated(const struct tc_hunt_result *r)
     return r->group_count > 0 || tc_hunt_total(r).violated > 0;
 }
 
+/* With `are_named`, the findings that the hunt lists are excused. A run whose attack found no opening is no part. */
+static int judge_runs(const struct tc_hunt_result *r, bool are_named)
+{
+    struct tc_parts parts = {0};
+    const struct tc_hunt_sum total = tc_hunt_total(r);
+    const bool has_unlisted = r->groups_lost > 0 || (r->group_count == 0 && is_violated(r));
+    tc_parts_add(&parts, TC_PART_HELD, false, total.runs > total.inconclusive);
+    tc_parts_add(&parts, TC_PART_OPEN, false, find_doubt(r) != NULL);
+    tc_parts_add(&parts, TC_PART_ERROR, false, r->error[0] != '\0');
+    tc_parts_add(&parts, TC_PART_VIOLATED, are_named, r->group_count);
+    tc_parts_add(&parts, TC_PART_VIOLATED, false, has_unlisted);
+    tc_parts_add(&parts, TC_PART_INTERRUPTED, false, r->interrupted);
+    return tc_parts_exit_code(&parts);
+}
+
 int tc_hunt_exit_code_without_findings(const struct tc_hunt_result *r, const char **why)
 {
-    const struct tc_hunt_doubt *doubt = find_doubt(r);
-    *why = "";
-    if (r->interrupted)
-        return 130;
-    if (r->groups_lost > 0 || (r->group_count == 0 && is_violated(r))) {
-        *why = "violations of more kinds than a hunt keeps";
-        return 1;
-    }
-    if (r->error[0]) {
-        *why = r->error;
-        return 70;
-    }
-    if (!doubt)
-        return 0;
-    *why = doubt->why;
-    return 3;
+    const int code = judge_runs(r, true);
+    *why = code == 1 ? "violations of more kinds than a hunt keeps" : code == 70 ? r->error : "";
+    if (code == 3)
+        *why = find_doubt(r)->why;
+    return code;
 }
 
 int tc_hunt_exit_code(const struct tc_hunt_result *r)
 {
-    const char *why;
-    return is_violated(r) && !r->interrupted ? 1 : tc_hunt_exit_code_without_findings(r, &why);
+    return judge_runs(r, false);
 }
 
 const struct tc_hunt_doubt *tc_hunt_doubt(const struct tc_hunt_result *r)
@@ -367,6 +365,7 @@ static void merge_group(struct tc_hunt_result *into, const struct tc_hunt_group 
         g->honest = was.honest + from->honest;
         g->honest_of = was.honest_of + from->honest_of;
     }
+    g->mixes = was.mixes | from->mixes;
     merge_first(&g->all, &from->all);
     for (size_t i = 0; i < TC_HUNT_STRATEGIES_MAX; i++)
         merge_first(&g->by[i], &from->by[i]);

@@ -53,12 +53,13 @@ const char *tc_hunt_cause_name(enum tc_hunt_cause cause); /* "network alone", â€
 
 /* One kind of violation: all runs that have a finding with the same identity. */
 struct tc_hunt_group {
-    char id[TC_IDENTITY_MAX]; /* "" in older results, which tell groups apart by `oracle` and `rule` */
+    char id[TC_IDENTITY_MAX];
     char oracle[TC_NAME_MAX], rule[96], strategy[TC_NAME_MAX];
     char property[16]; /* as tc_property_name; "" in older results */
     char text[512], because[768], last_words[256];
     struct tc_hunt_first all, by[TC_HUNT_STRATEGIES_MAX];
     uint64_t seed;        /* of run all.index */
+    uint16_t mixes;       /* of the faults that came before it, see proxy/base/fault_kinds.h */
     bool has_rule;        /* `rule` is a rule of the protocol, and not the cause of a crash or circumstances */
     bool is_unprovoked;   /* the rule is broken without any attack, so the hunt went on past it */
     bool is_known;        /* --known names it, so it is not examined */
@@ -186,7 +187,7 @@ struct tc_hunt_result {
 void tc_hunt_set_names(struct tc_hunt_result *result, const json_t *names);
 json_t *tc_hunt_names(const struct tc_hunt_result *result);
 
-/* 1 violated, 130 interrupted, 70 error, 3 it proves nothing (tc_hunt_why), else 0. */
+/* By the rule of proxy/runner/verdict.h, with each run as a part. tc_hunt_why explains a 3. */
 int tc_hunt_exit_code(const struct tc_hunt_result *result);
 
 /* Names the run that was shrunk, between `before` and `after`, if it is not the one that was found first; else "". */

@@ -1,6 +1,8 @@
 /* Writes result.json of a hunt. Numbers that may exceed 2^53 (seeds, "never") are texts or null. */
 #include "reports/json.h"
 #include "hunt.h"
+#include "proxy/base/formats.h"
+#include "reports/findings/found.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -51,6 +53,7 @@ static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_g
     tc_json_set(o, "because", tc_json_text(g->because));
     if (g->last_words[0])
         tc_json_set(o, "last_words", tc_json_text(g->last_words));
+    tc_json_set(o, "preceded_by", tc_found_write_mixes(g->mixes));
     if (g->is_known)
         tc_json_set(o, "known", json_true());
     tc_json_set(o, "seed", make_hex(g->seed));
@@ -217,6 +220,7 @@ static json_t *result_json(const struct tc_hunt_result *r)
     json_t *o = json_object();
     tc_json_set(o, "hunt", json_integer(1));
     tc_json_set(o, "version", json_string(TC_VERSION));
+    tc_json_set(o, "format", json_integer(tc_format_number(TC_FORMAT_HUNT)));
     tc_json_set(o, "name", tc_json_text(r->name));
     tc_json_set(o, "scenario", tc_json_text(r->scenario));
     tc_json_set(o, "protocol", tc_json_text(r->protocol));

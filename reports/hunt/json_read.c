@@ -1,5 +1,6 @@
 /* Reads result.json of a hunt, also that of an older release. */
 #include "hunt.h"
+#include "reports/findings/found.h"
 #include "reports/json.h"
 #include "reports/result_read.h"
 
@@ -52,15 +53,6 @@ static void read_pair(const json_t *o, const char *name, uint32_t *k, uint32_t *
     *n = (uint32_t)json_integer_value(json_array_get(pair, 1));
 }
 
-/* Older versions did not store it. All else that they called a rule came from a crash, a halt or a restart. */
-static bool read_has_rule(const json_t *o, const struct tc_hunt_group *g)
-{
-    if (json_object_get(o, "has_rule"))
-        return tc_json_true(o, "has_rule");
-    return g->rule[0] && strcmp(g->oracle, "crashes") != 0 && strcmp(g->oracle, "bounded-recovery") != 0 &&
-           strcmp(g->rule, "after-restart") != 0;
-}
-
 static void read_group(const json_t *o, struct tc_hunt_result *r, struct tc_hunt_group *g)
 {
     const json_t *by = json_object_get(o, "strategies"), *node;
@@ -75,8 +67,9 @@ static void read_group(const json_t *o, struct tc_hunt_result *r, struct tc_hunt
     copy_member(o, "dir", g->dir, sizeof g->dir);
     copy_member(o, "last_words", g->last_words, sizeof g->last_words);
     copy_member(o, "property", g->property, sizeof g->property);
+    g->mixes = tc_found_read_mixes(o);
     g->is_known = tc_json_true(o, "known");
-    g->has_rule = read_has_rule(o, g);
+    g->has_rule = tc_json_true(o, "has_rule");
     g->seed = read_hex_member(o, "seed");
     g->is_unprovoked = tc_json_true(o, "without_attack");
     g->provoked_in = g->is_unprovoked ? TC_HUNT_NEVER : g->all.index;

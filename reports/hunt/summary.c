@@ -17,7 +17,7 @@ static void add_counted(struct tc_buf *out, uint64_t count, const char *noun)
 const struct tc_hunt_group *tc_hunt_group_of(const struct tc_hunt_result *r, const struct tc_found *found)
 {
     for (const struct tc_hunt_group *g = r->groups; found && g < r->groups + r->group_count; g++)
-        if (g->id[0] ? strcmp(g->id, tc_buf_get(&found->id)) == 0 : strcmp(g->oracle, tc_buf_get(&found->oracle)) == 0)
+        if (strcmp(g->id, tc_buf_get(&found->id)) == 0)
             return g;
     return NULL;
 }
@@ -129,7 +129,7 @@ static void add_counts(struct tc_summary *s, const struct tc_hunt_result *r)
     const struct tc_hunt_slow *slowest = NULL;
     if (total.inconclusive > 0 && r->group_count == 0) {
         add_counted(tc_summary_entry(&s->notes), total.inconclusive, "run");
-        tc_buf_format(&s->notes, " %s inconclusive: no fault took effect.", total.inconclusive == 1 ? "was" : "were");
+        tc_buf_format(&s->notes, " found no opening for %s faults.", total.inconclusive == 1 ? "its" : "their");
     }
     if (total.expected > 0) {
         add_counted(tc_summary_entry(&s->notes), total.expected, "run");

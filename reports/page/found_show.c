@@ -88,7 +88,7 @@ static void add_row_text(const struct tc_found *found, struct tc_buf *out)
 {
     const size_t cases = json_array_size(found->cases);
     tc_buf_format(out, "%s.", get_headline(found));
-    if (found->state != TC_FOUND_FIXED)
+    if (found->state != TC_FOUND_FIXED && found->state != TC_FOUND_UNMARKED)
         add_traitors(found, out);
     if (cases == 1)
         tc_buf_format(out, " Seen in \"%s\".", json_string_value(json_array_get(found->cases, 0)));
@@ -99,9 +99,8 @@ static void add_row_text(const struct tc_found *found, struct tc_buf *out)
 /* "turncoat/findings/halt.lua, until 2027-03-01". The file of a new finding is not committed yet. */
 static void add_standing(const struct tc_found *found, struct tc_buf *out)
 {
-    const bool is_covered = found->state == TC_FOUND_WAIVED || found->state == TC_FOUND_QUARANTINED;
     if (found->state != TC_FOUND_NEW)
-        tc_buf_add(out, tc_buf_get(is_covered ? &found->id : &found->file));
+        tc_buf_add(out, tc_buf_get(found->state == TC_FOUND_WAIVED ? &found->id : &found->file));
     tc_buf_format(out, "%s%s", out->len > 0 && found->status.len > 0 ? ", " : "", tc_buf_get(&found->status));
 }
 
@@ -263,7 +262,7 @@ struct rows {
 static void add_state(struct tc_doc *parent, const struct rows *rows, enum tc_found_state state)
 {
     enum tc_tone tone = state < TC_FOUND_INCONCLUSIVE ? TC_TONE_BAD : TC_TONE_INFO;
-    if (state == TC_FOUND_INCONCLUSIVE)
+    if (state == TC_FOUND_INCONCLUSIVE || state == TC_FOUND_UNMARKED)
         tone = TC_TONE_WARN;
     else if (state == TC_FOUND_FIXED)
         tone = TC_TONE_GOOD;
@@ -292,7 +291,7 @@ static unsigned choose_facts(const struct rows *rows, uint32_t at)
 {
     const struct tc_found *found = &rows->list->items[at];
     unsigned chosen = at == 0 && rows->view->has_states ? ALL & ~BIT(CAUSE) : SHORT;
-    if (!tc_found_fails(found))
+    if (!tc_found_fails(found) || found->state == TC_FOUND_UNMARKED)
         return 0;
     if (found->state == TC_FOUND_INCONCLUSIVE)
         return BIT(REPEAT);

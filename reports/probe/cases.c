@@ -18,16 +18,15 @@ struct cases {
     char (*names)[CASE_NAME_MAX];
 };
 
-static enum tc_gate_verdict choose_verdict(const json_t *result, enum tc_answer answer)
+static enum tc_gate_verdict choose_verdict(enum tc_answer answer)
 {
-    const bool has_ended_early = *tc_json_string(result, "error");
     switch (answer) {
     case TC_ANSWER_REFUSED:
         return TC_GATE_PASSED;
     case TC_ANSWER_SKIPPED:
         return TC_GATE_QUARANTINED; /* a skipped test that fails nothing */
     case TC_ANSWER_NOT_ASKED:
-        return has_ended_early ? TC_GATE_NOT_RUN : TC_GATE_QUARANTINED;
+        return TC_GATE_NOT_RUN;
     case TC_ANSWER_INCONCLUSIVE:
         return TC_GATE_INCONCLUSIVE;
     case TC_ANSWER_ERROR:
@@ -93,7 +92,7 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     else
         snprintf(c->names[at], CASE_NAME_MAX, "oracle %s%s%s", tc_json_string(item, "oracle"), has_rule ? ", " : "",
                  has_rule ? tc_json_string(item, "because") : "");
-    run->verdict = is_question ? choose_verdict(result, tc_answer_of(item)) : TC_GATE_VIOLATED;
+    run->verdict = is_question ? choose_verdict(tc_answer_of(item)) : TC_GATE_VIOLATED;
     if (is_question)
         tc_probe_add_sentence(item, &text);
     if (tc_json_has(item, "violation"))

@@ -6,6 +6,7 @@
 
 #include "oracles/facts/oracle.h"
 #include "probe.h"
+#include "proxy/base/fault_kinds.h"
 #include "proxy/base/random.h"
 #include "reactions.h"
 #include "reports/findings/known.h"
@@ -159,6 +160,8 @@ static void add_item(const json_t *result, const char *dir, const json_t *item, 
                              .has_traitors = tc_json_has(item, "traitors"),
                              .traitors = (uint32_t)tc_json_integer(item, "traitors"),
                              .is_short = tc_json_true(item, "minimal")};
+    const bool is_answer = is_question(item) || tc_json_has(item, "scene"); /* to a doubtful message of the traitor */
+    found.mixes = is_answer ? TC_MIX_BIT(TC_FAULT_TRAITOR) : tc_found_read_mixes(item);
     tc_probe_add_id(item, &found.id);
     add_explanation(result, item, &found);
     tc_buf_add(&found.oracle, is_question(item) ? "" : tc_json_string(item, "oracle"));

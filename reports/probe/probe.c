@@ -1,6 +1,7 @@
 /* The verdict of `turncoat probe`. */
 #include "probe.h"
 
+#include "proxy/runner/verdict.h"
 #include "reactions.h"
 
 #include <assert.h>
@@ -71,26 +72,22 @@ bool tc_probe_has_answers(const json_t *result)
            tc_json_true(result, "had_answers"); /* set by tc_probe_without_findings */
 }
 
-bool tc_probe_has_asked_few(const json_t *result)
-{
-    const json_t *question;
-    size_t i, unasked = 0;
-    json_array_foreach(json_object_get(result, "questions"), i, question)
-    {
-        unasked += tc_answer_of(question) == TC_ANSWER_NOT_ASKED && !tc_json_true(question, "crashed");
-    }
-    return unasked > tc_probe_count(result, TC_ANSWER_REFUSED);
-}
-
+/* A question that is skipped does not apply to the protocol, adds nothing to another one, or is waived. */
 static int choose_exit(const json_t *result, int ended)
 {
-    if (ended == INTERRUPTED || tc_probe_has_findings(result))
-        return ended == INTERRUPTED ? ended : 1;
-    if (ended || tc_probe_count(result, TC_ANSWER_ERROR) > 0)
-        return ended ? ended : 70;
+    struct tc_parts parts = {0};
     const size_t open =
         tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) + tc_reactions_count(result, TC_SUMMARY_INCONCLUSIVE);
-    return open > 0 || !tc_probe_has_answers(result) || tc_probe_has_asked_few(result) ? 3 : 0;
+    tc_parts_add(&parts, TC_PART_HELD, false, tc_probe_has_answers(result));
+    tc_parts_add(&parts, TC_PART_UNTESTED, false, tc_probe_count(result, TC_ANSWER_NOT_ASKED));
+    tc_parts_add(&parts, TC_PART_OPEN, false, open);
+    tc_parts_add(&parts, TC_PART_VIOLATED, false, tc_probe_has_findings(result));
+    if (ended == INTERRUPTED || ended == 3)
+        tc_parts_add(&parts, ended == 3 ? TC_PART_OPEN : TC_PART_INTERRUPTED, false, 1);
+    else if (ended)
+        tc_parts_add_error(&parts, ended);
+    tc_parts_add(&parts, TC_PART_ERROR, false, tc_probe_count(result, TC_ANSWER_ERROR));
+    return tc_parts_exit_code(&parts);
 }
 
 /* "41 questions: 1 accepted, 38 refused, 2 skipped" */

@@ -61,8 +61,6 @@ size_t tc_probe_count(const json_t *result, enum tc_answer answer);
 bool tc_probe_has_findings(const json_t *result);
 /* Whether a question has passed, or a variant of the map has an answer. */
 bool tc_probe_has_answers(const json_t *result);
-/* Whether more questions were left unasked than have passed, so that a pass would say too little. */
-bool tc_probe_has_asked_few(const json_t *result);
 
 /* Sets `exit`, `verdict` and `sentence` from the questions and findings, and returns the exit code. `ended`: 0, or the
  * exit code of what ended the command early. An interrupt outweighs a finding, that an error, that an open question. */

@@ -118,8 +118,7 @@ static void explain_open(const json_t *question, struct tc_summary *s)
     const enum tc_reason reason = tc_reason_of(question) < TC_REASONS ? tc_reason_of(question) : TC_REASON_TURNCOAT;
     s->outcome = TC_SUMMARY_INCONCLUSIVE;
     tc_buf_add(&s->headline, texts[reason][0]);
-    tc_buf_format(&s->check, "%s To skip the question, add --waive %s to your command.", texts[reason][1],
-                  tc_json_string(question, "name"));
+    tc_buf_add(&s->check, texts[reason][1]);
 }
 
 /* `violation` is "ORACLE: TEXT". */
@@ -239,9 +238,10 @@ static void add_plain_verdict(const json_t *result, struct tc_summary *s)
     } else if (*tc_json_string(result, "error")) {
         tc_buf_add(&s->headline, "the probe ended before it had asked all questions");
         tc_buf_add(&s->happened, tc_json_string(result, "error"));
-    } else if (tc_probe_has_asked_few(result)) {
-        tc_buf_add(&s->headline, "most questions were not asked");
+    } else if (tc_probe_count(result, TC_ANSWER_NOT_ASKED) > 0) {
+        tc_buf_add(&s->headline, "not all questions could be asked");
         tc_buf_add(&s->happened, find_detail(result, TC_ANSWER_NOT_ASKED));
+        tc_buf_add(&s->check, "Ask them of a cluster that turncoat starts, or leave them out with --waive.");
     } else if (tc_probe_has_answers(result)) {
         if (passed > 0)
             tc_buf_format(&s->happened, "%zu question%s passed.", passed, passed == 1 ? "" : "s");
@@ -272,9 +272,6 @@ static void add_caveats(const json_t *result, struct tc_summary *s)
     tc_reactions_add_notes(result, &s->notes);
     if (s->outcome == TC_SUMMARY_FAILED && *tc_json_string(result, "error"))
         tc_buf_format(tc_summary_entry(&s->notes), "The probe ended early: %s", tc_json_string(result, "error"));
-    if (s->outcome == TC_SUMMARY_PASSED && unasked > 0)
-        tc_buf_format(tc_summary_entry(&s->notes), "Not all questions were asked: %s",
-                      find_detail(result, TC_ANSWER_NOT_ASKED));
     for (size_t i = 0; i < json_array_size(notes); i++)
         if (json_is_string(json_array_get(notes, i)))
             tc_buf_add(tc_summary_entry(&s->notes), json_string_value(json_array_get(notes, i)));

@@ -2,6 +2,7 @@
 #include "evidence.h"
 #include "oracles/judge/causes.h"
 #include "oracles/judge/live.h"
+#include "proxy/base/fault_kinds.h"
 #include "proxy/base/names.h"
 #include "proxy/protocol/fields.h"
 #include "recorder_parts.h"
@@ -58,7 +59,7 @@ static json_t *make_evidence_item(const struct tc_protocol *protocol, const stru
 static json_t *make_finding(const struct tc_protocol *protocol, const struct tc_finding *f)
 {
     json_t *o = json_object();
-    char id[TC_IDENTITY_MAX];
+    char id[TC_IDENTITY_MAX], mix[TC_MIX_NAME_SIZE];
     tc_finding_identify(f, id);
     json_object_set_new(o, "id", tc_json_text(id));
     json_object_set_new(o, "oracle", tc_json_text(f->oracle));
@@ -80,6 +81,7 @@ static json_t *make_finding(const struct tc_protocol *protocol, const struct tc_
     json_object_set_new(o, "view", f->has_view ? tc_json_time(f->view) : json_null());
     json_object_set_new(o, "sequence", f->has_sequence ? tc_json_time(f->sequence) : json_null());
     json_object_set_new(o, "signed_for", tc_json_nodes(&f->faults.signed_for));
+    json_object_set_new(o, "preceded_by", json_pack("[s]", tc_mix_name(f->faults.kinds, mix)));
     json_object_set_new(o, "faulty_for_liveness", tc_json_nodes(&f->faults.liveness));
     json_t *items = json_array();
     for (uint32_t i = 0; i < f->evidence_count && i < TC_EVIDENCE_MAX; i++)

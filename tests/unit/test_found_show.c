@@ -142,12 +142,12 @@ static void no_report_loses_a_finding_and_the_gravest_is_first(void **state)
 static void a_green_gate_names_what_it_lets_pass(void **state)
 {
     add_finding(TC_FOUND_WAIVED, TC_HARM_SAFETY, "lock");
-    add_finding(TC_FOUND_QUARANTINED, TC_HARM_HALT, "progress");
+    add_finding(TC_FOUND_WAIVED, TC_HARM_HALT, "progress");
     add_finding(TC_FOUND_FIXED, TC_HARM_HALT, "progress");
     for (unsigned i = 0; i < 5; i++)
         add_finding(TC_FOUND_FIXED, TC_HARM_CRASH, "crashes")->rate.runs = 1;
     write_reports();
-    expect_text(TERMINAL, "Passed: no new finding, 1 quarantined, 1 waived, 6 fixed.");
+    expect_text(TERMINAL, "Passed: no new finding, 2 waived, 6 fixed.");
     expect_text(TERMINAL, "lock/0");
     expect_text(TERMINAL, "progress/1");
     expect_text(TERMINAL, "findings/bug-2.lua");

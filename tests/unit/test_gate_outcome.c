@@ -1,5 +1,5 @@
-/* What a gate makes of a run's result.json: quarantine holds no more than its finding, and a run without a result is no
- * pass. */
+/* What a gate makes of a run's result.json: quarantine holds no more than its threshold, and a run without a result is
+ * no pass. */
 #include "proxy/commands/gate/findings.h"
 #include "reports/json.h"
 #include "reports/out.h"
@@ -110,40 +110,18 @@ static void an_interrupt_does_not_hide_a_violation(void **state)
     assert_int_equal(read_run(130, RESULT("violated", "1", ORACLE("agreement", "violated"), "")), TC_GATE_VIOLATED);
 }
 
-static void quarantine_holds_its_finding_and_no_other(void **state)
+static void quarantine_holds_its_threshold_and_nothing_else(void **state)
 {
-    static const char halts[] =
-        RESULT("violated", "1", ORACLE("agreement", "holds") "," ORACLE("lasso", "violated"), "");
-    hold("lasso", "2999-12-31");
-    assert_int_equal(read_run(1, halts), TC_GATE_QUARANTINED);
+    static const char misses[] = RESULT("threshold", "1", ORACLE("agreement", "holds"), MISSED);
+    hold("decisions", "2999-12-31");
+    assert_int_equal(read_run(2, misses), TC_GATE_QUARANTINED);
     assert_true(quarantine.entries[0].is_used);
-    assert_int_equal(
-        read_run(1, RESULT("violated", "1", ORACLE("lasso", "violated") "," ORACLE("agreement", "violated"), "")),
-        TC_GATE_VIOLATED);
-    assert_string_equal(result.runs[0].finding, "agreement");
-    assert_int_equal(
-        read_run(1, RESULT("violated", "1", ORACLE("agreement", "holds") "," ORACLE("lasso", "violated"), MISSED)),
-        TC_GATE_THRESHOLD);
-    hold("decisions", "2999-12-31");
-    assert_int_equal(
-        read_run(1, RESULT("violated", "1", ORACLE("agreement", "holds") "," ORACLE("lasso", "violated"), MISSED)),
-        TC_GATE_QUARANTINED);
+    assert_int_equal(read_run(1, RESULT("violated", "1", ORACLE("lasso", "violated"), MISSED)), TC_GATE_VIOLATED);
+    assert_int_equal(read_run(2, CLAIMED(PREMISE, ORACLE("agreement", "holds"), MISSED)), TC_GATE_INCONCLUSIVE);
+    assert_int_equal(read_run(2, CLAIMED(CLAIM("safety", "open", "false"), "", MISSED)), TC_GATE_INCONCLUSIVE);
     quarantine.count = 0;
-    hold("lasso", "2001-12-31");
-    assert_int_equal(read_run(1, halts), TC_GATE_VIOLATED);
-}
-
-/* The finding outweighs what else would have been the run's verdict. */
-static void quarantine_does_not_make_a_pass_of_a_run_that_proves_nothing(void **state)
-{
-    hold("decisions", "2999-12-31");
-    assert_int_equal(read_run(2, RESULT("threshold", "0", ORACLE("agreement", "holds"), MISSED)), TC_GATE_INCONCLUSIVE);
-    assert_int_equal(read_run(2, RESULT("threshold", "1", ORACLE("agreement", "not judged"), MISSED)),
-                     TC_GATE_INCONCLUSIVE);
-    assert_int_equal(read_run(2, RESULT("threshold", "1", ORACLE("agreement", "expected"), MISSED)),
-                     TC_GATE_INCONCLUSIVE);
-    assert_non_null(strstr(result.runs[0].text, "proves nothing: the status of agreement is 'expected'"));
-    assert_int_equal(read_run(2, RESULT("threshold", "1", ORACLE("agreement", "holds"), MISSED)), TC_GATE_QUARANTINED);
+    hold("decisions", "2001-12-31");
+    assert_int_equal(read_run(2, misses), TC_GATE_THRESHOLD);
 }
 
 static void only_a_missed_premise_is_repeated(void **state)
@@ -165,14 +143,6 @@ static void only_a_missed_premise_is_repeated(void **state)
         assert_int_equal(read_run(3, rows[i].result), TC_GATE_INCONCLUSIVE);
         assert_int_equal(result.runs[0].can_repeat, rows[i].can_repeat);
     }
-}
-
-static void quarantine_does_not_hide_an_open_claim(void **state)
-{
-    hold("lasso", "2999-12-31");
-#define HALTS ORACLE("agreement", "holds") "," ORACLE("lasso", "violated")
-    assert_int_equal(read_run(1, CLAIMED(CLAIM("progress", "broken", "false"), HALTS, "")), TC_GATE_QUARANTINED);
-    assert_int_equal(read_run(1, CLAIMED(CLAIM("safety", "open", "false"), HALTS, "")), TC_GATE_INCONCLUSIVE);
 }
 
 /* A first try misses its premise; the second passes with a waiver and a finding that is set aside. */
@@ -293,7 +263,6 @@ static void expect_summary(int exit_code, const char *members, const char *wante
 
 static void the_summary_keeps_the_caveats_of_a_run(void **state)
 {
-    expect_summary(0, "\"partial\": \"cut\"", "not tested what could not be read, in the case \"a\"");
     expect_summary(0, "\"oracles\": [{\"rules_off\": \"enter\"}]", "not tested the rules that the protocol file");
     expect_summary(0, "\"oracles\": [" ORACLE("agreement", "not judged") "]", "not tested agreement, in the case");
     expect_summary(1, "\"first\": {\"oracle\": \"lock\"}, \"notes\": [\"a doubt\"]", "note a doubt");
@@ -341,10 +310,8 @@ int main(void)
         cmocka_unit_test_setup(a_verdict_follows_the_exit_code, set_up),
         cmocka_unit_test_setup(a_run_without_a_result_is_no_pass, set_up),
         cmocka_unit_test_setup(an_interrupt_does_not_hide_a_violation, set_up),
-        cmocka_unit_test_setup(quarantine_holds_its_finding_and_no_other, set_up),
-        cmocka_unit_test_setup(quarantine_does_not_make_a_pass_of_a_run_that_proves_nothing, set_up),
+        cmocka_unit_test_setup(quarantine_holds_its_threshold_and_nothing_else, set_up),
         cmocka_unit_test_setup(only_a_missed_premise_is_repeated, set_up),
-        cmocka_unit_test_setup(quarantine_does_not_hide_an_open_claim, set_up),
         cmocka_unit_test_setup(every_report_says_what_a_pass_leaves_out, set_up),
         cmocka_unit_test_setup(a_threshold_that_is_not_judged_is_named_and_fails_nothing, set_up),
         cmocka_unit_test_setup(a_skipped_run_is_no_pass_and_hides_no_failure, set_up),

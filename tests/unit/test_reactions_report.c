@@ -158,7 +158,7 @@ static void check_gate(json_t *probe, enum tc_gate_verdict other, int code, cons
     run->names = json_incref(tc_names_of(probe));
     run->exit_code = (int)tc_json_integer(probe, "exit");
     json_array_append_new(json_object_get(probe, "questions"), patch(json_object(), "'answer':'refused'"));
-    assert_int_equal(tc_gate_read_questions(probe, true, &gate.cases[1], run), code);
+    assert_int_equal(tc_gate_read_questions(probe, &gate.cases[1], run), code);
     run->verdict = (enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_VIOLATED, [3] = TC_GATE_INCONCLUSIVE}[code];
     json_decref(probe);
     tc_gate_judge(&gate);

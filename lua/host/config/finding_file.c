@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "finding_file.h"
 
+#include "proxy/base/fault_kinds.h"
+#include "proxy/base/formats.h"
 #include "scenario_read.h"
 
 #include <dirent.h>
@@ -15,6 +17,7 @@
 #include <unistd.h>
 
 #define KEYWORD "finding"
+#define RETURN  "return "
 
 /* The arguments of the protected reading. */
 struct job {
@@ -130,6 +133,25 @@ static void read_command(struct job *job)
         tc_read_fail(r, "command", "command: expected \"run\", \"probe\" or \"hunt\" first, found \"%s\"", first);
 }
 
+static void read_needs(struct tc_reader *r, struct tc_finding_file *file)
+{
+    static const char expected[] = "a list like { \"cut\", \"traitor+restart\" }. The kinds are traitor, restart, cut "
+                                   "and strain, in this order, and \"nothing\" is no fault";
+    if (!tc_read_table(r, 1, "", "needs", expected))
+        return;
+    const int list = lua_gettop(r->L);
+    tc_read_list(r, list, "needs");
+    for (lua_Unsigned i = 1; (i == 1 || i <= lua_rawlen(r->L, list)) && !r->code; i++) {
+        const int mix =
+            lua_rawgeti(r->L, list, (lua_Integer)i) == LUA_TSTRING ? tc_mix_parse(lua_tostring(r->L, -1)) : -1;
+        if (mix < 0)
+            tc_read_mistake(r, "needs", expected, -1);
+        else
+            file->needs |= TC_MIX_BIT(mix);
+        lua_settop(r->L, list);
+    }
+}
+
 static void read_repeats(struct tc_reader *r, struct tc_finding_file *file)
 {
     static const char *const keys[] = {"shown", "runs"};
@@ -188,6 +210,11 @@ static int read_facts(lua_State *L)
     struct tc_finding_file *file = job->file;
     r->L = L;
     r->source = tc_declared_source(L, 1, &r->line);
+    uint64_t format = 1;
+    tc_read_integer(r, 1, "", "format", 1, UINT32_MAX, &format);
+    file->format = (uint32_t)format;
+    if (!r->code)
+        r->code = tc_format_check(TC_FORMAT_FINDING, (int64_t)format, file->path, r->err);
     tc_read_api_keys(r, 1, "", "a finding", TC_API_KNOWN);
     read_needed(r, "cause", file->cause, sizeof file->cause);
     if (!strchr(file->cause, '/') || strpbrk(file->cause, "\r\n"))
@@ -199,6 +226,7 @@ static int read_facts(lua_State *L)
     tc_read_date(r, 1, "fixed", file->fixed);
     read_setting(job);
     read_command(job);
+    read_needs(r, file);
     read_repeats(r, file);
     uint64_t scripts = 0;
     tc_read_integer(r, 1, "", "scripts", 0, UINT32_MAX, &scripts);
@@ -245,7 +273,8 @@ static int run_facts(struct tc_sandbox *box, const struct tc_source *source, str
         return tc_error_set(err, TC_EUSAGE, "%s", lua_tostring(box->L, -1));
     lua_pop(box->L, 1);
     if (!begins_with_facts(source))
-        return tc_error_set(err, TC_EUSAGE, "%s:%u: expected '" KEYWORD " { … }'", source->path,
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s:%u: expected '" KEYWORD " { … }'; keep other files in another directory", source->path,
                             source->token_count > 0 ? source->tokens[0].line : 1);
     for (size_t i = 1; i < source->token_count; i++)
         if (has_facts_at(source, i))
@@ -254,9 +283,11 @@ static int run_facts(struct tc_sandbox *box, const struct tc_source *source, str
     file->facts_at = source->tokens[1].start + 1;
     file->script_at = find_end_of_facts(source);
     struct tc_source facts = *source;
-    if (asprintf(&facts.text, "return %.*s", (int)file->script_at, source->text) < 0)
+    facts.len = strlen(RETURN) + file->script_at;
+    facts.text = calloc(facts.len + 1, 1);
+    if (!facts.text)
         return tc_error_set(err, TC_EMEMORY, "out of memory");
-    facts.len = strlen(facts.text);
+    memcpy(stpcpy(facts.text, RETURN), source->text, file->script_at); /* a comment may contain a NUL */
     const int status = tc_sandbox_run(box, &facts, err);
     free(facts.text);
     return status;
@@ -293,16 +324,6 @@ int tc_finding_file_load(const char *lua_dir, const char *path, struct tc_findin
     return status;
 }
 
-/* Users kept the attacks of hunts in such a directory before findings had files. */
-static bool is_ordinary_script(const char *path)
-{
-    struct tc_source source = {0};
-    const bool is_script = tc_source_read(path, &source, NULL) == 0 && !begins_with_facts(&source) &&
-                           tc_source_uses(&source, "return") && !tc_source_has_key(&source, "harm");
-    tc_source_free(&source);
-    return is_script;
-}
-
 static int is_lua_file(const struct dirent *entry)
 {
     const char *suffix = strrchr(entry->d_name, '.');
@@ -328,7 +349,7 @@ int tc_finding_files_load(const char *lua_dir, const char *dir, struct tc_findin
     for (int i = 0; i < listed; i++) {
         char path[PATH_MAX];
         snprintf(path, sizeof path, "%s/%s", dir, entries[i]->d_name);
-        if (status == 0 && *files && !is_ordinary_script(path))
+        if (status == 0 && *files)
             status = tc_finding_file_load(lua_dir, path, &(*files)[(*count)++], err);
         free(entries[i]);
     }

@@ -2,6 +2,7 @@
  *
  *   finding {
  *     cause   = "bounded-recovery/no-view-change",
+ *     needs   = { "cut" },
  *     command = { "run", "{file}" },
  *     …
  *   }
@@ -31,6 +32,8 @@ struct tc_finding_file {
     const struct tc_world *world;
     struct tc_shell_words command; /* without "turncoat". It has `path` in place of TC_FINDING_SELF */
     uint64_t seed;
+    uint16_t needs; /* the mixes of faults, one of which it needs (fault_kinds.h); 0: not stated */
+    uint32_t format;
     uint32_t shown, runs; /* with other seeds; 0 runs: not measured */
     uint32_t scripts;     /* the checksum of the other Lua files that `command` names; 0: not stated */
     uint32_t harm_line, cluster_line, command_line;

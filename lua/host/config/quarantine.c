@@ -46,7 +46,7 @@ static void read_entry(struct tc_reader *r, uint32_t number, struct tc_quarantin
     const int entry = lua_gettop(r->L);
     const uint32_t file_line = r->line;
     if (!lua_istable(r->L, entry)) {
-        tc_read_mistake(r, "", "entries like { case = \"slow-leader\", finding = \"bounded-recovery\", … }", entry);
+        tc_read_mistake(r, "", "entries like { case = \"slow-leader\", finding = \"commit_latency\", … }", entry);
         return;
     }
     snprintf(path, sizeof path, "case#%u", number);

@@ -382,6 +382,11 @@ static void note_replaced(struct tc_suite *s, const struct tc_suite_entry *commo
 static void check_suite_keys(struct tc_reader *r)
 {
     const char *known[64];
+    if (lua_getfield(r->L, 1, "partial") != LUA_TNIL)
+        tc_read_fail(r, "partial",
+                     "partial: delete this key. A suite names each case that cannot be tested, as in untested = { "
+                     "[\"power-loss\"] = \"it needs virtual time\" }. After a gate, --accept all writes these lines");
+    lua_pop(r->L, 1);
     const size_t own = tc_api_names(TC_API_SUITE, known, 64);
     const size_t common = tc_api_names(TC_API_ENTRY, known + own, 64 - own);
     tc_read_keys(r, 1, "", "a suite", known, own + common);
@@ -396,6 +401,38 @@ static bool read_flag(struct tc_reader *r, const char *key)
     const bool value = lua_toboolean(r->L, -1);
     lua_pop(r->L, 1);
     return value;
+}
+
+static void read_untested(struct tc_reader *r, struct tc_suite *s)
+{
+    static const char expected[] = "a table like { [\"power-loss\"] = \"it needs virtual time\" }";
+    lua_State *L = r->L;
+    if (!tc_read_table(r, 1, "", "untested", expected))
+        return;
+    const int table = lua_gettop(L);
+    const size_t count = tc_lua_keys(L, table);
+    if (count > TC_SUITE_UNTESTED_MAX)
+        tc_read_fail(r, "untested", "untested: expected at most %d lines", TC_SUITE_UNTESTED_MAX);
+    else if (!(s->untested = calloc(count + 1, sizeof *s->untested)))
+        r->code = tc_error_set(r->err, TC_EMEMORY, "out of memory");
+    for (size_t i = 1; i <= count && !r->code; i++) {
+        if (lua_rawgeti(L, table + 1, (lua_Integer)i) != LUA_TSTRING || lua_rawlen(L, -1) >= sizeof *s->untested)
+            tc_read_fail(r, "untested", "untested: expected %s", expected);
+        else if (lua_getfield(L, table, lua_tostring(L, -1)) != LUA_TSTRING || lua_rawlen(L, -1) == 0)
+            tc_read_fail(r, "untested", "untested: \"%s\" needs a reason, as in %s", lua_tostring(L, -2), expected);
+        else
+            snprintf(s->untested[s->untested_count++], sizeof *s->untested, "%s", lua_tostring(L, -2));
+        lua_settop(L, table + 1);
+    }
+    lua_settop(L, table - 1);
+}
+
+bool tc_suite_has_untested(const struct tc_suite *suite, const char *name)
+{
+    for (uint32_t i = 0; i < suite->untested_count; i++)
+        if (strcmp(suite->untested[i], name) == 0)
+            return true;
+    return false;
 }
 
 /* Arguments: the table, the job. */
@@ -413,7 +450,7 @@ static int read_suite(lua_State *L)
     tc_read_seconds(r, 1, "", "budget", 1, BUDGET_MAX_S, &s->budget_ns);
     tc_read_integer(r, 1, "", "repeats", 0, TC_SUITE_REPEATS_MAX, &repeats);
     s->repeats = (uint32_t)repeats;
-    s->is_partial = read_flag(r, "partial");
+    read_untested(r, s);
     s->has_fresh_seeds = read_flag(r, "fresh_seeds");
     if (tc_read_string(r, 1, "", "findings", s->findings, sizeof s->findings))
         join_path(r, s->path, "findings", s->findings);
@@ -489,6 +526,8 @@ int tc_suite_load(const char *lua_dir, const char *name, struct tc_suite *out, s
 void tc_suite_free(struct tc_suite *suite)
 {
     free(suite->entries);
+    free(suite->untested);
     suite->entries = NULL;
-    suite->entry_count = 0;
+    suite->untested = NULL;
+    suite->entry_count = suite->untested_count = 0;
 }

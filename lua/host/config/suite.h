@@ -26,6 +26,9 @@
 #define TC_QUARANTINE_MAX     200
 #define TC_SUITE_PROTOCOL_MAX (TC_SCENARIO_OTHERS_MAX + 1)
 
+#define TC_SUITE_UNTESTED_MAX      10000
+#define TC_SUITE_UNTESTED_NAME_MAX 640 /* bytes of "CASE: PART" */
+
 #define TC_SUITE_PROBE "probe" /* the entry that stands for `turncoat probe`, and for no scenario */
 #define TC_SUITE_HUNT  "hunt"  /* likewise, for `turncoat hunt` */
 
@@ -83,9 +86,10 @@ struct tc_suite {
     uint32_t repeats;   /* of a run that missed its premise */
     char quarantine[TC_PATH_MAX];
     char findings[TC_PATH_MAX]; /* the directory of known findings, which may be missing; "": not given */
-    bool has_fresh_seeds;       /* the first seed is random */
-    bool is_partial;            /* what the protocol file or the cluster file does not suffice for fails no case */
-    bool is_overridden;         /* an option replaced the world or cluster of all entries */
+    char (*untested)[TC_SUITE_UNTESTED_NAME_MAX]; /* the cases and parts that may stay untested */
+    uint32_t untested_count;
+    bool has_fresh_seeds;                /* the first seed is random */
+    bool is_overridden;                  /* an option replaced the world or cluster of all entries */
     char notes[TC_SUITE_NOTES_MAX][512]; /* the parts of the suite that do not run, and why */
     uint32_t note_count;
 };
@@ -94,6 +98,8 @@ struct tc_suite {
  * tc_scenario_load. Free with tc_suite_free in every case. */
 int tc_suite_load(const char *lua_dir, const char *name, struct tc_suite *out, struct tc_error *err);
 void tc_suite_free(struct tc_suite *suite);
+
+bool tc_suite_has_untested(const struct tc_suite *suite, const char *name);
 
 /* The part of tc_suite_load for the directory suite->path. */
 int tc_suite_load_directory(const char *lua_dir, struct tc_suite *suite, struct tc_error *err);
@@ -113,7 +119,6 @@ struct tc_suite_case {
     const char *args[TC_SCRIPT_ARGS_MAX]; /* for --arg */
     uint32_t arg_count;
     const struct tc_world *world; /* of a probe or hunt whose entry names none: the one that it will probably choose */
-    bool lacks_virtual_time;      /* it runs live only because the machine has no virtual time */
     bool is_probe; /* it runs `turncoat probe`; `scenario` is "", and so is `protocol` if the entry names none */
     bool is_hunt;  /* it runs `turncoat hunt`; `scenario` and `protocol` are "" if only a cluster is given */
 };
@@ -126,10 +131,10 @@ int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_
 
 /* ---- quarantine ---- */
 
-/* A finding that does not fail the gate until a date. */
+/* A missed threshold or comparison that does not fail the gate until a date. */
 struct tc_quarantine_entry {
     char name[TC_SUITE_CASE_MAX]; /* of the case */
-    char finding[256];            /* an oracle, a finding's identity, or the metric of a threshold */
+    char finding[256];            /* the metric of a threshold, "timings" or "baseline" */
     char owner[128], reason[256];
     char expires[11]; /* "2027-03-01", the last day */
     uint32_t line;

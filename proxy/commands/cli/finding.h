@@ -2,6 +2,7 @@
 #ifndef TC_CLI_FINDING_H
 #define TC_CLI_FINDING_H
 
+#include "lua/host/config/suite.h"
 #include "option.h"
 
 #include "lua/host/config/finding_file.h"
@@ -13,10 +14,10 @@ int tc_command_read_findings(int argc, char *const *argv, struct tc_arguments *a
 /* Checks the options and the script of a finding's command. TC_EUSAGE with file and line. */
 int tc_command_check_finding(const char *lua_dir, const struct tc_finding_file *file, struct tc_error *err);
 
-/* Copies the files of the findings that --accept names into `committed_dir`. They are from the stored gate of the
- * second operand, or else from the latest one in `gates`. TC_EUSAGE: there is no such gate or finding, and nothing was
- * copied; TC_EIO. */
+/* Does what --accept asks for: copies the files of new findings into `committed_dir`, marks fixed ones there, and names
+ * untested cases in the suite's file. It reads the stored gate of the second operand, or else the latest one in
+ * `gates`. TC_EUSAGE: there is no such gate or finding, or the suite cannot be edited; TC_EIO. */
 int tc_command_accept(const struct tc_arguments *arguments, const char *gates, const char *committed_dir,
-                      struct tc_error *err);
+                      const struct tc_suite *suite, struct tc_error *err);
 
 #endif

@@ -22,7 +22,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FALLBACK_NOTE  "the runs are live, since virtual time is not available: %s"
 #define GATES_PATH_MAX 340 /* bytes; the directories of trials lie below it */
 #define BASELINE_SEEDS 6   /* with fewer, no test can tell live runs from stored ones */
 
@@ -37,7 +36,6 @@ struct parts {
     struct tc_finding_file *files;
     uint32_t file_count;
     char program[512], known[TC_SUBPATH_MAX], accept[TC_SHELL_LINE_MAX];
-    struct tc_error no_virtual_time; /* why virtual cases run live; its code is 0 if none does */
 };
 
 /* NULL: each case has its own. */
@@ -127,26 +125,6 @@ static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_
     return 0;
 }
 
-/* On a machine without virtual time, a partial suite runs its virtual cases live, unless an option insists. */
-static int fall_back_to_live(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
-{
-    const bool has_virtual_cases = p->request.date != NULL;
-    const bool insists = tc_arguments_has(a, TC_OPTION_WORLD) || tc_arguments_has(a, TC_OPTION_DATE);
-    if (!has_virtual_cases || !p->suite.is_partial || insists || tc_command_has_virtual_time(&p->no_virtual_time))
-        return 0;
-    if (p->no_virtual_time.code != TC_EPERMISSION)
-        return tc_error_set(err, p->no_virtual_time.code, "%s", p->no_virtual_time.text);
-    for (struct tc_suite_case *c = p->cases; c < p->cases + p->request.case_count; c++) {
-        c->lacks_virtual_time = c->world->has_machines;
-        if (c->lacks_virtual_time)
-            c->world = p->suite.entries[c->entry - p->suite.entries].world = TC_WORLD(live);
-    }
-    p->request.date = NULL;
-    p->result.date[0] = '\0';
-    tc_suite_note(&p->suite, FALLBACK_NOTE, p->no_virtual_time.text);
-    return 0;
-}
-
 /* With --intercept, all cases and known findings run live on the cluster that is there. */
 static int fit_running_cluster(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
@@ -156,14 +134,6 @@ static int fit_running_cluster(const struct tc_arguments *a, struct parts *p, st
         return tc_error_set(err, TC_EUSAGE,
                             "--intercept tests the running cluster, so it excludes --world and --against");
     p->findings.world = TC_WORLD(live);
-    for (struct tc_suite_case *c = p->cases; c < p->cases + p->request.case_count; c++) {
-        c->lacks_virtual_time = true;
-        if (tc_gate_needs_own_start(c) && !p->suite.is_partial)
-            return tc_error_set(err, TC_EUSAGE,
-                                "%s: the case %s needs clusters that turncoat starts. With partial = true, --intercept "
-                                "lists it as not tested",
-                                p->suite.path, c->name);
-    }
     return 0;
 }
 
@@ -180,18 +150,14 @@ static int name_gates(const struct tc_gate_request *request, char path[static TC
 /* Makes OUT/gate-NAME/TIME-SEED, and the link `latest` to it. */
 static int make_gate_dir(const struct tc_gate_request *request, struct tc_gate_result *r, struct tc_error *err)
 {
-    char parent[TC_PATH_MAX], link[600];
+    char parent[TC_PATH_MAX];
     struct tm utc;
     const time_t now = time(NULL);
     gmtime_r(&now, &utc);
     strftime(r->started, sizeof r->started, "%Y-%m-%dT%H:%M:%SZ", &utc);
     if (name_gates(request, parent, err) < 0)
         return TC_EUSAGE;
-    snprintf(link, sizeof link, "%s/latest", parent);
-    int status = tc_out_path(parent, err);
-    if (status == 0)
-        status = tc_out_new_directory(parent, now, request->first_seed, "", r->dir, sizeof r->dir, err);
-    return status == 0 ? tc_out_link(link, r->dir + strlen(parent) + 1, err) : status;
+    return tc_out_new_directory(parent, now, request->first_seed, "", r->dir, sizeof r->dir, err);
 }
 
 static void print_gate_head(const struct parts *p)
@@ -213,8 +179,6 @@ static void print_gate_head(const struct parts *p)
     if (p->suite.has_fresh_seeds)
         printf(" · --seed 0x%" PRIx64, p->request.first_seed);
     printf("%s%s\n", p->request.date ? " · virtual date " : "", p->result.date);
-    if (p->no_virtual_time.code)
-        printf("warning   " FALLBACK_NOTE "\n", p->no_virtual_time.text);
     for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {
         if (tc_compare_is_exact(p->cases[i].world) || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
             continue;
@@ -364,7 +328,7 @@ static int accept_findings(const struct tc_arguments *a, const struct parts *p, 
 {
     char gates[TC_PATH_MAX];
     const int status = name_gates(&p->request, gates, err);
-    return status < 0 ? status : tc_command_accept(a, gates, p->findings.dir, err);
+    return status < 0 ? status : tc_command_accept(a, gates, p->findings.dir, &p->suite, err);
 }
 
 static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
@@ -380,8 +344,6 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
         status = fit_running_cluster(a, p, err);
     if (status == 0)
         status = choose_date(a, p, err);
-    if (status == 0)
-        status = fall_back_to_live(a, p, err);
     if (status == 0)
         status = tc_command_program(p->program, err);
     if (status == 0)

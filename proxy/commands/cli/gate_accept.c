@@ -1,10 +1,12 @@
-/* turncoat gate --accept: makes findings of a stored gate known, without running anything. */
+/* turncoat gate --accept: writes what a stored gate has found into the user's files, without running anything: new
+ * findings, findings that are fixed, and cases that could not be tested. */
 #define _GNU_SOURCE
 #include "finding.h"
 
 #include "command.h"
+#include "proxy/base/files/files.h"
 #include "proxy/commands/gate/findings.h"
-#include "proxy/commands/probe/probe.h"
+#include "reports/probe/reactions.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
 
@@ -21,8 +23,11 @@
 struct acceptance {
     const char *names; /* with commas between them */
     const char *lua_dir, *committed_dir;
+    const struct tc_suite *suite;
+    bool is_own_suite; /* it is no suite of the library */
     char gate_dir[PATH_MAX];
     struct tc_found_list list;
+    json_t *omissions; /* as in the result; owned; may be NULL */
     struct tc_finding_file *committed;
     uint32_t committed_count;
 };
@@ -56,9 +61,10 @@ static int read_gate(struct acceptance *job, struct tc_error *err)
         return err->code;
     const bool has_list = tc_json_has(result, "gate") && tc_json_has(result, "findings");
     tc_found_read(json_object_get(result, "findings"), &job->list);
+    job->omissions = json_incref(json_object_get(result, "omissions"));
     json_decref(result);
     return has_list ? 0
-                    : tc_error_set(err, TC_EUSAGE, "%s is not from a gate of this version; run the gate again",
+                    : tc_error_set(err, TC_EUSAGE, "%s is not from a gate that lists its findings; run the gate again",
                                    job->gate_dir);
 }
 
@@ -70,10 +76,16 @@ static bool can_accept(const struct tc_found *found)
            strspn(name->data, NAME_BYTES) == name->len;
 }
 
+static bool is_offered(const struct tc_found *found)
+{
+    return can_accept(found) || (found->state == TC_FOUND_UNMARKED && found->name.len > 0);
+}
+
 static bool is_chosen(const struct acceptance *job, const struct tc_found *found)
 {
-    return can_accept(found) && (tc_probe_has_word(job->names, found->name.data) ||
-                                 (tc_probe_has_word(job->names, ALL) && !tc_harm_is_safety(found->harm)));
+    const bool needs_name = found->state == TC_FOUND_NEW && tc_harm_is_safety(found->harm);
+    return is_offered(found) &&
+           (tc_list_has(job->names, found->name.data) || (tc_list_has(job->names, ALL) && !needs_name));
 }
 
 static int check_names(const struct acceptance *job, struct tc_error *err)
@@ -82,13 +94,13 @@ static int check_names(const struct acceptance *job, struct tc_error *err)
     struct tc_buf offered = {0};
     int status = 0;
     for (uint32_t i = 0; i < job->list.count; i++)
-        if (can_accept(&job->list.items[i]))
+        if (is_offered(&job->list.items[i]))
             tc_buf_format(&offered, "%s%s", offered.len > 0 ? "," : "", job->list.items[i].name.data);
     snprintf(asked, sizeof asked, "%s", job->names);
     for (char *rest = asked; status == 0 && rest;) {
         const char *name = strsep(&rest, ",");
-        if (strcmp(name, ALL) != 0 && !tc_probe_has_word(tc_buf_get(&offered), name))
-            status = tc_error_set(err, TC_EUSAGE, "--accept: %s has no new finding '%s'. Its new findings are: %s",
+        if (strcmp(name, ALL) != 0 && !tc_list_has(tc_buf_get(&offered), name))
+            status = tc_error_set(err, TC_EUSAGE, "--accept: %s has no new or fixed finding '%s'. It has these: %s",
                                   job->gate_dir, name, offered.len > 0 ? offered.data : "none");
     }
     tc_buf_free(&offered);
@@ -102,7 +114,7 @@ static const char *find_committed(const struct acceptance *job, const struct tc_
     for (uint32_t i = 0; i < job->committed_count; i++) {
         const struct tc_finding_file *file = &job->committed[i];
         if (strcmp(file->cause, proposed->cause) == 0 && strcmp(file->protocol, proposed->protocol) == 0 &&
-            strcmp(file->cluster, proposed->cluster) == 0)
+            strcmp(file->cluster, proposed->cluster) == 0 && file->needs == proposed->needs)
             return file->path;
     }
     return NULL;
@@ -125,7 +137,7 @@ static int accept_finding(const struct acceptance *job, const struct tc_found *f
         status = tc_error_set(err, TC_EUSAGE, "%s is about another finding; rename that file", path);
     const char *earlier = status == 0 ? find_committed(job, &file) : NULL;
     if (!exists && (status < 0 || earlier))
-        (void)unlink(path);
+        tc_files_discard(path);
     if (status < 0)
         return status;
     tc_buf_format(out, "%-9s %-7s ", earlier ? "known" : "accepted", tc_harm_name(found->harm));
@@ -137,14 +149,74 @@ static int accept_finding(const struct acceptance *job, const struct tc_found *f
     return 0;
 }
 
+/* The file is found among the committed ones, since the result may be from another checkout. */
+static int mark_fixed(const struct acceptance *job, const struct tc_found *found, struct tc_buf *out,
+                      struct tc_error *err)
+{
+    for (const struct tc_finding_file *file = job->committed; file < job->committed + job->committed_count; file++) {
+        if (strcmp(basename(file->path), basename(tc_buf_get(&found->file))) != 0)
+            continue;
+        tc_buf_format(out, "%-9s %-7s ", "fixed", tc_harm_name(found->harm));
+        tc_buf_escape(out, TC_ESCAPE_TERMINAL, file->path);
+        tc_buf_add(out, "\n");
+        return file->fixed[0] ? 0 : tc_gate_mark_fixed(file, err);
+    }
+    return tc_error_set(err, TC_EUSAGE, "%s has no finding %s", job->committed_dir, tc_buf_get(&found->name));
+}
+
+/* An omission that a new finding causes goes with that finding. */
+static bool is_omission_chosen(const struct acceptance *job, const json_t *omission)
+{
+    for (uint32_t i = 0; tc_json_has(omission, "finding") && i < job->list.count; i++)
+        if (tc_item_has(omission, "finding", tc_buf_get(&job->list.items[i].name)))
+            return is_chosen(job, &job->list.items[i]);
+    return !tc_json_has(omission, "finding") && tc_list_has(job->names, ALL);
+}
+
+/* Returns the number of lines that the suite has got, or an error. */
+static int accept_omissions(const struct acceptance *job, struct tc_buf *out, struct tc_error *err)
+{
+    json_t *lines = json_object();
+    struct tc_buf said = {0};
+    for (size_t i = 0; i < json_array_size(job->omissions); i++) {
+        const json_t *omission = json_array_get(job->omissions, i);
+        const char *name = tc_json_string(omission, "name"), *reason = tc_json_string(omission, "reason");
+        if (tc_json_true(omission, "named") || tc_suite_has_untested(job->suite, name) ||
+            json_object_get(lines, name) || !is_omission_chosen(job, omission))
+            continue;
+        tc_json_set(lines, name, tc_json_text(reason));
+        tc_buf_format(&said, "%-17s ", "untested");
+        tc_buf_escape(&said, TC_ESCAPE_TERMINAL, name);
+        tc_buf_add(&said, " (");
+        tc_buf_escape(&said, TC_ESCAPE_TERMINAL, reason);
+        tc_buf_add(&said, ")\n");
+    }
+    int status = (int)json_object_size(lines);
+    if (status > 0 && !job->is_own_suite)
+        status =
+            tc_error_set(err, TC_EUSAGE,
+                         "the suite must name its untested cases, but %s belongs to the library. Copy it into your "
+                         "project, and run the gate with the copy",
+                         job->suite->path);
+    else if (status > 0 && tc_gate_add_untested(job->suite->path, lines, err) < 0)
+        status = err->code;
+    else if (status > 0)
+        tc_buf_format(out, "%s%s names these as untested, so the gate can pass without them.\n", tc_buf_get(&said),
+                      job->suite->path);
+    json_decref(lines);
+    tc_buf_free(&said);
+    return status;
+}
+
 static void add_left_out(const struct tc_found *found, struct tc_buf *out)
 {
     tc_buf_format(out, "%-9s %-7s ", "left out", tc_harm_name(found->harm));
     tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&found->headline));
     tc_buf_format(out, "\n%18s", "");
-    if (can_accept(found)) {
+    if (is_offered(found)) {
         tc_buf_format(out, "%s --accept %s",
-                      tc_harm_is_safety(found->harm) ? "A finding of safety needs its name:" : "To accept it, add",
+                      can_accept(found) && tc_harm_is_safety(found->harm) ? "A finding of safety needs its name:"
+                                                                          : "To accept it, add",
                       found->name.data);
     } else if (found->file.len > 0) {
         tc_buf_format(out, "Its state is \"%s\". To accept it again, edit ", tc_found_state_name(found->state));
@@ -158,32 +230,41 @@ static void add_left_out(const struct tc_found *found, struct tc_buf *out)
 static int accept_chosen(const struct acceptance *job, struct tc_error *err)
 {
     struct tc_buf out = {0};
-    uint32_t accepted = 0;
+    uint32_t accepted = 0, fixed = 0;
     int status = 0;
     for (uint32_t i = 0; status == 0 && i < job->list.count; i++) {
         const struct tc_found *found = &job->list.items[i];
-        if (is_chosen(job, found)) {
+        if (is_chosen(job, found) && found->state == TC_FOUND_UNMARKED) {
+            status = mark_fixed(job, found, &out, err);
+            fixed += status == 0;
+        } else if (is_chosen(job, found)) {
             status = accept_finding(job, found, &out, err);
             accepted += status == 0;
         } else if (tc_found_fails(found)) {
             add_left_out(found, &out);
         }
     }
+    const int lines = status < 0 ? status : accept_omissions(job, &out, err);
+    if (accepted + fixed > 0 || lines > 0)
+        tc_buf_add(&out, "Commit these files.\n");
+    else if (lines == 0)
+        tc_buf_add(&out, out.len > 0 ? "Nothing was accepted.\n" : "That gate has nothing to accept.\n");
     if (accepted > 0)
-        tc_buf_add(&out, "Commit these files. The gate then fails only for other findings.\n"
-                         "Warning: these files and the map of reactions show a hole, and how to attack it, to all who "
+        tc_buf_add(&out, "Warning: the findings and the map of reactions show a hole, and how to attack it, to all who "
                          "can read the repository.\n");
-    else if (status == 0)
-        tc_buf_add(&out, out.len > 0 ? "Nothing was accepted.\n" : "That gate has no new findings.\n");
     tc_screen_painted(tc_buf_get(&out));
     tc_buf_free(&out);
-    return status;
+    return lines < 0 ? lines : 0;
 }
 
-int tc_command_accept(const struct tc_arguments *a, const char *gates, const char *committed_dir, struct tc_error *err)
+int tc_command_accept(const struct tc_arguments *a, const char *gates, const char *committed_dir,
+                      const struct tc_suite *suite, struct tc_error *err)
 {
-    struct acceptance job = {
-        .names = a->values[TC_OPTION_ACCEPT], .lua_dir = tc_command_lua_dir(a), .committed_dir = committed_dir};
+    struct acceptance job = {.suite = suite,
+                             .is_own_suite = tc_script_is_path(a->operands[0]) || suite->entries[0].line == 0,
+                             .names = a->values[TC_OPTION_ACCEPT],
+                             .lua_dir = tc_command_lua_dir(a),
+                             .committed_dir = committed_dir};
     if (a->operand_count > 1)
         snprintf(job.gate_dir, sizeof job.gate_dir, "%s", a->operands[1]);
     else
@@ -196,6 +277,7 @@ int tc_command_accept(const struct tc_arguments *a, const char *gates, const cha
     if (status == 0)
         status = accept_chosen(&job, err);
     free(job.committed);
+    json_decref(job.omissions);
     tc_found_list_free(&job.list);
     return status;
 }

@@ -20,6 +20,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#define SETTING_SALT "0.1.0" /* stored hunts have it in their hash, by which they are resumed and merged */
+
 #define BUDGET_DEFAULT_NS UINT64_C(60000000000)
 #define DECISIONS_DEFAULT 10
 #define SLOW_TIMEOUT_NS   UINT64_C(500000000)  /* the default view timer; a longer one needs longer phases */
@@ -223,15 +225,11 @@ static int make_hunt_dir(struct place *place, uint64_t seed, struct tc_error *er
     if (place->is_given && tc_hunt_is(place->dir))
         return tc_error_set(err, TC_EUSAGE, "--run-dir: %s has a hunt already; --resume continues it", place->dir);
     if (place->is_given)
-        return tc_out_path(place->dir, err);
-    int status = tc_out_path(place->parent, err);
-    if (status == 0)
-        status =
-            tc_out_new_directory(place->parent, time(NULL), seed, place->shard, place->dir, sizeof place->dir, err);
-    return status == 0 ? tc_out_link(place->link, place->dir + strlen(place->parent) + 1, err) : status;
+        return tc_files_claim(place->dir, err);
+    return tc_out_new_directory(place->parent, time(NULL), seed, place->shard, place->dir, sizeof place->dir, err);
 }
 
-/* Hashes everything that the runs depend on and that the result does not contain: files, options, version. The path of
+/* Hashes everything that the runs depend on and that the result does not contain: files and options. The path of
  * the library is left out because it may differ between machines; the files that are used are hashed by content. */
 static int hash_setting(const char *lua_dir, struct tc_hunt_request *request, struct tc_error *err)
 {
@@ -241,7 +239,7 @@ static int hash_setting(const char *lua_dir, struct tc_hunt_request *request, st
     const int status = tc_run_content(request->scenario, lua_dir, &h, err);
     if (status < 0)
         return status;
-    h = tc_random_mix(tc_random_mix_text(h, TC_VERSION), request->run->ed25519);
+    h = tc_random_mix(tc_random_mix_text(h, SETTING_SALT), request->run->ed25519);
     for (uint32_t i = 0; i < header->option_count; i++)
         if (strncmp(header->options[i], library, sizeof library - 1) != 0)
             h = tc_random_mix_text(h, header->options[i]);
@@ -274,11 +272,10 @@ static int resume_hunt(const struct tc_arguments *a, struct place *place, struct
                             "--resume: %s was started with another scenario, bug, shard or number of decisions",
                             place->link);
     if (fresh.setting != result->setting)
-        return tc_error_set(
-            err, TC_EUSAGE,
-            "--resume: %s was started with other options, by another version, or before the scenario or "
-            "attack was changed; its command was: %s",
-            place->link, result->command);
+        return tc_error_set(err, TC_EUSAGE,
+                            "--resume: %s was started with other options, or before the scenario or "
+                            "attack was changed; its command was: %s",
+                            place->link, result->command);
     if (request->search == &tc_hunt_by_trials)
         request->jobs = result->jobs; /* each job continues with its own next run */
     char name[128];
@@ -335,9 +332,6 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
         printf(" · shard %u of %u", result->shard, result->shards);
     printf("\n");
     print_run_length(request);
-    if (request->search == &tc_hunt_by_schedules && protocol && protocol->loss == TC_LOSS_FINAL)
-        printf("note      The hunt does not expect a replica to catch up after lost messages or a restart.\n"
-               "          If your replicas do catch up, write loss = \"retransmitted\" in the protocol file.\n");
     printf("seed      0x%08" PRIx64 "\n", result->seed);
     fflush(stdout);
 }
@@ -370,7 +364,6 @@ static int read_subject(const struct tc_arguments **given, struct tc_scenario *s
     const struct tc_arguments *a = *given;
     const char *lua_dir = tc_command_lua_dir(a), *named = a->operand_count ? a->operands[0] : "correct";
     const struct tc_world *world = NULL;
-    struct tc_error why = {0};
     if (a->operand_count > 1 || (a->operand_count == 0 && !tc_arguments_has(a, TC_OPTION_CLUSTER)))
         return tc_error_set(
             err, TC_EUSAGE,
@@ -378,11 +371,9 @@ static int read_subject(const struct tc_arguments **given, struct tc_scenario *s
     int status = tc_scenario_load(lua_dir, named, scenario, err);
     const struct tc_arguments *shortened = status == 0 ? shorten_phases(a, scenario) : a;
     if (status < 0 || (status = tc_command_apply(a, lua_dir, scenario, err)) < 0 ||
-        (status = tc_command_choose_world(a, &scenario->cluster, &world, &why, err)) < 0 ||
+        (status = tc_command_select_world(a, &scenario->cluster, &world, err)) < 0 ||
         (status = check_huntable(scenario, world, err)) < 0)
         return status;
-    if (why.code && !tc_arguments_has(a, TC_OPTION_QUIET))
-        printf("note      the hunt is live, since virtual time is not available: %s\n", why.text);
     if (world->has_processes) {
         with_world = *a;
         with_world.values[TC_OPTION_WORLD] = world->name;

@@ -4,6 +4,7 @@
 #include "command.h"
 #include "lua/host/config/compose_output.h"
 #include "probe_map.h"
+#include "proxy/base/formats.h"
 
 #include "proxy/base/net/loop.h"
 #include "proxy/base/virtual.h"
@@ -68,16 +69,6 @@ static int load_cluster(const char *lua_dir, struct parts *p, struct tc_error *e
         status = tc_scenario_load(lua_dir, SCENARIO, &p->scenario, err);
     }
     return status < 0 ? status : tc_command_apply(&p->arguments, lua_dir, &p->scenario, err);
-}
-
-static int choose_world(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
-{
-    struct tc_error why = {0};
-    const int status = tc_command_choose_world(a, &p->scenario.cluster, &p->world, &why, err);
-    if (status == 0 && why.code)
-        tc_probe_note(&p->plan.notes, "the questions were asked live, since virtual time is not available: %s",
-                      why.text);
-    return status;
 }
 
 static int choose_jobs(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
@@ -168,7 +159,7 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
     if (status == 0)
         status = tc_command_program(p->program, err);
     if (status == 0)
-        status = choose_world(a, p, err);
+        status = tc_command_select_world(a, &p->scenario.cluster, &p->world, err);
     if (status == 0)
         status = choose_jobs(a, p, err);
     if (status < 0)
@@ -179,8 +170,10 @@ static int make_request(const struct tc_arguments *a, struct parts *p, struct tc
     if (p->map.is_demanded && !p->request.can_repeat)
         return tc_error_set(err, TC_EUSAGE, MAP_NEEDS);
     if (p->map.is_wanted && !p->request.can_repeat)
-        tc_probe_note(&p->plan.notes, "%s was not checked: " MAP_NEEDS, p->map.file);
-    p->map.is_wanted &= p->request.can_repeat;
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s cannot be checked: " MAP_NEEDS ". To ask only the questions, add "
+                            "--baseline " TC_SUITE_NO_MAP,
+                            p->map.file);
     return write_commands(a, p, err);
 }
 
@@ -226,7 +219,7 @@ static json_t *begin_result(const struct tc_arguments *a, const struct parts *p,
         tc_json_set(result, texts[i][0], tc_json_text(texts[i][1]));
     tc_json_set(result, "untested",
                 tc_gate_list_gaps(tc_protocol_find(p->scenario.cluster.protocol), &p->scenario.cluster));
-    tc_json_set(result, "format", json_integer(1));
+    tc_json_set(result, "format", json_integer(tc_format_number(TC_FORMAT_PROBE)));
     json_t *names = tc_cluster_names(&p->scenario.cluster);
     tc_names_store(result, names);
     json_decref(names);
@@ -245,7 +238,7 @@ static int make_probe_dir(const struct tc_arguments *a, struct parts *p, const c
     snprintf(runs, sizeof runs, "%s/runs", p->dir);
     if (access(runs, F_OK) == 0) /* its entries would be taken for runs of this command, and deleted */
         return tc_error_set(err, TC_EUSAGE, "--run-dir: %s exists already; choose another directory", runs);
-    return tc_out_path(p->dir, err);
+    return tc_files_claim(p->dir, err);
 }
 
 /* Prints the result and writes its files. A file that is missing does not hide a finding. */

@@ -2,6 +2,7 @@
 #include "gate.h"
 
 #include "findings.h"
+#include "lua/host/config/overrides.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -49,7 +50,7 @@ static void add_probe_words(const struct tc_gate_request *request, const struct 
     const struct tc_suite_entry *e = c->entry;
     add_word(line, "probe");
     for (uint32_t i = 0; i < e->probe_count; i++)
-        if (!c->lacks_virtual_time || strcmp(e->probes[i], TC_SUITE_REACTIONS) != 0)
+        if (!request->intercepts || strcmp(e->probes[i], TC_SUITE_REACTIONS) != 0)
             add_word(line, e->probes[i]);
     add_option(line, "--protocol", c->protocol);
     add_option(line, "--cluster", e->cluster);
@@ -66,7 +67,6 @@ static void add_probe_words(const struct tc_gate_request *request, const struct 
 static void add_hunt_words(const struct tc_gate_request *request, const struct tc_suite_case *c, struct line *line)
 {
     const struct tc_suite_entry *e = c->entry;
-    bool has_quarantine = false;
     add_word(line, "hunt");
     if (c->scenario[0])
         add_word(line, c->scenario);
@@ -79,9 +79,7 @@ static void add_hunt_words(const struct tc_gate_request *request, const struct t
     add_option(line, "--runs", e->hunt.runs ? line->runs : NULL);
     add_option(line, "--strategy", e->hunt.strategy);
     add_option(line, "--corpus", e->hunt.corpus);
-    for (uint32_t i = 0; i < request->quarantine->count; i++)
-        has_quarantine |= strcmp(request->quarantine->entries[i].name, c->name) == 0;
-    if (has_quarantine || (e->hunt.runs > 0 && !c->world->has_processes))
+    if (e->hunt.runs > 0 && !c->world->has_processes)
         add_word(line, "--keep-going");
 }
 
@@ -135,8 +133,7 @@ int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run
     for (size_t i = 0; i < json_array_size(run->args) && i < REST_MAX; i++)
         add_option(&line, "--arg", json_string_value(json_array_get(run->args, i)));
     add_option(&line, "--program", run->is_other ? request->against : NULL);
-    for (size_t i = 0; i < line.count; i++)
-        tc_shell_add(repeat, sizeof repeat, line.words[i]);
+    tc_overrides_show_command(line.words, line.count, repeat);
     tc_gate_set_text(&run->repeat, repeat);
     snprintf(known, sizeof known, "%s/" TC_GATE_KNOWN_FILE, job->dir);
     add_option(&line, "--known", run->args ? known : request->known);

@@ -82,7 +82,7 @@ int tc_gate_report_comparison(const struct tc_gate_request *request, struct tc_g
     tc_out_safe_name(result->cases[at].name, name, sizeof name);
     if (snprintf(dir, sizeof dir, "%s/compare-%s%s", request->out_dir, name, time ? time : "") >= (int)sizeof dir)
         return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", request->out_dir);
-    int status = tc_out_path(dir, err);
+    int status = tc_files_claim(dir, err);
     if (status == 0)
         status = tc_compare_page(c, dir, err);
     describe_worse(c, &worse);

@@ -41,21 +41,23 @@ void tc_gate_propose(const struct tc_gate_request *request, struct tc_gate_resul
 static void write_accept_command(const struct tc_gate_request *request, struct tc_gate_result *result)
 {
     char line[TC_SHELL_LINE_MAX];
-    bool has_all = false, has_any = false;
+    bool has_all = false;
     snprintf(line, sizeof line, "%s", request->accept);
+    for (size_t i = 0; i < json_array_size(result->omissions); i++) {
+        const json_t *omission = json_array_get(result->omissions, i);
+        has_all |= !tc_json_true(omission, "named") && !tc_json_has(omission, "finding");
+    }
     for (uint32_t i = 0; i < result->findings.count; i++) {
         const struct tc_found *found = &result->findings.items[i];
-        if (found->state != TC_FOUND_NEW || found->name.len == 0)
-            continue;
-        has_any = true;
-        if (tc_harm_is_safety(found->harm))
+        const bool is_new = found->state == TC_FOUND_NEW && found->name.len > 0;
+        if (found->state == TC_FOUND_UNMARKED || (is_new && tc_harm_is_safety(found->harm)))
             tc_shell_option(line, sizeof line, "accept", tc_buf_get(&found->name));
         else
-            has_all = true;
+            has_all |= is_new;
     }
     if (has_all)
         tc_shell_option(line, sizeof line, "accept", "all");
-    if (has_any)
+    if (strcmp(line, request->accept) != 0)
         tc_buf_add(&result->accept, line);
 }
 
@@ -65,6 +67,26 @@ static struct tc_buf *begin_clause(struct tc_found *found)
 {
     tc_buf_add(&found->status, found->status.len > 0 ? "; " : "");
     return &found->status;
+}
+
+/* A pass on another cluster says nothing about the file's own. */
+static bool needs_mark(const struct tc_gate_findings *findings, const struct tc_finding_file *file)
+{
+    return !file->fixed[0] && !findings->is_single &&
+           (!findings->cluster || tc_gate_is_same_file(findings->cluster, file->cluster));
+}
+
+/* CI discards the mark, so the gate does not pass before it finds the mark in the file. */
+static void mark_fixed(const struct tc_finding_file *file, struct tc_found *found)
+{
+    struct tc_error err = {0};
+    found->state = TC_FOUND_UNMARKED;
+    if (tc_gate_mark_fixed(file, &err) == 0)
+        tc_buf_add(&found->status,
+                   ", so the gate has marked it as fixed. Commit the file, or it would excuse the bug's "
+                   "return. In another checkout, --accept adds the mark");
+    else
+        tc_buf_format(&found->status, ", but could not be marked as fixed (%s). --accept does that", err.text);
 }
 
 /* Sets the state of a finding that has not appeared, and says why. */
@@ -77,10 +99,13 @@ static void explain_absence(const struct tc_gate_request *request, const struct 
     if (is_absent && !tracked->is_edited) {
         found->state = TC_FOUND_FIXED;
         tc_buf_format(&found->status, "passes with %u of %u seeds", own->passed, own->runs);
+        if (needs_mark(request->findings, file))
+            mark_fixed(file, found);
         return;
     }
     found->state = file->fixed[0] ? TC_FOUND_UNTESTED : tc_tracked_get_state(tracked);
     if (is_absent) {
+        found->state = file->fixed[0] ? TC_FOUND_UNTESTED : TC_FOUND_INCONCLUSIVE;
         tc_buf_format(&found->status,
                       "passes with %u of %u seeds, but its script has changed. If that still contains the attack, "
                       "delete the line `scripts`",
@@ -107,7 +132,7 @@ static struct tc_found *add_absent(const struct tc_gate_request *request, struct
                                    const struct tc_tracked *tracked)
 {
     char line[TC_SHELL_LINE_MAX];
-    struct tc_found found = {.harm = tc_harm_of(tracked->file.harm)};
+    struct tc_found found = {.harm = tc_harm_of(tracked->file.harm), .mixes = tc_tracked_get_needs(tracked)};
     tc_shell_line(line, sizeof line, "run", tracked->file.path);
     tc_gate_add_trial_options(request, tracked, line);
     tc_buf_add(&found.id, tracked->file.cause);
@@ -134,27 +159,12 @@ static void explain_dates(const struct tc_finding_file *file, struct tc_found *f
         tc_buf_format(begin_clause(found), "owner %s", file->owner);
 }
 
-/* A pass on another cluster says nothing about the file's own. */
-static void mark_fixed(const struct tc_gate_request *request, const struct tc_tracked *tracked, struct tc_gate_case *c)
-{
-    struct tc_error err = {0};
-    const struct tc_finding_file *file = &tracked->file;
-    const char *cluster = request->findings->cluster;
-    if (file->fixed[0] || request->findings->is_single || (cluster && !tc_gate_is_same_file(cluster, file->cluster)))
-        return;
-    if (tc_tracked_mark_fixed(tracked, &err) == 0)
-        tc_gate_remark(&c->remarks, TC_GATE_RECORDED, "fix",
-                       "Commit %s. The gate has marked it as fixed, so that it fails if the bug returns.", file->path);
-    else
-        tc_gate_remark(&c->remarks, TC_GATE_RECORDED, "fix",
-                       "Add fixed = \"%s\" to %s, so that the gate fails if the bug returns (%s).", tc_gate_get_today(),
-                       file->path, err.text);
-}
-
 static enum tc_gate_verdict choose_verdict(const struct tc_found *found)
 {
-    if (found->state == TC_FOUND_INCONCLUSIVE)
+    if (found->state == TC_FOUND_INCONCLUSIVE || found->state == TC_FOUND_UNMARKED)
         return TC_GATE_INCONCLUSIVE;
+    if (found->state == TC_FOUND_UNTESTED)
+        return TC_GATE_UNTESTED;
     if (tc_found_fails(found))
         return TC_GATE_VIOLATED;
     return found->state == TC_FOUND_FIXED ? TC_GATE_PASSED : TC_GATE_KNOWN;
@@ -174,8 +184,8 @@ static int add_case(const struct tc_gate_request *request, struct tc_gate_result
                                .world = tracked->file.world->name,
                                .file = tracked->file.path,
                                .is_finding = true};
-    if (found->state == TC_FOUND_FIXED)
-        mark_fixed(request, tracked, c);
+    if (verdict == TC_GATE_UNTESTED)
+        tc_gate_omit(c, "", "%s", tc_buf_get(&found->status));
     const struct tc_buf *text =
         verdict == TC_GATE_VIOLATED || !found->status.len ? &decisive->headline : &found->status;
     const int status = tc_gate_add_finding(result, result->case_count++, verdict, tc_buf_get(&decisive->oracle),
@@ -226,7 +236,7 @@ int tc_gate_conclude(const struct tc_gate_request *request, struct tc_gate_resul
     tc_gate_propose(request, result);
     /* A new file may copy its script from a committed one, so it is written before that one is marked. */
     for (uint32_t i = 0; i < findings->count; i++)
-        if (!findings->items[i]->is_committed && findings->items[i]->can_try)
+        if (!findings->items[i]->is_committed && findings->items[i]->file.harm[0])
             write_new(request, result, findings->items[i]);
     int status = 0;
     for (uint32_t i = 0; status == 0 && i < findings->count; i++) {
@@ -242,6 +252,8 @@ int tc_gate_conclude(const struct tc_gate_request *request, struct tc_gate_resul
     tc_found_sort(&result->findings);
     for (uint32_t i = 0; i < result->findings.count && tc_found_fails(&result->findings.items[i]); i++)
         tc_logged_set(findings->healthy, &result->findings.items[i]);
+    if (status == 0)
+        status = tc_gate_judge_omissions(request, result, err);
     if (!findings->is_single)
         write_accept_command(request, result);
     if (status == 0 && result->findings.is_incomplete)

@@ -1,4 +1,5 @@
-/* Writes the files of findings, which lua/host/config/finding_file.c reads.
+/* Writes the files of findings, which lua/host/config/finding_file.c reads, and the lines that --accept adds to a
+ * suite.
  *
  * The paths in a new file already begin at the directory of the committed ones, which its key `directory` names. It
  * can therefore be run where it is, and be accepted in another checkout by a copy without that line. */
@@ -6,6 +7,9 @@
 #include "findings.h"
 
 #include "lua/host/sandbox/sandbox.h"
+#include "proxy/base/fault_kinds.h"
+#include "proxy/base/files/files.h"
+#include "proxy/base/formats.h"
 #include "reports/out.h"
 
 #include <inttypes.h>
@@ -97,6 +101,18 @@ static void add_fact(struct tc_buf *out, const char *key, const char *value)
     tc_buf_add(out, ",\n");
 }
 
+static void add_needs(struct tc_buf *out, uint16_t needs)
+{
+    char name[TC_MIX_NAME_SIZE];
+    const char *before = "  needs   = { ";
+    for (unsigned mix = 0; mix < TC_MIX_COUNT; mix++)
+        if (needs & TC_MIX_BIT(mix)) {
+            tc_buf_format(out, "%s\"%s\"", before, tc_mix_name(mix, name));
+            before = ", ";
+        }
+    tc_buf_add(out, " }, -- it excuses only runs that had such faults\n");
+}
+
 /* False: a path could not be made relative. */
 static bool add_command(struct tc_buf *out, const struct tc_tracked *tracked, const char *committed_dir)
 {
@@ -142,7 +158,9 @@ static bool add_facts(struct tc_buf *out, const struct tc_tracked *tracked, cons
     if (scripts != 0)
         tc_buf_format(out, "  scripts = 0x%08" PRIx32 ", -- their checksum\n", scripts);
     tc_buf_format(out, "  seed    = 0x%" PRIx64 ",\n", file->seed);
-    tc_buf_format(out, "  repeats = { shown = %u, runs = %u }, -- with other seeds\n}\n", file->shown, file->runs);
+    tc_buf_format(out, "  repeats = { shown = %u, runs = %u }, -- with other seeds\n", file->shown, file->runs);
+    add_needs(out, file->needs);
+    tc_buf_format(out, "  format  = %d,\n}\n", tc_format_number(TC_FORMAT_FINDING));
     return has_command;
 }
 
@@ -157,10 +175,8 @@ static void add_rest(struct tc_buf *out, const struct tc_source *source, size_t 
 /* Replaces the file, and frees the text. */
 static int save_text(const char *path, struct tc_buf *text, struct tc_error *err)
 {
-    char dir[PATH_MAX], name[PATH_MAX];
-    snprintf(dir, sizeof dir, "%s", path);
-    snprintf(name, sizeof name, "%s", path);
-    const int status = tc_out_replace(dirname(dir), basename(name), text, err);
+    const int status = text->failed ? tc_error_set(err, TC_EMEMORY, "out of memory")
+                                    : tc_files_replace(path, tc_buf_get(text), text->len, err);
     tc_buf_free(text);
     return status;
 }
@@ -172,7 +188,7 @@ int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir
     struct tc_source script = {0};
     memcpy(path, tracked->file.path, sizeof path);
     const char *dir = dirname(path);
-    int status = tc_out_directory(dir, err);
+    int status = tc_files_make_path(dir, err);
     if (status == 0 && !add_facts(&text, tracked, dir, committed_dir))
         status =
             tc_error_set(err, TC_EUSAGE, "%s: the directory above it is missing, or a path is too long", committed_dir);
@@ -190,22 +206,75 @@ int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir
 
 /* ---- committed files ---- */
 
-int tc_tracked_mark_fixed(const struct tc_tracked *tracked, struct tc_error *err)
+/* Writes the source to its file again, with `added` at this offset. The added lines end as the file's own do. */
+static int insert_text(const struct tc_source *source, size_t at, const char *added, struct tc_error *err)
 {
-    const struct tc_finding_file *file = &tracked->file;
+    struct tc_buf text = {0};
+    const bool has_returns = memchr(source->text, '\r', source->len);
+    tc_buf_bytes(&text, source->text, at);
+    for (; *added; added++) {
+        tc_buf_add(&text, *added == '\n' && has_returns ? "\r" : "");
+        tc_buf_bytes(&text, added, 1);
+    }
+    add_rest(&text, source, at);
+    return save_text(source->path, &text, err);
+}
+
+int tc_gate_mark_fixed(const struct tc_finding_file *file, struct tc_error *err)
+{
+    char line[64];
+    struct tc_source source = {0};
+    int status = tc_source_read(file->path, &source, err);
+    snprintf(line, sizeof line, "\n  fixed   = \"%s\",", tc_gate_get_today());
+    if (status == 0 && (source.len < file->script_at || source.text[file->facts_at - 1] != '{'))
+        status = tc_error_set(err, TC_EUSAGE, "%s has changed since it was read", file->path);
+    if (status == 0)
+        status = insert_text(&source, file->facts_at, line, err);
+    tc_source_free(&source);
+    return status;
+}
+
+/* The token of the first `KEY =` inside a table; NULL: there is none. At least one more token follows the `=`. */
+static const struct tc_token *find_key(const struct tc_source *source, const char *key)
+{
+    for (size_t i = 1; i + 2 < source->token_count; i++) {
+        const struct tc_token *token = &source->tokens[i];
+        if (token->len == strlen(key) && memcmp(source->text + token->start, key, token->len) == 0 &&
+            token[1].type == '=' && strchr("{,;", token[-1].type))
+            return token;
+    }
+    return NULL;
+}
+
+int tc_gate_add_untested(const char *suite, json_t *lines, struct tc_error *err)
+{
     struct tc_source source = {0};
     struct tc_buf text = {0};
-    int status = tc_source_read(file->path, &source, err);
-    if (status == 0 && (source.len < file->script_at || source.text[file->facts_at - 1] != '{'))
-        status = tc_error_set(err, TC_EUSAGE, "%s has changed during the gate", file->path);
-    if (status == 0) {
-        const char *line_end = memchr(source.text, '\r', source.len) ? "\r\n" : "\n";
-        tc_buf_bytes(&text, source.text, file->facts_at);
-        tc_buf_format(&text, "%s  fixed   = \"%s\",", line_end, tc_gate_get_today());
-        add_rest(&text, &source, file->facts_at);
-        status = save_text(file->path, &text, err);
+    const json_t *reason;
+    const char *name;
+    int status = tc_source_read(suite, &source, err);
+    const struct tc_token *table = find_key(&source, "untested"), *scenarios = find_key(&source, "scenarios");
+    tc_buf_add(&text, table ? "" : "untested = {");
+    json_object_foreach(lines, name, reason)
+    {
+        tc_buf_add(&text, "\n    [");
+        tc_buf_lua(&text, name);
+        tc_buf_add(&text, "] = ");
+        tc_buf_lua(&text, json_string_value(reason));
+        tc_buf_add(&text, ",");
     }
+    tc_buf_add(&text, table ? "" : "\n  },\n  ");
+    if (status == 0 && table && table[2].type == '{')
+        status = insert_text(&source, table[2].start + 1, tc_buf_get(&text), err);
+    else if (status == 0 && !table && scenarios)
+        status = insert_text(&source, scenarios->start, tc_buf_get(&text), err);
+    else
+        status = tc_error_set(err, TC_EUSAGE,
+                              "%s has no table to which these lines can be added. Write them into "
+                              "`untested` of a suite's file:\n%s",
+                              suite, tc_buf_get(&text));
     tc_source_free(&source);
+    tc_buf_free(&text);
     return status;
 }
 
@@ -216,7 +285,7 @@ int tc_gate_copy_finding(const char *gate_dir, const char *name, const char *com
     snprintf(path, sizeof path, TC_GATE_FINDINGS "/%s.lua", name);
     int status = tc_out_read(gate_dir, path, TC_SOURCE_MAX, &text, err);
     if (status == 0)
-        status = tc_out_path(committed_dir, err);
+        status = tc_files_make_path(committed_dir, err);
     const char *all = tc_buf_get(&text), *line = strstr(all, "\n" DIRECTORY_KEY);
     if (status == 0) {
         tc_buf_bytes(&copy, all, line ? (size_t)(line - all) : text.len);

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "findings.h"
 
+#include "proxy/base/fault_kinds.h"
 #include "reports/hunt/found_hunt.h"
 #include "reports/out.h"
 #include "reports/page/found_run.h"
@@ -35,12 +36,28 @@ static bool is_about(const struct tc_gate_findings *findings, const struct tc_fi
     return findings->cluster || tc_gate_is_same_file(file->cluster, of.cluster);
 }
 
-static struct tc_tracked *find_tracked(const struct tc_gate_findings *findings, const char *id, struct replicas of)
+static bool has_cause(const struct tc_gate_findings *findings, const struct tc_tracked *tracked, const char *id,
+                      struct replicas of)
 {
-    for (uint32_t i = 0; i < findings->count; i++)
-        if (strcmp(findings->items[i]->file.cause, id) == 0 && is_about(findings, &findings->items[i]->file, of))
-            return findings->items[i];
-    return NULL;
+    return strcmp(tracked->file.cause, id) == 0 && is_about(findings, &tracked->file, of);
+}
+
+/* A committed finding fits only if the run had the faults that it needs, and a known one fits best. A new one takes in
+ * every other mix of faults. */
+static struct tc_tracked *find_tracked(const struct tc_gate_findings *findings, const struct tc_found *found,
+                                       struct replicas of)
+{
+    struct tc_tracked *first = NULL;
+    for (uint32_t i = 0; i < findings->count; i++) {
+        struct tc_tracked *tracked = findings->items[i];
+        if (!has_cause(findings, tracked, tc_buf_get(&found->id), of) ||
+            (tracked->is_committed && !tc_mixes_cover(tc_tracked_get_needs(tracked), found->mixes)))
+            continue;
+        if (tc_tracked_get_state(tracked) == TC_FOUND_KNOWN)
+            return tracked;
+        first = first ? first : tracked;
+    }
+    return first;
 }
 
 static struct tc_tracked *add_tracked(struct tc_gate_findings *findings)
@@ -106,8 +123,11 @@ static int track_file(const struct tc_gate_request *request, const struct tc_fin
                       struct tc_error *err)
 {
     struct tc_gate_findings *findings = request->findings;
-    const struct tc_tracked *twin =
-        find_tracked(findings, file->cause, (struct replicas){file->cluster, file->protocol});
+    const struct tc_tracked *twin = NULL;
+    for (uint32_t i = 0; i < findings->count; i++)
+        if (has_cause(findings, findings->items[i], file->cause, (struct replicas){file->cluster, file->protocol}) &&
+            findings->items[i]->file.needs == file->needs)
+            twin = findings->items[i];
     if (twin && findings->cluster)
         return 0; /* --cluster has made one cluster of two */
     if (twin)
@@ -171,12 +191,14 @@ int tc_gate_write_known(const struct tc_gate_request *request, const struct tc_g
 
 /* ---- new findings ---- */
 
-/* Appends the words of the text with dashes before them. False: some did not fit. */
+/* Appends the words of the text with dashes before them. False: some did not fit, or are not ASCII. */
 static bool add_words(char *name, const char *text)
 {
     size_t used = strlen(name);
+    bool is_ascii = true;
     while (*text) {
         size_t len = 0;
+        is_ascii &= isascii((unsigned char)*text) != 0;
         while (isalnum((unsigned char)text[len]))
             len++;
         if (len > 0 && used + 1 + len > NAME_BYTES)
@@ -188,7 +210,7 @@ static bool add_words(char *name, const char *text)
         name[used] = '\0';
         text += len > 0 ? len : 1;
     }
-    return true;
+    return is_ascii;
 }
 
 static bool is_name_taken(const struct tc_gate_findings *findings, const struct tc_tracked *tracked)
@@ -295,7 +317,7 @@ static bool can_have_file(const struct tc_found *found)
            strncmp(tc_buf_get(&found->id), TC_FOUND_CHANGED, strlen(TC_FOUND_CHANGED)) != 0;
 }
 
-static void mark_seen(struct tc_tracked *tracked, struct tc_found *found)
+static void mark_seen(const struct tc_gate_findings *findings, struct tc_tracked *tracked, struct tc_found *found)
 {
     if (!tracked)
         return;
@@ -303,18 +325,14 @@ static void mark_seen(struct tc_tracked *tracked, struct tc_found *found)
     found->state = tc_tracked_get_state(tracked);
     tc_buf_add(&found->name, tracked->name);
     tc_buf_add(&found->file, tracked->file.path);
-}
-
-static bool put_in_quarantine(const struct tc_gate_request *request, const struct tc_suite_case *c,
-                              struct tc_found *found)
-{
-    const struct tc_quarantine_entry *entry =
-        c->is_probe ? NULL : tc_gate_find_hold(request->quarantine, c->name, found);
-    if (!entry)
-        return false;
-    found->state = TC_FOUND_QUARANTINED;
-    tc_buf_format(&found->status, "%s:%u covers it until %s", request->quarantine->path, entry->line, entry->expires);
-    return true;
+    if (tracked->is_committed)
+        return;
+    tracked->file.needs = tc_mixes_reduce(tracked->file.needs | found->mixes);
+    const struct replicas of = {tracked->file.cluster, tracked->file.protocol};
+    for (uint32_t i = 0; found->status.len == 0 && i < findings->count; i++)
+        if (findings->items[i]->is_committed && has_cause(findings, findings->items[i], tracked->file.cause, of))
+            tc_buf_format(&found->status, "%s has this cause, but needs faults that had not taken place here",
+                          findings->items[i]->file.path);
 }
 
 void tc_gate_classify(const struct tc_gate_request *request, const struct tc_gate_result *result,
@@ -326,9 +344,8 @@ void tc_gate_classify(const struct tc_gate_request *request, const struct tc_gat
         tc_found_add_case(found, c->name);
         if (!can_have_file(found))
             continue;
-        struct tc_tracked *tracked = find_tracked(request->findings, tc_buf_get(&found->id), get_replicas(c));
-        if ((tracked && tracked->is_committed) || !put_in_quarantine(request, c, found))
-            mark_seen(tracked ? tracked : track_of_case(request, result, run, found), found);
+        struct tc_tracked *tracked = find_tracked(request->findings, found, get_replicas(c));
+        mark_seen(request->findings, tracked ? tracked : track_of_case(request, result, run, found), found);
     }
     tc_found_sort(list);
 }
@@ -340,9 +357,8 @@ static bool is_excused_in_suite(const struct tc_gate_request *request, const str
     for (uint32_t i = 0; i < request->first_compared; i++) {
         const struct tc_suite_case *c = &request->cases[i];
         if (is_about(request->findings, &tried->file, get_replicas(c)) &&
-            (tc_gate_has_waiver(c->entry, tc_buf_get(&found->oracle)) ||
-             tc_gate_has_waiver(c->entry, tc_buf_get(&found->rule)) ||
-             tc_gate_find_hold(request->quarantine, c->name, found)))
+            (tc_list_has(c->entry->waive, tc_buf_get(&found->oracle)) ||
+             tc_list_has(c->entry->waive, tc_buf_get(&found->rule))))
             return true;
     }
     return false;
@@ -356,14 +372,14 @@ void tc_gate_classify_trial(const struct tc_gate_request *request, const struct 
         struct tc_found *found = &list->items[i];
         if (!can_have_file(found))
             continue;
-        struct tc_tracked *tracked = find_tracked(request->findings, tc_buf_get(&found->id), of);
+        struct tc_tracked *tracked = find_tracked(request->findings, found, of);
         if (!tracked && is_excused_in_suite(request, tried, found)) {
             found->state = TC_FOUND_WAIVED;
         } else if (!tracked) {
             tracked = track_of_trial(request, result, tried, seed, found);
             tc_found_add_case(found, tried->case_name);
         }
-        mark_seen(tracked, found);
+        mark_seen(request->findings, tracked, found);
     }
     tc_found_sort(list);
 }

@@ -1,7 +1,7 @@
 /* The findings that a gate tracks: those of committed files, and the new ones, for which it writes such files.
  *
  *   1. The attack of each committed finding runs once. Such a run of one finding's attack is called a *trial*.
- *   2. The suite runs. Each finding of a run is known, in quarantine, waived or new.
+ *   2. The suite runs. Each finding of a run is known, waived or new.
  *   3. Further trials decide whether a known finding that has not appeared is fixed, how often a new one repeats, and
  *      whether the base build has it.
  *   4. Each committed finding becomes a case of the result. */
@@ -58,7 +58,7 @@ struct tc_gate_findings {
 /* ---- findings.c ---- */
 
 /* Tracks the files that are about replicas of the suite, and notes the others. TC_EUSAGE with file and line: a harm is
- * unknown, a cluster is missing, or two files have one cause; TC_EMEMORY. */
+ * unknown, a cluster is missing, or two files have one cause and the same needs; TC_EMEMORY. */
 int tc_gate_track(const struct tc_gate_request *request, const struct tc_finding_file *files, uint32_t count,
                   struct tc_gate_result *result, struct tc_error *err);
 void tc_gate_findings_free(struct tc_gate_findings *findings);
@@ -94,10 +94,20 @@ uint32_t tc_tracked_sum_scripts(const struct tc_tracked *tracked);
 /* Writes the file of a new finding into the gate's directory. TC_EIO, TC_EUSAGE, TC_EMEMORY. */
 int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir, struct tc_error *err);
 /* Adds the key `fixed` to a committed file. TC_EUSAGE: the file has changed since it was read; TC_EIO, TC_EMEMORY. */
-int tc_tracked_mark_fixed(const struct tc_tracked *tracked, struct tc_error *err);
+int tc_gate_mark_fixed(const struct tc_finding_file *file, struct tc_error *err);
+/* Adds these lines, an object with a reason for each name, to `untested` of a suite's file. TC_EUSAGE: the file has no
+ * place for them, and the error shows them; TC_EIO, TC_EMEMORY. */
+int tc_gate_add_untested(const char *suite, json_t *lines, struct tc_error *err);
 /* Copies the file NAME.lua of a new finding from a gate's directory to the committed ones. Errors as tc_out_read and
- * tc_out_path. */
+ * tc_files_make_path. */
 int tc_gate_copy_finding(const char *gate_dir, const char *name, const char *committed_dir, struct tc_error *err);
+
+/* ---- finding_migrate.c ---- */
+
+/* Completes a committed finding without `needs` by the findings of its own trial. */
+void tc_tracked_migrate(struct tc_tracked *tracked, const struct tc_found_list *list);
+/* The mixes of faults that it needs. While they are unknown, any fault will do. */
+uint16_t tc_tracked_get_needs(const struct tc_tracked *tracked);
 
 /* ---- trial_rules.c: pure ---- */
 
@@ -126,7 +136,8 @@ void tc_gate_add_trial_options(const struct tc_gate_request *request, const stru
 
 /* Gives each new finding of the suite its shortest attack, and writes its file. A failure becomes a note. */
 void tc_gate_propose(const struct tc_gate_request *request, struct tc_gate_result *result);
-/* Step 4. It also completes and sorts the result's list, and marks the files of fixed findings. TC_EMEMORY. */
+/* Step 4. It also completes and sorts the result's list, marks the files of fixed findings, and judges the omissions.
+ * TC_EMEMORY. */
 int tc_gate_conclude(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err);
 
 #endif

@@ -109,7 +109,7 @@ static int plan_sequel(struct gate *g, const struct tc_gate_run *old, json_t *ar
 }
 
 /* An attack that walks through crash points or experiments ends at a finding, or when its cluster is spent. A fresh
- * cluster gets the rest of the walk. A quarantine keeps its verdict, which the rest could change. */
+ * cluster gets the rest of the walk. */
 static int continue_run(struct gate *g, uint32_t at, struct tc_error *err)
 {
     const struct tc_gate_run old = g->result->runs[at];
@@ -119,7 +119,7 @@ static int continue_run(struct gate *g, uint32_t at, struct tc_error *err)
     if (!old.rest || (old.verdict != TC_GATE_VIOLATED && old.verdict != TC_GATE_KNOWN && old.verdict != TC_GATE_PASSED))
         return 0;
     if (made > RESTS_MAX) {
-        tc_gate_remark(&g->result->runs[at].remarks, TC_GATE_GAP, NULL, "the rest of its walk, after %u runs", made);
+        tc_gate_omit(&g->result->cases[old.at], TC_GATE_REST, "it was given up after %u runs", made);
         return 0;
     }
     return plan_sequel(g, &old, old.rest, err);
@@ -133,45 +133,6 @@ static int vary_run(struct gate *g, uint32_t at, struct tc_error *err)
     for (size_t i = 0; status == 0 && old.verdict == TC_GATE_VIOLATED && i < json_array_size(old.variants); i++)
         status = plan_sequel(g, &old, json_array_get(old.variants, i), err);
     return status;
-}
-
-/* Replicas that check signatures ignore the lies of a description without `sign`, with every seed. */
-static void excuse_unsigned(const struct gate *g, struct tc_gate_run *run)
-{
-    struct tc_gate_case *c = &g->result->cases[run->at];
-    if (!c->may_need_sign || run->verdict != TC_GATE_INCONCLUSIVE || !run->can_repeat || run->step ||
-        run->attempt < g->request->suite->repeats)
-        return;
-    run->verdict = TC_GATE_UNTESTED;
-    snprintf(c->need, sizeof c->need, "the replicas ignored its lies, and the protocol file has no `sign`");
-}
-
-/* Why the run found that its attack does not apply to the cluster; NULL: it did not. A claim that the user requires
- * does not count. */
-static const char *find_inapplicable(const struct tc_gate_run *run, const char *required)
-{
-    for (size_t i = 0; run->verdict == TC_GATE_INCONCLUSIVE && i < json_array_size(run->claims); i++) {
-        const json_t *claim = json_array_get(run->claims, i);
-        const char *name = tc_json_string(claim, "name");
-        if (strcmp(tc_json_string(claim, "outcome"), "open") == 0 && !strstr(required, name) &&
-            (strcmp(name, "applicable") == 0 || strcmp(tc_json_string(claim, "cause"), "not-applicable") == 0))
-            return tc_json_string(claim, "text");
-    }
-    return NULL;
-}
-
-/* A run that stopped at a step is never excused, since its script may be wrong. */
-static void excuse_unfit(const struct gate *g, const char *dir, struct tc_gate_run *run)
-{
-    struct tc_gate_case *c = &g->result->cases[run->at];
-    struct tc_buf why = {0};
-    const char *found = find_inapplicable(run, g->request->cases[run->at].entry->require);
-    if (g->request->suite->is_partial && !run->step &&
-        (found || tc_out_read(dir, TC_HTML_UNFIT_FILE, TC_ERROR_TEXT_MAX, &why, NULL) == 0)) {
-        run->verdict = TC_GATE_UNTESTED;
-        snprintf(c->need, sizeof c->need, "%s", found ? found : tc_buf_get(&why));
-    }
-    tc_buf_free(&why);
 }
 
 /* Prints each finding once, and at once. The gate may take minutes until its summary. */
@@ -204,13 +165,11 @@ static const struct tc_gate_run *find_probe(const struct gate *g)
     return run && g->request->cases[run->at].is_probe ? run : NULL;
 }
 
-/* A quarantine may excuse a finding, which only the end of its run shows. */
 static void show_probe_findings(const struct gate *g)
 {
     const struct tc_gate_run *run = find_probe(g);
     struct tc_buf text = {0};
-    if (run && g->request->quarantine->count == 0 &&
-        tc_out_read(run->dir, TC_GATE_FOUND_FILE, FOUND_BYTES_MAX, &text, NULL) == 0)
+    if (run && tc_out_read(run->dir, TC_GATE_FOUND_FILE, FOUND_BYTES_MAX, &text, NULL) == 0)
         for (char *line = text.data, *end; line && (end = strchr(line, '\n')); line = end + 1) {
             *end = '\0';
             show_finding(g, line);
@@ -249,8 +208,7 @@ static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_erro
         run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
     if (g->request->intercepts && !g->is_stopped && (run->verdict == TC_GATE_VIOLATED || is_unreachable(run)))
         leave_cluster(g, run);
-    excuse_unsigned(g, run);
-    excuse_unfit(g, job->dir, run);
+    tc_gate_check_fit(g->request, job->dir, &g->result->cases[run->at], run);
     int status = repeat_run(g, job->run, err);
     if (status == 0)
         status = vary_run(g, job->run, err);
@@ -422,8 +380,6 @@ int tc_gate(const struct tc_gate_request *request, struct tc_gate_result *result
     result->seconds = (double)(tc_loop_clock_ns() - gate.began_ns) / 1e9;
     const int concluded = tc_gate_conclude(request, result, status < 0 ? NULL : err);
     tc_gate_judge(result);
-    if (tc_gate_total(result) == TC_GATE_PASSED && tc_gate_count(result, TC_GATE_PASSED) == 0)
-        tc_gate_note(result, "Every case met a known finding, so this gate says little about other bugs.");
     tc_gate_note_coverage(result);
     tc_gate_note_waivers(request, result);
     tc_gate_note_quarantine(request, result);

@@ -4,8 +4,11 @@
 
 #include "lua/host/config/suite.h"
 #include "proxy/base/shell.h"
+#include "proxy/base/words.h"
 #include "proxy/commands/jobs/pool.h"
 #include "reports/gate/gate.h"
+
+#define TC_GATE_REST "the rest of its walk" /* a part of a case */
 
 struct tc_gate_findings;
 struct tc_metrics;
@@ -39,7 +42,7 @@ struct tc_gate_request {
 };
 
 /* Checks thresholds and quarantine, so that a mistake ends the gate before its first run. TC_EUSAGE with file and line:
- * a threshold that cannot be read, or an entry for a finding that does not exist or is one of safety; TC_EMEMORY. */
+ * a threshold that cannot be read, or an entry for anything but a metric or a comparison; TC_EMEMORY. */
 int tc_gate_check(const struct tc_gate_request *request, struct tc_error *err);
 /* Whether a threshold with this metric and condition could be read in a run of the protocol. TC_EUSAGE, TC_EMEMORY. */
 int tc_gate_check_condition(const struct tc_protocol *protocol, const char *metric, const char *condition,
@@ -60,10 +63,20 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
 /* The gaps of lua/host/config/gaps.h as a list of reports/gate/untested.h, which the caller releases. Both may be NULL.
  */
 json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec);
-/* Whether the case cannot use a running cluster: a hunt needs many fresh ones, and `set` describes another one. */
-bool tc_gate_needs_own_start(const struct tc_suite_case *what);
-/* Adds the gaps of a case to result->untested. In a partial suite, sets `need` and `may_need_sign` of the case. */
+/* Adds the gaps of a case to result->untested, omits what cannot run, and sets `may_need_sign`. */
 void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result);
+
+/* ---- omissions.c ---- */
+
+/* Records why a part of the case could not be tested. The part "" is all of it. */
+void tc_gate_omit(struct tc_gate_case *c, const char *part, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Makes the run untested if it has shown that its attack does not fit the cluster. `dir` is its directory. */
+void tc_gate_check_fit(const struct tc_gate_request *request, const char *dir, struct tc_gate_case *c,
+                       struct tc_gate_run *run);
+/* Omits the cases that known findings have ended, fills result->omissions, and makes each case inconclusive that has
+ * an omission which the suite does not name. TC_EMEMORY. */
+int tc_gate_judge_omissions(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err);
 
 /* ---- maps.c ---- */
 
@@ -75,7 +88,7 @@ bool tc_gate_has_reactions(const struct tc_suite_case *c);
 /* Whether the case compares them with those of the program of --against. A map's file comes first, since a commit
  * accepts a changed reaction by updating it. */
 bool tc_gate_compares_reactions(const struct tc_gate_request *request, const struct tc_suite_case *c);
-/* Adds a remark to `c` if there is a map that the case does not check. */
+/* Adds an omission or a remark to `c` if there is a map that the case does not check. */
 void tc_gate_remark_map(const struct tc_gate_request *request, const struct tc_suite_case *what,
                         struct tc_gate_case *c);
 
@@ -125,14 +138,16 @@ const char *tc_gate_last_line(const struct tc_jobs_end *end);
 /* Reads the result of a run that ended: its directory's result.json, or else `last_line`, and its exit code. */
 void tc_gate_read_outcome(const struct tc_gate_request *request, const char *last_line, struct tc_gate_result *result,
                           uint32_t run);
+/* The verdict that the exit code of a run, a probe or a hunt stands for. */
+enum tc_gate_verdict tc_gate_verdict_of_exit(int exit_code);
 /* The first claim in a run's result.json that is open and not waived, or NULL. Borrowed from the result. */
 const json_t *tc_gate_find_open_claim(const json_t *result);
 
 /* ---- questions.c ---- */
 
 /* Takes from the result of `turncoat probe` which replicas ran, and the questions and reactions that fail the case.
- * Returns the exit code that counts: 0 if `is_partial` and only gaps of the description keep questions open. */
-int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run);
+ * Returns the exit code that counts: 0 if all that is missing are omissions, which it adds to the case. */
+int tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, struct tc_gate_run *run);
 
 /* ---- hunts.c ---- */
 
@@ -143,7 +158,6 @@ bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *wh
 
 /* ---- waivers.c ---- */
 
-bool tc_gate_has_waiver(const struct tc_suite_entry *entry, const char *name);
 /* Notes the waivers that no run needed, and what each `skip` of an attack left out. The cases must be judged. */
 void tc_gate_note_waivers(const struct tc_gate_request *request, struct tc_gate_result *result);
 
@@ -160,9 +174,6 @@ int tc_gate_check_quarantine(const struct tc_quarantine *quarantine, const struc
 /* The entry that holds this finding of a case today, marked as used; NULL if there is none. */
 const struct tc_quarantine_entry *tc_gate_use_quarantine(struct tc_quarantine *quarantine, const char *name,
                                                          const char *finding);
-/* The same for an entry with the finding's identity or oracle. */
-const struct tc_quarantine_entry *tc_gate_find_hold(struct tc_quarantine *quarantine, const char *name,
-                                                    const struct tc_found *found);
 /* Today's date in UTC, as "2027-03-01". Static. */
 const char *tc_gate_get_today(void);
 /* Whether that date is after this last day; "": there is none. */

@@ -53,12 +53,7 @@ static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_g
 static void judge_rest(const struct tc_hunt_result *r, struct tc_gate_run *run)
 {
     const char *why = NULL;
-    const int code = tc_hunt_exit_code_without_findings(r, &why);
-    run->verdict = code == 130  ? TC_GATE_NOT_RUN
-                   : code == 70 ? TC_GATE_ERROR
-                   : code == 3  ? TC_GATE_INCONCLUSIVE
-                   : code == 1  ? TC_GATE_VIOLATED
-                                : TC_GATE_PASSED;
+    run->verdict = tc_gate_verdict_of_exit(tc_hunt_exit_code_without_findings(r, &why));
     tc_gate_set_text(&run->text, why);
 }
 
@@ -79,9 +74,6 @@ bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *wh
                    tc_buf_get(&effort));
     tc_buf_free(&effort);
     tc_hunt_notes(&r, add_note, run);
-    if (r.failed_runs > 0)
-        tc_gate_remark(&run->remarks, TC_GATE_GAP, "the runs that ended without a verdict",
-                       "the runs of the hunt that ended without a verdict");
     if (run->verdict == TC_GATE_VIOLATED)
         return true;
     /* The result is also written during the hunt, which may have failed later. */

@@ -22,7 +22,7 @@ bool tc_gate_has_reactions(const struct tc_suite_case *c)
 bool tc_gate_compares_reactions(const struct tc_gate_request *request, const struct tc_suite_case *c)
 {
     const char *map = tc_gate_get_map(c);
-    return request->against && !c->lacks_virtual_time && tc_gate_has_reactions(c) && !(map && access(map, F_OK) == 0);
+    return request->against && tc_gate_has_reactions(c) && !(map && access(map, F_OK) == 0);
 }
 
 static void remark_unused(const struct tc_gate_request *request, const char *cluster, struct tc_gate_case *c)
@@ -41,10 +41,10 @@ static void remark_unused(const struct tc_gate_request *request, const char *clu
 void tc_gate_remark_map(const struct tc_gate_request *request, const struct tc_suite_case *what, struct tc_gate_case *c)
 {
     const struct tc_suite_entry *e = what->entry;
-    if (!what->is_probe || strcmp(e->map, TC_SUITE_NO_MAP) == 0)
+    if (!what->is_probe || c->need[0] || strcmp(e->map, TC_SUITE_NO_MAP) == 0)
         return;
-    if (e->map[0] && !what->world->can_repeat)
-        tc_gate_remark(&c->remarks, TC_GATE_MAP, NULL, "%s was not checked, because a map needs virtual time.", e->map);
+    if (!what->world->can_repeat && (e->map[0] || (request->intercepts && tc_gate_has_reactions(what))))
+        tc_gate_omit(c, "map", "the map of reactions needs virtual time");
     else if (e->map[0] && tc_gate_compares_reactions(request, what))
         tc_gate_remark(&c->remarks, TC_GATE_MAP, NULL, "%s took the place of %s, which turncoat probe --update writes.",
                        request->against, e->map);

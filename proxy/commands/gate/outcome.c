@@ -6,6 +6,7 @@
 #include "reports/out.h"
 #include "reports/probe/found_probe.h"
 #include "reports/probe/probe.h"
+#include "reports/probe/reactions.h"
 #include "reports/result_read.h"
 #include "reports/steps.h"
 #include "reports/virtual.h"
@@ -13,15 +14,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#define WALK_CLAIM "walk" /* open while a walk has steps left, which the gate takes in further runs */
+
 /* The findings of a run that count, and one that does not. */
 struct findings {
     const struct tc_gate_request *request;
     const char *name; /* of the case */
     const json_t *result;
-    const struct tc_found_list *list;         /* with their states, sorted */
-    const struct tc_found *failing, *excused; /* the first of the list, unless that is waived; one of them is NULL */
-    const json_t *oracle, *threshold;         /* the first that count; NULL: none */
-    const struct tc_quarantine_entry *quarantined; /* of the first that does not count */
+    const struct tc_found_list *list;              /* with their states, sorted */
+    const struct tc_found *failing, *excused;      /* the first of the list, if it fails or is known; else NULL */
+    const json_t *oracle, *threshold;              /* the first that count; NULL: none */
+    const struct tc_quarantine_entry *quarantined; /* of the first threshold that does not count */
 };
 
 static bool has_outcome(const json_t *claim, const char *outcome)
@@ -42,7 +45,7 @@ static bool is_breach(const struct findings *f, const json_t *oracle)
            (strcmp(status, "violated") == 0 || (tc_json_beyond(f->result) && strcmp(status, "expected") == 0));
 }
 
-/* Whether the finding is in quarantine. The first one is remembered. */
+/* Whether the threshold is in quarantine. The first one is remembered. */
 static bool is_held(struct findings *f, const char *finding)
 {
     const struct tc_quarantine_entry *entry = tc_gate_use_quarantine(f->request->quarantine, f->name, finding);
@@ -51,21 +54,15 @@ static bool is_held(struct findings *f, const char *finding)
     return entry != NULL;
 }
 
-/* The list leaves out what only follows from its findings. That is excused with them, except by a quarantine of a whole
- * oracle, which covers no other oracle. */
+/* The list leaves out what only follows from its findings. That is excused with them. */
 static bool is_excused(const struct findings *f, const char *oracle)
 {
-    bool is_listed = false;
     for (uint32_t i = 0; i < f->list->count; i++) {
         const struct tc_found *found = &f->list->items[i];
-        if (found->state == TC_FOUND_WAIVED || strcmp(tc_buf_get(&found->oracle), oracle) != 0)
-            continue;
-        if (tc_found_fails(found))
-            return false;
-        is_listed = true;
+        if (found->state != TC_FOUND_WAIVED && strcmp(tc_buf_get(&found->oracle), oracle) == 0)
+            return !tc_found_fails(found); /* those that fail come first */
     }
-    return is_listed || (f->excused && (f->excused->state == TC_FOUND_KNOWN ||
-                                        (f->quarantined && strchr(f->quarantined->finding, '/'))));
+    return f->excused != NULL;
 }
 
 /* Prefers the oracle that decided the run's verdict, so that the gate names the same one as the run's page. */
@@ -77,8 +74,7 @@ static void find_breaches(struct findings *f)
     json_array_foreach(json_object_get(f->result, "oracles"), i, item)
     {
         const char *name = tc_json_string(item, "name");
-        if (is_breach(f, item) && !is_excused(f, name) && !is_held(f, name) &&
-            (!f->oracle || strcmp(name, deciding) == 0))
+        if (is_breach(f, item) && !is_excused(f, name) && (!f->oracle || strcmp(name, deciding) == 0))
             f->oracle = item;
     }
     json_array_foreach(json_object_get(f->result, "thresholds"), i, item)
@@ -90,14 +86,12 @@ static void find_breaches(struct findings *f)
 
 static void describe_breach(const struct findings *f, struct tc_gate_run *run)
 {
-    /* The finding that decided the verdict, unless that one is in quarantine. */
+    /* The finding that decided the verdict, unless that one is known. */
     const json_t *first = json_object_get(f->result, "first");
     const json_t *oracle = f->oracle;
     if (strcmp(tc_json_string(first, "oracle"), tc_json_string(oracle, "name")) != 0)
         first = json_array_get(json_object_get(oracle, "findings"), 0);
     const char *text = tc_json_string(first, "text");
-    if (f->quarantined && first)
-        tc_summary_of_finding(&run->summary, first);
     run->verdict = TC_GATE_VIOLATED;
     tc_gate_set_text(&run->finding, tc_json_string(oracle, "name"));
     tc_gate_set_text(&run->text, *text ? text : tc_json_string(oracle, "reason"));
@@ -124,49 +118,18 @@ const json_t *tc_gate_find_open_claim(const json_t *result)
     size_t i;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
-        if (is_unmet(claim) && has_outcome(claim, "open"))
+        if (is_unmet(claim) && has_outcome(claim, "open") && !tc_item_has(claim, "name", WALK_CLAIM))
             return claim;
     }
     return NULL;
 }
 
-/* Why a run proves nothing apart from what is in quarantine; NULL if it does. The run's own verdict does not tell,
- * because the finding in quarantine outweighs it. */
-static const char *find_doubt(const json_t *result, struct tc_buf *text)
-{
-    const json_t *oracle, *claim = tc_gate_find_open_claim(result);
-    size_t i;
-    bool is_judged = false;
-    if (claim) {
-        tc_buf_format(text, "the claim %s is open", tc_json_string(claim, "name"));
-        return tc_buf_get(text);
-    }
-    if (*tc_json_string(result, "doubt"))
-        return tc_json_string(result, "doubt");
-    if (*tc_json_string(result, "attack") && tc_json_integer(json_object_get(result, "faults"), "bitten") == 0)
-        return "no fault of the attack took effect";
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
-        const char *name = tc_json_string(oracle, "name"), *status = tc_json_string(oracle, "status");
-        is_judged |=
-            strcmp(status, "holds") == 0 && (strcmp(name, "agreement") == 0 || strcmp(name, "justification") == 0);
-        if (strcmp(status, "inconclusive") != 0 && strcmp(status, "expected") != 0)
-            continue;
-        tc_buf_format(text, "the status of %s is '%s'", name, status);
-        return tc_buf_get(text);
-    }
-    return is_judged ? NULL : "neither agreement nor justification was judged";
-}
-
-/* `why` is that of find_doubt. */
-static void describe_quarantined(const struct findings *f, const char *why, struct tc_gate_run *run)
+static void describe_quarantined(const struct tc_quarantine_entry *entry, struct tc_gate_run *run)
 {
     struct tc_buf text = {0};
-    const struct tc_quarantine_entry *entry = f->quarantined;
-    tc_buf_format(&text, "in quarantine until %s, owner %s%s%s%s%s", entry->expires, entry->owner,
-                  entry->reason[0] ? ": " : "", entry->reason,
-                  why ? "; but apart from it the run proves nothing: " : "", why ? why : "");
-    run->verdict = why ? TC_GATE_INCONCLUSIVE : TC_GATE_QUARANTINED;
+    tc_buf_format(&text, "in quarantine until %s, owner %s%s%s", entry->expires, entry->owner,
+                  entry->reason[0] ? ": " : "", entry->reason);
+    run->verdict = TC_GATE_QUARANTINED;
     tc_gate_set_text(&run->finding, entry->finding);
     tc_gate_set_text(&run->text, tc_buf_get(&text));
     tc_buf_free(&text);
@@ -182,15 +145,19 @@ static void describe_known(const struct tc_found *found, struct tc_gate_run *run
     tc_buf_free(&text);
 }
 
+enum tc_gate_verdict tc_gate_verdict_of_exit(int exit_code)
+{
+    static const enum tc_gate_verdict verdicts[] = {TC_GATE_PASSED, TC_GATE_VIOLATED, TC_GATE_THRESHOLD,
+                                                    TC_GATE_INCONCLUSIVE};
+    if (exit_code >= 0 && exit_code <= 3)
+        return verdicts[exit_code];
+    return exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_ERROR;
+}
+
 /* The verdict of a run without a finding that fails it: by its exit code. */
 static void judge_exit(const char *text, struct tc_gate_run *run)
 {
-    run->verdict = run->exit_code == 0     ? TC_GATE_PASSED
-                   : run->exit_code == 1   ? TC_GATE_VIOLATED
-                   : run->exit_code == 2   ? TC_GATE_THRESHOLD
-                   : run->exit_code == 3   ? TC_GATE_INCONCLUSIVE
-                   : run->exit_code == 130 ? TC_GATE_NOT_RUN
-                                           : TC_GATE_ERROR;
+    run->verdict = tc_gate_verdict_of_exit(run->exit_code);
     if (run->verdict != TC_GATE_PASSED && !run->text)
         tc_gate_set_text(&run->text, text);
 }
@@ -232,14 +199,12 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
     json_array_foreach(run->claims, i, item)
     {
         const char *name = tc_json_string(item, "name");
-        const char *waiver = tc_steps_is_claim(item) ? "" : tc_json_string(item, "waiver");
         const bool is_open = has_outcome(item, "open");
         const char *kind = tc_json_true(item, "waived") ? (is_open ? TC_GATE_WAIVED : TC_GATE_SET_ASIDE)
                            : is_open                    ? TC_GATE_OPEN
                                                         : TC_GATE_BROKEN;
-        if (!has_outcome(item, "shown"))
-            tc_gate_remark(&run->remarks, kind, name, "%s: %s%s%s", name, tc_json_string(item, "text"),
-                           *waiver ? ". You can accept that with " : "", waiver);
+        if (!has_outcome(item, "shown") && strcmp(name, WALK_CLAIM) != 0)
+            tc_gate_remark(&run->remarks, kind, name, "%s: %s", name, tc_json_string(item, "text"));
     }
     json_array_foreach(json_object_get(result, "notes"), i, item)
     {
@@ -301,9 +266,6 @@ static void remark_gaps(const json_t *result, struct tc_gate_run *run)
 {
     const json_t *oracle;
     size_t i;
-    if (*tc_json_string(result, "partial"))
-        tc_gate_remark(&run->remarks, TC_GATE_GAP, "what could not be read", "what could not be read: %s",
-                       tc_json_string(result, "partial"));
     json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
         const char *name = tc_json_string(oracle, "name"), *off = tc_json_string(oracle, "rules_off");
@@ -327,7 +289,7 @@ static void summarise_run(const json_t *result, struct tc_summary *s)
 }
 
 /* What a walk through crash points or fields has left. */
-static void read_walk(const json_t *json, struct tc_gate_run *run)
+static void read_walk(const json_t *json, struct tc_gate_case *what, struct tc_gate_run *run)
 {
     const json_t *untried = json_object_get(json, "untried");
     run->rest = json_incref(json_object_get(json, "rest"));
@@ -335,60 +297,83 @@ static void read_walk(const json_t *json, struct tc_gate_run *run)
     run->skipped = json_incref(json_object_get(json, "skipped"));
     run->experiments = json_incref(json_object_get(json, "experiments"));
     if (untried)
-        tc_gate_remark(&run->remarks, TC_GATE_GAP, "the rest of the walk", "the last %zu steps of the walk, because %s",
-                       json_array_size(json_object_get(untried, "names")), tc_json_string(untried, "reason"));
+        tc_gate_omit(what, TC_GATE_REST, "the last %zu steps were left, because %s",
+                     json_array_size(json_object_get(untried, "names")), tc_json_string(untried, "reason"));
 }
 
-/* A known finding excuses the claims that are open only if it has ended the run early. */
-static void judge_beside_known(const struct findings *f, struct tc_gate_run *run)
+/* Whether the run has not come to what it is for: its attack's premise, steps and checks. A run without an attack must
+ * reach its end. The claims of the oracles are open after any early end. */
+static bool lacks_own_check(const json_t *result)
+{
+    static const char of_oracles[] = "safety,progress,replicas,clients,evidence";
+    const json_t *claim;
+    size_t i;
+    json_array_foreach(json_object_get(result, "claims"), i, claim)
+    {
+        if (is_unmet(claim) && has_outcome(claim, "open") && !tc_list_has(of_oracles, tc_json_string(claim, "name")))
+            return true;
+    }
+    return !*tc_json_string(result, "attack");
+}
+
+/* Judges a run apart from its known findings, the thresholds in quarantine, and the rest of its walk. Claims that a
+ * known finding has left open are a matter of tc_gate_judge_omissions. */
+static void judge_rest(const struct findings *f, struct tc_gate_run *run)
 {
     struct tc_buf text = {0};
     const json_t *claim = tc_gate_find_open_claim(f->result);
     run->verdict = TC_GATE_PASSED;
-    if (!claim || run->rest || tc_found_has_ended_run(f->list))
+    if (f->excused && (run->rest || tc_found_get_ending(f->list)))
         return;
+    if (!claim) {
+        if (f->quarantined)
+            describe_quarantined(f->quarantined, run);
+        return;
+    }
     run->verdict = TC_GATE_INCONCLUSIVE;
     run->can_repeat = has_only_missed_situation(f->result, true);
-    tc_buf_format(&text, "apart from its known findings, the claim %s is open: %s", tc_json_string(claim, "name"),
+    tc_buf_format(&text, "apart from %s, the claim %s is open: %s",
+                  f->excused ? "its known findings" : "its quarantine", tc_json_string(claim, "name"),
                   tc_json_string(claim, "text"));
     tc_gate_set_text(&run->text, tc_buf_get(&text));
     tc_buf_free(&text);
 }
 
-static void read_run(struct findings *f, struct tc_gate_run *run)
+/* Whether only the rest of its walk keeps the run from passing. */
+static bool has_only_rest(const json_t *json, const struct tc_gate_run *run)
+{
+    return run->exit_code == 3 && (run->rest || tc_json_has(json, "untried")) && !tc_gate_find_open_claim(json);
+}
+
+static void read_run(struct findings *f, struct tc_gate_case *what, struct tc_gate_run *run)
 {
     const json_t *json = f->result;
-    const bool is_known = f->excused && f->excused->state == TC_FOUND_KNOWN;
     const char *repeat = json_string_value(json_array_get(json_object_get(json, "repeat"), 0));
-    struct tc_buf doubt = {0};
-    if (repeat)
+    const bool has_ended_early = tc_found_get_ending(f->list);
+    if (repeat && !strstr(repeat, "=" TC_SHELL_WITHHELD)) /* else the gate's own line has more of the suite's values */
         tc_gate_set_text(&run->repeat, repeat);
     read_claims(json, run);
     tc_gate_remark_thresholds(&run->remarks, json);
     read_events(json, run);
     count_oracles(json, run);
-    read_walk(json, run);
+    read_walk(json, what, run);
     if (run->exit_code != 0)
         find_breaches(f);
     else if (!json_is_object(json_object_get(json, "first")))
         remark_gaps(json, run);
-    if (is_known && f->threshold && tc_found_has_ended_run(f->list)) {
-        tc_gate_remark(&run->remarks, TC_GATE_GAP, "thresholds", "thresholds, because a known finding ended the run");
+    run->lacks_own_check = has_ended_early && (f->threshold || (!run->rest && lacks_own_check(json)));
+    if (f->excused && has_ended_early)
         f->threshold = NULL;
-    }
-    if (!f->quarantined && !is_known) /* else the run's own summary may lead with a finding that does not count */
+    if (f->oracle || (!f->quarantined && !f->excused)) /* else its summary may lead with what does not count */
         summarise_run(json, &run->summary);
     if (f->oracle)
         describe_breach(f, run);
     else if (f->threshold)
         describe_threshold(f, run);
-    else if (is_known && run->exit_code <= 2)
-        judge_beside_known(f, run);
-    else if (f->quarantined && run->exit_code <= 2)
-        describe_quarantined(f, find_doubt(json, &doubt), run);
+    else if (((f->excused || f->quarantined) && run->exit_code <= 2) || has_only_rest(json, run))
+        judge_rest(f, run);
     else
         judge_exit(tc_json_string(json, "sentence"), run);
-    tc_buf_free(&doubt);
     read_script(json, run);
     if (run->exit_code == 0 && f->list->count == 0 && !run->is_other)
         tc_logged_add_healthy(f->request->findings->healthy, json);
@@ -402,7 +387,7 @@ static void read_probe(const struct findings *f, struct tc_gate_result *result, 
     result->questions_skipped += (uint32_t)tc_probe_count(f->result, TC_ANSWER_SKIPPED);
     if (rest)
         run->exit_code = (int)tc_json_integer(rest, "exit");
-    run->exit_code = tc_gate_read_questions(json, f->request->suite->is_partial, &result->cases[run->at], run);
+    run->exit_code = tc_gate_read_questions(json, &result->cases[run->at], run);
     judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"), run);
     if (run->exit_code == 77)
         run->verdict = TC_GATE_SKIPPED;
@@ -418,11 +403,13 @@ static void weigh_findings(const struct findings *f, struct tc_gate_run *run)
     if (f->failing && run->verdict != TC_GATE_VIOLATED) {
         run->verdict = TC_GATE_VIOLATED;
         tc_gate_set_text(&run->text, tc_buf_get(&first->headline));
-    } else if (run->verdict == TC_GATE_PASSED && first->state == TC_FOUND_KNOWN) {
+    } else if (run->verdict == TC_GATE_PASSED) {
         describe_known(first, run);
-    } else if (run->verdict == TC_GATE_PASSED && f->quarantined) {
-        describe_quarantined(f, NULL, run);
     }
+    /* A script's own broken step is the check that it set out to make. */
+    const struct tc_found *ending = tc_found_get_ending(f->list);
+    if (ending && strncmp(tc_buf_get(&ending->id), TC_FOUND_STEP, strlen(TC_FOUND_STEP)) != 0)
+        tc_gate_set_text(&run->ended_by, tc_buf_get(&ending->name));
     if (f->failing || !tc_gate_fails(run->verdict)) {
         tc_gate_set_text(&run->id, tc_buf_get(&first->id));
         run->harm = first->harm;
@@ -464,14 +451,12 @@ void tc_gate_read_outcome(const struct tc_gate_request *request, const char *las
     tc_gate_classify(request, result, run, &list);
     if (list.count > 0 && tc_found_fails(list.items))
         f.failing = list.items;
-    else if (list.count > 0 && list.items->state != TC_FOUND_WAIVED)
+    else if (list.count > 0 && list.items->state == TC_FOUND_KNOWN)
         f.excused = list.items;
-    if (f.excused && f.excused->state == TC_FOUND_QUARANTINED)
-        f.quarantined = tc_gate_find_hold(request->quarantine, what->name, f.excused);
     if (tc_probe_is_result(json)) {
         read_probe(&f, result, run);
     } else if (!request->cases[run->at].is_hunt) {
-        read_run(&f, run);
+        read_run(&f, what, run);
     } else if (!tc_gate_read_hunt(&list, what, run)) {
         run->verdict = TC_GATE_ERROR;
         tc_gate_set_text(&run->text, last_line);

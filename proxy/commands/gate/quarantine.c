@@ -1,21 +1,11 @@
-/* Quarantine: known findings of liveness and performance that do not fail the gate until a date. */
+/* Quarantine: missed thresholds and slower timings that do not fail the gate until a date. */
 #define _GNU_SOURCE
 #include "compare.h"
-
-#include "oracles/facts/oracle.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-static const struct tc_oracle_class *find_oracle(const struct tc_protocol *protocol, const char *name)
-{
-    for (size_t i = 0; tc_oracle_at(protocol, i); i++)
-        if (strcmp(tc_oracle_at(protocol, i)->name, name) == 0)
-            return tc_oracle_at(protocol, i);
-    return NULL;
-}
 
 /* Whether a threshold on the metric could be read: with one of the statistics that metrics have. */
 static bool is_metric(const struct tc_protocol *protocol, const char *name)
@@ -36,19 +26,14 @@ static bool is_comparison(const char *name)
 int tc_gate_check_quarantine(const struct tc_quarantine *q, const struct tc_quarantine_entry *e,
                              const struct tc_protocol *protocol, struct tc_error *err)
 {
-    char name[sizeof e->finding];
-    snprintf(name, sizeof name, "%.*s", (int)strcspn(e->finding, "/"), e->finding);
-    const struct tc_oracle_class *oracle = find_oracle(protocol, name);
-    if (oracle && (oracle->property == TC_SAFETY || oracle->property == TC_DETECTOR))
-        return tc_error_set(err, TC_EUSAGE,
-                            "%s:%u: finding: %s judges safety, and findings of safety cannot be in quarantine", q->path,
-                            e->line, e->finding);
-    if (!oracle && !is_metric(protocol, e->finding) && !is_comparison(e->finding))
-        return tc_error_set(err, TC_EUSAGE,
-                            "%s:%u: finding: expected an oracle ('turncoat list oracles') or the metric of a "
-                            "threshold, found \"%s\"",
-                            q->path, e->line, e->finding);
-    return 0;
+    if (is_metric(protocol, e->finding) || is_comparison(e->finding))
+        return 0;
+    return tc_error_set(
+        err, TC_EUSAGE,
+        "%s:%u: finding: expected the metric of a threshold, \"" TC_GATE_TIMINGS "\" or \"" TC_GATE_BASELINE
+        "\", found \"%s\". For a bug, delete this entry, run the gate and the --accept that it prints, and add "
+        "to the new file: owner = \"%s\", expires = \"%s\"",
+        q->path, e->line, e->finding, e->owner, e->expires);
 }
 
 const char *tc_gate_get_today(void)
@@ -76,13 +61,6 @@ const struct tc_quarantine_entry *tc_gate_use_quarantine(struct tc_quarantine *q
         return e;
     }
     return NULL;
-}
-
-const struct tc_quarantine_entry *tc_gate_find_hold(struct tc_quarantine *q, const char *name,
-                                                    const struct tc_found *found)
-{
-    const struct tc_quarantine_entry *entry = tc_gate_use_quarantine(q, name, tc_buf_get(&found->id));
-    return entry ? entry : tc_gate_use_quarantine(q, name, tc_buf_get(&found->oracle));
 }
 
 void tc_gate_note_quarantine(const struct tc_gate_request *request, struct tc_gate_result *r)

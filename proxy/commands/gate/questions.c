@@ -45,13 +45,20 @@ static bool is_in_gap(const json_t *result, const json_t *question)
            tc_untested_has(json_object_get(result, "untested"), tc_json_string(question, "gap"));
 }
 
-/* The summary must not lead with a question that the suite excuses, unless no question has passed. */
-static void summarise_questions(const json_t *result, bool is_partial, struct tc_gate_run *run)
+/* Whether the question could not be tried. A probe that failed or ended early may have been able to. */
+static bool is_omitted(const json_t *result, const json_t *question)
+{
+    const bool has_run_whole =
+        !tc_probe_has_findings(result) && !*tc_json_string(result, "error") && tc_json_integer(result, "exit") == 3;
+    return is_in_gap(result, question) || (has_run_whole && tc_answer_of(question) == TC_ANSWER_NOT_ASKED);
+}
+
+/* The summary must not lead with an omission, unless no question has passed. */
+static void summarise_questions(const json_t *result, struct tc_gate_run *run)
 {
     json_t *copy = json_deep_copy(result), *questions = json_object_get(copy, "questions");
-    const bool excuses = is_partial && tc_probe_has_answers(result);
-    for (size_t i = json_array_size(questions); excuses && i-- > 0;)
-        if (is_in_gap(result, json_array_get(questions, i)))
+    for (size_t i = json_array_size(questions); tc_probe_has_answers(result) && i-- > 0;)
+        if (is_omitted(result, json_array_get(questions, i)))
             json_array_remove(questions, i);
     tc_probe_summarise(copy, &run->summary);
     run->summary.names = run->names; /* the copy's names are freed with it */
@@ -75,11 +82,10 @@ static const json_t *add_map_items(const json_t *result, enum tc_summary_outcome
     return first;
 }
 
-int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate_case *what, struct tc_gate_run *run)
+int tc_gate_read_questions(const json_t *result, struct tc_gate_case *what, struct tc_gate_run *run)
 {
     const json_t *item, *first = NULL, *questions = json_object_get(result, "questions");
-    const size_t unasked = tc_probe_count(result, TC_ANSWER_NOT_ASKED);
-    size_t i, excused = 0;
+    size_t i, omitted = 0;
     snprintf(what->whose, sizeof what->whose, "%s", tc_json_string(result, "subject"));
     what->world = tc_world_of(tc_json_string(result, "world"))->name;
     const json_t *of_map = add_map_items(result, TC_SUMMARY_FAILED, TC_GATE_BROKEN, run);
@@ -90,9 +96,10 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
             if ((int)tc_answer_of(item) != answer)
                 continue;
             first = first || !tc_answer_is_finding(tc_answer_of(item)) ? first : item;
-            if (is_partial && is_in_gap(result, item)) {
-                tc_gate_remark(&run->remarks, TC_GATE_GAP, NULL, "%s", tc_json_string(item, "detail"));
-                excused++;
+            if (is_omitted(result, item)) {
+                tc_gate_omit(what, tc_json_string(item, is_in_gap(result, item) ? "gap" : "name"), "%s",
+                             *tc_json_string(item, "detail") ? tc_json_string(item, "detail") : "it was not asked");
+                omitted++;
             } else {
                 add_question(item, run);
             }
@@ -106,16 +113,12 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
     {
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_is_string(item) ? json_string_value(item) : "");
     }
-    if (unasked > 0)
-        tc_gate_remark(&run->remarks, TC_GATE_GAP, NULL,
-                       "%zu of the probe's %zu questions, which it did not get to ask", unasked,
-                       json_array_size(questions));
-    if (run->exit_code == 0 || unasked > 0 || excused > 0)
+    if (run->exit_code == 0 || omitted > 0)
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "sentence"));
     if (*tc_json_string(result, "assumed"))
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", tc_json_string(result, "assumed"));
     add_skipped(questions, run);
-    summarise_questions(result, is_partial, run);
+    summarise_questions(result, run);
     add_map_items(result, TC_SUMMARY_INCONCLUSIVE, TC_GATE_OPEN, run);
     if (of_map) {
         tc_reactions_describe_run(result, of_map, run);
@@ -123,8 +126,9 @@ int tc_gate_read_questions(const json_t *result, bool is_partial, struct tc_gate
         tc_gate_set_text(&run->finding, "probe");
         tc_gate_set_text(&run->repeat, tc_json_string(first, "repeat"));
     }
-    const bool has_passed = excused == tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) && tc_probe_has_answers(result) &&
-                            (excused > 0 || !tc_probe_has_asked_few(result)) &&
-                            tc_reactions_count(result, TC_SUMMARY_INCONCLUSIVE) == 0;
+    const size_t missing = tc_probe_count(result, TC_ANSWER_INCONCLUSIVE) +
+                           tc_probe_count(result, TC_ANSWER_NOT_ASKED) +
+                           tc_reactions_count(result, TC_SUMMARY_INCONCLUSIVE);
+    const bool has_passed = omitted == missing && tc_probe_has_answers(result) && !*tc_json_string(result, "error");
     return run->exit_code == 3 && has_passed ? 0 : run->exit_code;
 }

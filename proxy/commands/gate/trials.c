@@ -4,6 +4,8 @@
  * number of jobs does not change what is tried or found. */
 #include "findings.h"
 
+#include "lua/host/config/overrides.h"
+#include "proxy/base/fault_kinds.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/nodes/driver/launch_files.h"
 #include "reports/findings/logged.h"
@@ -121,6 +123,17 @@ void tc_gate_add_trial_options(const struct tc_gate_request *request, const stru
     add_option(line, "lua-dir", request->lua_dir);
 }
 
+/* The file of a finding has no value that may be secret, but the suite has. NULL: it has none for this word. */
+static const char *find_withheld(const struct tc_gate_request *request, const char *word)
+{
+    char shown[TC_OVERRIDE_TEXT_MAX];
+    for (const struct tc_suite_case *c = request->cases; c && c < request->cases + request->case_count; c++)
+        for (uint32_t i = 0; i < c->entry->setting_count; i++)
+            if (tc_overrides_show(c->entry->settings[i], shown) == shown && strcmp(shown, word) == 0)
+                return c->entry->settings[i];
+    return NULL;
+}
+
 static int start_trial(const struct round *round, struct tc_jobs *pool, struct trial **job, struct tc_error *err)
 {
     const struct tc_gate_request *request = round->request;
@@ -128,6 +141,8 @@ static int start_trial(const struct round *round, struct tc_jobs *pool, struct t
     char line[TC_SHELL_LINE_MAX], text[TC_SUBPATH_MAX];
     tc_shell_line(line, sizeof line, "run", trial->tracked->file.path);
     tc_gate_add_trial_options(request, trial->tracked, line);
+    for (size_t i = 0; i < trial->tracked->file.command.count; i++)
+        add_option(line, "set", find_withheld(request, tc_shell_word(&trial->tracked->file.command, i)));
     add_option(line, "date", trial->tracked->file.world->has_machines ? request->date : NULL);
     add_option(line, "program", trial->build == TC_BUILD_BASE ? request->against : NULL);
     snprintf(text, sizeof text, "0x%" PRIx64, trial->seed);
@@ -144,7 +159,7 @@ static int start_trial(const struct round *round, struct tc_jobs *pool, struct t
         return tc_error_set(err, TC_EIO, "the command for %s is too long", trial->tracked->file.path);
     for (size_t i = 0; i < words.count; i++)
         argv[i] = tc_shell_word(&words, i);
-    const int status = tc_out_path(trial->dir, err);
+    const int status = tc_files_claim(trial->dir, err);
     return status < 0 ? status : tc_jobs_spawn(pool, job, request->program, argv, err);
 }
 
@@ -263,7 +278,7 @@ static const char *find_doubt(const struct trial *trial, const json_t *json)
 static bool has_run_whole(const struct trial *trial, const json_t *json, const struct tc_found_list *list)
 {
     const json_t *claims = json_object_get(json, "claims");
-    return claims && !tc_found_has_ended_run(list) && !tc_gate_find_open_claim(json) &&
+    return claims && !tc_found_get_ending(list) && !tc_gate_find_open_claim(json) &&
            has_judged(json, trial->tracked->file.cause);
 }
 
@@ -273,7 +288,10 @@ static bool count_trial(const struct trial *trial, const json_t *json, const str
     struct tc_tracked *tracked = trial->tracked;
     struct tc_tally *tally = &tracked->tallies[trial->build];
     const char *doubt = find_doubt(trial, json);
-    const bool is_shown = tc_found_get(list, tracked->file.cause) != NULL;
+    const struct tc_found *found = tc_found_get(list, tracked->file.cause);
+    /* With fewer faults than its file names, the same cause is another finding. */
+    const bool is_shown =
+        found && (!tracked->is_committed || tc_mixes_cover(tc_tracked_get_needs(tracked), found->mixes));
     if (!is_shown && trial->exit_code == 130)
         return false;
     tracked->seconds += trial->seconds;
@@ -281,7 +299,7 @@ static bool count_trial(const struct trial *trial, const json_t *json, const str
     if (is_shown)
         return ++tally->shown == 1 && (tracked->is_committed || trial->build == TC_BUILD_BASE);
     const bool has_others = list->count > 0 && list->items[0].state != TC_FOUND_WAIVED;
-    if (has_others && !has_run_whole(trial, json, list)) {
+    if (found || (has_others && !has_run_whole(trial, json, list))) {
         tally->masked++;
     } else if (has_others || !doubt) {
         tally->passed++;
@@ -320,6 +338,8 @@ static void read_trial(const struct round *round, const struct trial *trial)
     tc_found_sort(&list);
     if (json && trial->exit_code == 0 && list.count == 0)
         tc_logged_add_healthy(round->request->findings->healthy, json);
+    if (trial->tracked->is_committed)
+        tc_tracked_migrate(trial->tracked, &list);
     bool is_kept = count_trial(trial, json, &list);
     if (trial->build == TC_BUILD_OWN)
         is_kept |= keep_unlisted(round, trial, &list);
@@ -347,7 +367,7 @@ static int read_round(const struct round *round)
         if (trial->exit_code < 0)
             continue;
         if (!trial->is_kept && !round->request->keeps_files)
-            (void)tc_remove_tree(trial->dir, &ignored);
+            (void)tc_files_remove(trial->dir, NULL);
         else if (tc_tracked_has_command(trial->tracked, "run"))
             (void)tc_report_render(trial->dir, &ignored);
     }

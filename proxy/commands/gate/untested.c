@@ -46,10 +46,11 @@ static const struct tc_script_info *describe_attack(const char *library, const c
 }
 
 /* What the case needs and its files lack; NULL: it can run. */
-static const char *find_need(const struct tc_suite_case *what, const struct tc_protocol *protocol,
-                             const struct tc_script_info *attack, const json_t *gaps)
+static const char *find_need(const struct tc_gate_request *request, const struct tc_suite_case *what,
+                             const struct tc_protocol *protocol, const struct tc_script_info *attack,
+                             const json_t *gaps)
 {
-    if (tc_gate_has_reactions(what) && what->lacks_virtual_time && what->entry->probe_count == 1)
+    if (tc_gate_has_reactions(what) && request->intercepts && what->entry->probe_count == 1)
         return "virtual time";
     if (tc_gate_has_reactions(what) && !protocol->is_undecoded && tc_untested_has(gaps, TC_GAP_KEY))
         return "`key` in the cluster file";
@@ -59,12 +60,9 @@ static const char *find_need(const struct tc_suite_case *what, const struct tc_p
         return "`rules` in the protocol file";
     if (attack && tc_script_needs(attack, TC_NEEDS_KEYS) && tc_untested_has(gaps, TC_GAP_KEY))
         return "`key` in the cluster file";
-    return attack && protocol->has_partial_rows ? tc_protocol_lacks(protocol, attack) : NULL;
-}
-
-bool tc_gate_needs_own_start(const struct tc_suite_case *what)
-{
-    return what->is_hunt || what->entry->setting_count > 0;
+    const bool may_lack =
+        attack && (protocol->has_partial_rows || attack->need_count > 0 || attack->protocol_count > 0);
+    return may_lack ? tc_protocol_lacks(protocol, attack) : NULL;
 }
 
 void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result)
@@ -74,25 +72,22 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
     struct tc_error ignored = {0}; /* the runs report it */
     const struct tc_scenario *scenario = tc_gate_load_scenario(request, what, &ignored);
     const struct tc_protocol *protocol = scenario ? tc_protocol_find(scenario->cluster.protocol) : NULL;
-    if (what->lacks_virtual_time && (what->is_hunt || what->is_probe))
-        tc_gate_remark(&c->remarks, TC_GATE_GAP, "what needs virtual time", "%s needs virtual time",
-                       what->is_hunt ? "a fault of power, disks or clocks" : "the map of reactions");
-    if (request->intercepts && tc_gate_needs_own_start(what))
-        snprintf(c->need, sizeof c->need, "it needs clusters that turncoat starts");
+    if (request->intercepts && (what->is_hunt || what->entry->setting_count > 0))
+        tc_gate_omit(c, "", "it needs clusters that turncoat starts");
     if (what->is_probe && what->protocol[0])
         protocol = tc_protocol_find(what->protocol);
     if (!scenario || !protocol)
         return;
     c->is_provided = scenario->cluster.start;
     tc_gaps_each(protocol, &scenario->cluster, add_gap, result->untested);
-    if (!request->suite->is_partial || what->is_hunt)
+    if (what->is_hunt || c->need[0])
         return;
     json_t *gaps = tc_gate_list_gaps(protocol, &scenario->cluster);
     const struct tc_script_info *attack =
         describe_attack(request->library, what->attack ? what->attack : scenario->attack);
-    const char *need = find_need(what, protocol, attack, gaps);
+    const char *need = find_need(request, what, protocol, attack, gaps);
     if (need) {
-        snprintf(c->need, sizeof c->need, "it needs %s", need);
+        tc_gate_omit(c, "", "it needs %s", need);
         snprintf(c->protocol, sizeof c->protocol, "%s", protocol->name);
     }
     c->may_need_sign =

@@ -2,17 +2,10 @@
 #define _GNU_SOURCE
 #include "gate.h"
 
+#include "oracles/judge/judge.h"
+
 #include <stdio.h>
 #include <string.h>
-
-bool tc_gate_has_waiver(const struct tc_suite_entry *entry, const char *name)
-{
-    const size_t len = strlen(name);
-    for (const char *at = strstr(entry->waive, name); at && len > 0; at = strstr(at + 1, name))
-        if ((at == entry->waive || at[-1] == ',') && (at[len] == ',' || at[len] == '\0'))
-            return true;
-    return false;
-}
 
 static bool has_remark(const struct tc_gate_case *c, const char *name)
 {
@@ -40,11 +33,10 @@ static bool has_finding(const struct tc_gate_result *result, const struct tc_gat
 /* The results of probes and hunts do not say which claims stayed open in their runs. */
 static bool is_claim(const char *name)
 {
-    static const char *const claims[] = {"run", "safety", "progress", "replicas", "clients", "premise", "roles"};
-    for (size_t i = 0; i < sizeof claims / sizeof *claims; i++)
-        if (strcmp(name, claims[i]) == 0)
-            return true;
-    return false;
+    const char *const *claim = tc_claim_names;
+    while (*claim && strcmp(*claim, name) != 0)
+        claim++;
+    return *claim != NULL;
 }
 
 /* Whether the cases of this entry, or of all if it is NULL, came to a verdict without the waiver. */
@@ -69,7 +61,7 @@ static bool is_unused(const struct tc_gate_request *request, const struct tc_gat
 static bool is_of_all(const struct tc_suite *suite, const char *name)
 {
     for (uint32_t i = 0; i < suite->entry_count; i++)
-        if (!tc_gate_has_waiver(&suite->entries[i], name))
+        if (!tc_list_has(suite->entries[i].waive, name))
             return false;
     return suite->entry_count > 1;
 }

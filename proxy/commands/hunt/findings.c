@@ -5,6 +5,7 @@
 #include "parent.h"
 
 #include "oracles/judge/live.h"
+#include "proxy/base/fault_kinds.h"
 #include "reports/findings/known.h"
 
 #include <assert.h>
@@ -116,6 +117,7 @@ struct tc_hunt_group *tc_findings_count(struct tc_hunt *hunt, uint64_t index, co
     }
     if (!is_unprovoked && index < g->provoked_in)
         g->provoked_in = index;
+    g->mixes |= TC_MIX_BIT(finding->mix);
     tc_hunt_count(&g->all, index, seconds);
     tc_hunt_count(&g->by[strategy], index, seconds);
     assert(g->all.index <= g->provoked_in);

@@ -333,7 +333,8 @@ static void count_run(struct tc_search *s, uint64_t index, const struct tc_searc
     const struct tc_hunt_sum sum = {.runs = 1,
                                     .violated = outcome->finding_count > 0,
                                     .expected = outcome->status == TC_EXPECTED,
-                                    .inconclusive = outcome->effective == 0,
+                                    .inconclusive =
+                                        (outcome->effective == 0 || outcome->has_missed) && !outcome->finding_count,
                                     .effective = outcome->effective,
                                     .choices = outcome->choices,
                                     .decided = outcome->decided,

@@ -132,7 +132,8 @@ static void read_observations(struct reading *r, const char *dir)
 /* ---- result.json ---- */
 
 /* The members of a question or finding that are taken from the finding of a run. */
-static const char *const copied_keys[] = {"id", "oracle", "rule", "cause", "property", "because", "last_words"};
+static const char *const copied_keys[] = {"id",       "oracle",  "rule",       "cause",
+                                          "property", "because", "last_words", "preceded_by"};
 #define COPIED_COUNT (sizeof copied_keys / sizeof *copied_keys)
 
 static void set_traitors(json_t *to, const json_t *nodes)
@@ -148,7 +149,7 @@ void tc_probe_set_violation(json_t *to, const json_t *finding)
     tc_json_set(to, "violation", tc_json_text(tc_buf_get(&text)));
     tc_json_set(to, "rule", tc_json_text(""));
     for (size_t i = 0; i < COPIED_COUNT; i++)
-        if (*tc_json_string(finding, copied_keys[i]))
+        if (*tc_json_string(finding, copied_keys[i]) || json_is_array(json_object_get(finding, copied_keys[i])))
             json_object_set(to, copied_keys[i], json_object_get(finding, copied_keys[i]));
     set_traitors(to, json_object_get(finding, "signed_for"));
     tc_buf_free(&text);
@@ -292,8 +293,8 @@ static void read_findings(struct reading *r, json_t *others)
     }
 }
 
-/* The claims that say that the description failed, or that the run was not carried out as planned. An oracle's finding
- * that rests on a mark keeps the run's last question open. */
+/* The claims that say that the description failed, that the run was not carried out as planned, or that a finding rests
+ * on a mark. Each keeps the run's last question open. */
 static void read_doubts(const struct reading *r, json_t **notes)
 {
     const json_t *claim;
@@ -301,13 +302,14 @@ static void read_doubts(const struct reading *r, json_t **notes)
     json_array_foreach(json_object_get(r->result, "claims"), i, claim)
     {
         const char *name = tc_json_string(claim, "name");
-        const bool is_marked = strcmp(name, TC_ROLES_CLAIM) == 0;
         json_t *last = r->count > 0 ? r->spans[r->count - 1].answer : NULL;
-        if (strcmp(tc_json_string(claim, "outcome"), "open") != 0 || tc_json_true(claim, "waived"))
+        if (strcmp(tc_json_string(claim, "outcome"), "open") != 0 || tc_json_true(claim, "waived") ||
+            !tc_list_has(TC_ROLES_CLAIM ",description,run", name))
             continue;
-        if (is_marked && last && tc_answer_of(last) <= TC_ANSWER_REFUSED)
-            tc_probe_leave_open(last, TC_REASON_DESCRIPTION, tc_json_string(claim, "text"));
-        else if (is_marked || strcmp(name, "description") == 0 || strcmp(name, "run") == 0)
+        if (last && tc_answer_of(last) <= TC_ANSWER_REFUSED)
+            tc_probe_leave_open(last, strcmp(name, "run") == 0 ? TC_REASON_TURNCOAT : TC_REASON_DESCRIPTION,
+                                tc_json_string(claim, "text"));
+        else
             tc_probe_note(notes, "%s: %s", name, tc_json_string(claim, "text"));
     }
 }

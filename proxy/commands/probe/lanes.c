@@ -58,7 +58,7 @@ static void leave_out(struct tc_asking *a)
             item->answer = make_waived_answer();
         else if (item->question.restarts && a->request->restarts_unseen)
             item->answer =
-                tc_probe_answer(TC_ANSWER_SKIPPED, "a restarted container gets messages past turncoat for a moment");
+                tc_probe_answer(TC_ANSWER_NOT_ASKED, "a restarted container gets messages past turncoat for a moment");
     }
 }
 

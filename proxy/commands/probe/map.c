@@ -39,7 +39,7 @@ static void list_cells(const struct tc_map_track *track, json_t *list)
 
 static bool is_waived(const struct mapping *m, const json_t *finding)
 {
-    return tc_probe_has_word(m->request->probe->waived, tc_json_string(finding, "name"));
+    return tc_list_has(m->request->probe->waived, tc_json_string(finding, "name"));
 }
 
 static bool asks_one_cell(const struct mapping *m)

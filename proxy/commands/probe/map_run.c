@@ -71,7 +71,8 @@ static int write_plan(const char *dir, const char *name, json_t *plan, struct tc
                       "return probe.use \"reactions\" ");
     add_lua_value(plan, 0, &text);
     tc_buf_add(&text, "\n");
-    int status = plan ? tc_out_path(folder, err) : tc_error_set(err, TC_EMEMORY, "no memory for the plan of a run");
+    int status =
+        plan ? tc_files_make_path(folder, err) : tc_error_set(err, TC_EMEMORY, "no memory for the plan of a run");
     if (status == 0)
         status = tc_out_file(dir, name, &text, err);
     tc_buf_free(&text);

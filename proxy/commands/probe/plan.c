@@ -63,19 +63,11 @@ void tc_probe_leave_open(json_t *answer, enum tc_reason reason, const char *deta
     tc_json_set(answer, "detail", tc_json_text(detail));
 }
 
-bool tc_probe_has_word(const char *list, const char *word)
-{
-    for (const char *at = list; *at; at += strcspn(at, ","), at += *at == ',')
-        if (strcspn(at, ",") == strlen(word) && strncmp(at, word, strlen(word)) == 0)
-            return true;
-    return false;
-}
-
 bool tc_probe_is_named(const struct tc_probe_plan *plan, const struct tc_probe_item *item, const char *list)
 {
     char whole[2 * TC_NAME_MAX];
     snprintf(whole, sizeof whole, "%s/%s", plan->files[item->file].name, item->question.name);
-    return tc_probe_has_word(list, whole) || tc_probe_has_word(list, item->question.name);
+    return tc_list_has(list, whole) || tc_list_has(list, item->question.name);
 }
 
 int tc_probe_check_names(const struct tc_probe_plan *plan, const char *option, const char *list, struct tc_error *err)

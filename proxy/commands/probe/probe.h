@@ -58,8 +58,6 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
 int tc_probe_check_names(const struct tc_probe_plan *plan, const char *option, const char *list, struct tc_error *err);
 void tc_probe_plan_free(struct tc_probe_plan *plan);
 
-/* Whether the word is in a list with commas between its words. */
-bool tc_probe_has_word(const char *list, const char *word);
 /* Whether the list, as `wanted` above, names the item. */
 bool tc_probe_is_named(const struct tc_probe_plan *plan, const struct tc_probe_item *item, const char *list);
 /* Appends a text to *notes unless it is there already; makes the list if it is NULL. */

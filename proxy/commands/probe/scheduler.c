@@ -44,7 +44,7 @@ size_t tc_probe_copy_words(const struct tc_probe_request *request, const char *o
     size_t count = 0;
     assert(request->run_word_count <= TC_PROBE_WORDS_MAX);
     for (size_t i = 0; i < request->run_word_count; i++) {
-        if (request->run_words[i][0] == '-' && tc_probe_has_word(omitted, request->run_words[i]))
+        if (request->run_words[i][0] == '-' && tc_list_has(omitted, request->run_words[i]))
             i++;
         else
             words[count++] = request->run_words[i];
