@@ -71,7 +71,4 @@ struct tc_fields tc_fields_copy(struct tc_fields fields, struct tc_arena *arena)
  * `buffer`. */
 const char *tc_fields_text(struct tc_fields fields, char *buffer, size_t size);
 
-/* The protobuf-c allocator over an arena: pass `&allocator` to unpack; free is a no-op. Returned by value; holds the
- * arena pointer. Declared in fields_alloc.h, which includes <protobuf-c/protobuf-c.h>. */
-
 #endif

@@ -2,20 +2,6 @@
 #include "fields_alloc.h"
 #include <string.h>
 
-static void *arena_allocate(void *data, size_t size)
-{
-    return tc_arena_alloc(data, size);
-}
-
-static void arena_release(void *data, void *pointer)
-{
-}
-
-ProtobufCAllocator tc_fields_allocator(struct tc_arena *arena)
-{
-    return (ProtobufCAllocator){.alloc = arena_allocate, .free = arena_release, .allocator_data = arena};
-}
-
 /* Default values that the schema gives to fields. */
 static void set_defaults(const ProtobufCMessageDescriptor *descriptor, ProtobufCMessage *message)
 {

@@ -14,9 +14,6 @@
  * that it holds; without one it reads as an absent message. */
 #define TC_FIELDS_FLAG_VARIANT (1u << 17)
 
-/* An allocator that takes from `arena` (borrowed) and never frees. Returned by value; pass its address. */
-ProtobufCAllocator tc_fields_allocator(struct tc_arena *arena);
-
 /* Makes an empty message in its memory, of a type that was made at run time. */
 ProtobufCMessage *tc_fields_init(const ProtobufCMessageDescriptor *descriptor, ProtobufCMessage *message);
 

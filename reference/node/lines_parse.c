@@ -2,6 +2,7 @@
  * other implementations may add their own. */
 #include "lines_internal.h"
 #include "lines_log.h"
+#include "proxy/base/characters.h"
 
 #include "proxy/base/names.h"
 
@@ -82,7 +83,7 @@ static void get_value(struct reader *r, json_t *object, const char *key, bool re
         return;
     if (text && strcmp(text, "nil") == 0)
         out->state = TC_VALUE_NIL;
-    else if (len == 2 * sizeof out->bytes && tc_line_read_hex(digits, out->bytes, sizeof out->bytes))
+    else if (len == 2 * sizeof out->bytes && tc_hex_read(digits, out->bytes, sizeof out->bytes))
         out->state = TC_VALUE_BYTES;
     else
         set_failure(r, key, "64 hexadecimal digits or \"nil\"");
@@ -99,7 +100,7 @@ static struct tc_slice get_bytes(struct reader *r, const char *key)
     uint8_t *bytes = digits ? tc_arena_alloc(r->arena, len / 2 + 1) : NULL;
     if (digits && !bytes)
         set_failure(r, key, "fewer bytes");
-    else if (!digits || len % 2 || !tc_line_read_hex(digits, bytes, len / 2))
+    else if (!digits || len % 2 || !tc_hex_read(digits, bytes, len / 2))
         set_failure(r, key, "hexadecimal digits");
     return r->code ? none : (struct tc_slice){bytes, len / 2};
 }

@@ -1,4 +1,5 @@
 #include "lines_internal.h"
+#include "proxy/base/characters.h"
 
 #include "proxy/base/names.h"
 
@@ -57,7 +58,7 @@ static bool get_bool(struct scanner *s, const char *key)
 
 static void get_hex(struct scanner *s, uint8_t *out, size_t len)
 {
-    s->bad = s->bad || (size_t)(s->end - s->at) < 2 * len || !tc_line_read_hex(s->at, out, len);
+    s->bad = s->bad || (size_t)(s->end - s->at) < 2 * len || !tc_hex_read(s->at, out, len);
     if (!s->bad)
         s->at += 2 * len;
 }

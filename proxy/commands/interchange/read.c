@@ -9,6 +9,7 @@
  * it begins with "{", or if it is a pipe. A directory is searched recursively for these endings, except for hidden
  * files and links to directories. */
 #include "interchange.h"
+#include "proxy/base/characters.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -67,23 +68,16 @@ static int read_number(struct reader *r, const json_t *object, const char *name,
     return refuse_value(r, name, "a decimal number from 0 to 2^64-1, such as \"12\"", value);
 }
 
-static unsigned read_digit(char digit)
-{
-    return digit <= '9' ? (unsigned)(digit - '0') : ((unsigned)digit | 0x20u) - 'a' + 10;
-}
-
 static int read_bytes(struct reader *r, const json_t *object, const char *name, uint8_t *bytes, size_t size)
 {
     const json_t *value = json_object_get(object, name);
     const char *digits = json_is_string(value) ? json_string_value(value) : "";
     char expected[48];
     digits += strncmp(digits, "0x", 2) == 0 ? 2 : 0;
-    if (strlen(digits) != 2 * size || strspn(digits, "0123456789abcdefABCDEF") != 2 * size) {
+    if (strlen(digits) != 2 * size || !tc_hex_read(digits, bytes, size)) {
         snprintf(expected, sizeof expected, "0x and %zu hexadecimal digits", 2 * size);
         return refuse_value(r, name, expected, value);
     }
-    for (size_t i = 0; i < size; i++)
-        bytes[i] = (uint8_t)(read_digit(digits[2 * i]) << 4u | read_digit(digits[2 * i + 1]));
     return 0;
 }
 

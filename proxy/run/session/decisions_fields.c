@@ -1,5 +1,6 @@
 /* Reads the fields of a line of a decisions file. */
 #include "decisions_internal.h"
+#include "proxy/base/characters.h"
 
 #include "proxy/base/nodeset.h"
 
@@ -99,11 +100,6 @@ const char *tc_decisions_copy(struct tc_decisions_reader *r, const char *text)
     return (const char *)tc_arena_copy(&r->arena, (struct tc_slice){(const uint8_t *)text, strlen(text) + 1}).data;
 }
 
-static int parse_digit(char c)
-{
-    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 struct tc_slice tc_decisions_bytes(struct tc_decisions_reader *r, const json_t *line)
 {
     const char *text = json_string_value(json_object_get(line, "bytes"));
@@ -111,13 +107,9 @@ struct tc_slice tc_decisions_bytes(struct tc_decisions_reader *r, const json_t *
     uint8_t *bytes = len ? tc_arena_alloc(&r->arena, len / 2 + 1) : NULL;
     if (len && !bytes)
         tc_decisions_error(r, TC_ELIMIT, "too many bytes");
-    for (size_t i = 0; bytes && i < len; i += 2) {
-        const int high = parse_digit(text[i]), low = parse_digit(text[i + 1]); /* text[len] is the NUL: no digit */
-        if (high < 0 || low < 0) {
-            tc_decisions_error(r, TC_EMALFORMED, "expected \"bytes\" in hexadecimal");
-            return (struct tc_slice){NULL, 0};
-        }
-        bytes[i / 2] = (uint8_t)(high << 4 | low);
+    if (bytes && (len % 2 != 0 || !tc_hex_read(text, bytes, len / 2))) {
+        tc_decisions_error(r, TC_EMALFORMED, "expected \"bytes\" in hexadecimal");
+        return (struct tc_slice){NULL, 0};
     }
     return (struct tc_slice){bytes, bytes ? len / 2 : 0};
 }

@@ -1,6 +1,7 @@
 /* Calls the functions of a protocol file, and keeps what went wrong in them and in the adapter.
  * reference/manual/unread.md says which claims stay open after each failure. */
 #include "parts.h"
+#include "proxy/base/characters.h"
 
 #include <stdio.h>
 
@@ -13,13 +14,7 @@ static size_t measure_character(struct tc_slice bytes, size_t at)
     const uint8_t first = bytes.data[at];
     if (first < 0x7f)
         return first >= ' ' || first == '\t' || first == '\n' || first == '\r' || first == '\033' ? 1 : 0;
-    if (first < 0xc2 || first > 0xf4)
-        return 0;
-    const size_t len = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    for (size_t i = 1; i < len; i++)
-        if (at + i >= bytes.len || (bytes.data[at + i] & 0xc0) != 0x80)
-            return 0;
-    return len;
+    return first > 0x7f ? tc_utf8_read(bytes.data + at, bytes.len - at, &(uint32_t){0}) : 0;
 }
 
 /* Writes the beginning of the bytes: text in quotes and on one line, other data in hexadecimal digits. */

@@ -1,21 +1,15 @@
 /* Digests and numbers, which protocols write in many ways. */
 #include "parts.h"
+#include "proxy/base/characters.h"
 #include "proxy/protocol/crypto.h"
 #include "proxy/protocol/fields.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #define KEPT_MAX 64 /* bytes of the longest digest whose beginning is kept in its value */
 
 enum form { FORM_PLAIN, FORM_HEX, FORM_BASE64 };
-
-static int read_hex(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 static int read_base64(uint8_t c)
 {
@@ -44,7 +38,7 @@ static bool is_hex(struct tc_slice text)
 {
     text = skip_0x(text);
     for (size_t i = 0; i < text.len; i++)
-        if (read_hex(text.data[i]) < 0 || i == 2 * (size_t)TC_DIGEST_MAX)
+        if (tc_hex_digit(text.data[i]) < 0 || i == 2 * (size_t)TC_DIGEST_MAX)
             return false;
     return text.len % 2 == 0 && text.len / 2 >= TC_LISTED_MIN;
 }
@@ -89,10 +83,8 @@ static size_t decode_base64(struct tc_slice text, uint8_t *out, size_t size)
 
 static size_t decode_hex(struct tc_slice text, uint8_t *out, size_t size)
 {
-    size_t made = 0;
-    for (; made < size && 2 * made + 1 < text.len; made++)
-        out[made] = (uint8_t)(read_hex(text.data[2 * made]) << 4 | read_hex(text.data[2 * made + 1]));
-    return made;
+    const size_t count = text.len / 2 < size ? text.len / 2 : size;
+    return tc_hex_read(text.data, out, count) ? count : 0;
 }
 
 /* Whether it could be UTF-8 without control characters other than white space. */
@@ -150,7 +142,7 @@ static bool read_number_text(struct tc_slice text, uint64_t *out)
     uint64_t number = 0;
     size_t at = 0;
     for (; at < digits.len && digits.data[at] != '.'; at++) {
-        const unsigned digit = (unsigned)read_hex(digits.data[at]);
+        const unsigned digit = (unsigned)tc_hex_digit(digits.data[at]);
         if (digit >= base || number > (UINT64_MAX - digit) / base)
             return false;
         number = number * base + digit;
@@ -170,67 +162,40 @@ bool tc_number_read(const struct tc_field_value *field, uint64_t *out)
     return field->type == TC_FIELD_INT || field->type == TC_FIELD_UINT;
 }
 
-static void encode_base64(const uint8_t *bytes, size_t count, uint8_t *out)
+static bool has_any(struct tc_slice text, const char *characters)
 {
-    static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for (size_t i = 0; i < count; i += 3) {
-        const size_t left = count - i;
-        const uint32_t three = (uint32_t)bytes[i] << 16 | (left > 1 ? (uint32_t)bytes[i + 1] << 8 : 0) |
-                               (left > 2 ? (uint32_t)bytes[i + 2] : 0);
-        *out++ = (uint8_t)letters[three >> 18];
-        *out++ = (uint8_t)letters[three >> 12 & 63];
-        *out++ = left > 1 ? (uint8_t)letters[three >> 6 & 63] : '=';
-        *out++ = left > 2 ? (uint8_t)letters[three & 63] : '=';
-    }
-}
-
-static void encode_hex(const uint8_t *bytes, size_t count, bool is_upper, uint8_t *out)
-{
-    const char *digits = is_upper ? "0123456789ABCDEF" : "0123456789abcdef";
-    for (size_t i = 0; i < count; i++) {
-        *out++ = (uint8_t)digits[bytes[i] >> 4];
-        *out++ = (uint8_t)digits[bytes[i] & 15];
-    }
-}
-
-static bool has_upper(struct tc_slice text)
-{
-    for (size_t i = 0; i < text.len; i++)
-        if (text.data[i] >= 'A' && text.data[i] <= 'F')
+    for (; text.len > 0 && *characters; characters++)
+        if (memchr(text.data, *characters, text.len))
             return true;
     return false;
 }
 
-/* Changes base64 to the alphabet for URLs if `present` has that, or has no padding and no letter of the other one; and
- * takes its padding off if `present` has none. Returns the new length. */
-static size_t adapt_base64(struct tc_slice present, uint8_t *text, size_t len)
+/* Text without padding is taken to have the alphabet for URLs, unless it shows the other one. */
+static int choose_base64(struct tc_slice present)
 {
-    const bool is_usual = memchr(present.data, '+', present.len) || memchr(present.data, '/', present.len);
-    const bool is_url = memchr(present.data, '-', present.len) || memchr(present.data, '_', present.len);
-    for (size_t i = 0; (is_url || (!is_usual && present.len % 4 != 0)) && i < len; i++)
-        text[i] = text[i] == '+' ? '-' : text[i] == '/' ? '_' : text[i];
-    while (present.len % 4 != 0 && len > 0 && text[len - 1] == '=')
-        len--;
-    return len;
+    const bool is_padded = present.len % 4 == 0 || present.len == 1;
+    if (has_any(present, "-_") || (!is_padded && !has_any(present, "+/")))
+        return is_padded ? sodium_base64_VARIANT_URLSAFE : sodium_base64_VARIANT_URLSAFE_NO_PADDING;
+    return is_padded ? sodium_base64_VARIANT_ORIGINAL : sodium_base64_VARIANT_ORIGINAL_NO_PADDING;
 }
 
 int tc_text_encode_like(struct tc_slice bytes, bool in_hex, struct tc_slice present, struct tc_arena *arena,
                         struct tc_slice *out)
 {
-    const struct tc_slice digits = skip_0x(present);
-    const size_t front = present.len - digits.len, len = in_hex ? front + 2 * bytes.len : (bytes.len + 2) / 3 * 4;
-    uint8_t *text = tc_arena_alloc(arena, len);
+    const size_t front = present.len - skip_0x(present).len;
+    const size_t size = 1 + (in_hex ? front + 2 * bytes.len : (bytes.len + 2) / 3 * 4);
+    char *text = tc_arena_alloc(arena, size);
     if (!text)
         return TC_ELIMIT;
     if (in_hex) {
-        for (size_t i = 0; i < front; i++)
-            text[i] = present.data[i];
-        encode_hex(bytes.data, bytes.len, has_upper(digits), text + front);
-        *out = (struct tc_slice){text, len};
+        const bool is_upper = has_any(present, "ABCDEF");
+        sodium_bin2hex(text + front, size - front, bytes.data, bytes.len);
+        for (size_t i = 0; i < size; i++)
+            text[i] = (char)(i < front ? present.data[i] : is_upper && text[i] >= 'a' ? text[i] - 'a' + 'A' : text[i]);
     } else {
-        encode_base64(bytes.data, bytes.len, text);
-        *out = (struct tc_slice){text, present.len > 1 ? adapt_base64(present, text, len) : len};
+        sodium_bin2base64(text, size, bytes.data, bytes.len, choose_base64(present));
     }
+    *out = (struct tc_slice){(const uint8_t *)text, strlen(text)};
     return 0;
 }
 
@@ -252,7 +217,7 @@ int tc_text_encode(struct tc_slice bytes, bool in_hex, struct tc_arena *arena, s
 static bool is_text_of_bytes(struct tc_slice text, bool in_hex)
 {
     for (size_t i = 0; i < text.len; i++)
-        if (in_hex ? read_hex(text.data[i]) < 0 : read_base64(text.data[i]) < 0 && text.data[i] != '=')
+        if (in_hex ? tc_hex_digit(text.data[i]) < 0 : read_base64(text.data[i]) < 0 && text.data[i] != '=')
             return false;
     return !in_hex || text.len % 2 == 0;
 }

@@ -1,5 +1,6 @@
 /* The syntax of JSON (RFC 8259). */
 #include "json.h"
+#include "proxy/base/characters.h"
 #include "tree.h"
 
 #include <inttypes.h>
@@ -41,27 +42,11 @@ static bool take_word(struct tc_scanner *s, const char *word)
 
 /* ---- strings ---- */
 
-static int hex_digit(uint8_t c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Four hexadecimal digits; -1 if they are not there. */
 static int32_t read_unit(const uint8_t *at, const uint8_t *end)
 {
-    int32_t unit = 0;
-    if (end - at < 4)
-        return -1;
-    for (int i = 0; i < 4; i++) {
-        const int digit = hex_digit(at[i]);
-        if (digit < 0)
-            return -1;
-        unit = unit << 4 | digit;
-    }
-    return unit;
+    uint8_t unit[2];
+    return end - at >= 4 && tc_hex_read(at, unit, sizeof unit) ? unit[0] << 8 | unit[1] : -1;
 }
 
 /* The bit of enum tc_spelling that says that this character is written as "\u"; 0: there is no choice. */
@@ -116,21 +101,8 @@ static bool scan_string(struct tc_scanner *s, bool *has_nul)
     return tc_tree_expected(s, "the rest of a string");
 }
 
-static char *put_utf8(char *out, uint32_t c)
-{
-    if (c < 0x80) {
-        *out++ = (char)c;
-        return out;
-    }
-    const int more = c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
-    *out++ = (char)((0xff00 >> (more + 1)) | (c >> (6 * more)));
-    for (int i = more - 1; i >= 0; i--)
-        *out++ = (char)(0x80 | ((c >> (6 * i)) & 0x3f));
-    return out;
-}
-
 /* `at` is behind "\u". Half a surrogate pair becomes three bytes, like any other unit. */
-static const uint8_t *unescape_unit(const uint8_t *at, const uint8_t *end, char **out)
+static const uint8_t *unescape_unit(const uint8_t *at, const uint8_t *end, uint8_t **out)
 {
     uint32_t c = (uint32_t)read_unit(at, end);
     at += 4;
@@ -141,14 +113,14 @@ static const uint8_t *unescape_unit(const uint8_t *at, const uint8_t *end, char 
             at += 6;
         }
     }
-    *out = put_utf8(*out, c);
+    *out = tc_utf8_put(*out, c);
     return at;
 }
 
 /* The characters of a string, with a NUL behind them. Data NULL: the arena is full. */
 static struct tc_slice unescape(struct tc_slice quoted, struct tc_arena *arena)
 {
-    char *text = tc_arena_alloc(arena, quoted.len), *out = text; /* no escape is shorter than what it stands for */
+    uint8_t *text = tc_arena_alloc(arena, quoted.len), *out = text; /* no escape is shorter than what it stands for */
     const uint8_t *at = quoted.data + 1, *end = quoted.data + quoted.len - 1;
     if (!text)
         return (struct tc_slice){NULL, 0};
@@ -165,10 +137,10 @@ static struct tc_slice unescape(struct tc_slice quoted, struct tc_arena *arena)
         if (c == 'u')
             at = unescape_unit(at, end, &out);
         else
-            *out++ = meant[strchr(letters, c) - letters];
+            *out++ = (uint8_t)meant[strchr(letters, c) - letters];
     }
     *out = '\0';
-    return (struct tc_slice){(const uint8_t *)text, (size_t)(out - text)};
+    return (struct tc_slice){text, (size_t)(out - text)};
 }
 
 /* ---- numbers ---- */
@@ -336,20 +308,6 @@ static unsigned complete_spelling(struct tc_tree_like like)
     return spelling;
 }
 
-/* Reads the character at `at`, and returns its bytes; 0: it is no UTF-8. Halves of surrogate pairs are accepted. */
-static size_t read_utf8(const uint8_t *at, const uint8_t *end, uint32_t *c)
-{
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    const size_t len = *at < 0x80 ? 1 : *at < 0xc0 ? 0 : *at < 0xe0 ? 2 : *at < 0xf0 ? 3 : 4;
-    *c = len == 1 ? *at : *at & 0xffu >> len;
-    for (size_t i = 1; i < len; i++) {
-        if (at + i == end || (at[i] & 0xc0) != 0x80)
-            return 0;
-        *c = *c << 6 | (at[i] & 0x3f);
-    }
-    return *c >= least[len] && *c <= 0x10ffff ? len : 0;
-}
-
 /* Writes the escape of a character, and returns its length; 0: the character stands for itself. */
 static int format_escape(uint32_t c, unsigned spelling, char out[static 16])
 {
@@ -371,7 +329,7 @@ static void put_string(struct tc_output *out, struct tc_slice text, unsigned spe
     for (size_t i = 0, len; i<text.len; i += len> 0 ? len : 1) {
         char escape[16];
         uint32_t c;
-        len = read_utf8(text.data + i, text.data + text.len, &c);
+        len = tc_utf8_read(text.data + i, text.len - i, &c);
         if (len == 0 || format_escape(c, spelling, escape) == 0)
             continue;
         tc_output_put(out, text.data + done, i - done);
@@ -418,23 +376,4 @@ static const struct tc_syntax syntax = {.object_name = "json.object",
                                         .put_head = put_head,
                                         .put = put};
 
-static int decode(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_arena *arena,
-                  struct tc_fields *out, size_t *used)
-{
-    return tc_tree_decode(&syntax, type, bytes, arena, out, used);
-}
-
-static struct tc_codec_fault explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes,
-                                     struct tc_error *err)
-{
-    return tc_tree_explain(&syntax, bytes, err);
-}
-
-const struct tc_codec_class tc_json_codec = {.name = "json",
-                                             .describes_itself = true,
-                                             .syntax = &syntax,
-                                             .find = tc_tree_find,
-                                             .decode = decode,
-                                             .encode = tc_tree_encode,
-                                             .free = tc_tree_free,
-                                             .explain = explain};
+TC_TREE_CODEC(tc_json_codec, "json", syntax);

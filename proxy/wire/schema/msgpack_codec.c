@@ -285,23 +285,4 @@ static const struct tc_syntax syntax = {.object_name = "msgpack.map",
                                         .put_head = put_head,
                                         .put = put};
 
-static int decode(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_arena *arena,
-                  struct tc_fields *out, size_t *used)
-{
-    return tc_tree_decode(&syntax, type, bytes, arena, out, used);
-}
-
-static struct tc_codec_fault explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes,
-                                     struct tc_error *err)
-{
-    return tc_tree_explain(&syntax, bytes, err);
-}
-
-const struct tc_codec_class tc_msgpack_codec = {.name = "msgpack",
-                                                .describes_itself = true,
-                                                .syntax = &syntax,
-                                                .find = tc_tree_find,
-                                                .decode = decode,
-                                                .encode = tc_tree_encode,
-                                                .free = tc_tree_free,
-                                                .explain = explain};
+TC_TREE_CODEC(tc_msgpack_codec, "msgpack", syntax);

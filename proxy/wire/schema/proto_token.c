@@ -1,5 +1,6 @@
 /* Words by the language's specification, protobuf.dev/reference/protobuf/proto3-spec ("Lexical Elements"). */
 #include "proto_token.h"
+#include "proxy/base/characters.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -218,28 +219,12 @@ static uint32_t read_digits(const uint8_t **at, const uint8_t *end, unsigned bas
 {
     uint32_t value = 0;
     for (; *at < end && max > 0; (*at)++, max--) {
-        const int c = **at | 0x20; /* lower case; digits stay as they are */
-        const unsigned digit = is_digit(c) ? (unsigned)(c - '0') : c >= 'a' && c <= 'f' ? (unsigned)(c - 'a' + 10) : 99;
+        const unsigned digit = (unsigned)tc_hex_digit(**at);
         if (digit >= base)
             break;
         value = value * base + digit;
     }
     return value;
-}
-
-static uint8_t *put_utf8(uint8_t *out, uint32_t c)
-{
-    if (c < 0x80) {
-        *out++ = (uint8_t)c;
-        return out;
-    }
-    if (c >= 0x10000)
-        *out++ = (uint8_t)(0xf0 | (c >> 18 & 7));
-    if (c >= 0x800)
-        *out++ = (uint8_t)((c >= 0x10000 ? 0x80 : 0xe0) | (c >> 12 & (c >= 0x10000 ? 0x3f : 0xf)));
-    *out++ = (uint8_t)((c >= 0x800 ? 0x80 : 0xc0) | (c >> 6 & (c >= 0x800 ? 0x3f : 0x1f)));
-    *out++ = (uint8_t)(0x80 | (c & 0x3f));
-    return out;
 }
 
 /* Writes what the escape at `*at`, behind the backslash, stands for: never more than it takes itself. */
@@ -251,7 +236,7 @@ static uint8_t *put_escaped(uint8_t *out, const uint8_t **at, const uint8_t *end
     if (c == 'x' || c == 'X')
         *out++ = (uint8_t)read_digits(at, end, 16, 2);
     else if (c == 'u' || c == 'U')
-        return put_utf8(out, read_digits(at, end, 16, c == 'u' ? 4 : 8));
+        return tc_utf8_put(out, read_digits(at, end, 16, c == 'u' ? 4 : 8));
     else if (c >= '0' && c <= '7') {
         (*at)--;
         *out++ = (uint8_t)read_digits(at, end, 8, 3);

@@ -193,4 +193,25 @@ int tc_tree_encode(const struct tc_schema *schema, struct tc_fields fields, stru
 const void *tc_tree_find(const struct tc_schema *schema, const char *name);
 void tc_tree_free(struct tc_schema *schema);
 
+/* Defines the codec of a struct tc_syntax. It has no schema, so its functions cannot be given the syntax otherwise. */
+#define TC_TREE_CODEC(codec, label, its_syntax)                                                                        \
+    static int decode(const struct tc_schema *schema, const void *type, struct tc_slice bytes, struct tc_arena *arena, \
+                      struct tc_fields *out, size_t *used)                                                             \
+    {                                                                                                                  \
+        return tc_tree_decode(&(its_syntax), type, bytes, arena, out, used);                                           \
+    }                                                                                                                  \
+    static struct tc_codec_fault explain(const struct tc_schema *schema, const void *type, struct tc_slice bytes,      \
+                                         struct tc_error *err)                                                         \
+    {                                                                                                                  \
+        return tc_tree_explain(&(its_syntax), bytes, err);                                                             \
+    }                                                                                                                  \
+    const struct tc_codec_class codec = {.name = (label),                                                              \
+                                         .describes_itself = true,                                                     \
+                                         .syntax = &(its_syntax),                                                      \
+                                         .find = tc_tree_find,                                                         \
+                                         .decode = decode,                                                             \
+                                         .encode = tc_tree_encode,                                                     \
+                                         .free = tc_tree_free,                                                         \
+                                         .explain = explain}
+
 #endif

@@ -1,0 +1,35 @@
+#include "characters.h"
+
+bool tc_hex_read(const void *digits, uint8_t *out, size_t len)
+{
+    const uint8_t *at = digits;
+    for (size_t i = 0; i < len; i++, at += 2) {
+        const int high = tc_hex_digit(at[0]), low = high < 0 ? -1 : tc_hex_digit(at[1]);
+        if (low < 0)
+            return false;
+        out[i] = (uint8_t)(high << 4 | low);
+    }
+    return true;
+}
+
+size_t tc_utf8_read(const uint8_t *at, size_t len, uint32_t *c)
+{
+    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
+    const size_t size = *at < 0x80 ? 1 : *at < 0xc0 ? 0 : *at < 0xe0 ? 2 : *at < 0xf0 ? 3 : 4;
+    *c = *at & 0xffu >> size;
+    for (size_t i = 1; i < size; i++) {
+        if (i == len || (at[i] & 0xc0) != 0x80)
+            return 0;
+        *c = *c << 6 | (at[i] & 0x3f);
+    }
+    return *c >= least[size] && *c <= 0x10ffff ? size : 0;
+}
+
+uint8_t *tc_utf8_put(uint8_t *out, uint32_t c)
+{
+    const int more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
+    *out++ = (uint8_t)((more > 0 ? 0xff00 >> (more + 1) : 0) | (c >> (6 * more)));
+    for (int i = more - 1; i >= 0; i--)
+        *out++ = (uint8_t)(0x80 | ((c >> (6 * i)) & 0x3f));
+    return out;
+}

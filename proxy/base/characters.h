@@ -1,0 +1,26 @@
+/* Hexadecimal digits and UTF-8. */
+#ifndef TC_CHARACTERS_H
+#define TC_CHARACTERS_H
+
+#include "types.h"
+
+/* The value of a digit in either case; -1: it is none. */
+static inline int tc_hex_digit(uint8_t c)
+{
+    if (c >= '0' && c <= '9')
+        return c - '0';
+    c |= 0x20;
+    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
+/* Decodes 2 * len digits. False: one is none, and nothing behind it was read. */
+bool tc_hex_read(const void *digits, uint8_t *out, size_t len);
+
+/* Reads the character at the start of `len` > 0 bytes, and returns its length; 0: it is no UTF-8. Half a surrogate pair
+ * counts as a character. */
+size_t tc_utf8_read(const uint8_t *at, size_t len, uint32_t *c);
+
+/* Writes at most four bytes, and returns their end. */
+uint8_t *tc_utf8_put(uint8_t *out, uint32_t c);
+
+#endif
