@@ -33,18 +33,6 @@
 static const char *const engines[] = {"docker", "podman"};
 #define ENGINE_COUNT (sizeof engines / sizeof *engines)
 
-bool tc_images_find_program(const char *name, char path[static PATH_MAX])
-{
-    for (const char *at = getenv("PATH"); at && *at; at += strspn(at, ":")) {
-        const size_t len = strcspn(at, ":");
-        snprintf(path, PATH_MAX, "%.*s/%s", (int)len, at, name);
-        if (*at == '/' && access(path, X_OK) == 0)
-            return true;
-        at += len;
-    }
-    return false;
-}
-
 static _Noreturn void execute(const char *const *words, int output, int errors)
 {
     const int null = open("/dev/null", O_RDONLY | O_CLOEXEC);

@@ -2,7 +2,7 @@
  *
  * With that key, a process with `build` or an image name gets a writable copy of the machine's files, and turncoat's
  * user and environment. CMD, ENTRYPOINT, SHELL, ENV, ARG, WORKDIR, VOLUME and COPY apply, and ADD counts as COPY. RUN,
- * COPY --from and .dockerignore do not apply. If the machine has no `python`, that name runs python3. */
+ * COPY --from and .dockerignore do not apply. */
 #define _GNU_SOURCE
 #include "internal.h"
 
@@ -108,7 +108,7 @@ static void extend_path(json_t *variables)
     own += strspn(own, ":");
     const char *between = *own && own[strlen(own) - 1] != ':' ? ":" : "";
     json_object_set_new(variables, "PATH",
-                        json_sprintf("%s%s%s:" TC_IMAGES_PROGRAMS, own, between, machine ? machine : DEFAULT_PATH));
+                        json_sprintf("%s%s%s", own, between, machine ? machine : DEFAULT_PATH));
 }
 
 static int set_environment(struct tc_start_spec *start, const json_t *settings, struct tc_error *err)

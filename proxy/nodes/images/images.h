@@ -7,9 +7,6 @@
 
 #include <limits.h>
 
-/* A folder at the end of PATH where this machine's programs stand in for an image. */
-#define TC_IMAGES_PROGRAMS "/.turncoat"
-
 /* Completes each process that has an image, a build or an entrypoint: see struct tc_container_spec. Call it outside
  * virtual time, and before the runs of a command are started: it keeps the engine's answers in the environment, so that
  * neither this process nor its children ask again. A second call changes nothing.
@@ -25,8 +22,5 @@ const char *tc_images_note(const struct tc_cluster_spec *spec);
  * the machine's). `home` is "/" for a number without an entry. TC_EUSAGE: a name has no entry. */
 int tc_images_find_user(const char *root, const char *name, struct tc_process_identity *identity,
                         char home[static TC_PATH_MAX], struct tc_error *err);
-
-/* Finds a program in the absolute folders of PATH. */
-bool tc_images_find_program(const char *name, char path[static PATH_MAX]);
 
 #endif
