@@ -99,8 +99,6 @@ bool tc_command_has_virtual_time(struct tc_error *why);
  * starts, and the live world for the rest. TC_EUSAGE; the errors of tc_warp_run if virtual time is not available. */
 int tc_command_select_world(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,
                             const struct tc_world **world, struct tc_error *err);
-int tc_command_choose_world(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,
-                            const struct tc_world **world, struct tc_error *why, struct tc_error *err);
 
 /* Makes it a hunt by schedules, with their defaults; its scenario and run are set. TC_EUSAGE: turncoat does not start
  * the cluster, or --live is wrong. */

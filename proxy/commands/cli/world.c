@@ -54,12 +54,6 @@ bool tc_command_has_virtual_time(struct tc_error *why)
     return tc_warp_run(&config, why) == 0;
 }
 
-int tc_command_choose_world(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
-                            const struct tc_world **world, struct tc_error *why, struct tc_error *err)
-{
-    return tc_command_select_world(a, cluster, world, err);
-}
-
 int tc_command_select_world(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
                             const struct tc_world **world, struct tc_error *err)
 {
