@@ -15,6 +15,7 @@ local VARIANTS = {
   tendermint = { lock = { unlocks = "true" } },
   hotstuff = { decide = { decide = "chain(2)", lock = "1" }, lock = { lock = "1" } },
 }
+local TIMER_MAX = 15 -- seconds; with a longer one, the experiment `silent` may end too early
 local VOTES_ON = "If a replica goes on voting after its view change, also add leaves = false, complains = true"
 local ADVICE = { -- by the entry that is most likely wrong
   says = "correct the roles and fields in `says`",
@@ -102,7 +103,7 @@ local function ask_about_crash(model, findings)
   local finding = lists.find(findings, function(finding) return finding.oracle == "crashes" end)
   local deaf = model.has_caught_up == false and lists.find(model.runs, function(run) return run.name == "deaf" end)
   local exit = deaf and lists.find(deaf.exits, function(exit) return exit.node < model.n and not exit.asked end)
-  if not finding and not exit then return false end
+  if not finding and not exit then return end
   conflicts.add(model, {
     summary = "a replica crashed, although no message was forged",
     evidence = exit and ("In the experiment `deaf`, replica %d ended by itself"):format(exit.node)
@@ -110,20 +111,40 @@ local function ask_about_crash(model, findings)
     question = "Why did the replica end?",
     answer = "Run init with --verbose, and read its log in the folder of that experiment",
   })
-  return true
 end
 
-local function ask_about_loss(model)
-  if model.has_caught_up ~= false or model.project.facts.entries.loss then return end
-  local transfers = lists.filter(model.rows, "is_remedy")
-  if #transfers == 0 then return end
+local function ask_about_loss(setup, model)
+  local has_failed = model.has_caught_up == false or setup.catches_up == false
+  if not has_failed or model.report.must_catch_up == false then return end
   conflicts.add(model, {
-    summary = "a replica that had lost messages did not report the decisions that it had missed",
-    evidence = "In the experiment `deaf`, a replica did not report the decisions that it had missed. "
-      .. "The types for catching up seem to be "
-      .. table.concat(lists.map(transfers, "name"), ", "),
-    answer = 'If your protocol does not promise that, write loss = "final"',
+    summary = "a replica did not catch up",
+    evidence = "After it had lost messages, it did not report all the decisions that it had missed",
+    answer = "If it is a bug, the gate will report it. If your protocol does not promise that, write "
+      .. ('loss = "final" into the %s file'):format(model.stock and "cluster" or "protocol"),
   })
+end
+
+local function ask_about_halt(setup, model)
+  if setup.is_leader_replaced ~= false or not (model.report.changes_views or model.has_rounds) then return end
+  local timer = facts.evaluate(model.project.facts.settings.view_timeout)
+  if model.n < 4 or type(timer) == "number" and timer > TIMER_MAX then return end
+  conflicts.add(model, {
+    summary = "the replicas did not replace a silent leader",
+    evidence = "In the experiment `silent`, no other replica proposed",
+    question = "Is this a bug of your program, or does its view change take longer?",
+    answer = "If it is a bug, the gate will report it. Otherwise state `view_timeout` in the cluster file"
+      .. (
+        setup.is_load_narrow and ". If only a waiting request starts a timer, let the client send to all replicas" or ""
+      ),
+  })
+end
+
+---Asks if a replica did not catch up, or a silent leader was not replaced. The tests of both stay in the suites.
+---@param setup Setup
+---@param model Model with a report
+function breaches.note_halts(setup, model)
+  ask_about_loss(setup, model)
+  ask_about_halt(setup, model)
 end
 
 -- A misfit that is no finding only says that init may have chosen badly, which the owner's entry settles.
@@ -145,7 +166,7 @@ function breaches.note(score)
   end
   if #broken > 0 then ask_about_rules(model, broken) end
   if model.rules and not lists.set(lists.map(broken, "rule")).reports then ask_about_reports(model) end
-  if not ask_about_crash(model, score.findings) then ask_about_loss(model) end
+  ask_about_crash(model, score.findings)
 end
 
 return breaches

@@ -6,7 +6,6 @@ local misfits = host.use "misfits"
 local protection = require "init.protection"
 local confirmation, facts = require "init.confirmation", require "init.facts"
 
-local EXITS = { wrong = 1, missing = 3 }
 local LABELS = {
   view_change = "view change",
   new_view = "new view",
@@ -131,15 +130,15 @@ end
 ---@param model Model as far as it could be learned
 ---@return integer exit_code
 return function(setup, model)
-  local cluster, exit = runs.draft(setup, nil, {}), 0
+  local cluster, counts = runs.draft(setup, nil, {}), { fits = 0, missing = 0, ["not tested"] = 0, wrong = 0 }
   local function say(outcome, label, text)
     writer.print_line(label, outcome .. ": " .. text)
-    exit = exit == 1 and 1 or EXITS[outcome] or exit
+    counts[outcome] = counts[outcome] + 1
   end
   local honest = trials.make(setup, cluster, { "silent", "prepared", "deaf" }, true)
   local failed, findings = lists.find(honest, "error"), runs.list_findings(honest)
   if failed then
-    say("wrong", "run", failed.error)
+    say(failed.is_overdue and "not tested" or "wrong", "run", failed.error)
   else
     check_reading(honest, say)
   end
@@ -155,6 +154,12 @@ return function(setup, model)
   end
   local report = honest[1].report
   if report.has_begun and report.proposals > 0 then
+    if report.changes_views and report.silent_at and not report.replaced_at then
+      say("not tested", "view change", "the replicas did not replace a silent leader")
+    end
+    if report.must_catch_up and honest[3].report.has_caught_up == false then
+      say("wrong", "catch-up", 'a replica that had lost messages did not catch up, and `loss` is not "final"')
+    end
     check_roles(setup, cluster, honest, model, say)
     check_lies(setup, cluster, honest, model, say)
     if report.proposal_votes and model.rules and model.rules.entries.proposal_votes == "false" then
@@ -168,14 +173,15 @@ return function(setup, model)
     end
     if model.steps then say("fits", "adapter", model.tested.steps) end
     if model.proposal and not model.steps then check_gaps(report, model, say) end
-  elseif exit == 0 then
+  elseif counts.wrong + counts.missing == 0 then
     say("missing", "experiments", "the cluster made too few proposals")
   end
-  protection.print_table(setup, cluster)
+  local open = counts.missing + counts["not tested"] + (protection.print_table(setup, cluster) and 0 or 1)
+  local exit = host.verdict(counts.fits, open, counts.wrong)
   host.print(({
     [0] = "  The protocol file fits.",
     "  The protocol file and the program disagree.",
-    [3] = "  The protocol file is incomplete.",
+    [3] = "  The protocol file is incomplete, or not all of it could be tested.",
   })[exit])
   return exit
 end

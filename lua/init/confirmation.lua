@@ -146,6 +146,7 @@ local function report_dispute(model, dispute)
       basis = "possible bug",
       summary = ("%s: %s"):format(summary, dispute.evidence),
       evidence = "Your entry counts as it stands. If it is right, your program has a bug",
+      is_violation = true,
     })
     return
   end
@@ -181,7 +182,7 @@ function confirmation.test(setup, model)
   end
   if #untested > 0 then
     table.insert(model.doubts, {
-      basis = "guess",
+      basis = report.error and "not known" or "guess",
       summary = "no test has confirmed "
         .. table.concat(untested, ", ")
         .. (report.error and ": " .. report.error or ""),

@@ -11,6 +11,7 @@ local conflicts = {}
 ---@field answer string sentences that say what the owner writes if the program is right
 ---@field samples string[]? messages or lines of the program; only for the terminal
 ---@field needs_code boolean? a role or a field may be wrong, which the standard form would rule out
+---@field is_violation boolean? no other reading of the messages could explain it
 
 ---Records a conflict. init then writes it into the protocol file as a comment, and ends with its question.
 ---@param model Model
@@ -25,6 +26,7 @@ function conflicts.add(model, conflict)
     weighed = {},
     conflict = conflict,
     needs_code = conflict.needs_code,
+    is_violation = conflict.is_violation,
     purpose = "The checks stay on. Fix your program or correct the description",
   })
 end

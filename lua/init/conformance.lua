@@ -6,7 +6,8 @@ local conformance = {}
 
 ---@class ConformanceCase a case as in suite.lua
 ---@field [integer] string its name, and then the abilities that the cluster must have
----@field reason string? why it does not fit the protocol
+---@field lack string? what the protocol lacks for it, which the gate sees by itself
+---@field reason string? why it is only a comment
 
 local PLACEHOLDER = "conformance" -- names the line that keeps the place of the tests while no preset is known
 
@@ -36,11 +37,10 @@ end
 function conformance.list_cases(setup, model)
   local preset, cases = model.is_judged and model.report.preset, {}
   for _, test in ipairs(preset and open_protocol(setup, model) and host.conformance() or {}) do
-    local case = { test.name, "decisions", "spare", "wide_load", "view_change" }
-    case.reason = test.lacks and "it needs " .. test.lacks
-    if test.signs then table.insert(case, "changes") end
+    local case = { test.name, "decisions", "spare", "view_change" }
+    case.lack = test.lacks and "it needs " .. test.lacks
+    if test.signs then table.move({ "changes", "keys" }, 1, 2, #case + 1, case) end
     if test.restarts then table.insert(case, "disk") end
-    if test.name:find("catch%-up$") then table.insert(case, "catch_up") end
     if test.name:match("^[^-]+") == preset then table.insert(cases, case) end
   end
   if #cases > 0 then return cases end

@@ -105,9 +105,10 @@ local function find_backup(leader, distance)
   return voters[#voters]
 end
 
--- Whether the replica reaches the others within this time; nil if it is not seen to be behind.
-local function await_catch_up(c, victim, leader, seconds)
-  local head = c:decided(leader)
+-- Whether the replica reaches the others; nil if it is not seen to be behind. A connection that has lost messages is
+-- reset only after the recovery bound.
+local function await_catch_up(c, victim, leader)
+  local head, seconds = c:decided(leader), c.recovery_bound + 3 * wait + 8 * c.args.timer
   if not head or (c:decided(victim) or -1) >= head then return nil end
   return c:await(function() return (c:decided(victim) or -1) >= c:decided(leader) end, seconds) ~= nil
 end
@@ -168,7 +169,7 @@ function experiments.deaf(c, leader)
   await_slots(c, 2 * SLOTS)
   rule = nil
   local head = c:decided(leader)
-  report.has_caught_up = await_catch_up(c, victim, leader, 3 * wait + 8 * c.args.timer)
+  report.has_caught_up = await_catch_up(c, victim, leader)
   report.has_skipped = report.has_caught_up and not (decided[victim] or {})[head]
   await_slots(c, SLOTS)
 end
@@ -180,7 +181,7 @@ function experiments.restart(c, leader)
   c:restart(victim)
   local since = c.now
   if c:await { from = victim, timeout = PATIENCE / 2 } then report.start_time = c.now - since end
-  if report.start_time then report.has_caught_up = await_catch_up(c, victim, leader, wait) end
+  if report.start_time then report.has_caught_up = await_catch_up(c, victim, leader) end
 end
 
 -- Whether the witness gets through a slot that is proposed from now on.
@@ -298,7 +299,7 @@ local function describe_protocol(c)
   if report.kinds then return end
   report.kinds, report.carried, report.has_rules = {}, {}, c.rules ~= nil
   report.preset = c.rules and c.rules.preset
-  report.gossips = c.gossips
+  report.gossips, report.must_catch_up = c.gossips, c.catches_up
   report.proposal_votes = c.rules and c.rules.proposal_votes
   for _, row in ipairs(c.types) do
     is_described[row.name], is_signed[row.name], report.kinds[row.kind] = true, row.signed, true
@@ -307,6 +308,7 @@ local function describe_protocol(c)
       report.carried[row.kind .. " " .. inner] = c:carries(row.kind, inner) or nil
     end
   end
+  report.changes_views = report.kinds.view_change or c.rules and (c.rules.rounds or c.rules.blocks) and true
 end
 
 return attack "experiment" {

@@ -59,7 +59,9 @@ end
 ---@return Facts
 function facts.read_folder(out)
   local found, file = facts.make_empty(), out .. "/cluster.lua"
-  for word in (host.read(out .. "/" .. facts.RECORD, FILE_MAX) or ""):gmatch("\n([%w-]+)") do
+  local record = host.read(out .. "/" .. facts.RECORD, FILE_MAX) or ""
+  host.format(tonumber(record:match("\nformat (%d+)")), project.show(out .. "/" .. facts.RECORD))
+  for word in record:gsub("\nformat %d+", ""):gmatch("\n([%w-]+)") do
     found.record[word] = true
   end
   found.out, found.cluster = out, facts.read_sheet(file, "cluster", found.record)

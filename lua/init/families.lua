@@ -190,9 +190,7 @@ local function add_duties(model, entries)
   if lists.find(changes, function(row) return row.carries[1] end) or (changes[1] and model.has_left_prepared) then
     entries.reports, entries.adopts = "true", "true"
   end
-  if #changes == 0 and not model.proposal.view and model.leader.leaders == 1 then -- there are no views to check
-    entries.enter = "false"
-  end
+  if #changes == 0 and not model.proposal.view and model.leader.leaders == 1 then entries.enter = "false" end
 end
 
 -- A vote for a collector crosses no link if the leader casts it.
@@ -263,6 +261,7 @@ local function adopt_phases(model)
 end
 
 ---Sets `fits` of a model with a proposal. Also sets `rules` if exactly one preset fits and the owner has stated none.
+---Rules without a view change are only offered, since a broken view change looks the same.
 ---@param model Model
 function families.match(model)
   model.fits = lists.map(PRESETS, function(preset)
@@ -271,7 +270,8 @@ function families.match(model)
     return fit
   end)
   local fitting = families.list_fitting(model)
-  model.rules = #fitting == 1 and not model.project.facts.entries.rules and fitting[1] or nil
+  local is_taken = #fitting == 1 and not fitting[1].entries.enter and not model.project.facts.entries.rules
+  model.rules = is_taken and fitting[1] or nil
   if model.rules then adopt_phases(model) end
 end
 

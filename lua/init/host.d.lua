@@ -15,6 +15,9 @@
 ---@field within fun(seconds: number, f: function, ...: any): boolean, any whether the function returned within this
 ---  processor time, which includes that of runs, and its result. Its errors pass through
 ---@field spent fun(): number the processor seconds so far, with those of finished runs
+---@field format fun(found: number?, path: string?): integer the format of init's record. Ends the command if the
+---  format that was found is higher
+---@field verdict fun(held: integer, open: integer, violated: integer): integer the exit code for so many parts
 ---@field json fun(text: string): table? nil if the text is no JSON object
 ---
 ---@field read fun(path: string, size_max: integer?, offset: integer?): string? about `size_max` bytes at most, by

@@ -4,7 +4,7 @@ local output, start, stated, survey = host.use "output", host.use "start", host.
 local stock, trials, writer = host.use "stock", host.use "trials", host.use "writer"
 local protection = require "init.protection"
 
-local EXIT_CONTRADICTED, EXIT_INCOMPLETE, EXIT_UNREACHABLE, EXIT_UNAVAILABLE = 1, 3, 69, 77
+local EXIT_UNREACHABLE, EXIT_UNAVAILABLE = 69, 77
 local LEARNING_SHARE = 0.92 -- of the budget; the rest is for stopping the runs and writing the files
 
 local function join_words(words)
@@ -101,29 +101,36 @@ end
 
 local function report(options, setup, written, is_done)
   writer.print_summary(written.sections)
-  if is_done then protection.print_table(setup, options.out .. "/cluster.lua", setup.model.stock) end
+  for _, file in ipairs(lists.keys(written.gaps)) do
+    writer.print_line(file, written.gaps[file])
+  end
+  local has_table = is_done and protection.print_table(setup, options.out .. "/cluster.lua", setup.model.stock)
   local gap = is_done and ask_questions(setup, written.sections)
   local _, mistake = host.cluster(options.out .. "/cluster.lua")
   if mistake then host.refuse(mistake) end
-  local is_complete = is_done and not gap and setup.model.is_judged and not setup.is_overdue.second
-  if is_complete then
+  local doubts = lists.filter(setup.model.doubts, function(doubt) return doubt.basis ~= "guess" end)
+  local is_cut = not is_done
+    or lists.find(lists.keys(setup.is_overdue), function(name) return setup.is_overdue[name] end)
+  local is_complete = setup.model.is_judged and has_table and not gap and not is_cut
+  local exit = host.verdict(1, #doubts + (is_complete and 0 or 1), #lists.filter(doubts, "is_violation"))
+  if exit == 0 then
     host.print(("Wrote %s/%s."):format(options.out, table.concat(written.names, ", ")))
     host.print("Next: turncoat gate " .. options.quoted_out .. "/suite.lua")
-    return 0
+    return exit
   end
   local again = "turncoat init" .. (options.out == "turncoat" and "" or " --out " .. options.quoted_out)
   host.print(("Wrote %s/. Its suite already tests %s."):format(options.out, join_words(written.subjects)))
   if gap then
     host.print(("%s (%s), and run %s again."):format(gap.purpose, gap.place, again))
+  elseif doubts[1] and not is_cut then
+    host.print(("Not settled: %s. %s."):format(doubts[1].summary, host.named(doubts[1].evidence)))
+  elseif is_cut or not setup.model.is_judged then
+    local budget = math.max(120, 4 * options.budget)
+    host.print(("The experiments did not end in time. To learn the rest, run %s --budget %.0fs."):format(again, budget))
   else
-    host.print(
-      ("The experiments did not end in time. To learn the rest, run %s --budget %.0fs."):format(
-        again,
-        math.max(120, 4 * options.budget)
-      )
-    )
+    host.print("Not settled: the run for the table `protection`, as shown above.")
   end
-  return EXIT_INCOMPLETE
+  return exit
 end
 
 -- --check writes no suite, and so cannot record another world.
@@ -170,11 +177,11 @@ return function(options)
     writer.print_samples("", contradiction.samples, first.project.cluster)
     if contradiction.key == "rules" then offer_standard_form(setup) end
     if contradiction.model then output.write(setup, contradiction.model, options.suite, 0) end
-    return EXIT_CONTRADICTED
+    return host.verdict(0, 0, 1)
   end
   if is_done and exit then return exit end
   local written = output.write(setup, setup.model, options.suite, is_done and 0 or least)
   if written then return report(options, setup, written, is_done) end
   host.print("The experiments did not end in time, so the files stay as they were. Give a larger --budget.")
-  return EXIT_INCOMPLETE
+  return host.verdict(0, 1, 0)
 end

@@ -6,7 +6,7 @@ local conformance = require "init.conformance"
 local output = {}
 
 local RECORD_HEAD =
-  "# Fingerprints of the lines that 'turncoat init' wrote. It never changes any other line. Commit this file.\n"
+  "# Fingerprints of the lines that 'turncoat init' wrote. It never changes any other line. Commit this file.\nformat %d\n"
 local OPTIONAL_FILES = { "protocol.lua", "messages.proto", "messages.rs" } -- removed once nothing needs them
 local LEVEL_MAX = 7
 
@@ -14,6 +14,7 @@ local LEVEL_MAX = 7
 ---@field names string[] of the files
 ---@field sections Section[] with their places
 ---@field subjects string[] what the suite tests
+---@field gaps table<string, string> by the file of a suite: what it does not test
 
 local function rate_level(model)
   if model.stock then return model.is_judged and LEVEL_MAX - 1 or 0 end
@@ -35,7 +36,11 @@ function output.read_level(found)
 end
 
 local function write_record(found, record)
-  host.replace(found.out, facts.RECORD, RECORD_HEAD .. table.concat(lists.keys(record), "\n") .. "\n")
+  host.replace(
+    found.out,
+    facts.RECORD,
+    RECORD_HEAD:format(host.format()) .. table.concat(lists.keys(record), "\n") .. "\n"
+  )
   found.record = record
 end
 
@@ -105,11 +110,12 @@ function output.write(setup, model, template, least)
   local measured = add_cluster(setup, model, add, is_usable and "protocol.lua" or "tcp")
   local tested = is_usable and model or learn.begin(model.project)
   setup.has_times = conformance.has_times(setup, tested)
-  local tests = conformance.list_cases(setup, tested)
+  local tests, gaps = conformance.list_cases(setup, tested), {}
   local function add_suite(kind)
     local path = found.out .. "/" .. kind.file
     local fresh, subjects = suite.write(kind, template, setup, tested, tests)
     add(path, suite.merge(kind, host.read(path), fresh, found.record))
+    gaps[kind.file] = suite.summarise_gaps(files[#files].text)
     return subjects
   end
   local subjects = add_suite(suite.SHORT)
@@ -126,7 +132,12 @@ function output.write(setup, model, template, least)
     if not is_written[name] and not facts.is_edited(found, path) then host.remove(path) end
   end
   if not is_kept then write_record(found, record) end
-  return { names = lists.keys(is_written), sections = lists.join { described, measured }, subjects = subjects }
+  return {
+    names = lists.keys(is_written),
+    sections = lists.join { described, measured },
+    subjects = subjects,
+    gaps = gaps,
+  }
 end
 
 return output

@@ -36,8 +36,7 @@ local function is_open(row) return not row.seen and not row.gap and row.name ~= 
 
 ---@param setup Setup
 ---@param cluster string
----@return ProtectionRow[]? rows
----@return string? why there are none
+---@return Run? run nil if no time was left
 local function test_files(setup, cluster)
   local attack = host.library .. "/init/stall.lua"
   local order = {
@@ -48,23 +47,29 @@ local function test_files(setup, cluster)
     is_judged = true,
   }
   local is_done, made = host.within(setup.budget - host.spent(), runs.make, setup, { order })
-  if not is_done then return nil, "no time was left. Give a larger --budget" end
-  return read_rows(made[1]), made[1].error or "the run left no result"
+  return is_done and made[1] or nil
 end
 
----Prints the table. A run that fails is no error of init.
+---Prints the table, and what the oracles found in its run.
 ---@param setup Setup
 ---@param cluster string the path of the cluster file
 ---@param stock Stock? the protocol that it names, if a run has already tested that
+---@return boolean has_held the run gave a table, and no finding
 function protection.print_table(setup, cluster, stock)
-  local rows, why = stock and stock.run and read_rows(stock.run), nil
+  local run = stock and stock.run
+  local rows = run and read_rows(run)
   if not rows or lists.find(rows, is_open) then
-    rows, why = test_files(setup, cluster)
+    run = test_files(setup, cluster)
+    rows = run and read_rows(run)
   end
+  local why = not run and "no time was left. Give a larger --budget" or run.error or "the run left no result"
   if not rows then writer.print_line("protection", "not shown: " .. why) end
   for i, row in ipairs(rows or {}) do
     writer.print_line(i == 1 and "protection" or "", ("%-28s %s"):format(row.name, describe_row(row)))
   end
+  local finding = runs.list_findings({ run })[1]
+  if finding then writer.print_line("possible bug", "without forged messages, " .. finding.text:match("^[^;]*")) end
+  return rows ~= nil and not finding
 end
 
 return protection

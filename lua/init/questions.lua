@@ -178,11 +178,13 @@ function questions.ask_family(model)
     lists.group(model.fits, "lack"),
     function(same) return ("%s would need %s"):format(table.concat(lists.map(same, "title"), ", "), same.key) end
   )
+  local lacks_views = #fitting == 1 and fitting[1].entries.enter
   return {
     basis = "not known",
     label = "rules",
     summary = "the family of your protocol",
-    observed = fitting[1] and "several presets fit: " .. table.concat(lists.map(fitting, "title"), ", ")
+    observed = lacks_views and "only PBFT without view changes fits"
+      or fitting[1] and "several presets fit: " .. table.concat(lists.map(fitting, "title"), ", ")
       or "no preset fits",
     evidence = "Remove the dashes before your preset, and init matches the messages to its roles. "
       .. "If a row of `says` is wrong, correct it. For another family, see rules.md in the manual",
@@ -190,7 +192,9 @@ function questions.ask_family(model)
       fitting[1] and fitting or model.fits,
       function(fit) return "rules = " .. families.write(fit) end
     ),
-    question = "To which family does your protocol belong?",
+    question = lacks_views
+        and "No replica replaced a silent leader. Is this a bug, or has your protocol no view change?"
+      or "To which family does your protocol belong?",
     samples = {},
     weighed = lists.join { verdicts, families.list_weighed(model) },
     needs_code = true,

@@ -20,6 +20,8 @@ local WAIVED = {
   "crashes",
   "state-digest",
   "accountability",
+  "block-time",
+  "inclusion",
   "bounded-recovery",
   "replica-progress",
   "lasso",

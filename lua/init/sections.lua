@@ -22,6 +22,8 @@ local ADDRESS_BYTES = 20
 ---@field weighed string[]?
 ---@field purpose string? the beginning of the sentence that says what an answer gains
 ---@field conflict Conflict? what the question is about
+---@field is_violation boolean? the program broke what the files demand, so init exits with 1
+---@field is_of_runs boolean? a doubt about the runs, which holds for each reading of them
 ---@field needs_code boolean? an adapter in the standard form would settle it
 
 local function describe_unknown(summary, evidence, ...)
@@ -351,40 +353,17 @@ local function describe_decisions(model)
   }
 end
 
+-- It writes no `loss`: by default a replica must catch up, and breaches.lua asks if one did not.
 local function describe_loss(model)
   local transfers = name_rows(model, function(row) return row.kind == "sync" or row.is_transfer end)
-  if model.has_caught_up then
-    return {
-      basis = "tested",
-      label = "catch-up",
-      summary = transfers ~= "" and transfers or "by the usual messages",
-      evidence = "a replica that had lost messages caught up",
-      entries = { 'loss = "retransmitted"' },
-    }
-  end
-  if model.has_caught_up == nil then
-    return describe_unknown(
-      "whether lost messages are sent again",
-      "With this entry, turncoat reports a replica that " .. "never catches up",
-      'loss = "retransmitted"'
-    )
-  end
-  if lists.find(model.rows, "is_remedy") then
-    return {
-      basis = "guess",
-      label = "catch-up",
-      summary = transfers,
-      entries = { 'loss = "retransmitted"' },
-      evidence = "replicas sent these after faults",
-    }
-  end
-  return {
-    basis = "guess",
-    label = "catch-up",
-    summary = "none",
-    entries = { 'loss = "final"' },
-    evidence = 'a replica that had lost messages did not catch up. If it should, write "retransmitted"',
-  }
+  return model.has_caught_up
+      and {
+        basis = "tested",
+        label = "catch-up",
+        summary = transfers ~= "" and transfers or "by the usual messages",
+        evidence = "a replica that had lost messages caught up",
+      }
+    or nil
 end
 
 local function describe_signatures(model)

@@ -1,13 +1,12 @@
--- Writes two suites: a short one for each commit, and a long one for nights. They have each case that can run with
--- what is known, and the others as comments with their reasons.
+-- Writes two suites: a short one for each commit, and a long one for nights. A case that lacks something is named in
+-- `untested` if the gate sees that by itself, and is a comment otherwise. No case is left out because the program failed.
 local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "lists", host.use "sheets"
-local conflicts, conformance = require "init.conflicts", require "init.conformance"
-local project = require "init.project"
+local conformance, project = require "init.conformance", require "init.project"
 local suite = {}
 
 local REASONS = {
   disk = "no replica was seen to store data",
-  catch_up = "a replica that had missed decisions was not seen to catch up",
+  catch_up = 'replicas need not catch up with `loss = "final"`',
   lying_peer = "it needs a `sync` in `says`, and messages that can be changed",
   upgrade = "it needs `upgrade` in the cluster file",
   sides = "it needs `beside` in the cluster file",
@@ -15,30 +14,44 @@ local REASONS = {
   time = "it needs a `time` from `decided` in the protocol file",
   decisions = "it needs `decided` in the protocol file",
   fields = "it needs the fields of messages",
-  changes = "it needs `sign` and the keys, `encode` or `close`, so that messages can be changed",
+  changes = "it needs `sign`, `encode` or `close`, so that messages can be changed",
+  keys = "it needs `key` in the cluster file",
+  signs = "it needs `sign` in the protocol file",
+  proofs = "it needs `carries` in the entry of the new view",
+  virtual = "it needs virtual time",
   roles = "it needs proposals and votes in `says`",
   second = "it needs `second` in the protocol file",
   rules = "it needs `rules` in the protocol file",
   punishes = "CometBFT's example application kvstore punishes each double vote, so use noop",
   spare = "it needs at least four replicas",
   requests = "it needs `load` in the cluster file, and a `request` in `says`",
-  view_change = "the replicas were not seen to replace a silent leader",
+  view_change = "it needs a view change in the protocol file",
   replaced = "the experiments take its place here, and nightly.lua has it",
   time_to_crash = "it takes minutes with these replicas, and nightly.lua has it",
   size = 'it needs `n = parameter("n", 4)` in the cluster file, and keys for two more replicas',
-  wide_load = "the client reaches only one replica, so the others have no reason to replace it",
 }
-local PROBE_WITH_MAP = { "probe", "fields", "changes", entry = '{ "probe", map = "reactions.tsv" }' }
+-- The gate refuses a case that lacks one of these, unless that case runs anyway.
+local SEEN_BY_GATE = lists.set { "roles", "second", "rules", "keys", "virtual", "upgrade", "sides", "names", "time" }
+local RUNS_ANYWAY = lists.set { "experiments", "silent-leader", "one-field", "lone-request" }
+-- What the parts of the probe need, by the names that the gate gives them.
+local PROBE_PARTS = { map = "virtual", decided = "decisions", sign = "signs", ["new-view-proofs"] = "proofs" }
+local PROBE_WITH_MAP =
+  { "probe", "fields", "changes", "keys", "rules", parts = PROBE_PARTS, entry = '{ "probe", map = "reactions.tsv" }' }
 local SIDE_SERVICE = '{ "side-service", args = { how = { "kill", "pause", "cut" } } }'
 local DAMAGED_DISK = '{ "damaged-disk", args = { how = { "truncate", "flip", "wipe", "restore" } } }'
 local LONE_RESTART = { "lone-request", "requests", "roles", "decisions", "view_change", "spare", "disk", "catch_up" }
 LONE_RESTART.entry = '{ "lone-request", args = { restart = { -1, 3 } } }'
 local EXPERIMENTS =
-  { "experiments", "roles", "decisions", "fields", "changes", "spare", "wide_load", tests = "changed fields" }
+  { "experiments", "roles", "decisions", "fields", "changes", "keys", "spare", tests = "changed fields" }
 local ODD_REPLICA = { "odd-replica", "decisions", "spare" }
 
 local function find_lack(case, has)
   return lists.find({ table.unpack(case, 2) }, function(need) return not has[need] end)
+end
+
+local function find_unseen_lack(case, has)
+  local function is_unseen(need) return not has[need] and (RUNS_ANYWAY[case[1]] or not SEEN_BY_GATE[need]) end
+  return lists.find({ table.unpack(case, 2) }, is_unseen)
 end
 
 ---@param args string[] "NAME = VALUE"
@@ -86,16 +99,15 @@ end
 
 -- Comments, and cases with what they need. Those that find most for their CPU come first. `tests` is for the sentence
 -- on the terminal. A case is replaced by its `better` form if that can run. One that `stands_in` for the experiments is
--- for nights if those can run. A live suite keeps the cases that need virtual time, so that its gate lists them as not
--- tested. A case with `is_nightly` is only for that kind of suite.
+-- for nights if those can run. A case with `is_nightly` is only for that kind of suite.
 local ATTACKS = {
   { "correct" },
   ODD_REPLICA,
-  { "equivocate-half", "roles", "changes", "second", tests = "traitors" },
+  { "equivocate-half", "roles", "changes", "keys", "second", tests = "traitors" },
   resize { "correct" },
-  resize { "equivocate-half", "roles", "changes", "second" },
-  { "power-loss", "disk", "roles", "changes", "second" },
-  { "late-join", "catch_up", "spare", "lying_peer", is_nightly = false, entry = write_late_join },
+  resize { "equivocate-half", "roles", "changes", "keys", "second" },
+  { "power-loss", "disk", "virtual", "roles", "changes", "keys", "second" },
+  { "late-join", "catch_up", "decisions", "spare", "lying_peer", is_nightly = false, entry = write_late_join },
   "",
   "-- Conformance tests: the scenarios by which the protocol's paper argues safety and liveness.",
 }
@@ -104,28 +116,28 @@ local LATER_CASES = {
   "-- Lies, cuts and restarts at each step of the protocol. 'turncoat help experiments' explains them.",
   EXPERIMENTS,
   "",
-  { "silent-leader", "roles", "wide_load" },
+  { "silent-leader", "roles" },
   { "partition-and-heal", tests = "partitions", entry = write_partition },
   { "reorder-and-duplicate", "roles", is_nightly = true },
   { "perturb-node", "spare", tests = "crashes" },
   { "crash-restart", "spare", "disk", is_nightly = true },
   { "twins", "decisions", "punishes", tests = "twins" },
-  { "one-field", "fields", "changes", tests = "changed fields", stands_in = true },
+  { "one-field", "fields", "changes", "keys", tests = "changed fields", stands_in = true },
   "",
   "-- Incidents of operation. 'turncoat help operations' explains them.",
-  { "lost-fsync", "disk", "roles", "changes", "second", is_nightly = true },
-  { "blackout", "disk", "decisions", tests = "lost power", is_virtual = true },
-  { "crash-points", "disk", "decisions", "time_to_crash" },
-  { "damaged-disk", "disk", "catch_up", is_nightly = true, entry = DAMAGED_DISK },
-  { "late-join", "catch_up", is_nightly = true, entry = write_late_join },
+  { "lost-fsync", "disk", "virtual", "roles", "changes", "keys", "second", is_nightly = true },
+  { "blackout", "disk", "decisions", "virtual", tests = "lost power" },
+  { "crash-points", "disk", "decisions", "virtual", "time_to_crash" },
+  { "damaged-disk", "disk", "catch_up", "decisions", is_nightly = true, entry = DAMAGED_DISK },
+  { "late-join", "catch_up", "decisions", is_nightly = true, entry = write_late_join },
   { "rolling-upgrade", "upgrade", "decisions", is_nightly = true },
   { "mixed-versions", "upgrade", "roles", is_nightly = true },
   { "planned-upgrade", "upgrade", "decisions", is_nightly = true },
-  { "long-outage", "decisions", is_nightly = true },
+  { "long-outage", "decisions", "virtual", is_nightly = true },
   { "request-burst", "requests", is_nightly = true },
   { "lone-request", "requests", "roles", "decisions", "view_change", is_nightly = true, better = LONE_RESTART },
   { "flood", "roles", is_nightly = true },
-  { "wrong-time", "time", is_nightly = true },
+  { "wrong-time", "time", "virtual", is_nightly = true },
   { "side-service", "sides", "decisions", is_nightly = true, entry = SIDE_SERVICE },
   { "new-address", "names", "decisions", "spare", is_nightly = true },
   "",
@@ -168,19 +180,11 @@ suite.NIGHTLY = {
     { "a short hunt", "a long hunt" },
     { "suite%.lua('?  +runs)", "nightly.lua%1" },
     { "suite%.lua('? %-%-accept)", "nightly.lua%1" },
-    { "\n  partial =", "\n  fresh_seeds = true, -- each gate draws and prints a new seed, unless you give --seed%0" },
+    { "\n  world =", "\n  fresh_seeds = true, -- each gate draws and prints a new seed, unless you give --seed%0" },
     { 'suite "ci"', 'suite "nightly"' },
     { "budget = %d+", "budget = 4800" },
   },
 }
-
--- A replica that did not catch up keeps these cases if the description says that it should.
-local function should_catch_up(setup, model, kinds)
-  local loss = setup.facts.values.loss
-  if setup.catches_up ~= false then return setup.catches_up end
-  if loss then return loss ~= "final" end
-  return kinds.sync or lists.find(model.rows, "is_transfer")
-end
 
 local function list_abilities(setup, model)
   local report, stated, cluster = model.report or {}, setup.facts.values, model.project.cluster
@@ -188,11 +192,11 @@ local function list_abilities(setup, model)
   local lacks_signing = not report.signs and lists.find(model.votes or {}, "signature")
   local lacks_encoder = (stated.decode and not stated.encode)
     or (type(stated.frame) == "table" and stated.frame.open and not stated.frame.close)
-  local can_change = not lacks_signing and not model.lacks_keys and not lacks_encoder
+  local can_change = not lacks_signing and not lacks_encoder
   return {
     virtual = setup.world == "virtual",
     disk = setup.stores_data,
-    catch_up = should_catch_up(setup, model, kinds),
+    catch_up = report.must_catch_up ~= false and stated.loss ~= "final",
     time = setup.has_times,
     upgrade = cluster.has_upgrade,
     snapshot = cluster.has_join,
@@ -204,48 +208,18 @@ local function list_abilities(setup, model)
     decisions = model.stock or model.decided,
     fields = model.stock or (model.decoded_count or 0) > 0 or facts.has_roles(setup.facts),
     changes = can_change,
-    lying_peer = can_change and kinds.sync,
+    keys = not model.lacks_keys,
+    signs = report.signs,
+    proofs = not kinds.new_view or report.carried["new_view view_change"],
+    lying_peer = can_change and not model.lacks_keys and kinds.sync,
     whole_node = model.stock and model.stock.is_whole_node,
     roles = kinds.propose,
     spare = model.n >= 4,
     punishes = not (model.stock and table.concat(cluster[1].command):find("kvstore")),
     second = model.stock or model.second or stated.second,
     rules = report.has_rules,
-    -- nil: the timers were known, so it was not tried
-    view_change = setup.is_leader_replaced ~= false or kinds.view_change or model.has_rounds,
-    wide_load = setup.is_leader_replaced or not setup.is_load_narrow,
+    view_change = setup.is_leader_replaced ~= false or report.changes_views or model.has_rounds,
   }
-end
-
----Asks if the replicas have a view change, and yet did not replace a silent leader. Its tests stay in the suites.
----@param setup Setup
----@param model Model
-function suite.ask_about_halt(setup, model)
-  local has = list_abilities(setup, model)
-  if setup.is_leader_replaced ~= false or model.project.cluster.has_timer then return end
-  if not (has.view_change and has.wide_load and has.spare) then return end
-  conflicts.add(model, {
-    summary = "the replicas did not replace a silent leader",
-    evidence = "In the experiment `silent`, no other replica proposed",
-    question = "Is this a bug of your program, or does its view change take longer?",
-    answer = "If it is a bug, the gate will report it. Otherwise state `view_timeout` in the cluster file",
-  })
-end
-
--- What no run can show with this description is waived, so that the gate judges the rest.
-local function write_waivers(model, has)
-  local names, reasons = {}, {}
-  local function waive(reason, list)
-    names, reasons[#reasons + 1] = lists.join { names, list }, reason
-  end
-  if not has.decisions and not has.roles then
-    waive("without decisions, only crashes are found", { "safety", "progress", "replicas" })
-  elseif not has.decisions then
-    waive("without decisions, halts are not found", { "safety", "progress", "replicas" })
-  elseif not has.roles and not model.stock and (model.open or { safety = not model.decided.has_value }).safety then
-    waive("forks are found only if `decided` returns a value", { "safety" })
-  end
-  return ("  waive = %s,%s\n"):format(code.list(names), reasons[1] and " -- " .. table.concat(reasons, "; ") or "")
 end
 
 ---@param kind SuiteKind
@@ -264,32 +238,50 @@ function suite.write(kind, template, setup, model, tests)
     local path = project.relate(project.make_absolute(setup.facts.out), project.make_absolute(kind.corpus))
     hunt = hunt .. ", corpus = " .. code.quote(path)
   end
+  local untested = {}
   local lines = lists.map(lists.join { ATTACKS, tests, LATER_CASES }, function(case)
     if type(case) == "string" then return case == "" and "\n" or "    " .. case .. "\n" end
     if case.is_nightly == not kind.is_nightly then return "" end
-    if case.better and not find_lack(case.better, has) then case = case.better end
+    if case.better and not find_unseen_lack(case.better, has) then case = case.better end
     local is_replaced = case.stands_in and not kind.is_nightly and not find_lack(EXPERIMENTS, has)
-    local reason = case.reason or REASONS[is_replaced and "replaced" or find_lack(case, has)]
+    local reason = case.reason or REASONS[is_replaced and "replaced" or find_unseen_lack(case, has)]
     local entry = type(case.entry) == "function" and case.entry(has, kind) or case.entry or code.quote(case[1])
     entry = entry:gsub("SETTINGS", { SETTINGS = hunt }) .. ","
     if reason then return ("    -- %-18s -- %s\n"):format(entry, reason) end
-    if has.virtual or not case.is_virtual then subjects[#subjects + 1] = case.tests end
+    untested[case[1]] = case.lack or REASONS[find_lack(case, has)]
+    for part, need in pairs(not untested[case[1]] and case.parts or {}) do
+      untested[case[1] .. ": " .. part] = not has[need] and REASONS[need] or nil
+    end
+    if not untested[case[1]] then subjects[#subjects + 1] = case.tests end
     return "    " .. entry .. "\n"
   end)
   for _, edit in ipairs(kind.edits) do
     template = template:gsub(edit[1], edit[2])
   end
-  local before, opening, after = template:match("^(.-partial[^\n]*\n)(.-scenarios = {\n).-\n(  },\n.*)")
-  if not has.virtual then
-    before = before:gsub('(world%s*= )"virtual",[^\n]*', "%1" .. code.quote(setup.world) .. ",")
-  end
-  return before .. write_waivers(model, has) .. opening .. table.concat(lines) .. after, subjects
+  local head, middle, tail = template:match("^(.-untested = {\n)(.-scenarios = {\n).-\n(  },\n.*)")
+  if not has.virtual then head = head:gsub('(world%s*= )"virtual",[^\n]*', "%1" .. code.quote(setup.world) .. ",") end
+  local function write_untested(name) return ("    [%s] = %s,\n"):format(code.quote(name), code.quote(untested[name])) end
+  return head .. table.concat(lists.map(lists.keys(untested), write_untested)) .. middle .. table.concat(lines) .. tail,
+    subjects
 end
+
+local function name_untested(line) return line:match '^%s*%["(.-)"%]%s*=' end
 
 local function name_line(line)
   local resized = line:match '^    [-{ ]*"([%w-]+)", set = '
   if resized then return resized .. " resized" end
-  return line:match('^    [-{ ]*"([%w-]+)"') or line:match("^  (waive) =") or line:match("^  (world) =")
+  return line:match('^    [-{ ]*"([%w-]+)"') or line:match("^  (world) =")
+end
+
+-- Removes init's lines of `untested` and its waivers. The table takes the place of the key `partial`.
+local function clear_own(kind, old, fresh, record)
+  local opening = not old:find "\n%s*untested%s*=" and fresh:match "\n  %-%-[^\n]*\n  untested = {\n"
+  local function clear(line, ending)
+    if line:find "^  partial = true," then return opening and (opening .. "  },\n"):gsub("\n", ending) or "" end
+    local is_own = record[sheets.fingerprint(kind.salt .. line)]
+    return is_own and (name_untested(line) or line:find "^  waive =") and "" or nil
+  end
+  return (old:gsub("([^\r\n]+)(\r?\n?)", clear))
 end
 
 ---Replaces each line that init wrote for a case by its new line. Cases that a person has changed or removed stay so.
@@ -301,16 +293,23 @@ end
 ---@return string
 ---@return table<string, true> record of the result
 function suite.merge(kind, old, fresh, record)
-  local _, by_name = lists.group(code.list_lines(fresh), name_line)
-  local _, old_by_name = lists.group(code.list_lines(old or fresh), name_line)
-  local added_tests = lists.filter(code.list_lines(fresh), function(line)
+  local fresh_lines = code.list_lines(fresh)
+  local kept = old and clear_own(kind, old, fresh, record) or fresh:gsub('\n    %["[^\n]*', "")
+  local _, by_name = lists.group(fresh_lines, name_line)
+  local _, old_by_name = lists.group(code.list_lines(kept), name_line)
+  local is_stated = lists.set(lists.map(code.list_lines(kept), name_untested))
+  local untested = lists.filter(
+    fresh_lines,
+    function(line) return name_untested(line) and not is_stated[name_untested(line)] end
+  )
+  local added_tests = lists.filter(fresh_lines, function(line)
     local name = name_line(line)
     return name and conformance.is_case(name) and not old_by_name[name]
   end)
   local written = {}
-  local merged = (old or fresh):gsub("([^\r\n]+)(\r?\n?)", function(line, ending)
+  local merged = kept:gsub("([^\r\n]+)(\r?\n?)", function(line, ending)
     local name = (not old or record[sheets.fingerprint(kind.salt .. line)]) and name_line(line)
-    local new = by_name[name or ""]
+    local new = line:find "^%s*untested%s*=%s*{%s*$" and lists.join { { line }, untested } or by_name[name or ""]
     if name and not new and conformance.is_case(name) then
       new, added_tests = added_tests, {}
     end
@@ -321,6 +320,18 @@ function suite.merge(kind, old, fresh, record)
     end))
   end)
   return merged, written
+end
+
+---Says what a suite does not test; nil if there is nothing.
+---@param text string of the suite
+---@return string?
+function suite.summarise_gaps(text)
+  local named, _, left_out = lists.map(code.list_lines(text), name_untested), text:gsub('\n    %-%- [{ ]*"', "")
+  local clauses = lists.join {
+    { named[1] and "names in `untested`: " .. table.concat(named, ", ") },
+    { left_out > 0 and ("leaves out %d of its cases, as comments with reasons"):format(left_out) or nil },
+  }
+  return clauses[1] and table.concat(clauses, "; it ")
 end
 
 return suite

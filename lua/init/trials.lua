@@ -1,9 +1,9 @@
 -- Learns a model from experiments, and tests its guesses on the program.
 local choices, facts, learn, lists = host.use "choices", host.use "facts", host.use "learn", host.use "lists"
 local misfits, runs = host.use "misfits", host.use "runs"
-local stated, suite = host.use "stated", host.use "suite"
+local stated = host.use "stated"
 local breaches, families = require "init.breaches", require "init.families"
-local confirmation = require "init.confirmation"
+local confirmation, conflicts = require "init.confirmation", require "init.conflicts"
 local trials = {}
 
 local EXIT_USAGE, UNAVAILABLE = 64, 503
@@ -27,15 +27,13 @@ function trials.make(setup, cluster, names, is_judged)
   )
 end
 
-local function add_doubt(model, basis, summary, evidence)
-  model.doubts[#model.doubts + 1] = { basis = basis, summary = summary, evidence = evidence }
+local function add_doubt(model, summary, evidence)
+  table.insert(model.doubts, { basis = "not known", summary = summary, evidence = evidence, is_of_runs = true })
 end
 
 local function note_errors(model, made)
   local failed = lists.find(made, "error")
-  if failed then
-    add_doubt(model, "not known", ("the outcome of the experiment `%s`"):format(failed.name), failed.error)
-  end
+  if failed then add_doubt(model, ("the outcome of the experiment `%s`"):format(failed.name), failed.error) end
 end
 
 local function read_storage(setup, model, restart)
@@ -63,12 +61,14 @@ function trials.operate(setup, model)
   local needs_timer = has_roles and not model.project.cluster.has_timer
   setup.pace = setup.pace or model.pace
   local made = trials.make(setup, runs.draft(setup, model), { "restart", needs_timer and "silent" or nil }, false)
+  note_errors(model, made)
   read_storage(setup, model, made[1])
   setup.catches_up = made[1].report.has_caught_up
   if needs_timer then
     read_reaction(setup, made[2])
     model.timeout = setup.timer
   end
+  if model.stock then breaches.note_halts(setup, model) end
 end
 
 -- An experiment that had to be stopped is not made again.
@@ -101,12 +101,7 @@ function trials.disturb(setup, outline)
   local model = learn.outline(outline.project, lists.join { { calm }, made }, outline.picks)
   if not model.proposal then model = outline end
   if setup.is_costly then
-    add_doubt(
-      model,
-      "not known",
-      "restarts and catching up",
-      "The runs are too slow for all experiments. Give a larger --budget"
-    )
+    add_doubt(model, "restarts and catching up", "The runs are too slow for all experiments. Give a larger --budget")
   else
     local deaf = made[3].report
     model.has_left_prepared = lists.find(made, function(run) return run.report.has_left_prepared end) ~= nil
@@ -129,14 +124,16 @@ local function test_signing(setup, model)
   local report = made[1].report
   note_errors(model, made)
   if report.accepts_wrong then
-    add_doubt(
-      model,
-      "possible bug",
-      "a vote with a wrong signature was accepted",
-      "The leader went on, though it needed that vote for a quorum"
-    )
+    conflicts.add(model, {
+      summary = "a vote with a wrong signature was accepted",
+      evidence = "In the experiment `resign`, the leader went on, though it needed that vote for a quorum",
+      answer = "If it is a bug, fix your program. If your protocol does not rely on these signatures, write sign = nil",
+      is_violation = true,
+    })
   elseif report.is_accepted then
     model.tested.sign = "a re-signed vote was accepted, a corrupt vote was not"
+  elseif report.is_sent and not report.is_undecided then
+    add_doubt(model, "whether `sign` is right", "The replicas did not accept a vote that was signed again with it")
   end
 end
 
@@ -227,6 +224,7 @@ end
 local function inherit(model, old)
   model.start_time, model.has_caught_up, model.key_files = old.start_time, old.has_caught_up, old.key_files
   model.has_left_prepared = old.has_left_prepared
+  model.doubts = lists.join { lists.filter(old.doubts, "is_of_runs"), model.doubts }
   learn.complete(model)
   return model
 end
@@ -301,7 +299,7 @@ function trials.test(setup, model)
   end
   model.report, model.open, model.is_judged = made[1].report, made[1].open, made[1].report.has_begun
   stated.confirm(score)
-  suite.ask_about_halt(setup, model)
+  breaches.note_halts(setup, model)
   setup.keep(model)
   if not (model.report.kinds or {}).propose then return model end
   confirmation.test(setup, model)

@@ -353,7 +353,6 @@ function views.find(model)
     if not row.kind then classify_handover(row) end
     if not row.kind and silenced then classify_change(model, row, silenced) end
     if not row.kind then classify_rest(model, row) end
-    row.is_remedy = row.kind == "sync" and #row.calm < #model.slots -- not just a part of each slot
   end
   if model.has_block_views then place_timeout_certificates(model) end
   views.find_course(model)

@@ -203,7 +203,9 @@ function writer.write_cluster(base, model, folder)
       and { describe_stock, describe_keys, describe_identities, describe_links, describe_timers, describe_start }
     or {}
   local sections = lists.map(parts, function(describe) return describe(model, folder) end)
-  if model and model.stock then base = join_loads(base, sections[1]) end
+  if model and model.stock then
+    base, sections = join_loads(base, sections[1]), lists.join { sections, model.doubts }
+  end
   local lines = lists.map(base, function(entry) return "  " .. entry .. ",\n" end)
   return write_file("return cluster {\n" .. table.concat(lines), sections), sections
 end

@@ -10,8 +10,11 @@
 return suite "NAME" {
   summary = "Attacks, probes and a short hunt on the project's own replicas.",
   cluster = "FILE",
-  world = "virtual", -- virtual time makes runs repeatable. A machine that lacks it runs the cases live
-  partial = true, -- if a case needs what your files or this machine lack, list it as "not tested" and do not fail
+  world = "virtual", -- virtual time makes runs repeatable. On a machine that lacks it, the gate exits with 77
+
+  -- The cases that cannot be tested, each as ["CASE"] = "reason". Any other untested case makes the gate inconclusive.
+  untested = {
+  },
 
   -- 'turncoat list scenarios' names more.
   scenarios = {

@@ -2,7 +2,7 @@
 -- description or suite. Each defect has a correct twin, about which init must not ask.
 local facts, learn, lists = require "init.facts", require "init.learn", require "init.lists"
 local project, rows, suite = require "init.project", require "init.rows", require "init.suite"
-local conformance, nouns = require "init.conformance", require "probes.lib.nouns"
+local conformance, nouns, sheets = require "init.conformance", require "probes.lib.nouns", require "init.sheets"
 local breaches, divergence = require "init.breaches", require "init.divergence"
 
 local SLOTS, LATENCY = 12, 0.005
@@ -158,9 +158,15 @@ local function make_able()
   local setup =
     { world = "virtual", facts = facts.make_empty(), stores_data = true, catches_up = true, has_times = true }
   local cluster = { has_upgrade = true, has_sides = true, has_names = true, has_load = true, has_size = true }
-  local model = { n = 4, project = { cluster = cluster }, rows = {}, doubts = {}, decided = {}, second = {} }
+  local model =
+    { n = 4, project = { cluster = cluster, facts = setup.facts }, rows = {}, doubts = {}, decided = {}, second = {} }
   model.is_judged, model.decoded_count = true, 1
-  model.report = { has_rules = true, kinds = lists.set { "request", "propose", "view_change", "sync" } }
+  model.report = {
+    has_rules = true,
+    signs = true,
+    changes_views = true,
+    kinds = lists.set { "request", "propose", "view_change", "sync" },
+  }
   return setup, model
 end
 
@@ -178,12 +184,58 @@ local function list_left_out(setup, model)
   return table.concat(names, " ")
 end
 
+local function list_untested(setup, model)
+  local names = {}
+  for name in write_nightly(setup, model):gmatch '\n    %["(.-)"%] = "it needs' do
+    table.insert(names, name)
+  end
+  return table.concat(names, ",")
+end
+
 function cases.each_need_can_be_met()
   local setup, model = make_able()
   assert(list_left_out(setup, model) == "", list_left_out(setup, model))
   assert(conformance.has_times(setup, { stock = { file = "cometbft" } }))
   setup.has_times = conformance.has_times(setup, { stock = { file = "teaching-pbft" } })
-  assert(list_left_out(setup, model) == "wrong-time")
+  assert(list_left_out(setup, model) == "" and list_untested(setup, model) == "wrong-time")
+end
+
+-- A case is a comment only if the gate would run it although it lacks something.
+function cases.lacks_are_named()
+  local setup, model = make_able()
+  assert(list_untested(setup, model) == "" and not suite.summarise_gaps(write_nightly(setup, model)))
+  setup.world = "live"
+  local virtual = "blackout,crash-points,long-outage,lost-fsync,power-loss,probe: map,wrong-time"
+  assert(list_untested(setup, model) == virtual and list_left_out(setup, model) == "")
+  assert(write_nightly(setup, model):find '\n  world = "live",')
+  setup.world, model.second = "virtual", nil
+  assert(list_untested(setup, model) == "equivocate-half,lost-fsync,power-loss" and list_left_out(setup, model) == "")
+  setup.stores_data = false
+  assert(list_untested(setup, model) == "equivocate-half" and list_left_out(setup, model):find "^power%-loss ")
+  assert(suite.summarise_gaps(write_nightly(setup, model)):find "equivocate%-half; it leaves out 6 ")
+  model.decided, model.report.kinds = nil, {}
+  assert(not write_nightly(setup, model):find "waive", "init must waive nothing")
+end
+
+-- init replaces its own lines of `untested`, and those of its earlier release. It keeps the owner's.
+function cases.untested_lines()
+  local setup, model = make_able()
+  local able = write_nightly(setup, model)
+  model.second = nil
+  local lacking = write_nightly(setup, model)
+  local text, record = suite.merge(suite.NIGHTLY, nil, lacking, {})
+  assert(text == lacking and suite.merge(suite.NIGHTLY, text, lacking, record) == lacking)
+  assert(suite.merge(suite.NIGHTLY, text, able, record) == able)
+  local edited = text:gsub('(%["power%-loss"%] = )[^\n]*', '%1"ours",')
+  for _, fresh in ipairs { able, lacking } do
+    local merged = suite.merge(suite.NIGHTLY, edited, fresh, record)
+    assert(merged:find '"ours"' and select(2, merged:gsub('%["power%-loss"%]', "")) == 1, merged)
+  end
+  local waiver = '  waive = { "safety" }, -- forks are not found'
+  local old = able:gsub("\n  %-%-[^\n]*\n  untested = {\n  },\n", "  partial = true, -- why\n" .. waiver .. "\n")
+  assert(suite.merge(suite.NIGHTLY, old, lacking, record):find(waiver, 1, true))
+  record[sheets.fingerprint("nightly" .. waiver)] = true
+  assert(suite.merge(suite.NIGHTLY, old, lacking, record) == lacking)
 end
 
 -- A later step of init can only replace a line, so the cases that experiments replace must remain as comments.
@@ -211,13 +263,24 @@ end
 
 function cases.halts_keep_their_cases()
   local setup, model = make_able()
-  suite.ask_about_halt(setup, model)
-  expect_question(model, nil)
-  setup.catches_up, setup.is_leader_replaced = false, false
-  assert(list_left_out(setup, model) == "")
-  suite.ask_about_halt(setup, model)
-  expect_question(model, "silent leader")
-  setup.facts.values.loss = "final"
+  local function expect_halt(question)
+    model.doubts = {}
+    breaches.note_halts(setup, model)
+    expect_question(model, question)
+  end
+  local whole = write_nightly(setup, model)
+  expect_halt(nil)
+  setup.is_leader_replaced, setup.is_load_narrow = false, true
+  expect_halt "silent leader"
+  setup.facts.settings.view_timeout = { value = "2" }
+  expect_halt "silent leader"
+  setup.facts.settings.view_timeout = { value = "60" }
+  expect_halt(nil)
+  setup.catches_up = false
+  expect_halt "did not catch up"
+  assert(write_nightly(setup, model) == whole)
+  model.report.must_catch_up = false -- the owner has written loss = "final"
+  expect_halt(nil)
   assert(list_left_out(setup, model) == "damaged-disk late-join")
 end
 

@@ -74,7 +74,7 @@ def learn(turncoat: Path, directory: Path) -> Result:
         return Result(PASS, "; ".join(re.findall(r"^  possible bug +(.*)", said, re.M)))
     if code == laws.INCONCLUSIVE and (question := re.search(r"^  question +(.*)", said, re.M)):
         return Result(QUESTION, question[1])
-    if code == laws.VIOLATED and (contradiction := re.search(r"`\S+` does not fit.*", said)):
+    if code == laws.VIOLATED and (contradiction := re.search(r"`\S+` does not fit.*|possible bug .*", said)):
         return Result(FAILURE, f"init: {contradiction[0]}")
     if code == laws.UNREACHABLE:
         return Result(FAILURE, "init: the cluster did not start, or did nothing")
@@ -87,7 +87,7 @@ def run_gate(turncoat: Path, directory: Path, name: str, suite: str) -> Result:
     if code not in (laws.PASS, laws.VIOLATED, laws.INCONCLUSIVE):
         return Result(ERROR, describe_exit(code, said))
     cases = json.loads((directory / f"out/{name}/gate-nightly/latest/result.json").read_text())["cases"]
-    if all(case["verdict"] == "not tested" for case in cases):  # the whole suite would pass
+    if all(case["verdict"] == "not tested" for case in cases):  # init has named it
         return Result(PASS, f"not tested: {cases[0].get('need')}")
     runs = [json.loads((directory / run["directory"] / "result.json").read_text()) for case in cases for run in case["results"]]
     if code == laws.VIOLATED:
@@ -97,14 +97,13 @@ def run_gate(turncoat: Path, directory: Path, name: str, suite: str) -> Result:
     return Result(PASS if code == laws.PASS else INCONCLUSIVE, "; ".join(sorted(claims)))
 
 
-def ask(turncoat: Path, directory: Path, question: str, suite: str) -> Result:
-    """A gate cannot ask a single question, so the probe gets the suite's waivers as options."""
-    waived = re.findall(r'"(.*?)"', "".join(re.findall(r"waive = \{(.*?)\}", suite)))
-    names = [name for name in probe_rig.find_names(turncoat, [question], directory) if name not in waived]
+def ask(turncoat: Path, directory: Path, question: str) -> Result:
+    """A gate cannot ask a single question."""
+    names = probe_rig.find_names(turncoat, [question], directory)
     if not names:
         return Result(PASS, "the probe does not ask this question")
     code, said = call(turncoat, directory, question, "probe", "--cluster", "cluster/cluster.lua", "--ask", names[0],
-                      "--run-dir", f"out/{question}", *OPTIONS, *(word for name in waived for word in ("--waive", name)))
+                      "--run-dir", f"out/{question}", *OPTIONS)
     if code not in (laws.PASS, laws.VIOLATED, laws.INCONCLUSIVE):
         return Result(ERROR, describe_exit(code, said))
     result = json.loads((directory / f"out/{question}/result.json").read_text())
@@ -112,7 +111,7 @@ def ask(turncoat: Path, directory: Path, question: str, suite: str) -> Result:
     if code == laws.VIOLATED:
         oracles = {finding["oracle"] for finding in result.get("findings", [])}
         return Result(FAILURE, answer if answer in ACCUSING else ", ".join(sorted(oracles)))
-    is_excused = any(untested["name"] == gap for untested in result.get("untested", []))  # by `partial = true`
+    is_excused = any(untested["name"] == gap for untested in result.get("untested", []))  # init names it in `untested`
     return Result(INCONCLUSIVE if answer == "inconclusive" and not is_excused else PASS, f"{answer} {detail}".strip())
 
 
@@ -125,7 +124,7 @@ def run_test(turncoat: Path, directory: Path, defect: Defect) -> Result:
     if not entries:
         result = Result(PASS, "commented out: " + lines[0].rpartition("--")[2].strip() if lines else "in no suite")
     elif defect.question:
-        result = ask(turncoat, directory, name, before + entries + after)
+        result = ask(turncoat, directory, name)
     else:
         result = run_gate(turncoat, directory, name, before + entries + after)
     return result._replace(text=f"{name}: {result.text or 'passed'}")

@@ -41,6 +41,8 @@ static void the_suite_has_each_case_that_can_run(void **state)
     run_case("experiments_replace_the_hunt");
     run_case("nights_keep_their_corpus");
     run_case("halts_keep_their_cases");
+    run_case("lacks_are_named");
+    run_case("untested_lines");
 }
 
 static void a_short_quorum_may_be_a_matter_of_weights(void **state)

@@ -8,7 +8,9 @@
 #include "lua/host/api/plain.h"
 #include "lua/host/sandbox/module.h"
 #include "proxy/base/files/files.h"
+#include "proxy/base/formats.h"
 #include "proxy/nodes/driver/launch_files.h"
+#include "proxy/runner/verdict.h"
 #include "reports/screen.h"
 
 #include <math.h>
@@ -94,12 +96,32 @@ static int parse_json(lua_State *L)
     return tc_lua_push_json(L, luaL_checkstring(L, 1));
 }
 
+static int check_format(lua_State *L)
+{
+    struct tc_error err = {0};
+    const lua_Number found = fmin(luaL_optnumber(L, 1, 1), INT32_MAX);
+    if (tc_format_check(TC_FORMAT_INIT_RECORD, (int64_t)found, luaL_optstring(L, 2, ""), &err) < 0)
+        return tc_init_fail(L, &err);
+    lua_pushinteger(L, tc_format_number(TC_FORMAT_INIT_RECORD));
+    return 1;
+}
+
+static int judge_parts(lua_State *L)
+{
+    struct tc_parts parts = {0};
+    tc_parts_add(&parts, TC_PART_HELD, false, (uint64_t)luaL_checkinteger(L, 1));
+    tc_parts_add(&parts, TC_PART_OPEN, false, (uint64_t)luaL_checkinteger(L, 2));
+    tc_parts_add(&parts, TC_PART_VIOLATED, false, (uint64_t)luaL_checkinteger(L, 3));
+    lua_pushinteger(L, tc_parts_exit_code(&parts));
+    return 1;
+}
+
 /* The host is at 1, and the globals are at 2. */
 static int call_module(lua_State *L)
 {
-    static const luaL_Reg own[] = {
-        {"use", use_module},  {"compile", compile_text},   {"print", print_line}, {"refuse", refuse_input},
-        {"json", parse_json}, {"progress", show_progress}, {NULL, NULL}};
+    static const luaL_Reg own[] = {{"use", use_module},      {"compile", compile_text}, {"print", print_line},
+                                   {"refuse", refuse_input}, {"json", parse_json},      {"progress", show_progress},
+                                   {"format", check_format}, {"verdict", judge_parts},  {NULL, NULL}};
     static const luaL_Reg *const parts[] = {own,
                                             tc_init_files,
                                             tc_init_runs,
