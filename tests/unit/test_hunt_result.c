@@ -48,7 +48,9 @@ static void begin(struct tc_hunt_result *r, uint32_t shard, uint32_t shards)
 
 static void add_find(struct tc_hunt_result *r, const char *oracle, const char *rule, uint64_t index)
 {
-    struct tc_hunt_group *g = tc_hunt_group(r, "", oracle, rule);
+    char id[TC_IDENTITY_MAX];
+    snprintf(id, sizeof id, "%s/%s", oracle, *rule ? rule : "violated");
+    struct tc_hunt_group *g = tc_hunt_group(r, id, oracle, rule);
     struct tc_hunt_oracle *o = tc_hunt_oracle(r, oracle);
     if (index < g->all.index) {
         snprintf(g->text, sizeof g->text, "run %d <&> \"differs\"", (int)index);
@@ -111,7 +113,7 @@ static void a_stored_hunt_lists_its_findings_and_waived_causes(void **state)
     tc_hunt_add_waived(&r, &(struct tc_hunt_waived){.id = "lock/a", .oracle = "lock", .text = "late", .index = 9});
     tc_hunt_add_waived(&r, &(struct tc_hunt_waived){.id = "lock/a", .oracle = "lock", .text = "early", .index = 2});
     assert_int_equal(tc_hunt_exit_code(&r), 0);
-    add_find(&r, "bounded-recovery", "in-view-change", 3); /* without an identity, as in an older result */
+    add_find(&r, "bounded-recovery", "in-view-change", 3);
     r.groups[r.group_count++] = (struct tc_hunt_group){.id = "crashes/a",
                                                        .oracle = "crashes",
                                                        .last_words = "bad CRC",
