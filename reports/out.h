@@ -53,9 +53,6 @@ const char *tc_out_spare_names(unsigned set, char names[static 96]);
 /* Reads a whole file of at most bytes_max bytes into `text`. TC_ENOT_FOUND if there is none, TC_EIO, TC_ELIMIT. */
 int tc_out_read(const char *dir, const char *name, size_t bytes_max, struct tc_buf *text, struct tc_error *err);
 
-#define tc_out_directory tc_files_make_path
-#define tc_out_path      tc_files_make_path
-
 /* Turns a name into a directory name that cannot lead out of its parent. */
 void tc_out_safe_name(const char *name, char *safe, size_t size);
 /* Makes and claims PARENT/TIME-SEED followed by `suffix`, and by -2, -3 … if that exists, and writes its path to

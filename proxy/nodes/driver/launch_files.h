@@ -4,8 +4,6 @@
 
 #include "proxy/base/files/files.h"
 
-#define tc_remove_tree(path, err) ((void)(err), tc_files_remove(path, NULL) ? 0 : TC_EIO)
-
 /* Free space below this directory in bytes; UINT64_MAX if it is unknown or has no limit. */
 uint64_t tc_free_bytes(const char *path);
 
