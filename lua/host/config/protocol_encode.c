@@ -94,7 +94,8 @@ static int push_encoded(lua_State *L, const struct tc_rewrite *how)
     const bool is_part = tc_lua_to_part(L, 1, &fields, &list);
     const struct tc_syntax *syntax = is_part ? tc_tree_syntax(fields.descriptor) : d->codec->syntax;
     if (syntax) {
-        bytes = tc_lua_encode_value(L, 1, syntax, file->scope->message, file->arena);
+        bytes =
+            tc_lua_encode_value(L, 1, syntax, file->scope ? file->scope->message : (struct tc_fields){0}, file->arena);
         rc = how ? tc_rewrite_text(syntax, bytes, how, file->arena, &bytes) : 0;
     } else if (!is_part || list) {
         return luaL_error(L, "encode: expected a message, found %s",
