@@ -8,6 +8,7 @@
 #include "oracles/judge/halt.h"
 #include "reports/page/found_run.h"
 #include "reports/record/recorder_parts.h"
+#include "reports/result_read.h"
 
 #define BOUND_NS UINT64_C(2000000000)
 #define BACKUPS  0xeu
@@ -274,6 +275,7 @@ static void other_identities_have_the_rule_and_the_cause(void **state)
         json_t *older = json_pack("{si s{ss ss ss}}", "exit", 1, "first", "oracle", rows[i][0], "rule", rows[i][1],
                                   "cause", rows[i][2]);
         struct tc_found_list list = {0};
+        tc_result_migrate(older);
         tc_found_of_run(older, ".", &list);
         assert_non_null(tc_found_get(&list, rows[i][3]));
         tc_found_list_free(&list);
