@@ -105,7 +105,7 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
     const bool is_expected = breach != WENT_BACK && o->is_displaced;
     const struct tc_nodeset wrong = find_wrong(o, find_earliest_ns(o, stamp->sequence));
     struct tc_finding f;
-    const bool is_wanted = o->env->tell_standstill || tc_oracle_is_required(o->env, tc_oracle_block_time.name);
+    const bool is_wanted = o->env->tell_standstill || tc_is_listed(o->env->require, tc_oracle_block_time.name);
     if (o->has_reported[breach][is_expected] || (is_expected && !is_wanted))
         return;
     o->has_reported[breach][is_expected] = true;

@@ -414,7 +414,7 @@ static void inclusion_tick(struct tc_oracle *o, uint64_t now_ns)
 
 static bool is_claimed(const struct tc_oracle *o)
 {
-    return o->env->claims_liveness || tc_oracle_is_required(o->env, tc_oracle_inclusion.name);
+    return o->env->claims_liveness || tc_is_listed(o->env->require, tc_oracle_inclusion.name);
 }
 
 static bool inclusion_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)

@@ -115,9 +115,9 @@ void tc_oracle_not_judged(struct tc_oracle_result *result, const char *reason)
     snprintf(result->reason, sizeof result->reason, "%s", reason);
 }
 
-bool tc_oracle_is_required(const struct tc_oracle_env *env, const char *name)
+bool tc_is_listed(const char *list, const char *name)
 {
-    for (const char *at = env->require; at && *(at += strspn(at, ", ")); at += strcspn(at, ","))
+    for (const char *at = list; at && *(at += strspn(at, ", ")); at += strcspn(at, ","))
         if (strcspn(at, ",") == strlen(name) && strncmp(at, name, strlen(name)) == 0)
             return true;
     return false;

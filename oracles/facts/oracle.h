@@ -112,7 +112,7 @@ struct tc_oracle_env {
     bool is_bound_exact, claims_liveness; /* as in struct tc_judge_config */
     bool is_past_finding;                 /* the run is violated, and waits only for further findings */
     const char *wait_advice;              /* for finish: ends a reason that more time would have removed */
-    const char *require;                  /* as in struct tc_judge_config; see tc_oracle_is_required */
+    const char *require;                  /* as in struct tc_judge_config */
     bool has_no_outside_clients;          /* requests can come only from a load that turncoat starts */
     struct tc_nodeset idle;               /* replicas that answer queries, and have not decided anything in this run */
     struct tc_nodeset resigned;           /* replicas that have said since their start that they give up joining */
@@ -136,8 +136,8 @@ struct tc_oracle_env {
     void *judge;
 };
 
-/* True if the scenario, the attack or an option requires the oracle or claim of this name. */
-bool tc_oracle_is_required(const struct tc_oracle_env *env, const char *name);
+/* True if the name is in a list with commas, such as `require`. The list may be NULL. */
+bool tc_is_listed(const char *list, const char *name);
 
 /* A value that an oracle has measured, for the metrics. */
 struct tc_measure {

@@ -7,6 +7,7 @@
 #include "proxy/nodes/attach/tls.h"
 #include "proxy/nodes/diagnose/follow.h"
 #include "proxy/nodes/diagnose/signers.h"
+#include "proxy/protocol/auditor.h"
 #include "proxy/run/session/feed.h"
 #include "proxy/runner/verdict.h"
 #include "repeat.h"
@@ -165,7 +166,7 @@ static const char *open_gaps(struct tc_run *run, char partial[static TC_RUN_PART
     if (tc_run_unread_is_unweighed(&run->checks))
         tc_judge_leave_open(judge, "traffic", tc_run_unread_note(&run->checks, unread));
     tc_judge_leave_open(judge, "run", tc_run_unused_models(run, unused));
-    tc_judge_leave_open(judge, "description", tc_run_description_failure(&run->checks));
+    tc_judge_leave_open(judge, "description", tc_audit_get_failures(run->session.protocol).any);
     if (!run->session.script && !tc_judge_must_stop(judge))
         tc_judge_leave_open(judge, "description", tc_run_description_fault(&run->checks, description));
     if (tc_engine_faults(run->session.engine)->effective > 0)

@@ -95,8 +95,6 @@ void tc_run_past_observe(struct tc_run_checks *checks, const struct tc_observati
 void tc_run_description_open(const struct tc_run_checks *checks);
 /* What is wrong with the description, as far as the run's messages show; NULL: nothing, or the protocol is built in. */
 const char *tc_run_description_fault(const struct tc_run_checks *checks, char text[static TC_RUN_DESCRIPTION_MAX]);
-/* The first failure of a function of the description, or of the adapter; NULL: none failed. */
-const char *tc_run_description_failure(const struct tc_run_checks *checks);
 
 /* ---- dropped_calls.c ---- */
 

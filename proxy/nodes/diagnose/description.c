@@ -22,11 +22,6 @@ void tc_run_description_open(const struct tc_run_checks *checks)
     tc_protocol_reset(protocol, AUDITED);
 }
 
-const char *tc_run_description_failure(const struct tc_run_checks *checks)
-{
-    return tc_audit_get_failures(checks->session->protocol).any;
-}
-
 /* A mistake in the protocol file cannot explain a crash. */
 static bool has_only_crashes(const struct tc_judge *judge)
 {

@@ -286,6 +286,7 @@ static void begin_untracked(struct call *call)
     tc_warp_note_untracked(
         call->disk,
         call->row->path ? "what was written before RENAME_EXCHANGE" : "what was written by or before io_submit", NULL);
+    tc_warp.shared->has_blind_writes |= call->disk->node < TC_REPLICAS_MAX;
     tc_warp_clear_disk(call->disk);
 }
 

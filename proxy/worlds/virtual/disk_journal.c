@@ -223,6 +223,7 @@ void tc_warp_update_image(struct tc_warp_disk *disk, struct tc_warp_file *file, 
     const off_t size = status.st_size, added = size - file->image_bytes;
     if (size > DISK_IMAGE_BYTES_MAX)
         tc_warp_note_untracked(disk, "mapped files of more than 32 MiB", file->path);
+    tc_warp.shared->has_blind_writes |= size > DISK_IMAGE_BYTES_MAX && disk->node < TC_REPLICAS_MAX;
     is_kept = is_kept && size <= DISK_IMAGE_BYTES_MAX && make_room(disk, added, 0);
     if (is_kept) {
         from = MIN(from, MIN(size, file->image_bytes));
