@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "line.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/notes.h"
@@ -81,20 +82,9 @@ static const char *copy_string(const json_t *line, const char *name)
     return json_string_value(json_object_get(line, name));
 }
 
-static int parse_hex_digit(char c)
-{
-    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static bool parse_hex(const char *text, uint8_t *out, size_t size)
 {
-    for (size_t i = 0; i < size; i++) {
-        int high = parse_hex_digit(text[2 * i]), low = high < 0 ? -1 : parse_hex_digit(text[2 * i + 1]);
-        if (low < 0)
-            return false;
-        out[i] = (uint8_t)(high << 4 | low);
-    }
-    return text[2 * size] == 0;
+    return tc_hex_read(text, out, size) && text[2 * size] == 0;
 }
 
 static void parse_value(const json_t *line, const char *name, struct tc_value *value)

@@ -2,6 +2,7 @@
 #include "internal.h"
 
 #include "injectors/forge.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/noun.h"
 #include "proxy/base/random.h"
 #include "proxy/protocol/fields.h"
@@ -35,13 +36,6 @@ static const char *find_role_field(const struct tc_protocol *protocol, uint8_t t
     return strcmp(name, "value") == 0 ? row->value_field : NULL;
 }
 
-static int read_hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 void tc_lua_read_value(lua_State *L, int index, struct tc_value *value)
 {
     size_t len = 0;
@@ -50,12 +44,8 @@ void tc_lua_read_value(lua_State *L, int index, struct tc_value *value)
     if (value->state == TC_VALUE_BYTES && len != 2 * sizeof value->bytes)
         luaL_error(L, "expected a value (64 hexadecimal digits, as m.value gives it, or NIL), found %s",
                    tc_lua_found(L, index));
-    for (size_t i = 0; i < len / 2; i++) {
-        const int high = read_hex_digit(hex[2 * i]), low = read_hex_digit(hex[2 * i + 1]);
-        if (high < 0 || low < 0)
-            luaL_error(L, "expected a value in lower-case hexadecimal, found \"%s\"", hex);
-        value->bytes[i] = (uint8_t)(high * 16 + low);
-    }
+    if (strspn(hex, "0123456789abcdef") != len || !tc_hex_read(hex, value->bytes, len / 2))
+        luaL_error(L, "expected a value in lower-case hexadecimal, found \"%s\"", hex);
 }
 
 /* Converts the value at `index` to the body's form: NIL is all zero, hexadecimal text becomes bytes. */
