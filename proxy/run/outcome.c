@@ -153,21 +153,26 @@ static bool is_slow_to_start(const struct tc_run *run)
     return protocol->recovery_bound_ns && first_ns > protocol->recovery_bound_ns(protocol, &run->session.cluster, 0);
 }
 
-/* A drawn schedule may find no opening, so an open premise is no doubt. Evidence is open as long as the premise is. */
-static void set_doubt(const struct tc_verdict_summary *summary, const char *error, struct tc_run_outcome *out)
+const struct tc_claim *tc_outcome_find_doubt(const struct tc_verdict_summary *summary, bool *has_missed)
 {
     const struct tc_claim *open = NULL;
-    out->has_missed = false;
+    *has_missed = false;
     for (size_t i = 0; i < summary->claim_count && summary->status != TC_VIOLATED; i++) {
         const struct tc_claim *claim = &summary->claims[i];
         if (claim->outcome != TC_OPEN || claim->is_waived)
             continue;
         if (strcmp(claim->name, "premise") == 0)
-            out->has_missed = true;
+            *has_missed = true;
         else if (strcmp(claim->name, TC_ROLES_CLAIM) == 0 ||
-                 (!open && !(out->has_missed && strcmp(claim->name, "evidence") == 0)))
+                 (!open && !(*has_missed && strcmp(claim->name, "evidence") == 0)))
             open = claim;
     }
+    return open;
+}
+
+static void set_doubt(const struct tc_verdict_summary *summary, const char *error, struct tc_run_outcome *out)
+{
+    const struct tc_claim *open = tc_outcome_find_doubt(summary, &out->has_missed);
     out->is_unconfirmed = open && !*error && strcmp(open->name, TC_ROLES_CLAIM) == 0;
     snprintf(out->doubt, sizeof out->doubt, "%.*s", (int)sizeof out->doubt - 1, *error || !open ? error : open->text);
 }

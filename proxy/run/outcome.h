@@ -3,6 +3,7 @@
 #define TC_RUN_OUTCOME_H
 
 #include "oracles/facts/oracle.h"
+#include "oracles/judge/judge.h"
 #include "oracles/metrics/coverage.h"
 #include "proxy/run/session/decisions.h"
 
@@ -61,6 +62,9 @@ struct tc_run_outcome {
     uint64_t _phase_decisions[TC_RUN_PHASE_COUNT], _phase_ns[TC_RUN_PHASE_COUNT]; /* at the beginning of each */
 };
 
+/* The open claim that leaves a run of a hunt without a verdict; NULL: none. Borrowed. A drawn attack may find no
+ * opening, so an open premise only sets *has_missed. */
+const struct tc_claim *tc_outcome_find_doubt(const struct tc_verdict_summary *summary, bool *has_missed);
 /* The finding must come from the judge. */
 void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome_finding *out);
 

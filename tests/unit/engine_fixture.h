@@ -89,6 +89,7 @@ static uint16_t fake_leader(const struct tc_protocol *self, const struct tc_clus
 
 /* An engine with its handler. `answer` computes the handler's plan; NULL: it stays empty. */
 struct fixture {
+    struct tc_faults faults; /* as last observed */
     struct tc_cluster cluster;
     struct tc_protocol protocol;
     struct tc_ledger ledger;
@@ -196,6 +197,16 @@ static inline void append_machine(struct fixture *f, uint16_t node, const struct
         m->sync_fails ? " fails" : "", m->is_full ? " full" : "");
 }
 
+/* The trace leaves out the kinds of fault, and so an observation in which nothing else has changed. */
+static inline bool has_only_new_kinds(struct fixture *f, const struct tc_faults *faults)
+{
+    const struct tc_faults last = f->faults;
+    f->faults = *faults;
+    return last.kinds != faults->kinds && tc_nodeset_equal(&last.signed_for, &faults->signed_for) &&
+           tc_nodeset_equal(&last.liveness, &faults->liveness) && tc_nodeset_equal(&last.down, &faults->down) &&
+           last.healed_ns == faults->healed_ns && last.active == faults->active;
+}
+
 static inline void append_observation(struct fixture *f, const struct tc_observation *o)
 {
     char a[8], b[8];
@@ -211,6 +222,8 @@ static inline void append_observation(struct fixture *f, const struct tc_observa
         say(f, "%s\n", o->message.message->touched ? " touched" : "");
         break;
     case TC_OBS_FAULTS:
+        if (has_only_new_kinds(f, &o->faults))
+            break;
         say(f, "faults s{");
         append_nodes(f, &o->faults.signed_for);
         say(f, "} l{");

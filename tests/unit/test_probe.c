@@ -356,7 +356,8 @@ static void test_the_exit_code_is_that_of_the_heaviest_answer(void **state)
         const char *result;
         int ended, exit_code;
     } rows[] = {
-        {ANSWERS(ANSWER("refused") "," ANSWER("skipped") "," ANSWER("not asked")), 0, 0},
+        {ANSWERS(ANSWER("refused") "," ANSWER("skipped") "," ANSWER("not asked")), 0, 3},
+        {ANSWERS(ANSWER("refused") "," ANSWER("skipped")), 0, 0},
         {ANSWERS(), 0, 3},
         {ANSWERS(ANSWER("skipped")), 0, 3},
         {ANSWERS(ANSWER("refused") "," ANSWER("inconclusive")), 0, 3},

@@ -42,7 +42,7 @@ static void test_each_cause_is_listed_once(void **state)
         {QUESTIONS(QUESTION("a", CRASHED("x")) "," QUESTION("b", CRASHED("x")) "," QUESTION("c", CRASHED("y"))),
          "new crash x;new crash y;", 0},
         {QUESTIONS(QUESTION("a", "'answer':'stuck'") ",{'answer':'inconclusive'}"), "new halt probe/votes a stuck;", 3},
-        {QUESTIONS(QUESTION("a", CRASHED("x")) ",{'answer':'inconclusive','crashed':true}"), "new crash x;", 0},
+        {QUESTIONS(QUESTION("a", CRASHED("x")) ",{'answer':'inconclusive','crashed':true}"), "new crash x;", 3},
         {"{'error':'interrupted','exit':130,'findings':[{'oracle':'agreement','cause':'fork'}]}",
          "new fork agreement/fork;", 130},
         {"{'waived_findings':[{'oracle':'lock','id':'x','waived':true}]}", "waived safety x;", 3},

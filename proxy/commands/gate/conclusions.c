@@ -32,7 +32,8 @@ void tc_gate_propose(const struct tc_gate_request *request, struct tc_gate_resul
             continue;
         snprintf(file->harm, sizeof file->harm, "%s", tc_harm_name(found->harm));
         snprintf(file->summary, sizeof file->summary, "%s", tc_buf_get(&found->headline));
-        if (tracked->script[0] == '\0')
+        /* The line of the case, which the finding has already, has more of the suite's values. */
+        if (tracked->script[0] == '\0' && !strstr(tc_buf_get(&found->repeat), "=" TC_SHELL_WITHHELD))
             tc_tracked_set_attack(tracked, tc_buf_get(&found->repeat), result);
         write_new(request, result, tracked);
     }

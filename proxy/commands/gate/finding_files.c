@@ -206,18 +206,26 @@ int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir
 
 /* ---- committed files ---- */
 
-/* Writes the source to its file again, with `added` at this offset. The added lines end as the file's own do. */
+/* Writes the source to its file again, with `added` at this offset. The source has lost the file's line endings. */
 static int insert_text(const struct tc_source *source, size_t at, const char *added, struct tc_error *err)
 {
-    struct tc_buf text = {0};
-    const bool has_returns = memchr(source->text, '\r', source->len);
+    struct tc_buf stored = {0}, text = {0}, ended = {0};
+    const int status = tc_out_read(*source->path == '/' ? "" : ".", source->path, TC_SOURCE_MAX, &stored, err);
+    const bool has_returns = strstr(tc_buf_get(&stored), "\r\n");
     tc_buf_bytes(&text, source->text, at);
-    for (; *added; added++) {
-        tc_buf_add(&text, *added == '\n' && has_returns ? "\r" : "");
-        tc_buf_bytes(&text, added, 1);
-    }
+    tc_buf_add(&text, added);
     add_rest(&text, source, at);
-    return save_text(source->path, &text, err);
+    for (size_t i = 0; i < text.len; i++) {
+        tc_buf_add(&ended, text.data[i] == '\n' && has_returns ? "\r" : "");
+        tc_buf_bytes(&ended, &text.data[i], 1);
+    }
+    ended.failed |= text.failed;
+    tc_buf_free(&stored);
+    tc_buf_free(&text);
+    if (status == 0)
+        return save_text(source->path, &ended, err);
+    tc_buf_free(&ended);
+    return status;
 }
 
 int tc_gate_mark_fixed(const struct tc_finding_file *file, struct tc_error *err)

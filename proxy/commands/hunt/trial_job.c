@@ -7,6 +7,7 @@
 #include "reports/findings/known.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -101,12 +102,17 @@ static void add_violation(const struct tc_hunt *hunt, const struct tc_trial_resu
     }
 }
 
-static void add_run(struct tc_hunt_sum *sum, const struct tc_trial_result *result, uint64_t took_ns)
+static void add_run(struct tc_trial_job *job, uint32_t strategy, const struct tc_trial_result *result, uint64_t took_ns)
 {
+    struct tc_hunt_sum *sum = &job->sums[strategy];
+    bool has_missed;
+    const struct tc_claim *doubt = tc_outcome_find_doubt(&result->summary, &has_missed);
+    if (doubt && job->failed_runs++ == 0)
+        snprintf(job->failure, sizeof job->failure, "run %" PRIu64 ": %.400s", job->next, doubt->text);
     sum->runs++;
     sum->violated += result->summary.status == TC_VIOLATED;
     sum->expected += result->summary.status == TC_EXPECTED;
-    sum->inconclusive += result->effective == 0;
+    sum->inconclusive += (result->effective == 0 || has_missed) && result->summary.status != TC_VIOLATED;
     sum->effective += result->effective;
     for (int verb = 0; verb < TC_VERB_COUNT; verb++)
         sum->choices += result->engine_stats.asked[verb];
@@ -127,7 +133,7 @@ static int execute_run(const struct tc_hunt *hunt, struct tc_trial *trial, struc
     for (size_t i = 0; result.summary.status != TC_VIOLATED && i < tc_judge_count(result.judge); i++)
         if (tc_judge_get(result.judge, i)->result.has_failed) /* else the hunt would pass without this oracle */
             return tc_error_set(&job->error, TC_ESCRIPT, "%s", tc_judge_get(result.judge, i)->result.reason);
-    add_run(&job->sums[tc_hunt_strategy(request, job->next)], &result, busy_ns() - began_ns);
+    add_run(job, tc_hunt_strategy(request, job->next), &result, busy_ns() - began_ns);
     if (result.summary.status == TC_VIOLATED)
         add_violation(hunt, &result, job);
     add_waived(result.judge, job);

@@ -20,6 +20,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define JOB_NS    UINT64_C(100000000) /* after this time a job reports its sums */
 #define IDLE_RUNS 32                  /* without the attack */
@@ -115,6 +116,9 @@ static void take_runs(struct tc_hunt *hunt, const struct tc_trial_job *job)
     r->next[job->series] = job->next;
     for (uint32_t i = 0; i < r->strategy_count; i++)
         tc_hunt_add_sum(&r->strategies[i].sum, &job->sums[i]);
+    if (r->failed_runs == 0)
+        memcpy(r->failure, job->failure, sizeof r->failure);
+    r->failed_runs += job->failed_runs;
     take_rounds(hunt, &job->greedy);
     for (uint32_t i = 0; i < job->waived_count; i++)
         tc_findings_add_waived(hunt, job->waived_in[i], &job->waived[i]);

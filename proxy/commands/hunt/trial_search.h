@@ -20,6 +20,8 @@ struct tc_trial_job {
     uint64_t deadline_ns;   /* by tc_loop_clock_ns */
     /* results */
     struct tc_hunt_sum sums[TC_HUNT_STRATEGIES_MAX];
+    uint64_t failed_runs;    /* that ended without a verdict */
+    char failure[512];       /* the reason of the first */
     struct tc_greedy greedy; /* all that the worker has measured */
     struct tc_error error;
     /* If the last run was violated: its oracles as a bit set by tc_oracle_at, and its findings. */
