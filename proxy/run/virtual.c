@@ -16,6 +16,7 @@
 #include <time.h>
 
 #define CAVEAT_MAX   1200
+#define UNTRACKED    "a loss of power did not affect "
 #define NOT_FAITHFUL "virtual time is not known to be faithful to "
 #define POLL_MAX_NS  UINT64_C(50000000) /* unless --poll asks for more */
 
@@ -106,6 +107,11 @@ static const char *format_record(const char *before, void (*describe)(const stru
     return text;
 }
 
+static void describe_untracked(const struct tc_virtual *record, struct tc_buf *out)
+{
+    tc_buf_add(out, tc_warp_describe_untracked());
+}
+
 static int report_standstill(struct tc_error *err)
 {
     char text[CAVEAT_MAX];
@@ -143,12 +149,10 @@ static int stop_nodes(struct tc_run *run, int ended)
     }
     if (run->request->judge && record->doubt_count > 0)
         tc_judge_distrust(run->session.judge, format_record(NOT_FAITHFUL, tc_virtual_describe_doubts, why));
+    if (run->request->judge && tc_warp_has_blind_writes() &&
+        tc_engine_stats(run->session.engine)->effective[TC_POWER_OFF] > 0)
+        tc_judge_leave_open(run->session.judge, "run", format_record(UNTRACKED, describe_untracked, why));
     return tc_run_live_world.stop(run, ended);
-}
-
-static void describe_untracked(const struct tc_virtual *record, struct tc_buf *out)
-{
-    tc_buf_add(out, tc_warp_describe_untracked());
 }
 
 static void add_notes(const struct tc_run *run, struct tc_run_info *info)
@@ -172,8 +176,7 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
     if (tc_virtual_find_spinning(record))
         tc_run_note(info, TC_NOTE_SPINNING, format_record("", tc_virtual_describe_spinning, hint));
     if (*tc_warp_describe_untracked())
-        tc_run_note(info, TC_NOTE_UNTRACKED,
-                    format_record("a loss of power did not affect ", describe_untracked, untracked));
+        tc_run_note(info, TC_NOTE_UNTRACKED, format_record(UNTRACKED, describe_untracked, untracked));
     if (record->event_count > 0)
         info->caveat = format_record("this run may not repeat: ", tc_virtual_describe_events, caveat);
 }

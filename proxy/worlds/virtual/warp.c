@@ -398,6 +398,11 @@ static void await_janitor(pid_t janitor, const sigset_t *signals)
         raise(last);
 }
 
+bool tc_warp_has_blind_writes(void)
+{
+    return tc_warp.shared->has_blind_writes;
+}
+
 int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err)
 {
     const size_t size = sizeof *tc_warp.shared + config->result_size;

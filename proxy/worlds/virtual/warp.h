@@ -80,6 +80,9 @@ void tc_warp_track_disks(void);
 /* A list of what the replicas have written that no loss of power takes; "": nothing. Not escaped. */
 const char *tc_warp_describe_untracked(void);
 
+/* Whether a replica has written in a way that a loss of power cannot follow at all. */
+bool tc_warp_has_blind_writes(void);
+
 extern const struct tc_machines tc_warp_machines;
 
 /* ---- for tests ---- */
