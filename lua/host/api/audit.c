@@ -131,20 +131,6 @@ void tc_routine_end(lua_State *L)
 
 /* ---- undeclared arguments ---- */
 
-/* Whether the names differ by one wrong letter, two swapped ones, or up to two missing ones. This is stricter than
- * tc_lua_nearest, because it changes a verdict: `min` is no misspelling of `max`, nor `x` of `n`. */
-static bool is_misspelling(const char *a, const char *b)
-{
-    size_t same = 0;
-    for (; *a && *a == *b; a++, b++)
-        same++;
-    size_t len_a = strlen(a), len_b = strlen(b);
-    for (; len_a > 0 && len_b > 0 && a[len_a - 1] == b[len_b - 1]; len_a--, len_b--)
-        same++;
-    const bool is_swap = len_a == 2 && len_b == 2 && a[0] == b[1] && a[1] == b[0];
-    return is_swap || (same >= 2 && len_a + len_b <= 2);
-}
-
 static const char *find_nearest_argument(const struct tc_script_info *info, const char *name)
 {
     const char *names[TC_SCRIPT_ARGS_MAX] = {0};
@@ -261,7 +247,7 @@ static void push_undeclared_arguments(lua_State *L, const struct tc_audit *audit
         tc_text_add(note, "%s%s", note->len ? "; " : "", text);
         lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
         const bool is_variable = lua_getfield(L, -1, read->name) != LUA_TNIL; /* the script has set it meanwhile */
-        if (read->near && is_misspelling(read->name, read->near) && !is_variable)
+        if (read->near && tc_is_misspelling(read->name, read->near) && !is_variable)
             leave_check_open(L, "arguments", text);
         lua_settop(L, list);
     }
