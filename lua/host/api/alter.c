@@ -20,12 +20,6 @@ static bool is_same(struct tc_slice a, struct tc_slice b)
 
 /* ---- m:paths() ---- */
 
-static void set_text(lua_State *L, const char *key, const char *text)
-{
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, key);
-}
-
 static void push_part(void *self, const struct tc_part *part)
 {
     static const char *const types[] = {"", "number", "number", "boolean", "bytes", "bytes", "message"};
@@ -35,10 +29,10 @@ static void push_part(void *self, const struct tc_part *part)
     lua_State *L = self;
     tc_sandbox_charge(L, 50);
     lua_createtable(L, 0, 4);
-    set_text(L, "path", part->path);
-    set_text(L, "type", part->is_list ? "list" : types[part->value.type]);
+    tc_lua_set_text(L, "path", part->path);
+    tc_lua_set_text(L, "type", part->is_list ? "list" : types[part->value.type]);
     if (type && type->name && *type->name)
-        set_text(L, "of", type->name);
+        tc_lua_set_text(L, "of", type->name);
     if (part->is_absent) {
         lua_pushboolean(L, true);
         lua_setfield(L, -2, "absent");
@@ -50,8 +44,7 @@ static void push_part(void *self, const struct tc_part *part)
         lua_pushlstring(L, (const char *)part->value.bytes.data, part->value.bytes.len);
         lua_setfield(L, -2, "bytes");
     }
-    lua_pushinteger(L, (lua_Integer)part->size);
-    lua_setfield(L, -2, "size");
+    tc_lua_set_integer(L, "size", part->size);
     lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }
 

@@ -179,14 +179,6 @@ int tc_lua_sign_as_stranger(lua_State *L)
 
 /* ---- certificates ---- */
 
-static void set_integer(lua_State *L, const char *name, bool has, uint64_t value)
-{
-    if (!has)
-        return;
-    lua_pushinteger(L, (lua_Integer)value);
-    lua_setfield(L, -2, name);
-}
-
 /* In the order of the entries, with repeats; of a certificate without signatures, in rising order. */
 static void push_quorum_signers(lua_State *L, const struct tc_message *m, struct tc_quorum quorum)
 {
@@ -215,13 +207,13 @@ static void push_quorum(lua_State *L, const struct tc_message *m, struct tc_quor
     const struct tc_statement *s = &m->statements[first > 0 ? first : quorum.index];
     const bool is_of_votes = quorum.kind != TC_KIND_VIEW_CHANGE;
     lua_createtable(L, 0, 7);
-    lua_pushstring(L, tc_kind_name(is_of_votes ? TC_KIND_CERTIFICATE : TC_KIND_VIEW_CHANGE));
-    lua_setfield(L, -2, "kind");
-    lua_pushstring(L, tc_lua_phase_name(L, s->phase));
-    lua_setfield(L, -2, "phase");
-    set_integer(L, "view", s->has_view, s->view);
-    set_integer(L, "sequence", s->has_sequence, s->sequence);
-    set_integer(L, "statement", true, quorum.index + 1);
+    tc_lua_set_text(L, "kind", tc_kind_name(is_of_votes ? TC_KIND_CERTIFICATE : TC_KIND_VIEW_CHANGE));
+    tc_lua_set_text(L, "phase", tc_lua_phase_name(L, s->phase));
+    if (s->has_view)
+        tc_lua_set_integer(L, "view", s->view);
+    if (s->has_sequence)
+        tc_lua_set_integer(L, "sequence", s->sequence);
+    tc_lua_set_integer(L, "statement", quorum.index + 1);
     if (is_of_votes && s->value.state != TC_VALUE_ABSENT) {
         tc_lua_push_value(L, &s->value);
         lua_setfield(L, -2, "value");

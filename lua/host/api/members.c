@@ -31,12 +31,9 @@ void tc_lua_push_types(lua_State *L)
     for (size_t i = 0; i < protocol->row_count; i++) {
         const struct tc_message_row *row = &protocol->rows[i];
         lua_createtable(L, 0, 5);
-        lua_pushstring(L, row->name);
-        lua_setfield(L, -2, "name");
-        lua_pushstring(L, tc_kind_name(row->kind));
-        lua_setfield(L, -2, "kind");
-        lua_pushstring(L, tc_lua_phase_name(L, row->phase));
-        lua_setfield(L, -2, "phase");
+        tc_lua_set_text(L, "name", row->name);
+        tc_lua_set_text(L, "kind", tc_kind_name(row->kind));
+        tc_lua_set_text(L, "phase", tc_lua_phase_name(L, row->phase));
         lua_pushboolean(L, row->is_signed);
         lua_setfield(L, -2, "signed");
         lua_pushboolean(L, row->is_placed || (row->sequence_field && row->value_field));

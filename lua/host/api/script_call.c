@@ -79,27 +79,15 @@ static int call_message(struct tc_script *script, struct tc_error *err)
 
 /* ---- the other calls run inside one protected function, which may raise ---- */
 
-static void set_integer(lua_State *L, const char *name, uint64_t value)
-{
-    lua_pushinteger(L, (lua_Integer)value);
-    lua_setfield(L, -2, name);
-}
-
-static void set_string(lua_State *L, const char *name, const char *value)
-{
-    lua_pushstring(L, value);
-    lua_setfield(L, -2, name);
-}
-
 static void set_crash_point(lua_State *L, const struct tc_observation *o)
 {
-    set_string(L, "call", tc_disk_call_name(o->disk.call));
-    set_string(L, "when", o->disk.change == TC_DISK_BEFORE_CALL ? "before" : "after");
-    set_string(L, "file", o->text);
-    set_string(L, "program", o->disk.program);
-    set_integer(L, "offset", o->disk.offset);
-    set_integer(L, "bytes", o->disk.bytes);
-    set_integer(L, "unsynced", o->disk.unsynced);
+    tc_lua_set_text(L, "call", tc_disk_call_name(o->disk.call));
+    tc_lua_set_text(L, "when", o->disk.change == TC_DISK_BEFORE_CALL ? "before" : "after");
+    tc_lua_set_text(L, "file", o->text);
+    tc_lua_set_text(L, "program", o->disk.program);
+    tc_lua_set_integer(L, "offset", o->disk.offset);
+    tc_lua_set_integer(L, "bytes", o->disk.bytes);
+    tc_lua_set_integer(L, "unsynced", o->disk.unsynced);
     lua_pushboolean(L, o->disk.is_exclusive);
     lua_setfield(L, -2, "exclusive");
 }
@@ -126,13 +114,13 @@ void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool 
 {
     const struct tc_call *call = tc_script_of(L)->call;
     lua_createtable(L, 0, 6);
-    set_integer(L, "node", o->node);
+    tc_lua_set_integer(L, "node", o->node);
     if (o->kind == TC_OBS_DISK) {
         set_crash_point(L, o);
     } else if (o->kind == TC_OBS_VIEW) {
-        set_integer(L, "view", o->view.view);
+        tc_lua_set_integer(L, "view", o->view.view);
         if (call->has_view_sequence)
-            set_integer(L, "sequence", call->view_sequence);
+            tc_lua_set_integer(L, "sequence", call->view_sequence);
         lua_pushboolean(L, o->view.active);
         lua_setfield(L, -2, "active");
         lua_pushnumber(L, (lua_Number)o->view.timeout_ns / 1e9);
@@ -141,11 +129,11 @@ void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool 
         if (call->is_view_unknown)
             set_unknown_view(L);
         else
-            set_integer(L, "view", o->executed.view);
+            tc_lua_set_integer(L, "view", o->executed.view);
         if (o->text && o->text[0])
-            set_string(L, "reported", o->text);
-        set_integer(L, "sequence", o->executed.sequence);
-        set_integer(L, "operations", o->executed.operation_count);
+            tc_lua_set_text(L, "reported", o->text);
+        tc_lua_set_integer(L, "sequence", o->executed.sequence);
+        tc_lua_set_integer(L, "operations", o->executed.operation_count);
         lua_pushboolean(L, first);
         lua_setfield(L, -2, "first");
         if (o->executed.value.state != TC_VALUE_ABSENT) {

@@ -163,18 +163,6 @@ static enum tc_outcome judge_steps(struct tc_script *script, struct tc_text *t)
 
 /* ---- the table ---- */
 
-static void set_integer(lua_State *L, const char *key, uint64_t number)
-{
-    lua_pushinteger(L, (lua_Integer)number);
-    lua_setfield(L, -2, key);
-}
-
-static void set_text(lua_State *L, const char *key, const char *text)
-{
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, key);
-}
-
 static void set_witness(lua_State *L, const char *key, const struct tc_step *step,
                         const struct tc_step_witness *witness)
 {
@@ -185,17 +173,17 @@ static void set_witness(lua_State *L, const char *key, const struct tc_step *ste
         return;
     tc_filter_describe_sighting(step->filter, tc_script_of(L)->protocol, s, &t);
     lua_newtable(L);
-    set_text(L, "text", text);
-    set_integer(L, "time_ns", s->time_ns);
-    set_integer(L, "node", s->by == TC_NODE_NONE ? s->from : s->by);
+    tc_lua_set_text(L, "text", text);
+    tc_lua_set_integer(L, "time_ns", s->time_ns);
+    tc_lua_set_integer(L, "node", s->by == TC_NODE_NONE ? s->from : s->by);
     if (s->has_view)
-        set_integer(L, "view", s->view);
+        tc_lua_set_integer(L, "view", s->view);
     if (s->has_sequence)
-        set_integer(L, "sequence", s->sequence);
+        tc_lua_set_integer(L, "sequence", s->sequence);
     if (!tc_sighting_is_event(s)) {
-        set_integer(L, "from", s->from);
-        set_integer(L, "to", s->to);
-        set_text(L, "type", s->message_type);
+        tc_lua_set_integer(L, "from", s->from);
+        tc_lua_set_integer(L, "to", s->to);
+        tc_lua_set_text(L, "type", s->message_type);
     }
     lua_setfield(L, -2, key);
 }
@@ -203,12 +191,12 @@ static void set_witness(lua_State *L, const char *key, const struct tc_step *ste
 static void push_entry(lua_State *L, const char *file, uint32_t line, const char *verb, const char *outcome)
 {
     lua_newtable(L);
-    set_text(L, "file", file);
-    set_integer(L, "line", line);
-    set_text(L, "verb", verb);
-    set_text(L, "outcome", outcome);
-    set_integer(L, "count", 0);
-    set_integer(L, "carried", 0);
+    tc_lua_set_text(L, "file", file);
+    tc_lua_set_integer(L, "line", line);
+    tc_lua_set_text(L, "verb", verb);
+    tc_lua_set_text(L, "outcome", outcome);
+    tc_lua_set_integer(L, "count", 0);
+    tc_lua_set_integer(L, "carried", 0);
 }
 
 static void push_step(lua_State *L, const struct tc_step *step)
@@ -227,12 +215,12 @@ static void push_step(lua_State *L, const struct tc_step *step)
         tc_text_add(&t, ", and each is ");
         tc_filter_describe(step->expected, &t);
     }
-    set_text(L, "text", text);
-    set_integer(L, "count", step->count);
-    set_integer(L, "carried", step->carried);
-    set_integer(L, "begun_ns", step->begun_ns);
+    tc_lua_set_text(L, "text", text);
+    tc_lua_set_integer(L, "count", step->count);
+    tc_lua_set_integer(L, "carried", step->carried);
+    tc_lua_set_integer(L, "begun_ns", step->begun_ns);
     if (step->why[0])
-        set_text(L, "why", step->why);
+        tc_lua_set_text(L, "why", step->why);
     set_witness(L, "found", step, &step->found);
     if (step->outcome != TC_SHOWN)
         set_witness(L, "nearest", step, &step->nearest);
@@ -294,10 +282,10 @@ void tc_steps_report(lua_State *L, struct tc_steps *steps)
     lua_setfield(L, -2, "steps");
     if (steps->begun_ns != TC_NEVER_NS) {
         lua_newtable(L);
-        set_integer(L, "view", steps->slot.view);
+        tc_lua_set_integer(L, "view", steps->slot.view);
         if (steps->slot.has_sequence)
-            set_integer(L, "sequence", steps->slot.sequence);
-        set_integer(L, "time_ns", steps->begun_ns);
+            tc_lua_set_integer(L, "sequence", steps->slot.sequence);
+        tc_lua_set_integer(L, "time_ns", steps->begun_ns);
         lua_setfield(L, -2, "slot");
     }
     const int table = lua_gettop(L);

@@ -53,12 +53,6 @@ static int list_offered(lua_State *L)
     return 1;
 }
 
-static void set_number(lua_State *L, const char *key, uint64_t number)
-{
-    lua_pushinteger(L, (lua_Integer)number);
-    lua_setfield(L, -2, key);
-}
-
 struct job {
     const struct tc_rule_question *question;
     int function;
@@ -78,12 +72,12 @@ static int run_function(lua_State *L)
     else
         lua_pushnil(L);
     lua_createtable(L, 0, 8);
-    set_number(L, "replica", question->replica);
-    set_number(L, "view", question->view);
-    set_number(L, "sequence", question->sequence);
-    set_number(L, "n", tc_cluster_voters(question->cluster));
-    set_number(L, "f", question->cluster->f);
-    set_number(L, "quorum", question->quorum);
+    tc_lua_set_integer(L, "replica", question->replica);
+    tc_lua_set_integer(L, "view", question->view);
+    tc_lua_set_integer(L, "sequence", question->sequence);
+    tc_lua_set_integer(L, "n", tc_cluster_voters(question->cluster));
+    tc_lua_set_integer(L, "f", question->cluster->f);
+    tc_lua_set_integer(L, "quorum", question->quorum);
     if (question->value.state == TC_VALUE_BYTES) {
         lua_pushlstring(L, (const char *)question->value.bytes, TC_VALUE_SIZE);
         lua_setfield(L, -2, "value");

@@ -104,12 +104,6 @@ static void release_oracle(struct tc_oracle *o)
 
 /* ---- handlers ---- */
 
-static void set_number(lua_State *L, const char *key, uint64_t number)
-{
-    lua_pushinteger(L, (lua_Integer)number);
-    lua_setfield(L, -2, key);
-}
-
 static void set_value(lua_State *L, const char *key, const struct tc_value *value)
 {
     if (value->state == TC_VALUE_ABSENT)
@@ -137,23 +131,22 @@ static void push_event(lua_State *L, const struct tc_protocol *protocol, const s
     else if (!tc_lua_push_json(L, o->text))
         luaL_error(L, "a fact was not read: %s", o->text);
     if (o->kind == TC_OBS_EXECUTED) {
-        set_number(L, "sequence", o->executed.sequence);
+        tc_lua_set_integer(L, "sequence", o->executed.sequence);
         if (o->executed.view > 0 || !protocol->hides_views) /* else its log may lack the view */
-            set_number(L, "view", o->executed.view);
+            tc_lua_set_integer(L, "view", o->executed.view);
         set_value(L, "value", &o->executed.value);
         set_value(L, "state", &o->executed.state);
-        lua_pushstring(L, tc_execution_origin_name(o->executed.origin));
-        lua_setfield(L, -2, "origin");
+        tc_lua_set_text(L, "origin", tc_execution_origin_name(o->executed.origin));
     } else if (o->kind == TC_OBS_VIEW) {
-        set_number(L, "view", o->view.view);
+        tc_lua_set_integer(L, "view", o->view.view);
         lua_pushboolean(L, o->view.active);
         lua_setfield(L, -2, "active");
     } else if (o->kind != TC_OBS_FACT) {
-        set_number(L, "number", o->client.timestamp);
+        tc_lua_set_integer(L, "number", o->client.timestamp);
         set_value(L, "value", &o->client.digest);
     }
     if (o->node != TC_NODE_NONE)
-        set_number(L, "node", o->node);
+        tc_lua_set_integer(L, "node", o->node);
 }
 
 static int call_handler(lua_State *L)

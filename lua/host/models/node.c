@@ -107,12 +107,6 @@ void tc_model_free_idle(struct tc_model *model)
 
 /* ---- the first event ---- */
 
-static void set_number(lua_State *L, const char *key, uint64_t number)
-{
-    lua_pushinteger(L, (lua_Integer)number);
-    lua_setfield(L, -2, key);
-}
-
 static void set_seconds(lua_State *L, const char *key, uint64_t time_ns)
 {
     lua_pushnumber(L, (double)time_ns / 1e9);
@@ -125,12 +119,12 @@ static void push_context(lua_State *L, const struct tc_replica *node)
     const struct tc_cluster *cluster = node->config.env.cluster;
     uint64_t total = 0;
     lua_createtable(L, 0, 32);
-    set_number(L, "id", node->config.id);
-    set_number(L, "n", cluster->n);
-    set_number(L, "f", cluster->f);
-    set_number(L, "quorum", cluster->quorum ? cluster->quorum : (cluster->n + cluster->f + 2) / 2);
-    set_number(L, "batch_max", cluster->batch_max);
-    set_number(L, "window", cluster->window);
+    tc_lua_set_integer(L, "id", node->config.id);
+    tc_lua_set_integer(L, "n", cluster->n);
+    tc_lua_set_integer(L, "f", cluster->f);
+    tc_lua_set_integer(L, "quorum", cluster->quorum ? cluster->quorum : (cluster->n + cluster->f + 2) / 2);
+    tc_lua_set_integer(L, "batch_max", cluster->batch_max);
+    tc_lua_set_integer(L, "window", cluster->window);
     set_seconds(L, "timeout", cluster->view_timeout_ns);
     set_seconds(L, "timeout_max", cluster->view_timeout_max_ns);
     lua_createtable(L, (int)cluster->client_count, 0);

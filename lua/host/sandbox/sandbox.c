@@ -472,3 +472,15 @@ int tc_sandbox_run(struct tc_sandbox *box, const struct tc_source *source, struc
     lua_pushlightuserdata(L, (void *)(uintptr_t)source);
     return tc_sandbox_call(box, 1, 1, err);
 }
+
+void tc_lua_set_integer(lua_State *L, const char *key, uint64_t number)
+{
+    lua_pushinteger(L, (lua_Integer)number);
+    lua_setfield(L, -2, key);
+}
+
+void tc_lua_set_text(lua_State *L, const char *key, const char *text)
+{
+    lua_pushstring(L, text);
+    lua_setfield(L, -2, key);
+}

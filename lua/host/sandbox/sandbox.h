@@ -150,6 +150,10 @@ int tc_lua_refuse(lua_State *L, const char *why);
 /* Describes the value at an index for error messages: "a string", "the number 3", … Pushes the text and returns it. */
 const char *tc_lua_found(lua_State *L, int index);
 
+/* Set an entry of the table on top. A NULL text removes it. May raise. */
+void tc_lua_set_integer(lua_State *L, const char *key, uint64_t number);
+void tc_lua_set_text(lua_State *L, const char *key, const char *text);
+
 /* Registers `functions` in the table on top, each with the upvalue count 0. */
 void tc_lua_register(lua_State *L, const luaL_Reg *functions);
 
