@@ -153,7 +153,7 @@ struct tc_mishaps {
     uint32_t crashes[TC_REPLICAS_MAX];     /* exits, panics and halts */
     uint32_t disconnects[TC_REPLICAS_MAX]; /* closed connections to other replicas, whichever end closed them */
     char crash[200];                       /* the first line that the latest crash of any replica gave; may be "" */
-    enum tc_verb undone; /* the latest fault that was ended in the instant in which it began; TC_FORWARD: none */
+    enum tc_verb undone; /* a lasting fault that had no length, or touched nothing; TC_FORWARD: none */
 };
 
 /* The arguments of a call. Borrowed for the call. */

@@ -257,6 +257,7 @@ void tc_engine_call_progress(struct tc_engine *e, const struct tc_call *event)
 
 static void end_attack(struct tc_engine *e)
 {
+    tc_engine_find_idle_fault(e);
     if (tc_engine_wants(e, TC_CALL_END))
         tc_engine_call(e, TC_CALL_END, NULL, NULL, 0);
     e->attacking = false;

@@ -126,7 +126,7 @@ static void test_a_cut_applies(void **state)
     planned_op_count = 1;
     receive(&f, 0, "~two");
     expect_trace(&f, "close 0 reset\nclose 1 reset\nfaults s{} l{1} down{} healed never active\n");
-    timer_at(&f, 1);
+    timer_at(&f, 1000);
     expect_trace(&f, "decision 1 sever 1>2 x1 bitten\n");
     fixture_end(&f);
 }

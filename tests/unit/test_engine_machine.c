@@ -81,7 +81,7 @@ static void faults_accumulate_until_the_attack_ends(void **state)
     act(TC_FAIL_SYNC, 0, 0);
     act(TC_FILL_DISK, 0, 0);
     assert_true(has_line("machine 2: -2000 ms -500000 ppm, turn 1000 ms, sync 2000 ms fails full\n"));
-    timer_at(f, 1);
+    timer_at(f, 1000);
     enter_phase(f, TC_RUN_AFTER);
     assert_true(has_line("machine 2: 0 ms 0 ppm, turn 0 ms, sync 0 ms\n"));
     assert_true(has_line("decision 1 skew node 2\n") && has_line("decision 6 fill_disk node 2\n"));
@@ -99,7 +99,7 @@ static void values_of_a_recording_are_kept_within_the_limits(void **state)
     plan_op(TC_FILL_DISK, 0, 0);
     next_op.node = TC_CLIENT_FIRST;
     receive(f, 0, "V000");
-    timer_at(f, 1);
+    timer_at(f, 1000);
     assert_true(has_line("decision 5 fill_disk node 128\n") && !has_line("machine"));
 }
 
@@ -107,13 +107,13 @@ static void a_fault_takes_effect_when_the_world_says_so(void **state)
 {
     act(TC_SLOW_SYNC, SECOND, 0);
     act(TC_REPAIR, 0, 0);
-    timer_at(f, 1);
+    timer_at(f, 1000);
     assert_true(has_line("decision 1 slow_sync node 2\n") && has_line("decision 2 repair node 2\n"));
     act(TC_SLOW_SYNC, SECOND, 0);
     act(TC_SLOW_DOWN, SECOND, 0);
     assert_false(has_line("decision"));
     report_effect(TC_MACHINE_PROCESSOR);
-    timer_at(f, 2);
+    timer_at(f, 2000);
     assert_true(has_line("decision 4 slow_down node 2 bitten\n") && !has_line("slow_sync"));
     report_effect(TC_MACHINE_DISK);
     assert_true(has_line("decision 3 slow_sync node 2 measured 0 bitten\n") && !has_disk_failed());

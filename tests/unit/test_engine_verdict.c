@@ -388,10 +388,11 @@ static void test_a_fault_of_no_length_has_no_effect(void **state)
     const struct tc_op sever = {.verb = TC_SEVER, .from = 2, .to = 1}, heal = {.verb = TC_HEAL};
     const struct tc_op pause = {.verb = TC_PAUSE, .node = 3}, resume = {.verb = TC_RESUME, .node = 3};
     assert_int_equal(count_effective(sever, 0, heal), 0);
-    assert_int_equal(count_effective(sever, 1, heal), 1);
+    assert_int_equal(count_effective(sever, 1, heal), 0);
+    assert_int_equal(count_effective(sever, 1000, heal), 1);
     assert_int_equal(count_effective(heal, 0, sever), 1);
     assert_int_equal(count_effective(pause, 0, resume), 0);
-    assert_int_equal(count_effective(pause, 1, resume), 1);
+    assert_int_equal(count_effective(pause, 1000, resume), 1);
     assert_int_equal(count_effective(pause, 0, heal), 1);
     assert_int_equal(count_effective(pause, 0, (struct tc_op){.verb = TC_RESUME, .node = 2}), 1);
 }

@@ -193,6 +193,13 @@ static void a_fault_of_no_length_leaves_a_claim_open(void **state)
     assert_int_equal(begin(w, "c:pause(1) c:resume(1)", ""), 0);
     assert_int_equal(world_call(w, (struct tc_call){.kind = TC_CALL_END, .mishaps = &mishaps}), 0);
     assert_has(find_open(w, "faults"), "pause");
+    assert_int_equal(begin(w, "", "kinds = 'all', on_message = function(c, m) if m.to == 1 then drop() end end"), 0);
+    end_attack(w);
+    assert_has(find_open(w, "faults"), "without `return`");
+    assert_int_equal(
+        begin(w, "", "kinds = 'all', on_message = function(c, m) local v = drop() return v or delay(1) end"), 0);
+    end_attack(w);
+    assert_string_equal(find_open(w, "faults"), "");
 }
 
 static void a_handler_after_the_attack_corrects_the_report(void **state)

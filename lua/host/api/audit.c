@@ -200,14 +200,10 @@ int tc_audit_open(struct tc_script *script, struct tc_error *err)
 static void append_entry(lua_State *L, const char *file, uint32_t line, const char *name, const char *near)
 {
     lua_createtable(L, 0, 4);
-    lua_pushstring(L, file);
-    lua_setfield(L, -2, "file");
-    lua_pushinteger(L, line);
-    lua_setfield(L, -2, "line");
-    lua_pushstring(L, name);
-    lua_setfield(L, -2, "name");
-    lua_pushstring(L, near);
-    lua_setfield(L, -2, "near");
+    tc_lua_set_text(L, "file", file);
+    tc_lua_set_integer(L, "line", line);
+    tc_lua_set_text(L, "name", name);
+    tc_lua_set_text(L, "near", near);
     lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }
 
@@ -289,6 +285,21 @@ static const struct tc_site *find_missed_assertion(struct tc_script *script)
     return NULL;
 }
 
+static void report_idle_faults(lua_State *L, struct tc_script *script)
+{
+    static const char undone[] = "the script's %s took no effect: it ended as it began, or it touched nothing";
+    const struct tc_mishaps *mishaps = script->call->mishaps;
+    const struct tc_site *sites;
+    if (script->has_run && mishaps && mishaps->undone)
+        leave_check_open(L, "faults", lua_pushfstring(L, undone, tc_action_name(mishaps->undone)));
+    for (size_t i = tc_sites_list(script, &sites); i-- > 0;)
+        if (!tc_outline_is_member(sites[i].outline, sites[i].token) &&
+            !tc_outline_is(sites[i].outline, sites[i].token - 1, "return = ( , { and or not"))
+            leave_check_open(L, "faults",
+                             lua_pushfstring(L, "%s() at %s:%d does nothing without `return`", sites[i].name,
+                                             sites[i].file, (int)sites[i].line));
+}
+
 static int report_unexecuted(lua_State *L)
 {
     struct tc_script *script = tc_script_of(L);
@@ -302,13 +313,7 @@ static int report_unexecuted(lua_State *L)
     else if (audit->has_open_assertions)
         tc_plan_check(L, "assertions", TC_SHOWN, "the script executed a check after the attack");
     audit->has_open_assertions = missed != NULL;
-    const struct tc_mishaps *mishaps = script->call->mishaps;
-    if (script->has_run && mishaps && mishaps->undone)
-        leave_check_open(
-            L, "faults",
-            lua_pushfstring(L,
-                            "the script ended its %s in the instant in which it began. Wait for something in between",
-                            tc_action_name(mishaps->undone)));
+    report_idle_faults(L, script);
     char text[TC_WHY_MAX];
     struct tc_text note = tc_text_begin(text, sizeof text);
     lua_newtable(L);
