@@ -112,17 +112,6 @@ bool tc_json_is_missed(const json_t *threshold)
     return !tc_json_true(threshold, "met") && !tc_json_is_processor_bound(threshold);
 }
 
-size_t tc_json_count_unjudged(const json_t *result)
-{
-    const json_t *threshold;
-    size_t i, count = 0;
-    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
-    {
-        count += tc_json_is_processor_bound(threshold);
-    }
-    return count;
-}
-
 const json_t *tc_json_metric(const json_t *result, const char *name, const char *tags, const char *statistic)
 {
     const json_t *metric;

@@ -216,8 +216,10 @@ static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recurs
         const bool is_below = entry->fts_level > 0, is_entering = entry->fts_info == FTS_D;
         if (entry->fts_info == FTS_NS || (is_below && is_kept(w, at + strlen(path) + 1)))
             continue;
-        if (is_entering && is_below && entry->fts_statp->st_dev != entry->fts_parent->fts_statp->st_dev) {
-            visit_file(w, at, entry->fts_statp); /* a mount point may hide files of the user's */
+        const bool is_mount =
+            is_entering && is_below && entry->fts_statp->st_dev != entry->fts_parent->fts_statp->st_dev;
+        if (is_mount || (!S_ISDIR(entry->fts_statp->st_mode) && !is_mark(w, at))) {
+            visit_file(w, at, entry->fts_statp); /* a mount point counts as a file, since it may hide the user's */
         } else if (is_entering && is_below && w->task != WALK_DISCARD && tc_files_is_marked(at)) {
             fts_set(tree, entry, FTS_SKIP);
             if (w->task == WALK_REMOVE)
@@ -226,8 +228,6 @@ static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recurs
             (void)chmod(at, S_IRWXU); /* a node has made it read-only */
         } else if (entry->fts_info == FTS_DP && is_removing && is_below) {
             (void)rmdir(at);
-        } else if (!S_ISDIR(entry->fts_statp->st_mode) && !is_mark(w, at)) {
-            visit_file(w, at, entry->fts_statp);
         }
     }
     if (tree)
