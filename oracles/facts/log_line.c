@@ -8,9 +8,9 @@
  *   Jan 2 10:00 [node] bad vote                                                       without a level */
 #include "log_line.h"
 
+#include "proxy/base/characters.h"
 #include "proxy/base/random.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define DIGITS       "0123456789"
@@ -225,15 +225,10 @@ static const char *find_field(const char *text, const char *const *keys)
 /* Appends the character beyond ASCII that JSON writes with these four digits. False: they are none. */
 static bool add_escaped(struct tc_log_line *line, size_t *len, const char *digits)
 {
-    char four[5] = "", *end;
-    memcpy(four, digits, strnlen(digits, 4));
-    const unsigned long point = strtoul(four, &end, 16);
-    if (end != four + 4 || point < 0x80)
+    uint8_t pair[2], *end = (uint8_t *)line->message + *len;
+    if (!tc_hex_read(digits, pair, sizeof pair) || (pair[0] == 0 && pair[1] < 0x80))
         return false;
-    line->message[(*len)++] = (char)(point < 0x800 ? 0xc0 | point >> 6 : 0xe0 | point >> 12);
-    if (point >= 0x800)
-        line->message[(*len)++] = (char)(0x80 | (point >> 6 & 0x3f));
-    line->message[(*len)++] = (char)(0x80 | (point & 0x3f));
+    *len += (size_t)(tc_utf8_put(end, (uint32_t)pair[0] << 8 | pair[1]) - end);
     return true;
 }
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proxy/base/characters.h"
 #include "proxy/base/names.h"
 #include "proxy/protocol/protocol.h"
 
@@ -18,22 +19,8 @@ struct tc_text tc_text_begin(char *buffer, size_t size)
 
 size_t tc_text_read_point(const uint8_t *s, size_t len, uint32_t *point)
 {
-    static const uint32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
-    size_t need = s[0] < 0x80 ? 1 : s[0] >= 0xc2 && s[0] < 0xe0 ? 2 : (s[0] & 0xf0) == 0xe0 ? 3 : 0;
-    if (s[0] >= 0xf0 && s[0] < 0xf5)
-        need = 4;
-    if (need == 0 || need > len)
-        return 0;
-    uint32_t value = need == 1 ? s[0] : s[0] & (0x7fu >> need);
-    for (size_t i = 1; i < need; i++) {
-        if ((s[i] & 0xc0) != 0x80)
-            return 0;
-        value = (value << 6) | (s[i] & 0x3f);
-    }
-    if (value < smallest[need] || value > 0x10ffff || (value >= 0xd800 && value < 0xe000))
-        return 0;
-    *point = value;
-    return need;
+    const size_t used = tc_utf8_read(s, len, point);
+    return used > 0 && *point >= 0xd800 && *point < 0xe000 ? 0 : used;
 }
 
 void tc_text_add(struct tc_text *t, const char *format, ...)
