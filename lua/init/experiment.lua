@@ -304,6 +304,8 @@ local function describe_protocol(c)
   for _, row in ipairs(c.types) do
     is_described[row.name], is_signed[row.name], report.kinds[row.kind] = true, row.signed, true
     report.signs = report.signs or (row.signed and row.kind == "vote")
+    report.has_sync_fields = report.has_sync_fields
+      or row.kind == "sync" and (row.placed or c:carries("sync", "certificate"))
     for _, inner in ipairs { "propose", "vote", "certificate", "view_change" } do
       report.carried[row.kind .. " " .. inner] = c:carries(row.kind, inner) or nil
     end

@@ -8,6 +8,7 @@ local REASONS = {
   disk = "no replica was seen to store data",
   catch_up = 'replicas need not catch up with `loss = "final"`',
   lying_peer = "it needs a `sync` in `says`, and messages that can be changed",
+  sync_fields = "it needs `sequence` and `value` in a `sync` of `says`, so that a peer can lie",
   upgrade = "it needs `upgrade` in the cluster file",
   sides = "it needs `beside` in the cluster file",
   names = "it needs a host name in each replica's `address`",
@@ -30,8 +31,9 @@ local REASONS = {
   time_to_crash = "it takes minutes with these replicas, and nightly.lua has it",
   size = 'it needs `n = parameter("n", 4)` in the cluster file, and keys for two more replicas',
 }
--- The gate refuses a case that lacks one of these, unless that case runs anyway.
-local SEEN_BY_GATE = lists.set { "roles", "second", "rules", "keys", "virtual", "upgrade", "sides", "names", "time" }
+-- The gate sees by itself that a case lacks one of these, unless that case runs anyway.
+local SEEN_BY_GATE =
+  lists.set { "roles", "second", "rules", "keys", "virtual", "upgrade", "sides", "names", "time", "sync_fields" }
 local RUNS_ANYWAY = lists.set { "experiments", "silent-leader", "one-field", "lone-request" }
 -- What the parts of the probe need, by the names that the gate gives them.
 local PROBE_PARTS = { map = "virtual", decided = "decisions", sign = "signs", ["new-view-proofs"] = "proofs" }
@@ -107,7 +109,16 @@ local ATTACKS = {
   resize { "correct" },
   resize { "equivocate-half", "roles", "changes", "keys", "second" },
   { "power-loss", "disk", "virtual", "roles", "changes", "keys", "second" },
-  { "late-join", "catch_up", "decisions", "spare", "lying_peer", is_nightly = false, entry = write_late_join },
+  {
+    "late-join",
+    "catch_up",
+    "decisions",
+    "spare",
+    "lying_peer",
+    "sync_fields",
+    is_nightly = false,
+    entry = write_late_join,
+  },
   "",
   "-- Conformance tests: the scenarios by which the protocol's paper argues safety and liveness.",
 }
@@ -129,7 +140,7 @@ local LATER_CASES = {
   { "blackout", "disk", "decisions", "virtual", tests = "lost power" },
   { "crash-points", "disk", "decisions", "virtual", "time_to_crash" },
   { "damaged-disk", "disk", "catch_up", "decisions", is_nightly = true, entry = DAMAGED_DISK },
-  { "late-join", "catch_up", "decisions", is_nightly = true, entry = write_late_join },
+  { "late-join", "catch_up", "decisions", "sync_fields", is_nightly = true, entry = write_late_join },
   { "rolling-upgrade", "upgrade", "decisions", is_nightly = true },
   { "mixed-versions", "upgrade", "roles", is_nightly = true },
   { "planned-upgrade", "upgrade", "decisions", is_nightly = true },
@@ -212,6 +223,7 @@ local function list_abilities(setup, model)
     signs = report.signs,
     proofs = not kinds.new_view or report.carried["new_view view_change"],
     lying_peer = can_change and not model.lacks_keys and kinds.sync,
+    sync_fields = not kinds.sync or report.has_sync_fields or (model.stock or {}).name == "cometbft",
     whole_node = model.stock and model.stock.is_whole_node,
     roles = kinds.propose,
     spare = model.n >= 4,

@@ -163,6 +163,7 @@ local function make_able()
   model.is_judged, model.decoded_count = true, 1
   model.report = {
     has_rules = true,
+    has_sync_fields = true,
     signs = true,
     changes_views = true,
     kinds = lists.set { "request", "propose", "view_change", "sync" },
@@ -204,7 +205,9 @@ end
 function cases.lacks_are_named()
   local setup, model = make_able()
   assert(list_untested(setup, model) == "" and not suite.summarise_gaps(write_nightly(setup, model)))
-  setup.world = "live"
+  model.report.has_sync_fields = false
+  assert(list_untested(setup, model) == "late-join" and list_left_out(setup, model) == "")
+  setup.world, model.report.has_sync_fields = "live", true
   local virtual = "blackout,crash-points,long-outage,lost-fsync,power-loss,probe: map,wrong-time"
   assert(list_untested(setup, model) == virtual and list_left_out(setup, model) == "")
   assert(write_nightly(setup, model):find '\n  world = "live",')
