@@ -20,7 +20,7 @@ struct tc_machine {
     uint64_t sync_ns; /* duration of fsync and its kin */
     bool sync_fails;  /* fsync and its kin return EIO */
     bool is_full;     /* writes that need a new block of a regular file return ENOSPC, except to descriptors 1 and 2 */
-    bool is_watched; /* no fault: the node stops at each crash point until the driver has seen it */
+    bool is_watched;  /* no fault: the node stops at each crash point until the driver has seen it */
 };
 
 enum tc_machine_part { TC_MACHINE_CLOCK, TC_MACHINE_PROCESSOR, TC_MACHINE_DISK, TC_MACHINE_PARTS };

@@ -209,10 +209,10 @@ struct tc_faults {
         liveness; /* the faulty or unreachable set: the Byzantine set, nodes down, replicas with a faulty machine, a
                      minimum vertex cover of unhealed links, clients cut off from so many replicas that no reply is due
                      to them; all replicas before the global stabilisation time of a simulated network */
-    struct tc_nodeset wiped;   /* those of both sets that have only lost their disk: they run their own program */
-    struct tc_nodeset down;    /* not running, or paused */
-    struct tc_nodeset joining; /* those that are faulty or unreachable only because they have not finished joining */
-    struct tc_nodeset missing; /* replicas that lately lost messages sent to them; empty unless the run has claims */
+    struct tc_nodeset wiped;    /* those of both sets that have only lost their disk: they run their own program */
+    struct tc_nodeset down;     /* not running, or paused */
+    struct tc_nodeset joining;  /* those that are faulty or unreachable only because they have not finished joining */
+    struct tc_nodeset missing;  /* replicas that lately lost messages sent to them; empty unless the run has claims */
     struct tc_nodeset hindered; /* replicas with a fault of a link to a correct replica; empty without claims, too */
     struct tc_nodeset disk_failed; /* replicas that got an injected disk error, until they start with a working disk */
     uint64_t healed_ns; /* when the last network or process fault ended; TC_NEVER_NS: one lasts; 0: there was none */

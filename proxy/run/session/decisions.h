@@ -42,9 +42,9 @@ struct tc_decisions_header {
     uint32_t kinds, calls;
     bool always, goes_on;
     struct tc_nodeset late;
-    bool has_claims;           /* tc_session_config.has_claims */
-    bool is_brief;             /* as in struct tc_script_info */
-    uint64_t pace_ns;          /* likewise */
+    bool has_claims;  /* tc_session_config.has_claims */
+    bool is_brief;    /* as in struct tc_script_info */
+    uint64_t pace_ns; /* likewise */
 };
 
 /* The turns of an attack before its last one, if it began again: by how much their phases were lengthened. */
@@ -61,7 +61,7 @@ struct tc_decisions_end {
     struct tc_earlier_attacks earlier;
     int exit_code;
     char verdict[32], oracle[TC_NAME_MAX], rule[96]; /* oracle, rule: of the first violation; "": none */
-    const struct tc_virtual *virtual_record; /* NULL: none */
+    const struct tc_virtual *virtual_record;         /* NULL: none */
 };
 
 /* ---- writing ---- */

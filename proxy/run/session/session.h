@@ -42,8 +42,8 @@ struct tc_session_config {
     /* The run makes the claims of its attack, and is judged for each replica and client and for quiet after loss.
      * False (hunts, captures, recordings without claims): it claims safety, and what the scenario requires. */
     bool has_claims;
-    bool unjudged;             /* no oracles */
-    bool is_simulated;         /* the run is opened by tc_watch_open */
+    bool unjudged;     /* no oracles */
+    bool is_simulated; /* the run is opened by tc_watch_open */
     const struct tc_session_hooks *hooks;
     /* Receives each observation after the judge and the metrics, also those that the session derives. May be NULL. */
     void (*observed)(void *self, const struct tc_observation *observation);

@@ -17,7 +17,7 @@ struct tc_trial_setup {
     uint64_t decisions_max; /* the run ends after this many decisions since the attack began; 0: only with its phases */
     bool ed25519;           /* Ed25519 signatures instead of the keyed hash */
     bool has_claims;        /* as tc_session_config.has_claims; the phases are not lengthened */
-    uint32_t properties;     /* only oracles of these properties: TC_PROPERTY_BITs; 0: all */
+    uint32_t properties;    /* only oracles of these properties: TC_PROPERTY_BITs; 0: all */
     /* Replaces the scenario's world: plan, load, network, disk, clocks, decisions_max and `interrupted` are used. NULL:
      * tc_trial_world. */
     const struct tc_sim_config *world;

@@ -203,9 +203,9 @@ extern struct tc_warp {
     struct tc_warp_thread *threads[THREADS_MAX];
     uint32_t thread_count, in_kernel_count;
     pid_t host_pid;
-    int host_status;        /* of waitpid; -1: it runs */
-    bool has_news;          /* a signal was sent or a thread has died: tc_warp_notice is due */
-    bool has_io_signals;    /* a descriptor of a node has an owner, so any turn may have caused SIGIO */
+    int host_status;     /* of waitpid; -1: it runs */
+    bool has_news;       /* a signal was sent or a thread has died: tc_warp_notice is due */
+    bool has_io_signals; /* a descriptor of a node has an owner, so any turn may have caused SIGIO */
     bool is_recording;
     const struct tc_warp_trial *trial; /* likewise */
 } tc_warp;
