@@ -121,7 +121,12 @@ local function judge(o, words)
 
     decided = function(d)
       local own, now = present[d.node], o:now()
-      if own and own.view == (d.view or own.view) and (own.sequence or d.sequence) == d.sequence and o:is_correct(d.node) then
+      if
+        own
+        and own.view == (d.view or own.view)
+        and (own.sequence or d.sequence) == d.sequence
+        and o:is_correct(d.node)
+      then
         tolerated, own.since = math.max(tolerated or 0, now - own.since), now
       end
       if not (phase == "after" and o:healed() and o:is_reachable(d.node)) then

@@ -99,14 +99,22 @@ end
 -- The others must not decide meanwhile, or the victim could fetch the slot. No statement reaches it before the offer.
 local function guard_offer(c, m)
   local s = c.state
-  local is_earlier = m.kind == "vote" and m:has("sequence") and s.first:has("sequence") and m.sequence < s.first.sequence
+  local is_earlier = m.kind == "vote"
+    and m:has("sequence")
+    and s.first:has("sequence")
+    and m.sequence < s.first.sequence
   if not IS_STEP[m.kind] or is_earlier then return end
   if m.from == s.victim and (is_own(m) or not m:has("signer")) then
     if not s.offered_at then return end
     end_offer(c)
     if s.gap then return premise_open(c, "%s", s.gap) end
     if s.is_late then return premise_open(c, "replica %d left the view before the second proposal", s.victim) end
-    premise_shown(c, "replica %d took part again after its %s and a restart, and had a proposal for that view", s.victim, s.after)
+    premise_shown(
+      c,
+      "replica %d took part again after its %s and a restart, and had a proposal for that view",
+      s.victim,
+      s.after
+    )
   elseif m.to ~= s.victim then
     return m.kind == "vote" and hold(STALL, "until the victim takes part again") or nil
   elseif s.offered_at then

@@ -147,7 +147,7 @@ function Walk:await_decisions(c, count)
 end
 
 -- A replica that has forgotten its promise contradicts it only while the others have not decided that slot.
--- If it takes part only long after the stall, it may have been starting still, so the crash is tried again with a longer one.
+-- If it takes part only long after the stall, it may still have been starting, so the crash gets a longer stall.
 function Walk:tempt(c)
   local r, crash = self.survey.replicas[self.victim], self.latest
   local function has_spoken() return not r.is_restarted end
@@ -155,7 +155,9 @@ function Walk:tempt(c)
   self.is_stalled = false
   c:release(STALL)
   local released = c.now
-  if self.waking or not self:await(c, function() return self.is_down or has_spoken() end, get_patience(c)) then return end
+  if self.waking or not self:await(c, function() return self.is_down or has_spoken() end, get_patience(c)) then
+    return
+  end
   if self.is_down or c.now - released < c.view_timeout then return end
   self.waking, crash.is_tried = c.now - released, false
 end
