@@ -55,8 +55,6 @@ void tc_json_add_note(json_t *result, enum tc_note_kind kind, const char *text);
 /* Whether the modelled processor set the value of a metric or threshold. Such a threshold is neither met nor missed. */
 bool tc_json_is_processor_bound(const json_t *item);
 bool tc_json_is_missed(const json_t *threshold);
-/* How many thresholds of a result are not judged. */
-size_t tc_json_count_unjudged(const json_t *result);
 /* A metric of a result; NULL if it has none of this name, tags and statistic. Borrowed. */
 const json_t *tc_json_metric(const json_t *result, const char *name, const char *tags, const char *statistic);
 /* "measured" or "modelled", for the value of a threshold. Static. */
