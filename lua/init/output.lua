@@ -6,7 +6,7 @@ local conformance = require "init.conformance"
 local output = {}
 
 local RECORD_HEAD =
-  "# Fingerprints of the lines that 'turncoat init' wrote. It never changes any other line. Commit this file.\nformat %d\n"
+  "# Fingerprints of the lines that 'turncoat init' wrote. It changes no other line. Commit this file.\nformat %d\n"
 local OPTIONAL_FILES = { "protocol.lua", "messages.proto", "messages.rs" } -- removed once nothing needs them
 local LEVEL_MAX = 7
 

@@ -1,5 +1,5 @@
 -- Writes two suites: a short one for each commit, and a long one for nights. A case that lacks something is named in
--- `untested` if the gate sees that by itself, and is a comment otherwise. No case is left out because the program failed.
+-- `untested` if the gate sees that by itself, and is a comment otherwise. A failure of the program removes no case.
 local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "lists", host.use "sheets"
 local conformance, project = require "init.conformance", require "init.project"
 local suite = {}
@@ -86,6 +86,9 @@ local function write_late_join(has, kind)
   return write_entry("late-join", args)
 end
 
+local LYING_PEER = { "late-join", "catch_up", "decisions", "spare", "lying_peer", "sync_fields", is_nightly = false }
+LYING_PEER.entry = write_late_join
+
 -- The experiments make the cuts at each step already.
 local function write_partition(has, kind)
   local has_experiments = not kind.is_nightly and not find_lack(EXPERIMENTS, has)
@@ -109,16 +112,7 @@ local ATTACKS = {
   resize { "correct" },
   resize { "equivocate-half", "roles", "changes", "keys", "second" },
   { "power-loss", "disk", "virtual", "roles", "changes", "keys", "second" },
-  {
-    "late-join",
-    "catch_up",
-    "decisions",
-    "spare",
-    "lying_peer",
-    "sync_fields",
-    is_nightly = false,
-    entry = write_late_join,
-  },
+  LYING_PEER,
   "",
   "-- Conformance tests: the scenarios by which the protocol's paper argues safety and liveness.",
 }
@@ -272,7 +266,7 @@ function suite.write(kind, template, setup, model, tests)
   end
   local head, middle, tail = template:match("^(.-untested = {\n)(.-scenarios = {\n).-\n(  },\n.*)")
   if not has.virtual then head = head:gsub('(world%s*= )"virtual",[^\n]*', "%1" .. code.quote(setup.world) .. ",") end
-  local function write_untested(name) return ("    [%s] = %s,\n"):format(code.quote(name), code.quote(untested[name])) end
+  local function write_untested(name) return ("    [%q] = %s,\n"):format(name, code.quote(untested[name])) end
   return head .. table.concat(lists.map(lists.keys(untested), write_untested)) .. middle .. table.concat(lines) .. tail,
     subjects
 end

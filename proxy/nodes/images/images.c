@@ -107,8 +107,7 @@ static void extend_path(json_t *variables)
     const char *own = tc_image_text(json_object_get(variables, "PATH")), *machine = getenv("PATH");
     own += strspn(own, ":");
     const char *between = *own && own[strlen(own) - 1] != ':' ? ":" : "";
-    json_object_set_new(variables, "PATH",
-                        json_sprintf("%s%s%s", own, between, machine ? machine : DEFAULT_PATH));
+    json_object_set_new(variables, "PATH", json_sprintf("%s%s%s", own, between, machine ? machine : DEFAULT_PATH));
 }
 
 static int set_environment(struct tc_start_spec *start, const json_t *settings, struct tc_error *err)
