@@ -149,7 +149,7 @@ tc_folder(proxy/wire/schema CORE USES proxy/protocol LIBS ${MSGPACK_LIBRARY} Pkg
 tc_folder(proxy/wire/http CORE USES proxy/protocol LIBS PkgConfig::NGHTTP2 PkgConfig::ZLIB ${WSLAY_LIBRARY})
 tc_folder(proxy/wire/link CORE USES proxy/wire/keys proxy/wire/schema LIBS PkgConfig::SODIUM PkgConfig::SSL)
 tc_folder(proxy/wire/cometbft CORE USES reference/tendermint proxy/wire/link LIBS PkgConfig::SODIUM)
-tc_folder(proxy/wire/described CORE USES proxy/wire/link proxy/wire/http oracles/rules)
+tc_folder(proxy/wire/described CORE USES proxy/wire/link proxy/wire/http oracles/rules LIBS PkgConfig::SODIUM)
 tc_folder(proxy/protocol/registry CORE USES reference/pbft reference/hotstuff reference/tendermint proxy/wire/cometbft proxy/wire/described)
 tc_folder(oracles/facts CORE USES proxy/protocol)
 tc_folder(oracles CORE USES oracles/facts)

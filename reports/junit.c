@@ -47,6 +47,6 @@ int tc_junit_prepare(const char *path, struct tc_error *err)
         return tc_error_set(err, TC_EUSAGE, "--junit %s: the file exists, and is no JUnit report", path);
     if (tc_files_replace(path, unfinished, strlen(unfinished), err) == 0)
         return 0;
-    tc_files_discard(path); /* on a full disk */
+    (void)tc_files_replace(path, "", 0, NULL); /* on a full disk */
     return tc_error_wrap(err, "--junit");
 }

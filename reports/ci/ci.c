@@ -162,7 +162,6 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir)
         tc_names_store(item, tc_names_of(result));
         copy_details(item, result);
         add_findings(ci, item, result, dir);
-        tc_gate_remark_thresholds(&ci->remarks, result);
     }
     json_decref(entry);
     json_decref(result);

@@ -291,9 +291,6 @@ static void add_sums(struct tc_doc *line, const struct tc_gate_result *r)
         tc_doc_format(line, "%s%u %s", before, count, tc_gate_verdict_name((enum tc_gate_verdict)verdict));
         before = ", ";
     }
-    const uint32_t unjudged = tc_gate_count_remarks(r, TC_GATE_UNJUDGED);
-    if (unjudged > 0)
-        tc_doc_format(line, "; %u threshold%s not judged", unjudged, unjudged == 1 ? "" : "s");
     tc_untested_add_count(line, r->untested);
 }
 

@@ -127,7 +127,6 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
 #define TC_GATE_SET_ASIDE  "set aside"      /* the findings of an oracle */
 #define TC_GATE_REPEATED   "repeated"       /* an earlier try */
 #define TC_GATE_UNCOMPARED "not compared"   /* with the baseline */
-#define TC_GATE_UNJUDGED   "not judged"     /* a threshold */
 #define TC_GATE_UNSTEADY   "may not repeat" /* a run in a world that repeats others */
 #define TC_GATE_GAP        "not tested"     /* a kind of bug, a question, or a named part of a run */
 #define TC_GATE_RECORDED   "recorded"       /* a map of reactions, which must be committed */
@@ -137,8 +136,6 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
 #define TC_GATE_REPLICAS   "replicas"       /* which ones ran */
 #define TC_GATE_JUDGED     "judged"         /* how many oracles */
 
-/* Adds a remark for each threshold that a run's result.json does not judge. */
-void tc_gate_remark_thresholds(json_t **remarks, const json_t *result);
 /* How many remarks of this kind the cases have. */
 uint32_t tc_gate_count_remarks(const struct tc_gate_result *result, const char *kind);
 /* Whether a remark says why its case fails. Others also stand by cases that pass. */

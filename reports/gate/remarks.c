@@ -4,7 +4,6 @@
  *   set aside        an oracle that had findings, but was waived
  *   waived           a claim that stayed open, but was waived
  *   not tested       what the protocol file or cluster file lacks for a case or a question
- *   not judged       a threshold that depends on processor speed, in a virtual run
  *   may not repeat   a virtual run that was influenced by real time, with its seed and the cause
  *   repeated         an earlier try, with its seed, the premise that it missed, and its directory
  *   not compared     why the case, or one of its values, was not compared with the baseline
@@ -54,20 +53,6 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
     json_array_append_new(*remarks, remark);
 }
 
-void tc_gate_remark_thresholds(json_t **remarks, const json_t *result)
-{
-    const json_t *threshold;
-    size_t i;
-    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
-    {
-        char name[320];
-        (void)snprintf(name, sizeof name, "threshold %s %s", tc_json_string(threshold, "metric"),
-                       tc_json_string(threshold, "condition"));
-        if (tc_json_is_processor_bound(threshold))
-            tc_gate_remark(remarks, TC_GATE_UNJUDGED, name, "%s: %s", name, tc_json_string(threshold, "reason"));
-    }
-}
-
 uint32_t tc_gate_count_remarks(const struct tc_gate_result *r, const char *kind)
 {
     const json_t *remark;
@@ -81,27 +66,6 @@ uint32_t tc_gate_count_remarks(const struct tc_gate_result *r, const char *kind)
 bool tc_gate_is_reason(const json_t *remark)
 {
     return has_kind(remark, TC_GATE_BROKEN) || has_kind(remark, TC_GATE_OPEN);
-}
-
-/* The seed decides how fast the modelled processor is, so other runs of the case may have judged the threshold. */
-static void add_unjudged(struct tc_gate_result *r, uint32_t at, const json_t *remark)
-{
-    char share[48] = "";
-    const json_t *other;
-    size_t k;
-    uint32_t runs = 0, unjudged = 0;
-    for (uint32_t i = 0; i < r->run_count; i++) {
-        const struct tc_gate_run *run = &r->runs[i];
-        if (run->at != at || run->is_other || run->is_repeated || run->oracles == 0)
-            continue;
-        runs++;
-        json_array_foreach(run->remarks, k, other) unjudged += json_equal((json_t *)other, (json_t *)remark) != 0;
-    }
-    if (unjudged < runs)
-        (void)snprintf(share, sizeof share, "in %u of %u runs, ", unjudged, runs);
-    if (unjudged > 0)
-        tc_gate_remark(&r->cases[at].remarks, TC_GATE_UNJUDGED, tc_json_string(remark, "name"), "%s%s", share,
-                       tc_json_string(remark, "text"));
 }
 
 /* A run that was repeated keeps only the claim that it was repeated for, and what was set aside in it. */
@@ -121,8 +85,6 @@ static void add_run(struct tc_gate_result *r, const struct tc_gate_run *run)
             else
                 tc_gate_remark(&c->remarks, TC_GATE_REPEATED, NULL, "seed 0x%08llx missed its %s (%s)",
                                (unsigned long long)run->seed, text, run->dir ? run->dir : "");
-        } else if (has_kind(remark, TC_GATE_UNJUDGED)) {
-            add_unjudged(r, run->at, remark);
         } else if (!(run->is_repeated && tc_gate_is_reason(remark)) && (name || !is_full)) {
             tc_gate_remark(&c->remarks, tc_json_string(remark, "kind"), name, "%s", text);
         }
@@ -200,17 +162,12 @@ static void add_groups(const struct tc_gate_result *r, const char *kind, size_t 
 
 json_t *tc_gate_group_remarks(const struct tc_gate_result *r)
 {
+    static const char *const limits[] = {TC_GATE_RECORDED, TC_GATE_MAP,      TC_GATE_SET_ASIDE,
+                                         TC_GATE_WAIVED,   TC_GATE_WARNING,  TC_GATE_GAP,
+                                         TC_GATE_UNSTEADY, TC_GATE_REPEATED, TC_GATE_UNCOMPARED};
     json_t *groups = json_array();
-    add_groups(r, TC_GATE_RECORDED, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_MAP, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_SET_ASIDE, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_WAIVED, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_WARNING, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_GAP, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_UNJUDGED, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_UNSTEADY, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_REPEATED, SIZE_MAX, groups);
-    add_groups(r, TC_GATE_UNCOMPARED, SIZE_MAX, groups);
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
+        add_groups(r, limits[i], SIZE_MAX, groups);
     add_groups(r, TC_GATE_REPLICAS, NAMES_SHOWN, groups);
     add_groups(r, TC_GATE_JUDGED, NAMES_SHOWN, groups);
     add_groups(r, TC_GATE_NOTE, NAMES_SHOWN, groups);

@@ -270,7 +270,6 @@ static const struct caveat {
     {TC_GATE_WAIVED, "Waived: ", ".", true, false},
     {TC_GATE_UNSTEADY, "The same seed may give a different run in ", ".", false, false},
     {TC_GATE_GAP, "all or part of ", " (--verbose says why)", false, true},
-    {TC_GATE_UNJUDGED, "", ", where the processor set the speed (use --world live)", true, true},
     {TC_GATE_UNCOMPARED, "all or part of the comparison with the baseline in ", "", false, true},
 };
 

@@ -63,8 +63,7 @@ static void add_remarks(struct tc_doc *suite, struct tc_doc *test, const struct 
         char name[512];
         tc_doc_addf(output, TC_DOC_LISTING, "%s: %s", kind, text);
         if (strcmp(kind, TC_GATE_WAIVED) != 0 && strcmp(kind, TC_GATE_SET_ASIDE) != 0 &&
-            strcmp(kind, TC_GATE_UNCOMPARED) != 0 && strcmp(kind, TC_GATE_UNJUDGED) != 0 &&
-            strcmp(kind, TC_GATE_RECORDED) != 0)
+            strcmp(kind, TC_GATE_UNCOMPARED) != 0 && strcmp(kind, TC_GATE_RECORDED) != 0)
             continue;
         snprintf(name, sizeof name, "%s: %s %s", c->name, tc_json_string(remark, "name"), kind);
         tc_doc_outcome(tc_doc_case(suite, &(struct tc_case){.name = name}), TC_CASE_SKIPPED, NULL, text);

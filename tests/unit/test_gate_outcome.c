@@ -178,10 +178,6 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
     tc_buf_free(&terminal);
 }
 
-#define UNJUDGED                                                                                                       \
-    "{\"metric\": \"throughput\", \"condition\": \"rate>9\", \"value\": 1, \"basis\": "                                \
-    "\"processor-bound\", \"reason\": \"run it live\"}"
-
 /* Adds a run of the same case. */
 static void read_next_run(int exit_code, const char *text)
 {
@@ -204,20 +200,6 @@ static void expect_reports(int exit_code, const char *on_terminal, const char *i
         fail_msg("%s%s", tc_buf_get(&terminal), tc_buf_get(&junit));
     tc_buf_free(&junit);
     tc_buf_free(&terminal);
-}
-
-static void a_threshold_that_is_not_judged_is_named_and_fails_nothing(void **state)
-{
-    assert_int_equal(read_run(0, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED)), TC_GATE_PASSED);
-    expect_reports(0, "not judged   threshold throughput rate>9: run it live",
-                   "name=\"a: threshold throughput rate&gt;9 not judged\" time=\"0.000\">\n      <skipped");
-    expect_reports(0, "1 passed; 1 threshold not judged", "skipped=\"1\"");
-    read_run(0, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED));
-    read_next_run(0, CLAIMED("", ORACLE("agreement", "holds"), ""));
-    expect_reports(0, "in 1 of 2 runs, threshold throughput", "in 1 of 2 runs");
-    assert_int_equal(read_run(2, CLAIMED("", ORACLE("agreement", "holds"), UNJUDGED "," MISSED)), TC_GATE_THRESHOLD);
-    assert_string_equal(result.runs[0].finding, "decisions");
-    assert_int_equal(read_run(3, CLAIMED(PREMISE, "", UNJUDGED)), TC_GATE_INCONCLUSIVE);
 }
 
 static void a_skipped_run_is_no_pass_and_hides_no_failure(void **state)
@@ -313,7 +295,6 @@ int main(void)
         cmocka_unit_test_setup(quarantine_holds_its_threshold_and_nothing_else, set_up),
         cmocka_unit_test_setup(only_a_missed_premise_is_repeated, set_up),
         cmocka_unit_test_setup(every_report_says_what_a_pass_leaves_out, set_up),
-        cmocka_unit_test_setup(a_threshold_that_is_not_judged_is_named_and_fails_nothing, set_up),
         cmocka_unit_test_setup(a_skipped_run_is_no_pass_and_hides_no_failure, set_up),
         cmocka_unit_test_setup(the_summary_keeps_the_caveats_of_a_run, set_up),
         cmocka_unit_test_setup(a_note_of_both_the_gate_and_a_run_is_shown_once, set_up),

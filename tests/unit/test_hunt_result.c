@@ -56,6 +56,7 @@ static void add_find(struct tc_hunt_result *r, const char *oracle, const char *r
         snprintf(g->text, sizeof g->text, "run %d <&> \"differs\"", (int)index);
         snprintf(g->dir, sizeof g->dir, "found/1-%s", oracle);
         g->seed = index * 3;
+        g->mixes = 2;
     }
     tc_hunt_count(&g->all, index, (double)index / 10);
     tc_hunt_count(&g->by[index % 2], index, (double)index / 10);
@@ -336,7 +337,7 @@ static void the_summary_has_names_and_caveats(void **state)
     begin(&r, 0, 1);
     r.strategies[1].sum.inconclusive = 3;
     r.failed_runs = 2;
-    expect_brief(&r, "3 runs were inconclusive");
+    expect_brief(&r, "3 runs found no opening");
     expect_brief(&r, "no verdict for 2 of 10 runs");
 
     add_find(&r, "justification", "decide", 1);
@@ -490,13 +491,13 @@ static void a_hunt_that_could_not_test_proves_nothing(void **state)
     begin_processes(&r, 0, 1);
     r.group_count = 0;
     r.strategies[1].sum.violated = 0;
-    r.failed_runs = 5;
+    r.failed_runs = 0;
     assert_int_equal(tc_hunt_exit_code(&r), 0);
-    r.failed_runs = 6;
+    r.failed_runs = 1;
     assert_int_equal(tc_hunt_exit_code(&r), 3);
     assert_int_equal(tc_hunt_report(dir, &r, &err), 0);
-    expect_in_file(dir, "junit.xml", (const char *[]){"<error message=\"more than half of the runs", NULL});
-    expect_in_file(dir, "report.html", (const char *[]){"more than half of the runs", NULL});
+    expect_in_file(dir, "junit.xml", (const char *[]){"<error message=\"some runs ended", NULL});
+    expect_in_file(dir, "report.html", (const char *[]){"some runs ended", NULL});
     r.failed_runs = 0;
     snprintf(r.strategies[1].cannot, sizeof r.strategies[1].cannot, "no key");
     assert_int_equal(tc_hunt_exit_code(&r), 3);

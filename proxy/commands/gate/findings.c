@@ -42,20 +42,25 @@ static bool has_cause(const struct tc_gate_findings *findings, const struct tc_t
     return strcmp(tracked->file.cause, id) == 0 && is_about(findings, &tracked->file, of);
 }
 
-/* A committed finding fits only if the run had the faults that it needs, and a known one fits best. A new one takes in
- * every other mix of faults. */
+/* A committed finding fits only if the run had the faults that it needs. A new one takes in every mix of faults. */
+static bool fits(const struct tc_gate_findings *findings, const struct tc_tracked *tracked,
+                 const struct tc_found *found, struct replicas of)
+{
+    return has_cause(findings, tracked, tc_buf_get(&found->id), of) &&
+           (!tracked->is_committed || tc_mixes_cover(tc_tracked_get_needs(tracked), found->mixes));
+}
+
+/* Of several that fit, a known one comes first. */
 static struct tc_tracked *find_tracked(const struct tc_gate_findings *findings, const struct tc_found *found,
                                        struct replicas of)
 {
     struct tc_tracked *first = NULL;
     for (uint32_t i = 0; i < findings->count; i++) {
         struct tc_tracked *tracked = findings->items[i];
-        if (!has_cause(findings, tracked, tc_buf_get(&found->id), of) ||
-            (tracked->is_committed && !tc_mixes_cover(tc_tracked_get_needs(tracked), found->mixes)))
-            continue;
-        if (tc_tracked_get_state(tracked) == TC_FOUND_KNOWN)
-            return tracked;
-        first = first ? first : tracked;
+        if (fits(findings, tracked, found, of) && (!first || tc_tracked_get_state(tracked) == TC_FOUND_KNOWN))
+            first = tracked;
+        if (first && tc_tracked_get_state(first) == TC_FOUND_KNOWN)
+            break;
     }
     return first;
 }
@@ -365,14 +370,15 @@ static bool is_excused_in_suite(const struct tc_gate_request *request, const str
 }
 
 void tc_gate_classify_trial(const struct tc_gate_request *request, const struct tc_gate_result *result,
-                            const struct tc_tracked *tried, uint64_t seed, struct tc_found_list *list)
+                            struct tc_tracked *tried, uint64_t seed, struct tc_found_list *list)
 {
     const struct replicas of = {tried->file.cluster, tried->file.protocol};
     for (uint32_t i = 0; i < list->count; i++) {
         struct tc_found *found = &list->items[i];
         if (!can_have_file(found))
             continue;
-        struct tc_tracked *tracked = find_tracked(request->findings, found, of);
+        const bool is_own = tried->is_committed && fits(request->findings, tried, found, of);
+        struct tc_tracked *tracked = is_own ? tried : find_tracked(request->findings, found, of);
         if (!tracked && is_excused_in_suite(request, tried, found)) {
             found->state = TC_FOUND_WAIVED;
         } else if (!tracked) {

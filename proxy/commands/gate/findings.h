@@ -80,7 +80,7 @@ void tc_gate_classify(const struct tc_gate_request *request, const struct tc_gat
                       const struct tc_gate_run *run, struct tc_found_list *list);
 /* The same for a trial with this seed. */
 void tc_gate_classify_trial(const struct tc_gate_request *request, const struct tc_gate_result *result,
-                            const struct tc_tracked *tried, uint64_t seed, struct tc_found_list *list);
+                            struct tc_tracked *tried, uint64_t seed, struct tc_found_list *list);
 /* Moves the findings into the result's list, and frees `list`. */
 void tc_gate_keep_findings(struct tc_gate_result *result, struct tc_found_list *list);
 

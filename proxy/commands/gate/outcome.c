@@ -353,7 +353,6 @@ static void read_run(struct findings *f, struct tc_gate_case *what, struct tc_ga
     if (repeat && !strstr(repeat, "=" TC_SHELL_WITHHELD)) /* else the gate's own line has more of the suite's values */
         tc_gate_set_text(&run->repeat, repeat);
     read_claims(json, run);
-    tc_gate_remark_thresholds(&run->remarks, json);
     read_events(json, run);
     count_oracles(json, run);
     read_walk(json, what, run);
