@@ -4,6 +4,7 @@
 #include "machine.h"
 #include "outage.h"
 #include "progress.h"
+#include "quiet.h"
 #include "side.h"
 
 #include <assert.h>

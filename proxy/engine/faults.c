@@ -14,6 +14,7 @@
 #include "injectors/reach.h"
 #include "internal.h"
 #include "machine.h"
+#include "quiet.h"
 #include "side.h"
 
 /* True if the fault belongs to the signer, not to the link: the message was replaced, and turncoat signed for its

@@ -330,21 +330,6 @@ struct tc_engine {
     struct tc_links away;     /* was healed, but is not up again yet */
 };
 
-/* ---- quiet.c: faults that end while the attack goes on ---- */
-
-/* The attack caused a fault on this message's link. `is_lost`: the receiver does not get it now. */
-void tc_engine_quiet_fault(struct tc_engine *e, const struct tc_message *m, bool is_lost);
-/* Links that were healed now are down until their nodes reconnect. */
-void tc_engine_quiet_await(struct tc_engine *e);
-/* Resets the connections of these links, and awaits new ones (op.c). */
-void tc_engine_reopen_links(struct tc_engine *e, const struct tc_links *links);
-/* Sets `missing` and `hindered` of e->faults, whose other members must be up to date. */
-void tc_engine_quiet_missing(struct tc_engine *e);
-/* Whether both replicas have decided within the last `span_ns`. */
-bool tc_engine_have_decided(const struct tc_engine *e, uint32_t a, uint32_t b, uint64_t span_ns);
-/* Call it when e->sweep_ns is reached. */
-void tc_engine_quiet_sweep(struct tc_engine *e);
-
 /* ---- output.c: actions, observations ---- */
 
 void *tc_pool_take(struct tc_pool *pool); /* not zeroed; NULL: out of memory */
@@ -569,6 +554,8 @@ void tc_engine_run_ops(struct tc_engine *e);  /* executes the actions of e->plan
 void tc_engine_heal_all(struct tc_engine *e); /* ends cuts, pauses and kills after the attack */
 /* A connection between them is up again: the protocol sends lost messages again on it. */
 void tc_engine_link_restored(struct tc_engine *e, uint16_t from, uint16_t to);
+/* Resets the connections of these links, and awaits new ones. */
+void tc_engine_reopen_links(struct tc_engine *e, const struct tc_links *links);
 
 /* Restarts the node without a decision, unless the attack has killed or restarted it already. */
 void tc_engine_restart(struct tc_engine *e, uint16_t node);

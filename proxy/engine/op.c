@@ -3,6 +3,7 @@
 #include "machine.h"
 #include "note.h"
 #include "outage.h"
+#include "quiet.h"
 #include "side.h"
 #include "stream.h"
 #include "twin.h"

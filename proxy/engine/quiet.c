@@ -5,6 +5,7 @@
  * A stream loses a message only with its connection. Unless the protocol retransmits, such a link is therefore faulty
  * until that connection is reset. A reset disturbs the script's next steps, so it waits for the end of the attack, or
  * until one end has not decided for the recovery bound. */
+#include "quiet.h"
 #include "internal.h"
 #include "note.h"
 #include "outage.h"

@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "note.h"
 #include "proxy/protocol/auditor.h"
+#include "quiet.h"
 
 #define SETUP_MESSAGES_MAX 8 /* of a handshake, in one direction */
 
