@@ -217,7 +217,8 @@ local function list_abilities(setup, model)
     signs = report.signs,
     proofs = not kinds.new_view or report.carried["new_view view_change"],
     lying_peer = can_change and not model.lacks_keys and kinds.sync,
-    sync_fields = not kinds.sync or report.has_sync_fields or (model.stock or {}).name == "cometbft",
+    -- A protocol in C has no file, and late-join knows its fields.
+    sync_fields = not kinds.sync or report.has_sync_fields or model.stock and not host.stat(model.stock.file),
     whole_node = model.stock and model.stock.is_whole_node,
     roles = kinds.propose,
     spare = model.n >= 4,

@@ -63,7 +63,7 @@ int tc_command_select_world(const struct tc_arguments *a, const struct tc_cluste
         *world = TC_WORLD(sim);
     else
         *world = tc_command_can_renew(a, cluster) ? TC_WORLD(virtual) : TC_WORLD(live);
-    if (*world != TC_WORLD(virtual) || tc_command_has_virtual_time(err))
+    if (!(*world)->has_virtual_time || tc_command_has_virtual_time(err))
         return 0;
     return err->code == TC_EINTERRUPTED ? err->code : tc_error_wrap(err, "expected --world live on this machine");
 }
