@@ -22,9 +22,9 @@
 
 #include "oracles/facts/work.h"
 
-#define ROWS_MAX     131072 /* transactions that are remembered */
-#define PASSED_MIN   8      /* blocks with room that pass over a stuck transaction; also at least n */
-#define IGNORED_MIN  5      /* if so many wait and none is decided, the chain ignores all transactions */
+#define ROWS_MAX     131072              /* transactions that are remembered */
+#define PASSED_MIN   8                   /* blocks with room that pass over a stuck transaction; also at least n */
+#define IGNORED_MIN  5                   /* if so many wait and none is decided, the chain ignores all transactions */
 #define IN_FLIGHT_NS UINT64_C(500000000) /* a node may take so long to check a transaction and pass it on */
 
 static bool inclusion_init(struct tc_oracle *o)

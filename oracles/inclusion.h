@@ -46,10 +46,10 @@ struct tc_oracle {
     const struct tc_transactions_class *class; /* NULL: the protocol has no transactions */
     struct tc_blocks *blocks;
     struct tc_table *rows;
-    uint64_t places, open_place;         /* rows so far; all rows before open_place are decided, or have no holder */
-    uint64_t top, tops[TC_REPLICAS_MAX]; /* highest decided sequence number, of any node and of each */
+    uint64_t places, open_place;            /* rows so far; all rows before open_place are decided, or have no holder */
+    uint64_t top, tops[TC_REPLICAS_MAX];    /* highest decided sequence number, of any node and of each */
     uint64_t unknown_tops[TC_REPLICAS_MAX]; /* up to it, the node's process has not seen the blocks */
-    uint64_t count_max, bytes_max;       /* the most that a block has held */
+    uint64_t count_max, bytes_max;          /* the most that a block has held */
     uint64_t accepted, decided, refused;
     uint64_t forgotten, doubled; /* undecided rows that the table dropped; second decisions that may be the client's */
     uint64_t decided_ns, slowest_ns; /* the last decision of an accepted transaction; the longest time to one */

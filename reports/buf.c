@@ -3,7 +3,6 @@
 #include "oracles/facts/text.h"
 
 #include <math.h>
-#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -191,8 +190,14 @@ void tc_buf_escape(struct tc_buf *t, enum tc_escape escape, const char *text)
 
 void tc_buf_hex(struct tc_buf *t, struct tc_slice bytes)
 {
-    if (bytes.len <= TC_BUF_MAX / 2 && reserve_room(t, bytes.len * 2))
-        t->len += strlen(sodium_bin2hex(t->data + t->len, bytes.len * 2 + 1, bytes.data, bytes.len));
+    static const char digits[] = "0123456789abcdef";
+    if (bytes.len > TC_BUF_MAX / 2 || !reserve_room(t, bytes.len * 2))
+        return;
+    for (size_t i = 0; i < bytes.len; i++) {
+        t->data[t->len++] = digits[bytes.data[i] >> 4];
+        t->data[t->len++] = digits[bytes.data[i] & 15];
+    }
+    t->data[t->len] = '\0';
 }
 
 void tc_buf_count(struct tc_buf *t, uint64_t count)
@@ -263,10 +268,20 @@ void tc_buf_value(struct tc_buf *t, double value, const char *unit)
 
 void tc_buf_base64(struct tc_buf *t, struct tc_slice bytes)
 {
-    const size_t size = sodium_base64_ENCODED_LEN(bytes.len, sodium_base64_VARIANT_ORIGINAL);
-    if (bytes.len <= TC_BUF_MAX / 2 && reserve_room(t, size - 1))
-        t->len +=
-            strlen(sodium_bin2base64(t->data + t->len, size, bytes.data, bytes.len, sodium_base64_VARIANT_ORIGINAL));
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    if (bytes.len > TC_BUF_MAX / 2 || !reserve_room(t, (bytes.len + 2) / 3 * 4))
+        return;
+    for (size_t i = 0; i < bytes.len; i += 3) {
+        size_t left = bytes.len - i;
+        uint32_t word = (uint32_t)bytes.data[i] << 16;
+        word |= left > 1 ? (uint32_t)bytes.data[i + 1] << 8 : 0;
+        word |= left > 2 ? bytes.data[i + 2] : 0;
+        t->data[t->len++] = digits[word >> 18];
+        t->data[t->len++] = digits[(word >> 12) & 63];
+        t->data[t->len++] = left > 1 ? digits[(word >> 6) & 63] : '=';
+        t->data[t->len++] = left > 2 ? digits[word & 63] : '=';
+    }
+    t->data[t->len] = '\0';
 }
 
 const char *tc_buf_get(const struct tc_buf *t)

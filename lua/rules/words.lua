@@ -165,6 +165,8 @@ return {
     if rules.phases == nil or type(rules.phases) == "table" then result.phases = list_phases(rules) end
     return result
   end,
+  -- Whether the preset has `reports` and `adopts` wherever the contents of view changes are described.
+  implies_duties = function(rules) return rules.preset == "pbft" end,
   -- The field that the proposals in `says` name as their `parent`; nil unless they name the same one.
   parent = function(protocol)
     local field

@@ -10,7 +10,7 @@
 
 #define LINE_BYTES 400 /* of a line's beginning that are read */
 #define WORDS_MAX  12
-#define WORD_WIDTH 40 /* a word of more characters is data */
+#define WORD_WIDTH 40  /* a word of more characters is data */
 #define HEX_BYTES  4   /* so is one of this many hexadecimal digits */
 #define CUT_BYTES  500 /* a longer message may have been cut, at a word that depends on its numbers */
 #define SIGNALLED  128 /* a shell exits with this plus the signal that ended its command */

@@ -394,16 +394,16 @@ static bool holds_reports(const struct tc_rules *rules, const struct tc_descript
     return holds;
 }
 
-/* PBFT has the duties `reports` and `adopts` wherever a view change's contents are described, unless the file says
- * otherwise. Returns whether that turns this one on. */
+/* A preset may have the duties `reports` and `adopts` wherever a view change's contents are described, unless the file
+ * says otherwise. Returns whether that turns this one on. */
 static bool imply_duty(struct job *job, const char *key)
 {
     lua_State *L = job->r->L;
     const bool is_unstated = lua_getfield(L, job->written, key) == LUA_TNIL;
-    const bool is_pbft =
-        lua_getfield(L, job->table, "preset") == LUA_TSTRING && strcmp(lua_tostring(L, -1), "pbft") == 0;
+    call_part(L, "implies_duties", job->written);
+    const bool is_implied = lua_toboolean(L, -1) && is_unstated && job->rules->has_reports;
     lua_pop(L, 2);
-    if (!is_unstated || !is_pbft || !job->rules->has_reports)
+    if (!is_implied)
         return false;
     lua_pushboolean(L, true);
     lua_setfield(L, job->table, key);

@@ -43,7 +43,7 @@ struct tc_warp_shared {
     struct tc_warp_point point;
     struct tc_warp_loss losses[TC_REPLICAS_MAX * LOSSES_MAX];
     uint32_t loss_count;
-    char untracked[1024]; /* of tc_warp_describe_untracked */
+    char untracked[1024];  /* of tc_warp_describe_untracked */
     bool has_blind_writes; /* of tc_warp_has_blind_writes */
     char scratch[PATH_MAX];
     uint64_t turns, port_changes; /* so far: of all threads; calls that may have opened a port */
