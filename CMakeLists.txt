@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(turncoat VERSION 0.1.0 LANGUAGES C)
+project(turncoat VERSION 0.2.0 LANGUAGES C)
 
 # The sources lie in folders, one layer each; tc_folder (below) names each folder, what it may include and link, and makes
 # it a target. proxy/README.md draws the picture.

@@ -413,15 +413,15 @@ static void read_untested(struct tc_reader *r, struct tc_suite *s)
     const size_t count = tc_lua_keys(L, table);
     if (count > TC_SUITE_UNTESTED_MAX)
         tc_read_fail(r, "untested", "untested: expected at most %d lines", TC_SUITE_UNTESTED_MAX);
-    else if (!(s->untested = calloc(count + 1, sizeof *s->untested)))
+    else if (!(s->omissions = calloc(count + 1, sizeof *s->omissions)))
         r->code = tc_error_set(r->err, TC_EMEMORY, "out of memory");
     for (size_t i = 1; i <= count && !r->code; i++) {
-        if (lua_rawgeti(L, table + 1, (lua_Integer)i) != LUA_TSTRING || lua_rawlen(L, -1) >= sizeof *s->untested)
+        if (lua_rawgeti(L, table + 1, (lua_Integer)i) != LUA_TSTRING || lua_rawlen(L, -1) >= sizeof *s->omissions)
             tc_read_fail(r, "untested", "untested: expected %s", expected);
         else if (lua_getfield(L, table, lua_tostring(L, -1)) != LUA_TSTRING || lua_rawlen(L, -1) == 0)
             tc_read_fail(r, "untested", "untested: \"%s\" needs a reason, as in %s", lua_tostring(L, -2), expected);
         else
-            snprintf(s->untested[s->untested_count++], sizeof *s->untested, "%s", lua_tostring(L, -2));
+            snprintf(s->omissions[s->omission_count++], sizeof *s->omissions, "%s", lua_tostring(L, -2));
         lua_settop(L, table + 1);
     }
     lua_settop(L, table - 1);
@@ -429,8 +429,8 @@ static void read_untested(struct tc_reader *r, struct tc_suite *s)
 
 bool tc_suite_has_untested(const struct tc_suite *suite, const char *name)
 {
-    for (uint32_t i = 0; i < suite->untested_count; i++)
-        if (strcmp(suite->untested[i], name) == 0)
+    for (uint32_t i = 0; i < suite->omission_count; i++)
+        if (strcmp(suite->omissions[i], name) == 0)
             return true;
     return false;
 }
@@ -526,8 +526,8 @@ int tc_suite_load(const char *lua_dir, const char *name, struct tc_suite *out, s
 void tc_suite_free(struct tc_suite *suite)
 {
     free(suite->entries);
-    free(suite->untested);
+    free(suite->omissions);
     suite->entries = NULL;
-    suite->untested = NULL;
-    suite->entry_count = suite->untested_count = 0;
+    suite->omissions = NULL;
+    suite->entry_count = suite->omission_count = 0;
 }

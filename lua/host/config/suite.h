@@ -86,8 +86,8 @@ struct tc_suite {
     uint32_t repeats;   /* of a run that missed its premise */
     char quarantine[TC_PATH_MAX];
     char findings[TC_PATH_MAX]; /* the directory of known findings, which may be missing; "": not given */
-    char (*untested)[TC_SUITE_UNTESTED_NAME_MAX]; /* the cases and parts that may stay untested */
-    uint32_t untested_count;
+    char (*omissions)[TC_SUITE_UNTESTED_NAME_MAX]; /* the cases and parts that may stay untested */
+    uint32_t omission_count;
     bool has_fresh_seeds;                /* the first seed is random */
     bool is_overridden;                  /* an option replaced the world or cluster of all entries */
     char notes[TC_SUITE_NOTES_MAX][512]; /* the parts of the suite that do not run, and why */
