@@ -10,6 +10,7 @@
 
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/unread.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/noun.h"
 #include "proxy/protocol/roles.h"
 
@@ -74,15 +75,10 @@ static struct tc_slot *finding_slot(const struct tc_oracle_env *env, const struc
     return slot || !s || s->kind != TC_KIND_CHECKPOINT ? slot : tc_votes_slot(env->votes, s);
 }
 
-static bool is_same_frame(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
-}
-
 static bool is_already_shown(const struct tc_finding *f, struct tc_slice frame)
 {
     for (uint32_t i = 0; i < f->evidence_count; i++)
-        if (is_same_frame(f->evidence[i].frame, frame))
+        if (tc_slices_equal(f->evidence[i].frame, frame))
             return true;
     return false;
 }

@@ -3,6 +3,7 @@
 #include "replica_names.h"
 
 #include "proxy/base/names.h"
+#include "proxy/base/words.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -160,15 +161,10 @@ void tc_names_legend(const json_t *names, struct tc_buf *out)
         tc_buf_format(out, "%s%zu = %s", i > 0 ? ", " : "", i, json_string_value(json_array_get(names, i)));
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool begins_with_word(const char *text, const char *const *words)
 {
     for (; *words; words++)
-        if (begins_with(text, *words) && !isalnum((unsigned char)text[strlen(*words)]))
+        if (tc_has_prefix(text, *words) && !isalnum((unsigned char)text[strlen(*words)]))
             return true;
     return false;
 }
@@ -182,7 +178,7 @@ static bool is_node_end(const char *end)
         return false;
     if (*end == ' ' && isalpha((unsigned char)end[1]) && end[1 + strcspn(end + 1, " \n/")] == '/')
         return false; /* "node 1 test/cluster.lua" */
-    return !begins_with(end, "…") && !begins_with_word(end, units);
+    return !tc_has_prefix(end, "…") && !begins_with_word(end, units);
 }
 
 /* The end of the replica's number or the client at `at`; NULL if there is neither. */
@@ -210,7 +206,7 @@ static const char *match_node(const json_t *names, const char *at, struct tc_buf
 static const char *match_range(const json_t *names, const char *at, struct tc_buf *out)
 {
     const char *end = match_node(names, at, out);
-    if (!end || !begins_with(end, RANGE))
+    if (!end || !tc_has_prefix(end, RANGE))
         return end;
     const size_t first = strtoul(at, NULL, 10), last = strtoul(end + strlen(RANGE), NULL, 10);
     end = last > first ? find_node_end(names, end + strlen(RANGE)) : NULL;
@@ -225,12 +221,12 @@ static const char *match_list(const json_t *names, const char *at, struct tc_buf
     bool is_last = false;
     while ((at = match_range(names, at, out)) && !is_last) {
         const char *const *separator = separators;
-        while (*separator && !begins_with(at, *separator))
+        while (*separator && !tc_has_prefix(at, *separator))
             separator++;
         const char *end = *separator ? find_node_end(names, at + strlen(*separator)) : NULL;
         if (!end)
             break;
-        if (begins_with(end, " of ")) /* in "replicas 0, 1, 2 of 3 needed", the 2 may be a count */
+        if (tc_has_prefix(end, " of ")) /* in "replicas 0, 1, 2 of 3 needed", the 2 may be a count */
             return NULL;
         tc_buf_add(out, *separator);
         at += strlen(*separator);
@@ -251,7 +247,7 @@ static const char *match_fault(const char *at, struct tc_buf *out)
     if (!begins_with_word(at, fault_verbs))
         return NULL;
     const char *end = at;
-    while (!strchr("(\n", *end) && !begins_with(end, " from ") && !begins_with(end, " to "))
+    while (!strchr("(\n", *end) && !tc_has_prefix(end, " from ") && !tc_has_prefix(end, " to "))
         end++;
     return match_bytes(at, (size_t)(end - at), out);
 }
@@ -324,7 +320,7 @@ static bool is_clause_start(const char *text, const char *at)
 {
     static const char *const leads[] = {": ", ". ", "\n", "check ", "claim ", NULL};
     for (const char *const *lead = leads; *lead; lead++)
-        if ((size_t)(at - text) >= strlen(*lead) && begins_with(at - strlen(*lead), *lead))
+        if ((size_t)(at - text) >= strlen(*lead) && tc_has_prefix(at - strlen(*lead), *lead))
             return true;
     return at == text + strspn(text, " ");
 }

@@ -5,6 +5,7 @@
  * Algorithms, OOPSLA'23. In addition to the paper, lists and certificates are mutated, earlier messages may be
  * replayed, and a replica may crash in a round. */
 #include "base.h"
+#include "proxy/base/order.h"
 
 #include <stdlib.h>
 
@@ -107,23 +108,18 @@ static int byzzfuzz_call(void *self, const struct tc_call *call, struct tc_plan 
 
 /* ---- choosing the faults ---- */
 
-static uint32_t limit_value(uint64_t value, uint32_t max)
-{
-    return value < max ? (uint32_t)value : max;
-}
-
 /* Draws the numbers that the limits leave open for each run: bugs differ in how many faults they need, and how late. */
 static void draw_sizes(struct tc_adversary *a)
 {
     const struct tc_adversary_limits *limits = &a->base.config.limits;
     const struct tc_adversary_base *base = &a->base;
     static const uint32_t horizons[] = {8, 12, 20, 32};
-    a->rounds_max = limits->rounds_max ? limit_value(limits->rounds_max, TC_ROUNDS_MAX)
+    a->rounds_max = limits->rounds_max ? tc_min(limits->rounds_max, TC_ROUNDS_MAX)
                                        : horizons[tc_adversary_draw(base, DRAW_SIZES, 0, 4)];
-    a->process_count = limit_value(
-        limits->process_faults ? limits->process_faults : tc_adversary_draw(base, DRAW_SIZES, 1, 5), FAULTS_MAX);
-    a->network_count = limit_value(
-        limits->network_faults ? limits->network_faults : tc_adversary_draw(base, DRAW_SIZES, 2, 5), FAULTS_MAX);
+    a->process_count =
+        tc_min(limits->process_faults ? limits->process_faults : tc_adversary_draw(base, DRAW_SIZES, 1, 5), FAULTS_MAX);
+    a->network_count =
+        tc_min(limits->network_faults ? limits->network_faults : tc_adversary_draw(base, DRAW_SIZES, 2, 5), FAULTS_MAX);
     if (a->process_count + a->network_count == 0)
         a->process_count = 1;
     if (a->process_count > a->rounds_max)

@@ -2,6 +2,7 @@
 
 #include "injectors/forge.h"
 #include "parts.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/nodeset.h"
 
 #include <string.h>
@@ -84,11 +85,6 @@ int tc_mutate_recall(const struct tc_mutator *mutator, const struct tc_memory_it
     return frame.data ? mutator->protocol->decode(mutator->protocol, frame, arena, out) : TC_ELIMIT;
 }
 
-static bool is_same_frame(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
 static int perturb_proposal(const struct tc_mutator *mutator, uint64_t hash, const struct tc_message *m,
                             struct tc_arena *arena, struct tc_slice *frame)
 {
@@ -129,7 +125,7 @@ int tc_mutate_body(const struct tc_mutator *mutator, tc_operator_fn *apply, uint
         rc = mutator->protocol->encode(mutator->protocol, &edited, arena, &plain);
     if (rc)
         return rc;
-    if (is_same_frame(plain, m->frame))
+    if (tc_slices_equal(plain, m->frame))
         return TC_EUNSUPPORTED;
     rc = tc_mutate_seal(mutator, &edited, arena, &sealed);
     /* A message that can no longer be decoded cannot be signed: send it unsigned. */
@@ -150,7 +146,7 @@ int tc_mutate_nested(const struct tc_mutator *mutator, enum tc_operator op, uint
         rc = perturb_proposal(mutator, hash, m, arena, frame);
     else
         rc = tc_mutate_body(mutator, operators[op].apply, hash, depth, m, arena, frame);
-    return rc == 0 && (frame->len > TC_FRAME_MAX || is_same_frame(*frame, m->frame)) ? TC_EUNSUPPORTED : rc;
+    return rc == 0 && (frame->len > TC_FRAME_MAX || tc_slices_equal(*frame, m->frame)) ? TC_EUNSUPPORTED : rc;
 }
 
 int tc_mutate(const struct tc_mutator *mutator, enum tc_operator op, uint64_t hash, const struct tc_message *m,

@@ -116,12 +116,6 @@ static bool copy_entry(const FTSENT *entry, const char *to, uint64_t *room_bytes
     return true;
 }
 
-/* A fixed order, since a program may depend on that of a directory's entries. */
-static int compare_names(const FTSENT **a, const FTSENT **b)
-{
-    return strcmp((*a)->fts_name, (*b)->fts_name);
-}
-
 int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, struct tc_error *err)
 {
     char root[PATH_MAX], path[PATH_MAX];
@@ -132,7 +126,7 @@ int tc_copy_changes(const char *from, const char *to, uint64_t *room_bytes, stru
     if (parent < 0)
         return tc_error_set(err, TC_EIO, "cannot copy %s to %s: %s", from, to, strerror(errno));
     close(parent);
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, tc_files_compare_entries);
     if (!walk)
         return tc_error_set(err, TC_EIO, "cannot copy %s: %s", from, strerror(errno));
     int status = 0;

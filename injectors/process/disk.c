@@ -98,18 +98,13 @@ static int visit_folders(struct task *task, int (*visit)(struct task *task))
     return status;
 }
 
-static int compare_names(const FTSENT **a, const FTSENT **b)
-{
-    return strcmp((*a)->fts_name, (*b)->fts_name);
-}
-
 /* Visits what is below `top` in the order of the names, and directories before and after their contents. */
 static int visit_entries(struct task *task, const char *top, int (*visit)(struct task *task, const struct entry *entry))
 {
     char root[PATH_MAX];
     char *const roots[] = {root, NULL};
     snprintf(root, sizeof root, "%s", top);
-    struct entry entry = {.walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names)};
+    struct entry entry = {.walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, tc_files_compare_entries)};
     int status = 0;
     if (!entry.walk)
         return report_errno(task, "read", task->folder->at);

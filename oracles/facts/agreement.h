@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "oracles.h"
+#include "proxy/base/bytes.h"
 
 /* One execution line. */
 struct tc_execution_fact {
@@ -17,10 +18,5 @@ struct tc_execution_fact {
  * f->because and attaches the messages. Changes neither if the votes were not seen. */
 void tc_agreement_explain(const struct tc_oracle_env *env, const struct tc_execution_fact *a,
                           const struct tc_execution_fact *b, struct tc_finding *f);
-
-static inline bool tc_values_equal(const struct tc_value *a, const struct tc_value *b)
-{
-    return a->state == b->state && (a->state != TC_VALUE_BYTES || memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0);
-}
 
 #endif

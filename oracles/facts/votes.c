@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proxy/base/bytes.h"
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
@@ -118,15 +119,10 @@ static bool is_last_slot(const struct tc_votes *votes, const struct tc_statement
            s->has_view && s->has_sequence && s->kind != TC_KIND_CHECKPOINT;
 }
 
-static bool is_same_value(const struct tc_value *a, const struct tc_value *b)
-{
-    return a->state == b->state && (a->state != TC_VALUE_BYTES || memcmp(a->bytes, b->bytes, TC_VALUE_SIZE) == 0);
-}
-
 int tc_votes_value(const struct tc_slot *slot, const struct tc_value *value)
 {
     for (uint8_t i = 0; i < slot->value_count; i++)
-        if (is_same_value(&slot->values[i], value))
+        if (tc_values_equal(&slot->values[i], value))
             return i;
     return -1;
 }

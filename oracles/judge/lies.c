@@ -1,5 +1,6 @@
 #include "lies.h"
 
+#include "proxy/base/characters.h"
 #include "proxy/protocol/editor.h"
 #include "proxy/protocol/fields.h"
 
@@ -9,20 +10,10 @@
 
 /* ---- fields that look like a signature ---- */
 
-static bool is_capital(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
-static bool is_letter(char c)
-{
-    return is_capital(c) || (c >= 'a' && c <= 'z');
-}
-
 /* Whether the text begins with the word, which is in lower case, in any case. */
 static bool begins_with(const char *text, const char *word)
 {
-    while (*word && *word == (is_capital(*text) ? *text - 'A' + 'a' : *text)) {
+    while (*word && *word == (tc_is_capital(*text) ? *text - 'A' + 'a' : *text)) {
         text++;
         word++;
     }
@@ -38,7 +29,7 @@ static int find_word(const char *name, size_t len, const char *const *words)
         if (word_len > len || !begins_with(name + len - word_len, *words))
             continue;
         const size_t at = len - word_len;
-        if (at == 0 || !is_letter(name[at - 1]) || is_capital(name[at]))
+        if (at == 0 || !tc_is_letter(name[at - 1]) || tc_is_capital(name[at]))
             return (int)at;
     }
     return -1;
@@ -53,7 +44,7 @@ static bool is_signature_name(const char *name)
     size_t len = strlen(name);
     const int form = find_word(name, len, forms);
     if (form > 0)
-        len = (size_t)form - !is_letter(name[form - 1]);
+        len = (size_t)form - !tc_is_letter(name[form - 1]);
     return find_word(name, len, words) >= 0;
 }
 

@@ -10,6 +10,7 @@
 
 #include "internal.h"
 #include "oracles/facts/views.h"
+#include "proxy/base/order.h"
 
 static enum tc_phase last_phase(const struct tc_protocol *protocol)
 {
@@ -90,11 +91,6 @@ static void settle_bucket(struct tc_metrics *m)
     bucket->latency_max_ns = m->bucket_latency.count ? m->bucket_latency.max_ns : 0;
 }
 
-static uint64_t larger_of(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* Doubles the length of the buckets. Of two percentiles the larger is kept, so that none is better than measured. */
 static void merge_buckets(struct tc_metrics *m)
 {
@@ -107,10 +103,10 @@ static void merge_buckets(struct tc_metrics *m)
         to->messages += from.messages;
         to->bytes += from.bytes;
         to->view_changes += from.view_changes;
-        to->latency_p50_ns = larger_of(to->latency_p50_ns, from.latency_p50_ns);
-        to->latency_p95_ns = larger_of(to->latency_p95_ns, from.latency_p95_ns);
-        to->latency_p99_ns = larger_of(to->latency_p99_ns, from.latency_p99_ns);
-        to->latency_max_ns = larger_of(to->latency_max_ns, from.latency_max_ns);
+        to->latency_p50_ns = tc_max(to->latency_p50_ns, from.latency_p50_ns);
+        to->latency_p95_ns = tc_max(to->latency_p95_ns, from.latency_p95_ns);
+        to->latency_p99_ns = tc_max(to->latency_p99_ns, from.latency_p99_ns);
+        to->latency_max_ns = tc_max(to->latency_max_ns, from.latency_max_ns);
     }
     m->bucket_count = (m->bucket_count + 1) / 2;
     m->bucket_ns *= 2;
@@ -282,7 +278,7 @@ static void thin_steps(struct tc_metrics *m)
     uint64_t next_ns[TC_REPLICAS_MAX] = {0}, end_ns = 0;
     size_t kept = 0;
     for (size_t i = 0; i < m->view_count; i++)
-        end_ns = larger_of(end_ns, m->views[i].time_ns);
+        end_ns = tc_max(end_ns, m->views[i].time_ns);
     const uint64_t part_ns = end_ns / (VIEW_STEPS_MAX / 2 / m->n) + 1;
     for (size_t i = 0; i < m->view_count; i++) {
         const struct tc_metrics_view_step step = m->views[i];

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "internal.h"
+#include "proxy/base/characters.h"
 #include "proxy/base/names.h"
 
 /* A parsed condition. */
@@ -30,12 +31,6 @@ struct selector {
     char tags[96];        /* "" none */
     enum tc_metric_id id; /* set once the name is found in the table */
 };
-
-/* <ctype.h> depends on the locale. */
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
 
 static const char *skip_text(const char *at)
 {
@@ -75,7 +70,7 @@ static const char *parse_decimal(const char *at, double *out)
     double scale = 1;
     bool point = false;
     const char *begin = at;
-    for (; is_digit(*at) || (*at == '.' && !point); at++) {
+    for (; tc_is_digit(*at) || (*at == '.' && !point); at++) {
         if (*at == '.') {
             point = true;
             continue;
@@ -106,13 +101,13 @@ static const char *parse_statistic(const char *at, struct condition *out)
         return skip_text(at) + 1;
     }
     size_t len = 0;
-    while (is_digit(at[len]) || (at[len] >= 'a' && at[len] <= 'z'))
+    while (tc_is_digit(at[len]) || (at[len] >= 'a' && at[len] <= 'z'))
         len++;
     if (len == 0 || len >= sizeof out->statistic)
         return NULL;
     memcpy(out->statistic, at, len);
     out->statistic[len] = '\0';
-    if (out->statistic[0] == 'p' && is_digit(out->statistic[1])) { /* p99 for p(99) */
+    if (out->statistic[0] == 'p' && tc_is_digit(out->statistic[1])) { /* p99 for p(99) */
         out->kind = STAT_QUANTILE;
         const char *end = parse_decimal(out->statistic + 1, &out->share);
         if (!end || *end != '\0' || out->share > 100)

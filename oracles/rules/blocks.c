@@ -6,7 +6,7 @@
 
 static const struct tc_ballot *next_block(const struct tc_ballot *b, const struct tc_value *value)
 {
-    while (b && (b->key.step != TC_STEP_PROPOSAL || (value && !tc_ballots_is_same_value(&b->key.value, value))))
+    while (b && (b->key.step != TC_STEP_PROPOSAL || (value && !tc_values_equal(&b->key.value, value))))
         b = b->older;
     return b;
 }
@@ -50,7 +50,7 @@ static enum tc_truth extends_at(struct tc_justifier *j, uint64_t at, const struc
 static bool is_zero(const struct tc_value *value)
 {
     static const struct tc_value zero = {.state = TC_VALUE_BYTES};
-    return tc_ballots_is_same_value(value, &zero);
+    return tc_values_equal(value, &zero);
 }
 
 /* A parent that is not the certified block may be one that never crosses the wire. */
@@ -58,7 +58,7 @@ static enum tc_truth extends_by_parent(struct tc_justifier *j, const struct tc_b
                                        uint64_t view)
 {
     const struct block *block = b->data;
-    if (tc_ballots_is_same_value(&block->parent, value))
+    if (tc_values_equal(&block->parent, value))
         return TC_YES;
     for (uint64_t at = b->key.view - 1; at > view && b->key.view - at < TC_RULES_SLOTS; at--)
         if (tc_rules_block(j, at, &block->parent, NULL))
@@ -71,8 +71,7 @@ static enum tc_truth extends(struct tc_justifier *j, const struct tc_ballot *b, 
                              uint64_t view)
 {
     const struct block *block = b->data;
-    if (tc_ballots_is_same_value(&b->key.value, value) ||
-        (block->has_proof && tc_ballots_is_same_value(&block->proof_value, value)))
+    if (tc_values_equal(&b->key.value, value) || (block->has_proof && tc_values_equal(&block->proof_value, value)))
         return TC_YES;
     if (b->key.view <= view)
         return TC_NO;
@@ -88,7 +87,7 @@ static enum tc_truth extends(struct tc_justifier *j, const struct tc_ballot *b, 
     if (block->has_proof && block->proof_view > view && block->proof_view < b->key.view)
         best = extends_at(j, block->proof_view, &block->proof_value, value, view);
     if (best != TC_YES && block->has_parent &&
-        !(block->has_proof && tc_ballots_is_same_value(&block->parent, &block->proof_value)))
+        !(block->has_proof && tc_values_equal(&block->parent, &block->proof_value)))
         best = truth_max(best, extends_by_parent(j, b, value, view));
     return best;
 }
@@ -125,7 +124,7 @@ static enum tc_truth ends_chain(struct tc_justifier *j, const struct place *at, 
                                 const struct tc_value *value, uint32_t length)
 {
     if (length == 1)
-        return tc_ballots_is_same_value(value, &at->value) ? TC_YES : extends_at(j, view, value, &at->value, at->view);
+        return tc_values_equal(value, &at->value) ? TC_YES : extends_at(j, view, value, &at->value, at->view);
     const struct tc_ballot *b = tc_rules_block(j, view, value, NULL);
     enum tc_truth best = b ? TC_NO : TC_MAYBE;
     for (; b && best != TC_YES; b = tc_rules_block(j, view, value, b)) {

@@ -28,8 +28,7 @@ static struct claim *find_claim(struct claim *claims, uint32_t *count, const str
 {
     const uint64_t sequence = s->has_sequence ? s->sequence : change->sequence;
     for (uint32_t i = *count; i-- > 0;)
-        if (claims[i].sequence == sequence && claims[i].view == s->view &&
-            tc_ballots_is_same_value(&claims[i].value, &s->value))
+        if (claims[i].sequence == sequence && claims[i].view == s->view && tc_values_equal(&claims[i].value, &s->value))
             return &claims[i];
     if (*count == CLAIMS_MAX)
         return NULL;
@@ -162,8 +161,7 @@ static bool is_reported(const struct change *change, uint64_t sequence, const st
 {
     for (uint32_t i = 0; i < change->claim_count; i++) {
         const struct claim *claim = &change->claims[i];
-        const bool is_same =
-            claim->value.state != TC_VALUE_BYTES || tc_ballots_is_same_value(&claim->value, &commit->key.value);
+        const bool is_same = claim->value.state != TC_VALUE_BYTES || tc_values_equal(&claim->value, &commit->key.value);
         if (claim->sequence == sequence &&
             (!claim->has_view || claim->view > commit->key.view || (claim->view == commit->key.view && is_same)))
             return true;
@@ -295,7 +293,7 @@ static uint64_t find_followed(const struct tc_justifier *j, const struct change 
         for (uint32_t i = 0; is_usable(change, at, leads) && i < change->claim_count; i++) {
             const struct claim *claim = &change->claims[i];
             const bool is_same = claim->value.state != TC_VALUE_BYTES || !j->has_proposed_values ||
-                                 tc_ballots_is_same_value(&claim->value, &at->value);
+                                 tc_values_equal(&claim->value, &at->value);
             const uint64_t view = claim->has_view && claim->view < UINT64_MAX ? claim->view + 1 : UINT64_MAX;
             if (is_about(j, claim, at) && claim->is_valid != TC_NO && is_same && view > followed)
                 followed = view;

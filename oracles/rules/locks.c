@@ -12,7 +12,7 @@ static bool step_back(const struct tc_justifier *j, struct block_lock *lock)
     for (const struct tc_ballot *b = first; b; b = tc_rules_block(j, lock->view, &lock->value, b)) {
         const struct block *block = b->data;
         if (!block->has_proof || block->proof_view + 1 != lock->view ||
-            !tc_ballots_is_same_value(&block->proof_value, &named->proof_value))
+            !tc_values_equal(&block->proof_value, &named->proof_value))
             return false;
     }
     if (!named)
@@ -117,8 +117,8 @@ static enum tc_truth is_outvoted(struct tc_justifier *j, const struct tc_ballot_
     const bool is_named_older = find_named(j, slot, at, &named) && (named < 0 || (uint64_t)named < lock->view);
     enum tc_truth best = TC_NO;
     for (const struct tc_ballot *b = slot->newest; b && best != TC_YES; b = b->older) {
-        const bool is_for = j->rules->unlocks ? !tc_ballots_is_same_value(&b->key.value, &lock->value)
-                                              : tc_ballots_is_same_value(&b->key.value, &at->value);
+        const bool is_for = j->rules->unlocks ? !tc_values_equal(&b->key.value, &lock->value)
+                                              : tc_values_equal(&b->key.value, &at->value);
         if (b->key.step != first_step(j) || !is_for || b->key.view < lock->view || b->key.view > at->view)
             continue;
         struct place then = *at;
@@ -138,7 +138,7 @@ enum tc_truth tc_rules_is_unlocked(struct tc_justifier *j, const struct place *a
     const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
     if (j->rules->lock_phase == TC_PHASE_NONE ||
         !find_lock(slot, at, TC_STEP(TC_KIND_VOTE, j->rules->lock_phase), lock) ||
-        tc_ballots_is_same_value(&lock->value, &at->value))
+        tc_values_equal(&lock->value, &at->value))
         return TC_YES;
     return is_outvoted(j, slot, at, lock);
 }
@@ -154,7 +154,7 @@ uint64_t tc_rules_unlockable_since(const struct tc_justifier *j, const struct pl
     for (const struct tc_ballot *b = slot->newest; b; b = b->older) {
         if (b->key.value.state == TC_VALUE_ABSENT && !is_change_step(b->key.step))
             return 0;
-        if (tc_ballots_is_same_value(&b->key.value, &at->value))
+        if (tc_values_equal(&b->key.value, &at->value))
             first = b->key.step == TC_STEP_PROPOSAL ? b->data : NULL;
     }
     return first ? first->born : 0;

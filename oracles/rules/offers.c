@@ -90,7 +90,7 @@ bool tc_rules_may_have_proof(struct tc_justifier *j, const struct place *at, con
     const bool counts_proposal = step == first_step(j) && j->rules->is_proposal_vote;
     for (const struct tc_ballot *b = slot ? slot->newest : NULL; b; b = b->older) {
         const bool is_step = step == 0 || b->key.step == step || (counts_proposal && b->key.step == TC_STEP_PROPOSAL);
-        if (!is_step || b->key.view != at->view || (value && !tc_ballots_is_same_value(&b->key.value, value)))
+        if (!is_step || b->key.view != at->view || (value && !tc_values_equal(&b->key.value, value)))
             continue;
         join_sets(&voices.signers, &b->sent);
         voices.is_vague |= justify_count(&b->strange) > 0;
@@ -152,8 +152,7 @@ void tc_rules_place_early_votes(struct tc_justifier *j, struct tc_ballot_slot *s
         const struct early_vote *vote = &j->early[i];
         const bool is_unnamed = vote->value.state == TC_VALUE_ABSENT;
         if ((vote->has_sequence && !j->rules->has_blocks && vote->sequence != slot->number) ||
-            (is_unnamed ? vote->view != proposal->key.view
-                        : !tc_ballots_is_same_value(&vote->value, &proposal->key.value)))
+            (is_unnamed ? vote->view != proposal->key.view : !tc_values_equal(&vote->value, &proposal->key.value)))
             continue;
         const struct tc_ballot_key key = {.view = proposal->key.view, .step = vote->step, .value = proposal->key.value};
         struct tc_ballot *b = tc_ballots_add(j->votes, slot, &key);

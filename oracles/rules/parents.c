@@ -13,7 +13,7 @@ static enum tc_truth had_quorum_in(struct tc_justifier *j, const struct place *a
     enum tc_truth best = is_unseen ? TC_MAYBE : TC_NO;
     for (const struct tc_ballot *b = NULL; slot && best != TC_YES && (b = tc_ballots_next(slot, b, step, view));) {
         then.value = b->key.value;
-        if (!value || tc_ballots_is_same_value(value, &then.value))
+        if (!value || tc_values_equal(value, &then.value))
             best = truth_max(best, tc_rules_had_quorum(j, &then, step));
     }
     j->shortfall = before;

@@ -108,8 +108,7 @@ static void collect_slot(const struct tc_ballot_slot *slot, uint16_t replica, co
 {
     for (const struct tc_ballot *b = slot ? slot->newest : NULL; b; b = b->older) {
         if ((search->step != 0 && b->key.step != search->step) || b->key.view < search->view_low ||
-            b->key.view > search->view_high ||
-            (search->value && !tc_ballots_is_same_value(&b->key.value, search->value)))
+            b->key.view > search->view_high || (search->value && !tc_values_equal(&b->key.value, search->value)))
             continue;
         join_sets(&voices->signers, &b->offered[replica]);
         if (justify_has(&b->sent, replica))
@@ -145,7 +144,7 @@ bool tc_rules_said_otherwise(const struct tc_ballot_slot *slot, const struct pla
 {
     for (const struct tc_ballot *b = slot ? slot->newest : NULL; b; b = b->older)
         if (b->key.step == step && b->key.view == at->view && justify_has(&b->sent, at->replica) &&
-            !tc_ballots_is_same_value(&b->key.value, &at->value) && b->key.value.state != TC_VALUE_ABSENT)
+            !tc_values_equal(&b->key.value, &at->value) && b->key.value.state != TC_VALUE_ABSENT)
             return true;
     return false;
 }
@@ -171,7 +170,7 @@ bool tc_rules_is_proposal_of(const struct tc_ballot *b, const struct place *at)
 {
     return b->key.step == TC_STEP_PROPOSAL && b->key.view == at->view &&
            (at->is_entry || b->key.value.state == TC_VALUE_ABSENT || at->value.state == TC_VALUE_ABSENT ||
-            tc_ballots_is_same_value(&b->key.value, &at->value));
+            tc_values_equal(&b->key.value, &at->value));
 }
 
 enum tc_truth tc_rules_had_proposal(const struct tc_justifier *j, uint16_t replica, const struct tc_ballot *proposal)
@@ -385,7 +384,7 @@ static enum tc_truth may_have_locked(struct tc_justifier *j, const struct place 
     const struct tc_ballot_slot *slot = tc_ballots_slot(j->votes, at->number);
     enum tc_truth best = count_quorum(j, at, first_step(j), &shortfall->signers);
     for (const struct tc_ballot *b = slot ? slot->newest : NULL; b && best != TC_YES; b = b->older) {
-        if (b->key.view > at->view || !tc_ballots_is_same_value(&b->key.value, &at->value))
+        if (b->key.view > at->view || !tc_values_equal(&b->key.value, &at->value))
             continue;
         struct place then = *at;
         struct justify_set first;

@@ -165,7 +165,7 @@ static void read_proof(struct tc_justifier *j, struct reading *r, uint32_t index
     block->proof_value = named->value;
     for (uint32_t i = proof; i < end; i++) {
         if (tc_rules_step(j, &all[i]) != block->proof_step || all[i].view != named->view ||
-            !tc_ballots_is_same_value(&all[i].value, &named->value))
+            !tc_values_equal(&all[i].value, &named->value))
             continue;
         const struct voices more = tc_rules_voices(j, r, i);
         join_sets(&voices.signers, &more.signers);

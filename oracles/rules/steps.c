@@ -389,12 +389,12 @@ static enum tc_truth may_decide_slot(struct tc_justifier *j, struct place *at)
     const struct tc_ballot *newest = slot ? slot->newest : NULL;
     bool is_known = false;
     for (const struct tc_ballot *b = newest; b && at->value.state == TC_VALUE_BYTES; b = b->older)
-        is_known |= tc_ballots_is_same_value(&b->key.value, &at->value);
+        is_known |= tc_values_equal(&b->key.value, &at->value);
     j->has_decided_values |= is_known;
     enum tc_truth best = is_known || j->has_decided_values || at->value.state == TC_VALUE_ABSENT ? TC_NO : TC_MAYBE;
     struct place then = *at;
     for (const struct tc_ballot *b = newest; b && best != TC_YES; b = b->older) {
-        if (is_change_step(b->key.step) || (is_known && !tc_ballots_is_same_value(&b->key.value, &at->value)))
+        if (is_change_step(b->key.step) || (is_known && !tc_values_equal(&b->key.value, &at->value)))
             continue;
         then.view = b->key.view;
         then.value = b->key.value;

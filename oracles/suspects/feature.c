@@ -1,4 +1,5 @@
 #include "feature.h"
+#include "proxy/base/order.h"
 
 #include <assert.h>
 #include <math.h>
@@ -10,18 +11,12 @@ const char *const tc_feature_columns[TC_FEATURE_COUNT] = {
 #undef TC_FEATURE_COLUMN
 };
 
-static int compare_values(const void *one, const void *other)
-{
-    const double a = *(const double *)one, b = *(const double *)other;
-    return (a > b) - (a < b);
-}
-
 double tc_values_quantile(double *values, size_t count, double share)
 {
     assert(share >= 0 && share <= 1);
     if (count == 0)
         return NAN;
-    qsort(values, count, sizeof *values, compare_values);
+    qsort(values, count, sizeof *values, tc_compare_doubles);
     return values[(size_t)(share * (double)(count - 1))];
 }
 

@@ -1,8 +1,23 @@
-/* Hexadecimal digits and UTF-8. */
+/* ASCII in any locale, hexadecimal digits and UTF-8. */
 #ifndef TC_CHARACTERS_H
 #define TC_CHARACTERS_H
 
 #include "types.h"
+
+static inline bool tc_is_digit(int c)
+{
+    return c >= '0' && c <= '9';
+}
+
+static inline bool tc_is_capital(int c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+static inline bool tc_is_letter(int c)
+{
+    return tc_is_capital(c) || (c >= 'a' && c <= 'z');
+}
 
 /* The value of a digit in either case; -1: it is none. */
 static inline int tc_hex_digit(uint8_t c)

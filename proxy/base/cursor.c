@@ -1,4 +1,5 @@
 #include "cursor.h"
+#include "bytes.h"
 
 #include <string.h>
 
@@ -42,22 +43,13 @@ static const uint8_t *advance_cursor(struct tc_cursor *c, size_t len)
 static inline uint64_t read_big_endian(struct tc_cursor *c, size_t len)
 {
     const uint8_t *at = advance_cursor(c, len);
-    uint64_t value = 0;
-    if (!at)
-        return 0;
-#pragma GCC unroll 8
-    for (size_t i = 0; i < len; i++)
-        value = value << 8 | at[i];
-    return value;
+    return at ? tc_load_be(at, len) : 0;
 }
 
 static uint64_t read_little_endian(struct tc_cursor *c, size_t len)
 {
     const uint8_t *at = advance_cursor(c, len);
-    uint64_t value = 0;
-    for (size_t i = len; at && i > 0; i--)
-        value = value << 8 | at[i - 1];
-    return value;
+    return at ? tc_load_le(at, len) : 0;
 }
 
 uint8_t tc_cursor_u8(struct tc_cursor *c)
@@ -140,17 +132,14 @@ inline void tc_writer_slice(struct tc_writer *w, struct tc_slice bytes)
 static inline void write_big_endian(struct tc_writer *w, uint64_t value, size_t len)
 {
     uint8_t bytes[8];
-#pragma GCC unroll 8
-    for (size_t i = 0; i < len; i++)
-        bytes[i] = (uint8_t)(value >> (8 * (len - 1 - i)));
+    tc_store_be(bytes, len, value);
     tc_writer_slice(w, (struct tc_slice){bytes, len});
 }
 
 static void write_little_endian(struct tc_writer *w, uint64_t value, size_t len)
 {
     uint8_t bytes[8];
-    for (size_t i = 0; i < len; i++)
-        bytes[i] = (uint8_t)(value >> (8 * i));
+    tc_store_le(bytes, len, value);
     tc_writer_slice(w, (struct tc_slice){bytes, len});
 }
 

@@ -1,13 +1,7 @@
 #include "random.h"
+#include "bytes.h"
 
 #include <string.h>
-
-static uint64_t load_le64(const uint8_t *at)
-{
-    uint64_t word;
-    memcpy(&word, at, sizeof word);
-    return __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? word : __builtin_bswap64(word);
-}
 
 uint64_t tc_random_mix_bytes(uint64_t h, struct tc_slice bytes)
 {
@@ -15,7 +9,7 @@ uint64_t tc_random_mix_bytes(uint64_t h, struct tc_slice bytes)
     uint64_t rest = 0;
     h = tc_random_mix(h, bytes.len);
     for (; bytes.len - at >= 8; at += 8)
-        h = tc_random_mix(h, load_le64(bytes.data + at));
+        h = tc_random_mix(h, tc_load_le(bytes.data + at, 8));
     for (size_t i = at; i < bytes.len; i++)
         rest |= (uint64_t)bytes.data[i] << (8 * (i - at));
     return at < bytes.len ? tc_random_mix(h, rest) : h;
@@ -26,8 +20,8 @@ static uint64_t fold_few(uint64_t h, const uint8_t *at, size_t len)
 {
     uint64_t first = 0, last = 0;
     if (len >= 8) {
-        first = load_le64(at);
-        last = load_le64(at + len - 8);
+        first = tc_load_le(at, 8);
+        last = tc_load_le(at + len - 8, 8);
     } else {
         for (size_t i = 0; i < len; i++)
             first |= (uint64_t)at[i] << (8 * i);
@@ -44,12 +38,12 @@ uint64_t tc_random_fold_bytes(uint64_t h, struct tc_slice bytes)
     if (bytes.len <= 16)
         return fold_few(h, at, bytes.len);
     for (; end - at > 32; at += 32) {
-        h = tc_random_fold(h ^ load_le64(at), load_le64(at + 8));
-        other = tc_random_fold(other ^ load_le64(at + 16), load_le64(at + 24));
+        h = tc_random_fold(h ^ tc_load_le(at, 8), tc_load_le(at + 8, 8));
+        other = tc_random_fold(other ^ tc_load_le(at + 16, 8), tc_load_le(at + 24, 8));
     }
     if (end - at > 16)
-        h = tc_random_fold(h ^ load_le64(at), load_le64(at + 8));
-    h = tc_random_fold(h ^ load_le64(end - 16), load_le64(end - 8));
+        h = tc_random_fold(h ^ tc_load_le(at, 8), tc_load_le(at + 8, 8));
+    h = tc_random_fold(h ^ tc_load_le(end - 16, 8), tc_load_le(end - 8, 8));
     return tc_random_fold(h, other);
 }
 

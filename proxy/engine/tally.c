@@ -2,6 +2,7 @@
  * has fetched the decision, and the candidates of the others stand in. */
 #include "tally.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/powers.h"
 
@@ -66,11 +67,6 @@ static struct candidate *get_candidates(struct tc_tally *tally, uint32_t node, u
     return &tally->candidates[(sequence % TC_TALLY_SEQUENCES * tally->n + node) * CANDIDATES];
 }
 
-static bool is_same(const struct tc_value *a, const struct tc_value *b)
-{
-    return a->state == b->state && (a->state != TC_VALUE_BYTES || memcmp(a->bytes, b->bytes, TC_VALUE_SIZE) == 0);
-}
-
 static bool is_at(const struct candidate *c, uint64_t sequence)
 {
     return c->sequence == sequence && c->value.state != TC_VALUE_ABSENT;
@@ -102,7 +98,7 @@ static struct candidate *open_candidate(struct tc_tally *tally, uint16_t node, c
     struct candidate *all = get_candidates(tally, node, sequence);
     for (struct candidate *c = all; c < all + CANDIDATES; c++)
         if (c->sequence == sequence && c->view == s->view && c->has_view == s->has_view &&
-            is_same(&c->value, &s->value))
+            tc_values_equal(&c->value, &s->value))
             return c;
     struct candidate *c = choose_entry(all, sequence);
     *c = (struct candidate){.sequence = sequence, .view = s->view, .value = s->value, .has_view = s->has_view};
@@ -155,7 +151,7 @@ static void compare_candidate(struct choice *choice, const struct candidate *c, 
     if (evidence < choice->evidence)
         return;
     choice->has_other_view |= c->view != choice->best->view;
-    choice->has_other_value |= !is_same(&c->value, &choice->best->value);
+    choice->has_other_value |= !tc_values_equal(&c->value, &choice->best->value);
     if (c->view > choice->best->view || !choice->best->has_view)
         choice->best = c;
 }
@@ -170,7 +166,7 @@ static struct choice choose_candidate(struct tc_tally *tally, const struct tc_ob
         const uint32_t holder = (decision->node + i) % tally->n;
         const struct candidate *all = get_candidates(tally, holder, sequence);
         for (const struct candidate *c = all; c < all + CANDIDATES; c++)
-            if (is_at(c, sequence) && (!value || is_same(&c->value, value)))
+            if (is_at(c, sequence) && (!value || tc_values_equal(&c->value, value)))
                 compare_candidate(&choice, c, weigh(tally, c, holder, decision->node));
     }
     return choice;
@@ -183,7 +179,7 @@ static struct choice choose_block(struct tc_tally *tally, const struct tc_observ
     for (uint64_t i = 0; i < TC_TALLY_SEQUENCES; i++) {
         const struct candidate *all = get_candidates(tally, decision->node, i);
         for (const struct candidate *c = all; c < all + CANDIDATES; c++)
-            if (c->sequence & UNNUMBERED && is_same(&c->value, &decision->executed.value))
+            if (c->sequence & UNNUMBERED && tc_values_equal(&c->value, &decision->executed.value))
                 compare_candidate(&choice, c, MENTIONED);
     }
     return choice;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "note.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/random.h"
 
 static uint64_t add_delay(uint64_t now_ns, uint64_t delay_ns)
@@ -142,18 +143,13 @@ static struct tc_slice join_frames(struct tc_engine *e, const struct tc_message 
     return (struct tc_slice){bytes, len};
 }
 
-static bool is_same_bytes(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
 /* Observes a replacement: each frame is decoded separately, as the receiver does. */
 static void observe_replacement(struct tc_engine *e, uint32_t conn, const struct tc_message *original,
                                 struct tc_slice frame)
 {
     if (!e->config.observe)
         return;
-    const bool is_forged = !is_same_bytes(frame, original->frame);
+    const bool is_forged = !tc_slices_equal(frame, original->frame);
     struct tc_message *m = tc_engine_decode(e, tc_engine_lane(e, conn), conn, frame, is_forged);
     if (!m)
         return;
@@ -172,7 +168,7 @@ static uint32_t count_changed(const struct tc_message *m, const struct tc_verdic
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < v->frame_count; i++)
-        count += !is_same_bytes(v->frames[i], m->frame);
+        count += !tc_slices_equal(v->frames[i], m->frame);
     return count;
 }
 
@@ -243,7 +239,7 @@ static void replace_message(struct tc_engine *e, uint32_t conn, struct tc_messag
         refuse_replacement(e, conn, m, d);
         return;
     }
-    if (v->delay_ns == 0 && is_same_bytes(d->bytes, m->frame)) {
+    if (v->delay_ns == 0 && tc_slices_equal(d->bytes, m->frame)) {
         tc_engine_resolve(e, d);
         tc_engine_forward_message(e, conn, m);
         return;
@@ -262,7 +258,7 @@ static void replace_message(struct tc_engine *e, uint32_t conn, struct tc_messag
     size_t at = 0;
     for (uint32_t i = 0; i < v->frame_count; i++) {
         const struct tc_slice frame = {d->bytes.data + at, v->frames[i].len};
-        const uint64_t flags = i >= shared ? TC_ITEM_OWN : is_same_bytes(frame, m->frame) ? 0 : TC_ITEM_TOUCHED;
+        const uint64_t flags = i >= shared ? TC_ITEM_OWN : tc_slices_equal(frame, m->frame) ? 0 : TC_ITEM_TOUCHED;
         if (!schedule_bytes(e, conn, m, frame, add_delay(e->now_ns, v->delay_ns), false, flags, pending))
             tc_engine_count_delivery(e, pending, false);
         at += frame.len;
@@ -280,7 +276,7 @@ static bool has_effect(const struct tc_message *m, const struct tc_verdict *v)
     case TC_DUPLICATE:
         return v->duplicates > 0;
     case TC_REPLACE:
-        return v->frame_count != 1 || v->delay_ns > 0 || !is_same_bytes(v->frames[0], m->frame);
+        return v->frame_count != 1 || v->delay_ns > 0 || !tc_slices_equal(v->frames[0], m->frame);
     default:
         return true;
     }
@@ -289,7 +285,7 @@ static bool has_effect(const struct tc_message *m, const struct tc_verdict *v)
 static bool is_original_delivered(const struct tc_message *m, const struct tc_verdict *v)
 {
     for (uint32_t i = 0; v->verb == TC_REPLACE && v->delay_ns == 0 && i < v->frame_count; i++)
-        if (is_same_bytes(v->frames[i], m->frame))
+        if (tc_slices_equal(v->frames[i], m->frame))
             return true;
     return false;
 }

@@ -214,7 +214,7 @@ struct justify_set tc_ballots_offered(const struct tc_ballot_slot *slot, uint32_
 {
     struct justify_set all = {{0}};
     for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, step, view));)
-        if (!value || tc_ballots_is_same_value(&b->key.value, value))
+        if (!value || tc_values_equal(&b->key.value, value))
             justify_join(&all, &b->offered[replica]);
     return all;
 }
@@ -224,7 +224,7 @@ struct justify_set tc_ballots_sent(const struct tc_ballot_slot *slot, uint32_t s
 {
     struct justify_set all = {{0}};
     for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, step, view));)
-        if (!value || tc_ballots_is_same_value(&b->key.value, value))
+        if (!value || tc_values_equal(&b->key.value, value))
             justify_join(&all, &b->sent);
     return all;
 }
@@ -233,7 +233,7 @@ const struct tc_ballot *tc_ballots_sent_other(const struct tc_ballot_slot *slot,
                                               uint16_t replica)
 {
     for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, key->step, key->view));)
-        if (justify_has(&b->sent, replica) && !tc_ballots_is_same_value(&b->key.value, &key->value))
+        if (justify_has(&b->sent, replica) && !tc_values_equal(&b->key.value, &key->value))
             return b;
     return NULL;
 }

@@ -9,6 +9,7 @@
 
 #include "justify_set.h"
 #include "proxy/base/arena.h"
+#include "proxy/base/bytes.h"
 
 #include <string.h>
 
@@ -93,11 +94,6 @@ void *tc_ballots_alloc(struct tc_ballot_slot *slot, size_t size);
 
 /* ---- ballots ---- */
 
-static inline bool tc_ballots_is_same_value(const struct tc_value *a, const struct tc_value *b)
-{
-    return a->state == b->state && (a->state != TC_VALUE_BYTES || memcmp(a->bytes, b->bytes, TC_VALUE_SIZE) == 0);
-}
-
 /* The ballots of one step and view, newest first: the one after `after`, which is NULL at first. NULL: no more. */
 static inline struct tc_ballot *tc_ballots_next(const struct tc_ballot_slot *slot, const struct tc_ballot *after,
                                                 uint32_t step, uint64_t view)
@@ -112,7 +108,7 @@ static inline struct tc_ballot *tc_ballots_next(const struct tc_ballot_slot *slo
 static inline struct tc_ballot *tc_ballots_find(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key)
 {
     for (struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, key->step, key->view));)
-        if (b->key.tag == key->tag && tc_ballots_is_same_value(&b->key.value, &key->value))
+        if (b->key.tag == key->tag && tc_values_equal(&b->key.value, &key->value))
             return b;
     return NULL;
 }

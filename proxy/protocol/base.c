@@ -1,5 +1,6 @@
 #include "base.h"
 #include "fields_alloc.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/random.h"
 
 #include <string.h>
@@ -109,11 +110,6 @@ void tc_envelope_close(struct tc_message *m, Wire__Envelope *envelope, const str
     m->statement_count = list->count;
 }
 
-static bool same_bytes(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
 /* Packs `now` and compares it with the message in `wire`, packed by the same encoder: the received bytes may order
  * fields differently or hold unknown ones. *changed = false means that the received bytes can be sent as they are. */
 static int pack_if_changed(const ProtobufCMessage *now, struct tc_slice wire, struct tc_arena *arena, bool *changed,
@@ -125,7 +121,7 @@ static int pack_if_changed(const ProtobufCMessage *now, struct tc_slice wire, st
     if (rc != 0)
         return rc;
     *changed = true;
-    if (same_bytes(*packed, wire)) {
+    if (tc_slices_equal(*packed, wire)) {
         *changed = false;
         return 0;
     }
@@ -133,7 +129,7 @@ static int pack_if_changed(const ProtobufCMessage *now, struct tc_slice wire, st
     if (rc == 0)
         rc = tc_fields_pack(before, arena, &packed_before);
     if (rc == 0)
-        *changed = !same_bytes(*packed, packed_before);
+        *changed = !tc_slices_equal(*packed, packed_before);
     return rc == TC_EMALFORMED ? 0 : rc;
 }
 

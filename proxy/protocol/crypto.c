@@ -1,4 +1,5 @@
 #include "crypto.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/random.h"
 
 #include <sodium.h>
@@ -198,18 +199,11 @@ const uint8_t *tc_keyring_public(const struct tc_keyring *keys, uint32_t node)
     return keys->nodes[node].public_key;
 }
 
-static void put_le64(uint8_t *out, uint64_t value)
-{
-    if (__BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__)
-        value = __builtin_bswap64(value);
-    memcpy(out, &value, sizeof value);
-}
-
 void tc_keyring_derive_seed(uint64_t cluster_seed, uint32_t node, uint8_t seed[static TC_SECRET_SEED_SIZE])
 {
     uint8_t text[16];
-    put_le64(text, cluster_seed);
-    put_le64(text + 8, node);
+    tc_store_le(text, 8, cluster_seed);
+    tc_store_le(text + 8, 8, node);
     hash_labelled("turncoat node seed", text, sizeof text, seed);
 }
 
@@ -234,24 +228,17 @@ static const uint8_t *join_text(const char *domain, struct tc_slice text, uint8_
     return buffer;
 }
 
-static uint64_t get_le64(const uint8_t *in)
-{
-    uint64_t value;
-    memcpy(&value, in, sizeof value);
-    return __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? value : __builtin_bswap64(value);
-}
-
 /* The simulation's signature: domain, key and text hashed to 8 bytes, repeated eight times. It detects a change of any
  * byte of key, text or signature, which is enough in a simulation; a cryptographic hash would cost more than the rest
  * of handling a vote. */
 static uint64_t hash_word(const struct key *key, uint64_t domain, struct tc_slice text)
 {
-    return tc_random_mix(domain, tc_random_fold_bytes(get_le64(key->hash_key + 8), text));
+    return tc_random_mix(domain, tc_random_fold_bytes(tc_load_le(key->hash_key + 8, 8), text));
 }
 
 uint64_t tc_hash_domain(const struct tc_keyring *keys, uint32_t node, const char *domain)
 {
-    return tc_random_fold_bytes(get_le64(keys->nodes[node].hash_key),
+    return tc_random_fold_bytes(tc_load_le(keys->nodes[node].hash_key, 8),
                                 (struct tc_slice){(const uint8_t *)domain, strlen(domain)});
 }
 
@@ -271,14 +258,14 @@ uint64_t *tc_keyring_domain(struct tc_keyring *keys, const char name[static TC_N
 static void hash_signature(uint64_t word, uint8_t signature[static TC_SIGNATURE_SIZE])
 {
     for (size_t at = 0; at < TC_SIGNATURE_SIZE; at += 8)
-        put_le64(signature + at, word);
+        tc_store_le(signature + at, 8, word);
 }
 
 static bool is_hash_signature(uint64_t word, const uint8_t signature[static TC_SIGNATURE_SIZE])
 {
     uint64_t difference = 0;
     for (size_t at = 0; at < TC_SIGNATURE_SIZE; at += 8)
-        difference |= get_le64(signature + at) ^ word;
+        difference |= tc_load_le(signature + at, 8) ^ word;
     return difference == 0;
 }
 
@@ -455,7 +442,7 @@ static void digest_streamed(const struct tc_slice *parts, size_t count, uint8_t 
     crypto_generichash_blake2b_init(&state, NULL, 0, TC_VALUE_SIZE);
     for (size_t i = 0; i < count; i++) {
         uint8_t length[8];
-        put_le64(length, parts[i].len);
+        tc_store_le(length, 8, parts[i].len);
         crypto_generichash_blake2b_update(&state, length, sizeof length);
         crypto_generichash_blake2b_update(&state, parts[i].data, parts[i].len);
     }
@@ -471,7 +458,7 @@ void tc_digest_parts(const struct tc_slice *parts, size_t count, uint8_t digest[
             digest_streamed(parts, count, digest);
             return;
         }
-        put_le64(joined + len, parts[i].len);
+        tc_store_le(joined + len, 8, parts[i].len);
         if (parts[i].len > 0)
             memcpy(joined + len + 8, parts[i].data, parts[i].len);
         len += 8 + parts[i].len;

@@ -4,6 +4,7 @@
  * unknown fields, and so are groups, from the tag that opens one to the tag that closes it, and fields whose wire type
  * is not that of their type. */
 #include "fields_read.h"
+#include "proxy/base/bytes.h"
 #include <string.h>
 
 /* protobuf-c has no names for these wire types. */
@@ -72,14 +73,6 @@ static unsigned get_wire_type(ProtobufCType type)
     }
 }
 
-static uint64_t read_fixed(const uint8_t *at, size_t size)
-{
-    uint64_t value = 0;
-    for (size_t i = size; i > 0; i--)
-        value = value << 8 | at[i - 1];
-    return value;
-}
-
 /* A number of the field's own wire type. */
 static const uint8_t *read_number(ProtobufCType type, const uint8_t *at, const uint8_t *end, void *into)
 {
@@ -91,7 +84,7 @@ static const uint8_t *read_number(ProtobufCType type, const uint8_t *at, const u
     if (wire_type == PROTOBUF_C_WIRE_TYPE_VARINT)
         (void)read_varint(at, end, VARINT_MAX_64, &value);
     else
-        value = read_fixed(at, (size_t)(next - at));
+        value = tc_load_le(at, (size_t)(next - at));
     if (type == PROTOBUF_C_TYPE_SINT32)
         value = (uint32_t)value;
     if (type == PROTOBUF_C_TYPE_SINT32 || type == PROTOBUF_C_TYPE_SINT64) /* 0, -1, 1, -2 … */

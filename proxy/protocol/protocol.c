@@ -1,5 +1,6 @@
 /* Functions common to all protocols. */
 #include "protocol.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/names.h"
 #include "proxy/base/random.h"
 #include <stdio.h>
@@ -80,13 +81,6 @@ uint32_t tc_protocol_bearable(const struct tc_cluster *cluster)
     return cluster->f < most ? cluster->f : most;
 }
 
-/* Little-endian on every machine, as in tc_random_mix_bytes. Compilers turn this form into one load. */
-static uint64_t read_le64(const uint8_t bytes[static 8])
-{
-    return (uint64_t)bytes[0] | (uint64_t)bytes[1] << 8 | (uint64_t)bytes[2] << 16 | (uint64_t)bytes[3] << 24 |
-           (uint64_t)bytes[4] << 32 | (uint64_t)bytes[5] << 40 | (uint64_t)bytes[6] << 48 | (uint64_t)bytes[7] << 56;
-}
-
 /* The key omits link, signature and MAC, so that a retransmission, or a copy signed anew, gets the same random
  * draws. */
 void tc_message_set_key(struct tc_message *m)
@@ -102,7 +96,7 @@ void tc_message_set_key(struct tc_message *m)
     if (s->value.state == TC_VALUE_BYTES) {
         /* This runs for every message: eight bytes of the digest, which is random already, share one mix with the
          * sequence. Different sequences with the same digest still give different words. */
-        h = tc_random_mix(h, sequence * UINT64_C(0x9e3779b97f4a7c15) + read_le64(s->value.bytes));
+        h = tc_random_mix(h, sequence * UINT64_C(0x9e3779b97f4a7c15) + tc_load_le(s->value.bytes, 8));
     } else if (s->value.state == TC_VALUE_ABSENT) {
         const size_t shown = s->body.len < KEY_BODY_MAX ? s->body.len : KEY_BODY_MAX;
         h = tc_random_mix(tc_random_mix(h, sequence), s->body.len);

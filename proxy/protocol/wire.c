@@ -228,8 +228,8 @@ void tc_wire_request_digest(uint32_t client, uint64_t timestamp, struct tc_slice
                             uint8_t digest[static TC_VALUE_SIZE])
 {
     uint8_t head[16];
-    tc_wire_put_be64(head, client);
-    tc_wire_put_be64(head + 8, timestamp);
+    tc_store_be(head, 8, client);
+    tc_store_be(head + 8, 8, timestamp);
     const struct tc_slice parts[2] = {{head, sizeof head}, operation};
     tc_digest_parts(parts, 2, digest);
 }

@@ -8,6 +8,7 @@
 #include "crypto.h"
 #include "protocol.h"
 #include "proxy/base/arena.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
 #include "wire.pb-c.h"
@@ -30,13 +31,6 @@ static inline struct tc_slice tc_wire_slice(ProtobufCBinaryData bytes)
 static inline ProtobufCBinaryData tc_wire_binary(struct tc_slice bytes)
 {
     return (ProtobufCBinaryData){.len = bytes.len, .data = (uint8_t *)(uintptr_t)bytes.data};
-}
-
-/* Writes 8 bytes, big-endian. */
-static inline void tc_wire_put_be64(uint8_t *out, uint64_t value)
-{
-    for (size_t i = 0; i < 8; i++)
-        out[i] = (uint8_t)(value >> (8 * (7 - i)));
 }
 
 /* ---- frames ---- */

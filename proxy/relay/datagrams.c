@@ -2,6 +2,7 @@
  * use. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proxy/base/bytes.h"
 
 #include <netinet/in.h>
 #include <string.h>
@@ -52,12 +53,6 @@ void tc_relay_receive_datagrams(void *door_pointer, uint32_t events)
     }
 }
 
-static void write_short(uint8_t *at, size_t value)
-{
-    at[0] = (uint8_t)(value >> 8);
-    at[1] = (uint8_t)value;
-}
-
 /* The checksum of RFC 768. `addresses` are the source's and the destination's, which `udp` follows directly. */
 static uint16_t sum_datagram(const uint8_t *addresses, const uint8_t *udp, size_t len)
 {
@@ -79,14 +74,14 @@ static size_t write_packet(const struct tc_relay_ends *ends, struct tc_slice byt
     packet[0] = is_ipv4 ? 0x45 : 0x60;
     packet[is_ipv4 ? 9 : 6] = IPPROTO_UDP;
     packet[is_ipv4 ? 8 : 7] = HOPS;
-    write_short(packet + (is_ipv4 ? 2 : 4), is_ipv4 ? IPV4_SIZE + len : len);
+    tc_store_be(packet + (is_ipv4 ? 2 : 4), 2, is_ipv4 ? IPV4_SIZE + len : len);
     memcpy(addresses, ends->source.ip + 16 - ip_size, ip_size);
     memcpy(addresses + ip_size, ends->destination.ip + 16 - ip_size, ip_size);
-    write_short(udp, ends->source.port);
-    write_short(udp + 2, ends->destination.port);
-    write_short(udp + 4, len);
+    tc_store_be(udp, 2, ends->source.port);
+    tc_store_be(udp + 2, 2, ends->destination.port);
+    tc_store_be(udp + 4, 2, len);
     memcpy(udp + UDP_SIZE, bytes.data, bytes.len);
-    write_short(udp + 6, sum_datagram(addresses, udp, len));
+    tc_store_be(udp + 6, 2, sum_datagram(addresses, udp, len));
     return (size_t)(udp - packet) + len;
 }
 

@@ -6,8 +6,8 @@ static void block_digest(uint64_t view, uint64_t sequence, const uint8_t parent[
                          const uint8_t batch[static TC_VALUE_SIZE], uint8_t digest[static TC_VALUE_SIZE])
 {
     uint8_t head[16];
-    tc_wire_put_be64(head, view);
-    tc_wire_put_be64(head + 8, sequence);
+    tc_store_be(head, 8, view);
+    tc_store_be(head + 8, 8, sequence);
     const struct tc_slice parts[3] = {{head, sizeof head}, {parent, TC_VALUE_SIZE}, {batch, TC_VALUE_SIZE}};
     tc_digest_parts(parts, 3, digest);
 }

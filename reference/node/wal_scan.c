@@ -1,4 +1,5 @@
 /* Encodes and reads the bytes of the write-ahead log, without I/O. */
+#include "proxy/base/bytes.h"
 #include "wal.h"
 #include "wal_format.h"
 
@@ -9,59 +10,37 @@
 
 static const uint8_t file_magic[8] = {'T', 'C', 'W', 'A', 'L', 0, 0, 1};
 
-static void put32(uint8_t *out, uint32_t value)
-{
-    for (int i = 0; i < 4; i++)
-        out[i] = (uint8_t)(value >> (8 * i));
-}
-
-static void put64(uint8_t *out, uint64_t value)
-{
-    for (int i = 0; i < 8; i++)
-        out[i] = (uint8_t)(value >> (8 * i));
-}
-
-static uint32_t get32(const uint8_t *in)
-{
-    return (uint32_t)in[0] | (uint32_t)in[1] << 8 | (uint32_t)in[2] << 16 | (uint32_t)in[3] << 24;
-}
-
-static uint64_t get64(const uint8_t *in)
-{
-    return (uint64_t)get32(in) | (uint64_t)get32(in + 4) << 32;
-}
-
 /* BLAKE2b-64 (the first half of a 128-bit one) over file number ‖ head ‖ bytes. */
 static uint64_t compute_checksum(uint64_t number, const uint8_t *head, size_t head_len, struct tc_slice bytes)
 {
     uint8_t key[8], hash[crypto_generichash_blake2b_BYTES_MIN];
     crypto_generichash_blake2b_state state;
-    put64(key, number);
+    tc_store_le(key, 8, number);
     crypto_generichash_blake2b_init(&state, NULL, 0, sizeof hash);
     crypto_generichash_blake2b_update(&state, key, sizeof key);
     crypto_generichash_blake2b_update(&state, head, head_len);
     if (bytes.len)
         crypto_generichash_blake2b_update(&state, bytes.data, bytes.len);
     crypto_generichash_blake2b_final(&state, hash, sizeof hash);
-    return get64(hash);
+    return tc_load_le(hash, 8);
 }
 
 void tc_wal_header_encode(uint64_t number, uint8_t header[static TC_WAL_HEADER_SIZE])
 {
     struct tc_slice none = {NULL, 0};
     memcpy(header, file_magic, sizeof file_magic);
-    put64(header + 8, number);
-    put64(header + 16, compute_checksum(number, header, 16, none));
+    tc_store_le(header + 8, 8, number);
+    tc_store_le(header + 16, 8, compute_checksum(number, header, 16, none));
 }
 
 void tc_wal_record_encode(uint64_t number, uint64_t sequence, uint64_t durable, struct tc_slice record, uint8_t *out)
 {
     memset(out, 0, tc_wal_record_size(record.len));
-    put32(out, RECORD_MAGIC);
-    put32(out + 4, (uint32_t)record.len);
-    put64(out + 8, sequence);
-    put64(out + 16, durable);
-    put64(out + 24, compute_checksum(number, out, 24, record));
+    tc_store_le(out, 4, RECORD_MAGIC);
+    tc_store_le(out + 4, 4, (uint32_t)record.len);
+    tc_store_le(out + 8, 8, sequence);
+    tc_store_le(out + 16, 8, durable);
+    tc_store_le(out + 24, 8, compute_checksum(number, out, 24, record));
     memcpy(out + TC_WAL_RECORD_HEADER, record.data, record.len);
 }
 
@@ -76,15 +55,15 @@ static bool read_record(struct tc_slice file, uint64_t offset, uint64_t number, 
     if (file.len < TC_WAL_RECORD_HEADER || offset > file.len - TC_WAL_RECORD_HEADER)
         return false;
     const uint8_t *head = file.data + offset;
-    uint32_t len = get32(head + 4);
-    if (get32(head) != RECORD_MAGIC || len == 0 || len > TC_WAL_RECORD_MAX)
+    uint32_t len = tc_load_le(head + 4, 4);
+    if (tc_load_le(head, 4) != RECORD_MAGIC || len == 0 || len > TC_WAL_RECORD_MAX)
         return false;
     if (len > file.len - offset - TC_WAL_RECORD_HEADER)
         return false;
     record->bytes = (struct tc_slice){head + TC_WAL_RECORD_HEADER, len};
-    record->sequence = get64(head + 8);
-    record->durable = get64(head + 16);
-    return get64(head + 24) == compute_checksum(number, head, 24, record->bytes);
+    record->sequence = tc_load_le(head + 8, 8);
+    record->durable = tc_load_le(head + 16, 8);
+    return tc_load_le(head + 24, 8) == compute_checksum(number, head, 24, record->bytes);
 }
 
 /* Searches for a later record that proves that record `missing` was synced. Returns its offset, or 0. */

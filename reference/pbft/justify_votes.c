@@ -120,8 +120,7 @@ static void report_commit(struct tc_justifier *j, uint16_t replica, const struct
     for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, JUSTIFY_PREPARE, key->view));) {
         const struct justify_set signers = tc_justify_offered(j, slot, &b->key, replica, UINT32_MAX);
         for (uint32_t r = 0; r < j->n && used + 48 < sizeof others; r++)
-            if (justify_has(&signers, r) && !justify_has(prepares, r) &&
-                !tc_ballots_is_same_value(&b->key.value, &key->value))
+            if (justify_has(&signers, r) && !justify_has(prepares, r) && !tc_values_equal(&b->key.value, &key->value))
                 used += (size_t)snprintf(others + used, sizeof others - used, ". Replica %u prepared %s instead", r,
                                          tc_justify_short(b->key.value.bytes, digest));
     }

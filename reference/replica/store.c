@@ -1,5 +1,6 @@
 #include "store.h"
 #include "heap_calls.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/cursor.h"
 #include "proxy/protocol/fields_alloc.h"
 
@@ -192,11 +193,6 @@ static int put_entry(struct tc_store *store, struct tc_slice key, struct tc_slic
     return 1;
 }
 
-static bool is_equal(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
 static bool is_well_formed(const Wire__Operation *operation)
 {
     return operation->key.len > 0 && operation->key.len <= TC_WIRE_KEY_MAX &&
@@ -230,7 +226,7 @@ static int apply_operation(struct tc_store *store, const Wire__Operation *operat
     case WIRE__OPERATION__CODE__COMPARE_AND_SWAP:
         if (!*at)
             return 0;
-        if (is_equal(entry_value(*at), tc_wire_slice(operation->expected)))
+        if (tc_slices_equal(entry_value(*at), tc_wire_slice(operation->expected)))
             return store_value(store, operation, result);
         result->value = tc_wire_binary(entry_value(*at));
         return 0;

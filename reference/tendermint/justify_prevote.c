@@ -27,8 +27,8 @@ static bool is_offered(const struct tc_justifier *j, const struct tc_ballot_slot
 
 static bool is_about(const struct tc_ballot *proposal, const struct justify_said *s)
 {
-    return tc_ballots_is_same_value(&proposal->key.value, &s->key.value) ||
-           (s->parts.state == TC_VALUE_BYTES && tc_ballots_is_same_value(&proposal->key.value, &s->parts));
+    return tc_values_equal(&proposal->key.value, &s->key.value) ||
+           (s->parts.state == TC_VALUE_BYTES && tc_values_equal(&proposal->key.value, &s->parts));
 }
 
 /* Whether the replica may have proposed the block itself. Its proposal need not have reached any peer. */
@@ -53,8 +53,7 @@ static bool is_outvoted(const struct tc_justifier *j, const struct tc_ballot_slo
     for (const struct tc_ballot *b = h->newest; b; b = b->older) {
         if (b->key.step != JUSTIFY_PREVOTE || b->key.view < lock->view || b->key.view > s->key.view)
             continue;
-        if ((any ? !tc_ballots_is_same_value(&b->key.value, &lock->value)
-                 : tc_ballots_is_same_value(&b->key.value, &s->key.value)) &&
+        if ((any ? !tc_values_equal(&b->key.value, &lock->value) : tc_values_equal(&b->key.value, &s->key.value)) &&
             tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PREVOTE, b->key.view, &b->key.value,
                                              b->key.view < s->key.view))
             return true;
@@ -68,7 +67,7 @@ bool tc_tendermint_justify_may_have_locked(const struct tc_justifier *j, const s
 {
     for (const struct tc_ballot *b = h->newest; b; b = b->older) {
         if (b->key.step != JUSTIFY_PREVOTE || b->key.view >= before || (after && b->key.view <= after->view) ||
-            !tc_ballots_is_same_value(&b->key.value, value))
+            !tc_values_equal(&b->key.value, value))
             continue;
         const struct justify_set seen = tc_ballots_sent(h, JUSTIFY_PRECOMMIT, b->key.view, NULL);
         if (!justify_has(&seen, replica) &&
@@ -91,7 +90,7 @@ static struct justify_verdict judge_proposal(const struct tc_justifier *j, const
                                              uint16_t replica, const struct tc_ballot_key *lock,
                                              const struct justify_said *s, int64_t pol_round)
 {
-    const bool is_free = !lock || tc_ballots_is_same_value(&lock->value, &s->key.value) ||
+    const bool is_free = !lock || tc_values_equal(&lock->value, &s->key.value) ||
                          tc_tendermint_justify_may_have_locked(j, h, replica, &s->key.value, lock, s->key.view);
     if (pol_round == JUSTIFY_NO_POL)
         return judge_lock(lock, is_free);
@@ -115,7 +114,7 @@ static struct justify_verdict judge_by_paper(const struct tc_justifier *j, const
     }
     if (!may_have_proposed(j, h, replica, s))
         return verdict;
-    return judge_lock(lock, !lock || tc_ballots_is_same_value(&lock->value, &s->key.value) ||
+    return judge_lock(lock, !lock || tc_values_equal(&lock->value, &s->key.value) ||
                                 is_outvoted(j, h, replica, lock, s, false));
 }
 
@@ -140,7 +139,7 @@ static struct justify_verdict judge_by_release(const struct tc_justifier *j, con
                                                uint16_t replica, const struct justify_said *s)
 {
     const struct tc_ballot_key *lock = tc_tendermint_justify_lock(h, replica, s->key.view);
-    if ((lock && tc_ballots_is_same_value(&lock->value, &s->key.value)) ||
+    if ((lock && tc_values_equal(&lock->value, &s->key.value)) ||
         tc_tendermint_justify_may_have_locked(j, h, replica, &s->key.value, NULL, s->key.view))
         return judge_lock(lock, true);
     if (!has_block(j, h, replica, s))
@@ -170,7 +169,7 @@ static bool had_majority(const struct tc_justifier *j, const struct tc_ballot_sl
 {
     for (const struct tc_ballot *b = h->newest; b; b = b->older) {
         if (b->key.step != JUSTIFY_PREVOTE || b->key.view >= prevote->view ||
-            !tc_ballots_is_same_value(&b->key.value, &prevote->value))
+            !tc_values_equal(&b->key.value, &prevote->value))
             continue;
         struct justify_set votes = b->offered[replica];
         justify_add(&votes, replica);
@@ -190,8 +189,8 @@ bool tc_tendermint_justify_can_prevote(const struct tc_justifier *j, const struc
         return true;
     for (uint32_t i = 0; i < j->n; i++)
         for (const struct justify_said *s = justify_height(h)->of[i].said; s; s = s->older) {
-            if (s->parts.state != TC_VALUE_BYTES || !tc_ballots_is_same_value(&s->key.value, &prevote->value) ||
-                tc_ballots_is_same_value(&s->parts, &own.parts))
+            if (s->parts.state != TC_VALUE_BYTES || !tc_values_equal(&s->key.value, &prevote->value) ||
+                tc_values_equal(&s->parts, &own.parts))
                 continue;
             own.parts = s->parts;
             if (has_block(j, h, replica, &own))

@@ -40,7 +40,7 @@ static const struct tc_ballot_key *find_forgotten(const struct tc_justifier *j, 
     const int64_t pol_round = justify_pol_round(proposal);
     const struct tc_ballot_key *lock = tc_tendermint_justify_lock(h, replica, proposal->view);
     const struct tc_ballot_key *first = lock;
-    while (lock && tc_ballots_is_same_value(&lock->value, &first->value)) {
+    while (lock && tc_values_equal(&lock->value, &first->value)) {
         first = lock;
         lock = tc_tendermint_justify_lock(h, replica, lock->view);
     }
@@ -115,7 +115,7 @@ static struct justify_verdict judge_precommits(const struct tc_justifier *j, con
     struct justify_verdict verdict = {JUSTIFY_UNCOMMITTED, -1};
     uint32_t most = 0;
     for (const struct tc_ballot *b = h->newest; b; b = b->older) {
-        if (b->key.step != JUSTIFY_PRECOMMIT || !tc_ballots_is_same_value(&b->key.value, decided))
+        if (b->key.step != JUSTIFY_PRECOMMIT || !tc_values_equal(&b->key.value, decided))
             continue;
         if (tc_tendermint_justify_could_have(j, h, replica, JUSTIFY_PRECOMMIT, b->key.view, decided, true))
             return require(true, JUSTIFY_UNCOMMITTED, 0);
@@ -139,7 +139,7 @@ static bool is_majority_alone(const struct tc_justifier *j, const struct tc_ball
 static bool has_proposal(const struct tc_ballot_slot *h, const struct tc_value *name)
 {
     for (const struct tc_ballot *b = h->newest; b; b = b->older)
-        if (b->key.step == JUSTIFY_PROPOSAL && tc_ballots_is_same_value(&b->key.value, name))
+        if (b->key.step == JUSTIFY_PROPOSAL && tc_values_equal(&b->key.value, name))
             return true;
     return false;
 }
@@ -155,7 +155,7 @@ static bool is_proposed_unseen(const struct tc_justifier *j, const struct tc_bal
         return false;
     for (uint16_t replica = 0; replica < j->n; replica++)
         for (const struct justify_said *s = justify_height(h)->of[replica].said; s; s = s->older) {
-            if (s->key.step != JUSTIFY_PREVOTE || !tc_ballots_is_same_value(&s->key.value, block))
+            if (s->key.step != JUSTIFY_PREVOTE || !tc_values_equal(&s->key.value, block))
                 continue;
             if (is_majority_alone(j, h, replica) || has_proposal(h, &s->parts))
                 return false;

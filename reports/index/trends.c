@@ -2,6 +2,7 @@
  * small differences look small. */
 #include "index.h"
 
+#include "proxy/base/order.h"
 #include "proxy/base/worlds.h"
 
 #include <stdlib.h>
@@ -76,12 +77,6 @@ static size_t collect_trends(const struct tc_index_runs *runs, struct trend *tre
     return count;
 }
 
-static int compare_values(const void *a, const void *b)
-{
-    const double x = *(const double *)a, y = *(const double *)b;
-    return x < y ? -1 : x > y;
-}
-
 /* The median of the measured values; negative if there are none. */
 static double find_median(const struct point *points, size_t count)
 {
@@ -92,7 +87,7 @@ static double find_median(const struct point *points, size_t count)
             values[measured++] = points[i].value;
     if (measured == 0)
         return -1;
-    qsort(values, measured, sizeof *values, compare_values);
+    qsort(values, measured, sizeof *values, tc_compare_doubles);
     return values[measured / 2];
 }
 

@@ -72,11 +72,6 @@ static void join_item(struct tc_sequence *s, struct tc_sequence_item *item, uint
     tc_nodeset_add(&item->nodes, s->rows[index].to);
 }
 
-static uint64_t hash_text(uint64_t hash, const char *text)
-{
-    return tc_random_mix_bytes(hash, (struct tc_slice){(const uint8_t *)text, strlen(text)});
-}
-
 /* Adds the row to the fan with the same text at about the same time, or begins one. `recent` has items + 1. */
 static void add_to_fan(struct tc_sequence *s, uint32_t *recent, enum tc_sequence_item_kind kind, uint64_t time_ns,
                        uint32_t index)
@@ -84,7 +79,7 @@ static void add_to_fan(struct tc_sequence *s, uint32_t *recent, enum tc_sequence
     const struct tc_sequence_row *row = &s->rows[index];
     const uint64_t sender = (uint64_t)row->from << 32 | (uint64_t)row->signer << 16 | (uint64_t)row->fate << 8 | kind;
     const uint64_t hash = tc_random_mix(tc_random_mix(sender, row->view), row->sequence);
-    uint32_t *slot = &recent[hash_text(hash_text(hash, row->type), row->digest) % SLOTS];
+    uint32_t *slot = &recent[tc_random_mix_text(tc_random_mix_text(hash, row->type), row->digest) % SLOTS];
     struct tc_sequence_item *fan = *slot ? &s->items[*slot - 1] : NULL;
     if (fan && fan->kind == kind &&
         (time_ns > fan->time_ns ? time_ns - fan->time_ns : fan->time_ns - time_ns) < FAN_NS &&

@@ -1,6 +1,7 @@
 /* metrics.tsv and the tables of the plots. A series without data has no table. */
 #include "oracles/facts/usage.h"
 #include "proxy/base/names.h"
+#include "proxy/base/order.h"
 #include "recorder_parts.h"
 #include "reports/replica_names.h"
 #include "window_parts.h"
@@ -50,11 +51,6 @@ static void add_rate(struct tc_buf *t, double rate)
     tc_buf_format(t, rate > 0 && rate < 10 ? "\t%.3f" : "\t%.1f", rate);
 }
 
-static uint64_t larger_of(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* The buckets of a row where decisions are rare: each row then covers several decisions, because rows with single
  * decisions show no rate, and separate points no line. At least a second, at most a part of the run; 0 if one bucket
  * has a decision on average, or the run is too short. */
@@ -74,7 +70,7 @@ static size_t rare_stride(const struct tc_metrics_bucket *all, size_t count, uin
 /* Merges buckets so that a picture has at most BINS_MAX rows. */
 static size_t series_stride(const struct tc_metrics_bucket *all, size_t count, uint64_t bucket_ns)
 {
-    return larger_of((count + BINS_MAX - 1) / BINS_MAX, rare_stride(all, count, bucket_ns, 3));
+    return tc_max((count + BINS_MAX - 1) / BINS_MAX, rare_stride(all, count, bucket_ns, 3));
 }
 
 /* Merges `stride` buckets into one row: counts are added, of percentiles the largest is kept (never better than
@@ -100,10 +96,10 @@ static void write_series(struct tc_recorder *r, const struct tc_metrics *m, uint
             sum.messages += all[k].messages;
             sum.bytes += all[k].bytes;
             sum.view_changes += all[k].view_changes;
-            sum.latency_p50_ns = larger_of(sum.latency_p50_ns, all[k].latency_p50_ns);
-            sum.latency_p95_ns = larger_of(sum.latency_p95_ns, all[k].latency_p95_ns);
-            sum.latency_p99_ns = larger_of(sum.latency_p99_ns, all[k].latency_p99_ns);
-            sum.latency_max_ns = larger_of(sum.latency_max_ns, all[k].latency_max_ns);
+            sum.latency_p50_ns = tc_max(sum.latency_p50_ns, all[k].latency_p50_ns);
+            sum.latency_p95_ns = tc_max(sum.latency_p95_ns, all[k].latency_p95_ns);
+            sum.latency_p99_ns = tc_max(sum.latency_p99_ns, all[k].latency_p99_ns);
+            sum.latency_max_ns = tc_max(sum.latency_max_ns, all[k].latency_max_ns);
         }
         uint64_t span_ns = (end - i) * bucket_ns;
         if (end == count && duration_ns > i * bucket_ns && duration_ns < end * bucket_ns)
@@ -170,10 +166,10 @@ static void add_latency_row(struct tc_buf *t, const struct tc_metrics_bucket *al
     t->failed |= !weights;
     for (size_t i = from; weights && i < end; i++) {
         decisions += all[i].decisions;
-        max_ns = larger_of(max_ns, all[i].latency_max_ns);
+        max_ns = tc_max(max_ns, all[i].latency_max_ns);
         for (unsigned k = 0; all[i].latency_max_ns > 0 && k < SLICES; k++)
-            weights[count++] = (struct weight){latency_at(&all[i], (k + 0.5) / SLICES),
-                                               (double)larger_of(all[i].decisions, 1) / SLICES};
+            weights[count++] =
+                (struct weight){latency_at(&all[i], (k + 0.5) / SLICES), (double)tc_max(all[i].decisions, 1) / SLICES};
     }
     if (count > 0)
         qsort(weights, count, sizeof *weights, compare_latency);
@@ -195,11 +191,11 @@ static void write_latency(struct tc_recorder *r, const struct tc_metrics *m)
     const struct tc_metrics_bucket *all = tc_metrics_series(m, &count, &bucket_ns);
     size_t from = 0, longest = bucket_ns > 0 && bucket_ns < 1000000000 ? (size_t)(1000000000 / bucket_ns) : 1;
     longest *= (count + longest * BINS_MAX - 1) / (longest * BINS_MAX);
-    longest = larger_of(longest, rare_stride(all, count, bucket_ns, 2));
+    longest = tc_max(longest, rare_stride(all, count, bucket_ns, 2));
     tc_buf_add(&t, "time_s\tp50_ms\tp95_ms\tp99_ms\tmax_ms\tdecisions\n");
     for (size_t i = 0; i < count; i++) {
         decisions += all[i].decisions;
-        any = larger_of(any, all[i].latency_max_ns);
+        any = tc_max(any, all[i].latency_max_ns);
         bool enough = decisions >= LATENCY_DECISIONS && count <= BINS_MAX;
         if (!enough && i + 1 - from < longest && i + 1 < count)
             continue;
@@ -260,7 +256,7 @@ static void add_distribution(struct tc_buf *t, const char *name, const struct tc
             continue;
         seen += h->counts[i];
         if (used++ % stride == 0 || seen == h->count)
-            tc_buf_format(t, "%.6f\t%.6f\n", (double)larger_of(tc_histogram_bucket_ns(i), h->min_ns) / 1e6,
+            tc_buf_format(t, "%.6f\t%.6f\n", (double)tc_max(tc_histogram_bucket_ns(i), h->min_ns) / 1e6,
                           (double)seen / (double)h->count);
     }
 }

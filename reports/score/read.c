@@ -271,16 +271,11 @@ static int read_file(struct tc_scores *s, const char *path, struct tc_error *err
     return status;
 }
 
-static int compare_entries(const FTSENT **one, const FTSENT **other)
-{
-    return strcmp((*one)->fts_name, (*other)->fts_name);
-}
-
 int tc_scores_read(struct tc_scores *s, const char *path, struct tc_error *err)
 {
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): fts_open does not change its arguments */
     char *const paths[] = {(char *)(uintptr_t)path, NULL};
-    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, compare_entries);
+    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, tc_files_compare_entries);
     size_t files = 0;
     int status = tree ? 0 : tc_error_set(err, TC_ENOT_FOUND, "'%s': %s", path, strerror(errno));
     for (const FTSENT *e; status == 0 && (e = fts_read(tree));) {

@@ -1,22 +1,17 @@
 /* Median and shift of samples. */
+#include "proxy/base/order.h"
 #include "statistics.h"
 
 #include <assert.h>
 #include <math.h>
 #include <stdlib.h>
 
-static int compare_values(const void *a, const void *b)
-{
-    const double x = *(const double *)a, y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
 /* Sorts the values. */
 static double find_median(double *values, size_t count)
 {
     if (count == 0)
         return 0;
-    qsort(values, count, sizeof *values, compare_values);
+    qsort(values, count, sizeof *values, tc_compare_doubles);
     return (values[(count - 1) / 2] + values[count / 2]) / 2;
 }
 

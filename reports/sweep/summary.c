@@ -1,4 +1,5 @@
 /* From the runs of a sweep to the values and verdicts of its points, and their words. */
+#include "proxy/base/order.h"
 #include "sweep.h"
 
 #include <math.h>
@@ -45,11 +46,6 @@ const json_t *tc_sweep_worst_run(const json_t *point)
     return worst;
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-    return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
-}
-
 static json_t *summarise_measure(const json_t *runs, const char *label)
 {
     double samples[SAMPLES_MAX];
@@ -66,7 +62,7 @@ static json_t *summarise_measure(const json_t *runs, const char *label)
     }
     if (count == 0)
         return json_pack("{s:n, s:n, s:n, s:i}", "median", "least", "most", "known", 0);
-    qsort(samples, count, sizeof *samples, compare_numbers);
+    qsort(samples, count, sizeof *samples, tc_compare_doubles);
     return json_pack("{s:f, s:f, s:f, s:i, s:b, s:b}", "median", (samples[(count - 1) / 2] + samples[count / 2]) / 2,
                      "least", samples[0], "most", samples[count - 1], "known", (int)count, "processor_bound", is_bound,
                      "at_least", is_at_least);

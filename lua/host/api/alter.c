@@ -3,6 +3,7 @@
 #include "alter.h"
 
 #include "injectors/forge.h"
+#include "proxy/base/bytes.h"
 #include "proxy/protocol/alter.h"
 #include "proxy/protocol/auditor.h"
 #include "proxy/wire/link/piece.h"
@@ -12,11 +13,6 @@
 
 #define SIGNED_AGAIN_MAX 16   /* embedded statements */
 #define SHOWN_BYTES_MAX  1024 /* of a field whose value m:paths gives */
-
-static bool is_same(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
 
 /* ---- m:paths() ---- */
 
@@ -129,7 +125,7 @@ static bool is_traitor(const struct tc_ledger *ledger, uint16_t node)
 static bool has_signature(const struct tc_message *before, const struct tc_statement *s)
 {
     for (uint32_t i = 0; s->signature.len > 0 && i < before->statement_count; i++)
-        if (before->statements[i].signer == s->signer && is_same(before->statements[i].signature, s->signature))
+        if (before->statements[i].signer == s->signer && tc_slices_equal(before->statements[i].signature, s->signature))
             return true;
     return false;
 }
@@ -149,7 +145,7 @@ static bool is_broken(struct tc_edit *old, struct tc_edit *now, uint32_t inner)
     const struct tc_editor *editor = now->protocol->editor;
     struct tc_slice a, b;
     return old->m.statements->type == now->m.statements->type && editor->get_inner(old, inner, &a) == 0 &&
-           editor->get_inner(now, inner, &b) == 0 && is_same(a, b) && editor->verify_inner(old, inner) == 0 &&
+           editor->get_inner(now, inner, &b) == 0 && tc_slices_equal(a, b) && editor->verify_inner(old, inner) == 0 &&
            editor->verify_inner(now, inner) == TC_ESIGNATURE;
 }
 
@@ -203,7 +199,7 @@ static void sign_again(lua_State *L, struct tc_ledger *ledger, struct tc_edit *e
     } else if (has_signature(before, s) &&
                tc_forge_sign(e->protocol, e->env, ledger, &e->m, s->signer, e->arena, &made, &err) == 0) {
         /* Signing also writes fields that the signature does not cover, such as that of CometBFT's vote extension. */
-        if (!is_same(made.frame, before->frame) || e->protocol->verify(e->protocol, e->env, s) != 0)
+        if (!tc_slices_equal(made.frame, before->frame) || e->protocol->verify(e->protocol, e->env, s) != 0)
             e->m.frame = made.frame;
     }
 }
@@ -244,7 +240,7 @@ static int check_lie(struct tc_edit *e, struct tc_slice frame, const struct tc_m
 static int close_lie(lua_State *L, struct tc_edit *e, const struct tc_message *before, int rc)
 {
     struct tc_error err = {0};
-    if (rc == 0 && is_same(e->m.frame, before->frame))
+    if (rc == 0 && tc_slices_equal(e->m.frame, before->frame))
         rc = tc_edit_refuse(e, "the message would stay as it is");
     if (rc != 0)
         return tc_lua_refuse(L, rc == TC_EUNSUPPORTED && e->why ? e->why : "the message's fields cannot hold that");
@@ -285,7 +281,7 @@ static int message_alter(lua_State *L)
         rc = tc_alter(&e, path, &how);
     if (rc == 0)
         rc = e.protocol->encode(e.protocol, &e.m, e.arena, &frame);
-    if (rc == 0 && (rc = check_lie(&e, frame, &before, how.source)) == 0 && !is_same(frame, before.frame)) {
+    if (rc == 0 && (rc = check_lie(&e, frame, &before, how.source)) == 0 && !tc_slices_equal(frame, before.frame)) {
         tc_sandbox_charge(L, frame.len / 8);
         sign_and_list_keys(L, &e, &before);
     }

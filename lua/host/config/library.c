@@ -4,6 +4,7 @@
 #include "suite.h"
 
 #include "lua/host/api/internal.h"
+#include "proxy/base/order.h"
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -19,11 +20,6 @@ struct names {
     char *items[FILES_MAX];
     size_t count;
 };
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
 
 static void names_free(struct names *names)
 {
@@ -56,7 +52,7 @@ static int names_add(const char *lua_dir, const char *subfolder, struct names *n
     }
     closedir(dir);
     if (names->count)
-        qsort(names->items, names->count, sizeof names->items[0], compare_names);
+        qsort(names->items, names->count, sizeof names->items[0], tc_compare_texts);
     return rc;
 }
 

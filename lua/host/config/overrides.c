@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "overrides.h"
 #include "lua/host/compose/compose.h"
+#include "proxy/base/words.h"
 #include "scenario_read.h"
 
 #include <fnmatch.h>
@@ -237,11 +238,6 @@ void tc_overrides_open_api(lua_State *L)
 
 /* ---- keys of tables ---- */
 
-static bool has_prefix(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* Whether the first part of the path is a key of this scope. */
 static bool is_key_of(enum tc_api_scope scope, const char *path)
 {
@@ -260,7 +256,7 @@ static enum tc_override_table choose_table(const struct override *entry)
     const size_t len = strcspn(name, ".");
     if (tc_overrides_is_parameter(name))
         return TC_OVERRIDE_NONE;
-    if (has_prefix(name, CLUSTER_PREFIX) || strcmp(name, "load.start") == 0 || strcmp(name, "network") == 0)
+    if (tc_has_prefix(name, CLUSTER_PREFIX) || strcmp(name, "load.start") == 0 || strcmp(name, "network") == 0)
         return TC_OVERRIDE_CLUSTER;
     for (size_t i = 0; i < sizeof applied_later / sizeof *applied_later; i++)
         if (strlen(applied_later[i]) == len && memcmp(applied_later[i], name, len) == 0)
@@ -327,7 +323,8 @@ void tc_overrides_write(struct tc_reader *r, int table, enum tc_override_table w
     for (struct override *entry = overrides.list; entry < overrides.list + overrides.count && !r->code; entry++) {
         if (choose_table(entry) != which)
             continue;
-        set_path(r, table, entry->name + (has_prefix(entry->name, CLUSTER_PREFIX) ? strlen(CLUSTER_PREFIX) : 0), entry);
+        set_path(r, table, entry->name + (tc_has_prefix(entry->name, CLUSTER_PREFIX) ? strlen(CLUSTER_PREFIX) : 0),
+                 entry);
         entry->is_used = true;
     }
 }
@@ -421,8 +418,8 @@ static bool is_for_reference(const char *name)
         if (strcmp(name, keys[i]) == 0)
             return true;
     const bool is_of_chain = strcmp(name, "load.transactions") == 0 || strcmp(name, "load.queries") == 0 ||
-                             has_prefix(name, "load.burst") || has_prefix(name, "load.bytes_");
-    return has_prefix(name, "load.") && strcmp(name, "load.start") != 0 && !is_of_chain;
+                             tc_has_prefix(name, "load.burst") || tc_has_prefix(name, "load.bytes_");
+    return tc_has_prefix(name, "load.") && strcmp(name, "load.start") != 0 && !is_of_chain;
 }
 
 int tc_overrides_finish(struct tc_scenario *s, struct tc_error *err)
@@ -430,9 +427,9 @@ int tc_overrides_finish(struct tc_scenario *s, struct tc_error *err)
     int status = 0;
     for (struct override *entry = overrides.list; entry < overrides.list + overrides.count && status == 0; entry++) {
         const char *name = entry->name, *dot = strrchr(name, '.');
-        if (has_prefix(name, "args."))
+        if (tc_has_prefix(name, "args."))
             status = set_argument(s, name + strlen("args."), entry->value, err);
-        else if (has_prefix(name, "phases."))
+        else if (tc_has_prefix(name, "phases."))
             status = set_phase(s, name + strlen("phases."), entry->value, err);
         else if (!s->cluster.start && is_for_reference(name) && !tc_overrides_is_parameter(name))
             status = tc_error_set(err, TC_EUSAGE,

@@ -411,3 +411,8 @@ void tc_files_seal(void)
     for (const char *dir = claimed ? claimed->paths : ""; *dir; dir += strlen(dir) + 1)
         seal(dir);
 }
+
+int tc_files_compare_entries(const FTSENT **a, const FTSENT **b)
+{
+    return strcmp((*a)->fts_name, (*b)->fts_name);
+}

@@ -10,6 +10,8 @@
 
 #include "proxy/base/error.h"
 
+#include <fts.h>
+
 #define TC_FILES_MARK ".made-by-turncoat"
 
 /* Makes a directory and its parents, unless they exist. They get no mark. */
@@ -63,5 +65,8 @@ int tc_files_write_all(int fd, const char **bytes, size_t *len);
 
 /* The error for a path that could not be made or written, with errno `reason`. */
 int tc_files_fail(const char *path, int reason, struct tc_error *err);
+
+/* For fts_open: by name. A fixed order, since a program or a copy may depend on that of the entries. */
+int tc_files_compare_entries(const FTSENT **a, const FTSENT **b);
 
 #endif

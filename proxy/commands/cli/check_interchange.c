@@ -1,5 +1,6 @@
 /* turncoat check FILE.json…: judges signing histories in the format of EIP-3076. */
 #include "command.h"
+#include "proxy/base/files/files.h"
 #include "proxy/commands/interchange/interchange.h"
 #include "reports/document/write.h"
 
@@ -71,11 +72,6 @@ static int refuse_options(const struct tc_arguments *a, struct tc_error *err)
     return 0;
 }
 
-static int compare_entries(const FTSENT **one, const FTSENT **other)
-{
-    return strcmp((*one)->fts_name, (*other)->fts_name);
-}
-
 static int add_file(struct files *files, const char *path, struct tc_error *err)
 {
     if (files->count == FILES_MAX)
@@ -90,7 +86,7 @@ static int list_files(struct files *files, const char *path, struct tc_error *er
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): fts_open does not change its arguments */
     char *const paths[] = {(char *)(uintptr_t)path, NULL};
     const size_t before = files->count;
-    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, compare_entries);
+    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, tc_files_compare_entries);
     if (!tree)
         return tc_error_set(err, TC_EUSAGE, "'%s': %s", path, strerror(errno));
     int rc = 0;

@@ -3,6 +3,7 @@
  * first replica fits if each replica has another content at the same path, or at that path with its own number. */
 #define _GNU_SOURCE
 #include "internal.h"
+#include "proxy/base/order.h"
 #include "proxy/base/random.h"
 
 #include <stdio.h>
@@ -76,11 +77,6 @@ static bool try_file(struct search *search, const char *path)
     return try_pattern(search->cluster, path, NULL);
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* The names are sorted, so that node0.key is tried before node1.key. */
 static bool search_path(struct search *search, const char *path, int depth) /* NOLINT(misc-no-recursion) */
 {
@@ -93,7 +89,7 @@ static bool search_path(struct search *search, const char *path, int depth) /* N
     const ssize_t len = row ? tc_inspected_read(&search->cluster->replicas[0].inspected, &question, row, ROW_SIZE) : 0;
     for (ssize_t at = 0; at < len && count < sizeof names / sizeof *names; at += (ssize_t)strlen(row + at) + 1)
         names[count++] = row + at;
-    qsort((void *)names, count, sizeof *names, compare_names);
+    qsort((void *)names, count, sizeof *names, tc_compare_texts);
     for (size_t i = 0; !is_found && i < count; i++) {
         const size_t name_len = strcspn(names[i], "/");
         (void)snprintf(inner, sizeof inner, "%s/%.*s", strcmp(path, "/") == 0 ? "" : path, (int)name_len, names[i]);

@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "address.h"
+#include "proxy/base/bytes.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,16 +19,11 @@ static struct tc_slice trim(struct tc_slice text)
     return text;
 }
 
-static bool is_word(struct tc_slice text, const char *word)
-{
-    return text.len == strlen(word) && (text.len == 0 || memcmp(text.data, word, text.len) == 0);
-}
-
 bool tc_cometbft_address_read(struct tc_slice text, const char *host, char *out, size_t size)
 {
     text = trim(text);
     const uint8_t *scheme = text.len ? memmem(text.data, text.len, "://", 3) : NULL;
-    if (scheme && !is_word((struct tc_slice){text.data, (size_t)(scheme - text.data)}, "tcp"))
+    if (scheme && !tc_slice_is((struct tc_slice){text.data, (size_t)(scheme - text.data)}, "tcp"))
         return false;
     if (scheme)
         text = drop_bytes(text, sizeof "tcp://" - 1);
@@ -36,7 +32,7 @@ bool tc_cometbft_address_read(struct tc_slice text, const char *host, char *out,
         return false;
     const struct tc_slice named = {text.data, (size_t)(colon - text.data)};
     const struct tc_slice port = drop_bytes(text, named.len);
-    const bool is_any = is_word(named, "") || is_word(named, "0.0.0.0") || is_word(named, "[::]");
+    const bool is_any = tc_slice_is(named, "") || tc_slice_is(named, "0.0.0.0") || tc_slice_is(named, "[::]");
     const int len = snprintf(out, size, "%.*s%.*s", is_any ? (int)strlen(host) : (int)named.len,
                              is_any ? host : (const char *)named.data, (int)port.len, (const char *)port.data);
     return len > 0 && (size_t)len < size;

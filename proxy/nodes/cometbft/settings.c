@@ -2,6 +2,7 @@
  * reader (viper) does. Like it, ignores the case of keys; Tendermint v0.35 wrote them with hyphens. Syntax that is no
  * TOML is skipped, because the node has accepted the file. */
 #include "settings.h"
+#include "proxy/base/bytes.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -110,16 +111,11 @@ static bool has_prefix(struct tc_slice text, const char *with)
     return text.len >= len && memcmp(text.data, with, len) == 0;
 }
 
-static bool is_word(struct tc_slice text, const char *word)
-{
-    return text.len == strlen(word) && has_prefix(text, word);
-}
-
 static bool is_any_word(struct tc_slice text, const char *const words[static 6])
 {
     bool found = false;
     for (size_t i = 0; i < 6; i++)
-        found |= is_word(text, words[i]);
+        found |= tc_slice_is(text, words[i]);
     return found;
 }
 

@@ -18,18 +18,12 @@
 #define LEVELS_MAX  4   /* below which no directory is looked for */
 #define PAGE_BYTES  4096
 
-/* A fixed order, so that the same directories are copied in each run. */
-static int compare_names(const FTSENT **a, const FTSENT **b)
-{
-    return strcmp((*a)->fts_name, (*b)->fts_name);
-}
-
 static FTS *open_walk(const char *path)
 {
     char root[PATH_MAX];
     char *const roots[] = {root, NULL};
     (void)snprintf(root, sizeof root, "%s", path);
-    return fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
+    return fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, tc_files_compare_entries);
 }
 
 /* Programs are not copied, because the changes may be on a file system that is mounted noexec. */

@@ -355,19 +355,14 @@ static bool is_true(struct tc_item_source *from, const struct tc_term *term)
     return false;
 }
 
-static bool has_text(const char *text, struct tc_slice bytes)
-{
-    return tc_slices_equal((struct tc_slice){(const uint8_t *)text, strlen(text)}, bytes);
-}
-
 /* A function may also return the name of the phase. */
 static bool is_phase_of(const struct tc_described *p, uint32_t row, const struct tc_field_value *value)
 {
     const struct tc_saying *says = &p->description->says[row - 1];
     uint64_t number = value->uint_value;
-    if (has_text(says->phase_key, value->bytes) ||
+    if (tc_slice_is(value->bytes, says->phase_key) ||
         (says->phase.kind == TC_TERM_FUNCTION &&
-         has_text(tc_protocol_phase_name(&p->base, p->description->rows[row].phase), value->bytes)))
+         tc_slice_is(value->bytes, tc_protocol_phase_name(&p->base, p->description->rows[row].phase))))
         return true;
     return says->has_phase_number && (value->type == TC_FIELD_BOOL || tc_number_read(value, &number)) &&
            number == says->phase_number;

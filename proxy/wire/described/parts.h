@@ -4,6 +4,7 @@
 #define TC_PARTS_H
 
 #include "described.h"
+#include "proxy/base/bytes.h"
 #include "proxy/protocol/fields_alloc.h"
 #include "proxy/wire/http/call.h"
 #include "value.h"
@@ -36,11 +37,6 @@ struct tc_parts {
     struct tc_statement first;                       /* most messages make one statement */
     struct tc_parts_layer layers[TC_LAYERS_MAX + 1]; /* and the one that the row names */
 };
-
-static inline bool tc_slices_equal(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
 
 /* ---- frame.c: bytes ↔ payload ---- */
 

@@ -1,16 +1,9 @@
 #include "call.h"
 
+#include "proxy/base/bytes.h"
 #include "proxy/protocol/protocol.h"
 
 #include <string.h>
-
-static uint32_t read_be(const uint8_t *at, size_t bytes)
-{
-    uint32_t value = 0;
-    for (size_t i = 0; i < bytes; i++)
-        value = value << 8 | at[i];
-    return value;
-}
 
 static uint8_t *write_be(uint8_t *at, uint32_t value, size_t bytes)
 {
@@ -23,7 +16,7 @@ int64_t tc_call_frame(struct tc_slice in)
 {
     if (in.len < 4)
         return TC_FRAME_PARTIAL;
-    const uint32_t length = read_be(in.data, 4);
+    const uint32_t length = tc_load_be(in.data, 4);
     if (length < TC_CALL_HEAD - 4 || length > TC_LARGE_FRAME_MAX - 4)
         return TC_FRAME_MALFORMED;
     return in.len - 4 < length ? TC_FRAME_PARTIAL : (int64_t)length + 4;
@@ -33,13 +26,13 @@ int tc_call_read(struct tc_slice frame, struct tc_http_call *out)
 {
     if (frame.len == 0 || tc_call_frame(frame) != (int64_t)frame.len)
         return TC_EMALFORMED;
-    const size_t path = read_be(frame.data + 11, 2);
+    const size_t path = tc_load_be(frame.data + 11, 2);
     const uint8_t part = frame.data[4];
     if (part < TC_CALL_REQUEST || part > TC_CALL_SOCKET || path > frame.len - TC_CALL_HEAD)
         return TC_EMALFORMED;
     *out = (struct tc_http_call){.part = (enum tc_call_part)part,
-                                 .stream = read_be(frame.data + 5, 4),
-                                 .status = (uint16_t)read_be(frame.data + 9, 2),
+                                 .stream = tc_load_be(frame.data + 5, 4),
+                                 .status = (uint16_t)tc_load_be(frame.data + 9, 2),
                                  .path = {frame.data + TC_CALL_HEAD, path},
                                  .body = {frame.data + TC_CALL_HEAD + path, frame.len - TC_CALL_HEAD - path}};
     return 0;
@@ -65,7 +58,7 @@ void tc_call_write(const struct tc_http_call *call, uint8_t *at)
 
 uint32_t tc_call_stream(const uint8_t *frame)
 {
-    return read_be(frame + 5, 4);
+    return tc_load_be(frame + 5, 4);
 }
 
 void tc_call_set_stream(uint8_t *frame, uint32_t stream)

@@ -1,13 +1,9 @@
 /* HTTP/1.1: calls and posts, and what the engine's verdicts make of them. */
 #include "http1_parts.h"
+#include "proxy/base/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-static bool is_same(struct tc_slice a, struct tc_slice b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
 
 static bool begins_with(struct tc_slice text, const char *word)
 {
@@ -21,7 +17,7 @@ static int keep_pattern(struct tc_transport *t, const struct tc_http1_message *r
     const struct tc_slice path = tc_http1_path(request);
     struct tc_http1_pattern *kept = NULL;
     for (size_t i = 0; i < TC_HTTP1_PATHS_MAX && !kept; i++)
-        if (t->patterns[i].head.len > 0 && is_same(tc_bytes_slice(&t->patterns[i].path), path))
+        if (t->patterns[i].head.len > 0 && tc_slices_equal(tc_bytes_slice(&t->patterns[i].path), path))
             kept = &t->patterns[i];
     if (!kept)
         kept = &t->patterns[t->pattern_count++ % TC_HTTP1_PATHS_MAX];
@@ -40,7 +36,7 @@ static int make_request(const struct tc_transport *t, const struct tc_http_call 
     enum tc_coding coding = TC_CODING_NONE;
     for (size_t i = 0; i < TC_HTTP1_PATHS_MAX; i++) {
         const struct tc_http1_pattern *kept = &t->patterns[i];
-        if (kept->head.len > 0 && is_same(tc_bytes_slice(&kept->path), call->path))
+        if (kept->head.len > 0 && tc_slices_equal(tc_bytes_slice(&kept->path), call->path))
             return tc_http1_rewrite(tc_bytes_slice(&kept->head), NULL, 0, call->body, kept->coding, out);
         if (begins_with(tc_bytes_slice(&kept->head), "POST ")) {
             head = tc_bytes_slice(&kept->head);
@@ -171,9 +167,9 @@ static int http1_flush(struct tc_transport *t, struct tc_transport_io *io)
 /* Writes the message as it came, or with what the frame changed. */
 static int write_message(const struct tc_http1_message *m, const struct tc_http_call *call, struct tc_bytes *out)
 {
-    const bool is_same_path = m->is_answer || is_same(tc_http1_path(m), call->path);
+    const bool is_same_path = m->is_answer || tc_slices_equal(tc_http1_path(m), call->path);
     const bool is_same_status = !m->is_answer || call->status == m->status;
-    if (is_same_path && is_same_status && is_same(tc_http1_body(m), call->body))
+    if (is_same_path && is_same_status && tc_slices_equal(tc_http1_body(m), call->body))
         return tc_bytes_append(out, tc_bytes_slice(&m->raw));
     return tc_http1_rewrite((struct tc_slice){m->raw.data, m->head_len}, is_same_path ? NULL : &call->path,
                             is_same_status ? 0 : call->status, call->body, m->body.coding, out);

@@ -1,16 +1,12 @@
 /* Finds what a name stands for, and computes constants. The crate around the source is not known, so a name that no
  * module in reach declares is looked for in all others. */
 #include "layout_parts.h"
+#include "proxy/base/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define NESTED_MAX 64 /* of an expression, with the constants that it names */
-
-static bool is_word(struct tc_slice text, const char *word)
-{
-    return strlen(word) == text.len && (text.len == 0 || memcmp(text.data, word, text.len) == 0);
-}
 
 static bool is_in(struct tc_slice text, const char *words)
 {
@@ -81,9 +77,9 @@ static unsigned rate(const struct tc_layout_declaration *d, const struct tc_layo
         return 0;
     if (d->scope->overrides && d->item != TC_LAYOUT_USE)
         return 1000;
-    if (is_qualified && d->item != TC_LAYOUT_USE && is_word(path->module, d->scope->name))
+    if (is_qualified && d->item != TC_LAYOUT_USE && tc_slice_is(path->module, d->scope->name))
         return 900 + is_near;
-    if (is_word(path->module, "Self"))
+    if (tc_slice_is(path->module, "Self"))
         return at && is_near && strcmp(at->name, d->scope->name) == 0 ? 900 : 0;
     for (unsigned rating = 800; !is_qualified && at; at = at->outer, rating -= 2)
         if (at == d->scope && !at->is_impl)
@@ -99,7 +95,7 @@ static struct tc_layout_found find_best(const struct tc_schema *s, const struct 
     struct tc_layout_found found = {.path = *path};
     unsigned best = 0;
     for (size_t i = path->name.len > 0 ? find_first(s, path->name) : s->declaration_count;
-         i < s->declaration_count && is_word(path->name, s->by_name[i]->name); i++) {
+         i < s->declaration_count && tc_slice_is(path->name, s->by_name[i]->name); i++) {
         struct tc_layout_declaration *d = s->by_name[i];
         const unsigned rating = d->item == item || (follows_use && d->item == TC_LAYOUT_USE) ? rate(d, path) : 0;
         if (rating > best)
@@ -153,7 +149,7 @@ const struct tc_layout_argument *tc_layout_argument(const struct tc_layout_insta
 {
     const struct tc_layout_part *parameter = in ? in->declaration->parameters : NULL;
     for (size_t i = 0; parameter; parameter = parameter->next, i++)
-        if (is_word(name, parameter->name))
+        if (tc_slice_is(name, parameter->name))
             return &in->arguments[i];
     return NULL;
 }
@@ -192,13 +188,13 @@ static bool compute_name(struct computer *c, unsigned depth, uint64_t *out)
     struct tc_layout_path path = {.scope = c->scope};
     tc_layout_take_path(&c->tokens, &path);
     const struct tc_layout_argument *argument = tc_layout_argument(c->in, path.first.len > 0 ? path.first : path.name);
-    if (is_word(path.name, "size_of"))
+    if (tc_slice_is(path.name, "size_of"))
         return compute_size(&c->tokens, out);
     if (argument) {
         *out = argument->number;
         return argument->has_number && path.first.len == 0;
     }
-    if (c->in && is_word(path.module, "Self"))
+    if (c->in && tc_slice_is(path.module, "Self"))
         path.module = (struct tc_slice){(const uint8_t *)c->in->declaration->name, strlen(c->in->declaration->name)};
     const struct tc_layout_found found = tc_layout_find(c->schema, &path, TC_LAYOUT_CONSTANT);
     struct tc_layout_declaration *d = found.declaration;

@@ -1,15 +1,11 @@
 #include "layout_tokens.h"
+#include "proxy/base/characters.h"
 
 #include <string.h>
 
 static bool is_letter(uint8_t c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c >= 0x80;
-}
-
-static bool is_digit(uint8_t c)
-{
-    return c >= '0' && c <= '9';
 }
 
 /* The character `ahead` of the current one; 0 past the end. */
@@ -91,7 +87,7 @@ static enum tc_token_kind skip_tick(struct tc_tokens *t)
         skip_quoted(t, '\'');
         return TC_TOKEN_LITERAL;
     }
-    while (is_letter(peek(t, 0)) || is_digit(peek(t, 0)))
+    while (is_letter(peek(t, 0)) || tc_is_digit(peek(t, 0)))
         step(t);
     return TC_TOKEN_LIFETIME;
 }
@@ -115,7 +111,7 @@ static enum tc_token_kind skip_word(struct tc_tokens *t)
         step_over(t, 2);
         t->text.data = t->_at;
     }
-    while (is_letter(peek(t, 0)) || is_digit(peek(t, 0)))
+    while (is_letter(peek(t, 0)) || tc_is_digit(peek(t, 0)))
         step(t);
     return TC_TOKEN_NAME;
 }
@@ -125,8 +121,8 @@ static enum tc_token_kind skip_token(struct tc_tokens *t)
     const uint8_t c = peek(t, 0), next = peek(t, 1);
     if (is_letter(c))
         return skip_word(t);
-    if (is_digit(c)) {
-        while (is_letter(peek(t, 0)) || is_digit(peek(t, 0)))
+    if (tc_is_digit(c)) {
+        while (is_letter(peek(t, 0)) || tc_is_digit(peek(t, 0)))
             step(t);
         return TC_TOKEN_NUMBER;
     }
@@ -229,7 +225,7 @@ bool tc_tokens_number(const struct tc_tokens *t, uint32_t *value)
     }
     for (; at < end; at++) {
         const uint8_t c = *at, low = c | 0x20;
-        const uint64_t digit = is_digit(c) ? c - '0' + 0u : low >= 'a' && low <= 'f' ? low - 'a' + 10u : base;
+        const uint64_t digit = tc_is_digit(c) ? c - '0' + 0u : low >= 'a' && low <= 'f' ? low - 'a' + 10u : base;
         if (c == '_')
             continue;
         if (digit >= base)

@@ -12,11 +12,6 @@ static bool is_letter(int c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
-static bool is_digit(int c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* ---- errors ---- */
 
 static void stop(struct tc_proto_words *words, int code)
@@ -93,7 +88,7 @@ static const uint8_t *find_end_of_number(const uint8_t *at, const uint8_t *end)
     const bool is_hex = end - at > 1 && at[0] == '0' && (at[1] == 'x' || at[1] == 'X');
     for (at++; at < end; at++) {
         const bool is_exponent = !is_hex && (at[-1] == 'e' || at[-1] == 'E') && (*at == '+' || *at == '-');
-        if (!is_digit(*at) && !is_letter(*at) && *at != '.' && !is_exponent)
+        if (!tc_is_digit(*at) && !is_letter(*at) && *at != '.' && !is_exponent)
             break;
     }
     return at;
@@ -101,7 +96,7 @@ static const uint8_t *find_end_of_number(const uint8_t *at, const uint8_t *end)
 
 static const uint8_t *find_end_of_name(const uint8_t *at, const uint8_t *end)
 {
-    while (at < end && (is_letter(*at) || is_digit(*at)))
+    while (at < end && (is_letter(*at) || tc_is_digit(*at)))
         at++;
     return at;
 }
@@ -122,7 +117,7 @@ void tc_proto_next(struct tc_proto_words *words)
     if (is_letter(*at)) {
         words->now.word = TC_PROTO_NAME;
         at = find_end_of_name(at, end);
-    } else if (is_digit(*at) || (*at == '.' && end - at > 1 && is_digit(at[1]))) {
+    } else if (tc_is_digit(*at) || (*at == '.' && end - at > 1 && tc_is_digit(at[1]))) {
         words->now.word = TC_PROTO_NUMBER;
         at = find_end_of_number(at, end);
     } else if (*at == '"' || *at == '\'') {

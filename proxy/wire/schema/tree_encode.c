@@ -1,5 +1,6 @@
 /* From messages to bytes. The bytes that a message came from are written again, and only what differs is replaced. */
 #include "json.h"
+#include "proxy/base/bytes.h"
 #include "rewrite.h"
 #include "tree.h"
 
@@ -23,11 +24,6 @@ static void put_slice(struct writer *w, struct tc_slice bytes)
 static struct tc_slice between(const uint8_t *from, const uint8_t *to)
 {
     return (struct tc_slice){from, (size_t)(to - from)};
-}
-
-static struct tc_slice slice_of(const char *word)
-{
-    return (struct tc_slice){(const uint8_t *)word, strlen(word)};
 }
 
 static const uint8_t *end_of(const struct tc_tree *value)
@@ -132,7 +128,7 @@ static void put_list(struct writer *w, struct tc_fields fields, const ProtobufCF
             put_slice(w, gap);
         put_value(w, &value, !near || (!is_same(w, &value, near) && is_same(w, &value, far)) ? far : near);
     }
-    put_slice(w, last && old ? between(last, end_of(old)) : slice_of(w->syntax->array_end));
+    put_slice(w, last && old ? between(last, end_of(old)) : tc_slice_of(w->syntax->array_end));
 }
 
 /* ---- members ---- */
@@ -218,10 +214,10 @@ static void put_new_key(struct writer *w, struct tc_fields fields, const char *n
     const ProtobufCFieldDescriptor *field = tc_fields_find(fields, name);
     const struct tc_tree *last = object->last, *before = last ? object->before : NULL;
     const struct tc_slice indent =
-        last ? between(object->value.text.data + object->value.head, last->key.data) : slice_of("");
+        last ? between(object->value.text.data + object->value.head, last->key.data) : tc_slice_of("");
     if (!is_first)
         put_slice(w, before           ? between(end_of(before), last->key.data)
-                     : indent.len > 0 ? slice_of(w->syntax->comma)
+                     : indent.len > 0 ? tc_slice_of(w->syntax->comma)
                                       : w->comma);
     if (!before)
         put_slice(w, indent);
@@ -229,7 +225,7 @@ static void put_new_key(struct writer *w, struct tc_fields fields, const char *n
         put_slice(w, TC_TREE_KEY(field));
     else
         tc_tree_put_name(w->syntax, &w->out, name, w->spelling);
-    put_slice(w, last ? between(last->key.data + last->key.len, last->text.data) : slice_of(w->syntax->colon));
+    put_slice(w, last ? between(last->key.data + last->key.len, last->text.data) : tc_slice_of(w->syntax->colon));
 }
 
 static void put_new_members(struct writer *w, struct tc_fields fields, const struct object *object)
@@ -290,7 +286,7 @@ static void put_message(struct writer *w, struct tc_fields fields, struct tc_sli
     struct tc_slice source = tc_json_source(fields);
     struct object object;
     if (source.len == 0)
-        source = original.len > 0 ? original : slice_of(is_bare ? w->syntax->null : w->syntax->empty_object);
+        source = original.len > 0 ? original : tc_slice_of(is_bare ? w->syntax->null : w->syntax->empty_object);
     if (!read_object(w, fields, source, &object))
         return;
     put_slice(w, between(source.data, object.value.text.data));
@@ -305,7 +301,7 @@ static void put_message(struct writer *w, struct tc_fields fields, struct tc_sli
 
 void tc_tree_put_name(const struct tc_syntax *syntax, struct tc_output *out, const char *name, unsigned spelling)
 {
-    const struct tc_field_value key = {.type = TC_FIELD_STRING, .bytes = slice_of(name)};
+    const struct tc_field_value key = {.type = TC_FIELD_STRING, .bytes = tc_slice_of(name)};
     syntax->put(out, TC_TREE_STRING, &key, (struct tc_tree_like){.spelling = spelling});
 }
 
@@ -317,7 +313,7 @@ static bool open_writer(struct writer *w, struct tc_fields fields, struct tc_are
     tc_arena_init(&w->scratch, 2 * TC_MESSAGE_ARENA_MAX);
     tc_arena_init(&w->text, TC_MESSAGE_ARENA_MAX);
     if (w->syntax)
-        w->comma = slice_of(w->spelling & TC_SPELT_SPACED ? ", " : w->syntax->comma);
+        w->comma = tc_slice_of(w->spelling & TC_SPELT_SPACED ? ", " : w->syntax->comma);
     return (fields.base && w->syntax) || tc_output_fail(&w->out, TC_EUSAGE);
 }
 

@@ -4,6 +4,7 @@
  *   Linux cooked       14 … | 2 type            Linux cooked v2   2 type | 18 …
  *   loopback           4 address family, in the byte order of the capturing machine (NULL) or of the network (LOOP) */
 #include "link.h"
+#include "proxy/base/bytes.h"
 
 #include <pcap.h>
 #include <string.h>
@@ -16,16 +17,6 @@
 #define EXTENSIONS   8 /* IPv6 extension headers */
 #define PROTOCOL_TCP 6
 
-static uint16_t be16(const uint8_t *p)
-{
-    return (uint16_t)(p[0] << 8 | p[1]);
-}
-
-static uint32_t be32(const uint8_t *p)
-{
-    return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
-}
-
 void tc_capture_map_ipv4(uint32_t ip, uint8_t out[static TC_CAPTURE_IP_SIZE])
 {
     memset(out, 0, 10);
@@ -37,7 +28,7 @@ void tc_capture_map_ipv4(uint32_t ip, uint8_t out[static TC_CAPTURE_IP_SIZE])
 uint32_t tc_capture_mapped_ipv4(const uint8_t ip[static TC_CAPTURE_IP_SIZE])
 {
     static const uint8_t prefix[12] = {[10] = 0xff, [11] = 0xff};
-    return memcmp(ip, prefix, sizeof prefix) == 0 ? be32(ip + 12) : 0;
+    return memcmp(ip, prefix, sizeof prefix) == 0 ? tc_load_be(ip + 12, 4) : 0;
 }
 
 static bool skip_bytes(struct tc_slice *bytes, size_t len)
@@ -53,7 +44,7 @@ static bool skip_bytes(struct tc_slice *bytes, size_t len)
 static uint16_t skip_vlan_tags(struct tc_slice *bytes, uint16_t type)
 {
     for (int i = 0; i < VLAN_MAX && (type == TYPE_VLAN || type == TYPE_QINQ) && bytes->len >= 4; i++) {
-        type = be16(bytes->data + 2);
+        type = tc_load_be(bytes->data + 2, 2);
         skip_bytes(bytes, 4);
     }
     return type;
@@ -67,15 +58,15 @@ static bool skip_link_header(int link_type, struct tc_slice *bytes)
     switch (link_type) {
     case DLT_EN10MB:
         header = 14;
-        type = bytes->len >= header ? be16(bytes->data + 12) : 0;
+        type = bytes->len >= header ? tc_load_be(bytes->data + 12, 2) : 0;
         break;
     case DLT_LINUX_SLL:
         header = 16;
-        type = bytes->len >= header ? be16(bytes->data + 14) : 0;
+        type = bytes->len >= header ? tc_load_be(bytes->data + 14, 2) : 0;
         break;
     case DLT_LINUX_SLL2:
         header = 20;
-        type = bytes->len >= header ? be16(bytes->data) : 0;
+        type = bytes->len >= header ? tc_load_be(bytes->data, 2) : 0;
         break;
     case DLT_NULL:
     case DLT_LOOP: /* address families differ between systems: use the version in the IP header */
@@ -97,8 +88,8 @@ static bool skip_link_header(int link_type, struct tc_slice *bytes)
 static bool parse_ipv4(struct tc_slice *ip, struct tc_capture_packet *out, size_t *missing)
 {
     const uint8_t *p = ip->data;
-    size_t header = (size_t)(p[0] & 15u) * 4, total = ip->len >= 20 ? be16(p + 2) : 0;
-    if (ip->len < 20 || header < 20 || p[9] != PROTOCOL_TCP || (be16(p + 6) & 0x3fffu))
+    size_t header = (size_t)(p[0] & 15u) * 4, total = ip->len >= 20 ? tc_load_be(p + 2, 2) : 0;
+    if (ip->len < 20 || header < 20 || p[9] != PROTOCOL_TCP || (tc_load_be(p + 6, 2) & 0x3fffu))
         return false;
     if (total == 0) /* 0 with segmentation offload */
         total = ip->len;
@@ -107,8 +98,8 @@ static bool parse_ipv4(struct tc_slice *ip, struct tc_capture_packet *out, size_
     *missing = total > ip->len ? total - ip->len : 0;
     if (ip->len > total)
         ip->len = total;
-    tc_capture_map_ipv4(be32(p + 12), out->source.ip);
-    tc_capture_map_ipv4(be32(p + 16), out->target.ip);
+    tc_capture_map_ipv4(tc_load_be(p + 12, 4), out->source.ip);
+    tc_capture_map_ipv4(tc_load_be(p + 16, 4), out->target.ip);
     return skip_bytes(ip, header);
 }
 
@@ -117,7 +108,7 @@ static bool parse_ipv6(struct tc_slice *ip, struct tc_capture_packet *out, size_
     const uint8_t *p = ip->data;
     if (ip->len < 40)
         return false;
-    size_t total = be16(p + 4) ? (size_t)be16(p + 4) + 40 : ip->len; /* 0: a jumbogram, or offload */
+    size_t total = tc_load_be(p + 4, 2) ? (size_t)tc_load_be(p + 4, 2) + 40 : ip->len; /* 0: a jumbogram, or offload */
     *missing = total > ip->len ? total - ip->len : 0;
     if (ip->len > total)
         ip->len = total;
@@ -136,7 +127,7 @@ static bool parse_ipv6(struct tc_slice *ip, struct tc_capture_packet *out, size_
 static uint64_t add_words(uint64_t sum, const uint8_t *data, size_t size)
 {
     for (size_t i = 0; i + 1 < size; i += 2)
-        sum += be16(data + i);
+        sum += tc_load_be(data + i, 2);
     return size % 2 ? sum + (uint64_t)data[size - 1] * 256 : sum;
 }
 
@@ -155,7 +146,7 @@ static void check_checksum(struct tc_slice tcp, struct tc_capture_packet *out)
     size_t from = mapped ? 12 : 0;
     uint64_t pseudo = add_words(0, out->source.ip + from, TC_CAPTURE_IP_SIZE - from);
     pseudo = add_words(pseudo, out->target.ip + from, TC_CAPTURE_IP_SIZE - from) + tcp.len + PROTOCOL_TCP;
-    uint16_t sent = be16(tcp.data + 16);
+    uint16_t sent = tc_load_be(tcp.data + 16, 2);
     out->sound = fold_sum(add_words(pseudo, tcp.data, tcp.len)) == 0xffff;
     out->damaged = !out->sound && sent != 0 && sent != fold_sum(pseudo);
 }
@@ -167,10 +158,10 @@ static bool parse_tcp(struct tc_slice tcp, size_t missing, struct tc_capture_pac
     size_t header = tcp.len >= 20 ? (size_t)(p[12] >> 4) * 4 : 0;
     if (header < 20 || !skip_bytes(&tcp, header))
         return false;
-    out->source.port = be16(p);
-    out->target.port = be16(p + 2);
-    out->sequence = be32(p + 4);
-    out->acknowledged = be32(p + 8);
+    out->source.port = tc_load_be(p, 2);
+    out->target.port = tc_load_be(p + 2, 2);
+    out->sequence = tc_load_be(p + 4, 4);
+    out->acknowledged = tc_load_be(p + 8, 4);
     out->fin = p[13] & 1u;
     out->syn = p[13] & 2u;
     out->rst = p[13] & 4u;

@@ -12,21 +12,10 @@
  *   | offset|       |     flags     |             window            |
  *   |            checksum           |         urgent pointer        | */
 #include "packet.h"
+#include "proxy/base/bytes.h"
 
 #include <assert.h>
 #include <string.h>
-
-static void write_u16(uint8_t *at, uint32_t value)
-{
-    at[0] = (uint8_t)(value >> 8);
-    at[1] = (uint8_t)value;
-}
-
-static void write_u32(uint8_t *at, uint32_t value)
-{
-    write_u16(at, value >> 16);
-    write_u16(at + 2, value);
-}
 
 /* Adds 16-bit words in network order. It reads 32 bits at a time in the machine's order, which gives the same sum once
  * the carries are folded. */
@@ -69,26 +58,26 @@ size_t tc_packet_make(struct tc_packet_stream *s, unsigned from, unsigned flags,
     uint8_t *ip = packet, *tcp = packet + 20;
     memset(packet, 0, TC_PACKET_HEADERS);
     ip[0] = 0x45;
-    write_u16(ip + 2, (uint32_t)size);
-    write_u16(ip + 4, s->identification++);
+    tc_store_be(ip + 2, 2, (uint32_t)size);
+    tc_store_be(ip + 4, 2, s->identification++);
     ip[6] = 0x40; /* do not fragment */
     ip[8] = 64;
     ip[9] = 6;
-    write_u32(ip + 12, s->ip[from]);
-    write_u32(ip + 16, s->ip[!from]);
+    tc_store_be(ip + 12, 4, s->ip[from]);
+    tc_store_be(ip + 16, 4, s->ip[!from]);
     put_checksum(ip + 10, sum_u16(0, ip, 20));
 
-    write_u16(tcp, s->port[from]);
-    write_u16(tcp + 2, s->port[!from]);
-    write_u32(tcp + 4, s->next[from]);
-    write_u32(tcp + 8, flags & TC_TCP_ACK ? s->next[!from] : 0);
+    tc_store_be(tcp, 2, s->port[from]);
+    tc_store_be(tcp + 2, 2, s->port[!from]);
+    tc_store_be(tcp + 4, 4, s->next[from]);
+    tc_store_be(tcp + 8, 4, flags & TC_TCP_ACK ? s->next[!from] : 0);
     tcp[12] = 0x50;
     tcp[13] = (uint8_t)flags;
-    write_u16(tcp + 14, 65535);
+    tc_store_be(tcp + 14, 2, 65535);
     if (payload.len > 0 && payload.data != packet + TC_PACKET_HEADERS)
         memcpy(packet + TC_PACKET_HEADERS, payload.data, payload.len);
     uint8_t pseudo[4] = {0, 6, 0, 0};
-    write_u16(pseudo + 2, (uint32_t)(20 + payload.len));
+    tc_store_be(pseudo + 2, 2, (uint32_t)(20 + payload.len));
     put_checksum(tcp + 16, sum_u16(sum_u16(sum_u16(0, ip + 12, 8), pseudo, 4), tcp, 20 + payload.len));
 
     s->next[from] += (uint32_t)payload.len + ((flags & (TC_TCP_SYN | TC_TCP_FIN)) != 0);

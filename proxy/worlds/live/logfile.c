@@ -2,6 +2,7 @@
  * truncated or written anew. inotify tells of changes at once; the periodic chores find those that it misses. */
 #define _GNU_SOURCE
 #include "injectors/process/writer.h"
+#include "proxy/base/order.h"
 #include "proxy/base/pattern.h"
 #include "source.h"
 
@@ -58,17 +59,12 @@ static bool has_same_pattern(const struct tc_live_source *a, const struct tc_liv
 
 /* ---- one file ---- */
 
-static size_t cap_bytes(uint64_t bytes, size_t max)
-{
-    return bytes < max ? (size_t)bytes : max;
-}
-
 static void skip_to(struct file *file, uint64_t offset)
 {
     struct tc_live_source *source = &file->stream.source;
-    const size_t tail = cap_bytes(offset, TAIL_BYTES);
+    const size_t tail = tc_min(offset, TAIL_BYTES);
     source->offset = offset;
-    (void)!pread(source->fd, file->head, cap_bytes(offset, HEAD_BYTES), 0);
+    (void)!pread(source->fd, file->head, tc_min(offset, HEAD_BYTES), 0);
     (void)!pread(source->fd, file->tail, tail, (off_t)(offset - tail));
 }
 
@@ -86,7 +82,7 @@ static bool read_piece(struct file *file)
 {
     static uint8_t bytes[TAIL_BYTES + READ_BYTES]; /* static: only one thread reads logs */
     struct tc_live_source *source = &file->stream.source;
-    const size_t head = cap_bytes(source->offset, HEAD_BYTES), tail = cap_bytes(source->offset, TAIL_BYTES);
+    const size_t head = tc_min(source->offset, HEAD_BYTES), tail = tc_min(source->offset, TAIL_BYTES);
     ssize_t got = pread(source->fd, bytes, head, 0);
     const bool has_other_head = got > 0 && memcmp(bytes, file->head, (size_t)got) != 0;
     got = pread(source->fd, bytes, tail + READ_BYTES, (off_t)(source->offset - tail));
@@ -104,8 +100,8 @@ static bool read_piece(struct file *file)
     if ((size_t)got <= tail)
         return false;
     const struct tc_slice piece = {bytes + tail, (size_t)got - tail};
-    const size_t kept = cap_bytes((uint64_t)got, TAIL_BYTES);
-    memcpy(file->head + head, piece.data, cap_bytes(piece.len, HEAD_BYTES - head));
+    const size_t kept = tc_min((uint64_t)got, TAIL_BYTES);
+    memcpy(file->head + head, piece.data, tc_min(piece.len, HEAD_BYTES - head));
     memcpy(file->tail, bytes + (size_t)got - kept, kept);
     tc_live_stream_feed(&file->stream, piece);
     return piece.len == READ_BYTES;

@@ -20,6 +20,7 @@
 #include "trace.h"
 
 #include "oracles/facts/log_line.h"
+#include "proxy/base/words.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -36,14 +37,9 @@
 
 enum state { IDLE = 0, GO_MESSAGE, GO_STACK, RUST_MESSAGE, RUST_STACK, PYTHON, PYTHON_CODE, FRAMES };
 
-static bool begins(const char *text, const char *word)
-{
-    return strncmp(text, word, strlen(word)) == 0;
-}
-
 static bool begins_any(const char *text, const char *const *words)
 {
-    while (*words && !begins(text, *words))
+    while (*words && !tc_has_prefix(text, *words))
         words++;
     return *words != NULL;
 }
@@ -76,7 +72,7 @@ static size_t measure_closure(const char *name)
     static const char *const kinds[] = {"func", "gowrap", "deferwrap", "range", ""};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         const size_t len = strlen(kinds[i]);
-        if (begins(name, kinds[i]) && isdigit((unsigned char)name[len]))
+        if (tc_has_prefix(name, kinds[i]) && isdigit((unsigned char)name[len]))
             return len + strspn(name + len, "0123456789");
     }
     return 0;
@@ -89,7 +85,7 @@ static void add_function(struct tc_text *place, const char *function, bool is_sh
     char name[sizeof((struct tc_trace_frame *)0)->function];
     size_t len = 0;
     while (*function) {
-        if (begins(function, "[...]"))
+        if (tc_has_prefix(function, "[...]"))
             function += strlen("[...]");
         else if (strchr(".-$", *function) && measure_closure(function + 1) > 0)
             function += 1 + measure_closure(function + 1);
@@ -168,9 +164,9 @@ static void read_go_frame(struct tc_trace *t, char *line)
 {
     const char *colon = tc_log_find_location(line);
     char *arguments = strrchr(line, '(');
-    if (begins(line, "goroutine ") || begins(line, "created by ")) {
+    if (tc_has_prefix(line, "goroutine ") || tc_has_prefix(line, "created by ")) {
         t->state = IDLE;
-    } else if (begins(line, "panic(")) {
+    } else if (tc_has_prefix(line, "panic(")) {
         t->frame_count = 0;
         t->place[0] = t->function[0] = 0;
     } else if (line[0] == ' ' && colon) {
@@ -188,11 +184,11 @@ static void read_go_frame(struct tc_trace *t, char *line)
 /* A nil pointer faults at the offset of the field that was read. Higher addresses differ from run to run. */
 static void read_go_message(struct tc_trace *t, const char *line)
 {
-    const char *address = begins(line, "[signal ") ? strstr(line, " addr=") : NULL;
+    const char *address = tc_has_prefix(line, "[signal ") ? strstr(line, " addr=") : NULL;
     const unsigned long offset = address ? strtoul(address + strlen(" addr="), NULL, 16) : NIL_BYTES;
     if (offset < NIL_BYTES)
         snprintf(t->detail, sizeof t->detail, "offset %lu", offset);
-    if (begins(line, "goroutine "))
+    if (tc_has_prefix(line, "goroutine "))
         t->state = GO_STACK;
 }
 
@@ -220,7 +216,7 @@ static bool read_go_inline(struct tc_trace *t, struct tc_slice line)
         char part[LINE_BYTES];
         const size_t end = find_word(line, at, "\\n");
         tc_log_clean((struct tc_slice){line.data + at, end - at}, part, sizeof part);
-        if (begins(part, "\\t"))
+        if (tc_has_prefix(part, "\\t"))
             part[0] = part[1] = ' ';
         read_go_frame(t, part);
         at = end + 2;
@@ -245,24 +241,24 @@ static void read_rust(struct tc_trace *t, const char *line)
 {
     if (t->state == RUST_MESSAGE)
         copy_text(t->message, line);
-    else if (begins(line + strspn(line, " "), "at ") || strstr(line, "', "))
+    else if (tc_has_prefix(line + strspn(line, " "), "at ") || strstr(line, "', "))
         read_rust_place(t, line);
-    t->state = t->place[0] || (begins(line, "thread '") && strstr(line, " panicked at ")) ? IDLE : RUST_STACK;
+    t->state = t->place[0] || (tc_has_prefix(line, "thread '") && strstr(line, " panicked at ")) ? IDLE : RUST_STACK;
 }
 
 static void read_python(struct tc_trace *t, const char *line)
 {
     const char *end = strstr(line, "\", line "), *function = end ? strstr(end, ", in ") : NULL;
     const size_t name_len = strcspn(line, ": ");
-    if (t->state == PYTHON_CODE && begins(line, "    ")) {
+    if (t->state == PYTHON_CODE && tc_has_prefix(line, "    ")) {
         snprintf(t->detail, sizeof t->detail, "`%.90s`", line + strspn(line, " "));
         write_place(t);
         t->state = PYTHON;
-    } else if (begins(line, "  File \"") && end) {
+    } else if (tc_has_prefix(line, "  File \"") && end) {
         t->state = PYTHON;
         const bool is_standard = strstr(line, "/lib/python") && !strstr(line, "-packages/");
         function = function ? function + strlen(", in ") : "";
-        if (!is_standard && !begins(line, "  File \"<")) {
+        if (!is_standard && !tc_has_prefix(line, "  File \"<")) {
             memmove(t->frames + 1, t->frames, sizeof t->frames - sizeof *t->frames);
             t->frames[0] = read_location(line, end, 1, end + strlen("\", line "));
             copy_part(t->frames[0].function, sizeof t->frames[0].function, function, strlen(function));
@@ -314,21 +310,21 @@ static void read_frame(struct tc_trace *t, const char *frame)
 static bool read_beginning(struct tc_trace *t, const char *line)
 {
     const bool is_assertion = strstr(line, ": Assertion ") && strstr(line, " failed");
-    if (begins(line, "panic: ") || begins(line, "fatal error: ")) {
+    if (tc_has_prefix(line, "panic: ") || tc_has_prefix(line, "fatal error: ")) {
         begin_trace(t, GO_MESSAGE, true, line);
-    } else if (begins(line, "thread '") && strstr(line, " panicked at ")) {
+    } else if (tc_has_prefix(line, "thread '") && strstr(line, " panicked at ")) {
         begin_trace(t, line[strlen(line) - 1] == ':' ? RUST_MESSAGE : RUST_STACK, true, line);
         read_rust_place(t, line);
-    } else if (begins(line, "memory allocation of ") && strstr(line, " bytes failed")) {
+    } else if (tc_has_prefix(line, "memory allocation of ") && strstr(line, " bytes failed")) {
         begin_trace(t, RUST_STACK, true, line);
-    } else if (begins(line, "Traceback (most recent call last):")) {
+    } else if (tc_has_prefix(line, "Traceback (most recent call last):")) {
         begin_trace(t, PYTHON, false, "");
-    } else if (is_assertion || (begins(line, "SUMMARY: ") && strstr(line, "Sanitizer: "))) {
+    } else if (is_assertion || (tc_has_prefix(line, "SUMMARY: ") && strstr(line, "Sanitizer: "))) {
         const char *colon = tc_log_find_location(line);
         begin_trace(t, IDLE, true, line);
         if (colon)
             add_caller(t, line, colon, 1, "", 0);
-    } else if (begins(line, "terminate called ") || begins(line, "  what():  ")) {
+    } else if (tc_has_prefix(line, "terminate called ") || tc_has_prefix(line, "  what():  ")) {
         begin_trace(t, IDLE, line[0] == ' ', line + strspn(line, " "));
     } else {
         return false;
@@ -356,9 +352,9 @@ static void read_line(struct tc_trace *t, struct tc_slice line)
         return;
     } else if (t->state == PYTHON || t->state == PYTHON_CODE) {
         read_python(t, text);
-    } else if (word > text && begins(word, "at ")) {
+    } else if (word > text && tc_has_prefix(word, "at ")) {
         read_frame(t, word + strlen("at "));
-    } else if (has_any(text, errors) && !begins(word, "--")) { /* not the help of an option */
+    } else if (has_any(text, errors) && !tc_has_prefix(word, "--")) { /* not the help of an option */
         copy_text(t->error, word);
         t->error_age = 1;
     }

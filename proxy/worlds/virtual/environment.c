@@ -2,6 +2,7 @@
 #include "environment.h"
 
 #include "internal.h"
+#include "proxy/base/order.h"
 
 #include <fnmatch.h>
 #include <limits.h>
@@ -13,11 +14,6 @@
 #define VALUES_MAX         ((size_t)1 << 20) /* bytes of all */
 #define HEADING            "# The environment of a run of turncoat."
 #define SETTING_DIGITS_MAX 5 /* a longer number may be a secret */
-
-static int compare_texts(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
 
 /* These describe the shell and its terminal, or the command. Even their length would move a program's memory. */
 static bool is_shells(const char *variable)
@@ -124,7 +120,7 @@ static size_t select_variables(char **out, size_t count_max)
         if (!is_shells(*variable))
             out[count++] = *variable;
     out[count] = NULL;
-    qsort(out, count, sizeof *out, compare_texts);
+    qsort(out, count, sizeof *out, tc_compare_texts);
     return count;
 }
 
