@@ -49,10 +49,29 @@ void tc_json_set(json_t *object, const char *name, json_t *value)
     json_object_set_new(object, name, value ? value : json_null());
 }
 
+void tc_json_set_text(json_t *object, const char *name, const char *text)
+{
+    if (text && *text)
+        tc_json_set(object, name, tc_json_text(text));
+}
+
 const char *tc_json_string(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
     return text ? text : "";
+}
+
+bool tc_json_is(const json_t *object, const char *name, const char *text)
+{
+    return strcmp(tc_json_string(object, name), text) == 0;
+}
+
+json_t *tc_json_find(const json_t *array, const char *name, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        if (tc_json_is(json_array_get(array, i), name, text))
+            return json_array_get(array, i);
+    return NULL;
 }
 
 int64_t tc_json_integer(const json_t *object, const char *name)

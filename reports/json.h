@@ -21,6 +21,8 @@ json_t *tc_json_nodes(const struct tc_nodeset *set);
 json_t *tc_json_count(uint64_t value);
 /* Puts the new value into the object, which takes ownership; null if the value is NULL (out of memory). */
 void tc_json_set(json_t *object, const char *name, json_t *value);
+/* The same for a text, as by tc_json_text. An empty one, or NULL, is left out. */
+void tc_json_set_text(json_t *object, const char *name, const char *text);
 
 /* A member of an object (NULL: of none): "", 0 or false if it is missing or has another type. Borrowed. */
 const char *tc_json_string(const json_t *object, const char *name);
@@ -31,6 +33,10 @@ double tc_json_number(const json_t *object, const char *name);
 bool tc_json_true(const json_t *object, const char *name);
 /* Whether the member exists and is not null. */
 bool tc_json_has(const json_t *object, const char *name);
+/* Whether tc_json_string gives this text. */
+bool tc_json_is(const json_t *object, const char *name, const char *text);
+/* The first object of an array for which tc_json_is holds, or NULL. Borrowed. */
+json_t *tc_json_find(const json_t *array, const char *name, const char *text);
 /* Writes DIR/NAME, indented, by replacing it at once: a reader sees the old file or the new one. TC_EIO, TC_EMEMORY
  * (also for a NULL value). */
 int tc_json_save(const char *dir, const char *name, const json_t *value, struct tc_error *err);

@@ -124,7 +124,7 @@ static void migrate_id(json_t *finding, const char *rule, const char *cause)
 static json_t *recover_blame(const json_t *result)
 {
     const json_t *first = json_object_get(result, "first"), *cluster = json_object_get(result, "cluster");
-    const bool is_liveness = strcmp(tc_json_string(first, "property"), "liveness") == 0;
+    const bool is_liveness = tc_json_is(first, "property", "liveness");
     const json_t *nodes = json_object_get(first, is_liveness ? "faulty_for_liveness" : "signed_for");
     const long long allowed =
         tc_json_integer(cluster, tc_json_has(cluster, "faults_borne") ? "faults_borne" : "faults_max");
@@ -189,7 +189,7 @@ static void migrate_claims(const json_t *claims)
 {
     for (size_t i = 0; i < json_array_size(claims); i++) {
         json_t *claim = json_array_get(claims, i);
-        if (strcmp(tc_json_string(claim, "name"), "run") == 0)
+        if (tc_json_is(claim, "name", "run"))
             set_if_missing(claim, "cause", json_string(recover_run_cause(tc_json_string(claim, "text"))));
     }
 }
@@ -319,7 +319,7 @@ static void migrate_hunt_groups(const json_t *groups)
 static void migrate_gate_findings(const json_t *findings)
 {
     for (size_t i = 0; i < json_array_size(findings); i++)
-        if (strcmp(tc_json_string(json_array_get(findings, i), "state"), "quarantined") == 0)
+        if (tc_json_is(json_array_get(findings, i), "state", "quarantined"))
             tc_json_set(json_array_get(findings, i), "state", json_string("waived"));
 }
 

@@ -106,11 +106,6 @@ json_t *tc_unexecuted_import(const char *table)
 
 /* ---- the verdict on the steps ---- */
 
-static bool has_text(const json_t *object, const char *member, const char *text)
-{
-    return strcmp(tc_json_string(object, member), text) == 0;
-}
-
 const json_t *tc_steps_list(const json_t *result)
 {
     return json_object_get(json_object_get(result, TC_STEPS_KEY), "steps");
@@ -136,7 +131,7 @@ static json_int_t read_line(const char *text)
 
 bool tc_steps_is_claim(const json_t *claim)
 {
-    return has_text(claim, "name", TC_STEPS_KEY) && tc_steps_measure_place(tc_json_string(claim, "text")) > 0;
+    return tc_json_is(claim, "name", TC_STEPS_KEY) && tc_steps_measure_place(tc_json_string(claim, "text")) > 0;
 }
 
 const json_t *tc_steps_find_unmet(const json_t *claims)
@@ -145,7 +140,7 @@ const json_t *tc_steps_find_unmet(const json_t *claims)
     size_t i;
     json_array_foreach(claims, i, claim)
     {
-        if (tc_steps_is_claim(claim) && !has_text(claim, "outcome", "shown") && !tc_json_true(claim, "waived"))
+        if (tc_steps_is_claim(claim) && !tc_json_is(claim, "outcome", "shown") && !tc_json_true(claim, "waived"))
             return claim;
     }
     return NULL;
@@ -170,7 +165,7 @@ const char *tc_steps_read_finding(const json_t *finding)
 {
     static const char prefix[] = TC_STEPS_KEY ": "; /* as in oracles/checks.c */
     const char *text = tc_json_string(finding, "text");
-    if (!has_text(finding, "oracle", "checks") || strncmp(text, prefix, strlen(prefix)) != 0)
+    if (!tc_json_is(finding, "oracle", "checks") || strncmp(text, prefix, strlen(prefix)) != 0)
         return NULL;
     text += strlen(prefix);
     return tc_steps_measure_place(text) > 0 ? text : NULL;
@@ -192,12 +187,13 @@ json_t *tc_steps_locate(const json_t *result)
 
 bool tc_step_has_outcome(const json_t *step, const char *outcome)
 {
-    return has_text(step, "outcome", outcome);
+    return tc_json_is(step, "outcome", outcome);
 }
 
 bool tc_step_is_fault(const json_t *step)
 {
-    return !has_text(step, "verb", "given") && !has_text(step, "verb", "must") && !has_text(step, "verb", "never");
+    return !tc_json_is(step, "verb", "given") && !tc_json_is(step, "verb", "must") &&
+           !tc_json_is(step, "verb", "never");
 }
 
 const char *tc_step_word(const json_t *step)

@@ -68,7 +68,7 @@ static void read_event(const json_t *object, struct tc_virtual_event *e)
 {
     e->kind = TC_VIRTUAL_UNEMULATED;
     for (enum tc_virtual_event_kind kind = 0; kind < TC_VIRTUAL_EVENT_KINDS; kind++)
-        if (strcmp(tc_json_string(object, "event"), tc_virtual_event_name(kind)) == 0)
+        if (tc_json_is(object, "event", tc_virtual_event_name(kind)))
             e->kind = kind;
     snprintf(e->program, sizeof e->program, "%s", tc_json_string(object, "program"));
     snprintf(e->what, sizeof e->what, "%s", tc_json_string(object, "what"));

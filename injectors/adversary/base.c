@@ -3,6 +3,7 @@
 #include "injectors/forge.h"
 #include "proxy/protocol/groups.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define DRAW_TRAITORS 1
@@ -109,6 +110,13 @@ int tc_adversary_init(struct tc_adversary_base *base, const struct tc_adversary_
 void tc_adversary_deinit(struct tc_adversary_base *base)
 {
     tc_memory_free(base->delivered);
+}
+
+void tc_adversary_destroy(struct tc_adversary *adversary)
+{
+    if (adversary)
+        tc_adversary_deinit((struct tc_adversary_base *)adversary);
+    free(adversary);
 }
 
 void tc_adversary_drop(struct tc_plan *plan, const char *why)

@@ -34,6 +34,8 @@ struct tc_adversary_base {
 /* Sets everything but `act`; `name` is the strategy's. The seed determines the traitors. TC_EMEMORY. */
 int tc_adversary_init(struct tc_adversary_base *base, const struct tc_adversary_config *config, const char *name);
 void tc_adversary_deinit(struct tc_adversary_base *base);
+/* tc_adversary_class.destroy for a strategy that owns nothing but its base. Accepts NULL. */
+void tc_adversary_destroy(struct tc_adversary *adversary);
 
 /* Whether this replica can be a traitor beside the others. Where votes have weights, it must vote, and together they
  * must have less than a third of the power. */

@@ -187,18 +187,11 @@ static const struct tc_handler *byzzfuzz_handler(struct tc_adversary *a)
     return &a->base.handler;
 }
 
-static void byzzfuzz_destroy(struct tc_adversary *a)
-{
-    if (a)
-        tc_adversary_deinit(&a->base);
-    free(a);
-}
-
 const struct tc_adversary_class tc_adversary_byzzfuzz = {
     .name = "byzzfuzz",
     .summary = "lies in a few rounds and cuts the network in a few others, small-scope and any-scope",
     .source = "Winter et al., OOPSLA'23",
     .create = byzzfuzz_create,
     .handler = byzzfuzz_handler,
-    .destroy = byzzfuzz_destroy,
+    .destroy = tc_adversary_destroy,
 };

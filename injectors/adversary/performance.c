@@ -203,13 +203,6 @@ static const struct tc_handler *performance_handler(struct tc_adversary *a)
     return &a->base.handler;
 }
 
-static void performance_destroy(struct tc_adversary *a)
-{
-    if (a)
-        tc_adversary_deinit(&a->base);
-    free(a);
-}
-
 static const char *performance_cannot(const struct tc_protocol *protocol)
 {
     return tc_performance_count(protocol) > 0 ? NULL : "it acts on signed messages of replicas, and there are none";
@@ -222,6 +215,6 @@ const struct tc_adversary_class tc_adversary_performance = {
     .source = "Turret, ICDCS'14; Gatling, NDSS'12",
     .create = performance_create,
     .handler = performance_handler,
-    .destroy = performance_destroy,
+    .destroy = tc_adversary_destroy,
     .cannot = performance_cannot,
 };

@@ -81,18 +81,11 @@ static const struct tc_handler *random_handler(struct tc_adversary *a)
     return &a->base.handler;
 }
 
-static void random_destroy(struct tc_adversary *a)
-{
-    if (a)
-        tc_adversary_deinit(&a->base);
-    free(a);
-}
-
 const struct tc_adversary_class tc_adversary_random = {
     .name = "random",
     .summary = "drops or corrupts each message of a traitor with a fixed probability",
     .source = "the baseline of ByzzFuzz, OOPSLA'23",
     .create = random_create,
     .handler = random_handler,
-    .destroy = random_destroy,
+    .destroy = tc_adversary_destroy,
 };

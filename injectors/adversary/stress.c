@@ -222,19 +222,12 @@ static const struct tc_handler *stress_handler(struct tc_adversary *a)
     return &a->base.handler;
 }
 
-static void stress_destroy(struct tc_adversary *a)
-{
-    if (a)
-        tc_adversary_deinit(&a->base);
-    free(a);
-}
-
 const struct tc_adversary_class tc_adversary_stress = {
     .name = "stress",
     .summary = "floods, noise, an ignored client, harmless delays, and mutation of every field; a subset in each run",
     .source = "Groce et al., ISSTA'12; Clement et al., NSDI'09",
     .create = stress_create,
     .handler = stress_handler,
-    .destroy = stress_destroy,
+    .destroy = tc_adversary_destroy,
     .length = stress_length,
 };

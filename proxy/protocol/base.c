@@ -367,3 +367,17 @@ uint64_t tc_protocol_recovery_ns(const struct tc_cluster *cluster, uint64_t time
     }
     return total;
 }
+
+uint64_t tc_protocol_cost_all_to_all(const struct tc_protocol *self, uint32_t n, uint64_t *by_row)
+{
+    const uint64_t peers = n > 0 ? n - 1 : 0;
+    uint64_t sum = 0;
+    for (size_t i = 0; i < self->row_count; i++) {
+        const enum tc_kind kind = self->rows[i].kind;
+        const uint64_t count = kind == TC_KIND_PROPOSE ? peers : kind == TC_KIND_VOTE ? n * peers : 0;
+        if (by_row)
+            by_row[i] = count;
+        sum += count;
+    }
+    return sum;
+}

@@ -104,5 +104,7 @@ uint32_t tc_protocol_majority(const struct tc_protocol *self, const struct tc_cl
 /* tc_protocol.recovery_bound_ns: the current timer, then one timer for each of `leaders` that may fail in turn and for
  * each dictated leader, doubled every time up to the cap. One more initial timer accounts for protocol delays. */
 uint64_t tc_protocol_recovery_ns(const struct tc_cluster *cluster, uint64_t timeout_now_ns, uint32_t leaders);
+/* tc_protocol.cost where a leader sends each type of proposal, and each replica each type of vote, to all others. */
+uint64_t tc_protocol_cost_all_to_all(const struct tc_protocol *self, uint32_t n, uint64_t *by_row);
 
 #endif

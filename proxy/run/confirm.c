@@ -22,7 +22,7 @@ static bool is_distrusted(const char *dir)
     bool is_found = false;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
-        is_found |= strcmp(tc_json_string(claim, "cause"), "not-faithful") == 0;
+        is_found |= tc_json_is(claim, "cause", "not-faithful");
     }
     json_decref(result);
     return is_found;

@@ -173,7 +173,7 @@ static void plan_snapshot(const json_t *result, uint32_t replicas, struct tc_sna
     const json_t *first = json_object_get(result, "first"), *names = tc_names_of(result);
     const json_t *victim = json_array_get(json_object_get(first, "suspects"), 0);
     s->time_ns = tc_json_ns(first, "time_ns");
-    s->is_crash = victim && strcmp(tc_json_string(first, "oracle"), "crashes") == 0;
+    s->is_crash = victim && tc_json_is(first, "oracle", "crashes");
     for (uint32_t node = 0; node < replicas; node++) {
         const char *name = json_string_value(json_array_get(tc_names_list(names), node));
         if (name)

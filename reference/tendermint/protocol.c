@@ -60,21 +60,6 @@ static uint32_t get_quorum(const struct tc_protocol *self, const struct tc_clust
     return 2 * cluster->n / 3 + 1; /* more than two thirds */
 }
 
-/* The proposal to all, then prevotes and precommits from all to all. */
-static uint64_t cost(const struct tc_protocol *self, uint32_t n, uint64_t *by_row)
-{
-    const uint64_t peers = n > 0 ? n - 1 : 0;
-    uint64_t sum = 0;
-    for (size_t i = 0; i < ROW_COUNT; i++) {
-        const enum tc_kind kind = rows[i].kind;
-        const uint64_t count = kind == TC_KIND_PROPOSE ? peers : kind == TC_KIND_VOTE ? n * peers : 0;
-        if (by_row)
-            by_row[i] = count;
-        sum += count;
-    }
-    return sum;
-}
-
 /* Up to f faulty proposers in turn, and as many rounds again until all replicas are in the same one. */
 static uint64_t recovery_bound_ns(const struct tc_protocol *self, const struct tc_cluster *cluster,
                                   uint64_t timeout_now_ns)
@@ -119,7 +104,7 @@ const struct tc_protocol tc_tendermint = {
     .leader = tc_protocol_in_turn,
     .proposer = tc_tendermint_find_proposer,
     .quorum = get_quorum,
-    .cost = cost,
+    .cost = tc_protocol_cost_all_to_all,
     .recovery_bound_ns = recovery_bound_ns,
     .editor = &tc_tendermint_editor,
     .rules = "tendermint { justify = 'pol_round' }",

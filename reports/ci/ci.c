@@ -39,7 +39,7 @@ enum tc_ci_weight tc_ci_weight(const json_t *item)
 
 static int rank_case(const json_t *item)
 {
-    return 2 * (int)tc_ci_weight(item) + (strcmp(tc_json_string(item, "verdict"), "violated") == 0);
+    return 2 * (int)tc_ci_weight(item) + (tc_json_is(item, "verdict", "violated"));
 }
 
 const json_t *tc_ci_worst(const struct tc_ci *ci)
@@ -49,7 +49,7 @@ const json_t *tc_ci_worst(const struct tc_ci *ci)
     size_t i;
     json_array_foreach(ci->cases, i, item)
     {
-        if (gravest && strcmp(tc_json_string(item, "id"), tc_buf_get(&gravest->id)) == 0)
+        if (gravest && tc_json_is(item, "id", tc_buf_get(&gravest->id)))
             return item;
         if (!worst || rank_case(item) > rank_case(worst))
             worst = item;
@@ -66,12 +66,6 @@ json_t *tc_ci_add(struct tc_ci *ci, enum tc_ci_weight weight)
     json_t *item = json_object();
     tc_json_set(item, "weight", json_integer(weight));
     return json_array_append_new(ci->cases, item) == 0 ? item : NULL;
-}
-
-static void copy_text(json_t *to, const char *name, const char *text)
-{
-    if (*text)
-        tc_json_set(to, name, tc_json_text(text));
 }
 
 /* The missed threshold that comes first. */
@@ -95,14 +89,15 @@ static void copy_details(json_t *item, const json_t *result)
     struct tc_buf time = {0};
     if (tc_json_ns(result, "duration_ns") != TC_NEVER_NS)
         tc_buf_duration(&time, tc_json_ns(result, "duration_ns"));
-    copy_text(item, "time", tc_buf_get(&time));
+    tc_json_set_text(item, "time", tc_buf_get(&time));
     tc_buf_free(&time);
-    copy_text(item, "finding", json_is_object(first) ? tc_json_string(first, "oracle") : find_metric(result));
-    copy_text(item, "text", tc_json_string(first, "text")); /* without the name of the oracle */
-    copy_text(item, "because", tc_json_string(first, "because"));
-    copy_text(item, "first_bad", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));
-    copy_text(item, "repeat", json_is_string(repeat) ? json_string_value(repeat) : tc_json_string(result, "command"));
-    copy_text(item, "file", tc_json_string(result, "scenario_path"));
+    tc_json_set_text(item, "finding", json_is_object(first) ? tc_json_string(first, "oracle") : find_metric(result));
+    tc_json_set_text(item, "text", tc_json_string(first, "text")); /* without the name of the oracle */
+    tc_json_set_text(item, "because", tc_json_string(first, "because"));
+    tc_json_set_text(item, "first_bad", tc_json_string(json_object_get(result, "first_bad_decision"), "text"));
+    tc_json_set_text(item, "repeat",
+                     json_is_string(repeat) ? json_string_value(repeat) : tc_json_string(result, "command"));
+    tc_json_set_text(item, "file", tc_json_string(result, "scenario_path"));
     if (!json_is_object(first) || tc_steps_read_finding(first))
         json_object_update_new(item, tc_steps_locate(result));
 }
@@ -128,10 +123,10 @@ static void add_findings(struct tc_ci *ci, json_t *item, const json_t *result, c
     const struct tc_found *gravest = tc_found_gravest(&own);
     if (gravest) {
         tc_json_set(item, "listed", json_true());
-        copy_text(item, "id", tc_buf_get(&gravest->id));
-        copy_text(item, "dir", tc_buf_get(&gravest->directory));
+        tc_json_set_text(item, "id", tc_buf_get(&gravest->id));
+        tc_json_set_text(item, "dir", tc_buf_get(&gravest->directory));
         if (!tc_json_has(item, "finding"))
-            copy_text(item, "finding", tc_buf_get(&gravest->oracle));
+            tc_json_set_text(item, "finding", tc_buf_get(&gravest->oracle));
     }
     for (uint32_t i = 0; i < own.count; i++) {
         tc_found_add_case(&own.items[i], tc_json_string(item, "name"));
@@ -154,11 +149,11 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir)
                                                                     : TC_CI_FAILED)
                          : NULL;
     for (size_t i = 0; item && i < sizeof copied / sizeof *copied; i++)
-        copy_text(item, copied[i], tc_json_string(entry, copied[i]));
+        tc_json_set_text(item, copied[i], tc_json_string(entry, copied[i]));
     if (item) {
-        if (code == 0 && strcmp(tc_json_string(entry, "verdict"), "violated") == 0)
-            copy_text(item, "verdict", "violated, as expected");
-        copy_text(item, "dir", dir);
+        if (code == 0 && tc_json_is(entry, "verdict", "violated"))
+            tc_json_set_text(item, "verdict", "violated, as expected");
+        tc_json_set_text(item, "dir", dir);
         tc_names_store(item, tc_names_of(result));
         copy_details(item, result);
         add_findings(ci, item, result, dir);

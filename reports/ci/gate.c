@@ -5,12 +5,6 @@
 
 #include <string.h>
 
-static void set_text(json_t *item, const char *name, const char *text)
-{
-    if (text && *text)
-        tc_json_set(item, name, tc_json_text(text));
-}
-
 static enum tc_ci_weight choose_weight(enum tc_gate_verdict verdict)
 {
     return !tc_gate_fails(verdict) ? TC_CI_PASSED : verdict <= TC_GATE_NOT_RUN ? TC_CI_UNSURE : TC_CI_FAILED;
@@ -24,7 +18,7 @@ static void set_time(json_t *item, const struct tc_gate_result *gate, uint32_t a
     for (uint32_t i = 0; i < gate->run_count; i++)
         seconds += gate->runs[i].at == at ? gate->runs[i].seconds : 0;
     tc_buf_duration(&time, (uint64_t)(seconds * 1e9));
-    set_text(item, "time", tc_buf_get(&time));
+    tc_json_set_text(item, "time", tc_buf_get(&time));
     tc_buf_free(&time);
 }
 
@@ -40,7 +34,7 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
         {
             json_t *copy = tc_gate_is_reason(remark) ? json_copy(remark) : NULL;
             if (copy) {
-                set_text(copy, "cases", c->name);
+                tc_json_set_text(copy, "cases", c->name);
                 tc_names_store(copy, run ? run->names : NULL);
                 json_array_append_new(all, copy);
             }
@@ -65,14 +59,14 @@ static void warn_of_recorded_files(struct tc_ci *ci)
 {
     for (size_t i = 0; i < json_array_size(ci->remarks); i++) {
         const json_t *remark = json_array_get(ci->remarks, i);
-        const bool is_recorded = strcmp(tc_json_string(remark, "kind"), TC_GATE_RECORDED) == 0;
+        const bool is_recorded = tc_json_is(remark, "kind", TC_GATE_RECORDED);
         json_t *item = is_recorded ? tc_ci_add(ci, TC_CI_UNSURE) : NULL;
         if (!item)
             continue;
-        set_text(item, "name", tc_json_string(remark, "cases"));
-        set_text(item, "verdict",
-                 strstr(tc_json_string(remark, "cases"), TC_FOUND_CASE) ? "fix recorded" : "map recorded");
-        set_text(item, "text", tc_json_string(remark, "text"));
+        tc_json_set_text(item, "name", tc_json_string(remark, "cases"));
+        tc_json_set_text(item, "verdict",
+                         strstr(tc_json_string(remark, "cases"), TC_FOUND_CASE) ? "fix recorded" : "map recorded");
+        tc_json_set_text(item, "text", tc_json_string(remark, "text"));
     }
 }
 
@@ -90,40 +84,40 @@ static void show_cases(const struct tc_gate_result *gate, const struct tc_summar
         json_t *item = tc_ci_add(&ci, choose_weight(c->verdict));
         if (!item)
             continue;
-        set_text(item, "name", c->name);
-        set_text(item, "protocol", c->protocol);
-        set_text(item, "world", c->world);
-        set_text(
+        tc_json_set_text(item, "name", c->name);
+        tc_json_set_text(item, "protocol", c->protocol);
+        tc_json_set_text(item, "world", c->world);
+        tc_json_set_text(
             item, "verdict",
             tc_gate_verdict_name(are_questions && c->verdict == TC_GATE_QUARANTINED ? TC_GATE_UNTESTED : c->verdict));
-        set_text(item, "file", c->file);
+        tc_json_set_text(item, "file", c->file);
         if (!are_questions)
             set_time(item, gate, i);
         if (!run || c->verdict == TC_GATE_PASSED)
             continue;
         tc_names_store(item, run->names);
-        set_text(item, "id", run->id);
+        tc_json_set_text(item, "id", run->id);
         tc_json_set(item, "listed", json_boolean(tc_gate_is_listed(gate, run)));
-        set_text(item, "finding", run->finding);
-        set_text(item, "text", run->text);
+        tc_json_set_text(item, "finding", run->finding);
+        tc_json_set_text(item, "text", run->text);
         if (tc_gate_has_summary(run))
-            set_text(item, "headline", tc_buf_get(&run->summary.headline));
-        set_text(item, "because", run->because);
-        set_text(item, "first_bad", run->first_bad);
-        set_text(item, "repeat", run->repeat);
-        set_text(item, "dir", run->dir);
-        set_text(item, "changed", tc_buf_get(&run->summary.changed));
-        set_text(item, "intended", tc_buf_get(&run->summary.intended));
-        set_text(item, "file", run->map);
+            tc_json_set_text(item, "headline", tc_buf_get(&run->summary.headline));
+        tc_json_set_text(item, "because", run->because);
+        tc_json_set_text(item, "first_bad", run->first_bad);
+        tc_json_set_text(item, "repeat", run->repeat);
+        tc_json_set_text(item, "dir", run->dir);
+        tc_json_set_text(item, "changed", tc_buf_get(&run->summary.changed));
+        tc_json_set_text(item, "intended", tc_buf_get(&run->summary.intended));
+        tc_json_set_text(item, "file", run->map);
         tc_json_set(item, "line", json_integer(run->map_line));
         json_object_update(item, run->step);
     }
     warn_of_recorded_files(&ci);
     json_t *item = tc_gate_why(gate) ? tc_ci_add(&ci, TC_CI_UNSURE) : NULL;
     if (item) {
-        set_text(item, "name", gate->name);
-        set_text(item, "verdict", tc_gate_verdict_name(TC_GATE_INCONCLUSIVE));
-        set_text(item, "text", tc_gate_why(gate));
+        tc_json_set_text(item, "name", gate->name);
+        tc_json_set_text(item, "verdict", tc_gate_verdict_name(TC_GATE_INCONCLUSIVE));
+        tc_json_set_text(item, "text", tc_gate_why(gate));
     }
     tc_ci_write(&ci, are_questions ? "probe" : "gate", gate->name);
 }

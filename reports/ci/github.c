@@ -86,11 +86,11 @@ static void add_group(struct tc_buf *out, const struct group *g)
 static bool is_same(const json_t *a, const json_t *b)
 {
     if (tc_json_integer(a, "line") != tc_json_integer(b, "line") ||
-        (tc_json_integer(a, "line") > 0 && strcmp(tc_json_string(a, "file"), tc_json_string(b, "file")) != 0))
+        (tc_json_integer(a, "line") > 0 && !tc_json_is(a, "file", tc_json_string(b, "file"))))
         return false;
-    return strcmp(tc_json_string(a, "verdict"), tc_json_string(b, "verdict")) == 0 &&
-           strcmp(tc_json_string(a, "finding"), tc_json_string(b, "finding")) == 0 &&
-           strcmp(tc_json_string(a, "changed"), tc_json_string(b, "changed")) == 0;
+    return tc_json_is(a, "verdict", tc_json_string(b, "verdict")) &&
+           tc_json_is(a, "finding", tc_json_string(b, "finding")) &&
+           tc_json_is(a, "changed", tc_json_string(b, "changed"));
 }
 
 /* Groups the cases of one weight, and returns how many found no room. */
@@ -125,7 +125,7 @@ static const json_t *find_case(const struct tc_ci *ci, const struct tc_found *fo
     size_t i;
     json_array_foreach(ci->cases, i, item)
     {
-        if (strcmp(tc_json_string(item, "id"), tc_buf_get(&found->id)) == 0)
+        if (tc_json_is(item, "id", tc_buf_get(&found->id)))
             return item;
         if (json_equal(json_object_get(item, "name"), json_array_get(found->cases, 0)))
             named = item;

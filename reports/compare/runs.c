@@ -9,7 +9,7 @@
 /* Whether the run was measured from its beginning to its end. */
 static bool is_whole(const json_t *result)
 {
-    return !*tc_json_string(result, "error") && strcmp(tc_json_string(result, "verdict"), "error") != 0 &&
+    return !*tc_json_string(result, "error") && !tc_json_is(result, "verdict", "error") &&
            tc_json_integer(result, "exit") != 130;
 }
 

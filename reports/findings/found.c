@@ -196,12 +196,6 @@ void tc_found_sort(struct tc_found_list *list)
 
 /* ---- JSON ---- */
 
-static void write_text(json_t *object, const char *name, const char *text)
-{
-    if (*text)
-        tc_json_set(object, name, tc_json_text(text));
-}
-
 static void write_rate(json_t *object, const char *name, struct tc_rate rate)
 {
     if (rate.runs > 0)
@@ -236,15 +230,15 @@ json_t *tc_found_write(const struct tc_found_list *list)
     for (uint32_t i = 0; i < list->count; i++) {
         const struct tc_found *found = &list->items[i];
         json_t *object = json_object();
-        write_text(object, "state", state_names[found->state]);
-        write_text(object, "harm", harm_names[found->harm]);
-#define WRITE_TEXT(name) write_text(object, #name, tc_buf_get(&found->name));
+        tc_json_set_text(object, "state", state_names[found->state]);
+        tc_json_set_text(object, "harm", harm_names[found->harm]);
+#define WRITE_TEXT(name) tc_json_set_text(object, #name, tc_buf_get(&found->name));
         TC_FOUND_TEXTS(WRITE_TEXT)
         if (found->has_traitors)
             tc_json_set(object, "traitors", json_integer(found->traitors));
         tc_json_set(object, "preceded_by", tc_found_write_mixes(found->mixes));
         tc_json_set(object, "cases", found->cases ? json_copy(found->cases) : json_array());
-        write_text(object, "age", age_names[found->age]);
+        tc_json_set_text(object, "age", age_names[found->age]);
         write_rate(object, "rate", found->rate);
         write_rate(object, "base_rate", found->base_rate);
         json_array_append_new(array, object);

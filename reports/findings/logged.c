@@ -31,7 +31,7 @@ static const json_t *find_finding(const json_t *result, const char *id)
     size_t i;
     json_array_foreach(json_object_get(result, "causes"), i, finding)
     {
-        if (strcmp(tc_json_string(finding, "id"), id) == 0)
+        if (tc_json_is(finding, "id", id))
             return finding;
     }
     return NULL;
@@ -75,7 +75,7 @@ enum { RANK_SUSPECT = 1, RANK_ERROR = 2, RANK_PROTOCOL = 4, RANK_MAX = 7 };
 static int rank_warning(const json_t *warning, const json_t *finding)
 {
     int rank = is_about_network(warning) ? 0 : RANK_PROTOCOL;
-    if (strcmp(tc_json_string(warning, "level"), "warning") != 0)
+    if (!tc_json_is(warning, "level", "warning"))
         rank += RANK_ERROR;
     if (is_of_suspect(warning, finding))
         rank += RANK_SUSPECT;

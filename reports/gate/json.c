@@ -7,12 +7,6 @@
 
 #include <stdio.h>
 
-static void set_text(json_t *object, const char *name, const char *text)
-{
-    if (text && *text)
-        tc_json_set(object, name, tc_json_text(text));
-}
-
 static json_t *make_run(const struct tc_gate_run *run)
 {
     char seed[24];
@@ -27,17 +21,17 @@ static json_t *make_run(const struct tc_gate_run *run)
     if (run->is_repeated)
         tc_json_set(o, "repeated", json_true());
     tc_json_set(o, "seconds", json_real(run->seconds));
-    set_text(o, "directory", run->dir);
-    set_text(o, "finding", run->finding);
-    set_text(o, "id", run->id);
-    set_text(o, "text", run->text);
-    set_text(o, "because", run->because);
-    set_text(o, "file", run->evidence);
-    set_text(o, "first_bad", run->first_bad);
-    set_text(o, "repeat", run->repeat);
-    set_text(o, "changed", tc_buf_get(&run->summary.changed));
-    set_text(o, "update", tc_buf_get(&run->summary.intended));
-    set_text(o, "nearest", run->nearest);
+    tc_json_set_text(o, "directory", run->dir);
+    tc_json_set_text(o, "finding", run->finding);
+    tc_json_set_text(o, "id", run->id);
+    tc_json_set_text(o, "text", run->text);
+    tc_json_set_text(o, "because", run->because);
+    tc_json_set_text(o, "file", run->evidence);
+    tc_json_set_text(o, "first_bad", run->first_bad);
+    tc_json_set_text(o, "repeat", run->repeat);
+    tc_json_set_text(o, "changed", tc_buf_get(&run->summary.changed));
+    tc_json_set_text(o, "update", tc_buf_get(&run->summary.intended));
+    tc_json_set_text(o, "nearest", run->nearest);
     if (run->step)
         json_object_set(o, "step", run->step);
     if (run->claims)
@@ -58,7 +52,7 @@ static json_t *make_case(const struct tc_gate_result *r, uint32_t at)
     tc_json_set(o, "protocol", tc_json_text(c->protocol));
     tc_json_set(o, "world", tc_json_text(c->world));
     tc_json_set(o, "verdict", tc_json_text(tc_gate_verdict_name(c->verdict)));
-    set_text(o, "need", c->need);
+    tc_json_set_text(o, "need", c->need);
     tc_json_set(o, "remarks", c->remarks ? json_incref(c->remarks) : json_array());
     for (uint32_t i = 0; i < r->run_count; i++)
         if (r->runs[i].at == at)
@@ -78,7 +72,7 @@ json_t *tc_gate_json(const struct tc_gate_result *r)
     tc_json_set(o, "name", tc_json_text(r->name));
     tc_json_set(o, "command", tc_json_text(r->command));
     tc_json_set(o, "started", tc_json_text(r->started));
-    set_text(o, "date", r->date);
+    tc_json_set_text(o, "date", r->date);
     tc_json_set(o, "seed", json_sprintf("0x%08llx", (unsigned long long)r->seed));
     tc_json_set(o, "verdict", tc_json_text(r->interrupted ? "interrupted" : tc_gate_verdict_name(tc_gate_total(r))));
     tc_json_set(o, "exit", json_integer(tc_gate_exit_code(r)));

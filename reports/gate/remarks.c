@@ -26,7 +26,7 @@
 
 static bool has_kind(const json_t *remark, const char *kind)
 {
-    return strcmp(tc_json_string(remark, "kind"), kind) == 0;
+    return tc_json_is(remark, "kind", kind);
 }
 
 void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const char *format, ...)
@@ -40,7 +40,7 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
     va_end(arguments);
     json_array_foreach(*remarks, i, old)
     {
-        if (has_kind(old, kind) && strcmp(tc_json_string(old, name ? "name" : "text"), name ? name : text) == 0)
+        if (has_kind(old, kind) && tc_json_is(old, name ? "name" : "text", name ? name : text))
             return;
     }
     if (!*remarks)

@@ -275,7 +275,7 @@ static const struct caveat {
 
 static bool is_named_gap(const json_t *remark)
 {
-    return strcmp(tc_json_string(remark, "kind"), TC_GATE_GAP) == 0 && *tc_json_string(remark, "name");
+    return tc_json_is(remark, "kind", TC_GATE_GAP) && *tc_json_string(remark, "name");
 }
 
 /* What the runs themselves left untested: an entry for each name, with its cases. */
@@ -305,7 +305,7 @@ static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, con
     for (uint32_t at = 0; at < r->case_count; at++)
         for (size_t i = 0; i < json_array_size(r->cases[at].remarks); i++) {
             const json_t *remark = json_array_get(r->cases[at].remarks, i);
-            if (strcmp(tc_json_string(remark, "kind"), caveat->kind) == 0 && !is_named_gap(remark))
+            if (tc_json_is(remark, "kind", caveat->kind) && !is_named_gap(remark))
                 note_name(names, caveat->has_names ? tc_json_string(remark, "name") : r->cases[at].name);
         }
     if (json_object_size(names) > 0) {
@@ -342,7 +342,7 @@ static void add_remarks(const struct tc_gate_result *r, const char *kind, struct
         for (size_t i = 0; i < json_array_size(r->cases[at].remarks); i++) {
             const json_t *remark = json_array_get(r->cases[at].remarks, i);
             const char *text = tc_json_string(remark, "text");
-            if (strcmp(tc_json_string(remark, "kind"), kind) == 0 && !strstr(tc_buf_get(out), text))
+            if (tc_json_is(remark, "kind", kind) && !strstr(tc_buf_get(out), text))
                 tc_buf_add(tc_summary_entry(out), text);
         }
 }

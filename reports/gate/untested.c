@@ -10,7 +10,7 @@
 bool tc_untested_has(const json_t *untested, const char *name)
 {
     for (size_t i = 0; i < json_array_size(untested); i++)
-        if (strcmp(tc_json_string(json_array_get(untested, i), "name"), name) == 0)
+        if (tc_json_is(json_array_get(untested, i), "name", name))
             return true;
     return false;
 }

@@ -75,7 +75,7 @@ static void add_faults(struct tc_doc *pairs, const struct tc_hunt_group *g, cons
     if (g->faults[0] || g->kept < 2)
         return;
     for (size_t i = 0; i < json_array_size(story) && i < TC_STORY_LINES_MAX; i++)
-        if (strcmp(tc_json_string(json_array_get(story, i), "role"), "fault") == 0)
+        if (tc_json_is(json_array_get(story, i), "role", "fault"))
             tc_doc_add(faults, TC_DOC_PARAGRAPH, tc_json_string(json_array_get(story, i), "text"));
 }
 

@@ -17,7 +17,7 @@ static const char *choose_kind(const json_t *result)
 /* The verdict of a result that consists of many runs, by its exit code. */
 static const char *choose_verdict(const json_t *result)
 {
-    if (strcmp(tc_json_string(result, "verdict"), "skipped") == 0)
+    if (tc_json_is(result, "verdict", "skipped"))
         return "skipped";
     switch (tc_json_integer(result, "exit")) {
     case 0:
@@ -79,7 +79,7 @@ static void set_run_text(json_t *entry, const json_t *result)
     if (json_is_object(first))
         tc_buf_format(&text, "%s%s: %s", tc_json_true(result, "as_expected") ? "as expected, " : "",
                       tc_json_string(first, "oracle"), tc_json_string(first, "text"));
-    else if (strcmp(tc_json_string(result, "verdict"), "holds") != 0)
+    else if (!tc_json_is(result, "verdict", "holds"))
         tc_buf_add(&text, tc_json_string(result, "sentence"));
     set_text(entry, "text", tc_buf_get(&text));
     tc_buf_free(&text);
@@ -140,7 +140,7 @@ static void set_measured(json_t *entry, const json_t *result)
     size_t i;
     json_array_foreach(json_object_get(result, "phases"), i, phase)
     {
-        if (strcmp(tc_json_string(phase, "name"), "during") != 0)
+        if (!tc_json_is(phase, "name", "during"))
             continue;
         if (tc_json_integer(phase, "latency_p50_ns") > 0 &&
             !tc_json_is_processor_bound(tc_json_metric(result, "decision_latency", "phase:during", "p50")))

@@ -68,7 +68,7 @@ static void sort_choices(struct choices *c)
 
 static bool is_gate(const json_t *entry)
 {
-    return strcmp(tc_json_string(entry, "kind"), "gate") == 0;
+    return tc_json_is(entry, "kind", "gate");
 }
 
 /* A violation needs no attention if the scenario expects it, or if the run's gate, which may be NULL, has passed. */
@@ -92,7 +92,7 @@ static void add_gate(struct tc_doc *root, const char *out_dir, const json_t *ent
 {
     const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(entry, "exit"));
     struct tc_headline words = {tc_summary_tone(outcome), tc_summary_word(outcome), "the latest gate", NULL};
-    if (strcmp(tc_json_string(entry, "verdict"), "skipped") == 0) {
+    if (tc_json_is(entry, "verdict", "skipped")) {
         words.tone = TC_TONE_WARN;
         words.status = "skipped";
     }

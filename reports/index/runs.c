@@ -139,7 +139,7 @@ static bool is_up_to_date(const json_t *entry, const struct stat *file)
 {
     return (uint64_t)tc_json_integer(entry, "bytes") == (uint64_t)file->st_size &&
            (uint64_t)tc_json_integer(entry, "changed_ns") == changed_ns(file) &&
-           strcmp(tc_json_string(entry, "page"), "result.json") != 0;
+           !tc_json_is(entry, "page", "result.json");
 }
 
 /* Adds the run to `runs`, and to `fresh` if it is new or has changed. */

@@ -27,7 +27,7 @@ struct trend {
 
 static bool is_same(const json_t *a, const json_t *b, const char *member)
 {
-    return strcmp(tc_json_string(a, member), tc_json_string(b, member)) == 0;
+    return tc_json_is(a, member, tc_json_string(b, member));
 }
 
 /* NULL if there is no room for another. */

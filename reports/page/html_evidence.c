@@ -56,7 +56,7 @@ static void add_caught(struct tc_doc *pairs, const json_t *result)
     json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
-        if (strcmp(tc_json_string(oracle, "status"), "caught") != 0 || !finding)
+        if (!tc_json_is(oracle, "status", "caught") || !finding)
             continue;
         struct tc_doc *pair = tc_doc_pair(pairs, shown++ == 0 ? "Caught" : "", tc_json_string(finding, "text"));
         add_evidence_name(tc_doc_addf(pair, TC_DOC_SMALL, " by %s", tc_json_string(oracle, "name")), finding);

@@ -65,8 +65,7 @@ static uint64_t count_view_changes(const json_t *result, const char *phase)
     json_array_foreach(json_object_get(result, "metrics"), i, metric)
     {
         const double value = tc_json_number(metric, "value");
-        if (strcmp(tc_json_string(metric, "name"), "view_changes") == 0 &&
-            strcmp(tc_json_string(metric, "tags"), tags) == 0 && value > 0 && value < 1e15)
+        if (tc_json_is(metric, "name", "view_changes") && tc_json_is(metric, "tags", tags) && value > 0 && value < 1e15)
             return (uint64_t)value;
     }
     return 0;
@@ -176,7 +175,7 @@ static double find_expected_cost(const json_t *result, const char *kind)
     double sum = 0;
     json_array_foreach(json_object_get(json_object_get(result, "cost"), "by_type"), i, row)
     {
-        if (strcmp(tc_json_string(row, "kind"), kind) == 0)
+        if (tc_json_is(row, "kind", kind))
             sum += tc_json_number(row, "messages");
     }
     return sum;

@@ -26,7 +26,7 @@ static void add_brief(struct tc_doc *parent, const json_t *oracle)
 {
     const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
     const int64_t total = tc_json_integer(oracle, "findings_total");
-    if (finding && strcmp(tc_json_string(oracle, "status"), "not judged") != 0) {
+    if (finding && !tc_json_is(oracle, "status", "not judged")) {
         tc_doc_text(parent, tc_json_string(finding, "text"));
         if (*tc_json_string(finding, "file"))
             tc_doc_format(parent, " (%s)", tc_json_string(finding, "file"));
@@ -84,7 +84,7 @@ void tc_page_oracles(struct tc_doc *root, const json_t *result)
     for (size_t k = 0; k < sizeof order / sizeof *order; k++)
         json_array_foreach(json_object_get(result, "oracles"), i, oracle)
         {
-            if (strcmp(tc_json_string(oracle, "status"), order[k].status) == 0)
+            if (tc_json_is(oracle, "status", order[k].status))
                 add_row(table, result, oracle)->formats = order[k].formats;
         }
 }

@@ -124,7 +124,7 @@ static void shade_attack(struct tc_buf *gp, const json_t *result)
     json_array_foreach(json_object_get(result, "phases"), i, phase)
     {
         uint64_t begin = tc_json_ns(phase, "begin_ns"), end = tc_json_ns(phase, "end_ns");
-        if (strcmp(tc_json_string(phase, "name"), "during") != 0 || begin == TC_NEVER_NS || end == TC_NEVER_NS)
+        if (!tc_json_is(phase, "name", "during") || begin == TC_NEVER_NS || end == TC_NEVER_NS)
             continue;
         tc_buf_format(gp,
                       "set object 1 rectangle from first %.6f, graph 0 to first %.6f, graph 1 fillcolor rgb '#d55e00' "

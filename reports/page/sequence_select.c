@@ -225,7 +225,7 @@ static void choose_moment(struct tc_sequence *s, uint64_t time_ns, struct choice
 
 static void choose_for_finding(struct tc_sequence *s, const struct tc_run_event *finding)
 {
-    const bool is_stall = strcmp(tc_json_string(json_object_get(s->result, "first"), "property"), "liveness") == 0;
+    const bool is_stall = tc_json_is(json_object_get(s->result, "first"), "property", "liveness");
     struct choice c = {.from_ns = finding->begin_ns, .to_ns = finding->begin_ns, .limit = TC_SEQUENCE_CHOSEN_MAX};
     s->reason = is_stall ? TC_SEQ_STALL : TC_SEQ_VERDICT;
     s->focus_ns = finding->begin_ns;

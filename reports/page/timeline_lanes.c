@@ -221,8 +221,7 @@ static void add_phases(struct lanes *l)
     const json_t *phases = json_object_get(l->s->result, "phases");
     for (size_t i = 0; i < json_array_size(phases) && i < TC_RUN_PHASE_COUNT; i++) {
         const json_t *phase = json_array_get(phases, i);
-        const bool is_attack =
-            *tc_json_string(l->s->result, "attack") && strcmp(tc_json_string(phase, "name"), "during") == 0;
+        const bool is_attack = *tc_json_string(l->s->result, "attack") && tc_json_is(phase, "name", "during");
         const char *name = is_attack ? "attack" : tc_json_string(phase, "name");
         if (tc_json_ns(phase, "begin_ns") < tc_json_ns(phase, "end_ns"))
             add_labelled(l, is_attack ? "phase attack" : "phase", (double)tc_json_ns(phase, "begin_ns"),

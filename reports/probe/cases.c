@@ -221,7 +221,7 @@ static bool make_cases(const json_t *result, const char *dir, struct cases *c)
     tc_found_sort(&c->gate.findings);
     c->gate.untested = json_incref(json_object_get(result, "untested"));
     c->gate.seconds = tc_json_number(result, "seconds");
-    c->gate.interrupted = strcmp(tc_json_string(result, "verdict"), "interrupted") == 0;
+    c->gate.interrupted = tc_json_is(result, "verdict", "interrupted");
     json_array_foreach(json_object_get(result, "notes"), i, item)
     {
         tc_gate_note(&c->gate, "%s", json_is_string(item) ? json_string_value(item) : "");

@@ -205,8 +205,8 @@ static size_t count_alike(const json_t *questions, size_t first)
     const char *probe = tc_json_string(json_array_get(questions, first), "probe");
     size_t end = first;
     while (end < json_array_size(questions) && tc_answer_of(json_array_get(questions, end)) == TC_ANSWER_SKIPPED &&
-           strcmp(tc_json_string(json_array_get(questions, end), "detail"), why) == 0 &&
-           strcmp(tc_json_string(json_array_get(questions, end), "probe"), probe) == 0)
+           tc_json_is(json_array_get(questions, end), "detail", why) &&
+           tc_json_is(json_array_get(questions, end), "probe", probe))
         end++;
     return end - first;
 }

@@ -26,7 +26,7 @@ static bool is_question(const json_t *item)
 
 static bool is_crashed_question(const json_t *question)
 {
-    return tc_answer_of(question) == TC_ANSWER_STUCK && tc_item_has(question, "oracle", "crashes");
+    return tc_answer_of(question) == TC_ANSWER_STUCK && tc_json_is(question, "oracle", "crashes");
 }
 
 /* Variants that one comparison refuses share a name. Of a pair, only the signature that goes unchecked counts. */
@@ -64,7 +64,7 @@ static void add_whole_id(const json_t *item, struct tc_buf *out)
                       tc_json_string(item, "answer"));
     else if (tc_json_has(item, "id"))
         tc_buf_add(out, tc_json_string(item, "id"));
-    else if (tc_item_has(item, "answer", "accepted"))
+    else if (tc_json_is(item, "answer", "accepted"))
         add_accepted_variant(item, out);
     else if (tc_reactions_is_finding(item))
         tc_buf_format(out, "reactions/%s %s", tc_json_string(item, "name"), tc_json_string(item, "field"));
@@ -122,9 +122,9 @@ bool tc_probe_is_grave(const json_t *finding)
 
 static enum tc_harm choose_harm(const json_t *item)
 {
-    if (tc_item_has(item, "answer", "accepted") || tc_cell_compare_count(item) < 0)
+    if (tc_json_is(item, "answer", "accepted") || tc_cell_compare_count(item) < 0)
         return TC_HARM_FORGERY;
-    if (tc_item_has(item, "answer", "crashes") || is_crashed_question(item))
+    if (tc_json_is(item, "answer", "crashes") || is_crashed_question(item))
         return TC_HARM_CRASH;
     if (tc_json_has(item, "scene"))
         return TC_HARM_OTHER;
@@ -150,7 +150,7 @@ static const char *get_waiver_name(const json_t *item)
 {
     if (tc_json_has(item, "name"))
         return tc_json_string(item, "name");
-    return tc_json_string(item, tc_item_has(item, "oracle", "checks") ? "cause" : "rule");
+    return tc_json_string(item, tc_json_is(item, "oracle", "checks") ? "cause" : "rule");
 }
 
 static void add_item(const json_t *result, const char *dir, const json_t *item, struct tc_found_list *list)

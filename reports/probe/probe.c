@@ -21,7 +21,7 @@ const char *tc_answer_name(enum tc_answer answer)
 enum tc_answer tc_answer_of(const json_t *question)
 {
     for (int answer = 0; answer < TC_ANSWERS; answer++)
-        if (strcmp(tc_json_string(question, "answer"), tc_answer_name((enum tc_answer)answer)) == 0)
+        if (tc_json_is(question, "answer", tc_answer_name((enum tc_answer)answer)))
             return (enum tc_answer)answer;
     return TC_ANSWER_ERROR;
 }
@@ -36,8 +36,7 @@ const char *tc_reason_name(enum tc_reason reason)
 enum tc_reason tc_reason_of(const json_t *question)
 {
     int reason = 0;
-    while (reason < TC_REASONS &&
-           strcmp(tc_json_string(question, "reason"), tc_reason_name((enum tc_reason)reason)) != 0)
+    while (reason < TC_REASONS && !tc_json_is(question, "reason", tc_reason_name((enum tc_reason)reason)))
         reason++;
     return (enum tc_reason)reason;
 }

@@ -17,11 +17,6 @@ enum rank {
     RANKS
 };
 
-bool tc_item_has(const json_t *item, const char *key, const char *text)
-{
-    return strcmp(tc_json_string(item, key), text) == 0;
-}
-
 const char *tc_cell_status_name(enum tc_cell_status status)
 {
     static const char *const names[TC_CELL_STATUSES] = {"changed", "open", "new", "gone", "skipped", "same"};
@@ -40,7 +35,7 @@ enum tc_cell_status tc_cell_status_of(const json_t *cell)
 
 bool tc_cell_is_of_type(const json_t *cell)
 {
-    return tc_item_has(cell, "field", "-");
+    return tc_json_is(cell, "field", "-");
 }
 
 int tc_cell_compare_count(const json_t *cell)
@@ -82,8 +77,7 @@ enum tc_summary_outcome tc_reactions_judge(const json_t *result, const json_t *i
         return tc_json_true(item, "tolerated") && !tc_json_true(item, "waived") ? TC_SUMMARY_FAILED : TC_SUMMARY_PASSED;
     if (tc_cell_status_of(item) == TC_CELL_CHANGED && !tc_json_true(tc_reactions_of(result), "written"))
         return TC_SUMMARY_FAILED;
-    if (tc_cell_status_of(item) == TC_CELL_OPEN && tc_json_has(item, "before") &&
-        !tc_item_has(item, "before", "varies"))
+    if (tc_cell_status_of(item) == TC_CELL_OPEN && tc_json_has(item, "before") && !tc_json_is(item, "before", "varies"))
         return TC_SUMMARY_INCONCLUSIVE;
     return TC_SUMMARY_PASSED;
 }
@@ -104,11 +98,11 @@ static enum rank rank_item(const json_t *item)
         return tc_json_true(item, "known") ? RANK_KNOWN_FINDING : RANK_FINDING;
     if (tc_cell_compare_count(item) < 0)
         return RANK_FEWER_MESSAGES;
-    if (tc_item_has(item, "answer", "crashes"))
+    if (tc_json_is(item, "answer", "crashes"))
         return RANK_CRASH;
-    if (tc_item_has(item, "answer", "accepted") && tc_item_has(item, "variant", "wrong"))
+    if (tc_json_is(item, "answer", "accepted") && tc_json_is(item, "variant", "wrong"))
         return RANK_WRONG;
-    return tc_item_has(item, "answer", "accepted") ? RANK_ACCEPTED : RANK_OTHER_CELL;
+    return tc_json_is(item, "answer", "accepted") ? RANK_ACCEPTED : RANK_OTHER_CELL;
 }
 
 void tc_reactions_list(const json_t *result, enum tc_summary_outcome outcome, json_t *list)
@@ -132,7 +126,7 @@ size_t tc_reactions_count_variants(const json_t *result)
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
         count += (is_one_cell || !tc_cell_is_of_type(cell)) && tc_json_has(cell, "answer") &&
-                 !tc_item_has(cell, "answer", "varies");
+                 !tc_json_is(cell, "answer", "varies");
     }
     return count;
 }

@@ -6,9 +6,6 @@
 
 #include "reports/gate/gate.h"
 
-/* Whether the item has this text under this key. */
-bool tc_item_has(const json_t *item, const char *key, const char *text);
-
 /* In the order of reports. */
 enum tc_cell_status {
     TC_CELL_CHANGED,

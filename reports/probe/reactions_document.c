@@ -62,7 +62,7 @@ static json_t *group_cells(struct tc_doc *node, const json_t *cells, const char 
 static const struct mark *find_mark(const json_t *cell)
 {
     const struct mark *mark = marks;
-    while (mark->word && !tc_item_has(cell, "status", mark->word) && !tc_item_has(cell, "answer", mark->word))
+    while (mark->word && !tc_json_is(cell, "status", mark->word) && !tc_json_is(cell, "answer", mark->word))
         mark++;
     return mark;
 }
@@ -103,7 +103,7 @@ static void draw_row(struct tc_doc *row, const json_t *result, const json_t *cel
         struct tc_doc *box = tc_doc_cell(row, NULL);
         for (size_t i = 0; i < json_array_size(cells); i++) {
             const json_t *cell = json_array_get(cells, i);
-            if (!tc_item_has(cell, "type", json_string_value(json_array_get(types, k))))
+            if (!tc_json_is(cell, "type", json_string_value(json_array_get(types, k))))
                 continue;
             draw_cell(box, result, cell);
             if (tc_cell_status_of(cell) == TC_CELL_CHANGED)
@@ -193,8 +193,8 @@ static void add_type_line(struct tc_doc *section, const char *scene, const char 
         const json_t *cell = json_array_get(cells, i);
         if (!tc_cell_is_of_type(cell)) {
             counts[find_mark(cell) - marks]++;
-        } else if (tc_item_has(cell, "variant", "count")) {
-            tc_doc_text(line, tc_item_has(cell, "answer", "unreached") ? ": " : ": count ");
+        } else if (tc_json_is(cell, "variant", "count")) {
+            tc_doc_text(line, tc_json_is(cell, "answer", "unreached") ? ": " : ": count ");
             add_answers(cell, tc_doc_buf(line));
         }
     }
@@ -209,7 +209,7 @@ static struct tc_doc *add_scene(struct tc_doc *section, const json_t *result, co
     static const enum tc_tone tones[] = {TC_TONE_BAD, TC_TONE_WARN, TC_TONE_INFO, TC_TONE_MUTE, TC_TONE_MUTE};
     json_t *by_type = group_cells(section, cells, "type"), *by_status = group_cells(section, cells, "status");
     struct tc_doc *fold = tc_doc_add(tc_doc_only(section, TC_PAGE), TC_DOC_FOLD, NULL), *title = tc_doc_title(fold);
-    const bool is_unreached = tc_item_has(json_array_get(json_object_get(by_type, "-"), 0), "answer", "unreached");
+    const bool is_unreached = tc_json_is(json_array_get(json_object_get(by_type, "-"), 0), "answer", "unreached");
     tc_doc_add(title, TC_DOC_STRONG, scene);
     tc_doc_format(title, " %s%s", tc_reactions_describe_scene(result, scene), is_unreached ? " (not reached)" : "");
     for (enum tc_cell_status status = 0; is_compared(result) && status < TC_CELL_SAME; status++) {
@@ -319,7 +319,7 @@ static void add_uncompared(struct tc_doc *section, const json_t *result, enum tc
             continue;
         bool is_alike = name != NULL;
         for (size_t k = 0; k < sizeof shared / sizeof *shared; k++)
-            is_alike = is_alike && tc_item_has(cell, shared[k], tc_json_string(last, shared[k]));
+            is_alike = is_alike && tc_json_is(cell, shared[k], tc_json_string(last, shared[k]));
         last = cell;
         if (is_alike) {
             tc_doc_format(name, " %s", tc_json_string(cell, "variant"));

@@ -79,7 +79,7 @@ void tc_reactions_add_name(const json_t *item, struct tc_buf *out)
     static const char *const parts[] = {"type", "field", "variant"};
     tc_buf_add(out, tc_json_string(item, tc_reactions_is_finding(item) ? "name" : "scene"));
     for (size_t i = 0; !tc_reactions_is_finding(item) && i < sizeof parts / sizeof *parts; i++)
-        if (!tc_item_has(item, parts[i], "-"))
+        if (!tc_json_is(item, parts[i], "-"))
             tc_buf_format(out, " %s", tc_json_string(item, parts[i]));
 }
 
@@ -102,23 +102,23 @@ static void add_message(const json_t *item, struct tc_buf *out)
 
 static void add_count_change(const json_t *cell, const char *message, struct tc_buf *out)
 {
-    const bool is_unreached = tc_item_has(cell, "answer", "unreached");
-    if (tc_item_has(cell, "type", "-")) {
+    const bool is_unreached = tc_json_is(cell, "answer", "unreached");
+    if (tc_json_is(cell, "type", "-")) {
         tc_buf_format(out, "the cluster %s reaches the scene \"%s\"", is_unreached ? "no longer" : "now",
                       tc_json_string(cell, "scene"));
         return;
     }
-    if (is_unreached || tc_item_has(cell, "before", "unreached")) {
+    if (is_unreached || tc_json_is(cell, "before", "unreached")) {
         tc_buf_format(out, "the replicas %s send %s in the scene \"%s\"", is_unreached ? "no longer" : "now", message,
                       tc_json_string(cell, "scene"));
         return;
     }
     tc_probe_add_replica(cell, out);
-    if (tc_item_has(cell, "answer", "none"))
+    if (tc_json_is(cell, "answer", "none"))
         tc_buf_format(out, " no longer acts on %s, however many it gets", message);
     else
         tc_buf_format(out, " now acts on %s once it has %s of them", message, tc_json_string(cell, "answer"));
-    if (tc_item_has(cell, "before", "none"))
+    if (tc_json_is(cell, "before", "none"))
         tc_buf_add(out, ". It did not act on them before");
     else
         tc_buf_format(out, ". It needed %s before", tc_json_string(cell, "before"));
@@ -127,9 +127,9 @@ static void add_count_change(const json_t *cell, const char *message, struct tc_
 /* NULL: the cell is about a message that the replica gets. */
 static const char *find_occasion(const json_t *cell)
 {
-    if (tc_cell_is_of_type(cell) && tc_item_has(cell, "variant", "silence"))
+    if (tc_cell_is_of_type(cell) && tc_json_is(cell, "variant", "silence"))
         return "when it hears nothing more after";
-    if (tc_cell_is_of_type(cell) && tc_item_has(cell, "variant", "restart"))
+    if (tc_cell_is_of_type(cell) && tc_json_is(cell, "variant", "restart"))
         return "when it is restarted after";
     return NULL;
 }
@@ -206,7 +206,7 @@ static void add_source(const json_t *result, const json_t *cell, struct tc_buf *
 static void explain_change(const json_t *result, const json_t *cell, const char *message, struct tc_summary *s)
 {
     const json_t *map = tc_reactions_of(result);
-    if (tc_cell_is_of_type(cell) && tc_item_has(cell, "variant", "count"))
+    if (tc_cell_is_of_type(cell) && tc_json_is(cell, "variant", "count"))
         add_count_change(cell, message, &s->headline);
     else
         add_answer_change(cell, message, &s->headline);
@@ -214,14 +214,14 @@ static void explain_change(const json_t *result, const json_t *cell, const char 
     if (!tc_json_has(map, "against") && !tc_json_true(map, "written"))
         tc_buf_add(&s->intended, tc_json_string(map, "update"));
     add_traitors(cell, &s->happened);
-    add_detail(cell, tc_item_has(cell, "answer", "accepted") ? "The rule: " : "turncoat saw: ", &s->happened);
+    add_detail(cell, tc_json_is(cell, "answer", "accepted") ? "The rule: " : "turncoat saw: ", &s->happened);
     tc_buf_add(&s->means, "This build reacts differently than the earlier one. Unless that was intended, look for a "
                           "check that was lost or changed.");
 }
 
 static void explain_open(const json_t *result, const json_t *cell, const char *message, struct tc_summary *s)
 {
-    if (tc_item_has(cell, "type", "-"))
+    if (tc_json_is(cell, "type", "-"))
         tc_buf_add(&s->headline, "turncoat could not check a scene of the map");
     else
         tc_buf_format(&s->headline, "turncoat could not check the reaction to %s", message);
@@ -237,9 +237,9 @@ static void explain_open(const json_t *result, const json_t *cell, const char *m
 static void explain_finding(const json_t *result, const json_t *finding, const char *message, struct tc_summary *s)
 {
     const struct kind *kind = kinds;
-    while (kind->name && !tc_item_has(finding, "kind", kind->name))
+    while (kind->name && !tc_json_is(finding, "kind", kind->name))
         kind++;
-    const char *occasion = tc_item_has(finding, "kind", "crash") ? find_occasion(finding) : NULL;
+    const char *occasion = tc_json_is(finding, "kind", "crash") ? find_occasion(finding) : NULL;
     tc_probe_add_replica(finding, &s->headline);
     if (occasion)
         tc_buf_format(&s->headline, " crashes %s %s", occasion, message);
@@ -249,7 +249,7 @@ static void explain_finding(const json_t *result, const json_t *finding, const c
     tc_buf_format(&s->happened, "The scene was \"%s\".",
                   tc_reactions_describe_scene(result, tc_json_string(finding, "scene")));
     add_traitors(finding, &s->happened);
-    add_detail(finding, tc_item_has(finding, "kind", "forbidden") ? "The rule: " : "turncoat saw: ", &s->happened);
+    add_detail(finding, tc_json_is(finding, "kind", "forbidden") ? "The rule: " : "turncoat saw: ", &s->happened);
     if (tc_json_integer(finding, "count") > 1)
         tc_buf_format(&s->happened, " This happened in %lld tests.", (long long)tc_json_integer(finding, "count"));
     if (tc_json_true(finding, "known"))
@@ -352,7 +352,7 @@ static json_t *list_fields(const json_t *cells, enum tc_cell_status status)
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
         struct tc_buf name = {0};
-        if (tc_cell_status_of(cell) != status || tc_item_has(cell, "type", "-"))
+        if (tc_cell_status_of(cell) != status || tc_json_is(cell, "type", "-"))
             continue;
         if (status == TC_CELL_SKIPPED && !tc_json_true(cell, "stricter"))
             continue;
@@ -397,7 +397,7 @@ static json_t *list_silent_types(const json_t *cells)
     json_t *names = json_object();
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
-        if (tc_item_has(cell, "variant", "count") && tc_json_has(cell, "answer") && !tc_item_has(cell, "type", "-"))
+        if (tc_json_is(cell, "variant", "count") && tc_json_has(cell, "answer") && !tc_json_is(cell, "type", "-"))
             json_object_set_new(names, tc_json_string(cell, "type"), json_null());
     }
     for (size_t i = 0; i < json_array_size(cells); i++) {
@@ -414,7 +414,7 @@ void tc_reactions_add_unreached(const json_t *result, struct tc_buf *out)
     json_t *names = json_object();
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
-        if (tc_item_has(cell, "type", "-") && tc_item_has(cell, "answer", "unreached"))
+        if (tc_json_is(cell, "type", "-") && tc_json_is(cell, "answer", "unreached"))
             json_object_set_new(names, tc_json_string(cell, "scene"), json_null());
     }
     add_name_entry("scenes that the cluster did not reach: ", names, out);

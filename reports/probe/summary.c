@@ -286,7 +286,7 @@ static const json_t *find_item(const json_t *items, const struct tc_found *found
         struct tc_buf id = {0};
         tc_probe_add_id(item, &id);
         if (strcmp(tc_buf_get(&id), tc_buf_get(&found->id)) == 0 &&
-            tc_item_has(item, "repeat", tc_buf_get(&found->repeat)))
+            tc_json_is(item, "repeat", tc_buf_get(&found->repeat)))
             match = item;
         tc_buf_free(&id);
     }

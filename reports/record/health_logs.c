@@ -146,7 +146,7 @@ static bool has_fallen_behind(const json_t *result, const json_t *row)
     size_t i, k;
     json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
-        if (strcmp(tc_json_string(oracle, "name"), "replica-progress") != 0)
+        if (!tc_json_is(oracle, "name", "replica-progress"))
             continue;
         json_array_foreach(json_object_get(oracle, "findings"), k, finding)
         {

@@ -43,10 +43,10 @@ static bool lacks_progress(const json_t *result)
     {
         const char *name = tc_json_string(claim, "name");
         if ((strcmp(name, "progress") == 0 || strcmp(name, "replicas") == 0) &&
-            strcmp(tc_json_string(claim, "outcome"), "shown") != 0 && !tc_json_true(claim, "waived"))
+            !tc_json_is(claim, "outcome", "shown") && !tc_json_true(claim, "waived"))
             return true;
     }
-    return strcmp(tc_json_string(json_object_get(result, "first"), "property"), "liveness") == 0;
+    return tc_json_is(json_object_get(result, "first"), "property", "liveness");
 }
 
 void tc_recorder_add_story(struct tc_recorder *r, const json_t *lanes)

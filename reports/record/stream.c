@@ -65,8 +65,8 @@ static int note_line(struct tc_record_stream *s, const json_t *line, struct tc_e
     const int kind = tc_record_kind(line);
     const uint64_t time_ns = tc_record_number(line, "t");
     const uint16_t node = tc_record_node(line, "node");
-    const bool is_wall = strcmp(tc_json_string(line, "e"), "wall") == 0;
-    s->ended = strcmp(tc_json_string(line, "e"), "end") == 0;
+    const bool is_wall = tc_json_is(line, "e", "wall");
+    s->ended = tc_json_is(line, "e", "end");
     const int status = tc_record_check_kind(line, s->path, s->lines.line, err);
     if (status < 0)
         return status;

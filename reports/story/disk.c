@@ -102,7 +102,7 @@ json_t *tc_disk_select(const json_t *result)
 
 static void describe_point(const json_t *entry, struct tc_buf *out)
 {
-    const bool is_kill = strcmp(tc_json_string(entry, "fault"), tc_verb_name(TC_KILL)) == 0;
+    const bool is_kill = tc_json_is(entry, "fault", tc_verb_name(TC_KILL));
     enum tc_disk_call call = TC_DISK_CALL_COUNT - 1;
     while (call > TC_DISK_NO_CALL && strcmp(tc_disk_call_name(call), tc_json_string(entry, "call")) != 0)
         call--;
@@ -134,7 +134,7 @@ void tc_disk_describe(const json_t *entry, struct tc_buf *out)
         tc_buf_format(out, " at offset %lld", (long long)tc_json_integer(entry, "offset"));
     if (change->is_entry)
         tc_buf_add(out, ", because the directory was not synced");
-    if (strcmp(tc_json_string(entry, "fault"), tc_verb_name(TC_FAIL_SYNC)) == 0)
+    if (tc_json_is(entry, "fault", tc_verb_name(TC_FAIL_SYNC)))
         tc_buf_add(out, ", because an fsync had failed");
 }
 

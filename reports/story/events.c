@@ -362,7 +362,7 @@ static bool is_late(const json_t *source, uint64_t exits_ns[static TC_NODES_MAX]
     if (node == TC_NODE_NONE)
         return false;
     if (!tc_json_has(source, "status"))
-        return strcmp(tc_json_string(source, "what"), "node_up") == 0 && exits_ns[node] == tc_json_ns(source, "t") + 1;
+        return tc_json_is(source, "what", "node_up") && exits_ns[node] == tc_json_ns(source, "t") + 1;
     exits_ns[node] = tc_json_ns(source, "t") + 1;
     return true;
 }
@@ -412,7 +412,7 @@ static void add_finding(struct tc_run_events *events, const json_t *finding, boo
         return;
     snprintf(text, sizeof text, "%s: %s", tc_json_string(finding, "oracle"), tc_json_string(finding, "text"));
     struct tc_run_event *event = add_event(events, TC_EVENT_FINDING, tc_json_ns(finding, "time_ns"), text);
-    const bool is_detector = !is_deciding && strcmp(tc_json_string(finding, "property"), "detector") == 0;
+    const bool is_detector = !is_deciding && tc_json_is(finding, "property", "detector");
     snprintf(event->label, sizeof event->label, "%.32s: %s here", tc_json_string(finding, "oracle"),
              is_detector ? "caught" : "found");
     snprintf(event->brief, sizeof event->brief, "%.32s", tc_json_string(finding, "oracle"));
@@ -430,7 +430,7 @@ static void add_findings(struct tc_run_events *events, const json_t *result)
     add_finding(events, first, true);
     for (size_t i = 0; i < json_array_size(oracles) && i < FINDINGS_MAX; i++) {
         const json_t *finding = json_array_get(json_object_get(json_array_get(oracles, i), "findings"), 0);
-        if (strcmp(tc_json_string(finding, "oracle"), tc_json_string(first, "oracle")) != 0)
+        if (!tc_json_is(finding, "oracle", tc_json_string(first, "oracle")))
             add_finding(events, finding, false);
     }
 }

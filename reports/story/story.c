@@ -215,8 +215,7 @@ static uint32_t add_other_findings(json_t *story, const json_t *result, const js
 bool tc_story_is_halt(const json_t *result)
 {
     const json_t *first = json_object_get(result, "first");
-    return tc_json_has(result, "halt") &&
-           (!json_is_object(first) || strcmp(tc_json_string(first, "property"), "liveness") == 0);
+    return tc_json_has(result, "halt") && (!json_is_object(first) || tc_json_is(first, "property", "liveness"));
 }
 
 static void add_outcomes(json_t *story, const json_t *result, const json_t *first)
@@ -265,7 +264,7 @@ json_t *tc_story_make(const char *dir, const json_t *result, const json_t *lanes
     add_programs(story, lanes, until_ns);
     add_files(story, result);
     if (json_is_object(first)) {
-        add_line(story, strcmp(tc_json_string(first, "property"), "liveness") == 0 ? "stall" : "wrong", until_ns,
+        add_line(story, tc_json_is(first, "property", "liveness") ? "stall" : "wrong", until_ns,
                  tc_json_string(first, "text"));
         add_outcomes(story, result, first);
     }
@@ -277,7 +276,7 @@ const char *tc_story_label(const json_t *line)
     static const char *const labels[][2] = {{"fault", "fault"}, {"step", "sent"},    {"wrong", "wrong step"},
                                             {"stall", "stall"}, {"outcome", "then"}, {"missed", "missed"}};
     for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)
-        if (strcmp(tc_json_string(line, "role"), labels[i][0]) == 0)
+        if (tc_json_is(line, "role", labels[i][0]))
             return labels[i][1];
     return "event";
 }
@@ -291,7 +290,7 @@ static json_t *read_shrunk(const char *dir, json_t *hunt, const char *oracle)
     const json_t *violations = json_object_get(hunt, "violations");
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(violations); i++)
-        if (strcmp(tc_json_string(json_array_get(violations, i), "oracle"), oracle) == 0 && count++ == 0)
+        if (tc_json_is(json_array_get(violations, i), "oracle", oracle) && count++ == 0)
             snprintf(path, sizeof path, "%s/%s/shrunk", dir, tc_json_string(json_array_get(violations, i), "dir"));
     json_decref(hunt);
     return count == 1 ? tc_result_read(path, &err) : NULL;
@@ -304,8 +303,7 @@ json_t *tc_story_load(const char *dir, const char *oracle)
     if (tc_json_has(result, "violations"))
         result = read_shrunk(dir, result, oracle);
     const json_t *first = json_object_get(result, "first");
-    if (tc_json_has(result, "story") &&
-        (!json_is_object(first) || strcmp(tc_json_string(first, "oracle"), oracle) == 0))
+    if (tc_json_has(result, "story") && (!json_is_object(first) || tc_json_is(first, "oracle", oracle)))
         return result;
     json_decref(result);
     return NULL;

@@ -47,14 +47,6 @@ static void add_quoted(struct tc_buf *out, const char *text)
     tc_buf_free(&line);
 }
 
-static const json_t *find_named(const json_t *list, const char *key, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strcmp(tc_json_string(json_array_get(list, i), key), name) == 0)
-            return json_array_get(list, i);
-    return NULL;
-}
-
 static const json_t *get_value(const json_t *point, const char *name)
 {
     return json_object_get(json_object_get(point, "values"), name);
@@ -88,7 +80,7 @@ static bool is_in_panel(const struct picture *p, const json_t *point)
 
 static void open_axis(const struct picture *p, const char *name, struct axis *axis)
 {
-    const json_t *measure = find_named(json_object_get(p->result, "measures"), "label", name), *item;
+    const json_t *measure = tc_json_find(json_object_get(p->result, "measures"), "label", name), *item;
     size_t i;
     *axis =
         (struct axis){.name = name,
@@ -96,7 +88,7 @@ static void open_axis(const struct picture *p, const char *name, struct axis *ax
                       .least = INFINITY,
                       .most = -INFINITY,
                       .scale = 1,
-                      .about = measure ? measure : find_named(json_object_get(p->result, "variables"), "name", name)};
+                      .about = measure ? measure : tc_json_find(json_object_get(p->result, "variables"), "name", name)};
     json_array_foreach(json_object_get(axis->about, "values"), i, item)
     {
         axis->has_names |= !json_is_number(item);
@@ -108,7 +100,7 @@ static void open_axis(const struct picture *p, const char *name, struct axis *ax
     }
     axis->is_log =
         !axis->has_names && axis->least > 0 && axis->most >= axis->least * (measure ? LOG_RATIO : LOG_RATIO / 2);
-    if (strcmp(tc_json_string(axis->about, "unit"), "s") == 0 && axis->most < 2)
+    if (tc_json_is(axis->about, "unit", "s") && axis->most < 2)
         axis->scale = 1e3;
     axis->least *= axis->scale;
     axis->most *= axis->scale;
@@ -238,7 +230,7 @@ static double get_share(const struct axis *axis, double value)
 static void add_label(struct picture *p, const json_t *point, double x, double y, size_t colour)
 {
     const char *along = tc_json_string(p->plot, "along");
-    const json_t *variable = find_named(json_object_get(p->result, "variables"), "name", along);
+    const json_t *variable = tc_json_find(json_object_get(p->result, "variables"), "name", along);
     const double across = get_share(&p->x, x), up = get_share(&p->y, y);
     struct tc_buf text = {0};
     for (size_t i = 0; i < p->label_count; i++)
@@ -352,8 +344,9 @@ static void add_caption(const struct picture *p, json_t *made)
     if (p->panel) {
         const char *by = tc_json_string(p->plot, "by");
         tc_buf_format(&title, ", %s=", by);
-        tc_sweep_add_value(
-            p->panel, tc_json_string(find_named(json_object_get(p->result, "variables"), "name", by), "unit"), &title);
+        tc_sweep_add_value(p->panel,
+                           tc_json_string(tc_json_find(json_object_get(p->result, "variables"), "name", by), "unit"),
+                           &title);
     }
     for (size_t i = 0; i < 2; i++) {
         const char *statistic = tc_json_string(axes[i]->about, "statistic");
@@ -404,7 +397,7 @@ void tc_sweep_plot(const json_t *result, const char *dir, json_t *made)
     json_array_foreach(json_object_get(result, "plots"), i, plot)
     {
         const json_t *panels = json_object_get(
-            find_named(json_object_get(result, "variables"), "name", tc_json_string(plot, "by")), "values");
+            tc_json_find(json_object_get(result, "variables"), "name", tc_json_string(plot, "by")), "values");
         for (size_t k = 0; (k == 0 || k < json_array_size(panels)) && json_array_size(made) <= PICTURES_MAX; k++)
             add_picture(result, plot, json_array_get(panels, k), dir, made);
     }

@@ -58,7 +58,7 @@ static json_t *summarise_measure(const json_t *runs, const char *label)
         if (tc_json_has(item, "value") && count < SAMPLES_MAX)
             samples[count++] = tc_json_number(item, "value");
         is_bound |= tc_json_true(item, "processor_bound");
-        is_at_least |= strcmp(tc_json_string(item, "found"), "most") == 0;
+        is_at_least |= tc_json_is(item, "found", "most");
     }
     if (count == 0)
         return json_pack("{s:n, s:n, s:n, s:i}", "median", "least", "most", "known", 0);

@@ -30,8 +30,7 @@ static void push_part(void *self, const struct tc_part *part)
     if (type && type->name && *type->name)
         tc_lua_set_text(L, "of", type->name);
     if (part->is_absent) {
-        lua_pushboolean(L, true);
-        lua_setfield(L, -2, "absent");
+        tc_lua_set_boolean(L, "absent", true);
     } else if (is_number && !part->is_list) {
         lua_pushinteger(L,
                         part->value.type == TC_FIELD_INT ? part->value.int_value : (lua_Integer)part->value.uint_value);

@@ -35,10 +35,8 @@ static struct writer *push_writer(lua_State *L, const struct tc_syntax *syntax, 
                          .out = {.arena = arena},
                          .spelling = spelling,
                          .is_spaced = spelling & TC_SPELT_SPACED};
-    if (luaL_newmetatable(L, META_WRITER)) {
-        lua_pushcfunction(L, free_writer);
-        lua_setfield(L, -2, "__gc");
-    }
+    if (luaL_newmetatable(L, META_WRITER))
+        tc_lua_set_function(L, "__gc", free_writer);
     lua_setmetatable(L, -2);
     return w;
 }

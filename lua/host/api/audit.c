@@ -179,8 +179,7 @@ static int open_audit(lua_State *L)
     tc_script_of(L)->audit = audit;
     lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, read_missing_argument);
-    lua_setfield(L, -2, "__index");
+    tc_lua_set_function(L, "__index", read_missing_argument);
     lua_setmetatable(L, -2);
     return 0;
 }

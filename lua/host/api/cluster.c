@@ -194,7 +194,7 @@ static int context_twin(lua_State *L)
 }
 
 /* Adds an action on the replica in argument 2. Raises an error if the cluster does not allow it. */
-static struct tc_op *add_operation(lua_State *L, enum tc_verb verb)
+struct tc_op *tc_plan_replica_op(lua_State *L, enum tc_verb verb)
 {
     const uint16_t node = tc_lua_node(L, 2);
     if (node >= TC_CLIENT_FIRST)
@@ -216,7 +216,7 @@ static enum tc_how read_how(lua_State *L, int argument, enum tc_verb verb, const
 static int context_power_off(lua_State *L)
 {
     const enum tc_how how = read_how(L, 3, TC_POWER_OFF, "\"all\", \"suffix\" or \"torn\"");
-    add_operation(L, TC_POWER_OFF)->how = how;
+    tc_plan_replica_op(L, TC_POWER_OFF)->how = how;
     return 0;
 }
 
@@ -227,7 +227,7 @@ static int context_damage(lua_State *L)
     const char *files = luaL_optstring(L, 4, NULL);
     if (files && lua_rawlen(L, 4) > UINT8_MAX)
         return tc_lua_expected(L, 4, "a pattern of at most 255 bytes");
-    struct tc_op *op = add_operation(L, TC_DAMAGE);
+    struct tc_op *op = tc_plan_replica_op(L, TC_DAMAGE);
     op->how = how;
     op->name = files ? tc_plan_text(L, files) : NULL;
     return 0;
@@ -243,13 +243,13 @@ static int context_is_damaged(lua_State *L)
 
 static int context_back_up(lua_State *L)
 {
-    add_operation(L, TC_BACK_UP);
+    tc_plan_replica_op(L, TC_BACK_UP);
     return 0;
 }
 
 static int context_restore(lua_State *L)
 {
-    add_operation(L, TC_RESTORE);
+    tc_plan_replica_op(L, TC_RESTORE);
     return 0;
 }
 
@@ -259,19 +259,19 @@ static int context_join(lua_State *L)
     const enum tc_how how = read_how(L, 3, TC_JOIN, "\"blocks\" or \"snapshot\"");
     if (how == TC_HOW_SNAPSHOT)
         tc_script_use(L, TC_USE_SNAPSHOT);
-    add_operation(L, TC_JOIN)->how = how;
+    tc_plan_replica_op(L, TC_JOIN)->how = how;
     return 0;
 }
 
 static int context_upgrade(lua_State *L)
 {
-    add_operation(L, TC_UPGRADE);
+    tc_plan_replica_op(L, TC_UPGRADE);
     return 0;
 }
 
 static int context_downgrade(lua_State *L)
 {
-    add_operation(L, TC_DOWNGRADE);
+    tc_plan_replica_op(L, TC_DOWNGRADE);
     return 0;
 }
 
@@ -286,7 +286,7 @@ static int context_burst(lua_State *L)
         return tc_lua_expected(L, 3, "1 to 100,000 requests");
     if (bytes < 0 || bytes > TC_BURST_BYTES_MAX)
         return tc_lua_expected(L, 4, expected);
-    struct tc_op *op = add_operation(L, TC_BURST);
+    struct tc_op *op = tc_plan_replica_op(L, TC_BURST);
     op->how = how;
     op->request_count = (uint32_t)count;
     op->request_bytes = (uint32_t)bytes;

@@ -511,15 +511,12 @@ void tc_api_context_open(lua_State *L)
                                        {"organisation", context_organisation},
                                        {NULL, NULL}};
     const int env = lua_gettop(L);
-    lua_pushcfunction(L, phase_word);
-    lua_setfield(L, -2, "phase_word"); /* into the environment */
+    tc_lua_set_function(L, "phase_word", phase_word); /* into the environment */
     lua_newuserdatauv(L, 0, 0);
     luaL_newmetatable(L, TC_META_CONTEXT);
     lua_createtable(L, 0, 64);
-    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        lua_pushinteger(L, fields[i].field);
-        lua_setfield(L, -2, fields[i].name);
-    }
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
+        tc_lua_set_integer(L, fields[i].name, fields[i].field);
     tc_lua_register(L, methods);
     tc_api_act_methods(L);
     tc_api_cluster_methods(L);
@@ -536,10 +533,8 @@ void tc_api_context_open(lua_State *L)
     tc_api_flood_method(L, env);
     lua_pushcclosure(L, context_index, 1);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, context_newindex);
-    lua_setfield(L, -2, "__newindex");
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    tc_lua_set_function(L, "__newindex", context_newindex);
+    tc_lua_set_boolean(L, "__metatable", false);
     lua_setmetatable(L, -2);
     lua_setfield(L, LUA_REGISTRYINDEX, "tc.context_object");
 }

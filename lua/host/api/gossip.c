@@ -40,6 +40,5 @@ void tc_lua_push_gossip_tools(lua_State *L)
                                      {"postpone", tc_verdict_postpone}, {NULL, NULL}};
     lua_newtable(L);
     tc_lua_register(L, tools);
-    lua_pushliteral(L, TC_HOLD_RELAYED);
-    lua_setfield(L, -2, "hold_name");
+    tc_lua_set_text(L, "hold_name", TC_HOLD_RELAYED);
 }

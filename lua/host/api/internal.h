@@ -351,6 +351,8 @@ uint64_t tc_lua_mix(lua_State *L, uint64_t h, int first, int last);
 const char *tc_plan_text(lua_State *L, const char *text);
 struct tc_slice tc_plan_copy(lua_State *L, struct tc_slice bytes);
 struct tc_op *tc_plan_op(lua_State *L, enum tc_verb verb);
+/* An operation on the replica that argument 2 names. */
+struct tc_op *tc_plan_replica_op(lua_State *L, enum tc_verb verb);
 void tc_plan_note(lua_State *L, const char *text);
 /* Adds the table at the absolute `index` with its note, as c:report does. Raises past a limit. */
 void tc_plan_report(lua_State *L, const char *name, int index, const char *text);

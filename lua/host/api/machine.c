@@ -5,19 +5,9 @@
 
 #include <math.h>
 
-static struct tc_op *add_replica_op(lua_State *L, enum tc_verb verb)
-{
-    const uint16_t node = tc_lua_node(L, 2);
-    if (node >= TC_CLIENT_FIRST)
-        tc_lua_expected(L, 2, "a replica");
-    struct tc_op *op = tc_plan_op(L, verb);
-    op->node = node;
-    return op;
-}
-
 static int add_machine_op(lua_State *L, enum tc_verb verb, int64_t amount_ns, int64_t drift_ppm)
 {
-    struct tc_op *op = add_replica_op(L, verb);
+    struct tc_op *op = tc_plan_replica_op(L, verb);
     op->amount_ns = amount_ns;
     op->drift_ppm = drift_ppm;
     return 0;
@@ -74,7 +64,7 @@ static int context_fail_sync(lua_State *L)
 
 static int context_fill_disk(lua_State *L)
 {
-    add_replica_op(L, TC_FILL_DISK);
+    tc_plan_replica_op(L, TC_FILL_DISK);
     return 0;
 }
 
@@ -85,7 +75,7 @@ static int context_watch_writes(lua_State *L)
     if (!tc_script_running(L)->at_handler[TC_CALL_WRITE])
         return luaL_error(L, "watch_writes: the attack has no handler on_write");
     const bool is_off = lua_isboolean(L, 3) && !lua_toboolean(L, 3);
-    add_replica_op(L, TC_WATCH_WRITES)->how = is_off ? TC_HOW_OFF : TC_HOW_ANY;
+    tc_plan_replica_op(L, TC_WATCH_WRITES)->how = is_off ? TC_HOW_OFF : TC_HOW_ANY;
     return 0;
 }
 

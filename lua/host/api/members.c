@@ -34,12 +34,9 @@ void tc_lua_push_types(lua_State *L)
         tc_lua_set_text(L, "name", row->name);
         tc_lua_set_text(L, "kind", tc_kind_name(row->kind));
         tc_lua_set_text(L, "phase", tc_lua_phase_name(L, row->phase));
-        lua_pushboolean(L, row->is_signed);
-        lua_setfield(L, -2, "signed");
-        lua_pushboolean(L, row->is_placed || (row->sequence_field && row->value_field));
-        lua_setfield(L, -2, "placed");
-        lua_pushboolean(L, row->is_aggregate);
-        lua_setfield(L, -2, "aggregate");
+        tc_lua_set_boolean(L, "signed", row->is_signed);
+        tc_lua_set_boolean(L, "placed", row->is_placed || (row->sequence_field && row->value_field));
+        tc_lua_set_boolean(L, "aggregate", row->is_aggregate);
         tc_lua_push_inner_names(L, row);
         lua_setfield(L, -2, "signatures");
         lua_rawseti(L, -2, (lua_Integer)i + 1);

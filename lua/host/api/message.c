@@ -433,10 +433,8 @@ static void open_nil(lua_State *L)
 {
     lua_newuserdatauv(L, 0, 0);
     luaL_newmetatable(L, TC_META_NIL);
-    lua_pushcfunction(L, nil_concat);
-    lua_setfield(L, -2, "__concat");
-    lua_pushcfunction(L, nil_tostring);
-    lua_setfield(L, -2, "__tostring");
+    tc_lua_set_function(L, "__concat", nil_concat);
+    tc_lua_set_function(L, "__tostring", nil_tostring);
     lua_setmetatable(L, -2);
     lua_pushvalue(L, -1);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &nil_key);
@@ -450,10 +448,8 @@ void tc_api_message_open(lua_State *L)
     open_nil(L);
     luaL_newmetatable(L, TC_META_MESSAGE);
     lua_createtable(L, 0, 64);
-    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        lua_pushinteger(L, fields[i].field);
-        lua_setfield(L, -2, fields[i].name);
-    }
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
+        tc_lua_set_integer(L, fields[i].name, fields[i].field);
     lua_pushvalue(L, -1);
     lua_pushcclosure(L, message_has, 1);
     lua_setfield(L, -2, "has");
@@ -470,11 +466,8 @@ void tc_api_message_open(lua_State *L)
     }
     lua_pushcclosure(L, message_index, 2);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, message_newindex);
-    lua_setfield(L, -2, "__newindex");
-    lua_pushcfunction(L, message_tostring);
-    lua_setfield(L, -2, "__tostring");
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    tc_lua_set_function(L, "__newindex", message_newindex);
+    tc_lua_set_function(L, "__tostring", message_tostring);
+    tc_lua_set_boolean(L, "__metatable", false);
     lua_pop(L, 1);
 }

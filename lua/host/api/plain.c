@@ -26,10 +26,8 @@ static json_t **push_holder(lua_State *L)
 {
     json_t **holder = lua_newuserdatauv(L, sizeof(json_t *), 0);
     *holder = NULL;
-    if (luaL_newmetatable(L, META_HOLDER)) {
-        lua_pushcfunction(L, release_holder);
-        lua_setfield(L, -2, "__gc");
-    }
+    if (luaL_newmetatable(L, META_HOLDER))
+        tc_lua_set_function(L, "__gc", release_holder);
     lua_setmetatable(L, -2);
     return holder;
 }

@@ -88,8 +88,7 @@ static void set_crash_point(lua_State *L, const struct tc_observation *o)
     tc_lua_set_integer(L, "offset", o->disk.offset);
     tc_lua_set_integer(L, "bytes", o->disk.bytes);
     tc_lua_set_integer(L, "unsynced", o->disk.unsynced);
-    lua_pushboolean(L, o->disk.is_exclusive);
-    lua_setfield(L, -2, "exclusive");
+    tc_lua_set_boolean(L, "exclusive", o->disk.is_exclusive);
 }
 
 /* __index of a decision with an unknown view. */
@@ -102,11 +101,9 @@ static int refuse_unknown_view(lua_State *L)
 
 static void set_unknown_view(lua_State *L)
 {
-    lua_pushboolean(L, true);
-    lua_setfield(L, -2, "view_unknown");
+    tc_lua_set_boolean(L, "view_unknown", true);
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, refuse_unknown_view);
-    lua_setfield(L, -2, "__index");
+    tc_lua_set_function(L, "__index", refuse_unknown_view);
     lua_setmetatable(L, -2);
 }
 
@@ -121,8 +118,7 @@ void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool 
         tc_lua_set_integer(L, "view", o->view.view);
         if (call->has_view_sequence)
             tc_lua_set_integer(L, "sequence", call->view_sequence);
-        lua_pushboolean(L, o->view.active);
-        lua_setfield(L, -2, "active");
+        tc_lua_set_boolean(L, "active", o->view.active);
         lua_pushnumber(L, (lua_Number)o->view.timeout_ns / 1e9);
         lua_setfield(L, -2, "timeout");
     } else if (o->kind == TC_OBS_EXECUTED) {
@@ -134,8 +130,7 @@ void tc_lua_push_observation(lua_State *L, const struct tc_observation *o, bool 
             tc_lua_set_text(L, "reported", o->text);
         tc_lua_set_integer(L, "sequence", o->executed.sequence);
         tc_lua_set_integer(L, "operations", o->executed.operation_count);
-        lua_pushboolean(L, first);
-        lua_setfield(L, -2, "first");
+        tc_lua_set_boolean(L, "first", first);
         if (o->executed.value.state != TC_VALUE_ABSENT) {
             tc_lua_push_value(L, &o->executed.value);
             lua_setfield(L, -2, "value");

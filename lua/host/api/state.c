@@ -134,10 +134,8 @@ void tc_api_state_open(lua_State *L)
     lua_newuserdatauv(L, 0, 0);
     lua_newtable(L);
     tc_lua_register(L, meta);
-    lua_pushliteral(L, "state");
-    lua_setfield(L, -2, "__name");
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    tc_lua_set_text(L, "__name", "state");
+    tc_lua_set_boolean(L, "__metatable", false);
     lua_setmetatable(L, -2);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &state_key);
 }

@@ -18,8 +18,7 @@ static void set_number(lua_State *L, const char *key, bool has, uint64_t number)
 {
     if (!has)
         return;
-    lua_pushinteger(L, (lua_Integer)number);
-    lua_setfield(L, -2, key);
+    tc_lua_set_integer(L, key, number);
 }
 
 void tc_step_push_match(lua_State *L, const struct tc_tested_slot *origin, const struct tc_sighting *s)
@@ -391,10 +390,8 @@ static int context_wait(lua_State *L)
 void tc_step_waits_register(lua_State *L)
 {
     luaL_newmetatable(L, TC_META_MATCH);
-    lua_pushcfunction(L, refuse_property);
-    lua_setfield(L, -2, "__index");
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    tc_lua_set_function(L, "__index", refuse_property);
+    tc_lua_set_boolean(L, "__metatable", false);
     lua_pop(L, 1);
     for (enum tc_step_verb verb = TC_STEP_GIVEN; verb < TC_STEP_VERBS; verb++) {
         lua_pushinteger(L, verb);

@@ -248,9 +248,7 @@ void tc_api_verdict_open(lua_State *L)
         {"hold", verdict_hold},           {"corrupt", verdict_corrupt}, {NULL, NULL}};
     tc_lua_register(L, functions);
     luaL_newmetatable(L, TC_META_VERDICT);
-    lua_pushcfunction(L, verdict_tostring);
-    lua_setfield(L, -2, "__tostring");
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    tc_lua_set_function(L, "__tostring", verdict_tostring);
+    tc_lua_set_boolean(L, "__metatable", false);
     lua_pop(L, 1);
 }

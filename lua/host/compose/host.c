@@ -69,10 +69,8 @@ static int list_directory(lua_State *L)
     if (directory)
         closedir(directory);
     lua_newtable(L);
-    for (size_t at = 0; at < used; at += strlen(names + at) + 1) {
-        lua_pushboolean(L, true);
-        lua_setfield(L, -2, names + at);
-    }
+    for (size_t at = 0; at < used; at += strlen(names + at) + 1)
+        tc_lua_set_boolean(L, names + at, true);
     return 1;
 }
 

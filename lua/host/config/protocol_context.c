@@ -216,8 +216,7 @@ void tc_protocol_context_open(lua_State *L)
     lua_rawsetp(L, LUA_REGISTRYINDEX, &states_key);
     lua_newuserdatauv(L, 0, 0);
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, context_index);
-    lua_setfield(L, -2, "__index");
+    tc_lua_set_function(L, "__index", context_index);
     lua_setmetatable(L, -2);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &context_key);
 }

@@ -82,8 +82,7 @@ static int run_function(lua_State *L)
         lua_pushlstring(L, (const char *)question->value.bytes, TC_VALUE_SIZE);
         lua_setfield(L, -2, "value");
     }
-    lua_pushcfunction(L, list_offered);
-    lua_setfield(L, -2, "offered");
+    tc_lua_set_function(L, "offered", list_offered);
     lua_call(L, 2, 1);
     if (!lua_isnoneornil(L, -1) && !lua_isboolean(L, -1))
         return luaL_error(L, "expected true, false or nil as the result, found %s", tc_lua_found(L, -1));

@@ -7,10 +7,8 @@
 static void mark_keys(lua_State *L, enum tc_api_scope scope, bool value)
 {
     for (const struct tc_api_row *row = tc_api_rows; row->name; row++)
-        if (row->scope == scope) {
-            lua_pushboolean(L, value);
-            lua_setfield(L, -2, row->name);
-        }
+        if (row->scope == scope)
+            tc_lua_set_boolean(L, row->name, value);
 }
 
 static void read_bases(struct tc_reader *r, int result)

@@ -19,7 +19,7 @@ static const char latencies[] =
 
 /* ---- latencies ---- */
 
-static void need_seconds(struct tc_reader *r, int table, const char *path, const char *key, uint64_t *to_ns)
+void tc_read_latency(struct tc_reader *r, int table, const char *path, const char *key, uint64_t *to_ns)
 {
     char full[160];
     if (tc_read_seconds(r, table, path, key, 0, TC_LATENCY_MAX_S, to_ns) || r->code)
@@ -30,8 +30,8 @@ static void need_seconds(struct tc_reader *r, int table, const char *path, const
 
 void tc_uniform_read(struct tc_reader *r, int table, const char *path, uint64_t *least_ns, uint64_t *most_ns)
 {
-    need_seconds(r, table, path, "least", least_ns);
-    need_seconds(r, table, path, "most", most_ns);
+    tc_read_latency(r, table, path, "least", least_ns);
+    tc_read_latency(r, table, path, "most", most_ns);
     if (!r->code && *least_ns > *most_ns)
         tc_read_fail(r, path, "%s: uniform(least, most): expected least ≤ most", path);
 }
@@ -40,7 +40,7 @@ static void read_log_normal(struct tc_reader *r, int table, const char *path, st
 {
     double sigma = 0;
     latency->model = TC_LATENCY_LOG_NORMAL;
-    need_seconds(r, table, path, "median", &latency->median_ns);
+    tc_read_latency(r, table, path, "median", &latency->median_ns);
     tc_read_seconds(r, table, path, "most", 0, TC_LATENCY_MAX_S, &latency->max_ns);
     if (tc_read_number(r, table, path, "sigma", 0.001, TC_SIGMA_MILLI_MAX / 1000.0, &sigma))
         latency->sigma_milli = (uint32_t)floor(sigma * 1000 + 0.5);
@@ -92,7 +92,7 @@ static bool read_range(struct tc_reader *r, int table, const char *model, const 
     }
     if (strcmp(model, "constant") != 0)
         return false;
-    need_seconds(r, table, path, "seconds", min_ns);
+    tc_read_latency(r, table, path, "seconds", min_ns);
     *max_ns = *min_ns;
     return true;
 }

@@ -11,15 +11,6 @@
 #define CHANCES    65536.0
 #define PPM        1e6
 
-static void need_seconds(struct tc_reader *r, int table, const char *path, const char *key, uint64_t *to_ns)
-{
-    char full[160];
-    if (tc_read_seconds(r, table, path, key, 0, TC_LATENCY_MAX_S, to_ns) || r->code)
-        return;
-    snprintf(full, sizeof full, "%s.%s", path, key);
-    tc_read_mistake(r, full, "seconds", 0);
-}
-
 /* ---- network ---- */
 
 static void network_read(struct tc_reader *r, int scenario, const struct tc_cluster *cluster,
@@ -104,7 +95,7 @@ static void sync_read(struct tc_reader *r, int disk, struct tc_world_spec *world
     if (strcmp(model, "uniform") == 0) {
         tc_uniform_read(r, table, path, &to->sync_min_ns, &to->sync_max_ns);
     } else if (strcmp(model, "constant") == 0) {
-        need_seconds(r, table, path, "seconds", &to->sync_min_ns);
+        tc_read_latency(r, table, path, "seconds", &to->sync_min_ns);
         to->sync_max_ns = to->sync_min_ns;
     } else {
         tc_read_fail(r, path, "disk.sync: expected %s, found %s(…)", expected, model);
@@ -119,7 +110,7 @@ static void slow_read(struct tc_reader *r, int disk, const struct tc_cluster *cl
         return;
     const int table = lua_gettop(r->L);
     tc_read_keys(r, table, "disk.slow", "disk.slow", known, 2);
-    need_seconds(r, table, "disk.slow", "by", &to->slow_ns);
+    tc_read_latency(r, table, "disk.slow", "by", &to->slow_ns);
     if (!nodes_read(r, table, "disk.slow", "nodes", cluster, false, &to->slow))
         tc_read_fail(r, "disk.slow", "disk.slow: expected nodes = { … } too: the nodes with slow disks");
     lua_settop(r->L, table - 1);

@@ -59,6 +59,8 @@ bool tc_read_number(struct tc_reader *r, int table, const char *path, const char
                     double *to);
 bool tc_read_seconds(struct tc_reader *r, int table, const char *path, const char *key, double min, double max,
                      uint64_t *to_ns);
+/* Seconds up to TC_LATENCY_MAX_S; a missing key is a mistake. */
+void tc_read_latency(struct tc_reader *r, int table, const char *path, const char *key, uint64_t *to_ns);
 bool tc_read_choice(struct tc_reader *r, int table, const char *path, const char *key, const char *const *words,
                     size_t count, int *to);
 /* quarantine.c: likewise for a date such as "2027-03-01". */

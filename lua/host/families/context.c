@@ -221,19 +221,15 @@ void tc_family_push_context(lua_State *L, struct tc_family_run *run)
     lua_createtable(L, 0, 16);
     lua_pushlightuserdata(L, run->family);
     luaL_setfuncs(L, functions, 1);
-    lua_pushinteger(L, cluster->n);
-    lua_setfield(L, -2, "n");
-    lua_pushinteger(L, cluster->f);
-    lua_setfield(L, -2, "f");
-    lua_pushinteger(L, tc_protocol_quorum(run->env->protocol, cluster));
-    lua_setfield(L, -2, "quorum");
+    tc_lua_set_integer(L, "n", cluster->n);
+    tc_lua_set_integer(L, "f", cluster->f);
+    tc_lua_set_integer(L, "quorum", tc_protocol_quorum(run->env->protocol, cluster));
     lua_pushnumber(L, (double)cluster->view_timeout_ns / 1e9);
     lua_setfield(L, -2, "timeout");
     bool has_powers = false;
     for (uint32_t node = 0; node < cluster->n; node++)
         has_powers |= cluster->powers[node] > 0;
-    lua_pushboolean(L, has_powers);
-    lua_setfield(L, -2, "has_powers");
+    tc_lua_set_boolean(L, "has_powers", has_powers);
     tc_lua_push_groups(L, cluster);
     lua_setfield(L, -2, "groups");
 }

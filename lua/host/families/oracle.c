@@ -139,8 +139,7 @@ static void push_event(lua_State *L, const struct tc_protocol *protocol, const s
         tc_lua_set_text(L, "origin", tc_execution_origin_name(o->executed.origin));
     } else if (o->kind == TC_OBS_VIEW) {
         tc_lua_set_integer(L, "view", o->view.view);
-        lua_pushboolean(L, o->view.active);
-        lua_setfield(L, -2, "active");
+        tc_lua_set_boolean(L, "active", o->view.active);
     } else if (o->kind != TC_OBS_FACT) {
         tc_lua_set_integer(L, "number", o->client.timestamp);
         set_value(L, "value", &o->client.digest);

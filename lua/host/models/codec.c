@@ -286,10 +286,8 @@ static int push_message(lua_State *L, struct decoder *d, const struct tc_model_t
     const int rc = push_fields(L, d, type, content[BODY], depth);
     if (rc != 0)
         return rc;
-    lua_pushstring(L, type->name);
-    lua_setfield(L, -2, "type");
-    lua_pushinteger(L, envelope.sender);
-    lua_setfield(L, -2, "from");
+    tc_lua_set_text(L, "type", type->name);
+    tc_lua_set_integer(L, "from", envelope.sender);
     lua_pushlstring(L, (const char *)bytes.data, bytes.len);
     lua_setfield(L, -2, "envelope");
     return 0;

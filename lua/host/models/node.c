@@ -142,10 +142,8 @@ static void push_context(lua_State *L, const struct tc_replica *node)
     }
     lua_setfield(L, -2, "powers");
     lua_newtable(L);
-    for (size_t i = 0; node->model->bugs[i].name; i++) {
-        lua_pushboolean(L, (node->config.bugs & TC_BUG_BIT(i)) != 0);
-        lua_setfield(L, -2, node->model->bugs[i].name);
-    }
+    for (size_t i = 0; node->model->bugs[i].name; i++)
+        tc_lua_set_boolean(L, node->model->bugs[i].name, (node->config.bugs & TC_BUG_BIT(i)) != 0);
     lua_setfield(L, -2, "bugs");
 }
 

@@ -116,8 +116,7 @@ static struct tc_source *push_source(lua_State *L)
     struct tc_source *source = lua_newuserdatauv(L, sizeof *source, 0);
     *source = (struct tc_source){0};
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, free_source);
-    lua_setfield(L, -2, "__gc");
+    tc_lua_set_function(L, "__gc", free_source);
     lua_setmetatable(L, -2);
     lua_rawgetp(L, LUA_REGISTRYINDEX, &sources);
     lua_pushvalue(L, -2);

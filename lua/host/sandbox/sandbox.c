@@ -333,12 +333,9 @@ void tc_lua_register(lua_State *L, const luaL_Reg *functions)
 static void make_strict(lua_State *L)
 {
     lua_createtable(L, 0, 3);
-    lua_pushcfunction(L, missing_global);
-    lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, new_global);
-    lua_setfield(L, -2, "__newindex");
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    tc_lua_set_function(L, "__index", missing_global);
+    tc_lua_set_function(L, "__newindex", new_global);
+    tc_lua_set_boolean(L, "__metatable", false);
     lua_setmetatable(L, -2);
 }
 
@@ -388,8 +385,7 @@ void tc_lua_new_weak(lua_State *L)
 {
     lua_newtable(L);
     lua_createtable(L, 0, 1);
-    lua_pushliteral(L, "k");
-    lua_setfield(L, -2, "__mode");
+    tc_lua_set_text(L, "__mode", "k");
     lua_setmetatable(L, -2);
 }
 
@@ -476,6 +472,18 @@ int tc_sandbox_run(struct tc_sandbox *box, const struct tc_source *source, struc
 void tc_lua_set_integer(lua_State *L, const char *key, uint64_t number)
 {
     lua_pushinteger(L, (lua_Integer)number);
+    lua_setfield(L, -2, key);
+}
+
+void tc_lua_set_boolean(lua_State *L, const char *key, bool value)
+{
+    lua_pushboolean(L, value);
+    lua_setfield(L, -2, key);
+}
+
+void tc_lua_set_function(lua_State *L, const char *key, lua_CFunction function)
+{
+    lua_pushcfunction(L, function);
     lua_setfield(L, -2, key);
 }
 

@@ -153,6 +153,8 @@ const char *tc_lua_found(lua_State *L, int index);
 /* Set an entry of the table on top. A NULL text removes it. May raise. */
 void tc_lua_set_integer(lua_State *L, const char *key, uint64_t number);
 void tc_lua_set_text(lua_State *L, const char *key, const char *text);
+void tc_lua_set_boolean(lua_State *L, const char *key, bool value);
+void tc_lua_set_function(lua_State *L, const char *key, lua_CFunction function);
 
 /* Registers `functions` in the table on top, each with the upvalue count 0. */
 void tc_lua_register(lua_State *L, const luaL_Reg *functions);

@@ -252,10 +252,8 @@ static void open_math(lua_State *L)
     lua_createtable(L, 0, 32);
     copy_members(L, -2, math_names, NULL);
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, missing_math);
-    lua_setfield(L, -2, "__index");
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    tc_lua_set_function(L, "__index", missing_math);
+    tc_lua_set_boolean(L, "__metatable", false);
     lua_setmetatable(L, -2);
     lua_setfield(L, -3, "math");
     lua_pop(L, 1);

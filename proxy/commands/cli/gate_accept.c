@@ -168,7 +168,7 @@ static int mark_fixed(const struct acceptance *job, const struct tc_found *found
 static bool is_omission_chosen(const struct acceptance *job, const json_t *omission)
 {
     for (uint32_t i = 0; tc_json_has(omission, "finding") && i < job->list.count; i++)
-        if (tc_item_has(omission, "finding", tc_buf_get(&job->list.items[i].name)))
+        if (tc_json_is(omission, "finding", tc_buf_get(&job->list.items[i].name)))
             return is_chosen(job, &job->list.items[i]);
     return !tc_json_has(omission, "finding") && tc_list_has(job->names, ALL);
 }

@@ -137,7 +137,7 @@ int tc_probe_map_ask(const struct tc_arguments *a, const struct tc_probe_map *ma
 static bool has_variants(const json_t *cells)
 {
     for (size_t i = 0; i < json_array_size(cells); i++)
-        if (strcmp(tc_json_string(json_array_get(cells, i), "field"), "-") != 0)
+        if (!tc_json_is(json_array_get(cells, i), "field", "-"))
             return true;
     return false;
 }

@@ -36,8 +36,8 @@ static const char *find_inapplicable(const struct tc_gate_run *run, const char *
 {
     for (size_t i = 0; run->verdict == TC_GATE_INCONCLUSIVE && i < json_array_size(run->claims); i++) {
         const json_t *claim = json_array_get(run->claims, i);
-        if (tc_item_has(claim, "outcome", "open") && !tc_list_has(required, tc_json_string(claim, "name")) &&
-            (tc_item_has(claim, "name", "applicable") || tc_item_has(claim, "cause", "not-applicable")))
+        if (tc_json_is(claim, "outcome", "open") && !tc_list_has(required, tc_json_string(claim, "name")) &&
+            (tc_json_is(claim, "name", "applicable") || tc_json_is(claim, "cause", "not-applicable")))
             return tc_json_string(claim, "text");
     }
     return NULL;

@@ -29,7 +29,7 @@ struct findings {
 
 static bool has_outcome(const json_t *claim, const char *outcome)
 {
-    return strcmp(tc_json_string(claim, "outcome"), outcome) == 0;
+    return tc_json_is(claim, "outcome", outcome);
 }
 
 /* Whether the claim is open or broken, and counts. */
@@ -89,7 +89,7 @@ static void describe_breach(const struct findings *f, struct tc_gate_run *run)
     /* The finding that decided the verdict, unless that one is known. */
     const json_t *first = json_object_get(f->result, "first");
     const json_t *oracle = f->oracle;
-    if (strcmp(tc_json_string(first, "oracle"), tc_json_string(oracle, "name")) != 0)
+    if (!tc_json_is(first, "oracle", tc_json_string(oracle, "name")))
         first = json_array_get(json_object_get(oracle, "findings"), 0);
     const char *text = tc_json_string(first, "text");
     run->verdict = TC_GATE_VIOLATED;
@@ -118,7 +118,7 @@ const json_t *tc_gate_find_open_claim(const json_t *result)
     size_t i;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
     {
-        if (is_unmet(claim) && has_outcome(claim, "open") && !tc_item_has(claim, "name", WALK_CLAIM))
+        if (is_unmet(claim) && has_outcome(claim, "open") && !tc_json_is(claim, "name", WALK_CLAIM))
             return claim;
     }
     return NULL;
@@ -167,8 +167,7 @@ static void judge_exit(const char *text, struct tc_gate_run *run)
 static bool is_about_situation(const json_t *result, const json_t *claim)
 {
     const json_t *step = tc_steps_is_claim(claim) ? tc_steps_find_decisive(result) : NULL;
-    return step ? strcmp(tc_json_string(step, "verb"), "must") != 0
-                : strcmp(tc_json_string(claim, "name"), "premise") == 0;
+    return step ? !tc_json_is(step, "verb", "must") : tc_json_is(claim, "name", "premise");
 }
 
 /* Another seed can help only an attack that found no opening. Evidence of an attack is open as long as its premise is.
@@ -273,7 +272,7 @@ static void remark_gaps(const json_t *result, struct tc_gate_run *run)
         snprintf(rules, sizeof rules, "the rules that the protocol file turns off (%s)", off);
         if (*off)
             tc_gate_remark(&run->remarks, TC_GATE_GAP, rules, "%s", rules);
-        if (strcmp(name, "agreement") == 0 && strcmp(tc_json_string(oracle, "status"), "not judged") == 0)
+        if (strcmp(name, "agreement") == 0 && tc_json_is(oracle, "status", "not judged"))
             tc_gate_remark(&run->remarks, TC_GATE_GAP, name, "%s: %s", name, tc_json_string(oracle, "reason"));
     }
 }

@@ -225,8 +225,7 @@ static bool has_passed_step(const json_t *json, const char *cause)
     const char *pattern = verb ? strchr(verb + 1, ' ') + 1 : "", *end = strstr(pattern, " to be ");
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *step = json_array_get(steps, i);
-        if (strcmp(tc_json_string(step, "verb"), forbids ? "never" : "must") == 0 &&
-            strcmp(tc_json_string(step, "outcome"), "shown") == 0 &&
+        if (tc_json_is(step, "verb", forbids ? "never" : "must") && tc_json_is(step, "outcome", "shown") &&
             strncmp(tc_json_string(step, "text"), pattern, end ? (size_t)(end - pattern) : strlen(pattern)) == 0)
             return true;
     }
@@ -239,8 +238,8 @@ static bool has_passed_check(const json_t *json, const char *cause)
     if (strncmp(cause, "steps/", strlen("steps/")) == 0)
         return has_passed_step(json, cause);
     for (size_t i = 0; i < json_array_size(claims); i++)
-        if (strcmp(tc_json_string(json_array_get(claims, i), "name"), cause) == 0)
-            return strcmp(tc_json_string(json_array_get(claims, i), "outcome"), "shown") == 0;
+        if (tc_json_is(json_array_get(claims, i), "name", cause))
+            return tc_json_is(json_array_get(claims, i), "outcome", "shown");
     return false;
 }
 

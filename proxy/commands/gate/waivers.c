@@ -13,7 +13,7 @@ static bool has_remark(const struct tc_gate_case *c, const char *name)
         const json_t *remark = json_array_get(c->remarks, i);
         const char *kind = tc_json_string(remark, "kind");
         if ((strcmp(kind, TC_GATE_WAIVED) == 0 || strcmp(kind, TC_GATE_SET_ASIDE) == 0) &&
-            strcmp(tc_json_string(remark, "name"), basename(name)) == 0)
+            tc_json_is(remark, "name", basename(name)))
             return true;
     }
     return false;

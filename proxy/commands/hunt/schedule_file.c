@@ -60,7 +60,7 @@ static const char *find_constant(const json_t *value)
     static const char *const constants[][2] = {
         {"nil", "NIL"}, {"nan", "0/0"}, {"infinity", "1/0"}, {"-infinity", "-1/0"}};
     for (size_t i = 0; i < sizeof constants / sizeof *constants; i++)
-        if (strcmp(tc_json_string(value, "_constant"), constants[i][0]) == 0)
+        if (tc_json_is(value, "_constant", constants[i][0]))
             return constants[i][1];
     return NULL;
 }
@@ -257,17 +257,14 @@ static int skip_name(lua_State *L)
 static void push_environment(lua_State *L)
 {
     lua_newtable(L);
-    lua_pushcfunction(L, skip_name);
-    lua_setfield(L, -2, "schedule");
+    tc_lua_set_function(L, "schedule", skip_name);
     lua_pushcfunction(L, skip_name); /* the file of a known finding begins with finding { … } */
     lua_setfield(L, -2, "finding");
     lua_getfield(L, LUA_REGISTRYINDEX, NIL_VALUE);
     lua_setfield(L, -2, "NIL");
     lua_newtable(L);
-    lua_pushinteger(L, LUA_MININTEGER);
-    lua_setfield(L, -2, "mininteger");
-    lua_pushinteger(L, LUA_MAXINTEGER);
-    lua_setfield(L, -2, "maxinteger");
+    tc_lua_set_integer(L, "mininteger", LUA_MININTEGER);
+    tc_lua_set_integer(L, "maxinteger", LUA_MAXINTEGER);
     lua_pushnumber(L, HUGE_VAL);
     lua_setfield(L, -2, "huge");
     lua_setfield(L, -2, "math");

@@ -67,10 +67,8 @@ static void push_field(lua_State *L, const ProtobufCFieldDescriptor *field)
 {
     lua_newtable(L);
     tc_init_set_text(L, "name", field->name);
-    lua_pushinteger(L, find_wire_type(field->type));
-    lua_setfield(L, -2, "wire");
-    lua_pushboolean(L, field->label == PROTOBUF_C_LABEL_REPEATED);
-    lua_setfield(L, -2, "is_list");
+    tc_lua_set_integer(L, "wire", find_wire_type(field->type));
+    tc_lua_set_boolean(L, "is_list", field->label == PROTOBUF_C_LABEL_REPEATED);
     if (field->type == PROTOBUF_C_TYPE_MESSAGE)
         tc_init_set_text(L, "message", ((const ProtobufCMessageDescriptor *)field->descriptor)->name);
     const ProtobufCEnumDescriptor *names = field->type == PROTOBUF_C_TYPE_ENUM ? field->descriptor : NULL;
@@ -117,8 +115,7 @@ static void set_methods(lua_State *L, const struct tc_schema *schema)
 void tc_init_push_schema(lua_State *L, const struct tc_codec_class *codec, const struct tc_schema *schema, size_t id)
 {
     lua_newtable(L);
-    lua_pushinteger(L, (lua_Integer)id);
-    lua_setfield(L, -2, "id");
+    tc_lua_set_integer(L, "id", id);
     if (codec == &tc_proto_codec) {
         tc_init_set_text(L, "encoding", "proto");
         set_types(L, schema, tc_proto_type);

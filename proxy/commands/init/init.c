@@ -33,8 +33,7 @@ void tc_init_set_text(lua_State *L, const char *key, const char *text)
 {
     if (!text || !text[0])
         return;
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, key);
+    tc_lua_set_text(L, key, text);
 }
 
 int tc_init_push_buffer(lua_State *L)

@@ -22,10 +22,8 @@ static struct tc_keyring *push_keyring(lua_State *L)
 {
     struct tc_keyring **keys = lua_newuserdatauv(L, sizeof(struct tc_keyring *), 0);
     *keys = NULL;
-    if (luaL_newmetatable(L, KEY_META)) {
-        lua_pushcfunction(L, free_key);
-        lua_setfield(L, -2, "__gc");
-    }
+    if (luaL_newmetatable(L, KEY_META))
+        tc_lua_set_function(L, "__gc", free_key);
     lua_setmetatable(L, -2);
     return *keys = tc_keyring_new(TC_SCHEME_ED25519);
 }

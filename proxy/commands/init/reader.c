@@ -154,8 +154,7 @@ static void set_failure(lua_State *L, const struct tc_described *p, const struct
     if (!why.code && has_type && d->codec->explain && parts->layer_count == 0 && d->plain == TC_PLAIN_PAYLOAD)
         (void)d->codec->explain(d->schema, d->layers[0].type, parts->plain, &why);
     tc_init_set_text(L, "why", why.text);
-    lua_pushboolean(L, true);
-    lua_setfield(L, -2, "is_refused");
+    tc_lua_set_boolean(L, "is_refused", true);
 }
 
 static void push_opened(lua_State *L, struct tc_described *p, struct tc_slice frame, struct tc_arena *arena)
@@ -169,8 +168,7 @@ static void push_opened(lua_State *L, struct tc_described *p, struct tc_slice fr
     set_bytes(L, "plain", parts.plain);
     if (parts.call.path.len > 0)
         set_bytes(L, "path", parts.call.path);
-    lua_pushboolean(L, parts.call.part == TC_CALL_ANSWER);
-    lua_setfield(L, -2, "is_answer");
+    tc_lua_set_boolean(L, "is_answer", parts.call.part == TC_CALL_ANSWER);
     set_fields(L, "head", parts.head);
     if (layers > 0)
         set_fields(L, "m", parts.layers[layers - 1].fields);
@@ -245,10 +243,8 @@ static void append_test(void *self, const struct tc_script_info *info)
     tc_init_set_text(L, "name", info->name);
     if (lacks)
         tc_init_set_text(L, "lacks", lacks);
-    lua_pushboolean(L, tc_script_needs(info, TC_NEEDS_KEYS));
-    lua_setfield(L, -2, "signs");
-    lua_pushboolean(L, tc_script_needs(info, TC_NEEDS_COMMAND));
-    lua_setfield(L, -2, "restarts");
+    tc_lua_set_boolean(L, "signs", tc_script_needs(info, TC_NEEDS_KEYS));
+    tc_lua_set_boolean(L, "restarts", tc_script_needs(info, TC_NEEDS_COMMAND));
     lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
 }
 

@@ -37,16 +37,10 @@ static void set_open_row(lua_State *L, const char *key, const char *row)
     set_row(L, key, row, count);
 }
 
-static void set_flag(lua_State *L, const char *key, bool value)
-{
-    lua_pushboolean(L, value);
-    lua_setfield(L, -2, key);
-}
-
 static void push_replica(lua_State *L, const struct tc_cluster_node *node)
 {
     lua_newtable(L);
-    set_flag(L, "is_follower", node->is_follower);
+    tc_lua_set_boolean(L, "is_follower", node->is_follower);
     lua_newtable(L);
     for (uint32_t i = 0; i < node->start.side_count; i++)
         append_text(L, node->start.sides[i]->name);
@@ -78,8 +72,8 @@ static void set_targets(lua_State *L, const struct tc_cluster_spec *spec)
         has_sides |= node->start.side_count + node->start.beside_count > 0;
         has_names &= node->address[0] && tc_endpoint_parse(node->address, &numeric, NULL) < 0;
     }
-    set_flag(L, "has_sides", has_sides);
-    set_flag(L, "has_names", has_names);
+    tc_lua_set_boolean(L, "has_sides", has_sides);
+    tc_lua_set_boolean(L, "has_names", has_names);
 }
 
 static int read_cluster(lua_State *L)
@@ -100,21 +94,21 @@ static int read_cluster(lua_State *L)
     lua_newtable(L);
     set_open_row(L, "roles", spec->base_roles);
     set_open_row(L, "notes", spec->base_notes);
-    set_flag(L, "has_question", spec->has_base_question);
+    tc_lua_set_boolean(L, "has_question", spec->has_base_question);
     set_open_row(L, "secrets", spec->base_secrets);
-    set_flag(L, "has_start_time", spec->start_time_ns > 0);
-    set_flag(L, "has_commands", spec->commands);
-    set_flag(L, "has_load", tc_start_is_given(&spec->clients));
-    set_flag(L, "has_upgrade", spec->nodes[0].others[TC_START_UPGRADE] != NULL);
-    set_flag(L, "has_join", spec->nodes[0].others[TC_START_JOIN] != NULL);
-    set_flag(L, "has_size", tc_overrides_is_parameter("n"));
+    tc_lua_set_boolean(L, "has_start_time", spec->start_time_ns > 0);
+    tc_lua_set_boolean(L, "has_commands", spec->commands);
+    tc_lua_set_boolean(L, "has_load", tc_start_is_given(&spec->clients));
+    tc_lua_set_boolean(L, "has_upgrade", spec->nodes[0].others[TC_START_UPGRADE] != NULL);
+    tc_lua_set_boolean(L, "has_join", spec->nodes[0].others[TC_START_JOIN] != NULL);
+    tc_lua_set_boolean(L, "has_size", tc_overrides_is_parameter("n"));
     set_targets(L, spec);
-    set_flag(L, "has_adapter", spec->adapter.start[0] != '\0');
-    set_flag(L, "has_links", spec->links.given);
+    tc_lua_set_boolean(L, "has_adapter", spec->adapter.start[0] != '\0');
+    tc_lua_set_boolean(L, "has_links", spec->links.given);
     lua_pushnumber(L, spec->links.has_latency ? (double)tc_link_latency_most_ns(&spec->links.conditions) / 1e9 : 0);
     lua_setfield(L, -2, "latency");
-    set_flag(L, "has_timer", spec->view_timeout_given);
-    set_flag(L, "is_isolated", spec->network == TC_NETWORK_LAB && !spec->data_dir[0]);
+    tc_lua_set_boolean(L, "has_timer", spec->view_timeout_given);
+    tc_lua_set_boolean(L, "is_isolated", spec->network == TC_NETWORK_LAB && !spec->data_dir[0]);
     for (uint32_t i = 0; i < spec->cluster.n; i++) {
         push_replica(L, &spec->nodes[i]);
         lua_rawseti(L, -2, i + 1);
@@ -168,9 +162,8 @@ static int run_commands(lua_State *L)
         }
         lua_newtable(L);
         tc_init_set_text(L, "error", end.error);
-        set_flag(L, "is_overdue", end.is_overdue);
-        lua_pushinteger(L, end.exit_code);
-        lua_setfield(L, -2, "exit");
+        tc_lua_set_boolean(L, "is_overdue", end.is_overdue);
+        tc_lua_set_integer(L, "exit", end.exit_code);
         lua_rawseti(L, 2, *(const lua_Integer *)end.job);
     }
     return tc_init_may_go_on(host) ? 1 : luaL_error(L, "the runs were stopped");

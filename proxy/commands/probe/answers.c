@@ -168,13 +168,12 @@ json_t *tc_probe_take_violation(json_t *answer)
 
 static bool is_crash(const json_t *finding)
 {
-    return strcmp(tc_json_string(finding, "oracle"), "crashes") == 0;
+    return tc_json_is(finding, "oracle", "crashes");
 }
 
 static bool is_own_check(const json_t *finding)
 {
-    return strcmp(tc_json_string(finding, "oracle"), "checks") == 0 &&
-           strcmp(tc_json_string(finding, "cause"), OWN_CHECK) == 0;
+    return tc_json_is(finding, "oracle", "checks") && tc_json_is(finding, "cause", OWN_CHECK);
 }
 
 /* A detector that accuses a correct replica lists the traitors that it caught, too. */
@@ -187,7 +186,7 @@ static bool blames_only_traitors(const struct reading *r, const json_t *finding)
         if (is_correct_replica(r, json_integer_value(suspect)))
             return false;
     }
-    return json_array_size(suspects) > 0 && strcmp(tc_json_string(finding, "property"), "detector") == 0;
+    return json_array_size(suspects) > 0 && tc_json_is(finding, "property", "detector");
 }
 
 bool tc_probe_has_violation(const json_t *list, const json_t *finding)
@@ -206,7 +205,7 @@ bool tc_probe_has_violation(const json_t *list, const json_t *finding)
 /* A probe withholds messages, so a halt during a question shows nothing. No such staging allows a crash or a fork. */
 static bool is_of_staging(const json_t *finding)
 {
-    return strcmp(tc_json_string(finding, "property"), "liveness") == 0;
+    return tc_json_is(finding, "property", "liveness");
 }
 
 /* Whether the run counts the finding only as the consequence of one that the probe reports. */
@@ -303,7 +302,7 @@ static void read_doubts(const struct reading *r, json_t **notes)
     {
         const char *name = tc_json_string(claim, "name");
         json_t *last = r->count > 0 ? r->spans[r->count - 1].answer : NULL;
-        if (strcmp(tc_json_string(claim, "outcome"), "open") != 0 || tc_json_true(claim, "waived") ||
+        if (!tc_json_is(claim, "outcome", "open") || tc_json_true(claim, "waived") ||
             !tc_list_has(TC_ROLES_CLAIM ",description,run", name))
             continue;
         if (last && tc_answer_of(last) <= TC_ANSWER_REFUSED)

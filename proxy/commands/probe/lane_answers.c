@@ -116,9 +116,8 @@ static bool is_hopeless(const struct tc_probe_plan *plan, const struct tc_lane *
     const enum tc_answer word = tc_answer_of(answer);
     bool is_alike = answer && (word == TC_ANSWER_ERROR || word == TC_ANSWER_INCONCLUSIVE) && at >= lane->first + 2;
     for (uint32_t back = 1; is_alike && back <= 2; back++)
-        is_alike =
-            tc_answer_of(plan->items[at - back].answer) == word &&
-            strcmp(tc_json_string(plan->items[at - back].answer, "detail"), tc_json_string(answer, "detail")) == 0;
+        is_alike = tc_answer_of(plan->items[at - back].answer) == word &&
+                   tc_json_is(plan->items[at - back].answer, "detail", tc_json_string(answer, "detail"));
     return is_alike && !tc_json_true(answer, "crashed");
 }
 
@@ -202,7 +201,7 @@ static bool defer_answer(const struct tc_asking *a, struct tc_lane *lane, uint32
 static bool confirm_answer(json_t *answer, const json_t *control)
 {
     const bool is_accepted = tc_answer_of(answer) == TC_ANSWER_ACCEPTED;
-    const bool has_crashed = strcmp(tc_json_string(answer, "oracle"), "crashes") == 0;
+    const bool has_crashed = tc_json_is(answer, "oracle", "crashes");
     char detail[TC_ERROR_TEXT_MAX];
     if (tc_json_true(control, "doubted") && tc_answer_of(control) != tc_answer_of(answer) &&
         tc_answer_of(control) != TC_ANSWER_ERROR) {

@@ -68,8 +68,7 @@ static const struct tc_probe_item *find_failed(const struct tc_probe_plan *plan,
 {
     for (uint32_t at = item->unless; at != TC_PROBE_NONE && plan->items[at].answer; at = plan->items[at].unless) {
         const enum tc_answer answer = tc_answer_of(plan->items[at].answer);
-        const bool is_blocked =
-            answer == TC_ANSWER_STUCK && strcmp(tc_json_string(plan->items[at].answer, "oracle"), "crashes") != 0;
+        const bool is_blocked = answer == TC_ANSWER_STUCK && !tc_json_is(plan->items[at].answer, "oracle", "crashes");
         if (answer != TC_ANSWER_SKIPPED)
             return answer == TC_ANSWER_ACCEPTED || is_blocked ? &plan->items[at] : NULL;
     }

@@ -75,7 +75,7 @@ static void conclude_cells(struct mapping *m, struct tc_map_track *track)
         if (tc_json_has(item, "finding"))
             tc_map_add_finding(findings, item);
         json_object_del(item, "finding");
-        if (strcmp(tc_json_string(item, "status"), "changed") != 0 || tc_json_has(item, "attack"))
+        if (!tc_json_is(item, "status", "changed") || tc_json_has(item, "attack"))
             continue;
         (void)tc_map_write_attack(m->request, track, item, &err);
         tc_map_set_repeat(m->request, item, true);
@@ -159,7 +159,7 @@ static bool is_repeated(const struct tc_map_track *track, json_t *finding)
     const json_t *report = tc_map_get_report(track, finding);
     return json_equal(json_object_get(report, "finding"), json_object_get(finding, "kind")) &&
            tc_json_true(report, "tolerated") >= tc_json_true(finding, "tolerated") &&
-           strcmp(tc_json_string(report, "id"), tc_json_string(finding, "id")) == 0;
+           tc_json_is(report, "id", tc_json_string(finding, "id"));
 }
 
 /* The next try goes on with what this run has learned, unless that has led to an answer. Returns whether there is
@@ -198,7 +198,7 @@ static void end_attack(struct mapping *m, struct tc_map_track *track, const char
 static void end_cell(struct mapping *m, struct tc_map_track *track, const char *run)
 {
     json_t *job = json_array_get(track->jobs, 0), *cell = tc_map_settle_part(track, m->request);
-    const bool has_failed = tc_json_has(cell, "finding") || strcmp(tc_json_string(cell, "status"), "changed") == 0;
+    const bool has_failed = tc_json_has(cell, "finding") || tc_json_is(cell, "status", "changed");
     if (has_failed && !m->request->is_base) {
         keep_run(m, run, cell);
         conclude_cells(m, track);

@@ -13,14 +13,9 @@
 #define GENUINE_KEY "-\tgenuine"
 #define ALONE_MAX   3 /* changed cells of a type that a stage asks alone */
 
-static bool says(const json_t *object, const char *name, const char *text)
-{
-    return strcmp(tc_json_string(object, name), text) == 0;
-}
-
 static bool is_same(const json_t *a, const json_t *b, const char *name)
 {
-    return says(a, name, tc_json_string(b, name));
+    return tc_json_is(a, name, tc_json_string(b, name));
 }
 
 json_t *tc_map_branch(json_t *object, const char *name)
@@ -84,9 +79,9 @@ void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *r
     track->allows_fixes = !request->updates && tc_json_true(json_array_get(request->base, 0), "provisional");
     json_array_foreach(request->base, i, old)
     {
-        const bool is_void = says(old, "answer", "varies") || says(old, "answer", "unreached");
-        if (!says(old, "scene", track->scene) || !is_in_part(old, request->part) ||
-            (request->updates && is_void && says(old, "variant", "count")))
+        const bool is_void = tc_json_is(old, "answer", "varies") || tc_json_is(old, "answer", "unreached");
+        if (!tc_json_is(old, "scene", track->scene) || !is_in_part(old, request->part) ||
+            (request->updates && is_void && tc_json_is(old, "variant", "count")))
             continue;
         struct tc_buf key = {0};
         add_key(old, &key);
@@ -206,12 +201,14 @@ json_t *tc_map_get_report(const struct tc_map_track *track, const json_t *item)
  * changes cells that are no findings, and nothing tells which. */
 static bool is_stricter(const json_t *cell)
 {
-    const bool had_acted = says(cell, "before", "accepted") || strncmp(tc_json_string(cell, "before"), "does ", 5) == 0;
-    if (tc_json_has(cell, "finding") || says(cell, "before", tc_json_string(cell, "answer")))
+    const bool had_acted =
+        tc_json_is(cell, "before", "accepted") || strncmp(tc_json_string(cell, "before"), "does ", 5) == 0;
+    if (tc_json_has(cell, "finding") || tc_json_is(cell, "before", tc_json_string(cell, "answer")))
         return false;
-    if (says(cell, "before", "crashes") || says(cell, "answer", "refused") || tc_cell_compare_count(cell) > 0)
+    if (tc_json_is(cell, "before", "crashes") || tc_json_is(cell, "answer", "refused") ||
+        tc_cell_compare_count(cell) > 0)
         return true;
-    return had_acted && (says(cell, "answer", "blocks") || says(cell, "answer", "disconnects"));
+    return had_acted && (tc_json_is(cell, "answer", "blocks") || tc_json_is(cell, "answer", "disconnects"));
 }
 
 static void settle_fix(const struct tc_map_track *track, json_t *cell)
@@ -225,12 +222,12 @@ static void settle_fix(const struct tc_map_track *track, json_t *cell)
 /* `report` is NULL if the stage gave no answer, and has the answer "" if the variant could not be made. */
 static void settle_old(enum tc_map_stage stage, json_t *cell, json_t *report)
 {
-    if (report && says(report, "answer", "")) {
+    if (report && tc_json_is(report, "answer", "")) {
         /* A later stage may lack what the variant needs, such as a view above 0. */
         settle_as(cell, tc_json_true(report, "has_field") || stage != TC_MAP_FIRST ? "skipped" : "gone", NULL);
     } else if (report) {
         take_report(cell, report);
-        if (says(cell, "before", tc_json_string(report, "answer")))
+        if (tc_json_is(cell, "before", tc_json_string(report, "answer")))
             set_status(cell, "same");
         else if (stage == TC_MAP_ALONE_AGAIN)
             set_status(cell, "changed");
@@ -246,7 +243,7 @@ static void settle_rest(json_t *cells)
     json_t *cell;
     json_object_foreach(cells, key, cell)
     {
-        has_change |= says(cell, "status", "changed");
+        has_change |= tc_json_is(cell, "status", "changed");
     }
     json_object_foreach(cells, key, cell)
     {
@@ -263,7 +260,7 @@ static void settle_new(enum tc_map_stage stage, json_t *cell, json_t *report)
         take_report(cell, report);
     else if (stage == TC_MAP_AGAIN && report && is_same(cell, report, "answer"))
         set_status(cell, "new");
-    else if (report && says(report, "answer", ""))
+    else if (report && tc_json_is(report, "answer", ""))
         settle_as(cell, "skipped", NULL);
     else if (!is_alone(stage))
         settle_as(cell, "new", "varies");
@@ -274,8 +271,9 @@ static void drop_variants(json_t *cells)
 {
     json_t *count = json_object_get(cells, TC_MAP_COUNT_KEY), *cell;
     const bool varies =
-        says(count, "answer", "varies") || says(json_object_get(cells, GENUINE_KEY), "answer", "varies");
-    const bool is_gone = says(count, "status", "gone") || (!is_unsettled(count) && says(count, "answer", "unreached"));
+        tc_json_is(count, "answer", "varies") || tc_json_is(json_object_get(cells, GENUINE_KEY), "answer", "varies");
+    const bool is_gone =
+        tc_json_is(count, "status", "gone") || (!is_unsettled(count) && tc_json_is(count, "answer", "unreached"));
     const char *key;
     void *next;
     json_object_foreach_safe(cells, next, key, cell)
@@ -285,7 +283,7 @@ static void drop_variants(json_t *cells)
         else if (varies && cell == count && !tc_json_has(cell, "before"))
             settle_as(cell, "new", "varies");
         else if (!tc_json_has(cell, "before") &&
-                 (says(cell, "status", "skipped") || (varies && !says(cell, "answer", "crashes"))))
+                 (tc_json_is(cell, "status", "skipped") || (varies && !tc_json_is(cell, "answer", "crashes"))))
             json_object_del(cells, key);
     }
 }
@@ -323,7 +321,7 @@ static bool is_conclusive(const struct tc_map_request *request, const json_t *ce
         return false;
     if (request->is_base || tc_json_has(cell, "before"))
         return true;
-    if (says(request->part, "answer", "accepted") && says(report, "answer", "survives"))
+    if (tc_json_is(request->part, "answer", "accepted") && tc_json_is(report, "answer", "survives"))
         return false;
     return !is_same(report, request->part, "answer") ||
            (tc_json_has(report, "finding") && tc_json_true(report, "tolerated"));
@@ -352,7 +350,7 @@ json_t *tc_map_settle_part(struct tc_map_track *track, const struct tc_map_reque
         return NULL;
     take_report(cell, report);
     set_status(cell, "new");
-    if (tc_json_has(cell, "before") && !says(cell, "before", "varies"))
+    if (tc_json_has(cell, "before") && !tc_json_is(cell, "before", "varies"))
         settle_old(TC_MAP_ALONE_AGAIN, cell, report);
     return cell;
 }
@@ -401,7 +399,7 @@ json_t *tc_map_list_kept(const json_t *cells)
     json_array_foreach(cells, i, cell)
     {
         json_t *copy = json_copy(cell);
-        if (says(cell, "status", "open") || says(cell, "status", "skipped"))
+        if (tc_json_is(cell, "status", "open") || tc_json_is(cell, "status", "skipped"))
             json_object_set(copy, "answer", json_object_get(cell, "before"));
         if (tc_json_has(copy, "answer"))
             json_array_append(kept, copy);
@@ -424,7 +422,7 @@ static json_t *make_finding(const json_t *item)
             *at = '-';
     tc_json_set(finding, "name", tc_json_text(name));
     tc_json_set(finding, "kind", tc_json_text(tc_json_string(item, "finding")));
-    tc_json_set(finding, "known", json_boolean(says(item, "status", "same")));
+    tc_json_set(finding, "known", json_boolean(tc_json_is(item, "status", "same")));
     tc_json_set(finding, "count", json_integer(1));
     static const char *const of_cell[] = {"finding", "status", "before", "line"};
     for (size_t i = 0; i < sizeof of_cell / sizeof *of_cell; i++)

@@ -35,7 +35,7 @@ static const char *read_word(const char *at, struct tc_buf *word)
 static int check_scene(const json_t *part, struct tc_error *err)
 {
     for (size_t i = 0; i < TC_MAP_SCENES; i++)
-        if (tc_item_has(part, "scene", tc_map_scenes[i]))
+        if (tc_json_is(part, "scene", tc_map_scenes[i]))
             return 0;
     return tc_error_set(err, TC_EUSAGE, "--ask: there is no scene '%.60s'; the first column of a map has their names",
                         tc_json_string(part, "scene"));
@@ -68,9 +68,9 @@ bool tc_map_has_part(const json_t *cells, const json_t *part)
     tc_buf_bytes(&first, variant, strcspn(variant, "&"));
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
-        if (tc_item_has(cell, "field", tc_json_string(part, "field")) &&
-            (tc_item_has(cell, "variant", variant) || tc_item_has(cell, "variant", tc_buf_get(&first))))
-            has_answer |= tc_json_has(cell, "answer") && !tc_item_has(cell, "answer", "varies");
+        if (tc_json_is(cell, "field", tc_json_string(part, "field")) &&
+            (tc_json_is(cell, "variant", variant) || tc_json_is(cell, "variant", tc_buf_get(&first))))
+            has_answer |= tc_json_has(cell, "answer") && !tc_json_is(cell, "answer", "varies");
     }
     tc_buf_free(&first);
     return has_answer;

@@ -208,7 +208,7 @@ static void identify_crash(const char *dir, json_t *cell)
     size_t i;
     json_array_foreach(json_object_get(result, "causes"), i, cause)
     {
-        if (strcmp(tc_json_string(cause, "oracle"), "crashes") != 0)
+        if (!tc_json_is(cause, "oracle", "crashes"))
             continue;
         json_object_set(cell, "id", json_object_get(cause, "id"));
         json_object_set(cell, "last_words", json_object_get(cause, "last_words"));
@@ -223,7 +223,7 @@ static void read_cells(struct tc_map_track *track, const char *dir, json_t *job,
     size_t i;
     json_array_foreach(json_object_get(table, "cells"), i, cell)
     {
-        if (strcmp(tc_json_string(cell, "answer"), "crashes") == 0)
+        if (tc_json_is(cell, "answer", "crashes"))
             identify_crash(dir, cell);
         json_object_set(reports, tc_json_string(cell, "key"), cell);
         json_object_set(tc_map_branch(job, "answers"), tc_json_string(cell, "key"), json_object_get(cell, "answer"));
@@ -266,7 +266,7 @@ struct tc_map_progress tc_map_read_run(const struct tc_map_request *request, str
         return progress;
     while (getline(&line, &size, file) > 0) {
         json_t *note = strstr(line, "\"name\":\"map.") ? json_loads(line, 0, NULL) : NULL;
-        if (note && strcmp(tc_json_string(note, "e"), "note") == 0)
+        if (note && tc_json_is(note, "e", "note"))
             read_note(track, dir, note, &progress);
         json_decref(note);
     }

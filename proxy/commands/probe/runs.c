@@ -29,25 +29,18 @@ void tc_probe_render_run(const char *dir, const char *run)
         (void)fprintf(stderr, "turncoat: the page of a run is missing: %s\n", err.text);
 }
 
-static bool has_run(const json_t *findings, const char *run)
-{
-    for (size_t i = 0; i < json_array_size(findings); i++)
-        if (strcmp(tc_json_string(json_array_get(findings, i), "run"), run) == 0)
-            return true;
-    return false;
-}
-
 /* The heaviest answer that names the run; TC_ANSWER_SKIPPED if none does. */
 static enum tc_answer weigh_run(const json_t *result, const char *run)
 {
-    enum tc_answer heaviest = strcmp(tc_json_string(result, "run"), run) == 0 ? TC_ANSWER_ERROR : TC_ANSWER_SKIPPED;
+    enum tc_answer heaviest = tc_json_is(result, "run", run) ? TC_ANSWER_ERROR : TC_ANSWER_SKIPPED;
     const json_t *item;
     size_t i;
-    if (has_run(json_object_get(result, "findings"), run) || has_run(json_object_get(result, "waived_findings"), run))
+    if (tc_json_find(json_object_get(result, "findings"), "run", run) ||
+        tc_json_find(json_object_get(result, "waived_findings"), "run", run))
         return TC_ANSWER_VIOLATED;
     json_array_foreach(json_object_get(result, "questions"), i, item)
     {
-        if (strcmp(tc_json_string(item, "run"), run) == 0 && tc_answer_of(item) > heaviest)
+        if (tc_json_is(item, "run", run) && tc_answer_of(item) > heaviest)
             heaviest = tc_answer_of(item);
     }
     return heaviest;

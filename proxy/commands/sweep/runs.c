@@ -92,7 +92,7 @@ static void start_run(struct sweep *s, struct task *task)
 /* Makes the run's page, or removes its directory: most runs of a sweep are only needed for their values. */
 static void keep_or_remove(struct sweep *s, const struct task *task, const char *dir, bool has_result, json_t *run)
 {
-    const bool is_marked = strcmp(tc_json_string(run, "verdict"), "holds") != 0;
+    const bool is_marked = !tc_json_is(run, "verdict", "holds");
     struct tc_error ignored = {0};
     if (!s->request->keeps_all && (!is_marked || s->kept[tc_json_true(run, "fails")]++ >= KEPT_MAX))
         (void)tc_files_remove(dir, NULL);
@@ -105,7 +105,7 @@ static json_t *explain_error(const json_t *result, const char *output)
 {
     const char *error = *tc_json_string(result, "error") ? tc_json_string(result, "error") : output;
     struct tc_buf text = {0};
-    if (strcmp(tc_json_string(result, "verdict"), "violated") == 0)
+    if (tc_json_is(result, "verdict", "violated"))
         tc_buf_format(&text, "%s. ", tc_json_string(result, "sentence"));
     tc_buf_add(&text, error);
     json_t *explanation = tc_json_text(tc_buf_get(&text));

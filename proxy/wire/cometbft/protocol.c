@@ -110,21 +110,6 @@ static int64_t get_frame_len(const struct tc_protocol *self, struct tc_slice in)
     return tc_mconnection_frame(in);
 }
 
-/* The proposal to all, prevote and precommit from all to all: a lower bound, because gossip sends more. */
-static uint64_t count_messages(const struct tc_protocol *self, uint32_t n, uint64_t *by_row)
-{
-    const uint64_t peers = n > 0 ? n - 1 : 0;
-    uint64_t sum = 0;
-    for (size_t i = 0; i < tc_cometbft_row_count; i++) {
-        const enum tc_kind kind = tc_cometbft_rows[i].kind;
-        const uint64_t count = kind == TC_KIND_PROPOSE ? peers : kind == TC_KIND_VOTE ? n * peers : 0;
-        if (by_row)
-            by_row[i] = count;
-        sum += count;
-    }
-    return sum;
-}
-
 /* f + 1 failed rounds, each longer than the last, one successful round, and the time for gossiping a block.
  * timeout_now_ns: duration of the current round. */
 static uint64_t get_recovery_bound_ns(const struct tc_protocol *self, const struct tc_cluster *cluster,
@@ -263,7 +248,7 @@ const struct tc_protocol tc_cometbft = {
     .leader = tc_protocol_in_turn,
     .proposer = find_proposer,
     .quorum = get_quorum,
-    .cost = count_messages,
+    .cost = tc_protocol_cost_all_to_all,
     .recovery_bound_ns = get_recovery_bound_ns,
     .editor = &tc_cometbft_editor,
     .transactions = &tc_cometbft_transactions,
