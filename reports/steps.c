@@ -134,7 +134,8 @@ bool tc_steps_is_claim(const json_t *claim)
     return tc_json_is(claim, "name", TC_STEPS_KEY) && tc_steps_measure_place(tc_json_string(claim, "text")) > 0;
 }
 
-const json_t *tc_steps_find_unmet(const json_t *claims)
+/* That entry of a list of claims if it is open or broken, and not waived; else NULL. */
+static const json_t *find_unmet(const json_t *claims)
 {
     const json_t *claim;
     size_t i;
@@ -148,7 +149,7 @@ const json_t *tc_steps_find_unmet(const json_t *claims)
 
 const json_t *tc_steps_find_decisive(const json_t *result)
 {
-    const json_t *claim = tc_steps_find_unmet(json_object_get(result, "claims")), *step;
+    const json_t *claim = find_unmet(json_object_get(result, "claims")), *step;
     const char *text = tc_json_string(claim, "text");
     size_t i;
     json_array_foreach(claim ? tc_steps_list(result) : NULL, i, step)
@@ -173,7 +174,7 @@ const char *tc_steps_read_finding(const json_t *finding)
 
 json_t *tc_steps_locate(const json_t *result)
 {
-    const char *text = tc_json_string(tc_steps_find_unmet(json_object_get(result, "claims")), "text");
+    const char *text = tc_json_string(find_unmet(json_object_get(result, "claims")), "text");
     const char *path = tc_json_string(result, "attack_path"), *slash = strrchr(path, '/');
     const size_t len = strcspn(text, ":");
     if (!*text)

@@ -23,8 +23,6 @@ const json_t *tc_steps_slot(const json_t *result);
 size_t tc_steps_measure_place(const char *text);
 /* Whether an entry of "claims" is turncoat's verdict on a line, and not a script's own check of the same name. */
 bool tc_steps_is_claim(const json_t *claim);
-/* That entry of a list of claims if it is open or broken, and not waived; else NULL. */
-const json_t *tc_steps_find_unmet(const json_t *claims);
 /* The step that this claim is about. NULL also for a replay and for a wait in c:await, which have no table. */
 const json_t *tc_steps_find_decisive(const json_t *result);
 /* The sentence of a finding that a step has failed, from its "FILE:LINE" on; NULL for other findings. */

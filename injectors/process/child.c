@@ -50,8 +50,7 @@ static char *take_string(char **at)
 
 static void replace_descriptor(int *kept, int fd)
 {
-    if (*kept >= 0)
-        close(*kept);
+    tc_files_close(*kept);
     *kept = fd;
 }
 

@@ -55,10 +55,8 @@ static bool copy_file(const char *from, const char *to, off_t size, uint64_t *ro
     const int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     const bool is_copied = out >= 0 && (size == 0 || copy_data(in, out, size, room_bytes));
     const int reason = errno;
-    if (in >= 0)
-        close(in);
-    if (out >= 0)
-        close(out);
+    tc_files_close(in);
+    tc_files_close(out);
     errno = reason;
     return is_copied;
 }

@@ -276,10 +276,8 @@ static int count_if_written(struct task *task, const struct entry *entry)
     const int now = tc_path_open(AT_FDCWD, entry->local, O_RDONLY);
     if (then < 0 || now < 0 || !have_same_bytes(now, then))
         count_file(task, entry);
-    if (then >= 0)
-        close(then);
-    if (now >= 0)
-        close(now);
+    tc_files_close(then);
+    tc_files_close(now);
     return 0;
 }
 

@@ -95,8 +95,7 @@ void tc_mounts_close(struct tc_process_files *files)
 {
     const int fds[] = {files->mount_fd, files->root_fd, files->user_fd};
     for (size_t i = 0; i < sizeof fds / sizeof *fds; i++)
-        if (fds[i] >= 0)
-            close(fds[i]);
+        tc_files_close(fds[i]);
     *files = TC_PROCESS_FILES_NONE;
 }
 

@@ -82,10 +82,8 @@ uint64_t tc_supervisor_stop(struct tc_supervisor *supervisor)
     while (supervisor->first) {
         struct waiting *event = supervisor->first;
         supervisor->first = event->next;
-        if (event->event.stdout_fd >= 0)
-            close(event->event.stdout_fd);
-        if (event->event.stderr_fd >= 0)
-            close(event->event.stderr_fd);
+        tc_files_close(event->event.stdout_fd);
+        tc_files_close(event->event.stderr_fd);
         free(event);
     }
     free(supervisor);
@@ -103,8 +101,7 @@ static int receive_event(struct tc_supervisor *supervisor, struct tc_process_eve
         return 0;
     if (received != (int)sizeof report) {
         for (size_t i = 0; i < 2; i++)
-            if (descriptors[i] >= 0)
-                close(descriptors[i]);
+            tc_files_close(descriptors[i]);
         supervisor->dead = true;
         return TC_EIO;
     }

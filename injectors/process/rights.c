@@ -16,8 +16,7 @@ static bool write_line(const char *path, const char *text)
 {
     const int fd = open(path, O_WRONLY | O_CLOEXEC);
     const bool done = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text);
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     return done;
 }
 

@@ -155,8 +155,7 @@ static void close_connections(pid_t pid, void *self)
     }
     if (descriptors)
         closedir(descriptors);
-    if (process >= 0)
-        close(process);
+    tc_files_close(process);
 }
 
 /* ---- starting ---- */
@@ -179,13 +178,11 @@ static int start_side(struct tc_process_child *side, uint16_t node, struct tc_pr
         side->side.number = 0;
         tc_process_child_execute(side, output[1], errors[1], own);
     }
-    if (output[1] >= 0)
-        close(output[1]);
+    tc_files_close(output[1]);
     outputs[0] = output[0];
     outputs[1] = errors[0];
     if (pid < 0) {
-        if (errors[1] >= 0)
-            close(errors[1]);
+        tc_files_close(errors[1]);
         return reason;
     }
     (void)setpgid(pid, side->group); /* also here, so that a kill of the group finds it at once */

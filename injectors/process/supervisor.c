@@ -214,10 +214,8 @@ static void start_child(struct supervisor *supervisor, uint16_t id)
         send_report(supervisor,
                     &(struct tc_process_report){.node = id, .incarnation = node->incarnation, .status = 127}, NULL, 0);
     for (int i = 0; i < 2; i++) {
-        if (output[i] >= 0)
-            close(output[i]);
-        if (errors[i] >= 0)
-            close(errors[i]);
+        tc_files_close(output[i]);
+        tc_files_close(errors[i]);
     }
 }
 

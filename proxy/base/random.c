@@ -49,7 +49,7 @@ uint64_t tc_random_fold_bytes(uint64_t h, struct tc_slice bytes)
 
 uint64_t tc_random_mix_text(uint64_t h, const char *text)
 {
-    return tc_random_mix_bytes(h, (struct tc_slice){(const uint8_t *)text, strlen(text)});
+    return tc_random_mix_bytes(h, tc_slice_of(text));
 }
 
 uint64_t tc_random_below(uint64_t h, uint64_t bound)

@@ -82,7 +82,8 @@ void tc_statement_set_request(struct tc_statement *s, const Wire__Request *reque
 
 /* ---- decoding and encoding ---- */
 
-void tc_envelope_begin(struct tc_message *m, struct tc_slice frame)
+/* Begins decoding: m has the frame, and no statements yet. */
+static void begin_envelope(struct tc_message *m, struct tc_slice frame)
 {
     m->frame = frame;
     m->decoded = false;
@@ -95,7 +96,7 @@ void tc_envelope_begin(struct tc_message *m, struct tc_slice frame)
 
 int tc_envelope_open(struct tc_message *m, struct tc_slice frame, struct tc_arena *arena, Wire__Envelope **envelope)
 {
-    tc_envelope_begin(m, frame);
+    begin_envelope(m, frame);
     return tc_wire_unpack(frame, arena, envelope);
 }
 

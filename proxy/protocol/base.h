@@ -44,9 +44,6 @@ void tc_statement_set_request(struct tc_statement *s, const Wire__Request *reque
 
 /* ---- messages ---- */
 
-/* Begins decoding: m has the frame, and no statements yet. */
-void tc_envelope_begin(struct tc_message *m, struct tc_slice frame);
-
 /* The same, then unpacks the envelope. */
 int tc_envelope_open(struct tc_message *m, struct tc_slice frame, struct tc_arena *arena, Wire__Envelope **envelope);
 

@@ -238,8 +238,7 @@ static uint64_t hash_word(const struct key *key, uint64_t domain, struct tc_slic
 
 uint64_t tc_hash_domain(const struct tc_keyring *keys, uint32_t node, const char *domain)
 {
-    return tc_random_fold_bytes(tc_load_le(keys->nodes[node].hash_key, 8),
-                                (struct tc_slice){(const uint8_t *)domain, strlen(domain)});
+    return tc_random_fold_bytes(tc_load_le(keys->nodes[node].hash_key, 8), tc_slice_of(domain));
 }
 
 uint64_t *tc_keyring_domain(struct tc_keyring *keys, const char name[static TC_NAME_MAX], uint32_t node,

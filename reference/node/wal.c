@@ -1,6 +1,7 @@
 /* Files of the write-ahead log. tc_wal_scan (wal_scan.c) reads their bytes without I/O. */
 #include "wal.h"
 
+#include "proxy/base/files/files.h"
 #include "wal_format.h"
 
 #include <dirent.h>
@@ -127,8 +128,7 @@ static int find_newest(const struct tc_wal *wal, uint64_t *newest, struct tc_err
         int fd = openat(wal->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
         if (!dir) {
-            if (fd >= 0)
-                close(fd);
+            tc_files_close(fd);
             return set_io_error(wal, "list it", err);
         }
         for (struct dirent *entry = readdir(dir); entry; entry = readdir(dir)) {
@@ -325,12 +325,9 @@ void tc_wal_close(struct tc_wal *wal)
 {
     if (!wal)
         return;
-    if (wal->fd >= 0)
-        close(wal->fd);
-    if (wal->lock_fd >= 0)
-        close(wal->lock_fd);
-    if (wal->dir_fd >= 0)
-        close(wal->dir_fd);
+    tc_files_close(wal->fd);
+    tc_files_close(wal->lock_fd);
+    tc_files_close(wal->dir_fd);
     free(wal->pending);
     free(wal);
 }

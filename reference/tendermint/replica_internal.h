@@ -215,8 +215,6 @@ void tc_tendermint_advance(struct tendermint *r);
 void tc_tendermint_start_round(struct tendermint *r, uint32_t round);
 void tc_tendermint_timeout(struct tendermint *r);
 void tc_tendermint_update_timers(struct tendermint *r);
-/* Sends pending requests to the present proposer. */
-void tc_tendermint_forward(struct tendermint *r);
 /* Whether there is something to decide. */
 bool tc_tendermint_has_work(struct tendermint *r);
 

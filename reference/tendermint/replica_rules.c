@@ -17,7 +17,8 @@ static void cast_and_go(struct tendermint *r, enum step next, uint32_t type, con
 
 /* ---- rounds ---- */
 
-void tc_tendermint_forward(struct tendermint *r)
+/* Sends pending requests to the present proposer. */
+static void forward_message(struct tendermint *r)
 {
     tc_requests_forward(&r->base, tc_tendermint_proposer(r, r->height, tc_tendermint_round(r)));
 }
@@ -37,7 +38,7 @@ void tc_tendermint_start_round(struct tendermint *r, uint32_t round)
     if (is_other)
         tc_replica_observe_view(&r->base);
     if (round > 0)
-        tc_tendermint_forward(r);
+        forward_message(r);
 }
 
 /* Line 55: replicas of which one is correct are in a later round. */
@@ -196,7 +197,7 @@ void tc_tendermint_timeout(struct tendermint *r)
         r->resend_ns = TC_NEVER_NS;
         r->resend_wait_ns = r->resend_wait_ns < most_ns ? r->resend_wait_ns * 2 : most_ns;
         tc_tendermint_send_status(r, TC_NODE_NONE);
-        tc_tendermint_forward(r);
+        forward_message(r);
     }
 }
 

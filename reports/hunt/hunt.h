@@ -293,9 +293,6 @@ char *tc_hunt_terminal(const struct tc_hunt_result *result, const char *dir, boo
 bool tc_hunt_find_file(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,
                        char path[static TC_HUNT_PATH_MAX]);
 
-/* The result of a group's shrunk run, released by the caller, if it has the story of the violation. Else NULL. */
-json_t *tc_hunt_load_story(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir);
-
 /* Adds the command that repeats FILE (shrunk.jsonl, decisions.jsonl) of a group; `dir` is the hunt's. False: it has no
  * such file. */
 bool tc_hunt_repeat(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir, const char *file,

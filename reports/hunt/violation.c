@@ -31,7 +31,8 @@ bool tc_hunt_find_file(const struct tc_hunt_result *r, const struct tc_hunt_grou
     return g->stored && (g->cause != TC_HUNT_UNKNOWN || strncmp(file, "shrunk", strlen("shrunk")) != 0);
 }
 
-json_t *tc_hunt_load_story(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir)
+/* The result of a group's shrunk run, released by the caller, if it has the story of the violation. Else NULL. */
+static json_t *load_story(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir)
 {
     char path[TC_HUNT_PATH_MAX];
     return tc_hunt_find_file(r, g, dir, "shrunk", path) ? tc_story_load(path, g->oracle) : NULL;
@@ -188,7 +189,7 @@ void tc_hunt_describe_group(struct tc_doc *parent, const struct tc_hunt_result *
     struct violation v = {.hunt = r, .group = g, .dir = dir, .section = tc_doc_section(parent, id, g->oracle)};
     add_heading(v.section, g);
 
-    json_t *shrunk = tc_hunt_load_story(r, g, dir);
+    json_t *shrunk = load_story(r, g, dir);
     struct tc_doc *page = tc_doc_only(v.section, TC_PAGE);
     if (g->faults[0])
         tc_doc_styled(page, TC_DOC_HEADING, "at-halt", "The faults of the attack");

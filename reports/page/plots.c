@@ -201,8 +201,7 @@ static int wait_for_gnuplot(pid_t pid, struct tc_error *err)
         kill(pid, SIGKILL);
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
         continue;
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     if (ready == 0)
         return tc_error_set(err, TC_ELIMIT, "gnuplot did not end within %d s", GNUPLOT_TIMEOUT_MS / 1000);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0)

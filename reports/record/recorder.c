@@ -223,8 +223,6 @@ void tc_recorder_observe(struct tc_recorder *r, const struct tc_observation *o)
     if (o->kind == TC_OBS_DISK)
         tc_disk_add(&r->disk, o, r->finding_count > 0);
     tc_recorder_observe_script(r, o);
-    r->overflow_count += o->kind == TC_OBS_OVERFLOW;
-    r->spliced_count += o->kind == TC_OBS_SPLICED;
     r->complaint_count += o->kind == TC_OBS_COMPLAINT;
     if (o->kind == TC_OBS_FAULTS)
         r->signed_for = o->faults.signed_for;

@@ -38,7 +38,7 @@ struct tc_recorder {
     json_t *reasons;                                  /* the latest reason of each check, by its name */
     uint64_t finding_count;                           /* as of the last tc_recorder_mark */
     struct tc_recorder_delays *delays[TC_VERB_COUNT]; /* NULL until one was measured */
-    uint64_t decision_count, observation_count, overflow_count, spliced_count, complaint_count;
+    uint64_t decision_count, observation_count, complaint_count;
     struct tc_error first_error;
     unsigned had;                    /* deletable files that existed before the report (tc_out_spares) */
     struct tc_nodeset signed_for;    /* the Byzantine set, as of the last TC_OBS_FAULTS */

@@ -85,7 +85,7 @@ struct tc_script {
 
     /* positions on the Lua stack; 0: none */
     int at_handler[TC_CALL_COUNT]; /* 0: none */
-    int at_attack, at_context, at_args, at_borrowed, at_timers, at_live, at_traitors;
+    int at_attack, at_context, at_args, at_borrowed, at_timers, at_live;
 
     /* the current call; NULL between calls */
     const struct tc_call *call;
@@ -128,7 +128,7 @@ struct tc_script {
     size_t table_bytes; /* bytes of c:report so far */
 
     struct tc_heard *heard; /* ring; NULL before the first message */
-    uint32_t heard_next, heard_count;
+    uint32_t heard_next;
     size_t heard_bytes;
 
     uint64_t state_at;

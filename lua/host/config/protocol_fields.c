@@ -30,8 +30,7 @@ static const void *find_last_type(const struct tc_description *d)
 
 const void *tc_protocol_row_type(const struct tc_description *d, const struct tc_saying *says)
 {
-    const struct tc_typed_message *named =
-        says->is_named ? tc_named_find_type(d, (struct tc_slice){(const uint8_t *)says->key, strlen(says->key)}) : NULL;
+    const struct tc_typed_message *named = says->is_named ? tc_named_find_type(d, tc_slice_of(says->key)) : NULL;
     if (named && named->type && named->type != d->layers[0].type && !says->body)
         return named->type;
     return says->type ? says->type : says->body ? says->body : find_last_type(d);

@@ -288,8 +288,7 @@ bool tc_protocol_named_row(struct tc_reader *r, const struct tc_protocol_file *f
     const struct tc_description *d = &file->description;
     if (d->frame.kind != TC_FRAME_PIECE || says->type || says->has_number)
         return false;
-    const struct tc_typed_message *typed =
-        tc_named_find_type(d, (struct tc_slice){(const uint8_t *)says->key, strlen(says->key)});
+    const struct tc_typed_message *typed = tc_named_find_type(d, tc_slice_of(says->key));
     const bool is_listed_name = typed && strcmp(typed->key, says->key) == 0;
     const bool is_like_name = strpbrk(says->key, "/*") != NULL;
     says->is_undecoded = !is_listed_name && is_bare(r->L, table) && (is_like_name || !is_value);

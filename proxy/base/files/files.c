@@ -416,3 +416,9 @@ int tc_files_compare_entries(const FTSENT **a, const FTSENT **b)
 {
     return strcmp((*a)->fts_name, (*b)->fts_name);
 }
+
+void tc_files_close(int fd)
+{
+    if (fd >= 0)
+        close(fd);
+}

@@ -63,6 +63,9 @@ int tc_files_check(const char *dir, const char *name, const char *signature, str
 /* Writes all bytes. 0, or errno; `bytes` and `len` are then the part that was not written. */
 int tc_files_write_all(int fd, const char **bytes, size_t *len);
 
+/* Closes a descriptor, unless it is negative. */
+void tc_files_close(int fd);
+
 /* The error for a path that could not be made or written, with errno `reason`. */
 int tc_files_fail(const char *path, int reason, struct tc_error *err);
 

@@ -54,8 +54,7 @@ static bool start_call(const char *command, const struct tc_buf *text, struct ca
     }
     const int reason = errno, ends[] = {input, output[1], errors[1]};
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
-        if (ends[i] >= 0)
-            close(ends[i]);
+        tc_files_close(ends[i]);
     call->pipes[0] = (struct pollfd){output[0], POLLIN, 0};
     call->pipes[1] = (struct pollfd){errors[0], POLLIN, 0};
     errno = reason;
@@ -137,8 +136,7 @@ static int ask_command(const char *command, uint64_t budget_ns, struct tc_score_
         status = tc_score_run_answer(
             run, (struct tc_slice){(const uint8_t *)tc_buf_get(&call.texts[0]), call.texts[0].len}, err);
     for (int i = 0; i < 2; i++) {
-        if (call.pipes[i].fd >= 0)
-            close(call.pipes[i].fd);
+        tc_files_close(call.pipes[i].fd);
         tc_buf_free(&call.texts[i]);
     }
     tc_buf_free(&input);

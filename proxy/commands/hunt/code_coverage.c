@@ -85,8 +85,7 @@ static int await_tool(const struct reading *r, pid_t pid, bool is_traced)
     struct pollfd end = {.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
     if (end.fd >= 0 && poll(&end, 1, TOOL_MS) < 1) /* also after an interrupt */
         kill(pid, SIGKILL);
-    if (end.fd >= 0)
-        close(end.fd);
+    tc_files_close(end.fd);
     return waitpid(pid, &status, 0) < 0 ? -1 : status;
 }
 

@@ -29,9 +29,6 @@ int tc_hunt_shrink(struct tc_trial *trial, uint64_t seed, uint64_t index, const 
 /* Whether the run has the finding with this identity; if that is "", whether it violates the oracle. */
 bool tc_hunt_is_violated(const struct tc_trial_result *result, const char *oracle, const char *id);
 
-/* Writes a description such as "#87: replace pre-prepare 0→2 view 0 sequence 41"; `number` is the 87. */
-void tc_hunt_decision_text(const struct tc_decision *decision, uint64_t number, char *buffer, size_t size);
-
 /* ---- shrink_virtual.c ---- */
 
 /* The strategy in the header of a shrunk recording: a replay then follows its decisions, and not the attack. */

@@ -61,7 +61,8 @@ bool tc_hunt_is_violated(const struct tc_trial_result *result, const char *oracl
     return false;
 }
 
-void tc_hunt_decision_text(const struct tc_decision *d, uint64_t number, char *buffer, size_t size)
+/* Writes a description such as "#87: replace pre-prepare 0→2 view 0 sequence 41"; `number` is the 87. */
+static void describe_decision(const struct tc_decision *d, uint64_t number, char *buffer, size_t size)
 {
     char from[8], to[8];
     size_t used = (size_t)snprintf(buffer, size, "#%" PRIu64 ": %s%s%s", number, tc_verb_name(d->verb),
@@ -185,7 +186,7 @@ static int repeat_shrunk(struct shrinking *s, const struct tc_tape *tape, const 
     while (number < tape->choice_count && out->left_out[number])
         number++;
     if (s->has_first)
-        tc_hunt_decision_text(&s->first, number + 1, out->first_bad, sizeof out->first_bad);
+        describe_decision(&s->first, number + 1, out->first_bad, sizeof out->first_bad);
     return 0;
 }
 

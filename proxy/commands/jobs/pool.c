@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "pool.h"
 
+#include "proxy/base/files/files.h"
 #include "proxy/base/net/loop.h"
 #include "reports/failure.h"
 
@@ -104,8 +105,7 @@ static struct slot *get_idle_slot(struct tc_jobs *pool, const void *job)
 
 static void close_descriptor(struct slot *slot)
 {
-    if (slot->fd >= 0)
-        close(slot->fd);
+    tc_files_close(slot->fd);
     slot->fd = -1;
 }
 
@@ -332,8 +332,7 @@ static void enter_child(const struct tc_jobs *pool, int output)
         _exit(tc_error_exit(TC_EIO));
     close(pool->signals);
     for (uint32_t i = 0; i < pool->slot_count; i++)
-        if (pool->slots[i].fd >= 0)
-            close(pool->slots[i].fd);
+        tc_files_close(pool->slots[i].fd);
     if (dup2(output, STDOUT_FILENO) < 0 || dup2(null, STDIN_FILENO) < 0)
         _exit(tc_error_exit(TC_EIO));
     if (keeps_stderr)
@@ -386,8 +385,7 @@ static void begin_job(struct tc_jobs *pool, struct slot *slot)
 static int fail_start(int fd, struct tc_error *err)
 {
     tc_error_set(err, TC_EIO, "cannot start a run: %s", strerror(errno));
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     return TC_EIO;
 }
 

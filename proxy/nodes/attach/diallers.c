@@ -44,8 +44,7 @@ void tc_diallers_close(void)
 {
     for (struct question *question = diallers.questions, *next; question; question = next) {
         next = question->next;
-        if (question->arrival.fd >= 0)
-            close(question->arrival.fd);
+        tc_files_close(question->arrival.fd);
         free(question);
     }
     memset(&diallers, 0, sizeof diallers);

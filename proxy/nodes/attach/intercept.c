@@ -158,8 +158,7 @@ static void handle_dialled(uint16_t node, const struct tc_mux_frame *frame)
     const uint64_t ticket = make_ticket(node, frame->id);
     struct tc_mux_stream *stream = find_stream(ticket);
     if (!is_dialling(stream)) {
-        if (frame->fd >= 0)
-            close(frame->fd);
+        tc_files_close(frame->fd);
         return;
     }
     const uint32_t tag = stream->tag;
@@ -248,8 +247,7 @@ static void handle_arrival(uint16_t node, const struct tc_mux_frame *frame)
     struct tc_mux_stream *stream = frame->id ? tc_mux_add_stream(mux, frame->id, -1) : NULL;
     if (!stream) {
         tc_mux_tell(mux, TC_MUX_RESET, frame->id, 0);
-        if (frame->fd >= 0)
-            close(frame->fd);
+        tc_files_close(frame->fd);
         return;
     }
     stream->ends = arrival.ends;
@@ -343,8 +341,7 @@ static void handle_diverted(uint16_t node)
 void tc_run_intercept_frame(uint16_t node, const struct tc_mux_frame *frame)
 {
     if (!state.nodes) {
-        if (frame->fd >= 0)
-            close(frame->fd);
+        tc_files_close(frame->fd);
     } else if (frame->kind == TC_MUX_ACCEPTED || frame->kind == TC_MUX_DIRECT) {
         handle_arrival(node, frame);
     } else if (frame->kind == TC_MUX_DIALLED) {

@@ -21,9 +21,7 @@ struct out {
     bool full;
 };
 
-static void append(struct out *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void append(struct out *o, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append(struct out *o, const char *format, ...)
 {
     va_list values;
     va_start(values, format);

@@ -412,7 +412,7 @@ static int read_value(struct reader *r, const char *name, uint32_t depth)
 static int read_entry(struct reader *r, const char *table, uint32_t depth)
 {
     char name[2 * NAME_MAX] = "";
-    append_name(name, (struct tc_slice){(const uint8_t *)table, strlen(table)});
+    append_name(name, tc_slice_of(table));
     append_name(name, (struct tc_slice){(const uint8_t *)".", *table != '\0'});
     take_name(r, name);
     if (!take(r, "="))

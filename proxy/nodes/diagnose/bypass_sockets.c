@@ -214,8 +214,7 @@ void tc_run_direct_close(struct tc_run_checks *checks)
         eventfd_write(direct->stop_fd, 1);
         pthread_join(direct->thread, NULL);
     }
-    if (direct->stop_fd >= 0)
-        close(direct->stop_fd);
+    tc_files_close(direct->stop_fd);
     pthread_mutex_destroy(&direct->lock);
     tc_survey_free(&direct->survey);
     free(direct->pairs);

@@ -38,8 +38,7 @@ static bool make_unique_directory(char *path)
     char uuid[40] = "", *name = path + strlen(path) - strlen("XXXXXX");
     const int fd = open("/proc/sys/kernel/random/uuid", O_RDONLY | O_CLOEXEC);
     const bool has_uuid = fd >= 0 && read(fd, uuid, sizeof uuid - 1) > 0;
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     for (size_t i = 0; has_uuid && name[i]; i++)
         name[i] = letters[tc_random_below(tc_random_mix_text(i, uuid), sizeof letters - 1)];
     if (has_uuid && mkdir(path, 0700) == 0)
@@ -56,8 +55,7 @@ bool tc_make_scratch(const char *parent, char *path, size_t size)
     if (len <= 0 || (size_t)len >= size || !make_unique_directory(path))
         return false;
     tc_process_report_scratch(path);
-    if (lock_fd >= 0)
-        close(lock_fd);
+    tc_files_close(lock_fd);
     snprintf(name, sizeof name, "%s/" LOCK_FILE, path);
     lock_fd = open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock_fd >= 0)
@@ -71,7 +69,6 @@ bool tc_scratch_is_left(const char *path)
     snprintf(name, sizeof name, "%s/" LOCK_FILE, path);
     const int fd = open(name, O_RDWR | O_CLOEXEC);
     const bool is_left = fd >= 0 && tc_files_is_marked(path) && flock(fd, LOCK_EX | LOCK_NB) == 0;
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     return is_left;
 }

@@ -104,8 +104,7 @@ static int open_layout(const struct cache *cache, const struct tc_image_source *
     if (status == 0)
         status = fd < 0 ? tc_error_set(err, TC_EUSAGE, "%s", strerror(errno))
                         : tc_image_unpack(fd, NULL, folder, &room, err);
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     if (status < 0)
         close(folder);
     return status < 0 ? status : folder;

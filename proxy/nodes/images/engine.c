@@ -118,8 +118,7 @@ static bool is_working(const char *engine, char cause[static CAUSE_MAX])
     char tail[TAIL_MAX];
     const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
     const bool has_answered = run_engine((const char *const[]){engine, "info", NULL}, null, QUESTION_MS, tail);
-    if (null >= 0)
-        close(null);
+    tc_files_close(null);
     if (!has_answered && !cause[0])
         read_cause(engine, tail, cause);
     return has_answered;

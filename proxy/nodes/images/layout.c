@@ -36,8 +36,7 @@ static int open_file(int root_fd, const char *path, struct stat *st, struct tc_e
     if (fd >= 0 && fstat(fd, st) == 0 && S_ISREG(st->st_mode))
         return fd;
     tc_error_set(err, TC_EUSAGE, "%.300s: %s", path, fd < 0 ? strerror(errno) : "expected a regular file");
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     return TC_EUSAGE;
 }
 
@@ -241,8 +240,7 @@ int tc_image_layout_unpack(int folder_fd, const struct tc_image_layout *layout, 
         const int fd =
             digest ? open_file(folder_fd, tc_image_text(json_array_get(layout->layers, i)), &st, err) : TC_EUSAGE;
         const int status = fd < 0 ? fd : tc_image_unpack(fd, digest, root_fd, room, err);
-        if (fd >= 0)
-            close(fd);
+        tc_files_close(fd);
         if (status < 0)
             return tc_error_wrap(err, "layer %zu", i + 1);
     }

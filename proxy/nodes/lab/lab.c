@@ -2,6 +2,7 @@
 #include "lab.h"
 
 #include "internal.h"
+#include "proxy/base/files/files.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -256,14 +257,10 @@ void tc_lab_close(struct tc_lab *lab)
         struct member *m = &lab->members[i];
         empty_pool(&m->pools[0]);
         empty_pool(&m->pools[1]);
-        if (m->user_fd >= 0)
-            close(m->user_fd);
-        if (m->net_fd >= 0)
-            close(m->net_fd);
-        if (m->dials_fd >= 0)
-            close(m->dials_fd);
-        if (m->table_fd >= 0)
-            close(m->table_fd);
+        tc_files_close(m->user_fd);
+        tc_files_close(m->net_fd);
+        tc_files_close(m->dials_fd);
+        tc_files_close(m->table_fd);
     }
     if (lab->fd >= 0)
         close(lab->fd); /* the helper then exits */

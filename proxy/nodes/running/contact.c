@@ -57,7 +57,8 @@ static ssize_t await_frame(struct tc_contact *contact, enum tc_mux_kind kind, vo
 
 /* ---- opening and closing ---- */
 
-int tc_contact_open(struct tc_tool *tool, bool can_lend, struct tc_contact **out, struct tc_error *err)
+/* Takes over a tool that runs a relay, and waits for the relay's first frame. Errors as tc_tool_fail; TC_EMEMORY. */
+static int open_contact(struct tc_tool *tool, bool can_lend, struct tc_contact **out, struct tc_error *err)
 {
     struct tc_contact *contact = calloc(1, sizeof *contact);
     struct tc_loop *loop = contact ? tc_loop_new(NULL) : NULL;
@@ -89,7 +90,7 @@ static int start_remote(const struct tc_location *location, struct tc_instance *
         return tc_error_set(err, TC_ENOT_FOUND, "it does not run");
     if (status == 0)
         status = way->start_relay(location, instance, &tool, err);
-    return status < 0 ? status : tc_contact_open(&tool, false, out, err);
+    return status < 0 ? status : open_contact(&tool, false, out, err);
 }
 
 int tc_contact_start(const struct tc_location *location, struct tc_instance *instance, struct tc_contact **out,
@@ -116,7 +117,7 @@ int tc_contact_start_here(pid_t pid, struct tc_contact **out, struct tc_error *e
     int status = tc_relay_program(NULL, &options.program, err);
     if (status == 0)
         status = tc_tool_start(&words, &options, &tool, err);
-    return status < 0 ? status : tc_contact_open(&tool, true, out, err);
+    return status < 0 ? status : open_contact(&tool, true, out, err);
 }
 
 void tc_contact_dismiss(struct tc_contact *contact)

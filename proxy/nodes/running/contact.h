@@ -25,9 +25,6 @@ struct tc_contact {
     } awaited;
 };
 
-/* Takes over a tool that runs a relay, and waits for the relay's first frame. Errors as tc_tool_fail; TC_EMEMORY. */
-int tc_contact_open(struct tc_tool *tool, bool can_lend, struct tc_contact **out, struct tc_error *err);
-
 /* Starts a relay at a location for which tc_way_is_remote, and tells what its engine says. TC_ENOT_FOUND: its container
  * does not run; errors of the way, which name the location. */
 int tc_contact_start(const struct tc_location *location, struct tc_instance *instance, struct tc_contact **out,

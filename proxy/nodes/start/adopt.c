@@ -22,10 +22,8 @@ int tc_copy_file(const char *from, const char *to, mode_t mode, struct tc_error 
     while (sent > 0)
         sent = sendfile(out, in, NULL, (size_t)1 << 30);
     const int reason = errno;
-    if (in >= 0)
-        close(in);
-    if (out >= 0)
-        close(out);
+    tc_files_close(in);
+    tc_files_close(out);
     return sent < 0 ? tc_error_set(err, TC_EIO, "%s: cannot be copied to %s: %s", from, to, strerror(reason)) : 0;
 }
 

@@ -100,8 +100,7 @@ static void make_writable(const struct tc_commands *c, const struct tc_view *vie
     if (tc_view_find_written(c, view, is_directory(path) ? path : dirname(folder), changes, NULL) <= 0)
         return;
     const int fd = tc_path_make(AT_FDCWD, changes, true);
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
 }
 
 /* ---- in place of an image ---- */

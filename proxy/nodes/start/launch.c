@@ -414,8 +414,7 @@ void tc_launch_free(struct tc_launch *launch)
     if (!launch)
         return;
     for (uint32_t i = 0; i < TC_REPLICAS_MAX; i++)
-        if (launch->listen_fds[i] >= 0)
-            close(launch->listen_fds[i]);
+        tc_files_close(launch->listen_fds[i]);
     if (launch->launcher)
         launch->launcher->free(launch->launched);
     if (launch->has_own_data_dir)

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "injectors/process/descendants.h"
 #include "internal.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/net/loop.h"
 
 #include <errno.h>
@@ -73,10 +74,8 @@ static int start_call(const char *command, const struct tc_buf *event, struct ca
         reason = posix_spawn(&call->pid, "/bin/sh", &actions, &attributes, arguments, environ);
     posix_spawn_file_actions_destroy(&actions);
     posix_spawnattr_destroy(&attributes);
-    if (input >= 0)
-        close(input);
-    if (pipe_ends[1] >= 0)
-        close(pipe_ends[1]);
+    tc_files_close(input);
+    tc_files_close(pipe_ends[1]);
     call->output = pipe_ends[0];
     return reason;
 }
@@ -137,8 +136,7 @@ static void call_command(struct agent *a, const struct tc_buf *event)
     char why[128] = "";
     const int reason = event->failed ? ENOMEM : start_call(a->m->command, event, &call);
     const int status = reason ? 0 : await_call(a, &call);
-    if (call.output >= 0)
-        close(call.output);
+    tc_files_close(call.output);
     if (reason)
         snprintf(why, sizeof why, "could not be started: %s", strerror(reason));
     else if (status < 0)

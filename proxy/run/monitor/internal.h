@@ -68,8 +68,6 @@ bool tc_monitor_take_event(struct tc_monitor_shared *shared, struct tc_buf *line
 
 /* ---- serve.c ---- */
 
-/* Appends the readings in Prometheus's text format, version 0.0.4. */
-void tc_monitor_format(const struct tc_readings *readings, struct tc_buf *out);
 /* Answers on the listening socket from now on, in a thread. False: libmicrohttpd did not start. */
 bool tc_monitor_serve(struct tc_monitor *m, int listener);
 

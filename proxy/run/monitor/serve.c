@@ -59,7 +59,8 @@ static void add_buckets(struct tc_buf *out, const char *name, const struct tc_re
     tc_buf_format(out, "%" PRIu64 "\n", r->counts[TC_READING_BOUNDS]);
 }
 
-void tc_monitor_format(const struct tc_readings *readings, struct tc_buf *out)
+/* Appends the readings in Prometheus's text format, version 0.0.4. */
+static void format_metrics(const struct tc_readings *readings, struct tc_buf *out)
 {
     static const char *const types[] = {
         [TC_SERVED_COUNTER] = "counter", [TC_SERVED_GAUGE] = "gauge", [TC_SERVED_HISTOGRAM] = "histogram"};
@@ -103,7 +104,7 @@ static bool format_present(const struct tc_monitor *m, struct tc_buf *out)
         return false;
     for (size_t i = 0; m->command && i < TC_CALL_OUTCOME_COUNT; i++)
         tc_readings_add(&readings, TC_METRIC_COMMAND_CALLS, outcomes[i], NULL, (double)m->shared->calls[i]);
-    tc_monitor_format(&readings, out);
+    format_metrics(&readings, out);
     return !out->failed;
 }
 

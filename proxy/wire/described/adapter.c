@@ -20,7 +20,7 @@ static void add(struct tc_adapter_request *request, struct tc_slice text)
 
 static void add_text(struct tc_adapter_request *request, const char *text)
 {
-    add(request, (struct tc_slice){(const uint8_t *)text, strlen(text)});
+    add(request, tc_slice_of(text));
 }
 
 static void add_name(struct tc_adapter_request *request, const char *name)
@@ -225,7 +225,7 @@ static void add_signed(struct tc_adapter_request *request, uint16_t node, const 
 {
     if (node != TC_NODE_NONE)
         tc_adapter_add_number(request, "node", node);
-    add_string(request, "type", (struct tc_slice){(const uint8_t *)type, strlen(type)});
+    add_string(request, "type", tc_slice_of(type));
     tc_adapter_add_bytes(request, "bytes", request->about);
 }
 
@@ -265,7 +265,7 @@ int tc_adapter_verify(struct tc_described *p, uint16_t node, const char *type, s
 
 static void append_text(struct tc_adapter_request *request, const char *text)
 {
-    request->is_full |= tc_bytes_append(&request->text, (struct tc_slice){(const uint8_t *)text, strlen(text)}) != 0;
+    request->is_full |= tc_bytes_append(&request->text, tc_slice_of(text)) != 0;
 }
 
 static void append_node(struct tc_adapter_request *request, const char *before, unsigned node)

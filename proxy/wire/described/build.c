@@ -79,7 +79,7 @@ static int choose_name(const struct tc_description *d, const struct tc_saying *s
     }
     if (!name || strchr(name, '*') || says->is_undecoded)
         return TC_EUNSUPPORTED;
-    parts->call.path = (struct tc_slice){(const uint8_t *)name, strlen(name)};
+    parts->call.path = tc_slice_of(name);
     parts->named = tc_named_find_type(d, parts->call.path);
     *type = parts->named && parts->named->type ? parts->named->type : d->layers[0].type;
     return 0;

@@ -524,7 +524,7 @@ static int set_computed_type(const struct change *c, const struct tc_saying *say
         struct tc_field_value value;
         if (tc_fields_get(c->message, name, 0, &value) != 0 || !tc_slices_equal(value.bytes, old))
             continue;
-        value.bytes = (struct tc_slice){(const uint8_t *)says->key, strlen(says->key)};
+        value.bytes = tc_slice_of(says->key);
         return tc_fields_set(c->message, name, 0, &value, c->arena);
     }
     return TC_EUNSUPPORTED;
@@ -535,7 +535,7 @@ static int set_type(const struct change *c, const struct tc_saying *says)
 {
     const struct tc_path *path = &c->p->description->type.path;
     if (says->is_named || c->says->is_named) {
-        c->parts->call.path = (struct tc_slice){(const uint8_t *)says->key, strlen(says->key)};
+        c->parts->call.path = tc_slice_of(says->key);
         return says->is_named && !says->is_undecoded && !strchr(says->key, '*') ? 0 : TC_EUNSUPPORTED;
     }
     if (c->p->description->type.kind != TC_TERM_PATH)

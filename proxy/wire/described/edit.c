@@ -359,7 +359,7 @@ static const void *find_row_type(const struct tc_description *d, const struct tc
     if (says->type || says->body)
         return says->type ? says->type : says->body;
     if (says->call && d->method_type)
-        return d->method_type(d->schema, (struct tc_slice){(const uint8_t *)says->call, strlen(says->call)}, false);
+        return d->method_type(d->schema, tc_slice_of(says->call), false);
     return d->layer_count > 0 && !says->is_inline ? d->layers[d->layer_count - 1].type : NULL;
 }
 

@@ -71,7 +71,8 @@ uint32_t tc_described_row(const struct tc_description *d, const struct tc_field_
     return 0;
 }
 
-uint32_t tc_parts_row(const struct tc_described *p, const struct tc_parts *parts, struct tc_fields outer)
+/* The row for the value of the type field in these parts; 0: none. A query is no part of an HTTP path. */
+static uint32_t find_parts_row(const struct tc_described *p, const struct tc_parts *parts, struct tc_fields outer)
 {
     const struct tc_description *d = p->description;
     const struct tc_term *by = tc_described_chooser(d);
@@ -121,7 +122,7 @@ static int read_body(struct tc_described *p, struct tc_arena *arena, struct tc_p
     if (parts->row == 0 && d->type.kind == TC_TERM_FUNCTION && outer.base && ask_type(p, outer, arena, parts) != 0)
         return TC_EMALFORMED;
     if (parts->row == 0) /* else the name on the link has chosen it */
-        parts->row = tc_parts_row(p, parts, outer);
+        parts->row = find_parts_row(p, parts, outer);
     const void *type = parts->row > 0 ? d->says[parts->row - 1].body : NULL;
     if (!type || count == 0 || tc_path_get_bytes(&d->layers[count - 1].next, parts, outer, &body->bytes) != 0)
         return 0;
@@ -339,7 +340,7 @@ struct tc_undecoded tc_described_undecoded(const struct tc_described *protocol, 
                 : !d->compression && is_packed(parts.payload) ? TC_UNDECODED_PACKED
                                                               : TC_UNDECODED_OTHER;
     if (tc_described_chooser(d)->path.root == TC_PATH_CALL && out.row == 0 && !protocol->has_typed_rows) {
-        out.row = tc_parts_row(protocol, &parts, (struct tc_fields){0});
+        out.row = find_parts_row(protocol, &parts, (struct tc_fields){0});
         out.is_left_out = !tc_kind_is_vital(d->rows[out.row].kind);
     }
     out.is_left_out |= parts.call.part == TC_CALL_ANSWER && !has_vital_answers(d);

@@ -55,7 +55,7 @@ static void add_message(struct sum *sum, struct tc_fields message)
         const ProtobufCFieldDescriptor *field = &type->fields[type->fields_sorted_by_name[i]];
         const size_t count = tc_fields_length(message, field->name);
         if (count > 0)
-            add_bytes(sum, '.', (struct tc_slice){(const uint8_t *)field->name, strlen(field->name)});
+            add_bytes(sum, '.', tc_slice_of(field->name));
         for (size_t k = 0; k < count; k++)
             add_element(sum, message, field, k);
     }

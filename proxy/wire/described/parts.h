@@ -104,8 +104,6 @@ struct tc_scope tc_statement_scope(const struct tc_statement *s);
 /* The row for the value of the type field, or for the remote method; 0: none. */
 uint32_t tc_described_row(const struct tc_description *d, const struct tc_field_value *value, bool is_answer);
 
-/* The row for the value of the type field in these parts; 0: none. A query is no part of an HTTP path. */
-uint32_t tc_parts_row(const struct tc_described *p, const struct tc_parts *parts, struct tc_fields outer);
 /* The term that chooses the row. */
 static inline const struct tc_term *tc_described_chooser(const struct tc_description *d)
 {

@@ -195,7 +195,7 @@ int tc_text_encode_like(struct tc_slice bytes, bool in_hex, struct tc_slice pres
     } else {
         sodium_bin2base64(text, size, bytes.data, bytes.len, choose_base64(present));
     }
-    *out = (struct tc_slice){(const uint8_t *)text, strlen(text)};
+    *out = tc_slice_of(text);
     return 0;
 }
 

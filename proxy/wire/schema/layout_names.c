@@ -195,7 +195,7 @@ static bool compute_name(struct computer *c, unsigned depth, uint64_t *out)
         return argument->has_number && path.first.len == 0;
     }
     if (c->in && tc_slice_is(path.module, "Self"))
-        path.module = (struct tc_slice){(const uint8_t *)c->in->declaration->name, strlen(c->in->declaration->name)};
+        path.module = tc_slice_of(c->in->declaration->name);
     const struct tc_layout_found found = tc_layout_find(c->schema, &path, TC_LAYOUT_CONSTANT);
     struct tc_layout_declaration *d = found.declaration;
     /* Type::NAME of a type that is not declared here is not the NAME of a module. */

@@ -6,7 +6,8 @@
 
 /* ---- names ---- */
 
-const char *tc_proto_join(struct tc_proto_reader *r, const char *scope, struct tc_slice text)
+/* "SCOPE.TEXT", kept as long as the schema. "": too long, or no memory; the error is set. */
+static const char *join_names(struct tc_proto_reader *r, const char *scope, struct tc_slice text)
 {
     const char *joined = "";
     if (strlen(scope) + text.len + 2 > TC_PROTO_NAME_MAX)
@@ -25,7 +26,7 @@ const char *tc_proto_take_name(struct tc_proto_reader *r, const char *scope, con
         tc_proto_expected(&r->words, what);
         return "";
     }
-    const char *name = tc_proto_join(r, scope, r->words.now.text);
+    const char *name = join_names(r, scope, r->words.now.text);
     tc_proto_next(&r->words);
     return name;
 }
@@ -54,7 +55,7 @@ const char *tc_proto_take_path(struct tc_proto_reader *r, const char *what)
         if (has_more)
             path[len++] = '.';
     }
-    return tc_proto_join(r, "", (struct tc_slice){(const uint8_t *)path, len});
+    return join_names(r, "", (struct tc_slice){(const uint8_t *)path, len});
 }
 
 /* ---- types ---- */
@@ -135,7 +136,7 @@ static const char *name_entry(struct tc_proto_reader *r, const char *scope, cons
         is_start = *field == '_';
     }
     memcpy(name + len, "Entry", sizeof "Entry");
-    return tc_proto_join(r, scope, (struct tc_slice){(const uint8_t *)name, strlen(name)});
+    return join_names(r, scope, (struct tc_slice){(const uint8_t *)name, strlen(name)});
 }
 
 /* A map is a repeated message with a key and a value, and implementations write both even if they are 0. */
@@ -198,8 +199,8 @@ static void parse_field(struct tc_proto_reader *r, ProtobufCMessageDescriptor *m
         add_entry(r, field, map);
     if (is_group)
         parse_body(r,
-                   tc_proto_join(r, message->name,
-                                 (struct tc_slice){(const uint8_t *)field->field.name, strlen(field->field.name)}),
+                   join_names(r, message->name,
+                              (struct tc_slice){(const uint8_t *)field->field.name, strlen(field->field.name)}),
                    false);
     else
         tc_proto_take(words, ";", "';' after a field");

@@ -94,9 +94,6 @@ int tc_proto_resolve(struct tc_proto_reader *reader);
 const char *tc_proto_take_name(struct tc_proto_reader *reader, const char *scope, const char *what);
 const char *tc_proto_take_path(struct tc_proto_reader *reader, const char *what);
 
-/* "SCOPE.TEXT", kept as long as the schema. "": too long, or no memory; the error is set. */
-const char *tc_proto_join(struct tc_proto_reader *reader, const char *scope, struct tc_slice text);
-
 /* "option name = value;", and "[name = value, …]" if it is there. What they say about the encoding goes to `features`,
  * the default value to `field` (may be NULL). */
 void tc_proto_parse_option(struct tc_proto_words *words, struct tc_proto_features *features);

@@ -69,8 +69,7 @@ void tc_live_copy_output(struct tc_live *live, uint16_t node, struct tc_slice by
         return;
     }
     const char *reason = strerror(errno ? errno : ENOSPC); /* a partial write: the disk is full */
-    if (*fd >= 0)
-        close(*fd);
+    tc_files_close(*fd);
     *fd = -2;
     /* A note, not an overflow: the lines are still parsed, and no oracle reads the files. */
     tc_live_note(live, TC_NOTE_NODE, node, "the output of this node is no longer kept: %s", reason);
@@ -80,6 +79,5 @@ void tc_live_copies_close(struct tc_live *live)
 {
     tc_live_copies_flush(live);
     for (size_t i = 0; i < TC_NODES_MAX; i++)
-        if (live->log_fds[i] >= 0)
-            close(live->log_fds[i]);
+        tc_files_close(live->log_fds[i]);
 }

@@ -220,8 +220,7 @@ static struct file *open_file(struct tc_live_source *owner, const char *path, bo
     const int fd = open(path, (is_fifo ? O_RDWR : O_RDONLY) | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     struct file *file = fd >= 0 && fstat(fd, &info) == 0 ? calloc(1, sizeof *file) : NULL;
     if (!file) {
-        if (fd >= 0)
-            close(fd);
+        tc_files_close(fd);
         return NULL;
     }
     struct tc_live_source *source = &file->stream.source;

@@ -21,8 +21,7 @@ struct tc_live_port *tc_live_port_open(struct tc_live *live, const struct tc_liv
 {
     struct tc_live_port *port = calloc(1, sizeof *port);
     if (!port) {
-        if (fd >= 0)
-            close(fd);
+        tc_files_close(fd);
         tc_live_fail(live, TC_EMEMORY, NULL);
         return NULL;
     }
@@ -65,8 +64,7 @@ void tc_live_port_set(struct tc_live_port *port, enum tc_live_port_state state)
 static void free_port(struct tc_live_port *port)
 {
     tc_loop_remove(port->live->loop, &port->watch);
-    if (port->fd >= 0)
-        close(port->fd);
+    tc_files_close(port->fd);
     *port->at = port->next;
     if (port->next)
         port->next->at = port->at;

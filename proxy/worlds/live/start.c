@@ -69,8 +69,7 @@ static void read_tail(const struct tc_live *live, uint16_t node, char tail[stati
     const off_t end = fd < 0 ? 0 : lseek(fd, 0, SEEK_END), from = end > (off_t)LOOK_MAX ? end - (off_t)LOOK_MAX : 0;
     const ssize_t got = fd < 0 ? 0 : pread(fd, text, LOOK_MAX, from);
     size_t len = got > 0 ? (size_t)got : 0;
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     snprintf(tail, TAIL_MAX + 1, "%s", tc_live_start_reason(text, len));
 }
 

@@ -161,8 +161,7 @@ void tc_live_twins_free(struct tc_live *live)
         live->twins = twin->next;
         close_output(&twin->outputs[0]);
         close_output(&twin->outputs[1]);
-        if (twin->log_fd >= 0)
-            close(twin->log_fd);
+        tc_files_close(twin->log_fd);
         free(twin);
     }
 }

@@ -304,10 +304,8 @@ static void discard_output(struct tc_live *live, struct pollfd *output)
 
 static void close_outputs(int first, int second)
 {
-    if (first >= 0)
-        close(first);
-    if (second >= 0)
-        close(second);
+    tc_files_close(first);
+    tc_files_close(second);
 }
 
 /* Whether the next process of the node exits with this status before `until_ns`. */

@@ -263,8 +263,6 @@ void tc_sim_node_lost(struct tc_sim *sim, uint16_t node);  /* closes all connect
 void tc_sim_node_close(struct tc_sim *sim, uint32_t conn);
 /* The connection's side, or NULL if its pair is free or in another use. */
 struct tc_sim_side *tc_sim_side(struct tc_sim *sim, uint32_t conn, uint32_t use);
-/* Frees the pair if both sides are finished. */
-void tc_sim_settle(struct tc_sim *sim, uint32_t conn);
 /* Frees all pairs. */
 void tc_sim_pairs_free(struct tc_sim *sim);
 

@@ -77,7 +77,8 @@ static void free_buffers(struct tc_sim_side *side)
     side->wait = NULL;
 }
 
-void tc_sim_settle(struct tc_sim *sim, uint32_t conn)
+/* Frees the pair if both sides are finished. */
+static void settle_pair(struct tc_sim *sim, uint32_t conn)
 {
     struct tc_sim_pair *pair = &sim->pairs[conn >> 1];
     if (!pair->used || !is_finished(&pair->side[0]) || !is_finished(&pair->side[1]))
@@ -222,7 +223,7 @@ void tc_sim_dial_arrives(struct tc_sim *sim, const struct tc_sim_event *event)
                                         .conn = event->conn,
                                         .to = side->node,
                                         .text = "nobody listens there"});
-    tc_sim_settle(sim, event->conn);
+    settle_pair(sim, event->conn);
 }
 
 /* ---- closing ---- */
@@ -239,7 +240,7 @@ void tc_sim_close(struct tc_sim *sim, uint32_t conn, bool reset)
         side->last_ns = at_ns > side->last_ns ? at_ns : side->last_ns; /* bytes written earlier arrive first */
         push_event(sim, TC_SIM_END, conn, side->last_ns, reset);
     }
-    tc_sim_settle(sim, conn);
+    settle_pair(sim, conn);
 }
 
 /* Notifies the engine that this end closed; a reset closes both ends. */
@@ -268,7 +269,7 @@ void tc_sim_node_close(struct tc_sim *sim, uint32_t conn)
         *newest = 0;
     if (!side->engine_gone)
         notify_closed(sim, conn, false);
-    tc_sim_settle(sim, conn);
+    settle_pair(sim, conn);
 }
 
 void tc_sim_end_arrives(struct tc_sim *sim, const struct tc_sim_event *event)
@@ -285,7 +286,7 @@ void tc_sim_closed(struct tc_sim *sim, const struct tc_sim_event *event)
         return;
     if (event->ok || !side->engine_gone)
         notify_closed(sim, event->conn, event->ok);
-    tc_sim_settle(sim, event->conn);
+    settle_pair(sim, event->conn);
 }
 
 void tc_sim_reset_soon(struct tc_sim *sim, uint32_t conn)
@@ -322,7 +323,7 @@ void tc_sim_node_lost(struct tc_sim *sim, uint16_t node)
             if (!side->engine_gone) /* bytes sent earlier still arrive */
                 push_event(sim, TC_SIM_CLOSED, 2 * i + s, sim->now_ns, false);
             else
-                tc_sim_settle(sim, 2 * i + s);
+                settle_pair(sim, 2 * i + s);
         }
     }
     for (uint32_t i = 0; i < sim->client_count && node < sim->cluster->n; i++)

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "internal.h"
 #include "proc_files.h"
+#include "proxy/base/files/files.h"
 
 #include <fcntl.h>
 #include <openssl/evp.h>
@@ -108,8 +109,7 @@ static uint64_t hash_file(const char *path, off_t size)
     for (int i = 0; i < 8; i++)
         hash = hash << 8 | digest[i];
     EVP_MD_CTX_free(context);
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     return hash;
 }
 
@@ -168,8 +168,7 @@ void tc_warp_record_file(const char *path, bool is_program)
         else
             record->other_files += tc_random_mix(1, file.hash);
     }
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
 }
 
 static bool is_recorded(const struct tc_warp_thread *t)

@@ -143,8 +143,7 @@ static int reserve_port(struct tc_launched *net, char text[static TC_ENDPOINT_TE
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) ||
         getsockname(fd, (struct sockaddr *)&address, &len)) {
         const int reason = errno;
-        if (fd >= 0)
-            close(fd);
+        tc_files_close(fd);
         return tc_error_set(err, TC_EIO, "cannot reserve a port for a node: %s", strerror(reason));
     }
     net->reserved[net->reserved_count++] = fd;
