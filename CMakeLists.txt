@@ -13,7 +13,8 @@ set(TC_UNOPTIMISED "" CACHE STRING "a regular expression for folders that are co
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
-set(CMAKE_C_EXTENSIONS ON) # _GNU_SOURCE where a file asks for it
+set(CMAKE_C_EXTENSIONS ON)
+add_compile_definitions(_GNU_SOURCE=) # empty, so that a test program that is also built alone may define it too
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo)

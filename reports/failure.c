@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "failure.h"
 
 #include "replica_names.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "json_lines.h"
 
 #include "proxy/base/clean.h"

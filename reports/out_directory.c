@@ -1,5 +1,4 @@
 /* Creates the directories of runs, and the links to the newest of them. */
-#define _GNU_SOURCE
 #include "out.h"
 #include "proxy/base/random.h"
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "screen.h"
 
 #include "buf.h"

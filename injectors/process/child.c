@@ -1,5 +1,4 @@
 /* The start of a node's process: what happens between fork and exec. */
-#define _GNU_SOURCE
 #include "child.h"
 
 #include "group.h"

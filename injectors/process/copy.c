@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "copy.h"
 
 #include "paths.h"

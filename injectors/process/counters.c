@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "counters.h"
 
 #include "descendants.h"

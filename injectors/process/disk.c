@@ -1,6 +1,5 @@
 /* Each function enters a folder, and names its files as "./NAME". So the folder's path is checked for links once, and
  * folders in another mount namespace need no other code. The working directory is restored before a return. */
-#define _GNU_SOURCE
 #include "disk.h"
 
 #include "copy.h"

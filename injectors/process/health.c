@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "health.h"
 
 #include "process.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "overlay.h"
 
 #include "mounts.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "pass.h"
 
 #include <assert.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "rights.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 /* The leader of a node's group starts its side services, and then enters the node's namespaces. From there it could
  * not start one again. So the supervisor does that, and the new process joins the group. */
-#define _GNU_SOURCE
 #include "sides.h"
 
 #include "descendants.h"

@@ -1,6 +1,5 @@
 /* The supervisor: a single-threaded process that starts the cluster's processes, reports their exits, and kills all its
  * descendants when turncoat exits, for whatever reason. */
-#define _GNU_SOURCE
 #include "child.h"
 #include "counters.h"
 #include "descendants.h"

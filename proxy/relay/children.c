@@ -1,5 +1,4 @@
 /* The processes that the relay starts for turncoat: a replica again, and the reader of its log. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/nodes/sockets/facts.h"
 

@@ -1,6 +1,5 @@
 /* UDP at the replica's port. A raw socket delivers a datagram, because its sender's address is either foreign or in
  * use. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/bytes.h"
 

@@ -1,6 +1,5 @@
 /* The connections of the replica's port. The near leg is the one that the relay has accepted in the replica's place,
  * and the far leg the one that it has dialled. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/nodes/sockets/listeners.h"
 

@@ -1,6 +1,5 @@
 /* A pause. A child of the relay, the holder, stops the replica's process, and resumes it when its socket to the relay
  * is closed. So the pause also ends if the relay is killed. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <dirent.h>

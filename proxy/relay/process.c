@@ -1,5 +1,4 @@
 /* The replica's process. It is signalled through a pidfd, so that no signal reaches a later process with its pid. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/nodes/sockets/facts.h"
 #include "proxy/nodes/sockets/listeners.h"

@@ -25,7 +25,7 @@ foreach(processor x86_64 aarch64)
   endif()
   set(program ${TC_GENERATED}/relay-${processor})
   add_custom_command(OUTPUT ${program} DEPENDS ${relay_sources} ${relay_headers} VERBATIM
-    COMMAND ${compiler} -std=gnu17 -O2 -fno-strict-aliasing -fstack-protector-strong -ffunction-sections -static -s -Wl,--gc-sections
+    COMMAND ${compiler} -std=gnu17 -D_GNU_SOURCE= -O2 -fno-strict-aliasing -fstack-protector-strong -ffunction-sections -static -s -Wl,--gc-sections
             -ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -I ${CMAKE_SOURCE_DIR} -o ${program} ${relay_sources})
   add_custom_command(OUTPUT ${program}.h DEPENDS ${program} VERBATIM
     COMMAND sh -c "od -A n -v -t u1 \"$0\" | sed 's/[0-9][0-9]*/&,/g' >\"$0.h\"" ${program})

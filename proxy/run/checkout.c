@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "checkout.h"
 
 #include "proxy/base/shell.h"

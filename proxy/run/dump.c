@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "dump.h"
 
 #include "injectors/process/process.h"

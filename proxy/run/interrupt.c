@@ -1,5 +1,4 @@
 /* SIGINT and SIGTERM during a simulation and while a capture is read. The live world handles them itself. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <signal.h>

@@ -1,5 +1,4 @@
 /* The live world: real processes and sockets, in real time. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/nodes/attach/intercept.h"
 #include "proxy/nodes/attach/join.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "losses.h"
 
 #include "confirm.h"

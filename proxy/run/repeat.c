@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "repeat.h"
 
 #include "lua/host/api/script.h"

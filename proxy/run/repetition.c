@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "repetition.h"
 
 #include "reports/record/line.h"

@@ -1,5 +1,4 @@
 /* `turncoat watch`: captures packets of an interface until the time is up or a signal arrives. */
-#define _GNU_SOURCE
 #include "capture_internal.h"
 #include "proxy/worlds/capture/live.h"
 #include "reports/screen.h"

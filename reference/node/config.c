@@ -1,7 +1,6 @@
 /* Configuration files. The same table of keys drives reading and writing, so that both always support the same keys.
  *
  * reference/manual/reference-replicas.md describes the keys. */
-#define _GNU_SOURCE
 #include "config.h"
 
 #include "proxy/base/clean.h"

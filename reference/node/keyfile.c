@@ -1,5 +1,4 @@
 /* Key files: 64 hexadecimal digits, readable only by their owner. */
-#define _GNU_SOURCE
 #include "config.h"
 
 #include "proxy/base/clean.h"

@@ -1,6 +1,5 @@
 /* Parses a log line: finds the end of its prefix, then reads message and fields. Only text at the logger's position
  * counts as a message, because a field may quote data from a client. */
-#define _GNU_SOURCE
 #include "lines_log.h"
 
 #include <ctype.h>

@@ -1,5 +1,4 @@
 /* The connections of a replica: it sends to other replicas on outgoing connections and receives on incoming ones. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include "proxy/base/net/listen.h"

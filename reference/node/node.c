@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "node.h"
 
 #include "internal.h"

@@ -4,7 +4,6 @@
  * the same finding share an annotation, which has the command that repeats the first run. The output of a replica or
  * script must never be read as a workflow command. So turncoat writes ": :" for "::" at the start of a line, and
  * "## [" for "##[". On GitLab, a failed test has its reports as attachments. */
-#define _GNU_SOURCE
 #include "ci_parts.h"
 
 #include "reports/hunt/found_hunt.h"

@@ -1,5 +1,4 @@
 /* Annotations of GitHub Actions: lines ::error title=…,file=…::TEXT on standard output. */
-#define _GNU_SOURCE
 #include "ci_parts.h"
 
 #include "reports/page/summary.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "find.h"
 #include "compare.h"
 #include "reports/result_read.h"

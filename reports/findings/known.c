@@ -1,5 +1,4 @@
 /* The set of known identities of this process. */
-#define _GNU_SOURCE
 #include "known.h"
 
 #include "reports/json.h"

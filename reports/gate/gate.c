@@ -1,5 +1,4 @@
 /* The result of a gate: adding runs, and the verdict by weight. */
-#define _GNU_SOURCE
 #include "gate.h"
 
 #include "proxy/base/files/files.h"

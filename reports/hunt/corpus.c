@@ -1,5 +1,4 @@
 /* Merges corpora: flat directories of files that are named by the hash of their content. */
-#define _GNU_SOURCE
 #include "hunt.h"
 #include "reports/out.h"
 

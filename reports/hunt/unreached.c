@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "unreached.h"
 
 #include <stdlib.h>

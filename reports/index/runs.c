@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "runs.h"
 
 #include "reports/json_lines.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "scan.h"
 
 #include <dirent.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "html_links.h"
 
 #include "blocks.h"

@@ -1,6 +1,5 @@
 /* Plots by gnuplot. The generated script is kept with its table and its picture, and can be run again by hand.
  * Untrusted text never enters a script: titles and captions are part of the page. */
-#define _GNU_SOURCE
 #include "oracles/facts/text.h"
 #include "render.h"
 #include "reports/out.h"

@@ -1,5 +1,4 @@
 /* Makes the items of the sequence diagram: a broadcast becomes one fan, equal steps of several replicas one mark. */
-#define _GNU_SOURCE
 #include "sequence.h"
 
 #include "proxy/base/nodeset.h"

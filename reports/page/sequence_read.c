@@ -1,5 +1,4 @@
 /* Reads messages.tsv; reports/record/window_table.c describes its columns. */
-#define _GNU_SOURCE
 #include "sequence.h"
 
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 /* Chooses lines of the replicas' logs for the page. logs/times.tsv tells when each piece of a log was read; a piece is
  * what came within a millisecond, and begins with a line. */
-#define _GNU_SOURCE
 #include "timeline.h"
 
 #include <fcntl.h>

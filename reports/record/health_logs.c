@@ -3,7 +3,6 @@
  * Correct replicas log errors too, above all about their peers and as they are stopped. So
  * the quote is the last error before the end of the last phase that is unlike those of healthy replicas. Without
  * one, it is the last line of a replica that has fallen behind. */
-#define _GNU_SOURCE
 #include "health.h"
 
 #include <ctype.h>

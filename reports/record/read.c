@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "read.h"
 
 #include "parse.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "recorder_parts.h"
 #include "window_parts.h"
 

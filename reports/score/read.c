@@ -1,6 +1,5 @@
 /* Reads windows.csv, and the answers of the user's command. Both are untrusted.
  * reference/manual/catalogue/windows.md lists the columns, and reference/manual/suspects.md the forms of an answer. */
-#define _GNU_SOURCE
 #include "score.h"
 
 #include "proxy/base/nodeset.h"

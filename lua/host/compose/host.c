@@ -1,7 +1,6 @@
 /* The table `host`, which each module of this folder gets as its argument.
  *
  * It gives the modules files and environment variables, which cluster files themselves cannot read. */
-#define _GNU_SOURCE
 #include "compose.h"
 
 #include "lua/host/sandbox/extend.h"

@@ -1,5 +1,4 @@
 /* Reads the files of known findings. Only their facts are executed here, because the script needs a cluster. */
-#define _GNU_SOURCE
 #include "finding_file.h"
 
 #include "proxy/base/fault_kinds.h"

@@ -1,5 +1,4 @@
 /* The library of attacks, scenarios, suites and probes: finds files by name and lists them. */
-#define _GNU_SOURCE
 #include "scenario.h"
 #include "suite.h"
 

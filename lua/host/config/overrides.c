@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "overrides.h"
 #include "lua/host/compose/compose.h"
 #include "proxy/base/words.h"

@@ -1,6 +1,5 @@
 /* Entries of a cluster file that only protocols in a file have: the adapter, and the files in a node's home. And
  * such a protocol in place of a scenario's own. */
-#define _GNU_SOURCE
 #include "protocol_file.h"
 #include "proxy/protocol/registry/registry.h"
 #include "proxy/wire/described/described.h"

@@ -1,5 +1,4 @@
 /* Reads suites. */
-#define _GNU_SOURCE
 #include "suite.h"
 
 #include "scenario_read.h"

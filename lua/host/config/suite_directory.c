@@ -1,5 +1,4 @@
 /* A directory as a suite: every scenario in it and below it. Each Lua file that does not run is named in a note. */
-#define _GNU_SOURCE
 #include "suite.h"
 
 #include "scenario_read.h"

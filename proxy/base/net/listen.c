@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "listen.h"
 
 #include <arpa/inet.h>

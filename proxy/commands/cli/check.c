@@ -1,5 +1,4 @@
 /* turncoat check CAPTURE, turncoat watch: judge captured traffic, without a proxy. */
-#define _GNU_SOURCE
 #include "command.h"
 #include "proxy/run/run.h"
 #include "reports/ci/ci.h"

@@ -1,5 +1,4 @@
 /* turncoat discover: lists running clusters, and writes the cluster file of one. */
-#define _GNU_SOURCE
 #include "proxy/commands/discover/discover.h"
 #include "command.h"
 #include "proxy/base/shell.h"

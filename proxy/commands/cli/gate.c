@@ -1,5 +1,4 @@
 /* turncoat gate: reads the suite and the options, makes the runs, and prints and writes the result. */
-#define _GNU_SOURCE
 #include "command.h"
 #include "finding.h"
 #include "proxy/commands/gate/compare.h"

@@ -1,6 +1,5 @@
 /* turncoat gate --accept: writes what a stored gate has found into the user's files, without running anything: new
  * findings, findings that are fixed, and cases that could not be tested. */
-#define _GNU_SOURCE
 #include "finding.h"
 
 #include "command.h"

@@ -1,6 +1,5 @@
 /* turncoat help [NAME]: explains a command, an attack, a scenario, an oracle, a bug, a strategy, a protocol, or an
  * entry of the script API. */
-#define _GNU_SOURCE
 #include "command.h"
 #include "help_metrics.h"
 #include "manual.h"

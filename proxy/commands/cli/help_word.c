@@ -1,5 +1,4 @@
 /* turncoat help inconclusive: the words of verdicts and reports, from word.def and rule.def. */
-#define _GNU_SOURCE
 #include "command.h"
 #include "manual.h"
 

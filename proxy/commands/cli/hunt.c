@@ -1,5 +1,4 @@
 /* turncoat hunt: reads the options, creates or reopens the directory of the hunt, runs it, and prints the result. */
-#define _GNU_SOURCE
 #include "proxy/commands/hunt/hunt.h"
 #include "command.h"
 #include "lua/host/config/compose_output.h"

@@ -1,5 +1,4 @@
 /* turncoat init: passes the command line to lua/init/main.lua. */
-#define _GNU_SOURCE
 #include "proxy/commands/init/init.h"
 #include "command.h"
 #include "lua/host/config/scenario.h"

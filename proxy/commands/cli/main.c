@@ -1,5 +1,4 @@
 /* turncoat COMMAND …: parses the command line, calls the command, and prints its error. */
-#define _GNU_SOURCE
 #include "command.h"
 #include "commit.h"
 #include "finding.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "manual.h"
 
 #include "command.h"

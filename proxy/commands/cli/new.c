@@ -1,6 +1,5 @@
 /* turncoat new KIND NAME: writes a commented file to start from, made from lua/templates/KIND.lua; or the workflow of a
  * CI service, with a suite for a cluster file; or the skeleton of an adapter. */
-#define _GNU_SOURCE
 #include "new.h"
 
 #include "command.h"

@@ -1,5 +1,4 @@
 /* turncoat replica, turncoat client: the processes of a reference cluster. turncoat run starts them. */
-#define _GNU_SOURCE
 #include "command.h"
 
 #include "lua/host/config/protocol_file.h"

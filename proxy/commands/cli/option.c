@@ -1,5 +1,4 @@
 /* Parses the command line by the tables of commands and options. */
-#define _GNU_SOURCE
 #include "option.h"
 
 #include "proxy/base/worlds.h"

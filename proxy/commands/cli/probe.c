@@ -1,5 +1,4 @@
 /* turncoat probe: reads the cluster and the options, asks the questions, and prints and writes the result. */
-#define _GNU_SOURCE
 #include "proxy/commands/probe/probe.h"
 #include "command.h"
 #include "lua/host/config/compose_output.h"

@@ -1,5 +1,4 @@
 /* turncoat replay and shrink: restore a run from its decisions file and repeat it. */
-#define _GNU_SOURCE
 #include "command.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"

@@ -1,6 +1,5 @@
 /* turncoat report: regenerates the plots and pages of runs and hunts, and merges the shards of a hunt into one result.
  */
-#define _GNU_SOURCE
 #include "command.h"
 
 #include "proxy/run/run.h"

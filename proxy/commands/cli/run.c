@@ -1,5 +1,4 @@
 /* turncoat run, demo, proxy: read the options and run. */
-#define _GNU_SOURCE
 #include "proxy/run/run.h"
 #include "command.h"
 #include "lua/host/config/compose_output.h"

@@ -1,5 +1,4 @@
 /* turncoat score: how good detectors of suspects are on labelled windows. Runs the user's detector. */
-#define _GNU_SOURCE
 #include "score.h"
 
 #include "injectors/process/descendants.h"

@@ -1,6 +1,5 @@
 /* A process that is killed cannot clean up. Where a run changes the way of other people's connections, it therefore
  * runs in a child, which ends in an orderly way when its parent is killed. */
-#define _GNU_SOURCE
 #include "command.h"
 
 #include <errno.h>

@@ -1,7 +1,6 @@
 /* Guesses the key files of a program that turncoat does not know. A candidate has "key" or "secret" in its path. It is
  * named by an argument or a variable, or lies near the working directory or in a mounted volume. A candidate of the
  * first replica fits if each replica has another content at the same path, or at that path with its own number. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/order.h"
 #include "proxy/base/random.h"

@@ -1,5 +1,4 @@
 /* The processes that listen at other locations: in containers, in pods, or on other machines. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <limits.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "recognise.h"
 
 #include "proxy/nodes/running/way.h"

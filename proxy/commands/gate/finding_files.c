@@ -3,7 +3,6 @@
  *
  * The paths in a new file already begin at the directory of the committed ones, which its key `directory` names. It
  * can therefore be run where it is, and be accepted in another checkout by a copy without that line. */
-#define _GNU_SOURCE
 #include "findings.h"
 
 #include "lua/host/sandbox/sandbox.h"

@@ -1,5 +1,4 @@
 /* Tracks a gate's findings, and decides which findings of a run are known. */
-#define _GNU_SOURCE
 #include "findings.h"
 
 #include "proxy/base/fault_kinds.h"

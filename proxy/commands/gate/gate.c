@@ -1,6 +1,5 @@
 /* Makes the runs of a gate: those in virtual time in parallel, live ones alone, those that missed their premise again,
  * until the time is over. */
-#define _GNU_SOURCE
 #include "gate.h"
 
 #include "compare.h"

@@ -3,7 +3,6 @@
  * A pruned run keeps result.json, junit.xml, metrics.tsv, its evidence, a short report.html and the tables that
  * comparisons read. Its report has no timeline, but its `repeat` command makes a complete run. Runs that have a
  * finding keep everything. */
-#define _GNU_SOURCE
 #include "prune.h"
 
 #include "proxy/base/files/files.h"

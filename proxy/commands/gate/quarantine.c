@@ -1,5 +1,4 @@
 /* Quarantine: missed thresholds and slower timings that do not fail the gate until a date. */
-#define _GNU_SOURCE
 #include "compare.h"
 
 #include <stdio.h>

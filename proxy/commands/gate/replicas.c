@@ -1,5 +1,4 @@
 /* The replicas that a case runs, and whether the program of --against is another one. */
-#define _GNU_SOURCE
 #include "gate.h"
 
 #include "proxy/nodes/driver/launcher.h"

@@ -1,5 +1,4 @@
 /* Finds the waivers that no run needed. Once its bug is fixed, a waiver only hides the next one. */
-#define _GNU_SOURCE
 #include "gate.h"
 
 #include "oracles/judge/judge.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "code_coverage.h"
 
 #include "injectors/process/counters.h"

@@ -5,7 +5,6 @@
  * is at. A new kind of log line is also a state. Schedules are never cut, so a drawn schedule that is too large ends
  * the hunt with an error. A shard varies only the schedules that it began with or found itself. Merging shards also
  * merges their corpora. */
-#define _GNU_SOURCE
 #include "corpus.h"
 
 #include "proxy/base/formats.h"

@@ -2,7 +2,6 @@
  *
  * proxy/commands/cli/hunt.c chooses the search. On processes, what run N finds is independent of the jobs for up to 16
  * jobs. */
-#define _GNU_SOURCE
 #include "parent.h"
 
 #include "proxy/base/files/files.h"

@@ -8,7 +8,6 @@
  * Every eighth run begins before the first decision, or every 32nd where runs share lives, unless the strategy is
  * performance or the cluster starts so slowly that this would look like a halt. Such a run can find a halt only if work
  * is known to be pending, from described requests or from decides = "always". */
-#define _GNU_SOURCE
 #include "schedule_job.h"
 #include "schedule_request.h"
 

@@ -1,5 +1,4 @@
 /* Makes the request for one run from the hunt's prepared run. */
-#define _GNU_SOURCE
 #include "schedule_request.h"
 #include "proxy/run/repeat.h"
 

@@ -1,5 +1,4 @@
 /* Shrinks a violated run to the decisions that it needs, and determines which kind of fault they are. */
-#define _GNU_SOURCE
 #include "shrink.h"
 
 #include "injectors/replay/sent.h"

@@ -1,6 +1,5 @@
 /* Shrinks the recorded decisions of a run on processes, whatever attack made them. Each step is a whole run, so there
  * are far fewer than in the simulation. */
-#define _GNU_SOURCE
 #include "shrink.h"
 
 #include "proxy/base/nodeset.h"

@@ -4,7 +4,6 @@
  * seeds. Delta debugging shrinks it until every fault is needed. It is attributed to a faulty network, a traitor,
  * messages forged without a key, or more than f traitors. found/N-RULE/ holds decisions.jsonl and shrunk.jsonl, with
  * their run directories full/ and shrunk/. */
-#define _GNU_SOURCE
 #include "trial_search.h"
 
 #include "proxy/base/files/files.h"

@@ -1,5 +1,4 @@
 /* A job of the search by trials: executes runs, and sums them up. */
-#define _GNU_SOURCE
 #include "trial_search.h"
 
 #include "proxy/base/net/loop.h"

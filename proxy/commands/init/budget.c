@@ -1,5 +1,4 @@
 /* Limits the processor time of lua/init and its runs, and ends its computations after an interrupt. */
-#define _GNU_SOURCE
 #include "host.h"
 
 #include <glob.h>

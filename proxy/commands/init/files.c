@@ -1,5 +1,4 @@
 /* The functions of `host` that read and write files. */
-#define _GNU_SOURCE
 #include "host.h"
 
 #include "proxy/base/files/files.h"

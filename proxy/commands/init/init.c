@@ -2,7 +2,6 @@
  *
  * proxy/README.md describes the modules. reference/manual/init.md lists the experiments, and the formats that the
  * inference recognises. */
-#define _GNU_SOURCE
 #include "host.h"
 
 #include "lua/host/api/plain.h"

@@ -1,5 +1,4 @@
 /* The functions of `host` that read cluster files and make runs. */
-#define _GNU_SOURCE
 #include "host.h"
 
 #include "lua/host/config/overrides.h"

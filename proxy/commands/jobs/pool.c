@@ -1,6 +1,5 @@
 /* One byte on a worker's socket says that its job may begin, and one that it is done. The pool waits in one ppoll for
  * these bytes, for signals, and for the earliest deadline. */
-#define _GNU_SOURCE
 #include "pool.h"
 
 #include "proxy/base/files/files.h"

@@ -5,7 +5,6 @@
  * justifies it. If the crash comes before the doubtful message, or also in the control run, it is listed as a
  * violation, and the question stays open or is asked again. A finding that its control run does not show is
  * `confirmed`. */
-#define _GNU_SOURCE
 #include "probe.h"
 
 #include "proxy/base/names.h"

@@ -1,5 +1,4 @@
 /* Takes the answers of a lane's runs, and decides which of them need another run. */
-#define _GNU_SOURCE
 #include "lanes.h"
 
 #include "proxy/base/shell.h"

@@ -9,7 +9,6 @@
  *
  * A running cluster cannot be renewed. There the questions that may spoil it come last, and a new finding ends the
  * probe. Each run first waits until the cluster decides, so a spoiled one gets no further question. */
-#define _GNU_SOURCE
 #include "lanes.h"
 
 #include <assert.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "map_file.h"
 
 #include "proxy/base/clean.h"

@@ -1,6 +1,5 @@
 /* Names a type or a cell of the map for --ask. Colons separate the words. Since a type or field may contain anything,
  * a colon, a comma, a percent sign and a control character are written as in a URL. */
-#define _GNU_SOURCE
 #include "map.h"
 
 #include "proxy/base/shell.h"

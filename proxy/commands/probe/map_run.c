@@ -1,5 +1,4 @@
 /* One run of the map: writes its plan as an attack, starts it, and reads the tables that it has reported. */
-#define _GNU_SOURCE
 #include "map.h"
 
 #include "proxy/base/shell.h"

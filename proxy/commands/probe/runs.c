@@ -2,7 +2,6 @@
  *
  * Runs with an error or an open question are kept without a page. --verbose keeps all runs, and control runs as
  * cNNN. */
-#define _GNU_SOURCE
 #include "probe.h"
 
 #include "proxy/base/files/files.h"

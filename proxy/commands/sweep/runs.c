@@ -4,7 +4,6 @@
  * runs execute in parallel. Live runs execute one after another, and so do runs that share the port of --metrics.
  *
  * reference/manual/formats.md describes the sweep's directory. */
-#define _GNU_SOURCE
 #include "sweep.h"
 
 #include "injectors/process/process.h"

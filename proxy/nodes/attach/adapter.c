@@ -1,5 +1,4 @@
 /* Runs the adapter. The caller waits for each answer: a message cannot go on before it is decoded. */
-#define _GNU_SOURCE
 #include "adapter.h"
 
 #include "injectors/process/process.h"

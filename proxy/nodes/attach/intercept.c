@@ -4,7 +4,6 @@
  * On links that prove a node's key, turncoat lacks the key of such a replica. It shows a key of its own, which a node
  * accepts from a dialler, but not from the peer that it has dialled. So turncoat refuses these dials, and dials both
  * ends itself. That works because the handshake is the same for both roles. */
-#define _GNU_SOURCE
 #include "intercept.h"
 
 #include "diallers.h"

@@ -1,6 +1,5 @@
 /* Keys for encrypted peer links. With a node's home directory turncoat authenticates as that node, and its peers see
  * its usual id; without one it has its own identity, and the peers must be configured with that id. */
-#define _GNU_SOURCE
 #include "identities.h"
 #include "keys.h"
 #include "rpc.h"

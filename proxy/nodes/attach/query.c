@@ -1,5 +1,4 @@
 /* The certificates of replicas for the functions of a protocol file and for libcurl. */
-#define _GNU_SOURCE
 #include "query.h"
 
 #include "proxy/nodes/running/running.h"

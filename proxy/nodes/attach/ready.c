@@ -1,6 +1,5 @@
 /* Whether the replicas that were started by commands are ready: each listens on a port, answers over HTTP, has
  * printed a text, or passes its health check. */
-#define _GNU_SOURCE
 #include "keys.h"
 #include "lab.h"
 #include "proxy/base/nodeset.h"

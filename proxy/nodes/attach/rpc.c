@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "rpc.h"
 
 #include "intercept.h"

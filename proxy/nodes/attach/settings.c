@@ -1,5 +1,4 @@
 /* Reads timers, packet size and idling from the nodes' own settings. */
-#define _GNU_SOURCE
 #include "settings.h"
 
 #include "lab.h"

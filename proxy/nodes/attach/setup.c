@@ -1,7 +1,6 @@
 /* Runs the steps of `setup`, in the clients' network. Replicas find what a step wrote to its mounts and, if the step
  * has no image, to its directory. A step with runs = "throughout" that fails at any time ends the run. A step with
  * runs = "with load" does not tell the oracles that a load is running, which only `load` does. */
-#define _GNU_SOURCE
 #include "setup.h"
 
 #include "lab.h"

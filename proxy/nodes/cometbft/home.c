@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "home.h"
 
 #include "proxy/wire/link/secret.h"

@@ -1,6 +1,5 @@
 /* Parses log lines of CometBFT. From v0.34 to v1.0 the messages differ only in the case of their first letter, so case
  * is ignored; v0.40 adds blocks that are fetched while the node votes ("ingested verified block"). */
-#define _GNU_SOURCE
 #include "lines.h"
 
 #include "reference/node/lines.h"

@@ -11,7 +11,6 @@
  * If a node is far ahead, headers are requested while the queue of details has room, then details. If it is still full
  * after that, its oldest entries are dropped and counted as lost, because headers must not wait: they show whether the
  * chain makes progress. */
-#define _GNU_SOURCE
 #include "rpc_internal.h"
 
 #include <inttypes.h>

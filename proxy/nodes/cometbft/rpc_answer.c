@@ -1,6 +1,5 @@
 /* Converts the answers of a CometBFT node to observations, and counts what a node does not answer.
  * reference/manual/cometbft.md says how missing and wrong answers are handled. */
-#define _GNU_SOURCE
 #include "proxy/base/notes.h"
 #include "rpc_internal.h"
 

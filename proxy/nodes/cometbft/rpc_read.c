@@ -1,5 +1,4 @@
 /* Reads values of JSON-RPC answers. */
-#define _GNU_SOURCE
 #include "proxy/wire/cometbft/block.h"
 #include "proxy/wire/cometbft/protocol.h"
 #include "rpc_parts.h"

@@ -1,6 +1,5 @@
 /* Extracts single values from a long JSON object. Each byte is read once per enclosing object. Skipped values are only
  * checked for balanced brackets. */
-#define _GNU_SOURCE
 #include "rpc_parts.h"
 
 #include <string.h>

@@ -5,7 +5,6 @@
  * turncoat. Peers that are not replicas (full nodes, sentries, validators missing in the cluster file) relay messages:
  * if two replicas have such peers, messages between them may bypass turncoat. If only one replica has such
  * peers, no message reaches another replica through them. */
-#define _GNU_SOURCE
 #include "bypass.h"
 #include "proxy/nodes/attach/keys.h"
 #include "proxy/nodes/attach/settings.h"

@@ -4,7 +4,6 @@
  * other clusters cannot be mistaken for one, and replicas on other machines are not seen.
  *
  * With interception there are none, because the relays redirect all that arrives. */
-#define _GNU_SOURCE
 #include "checks.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/nodes/sockets/survey.h"

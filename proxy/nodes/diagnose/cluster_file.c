@@ -1,6 +1,5 @@
 /* Finds mistakes in the cluster file of an external cluster by its messages, before the oracles blame a replica for
  * them: another cluster's id or a wrong key. Clusters that turncoat starts need no such checks. */
-#define _GNU_SOURCE
 #include "follow.h"
 #include "network.h"
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "inspect.h"
 
 #include <stdio.h>

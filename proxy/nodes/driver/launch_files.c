@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "launch_files.h"
 
 #include "injectors/process/process.h"

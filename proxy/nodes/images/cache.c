@@ -6,7 +6,6 @@
  *
  * The folder is turncoat/images in $XDG_CACHE_HOME or ~/.cache, or /var/tmp/turncoat.images.UID without a home.
  * Several commands can use it at once. */
-#define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"
 #include "proxy/nodes/driver/launch_files.h"

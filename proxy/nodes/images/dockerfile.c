@@ -1,5 +1,4 @@
 /* Reads what a Dockerfile says about the start of its program: https://docs.docker.com/reference/dockerfile/ */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/clean.h"
 

@@ -3,7 +3,6 @@
  * Docker's build gets a label, so that it differs from every image of the user's, and a random tag, by which it is
  * removed again. Podman's build is an entry of its build cache, perhaps one that the user has made. It stays, or each
  * command would compile the user's program anew. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"

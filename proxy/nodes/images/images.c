@@ -3,7 +3,6 @@
  * With that key, a process with `build` or an image name gets a writable copy of the machine's files, and turncoat's
  * user and environment. CMD, ENTRYPOINT, SHELL, ENV, ARG, WORKDIR, VOLUME and COPY apply, and ADD counts as COPY. RUN,
  * COPY --from and .dockerignore do not apply. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <ctype.h>

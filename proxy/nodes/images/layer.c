@@ -5,7 +5,6 @@
  *
  * A path with ".." or more than 1,024 bytes is refused. Devices, extended attributes and the set-user-ID bit are
  * left out. */
-#define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"
 #include "proxy/base/files/files.h"

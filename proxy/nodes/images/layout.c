@@ -5,7 +5,6 @@
  *
  * Among several platforms, this machine's is chosen. The digests of manifests, configuration and layers are
  * verified. An image that is broken, too large or for another processor is a usage error (exit code 64). */
-#define _GNU_SOURCE
 #include "injectors/process/paths.h"
 #include "internal.h"
 

@@ -1,5 +1,4 @@
 /* The user of an image: https://github.com/opencontainers/image-spec/blob/main/config.md */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <fcntl.h>

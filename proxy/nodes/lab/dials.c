@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "dials.h"
 
 #include <linux/filter.h>

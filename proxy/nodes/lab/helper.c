@@ -1,5 +1,4 @@
 /* The helper of a laboratory: a process with one thread that makes the namespaces, and the sockets in them. */
-#define _GNU_SOURCE
 #include "injectors/process/rights.h"
 #include "internal.h"
 #include "netlink.h"

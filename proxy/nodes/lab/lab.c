@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "lab.h"
 
 #include "internal.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "contact.h"
 
 #include "programs.h"

@@ -1,6 +1,5 @@
 /* A replica's own files, its log, and its command. A file is copied to one that exists only in memory, so that the code
  * that reads keys needs no second way, and no key reaches a disk. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/pattern.h"
 

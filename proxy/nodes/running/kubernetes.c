@@ -1,6 +1,5 @@
 /* The way of Kubernetes. The relay runs in an ephemeral container of the replica's pod. A pod keeps the entry of each
  * such container for good, so one container serves all runs until it has been idle for two minutes. */
-#define _GNU_SOURCE
 #include "way.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "facts.h"
 
 #include "processes.h"

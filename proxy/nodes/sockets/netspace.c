@@ -1,6 +1,5 @@
 /* Opens a netlink socket inside a network namespace. The socket stays in the namespace in which it was opened,
  * whichever process uses it: only a forked child, which ends at once, ever enters another namespace. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "adopt.h"
 
 #include "proxy/nodes/driver/launch_files.h"

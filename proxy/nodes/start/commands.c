@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "commands.h"
 
 #include "driver.h"

@@ -1,5 +1,4 @@
 /* What a process has of a container: a root directory of its own, mounts, a user and a hostname. */
-#define _GNU_SOURCE
 #include "adopt.h"
 #include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"

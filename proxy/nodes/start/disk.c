@@ -1,6 +1,5 @@
 /* Finds the directories that hold a replica's files, for the faults of its disk. With `data` that is the only one.
  * Otherwise they are all in which no other replica can write. */
-#define _GNU_SOURCE
 #include "injectors/process/disk.h"
 
 #include "injectors/process/copy.h"

@@ -1,5 +1,4 @@
 /* Asks the nodes in rounds, with libcurl. */
-#define _GNU_SOURCE
 #include "follow.h"
 #include "transfers.h"
 

@@ -1,5 +1,4 @@
 /* Creates and starts the cluster of a scenario on this machine. */
-#define _GNU_SOURCE
 #include "launch.h"
 
 #include "driver.h"

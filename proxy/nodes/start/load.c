@@ -1,6 +1,5 @@
 /* Each node has a queue of bursts and a few connections, which serve the bursts in turn. A single request is a burst of
  * one. The steady load goes to the nodes in turn, and skips a request if the node's queue is half full. */
-#define _GNU_SOURCE
 #include "load.h"
 #include "transfers.h"
 

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "movable.h"
 
 #include "adopt.h"

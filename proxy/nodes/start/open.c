@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "open.h"
 
 #include "driver.h"

@@ -1,6 +1,5 @@
 /* Finds the replica's program in its command. No shell is asked, so whatever is not clear is refused: a wrong guess
  * would run one build under the name of another. */
-#define _GNU_SOURCE
 #include "program.h"
 
 #include "driver.h"

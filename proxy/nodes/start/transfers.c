@@ -1,6 +1,5 @@
 /* libcurl requests sockets and a timeout, and is called when one of them is ready. One timerfd serves libcurl's timeout
  * and that of the caller. */
-#define _GNU_SOURCE
 #include "transfers.h"
 
 #include "proxy/base/shell.h"

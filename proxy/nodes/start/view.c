@@ -2,7 +2,6 @@
  * reference/manual/clusters.md says which copies are shared, and how a copy differs from the original.
  *
  * The copies guard against mistakes only. A replica that runs as root could undo the mounts. */
-#define _GNU_SOURCE
 #include "view.h"
 
 #include "adopt.h"

@@ -1,5 +1,4 @@
 /* Reads and writes the frames. */
-#define _GNU_SOURCE
 #include "mux.h"
 
 #include <assert.h>

@@ -1,6 +1,5 @@
 /* The agent's process: starts the server, and calls the command for one event after another. It looks at the shared
  * memory at intervals, because the run makes no system call to wake it. */
-#define _GNU_SOURCE
 #include "injectors/process/descendants.h"
 #include "internal.h"
 #include "proxy/base/files/files.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "internal.h"
 #include "oracles/judge/live.h"
 #include "proxy/base/net/listen.h"

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "decisions_internal.h"
 
 #include "proxy/base/names.h"

@@ -1,5 +1,4 @@
 /* Names the functions and lines of a stack. */
-#define _GNU_SOURCE
 #include "guard.h"
 
 #include "oracles/facts/text.h"

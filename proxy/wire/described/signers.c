@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "signers.h"
 #include "edit.h"
 #include "proxy/base/random.h"

@@ -1,6 +1,5 @@
 /* Reads the files that `key` and `public_key` name. The content decides how a file is read, not its name or PEM
  * label. reference/manual/signatures.md lists the formats and limits. */
-#define _GNU_SOURCE
 #include "bundle.h"
 #include "fields.h"
 #include "keystore.h"

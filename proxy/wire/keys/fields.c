@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "bundle.h"
 #include "fields_walk.h"
 

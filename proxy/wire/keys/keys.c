@@ -1,5 +1,4 @@
 /* Stores the keys of foreign protocols in a keyring, and writes their public halves down. */
-#define _GNU_SOURCE
 #include "bundle.h"
 #include "ring.h"
 

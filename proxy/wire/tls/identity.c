@@ -1,6 +1,5 @@
 /* Reads a node's certificate and key, and checks them before the run: a mistake would otherwise show as handshakes that
  * fail. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/wire/keys/bundle.h"
 

@@ -1,6 +1,5 @@
 /* The capture's file, through libpcap. It checks the free disk space once per buffer, because a full disk would also
  * affect the run's other files, and remembers positions at which it can be truncated. */
-#define _GNU_SOURCE
 #include "file.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* Decompresses gzip (RFC 1952), including files that consist of several members. */
-#define _GNU_SOURCE
 #include "unpack.h"
 
 #include <stdlib.h>

@@ -2,7 +2,6 @@
  *
  * The ring has one producer and one consumer. The producer wakes the writer once WAKE_BYTES wait; otherwise the writer
  * polls every POLL_NS, because a wake-up for each message would cost more than the message. */
-#define _GNU_SOURCE
 #include "write.h"
 
 #include "file.h"

@@ -1,5 +1,4 @@
 /* Accepting connections. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "start.h"
 

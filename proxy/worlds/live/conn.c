@@ -1,6 +1,5 @@
 /* Reads and writes one connection. The hot path is one recv, one engine step and one send; other system calls are
  * needed only when a queue fills or empties. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 /* The copies of the nodes' output, node-<name>.log, and times.tsv, which tells the report when their lines were read.
  * Each of its lines is: time_ns, replica, offset of a line in that replica's log. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include "proxy/base/names.h"

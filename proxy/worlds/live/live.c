@@ -1,5 +1,4 @@
 /* The live world: opening, running, periodic chores, freeing. */
-#define _GNU_SOURCE
 #include "live.h"
 
 #include "internal.h"

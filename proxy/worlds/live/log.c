@@ -2,7 +2,6 @@
  * unusable log is reported before the attack begins.
  *
  * logfile.c and source.c read the logs by the rules in reference/manual/logs.md. */
-#define _GNU_SOURCE
 #include "log.h"
 
 #include "proxy/base/nodeset.h"

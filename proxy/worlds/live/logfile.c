@@ -1,6 +1,5 @@
 /* The files of the replicas' logs. A log is a name, or a pattern with *. Its files may appear late, and be rotated,
  * truncated or written anew. inotify tells of changes at once; the periodic chores find those that it misses. */
-#define _GNU_SOURCE
 #include "injectors/process/writer.h"
 #include "proxy/base/order.h"
 #include "proxy/base/pattern.h"

@@ -1,6 +1,5 @@
 /* Pairs of connections: the near side is accepted, the far side is opened to the real node. A pair's number is reused
  * once both sides are closed and the engine is notified. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/net/listen_link.h"
 #include "proxy/base/nodeset.h"

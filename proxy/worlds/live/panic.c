@@ -3,7 +3,6 @@
  *   panic: runtime error: index out of range [7]              Go; "fatal error: …" likewise
  *   thread 'main' panicked at src/main.rs:7:9:                Rust: the next line says why
  *   thread 'main' panicked at 'divided by 0', src/main.rs:7:9 Rust before 1.73 */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/nodeset.h"
 

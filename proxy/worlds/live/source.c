@@ -1,7 +1,6 @@
 /* The output of nodes: the pipes and terminals of processes that turncoat started, and the files of logs. It is copied,
  * split into lines and parsed, and the observations are sent to the engine. Pipes are always drained, because a full
  * pipe would block the node. */
-#define _GNU_SOURCE
 #include "source.h"
 #include "proxy/base/nodeset.h"
 

@@ -1,5 +1,4 @@
 /* The second processes of replicas. The engine does not hear of their start and exit, and their output is only kept. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proxy/base/nodeset.h"
 

@@ -4,7 +4,6 @@
  * A second program that exits before it has decided may be broken, or may fail on the old data. Only the latter is a
  * finding. So after the run it is started once more, on the files with which the replica began. If it ends in the same
  * way there, it does not start. The exit codes 126 and 127, which shells and loaders use, need no such trial. */
-#define _GNU_SOURCE
 #include "upgrade.h"
 
 #include "internal.h"

@@ -1,7 +1,6 @@
 /* Verifies signatures outside the data path: a worker thread decodes a copied frame and verifies every statement in it.
  * The queue is bounded. If it is full, the result is "not verified" at once, which is counted and reported by an
  * observation. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

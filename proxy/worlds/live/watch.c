@@ -1,6 +1,5 @@
 /* The watchdog: a thread that checks twice a second whether the current step exceeds its time limit. Otherwise a script
  * that hangs despite its budget would block the run. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <pthread.h>

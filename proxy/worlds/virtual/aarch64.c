@@ -1,5 +1,4 @@
 /* processor.h for arm64. The encodings are those of the Arm Architecture Reference Manual, chapter C4. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #ifdef __AARCH64EL__

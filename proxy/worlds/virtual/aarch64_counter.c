@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "aarch64_counter.h"
 
 #include "internal.h"

@@ -5,7 +5,6 @@
  *    instruction, wherever it was interrupted.
  *  - Other computations take no virtual time up to COMPUTING_NS. Then they are preempted by force.
  *  - A thread that blocks in the kernel is left there. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -1,7 +1,6 @@
 /* The table of system calls: those that wait, tell the time, draw random bytes or show the machine. For all others see
  * trust.c. tests/unit/test_warp_calls.c has a test for each row. A change to a handler of a row that is
  * SHORT must be made in x86_64_shortcut.c, too. */
-#define _GNU_SOURCE
 #include "disk.h"
 #include "injectors/process/terminal.h"
 #include "shortcut.h"

@@ -1,5 +1,4 @@
 /* The clocks of the nodes, and the calls that read them or sleep. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proc_files.h"
 

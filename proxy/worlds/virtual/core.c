@@ -1,5 +1,4 @@
 /* The layout is that of core(5) and elf(5): the file's header, the program headers, the notes, and the memory. */
-#define _GNU_SOURCE
 #include "core.h"
 
 #include <elf.h>

@@ -1,5 +1,4 @@
 /* The view and the files of each node with a tracked disk (disk.h). */
-#define _GNU_SOURCE
 #include "disk.h"
 #include "injectors/process/mounts.h"
 #include "injectors/process/paths.h"

@@ -1,5 +1,4 @@
 /* A loss of power: undoes changes of the journal (disk.h), the newest first, and lists them for the host. */
-#define _GNU_SOURCE
 #include "disk.h"
 #include "shared_memory.h"
 

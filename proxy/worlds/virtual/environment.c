@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "environment.h"
 
 #include "internal.h"

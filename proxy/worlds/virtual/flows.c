@@ -1,6 +1,5 @@
 /* Connections with bytes under way in the kernel. While there are any the clock must not jump, or a replica would time
  * out on a message that was sent in time. They are looked up by their addresses, so also after they are closed. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "full_disk.h"
 
 #include "shared_memory.h"

@@ -1,5 +1,4 @@
 /* Futexes. Waiters must cope with waking early, so where it is in doubt which ones a call means, all are woken. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 /* What a program gets at exec: our vDSO, which reads the scheduler's page, and seeded random bytes. The vDSO offers no
  * getrandom, so programs make the system call. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <dlfcn.h>

@@ -1,5 +1,4 @@
 /* The memory of a traced thread, and its files in /proc. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -1,7 +1,6 @@
 /* Go's monitor wakes up to 50,000 times a second. It takes the processor away from a thread that is blocked in a system
  * call or computes for long, and gives it to another thread. While no thread of its process is in such a state, the
  * monitor has only chores that can wait, so it sleeps for REST_NS. */
-#define _GNU_SOURCE
 #include "monitor.h"
 
 #include <linux/futex.h>

@@ -2,7 +2,6 @@
  * is therefore rounded up. The step grows with the time since the replica last dialled, so the pauses between its dials
  * keep their length to within an eighth, and a replica that counts its attempts gives up at about the true time. No
  * wait ends early, and input wakes a thread at once. */
-#define _GNU_SOURCE
 #include "outage.h"
 
 #include "proxy/base/nodeset.h"

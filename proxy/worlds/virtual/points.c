@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "points.h"
 
 #include "disk.h"

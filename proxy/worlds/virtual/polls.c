@@ -1,6 +1,5 @@
 /* Waiting for descriptors. The scheduler polls copies of them, and the call enters the kernel only when it will not
  * block. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

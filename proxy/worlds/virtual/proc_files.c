@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "proc_files.h"
 
 #include "internal.h"

@@ -11,7 +11,6 @@
  *  - the bytes of getrandom, /dev/urandom and AT_RANDOM. Addresses are not randomised, and rdrand is hidden if the
  *    processor can trap cpuid.
  *  - ports and process ids, in the run's namespaces */
-#define _GNU_SOURCE
 #include "disk.h"
 #include "internal.h"
 #include "monitor.h"

@@ -2,7 +2,6 @@
  *
  * These stay: what the machine itself has there, a node's own directories if they are mounted below /dev/shm, and all
  * files of a node that sees the machine's /dev/shm in place of a copy, as the reference replicas do. */
-#define _GNU_SOURCE
 #include "shared_memory.h"
 
 #include <dirent.h>

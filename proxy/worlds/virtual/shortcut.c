@@ -3,7 +3,6 @@
  * A trap costs two process switches, so reads and writes that cannot block, the waking of one thread, and fsync take
  * a shortcut. The code of Go and glibc is recognised, in libraries and in programs at a fixed address. Other calls
  * trap. */
-#define _GNU_SOURCE
 #include "shortcut.h"
 
 #include "disk.h"

@@ -1,6 +1,5 @@
 /* A core leaves the process as it was, so one is written whenever a process of the crashed replica fails shortly before
  * the finding. SIGQUIT changes the run. The run therefore stops before that signal is sent. */
-#define _GNU_SOURCE
 #include "snapshot.h"
 
 #include "core.h"

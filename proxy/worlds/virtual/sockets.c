@@ -1,6 +1,5 @@
 /* Ports from the seed, and TCP without its timers, which run in real time: 40 ms for a delayed acknowledgement may be
  * minutes of virtual time. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "outage.h"
 

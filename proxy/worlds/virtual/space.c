@@ -1,5 +1,4 @@
 /* What the processes of a run see of the machine: /proc, processors, network, environment, process ids. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "proc_files.h"
 

@@ -4,7 +4,6 @@
  *
  * The run ends as inconclusive once threads have slept in the kernel for 3 real seconds while the clock moved less
  * than 0.3 s. virtual.standstill in result.json then names the node, the thread and the call. */
-#define _GNU_SOURCE
 #include "internal.h"
 #include "snapshot.h"
 

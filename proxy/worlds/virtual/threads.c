@@ -1,5 +1,4 @@
 /* Births, deaths and signals. A stopped thread notices no signal by itself, so the scheduler looks for them. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <assert.h>

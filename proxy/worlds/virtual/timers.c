@@ -1,6 +1,5 @@
 /* Timers: timerfd, alarm, setitimer and timer_create. Their deadlines are ours; descriptors and signals are the
  * kernel's. Timers of processor time, which profilers use, are accepted and never fire. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <dirent.h>

@@ -1,6 +1,5 @@
 /* Reading and writing. A call that would block waits in the scheduler. The scheduler itself writes to TCP connections,
  * and whatever does not fit at once. */
-#define _GNU_SOURCE
 #include "full_disk.h"
 
 #include <errno.h>

@@ -3,7 +3,6 @@
  * but the record counts it as not faithful. tests/unit/test_warp_differences.c compares calls with a direct run.
  *
  * reference/manual/virtual-machine.md has examples, and says how such a run is judged. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* One turn: a thread runs until it would wait. */
-#define _GNU_SOURCE
 #include "disk.h"
 #include "points.h"
 #include "snapshot.h"

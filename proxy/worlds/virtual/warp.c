@@ -11,7 +11,6 @@
  * in real time.
  *
  * reference/manual/virtual-time.md and virtual-machine.md list the differences from a live run. */
-#define _GNU_SOURCE
 #define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method */
 #include "disk.h"
 #include "injectors/process/process.h"

@@ -1,5 +1,4 @@
 /* processor.h for x86-64: registers, the code of the vDSO, and instructions that are emulated. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #ifdef __x86_64__

@@ -1,5 +1,4 @@
 /* The routine of shortcuts (shortcut.h), and the jumps that lead to it. */
-#define _GNU_SOURCE
 #include "shortcut.h"
 
 #include <stdlib.h>

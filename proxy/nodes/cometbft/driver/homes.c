@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "homes.h"
 
 #include "mounted.h"

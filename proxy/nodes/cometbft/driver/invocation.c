@@ -1,4 +1,3 @@
-#define _GNU_SOURCE
 #include "invocation.h"
 
 #include <stdio.h>

@@ -1,6 +1,5 @@
 /* Starts the nodes of the library's scenarios. turncoat writes their homes itself, so that the keys follow from the
  * seed. 'cometbft testnet' would draw them at random. The nodes share 127.0.0.1, with allow_duplicate_ip = true. */
-#define _GNU_SOURCE
 #include "launch.h"
 
 #include "proxy/base/net/listen.h"

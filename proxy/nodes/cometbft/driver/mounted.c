@@ -1,6 +1,5 @@
 /* Testnets often mount all homes into every container, where a script chooses one. The homes still tell whose they are:
  * their lists of peers pair the id of each node with its address. */
-#define _GNU_SOURCE
 #include "mounted.h"
 
 #include "homes.h"

@@ -1,5 +1,4 @@
 /* Writes a node's config.toml with state sync switched on. The file is edited by lines, as operators' scripts do. */
-#define _GNU_SOURCE
 #include "homes.h"
 
 #include <errno.h>
