@@ -373,7 +373,7 @@ struct tc_scenario {
     char args[TC_SCRIPT_ARGS_MAX][1024]; /* name=value */
     uint32_t arg_count;
     uint64_t phase_ns[TC_RUN_PHASE_COUNT];
-    bool has_fixed_phases;  /* an attack or a file outside the library states them, so they do not follow the timers */
+    bool has_fixed_phases; /* an attack or a file outside the library states them, so they do not follow the timers */
     bool is_during_given; /* by the user, in a file outside the library or by an option: the attack is not lengthened */
     uint64_t max_wait_ns; /* by which the phases together may be lengthened; TC_NEVER_NS: the cluster's timers say */
     char require[TC_CLAIM_NAMES_MAX], waive[TC_CLAIM_NAMES_MAX]; /* names with commas between them */
