@@ -2,7 +2,6 @@
  * test. It was if the cluster decided after the attack had ended or, where no work was left by then, under it. */
 #include "bounded_recovery.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 #define QUIET_TIMERS 3 /* view timers after which the engine has restored a link without faults */

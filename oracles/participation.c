@@ -18,7 +18,6 @@
  * had enough votes, and is due to where all others sent theirs. It is not due from a replica that was down or not
  * connected to the collector, asks for a later view, or did not vote in the view before: it may lack the block's
  * parent. Which of the two a protocol does follows from its formula of costs; without one, from its first votes. */
-#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,8 @@
 #include "base.h"
 
-#include "injectors/forge.h"
 #include "proxy/protocol/groups.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define DRAW_TRAITORS 1
 #define DRAW_CLIENT   2

@@ -9,7 +9,6 @@
 #include "injectors/forge.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* ---- eras ---- */
 

@@ -5,8 +5,6 @@
 #include "proxy/base/bytes.h"
 #include "proxy/base/nodeset.h"
 
-#include <string.h>
-
 static const struct {
     const char *name;
     tc_operator_fn *apply; /* NULL: changes the whole frame */

@@ -1,6 +1,5 @@
 /* Mutates numbers and values, and replaces fields by those of earlier messages. */
 #include "parts.h"
-#include "proxy/base/nodeset.h"
 
 #include <stddef.h>
 #include <string.h>

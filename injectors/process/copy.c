@@ -1,7 +1,6 @@
 #include "copy.h"
 
 #include "paths.h"
-#include "process.h"
 
 #include "proxy/base/files/files.h"
 

@@ -4,7 +4,6 @@
 
 #include "copy.h"
 #include "paths.h"
-#include "process.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/pattern.h"
 #include "proxy/base/random.h"

@@ -4,7 +4,6 @@
 #include "pass.h"
 #include "paths.h"
 #include "rights.h"
-#include "wire.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "agreement.h"
-#include "oracles.h"
 #include "proxy/protocol/auditor.h"
 #include "table.h"
 

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "oracles.h"
 #include "proxy/base/random.h"
 #include "proxy/protocol/fields.h"
 #include "table.h"

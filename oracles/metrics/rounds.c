@@ -3,7 +3,6 @@
  * A replica reports its height, round and step on its own links whenever they change, and names the first two in its
  * own proposals and votes. Relayed messages do not show the place of the relaying replica. A round above 0 counts once
  * for the cluster: when the first replica enters it at the highest height. */
-#include <string.h>
 
 #include "internal.h"
 #include "oracles/facts/pace.h"

@@ -12,7 +12,6 @@
 #include <assert.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define SAMPLE_NS   UINT64_C(31250000)   /* least time between two slots that are followed */
 #define RETURN_NS   UINT64_C(5000000000) /* time for all peers to connect again to a replica that was absent */

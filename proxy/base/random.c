@@ -1,8 +1,6 @@
 #include "random.h"
 #include "bytes.h"
 
-#include <string.h>
-
 uint64_t tc_random_mix_bytes(uint64_t h, struct tc_slice bytes)
 {
     size_t at = 0;

@@ -2,8 +2,6 @@
  * complete, so that a script can replace them as a whole. Messages of correct nodes are not buffered. */
 #include "internal.h"
 
-#include <string.h>
-
 /* Returns the buffered frames, valid until the next step, and empties the buffer. */
 static struct tc_slice take_gathered(struct tc_engine *e, struct tc_lane *lane)
 {

@@ -7,7 +7,6 @@
 #include "proxy/protocol/powers.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define CANDIDATES 4 /* for each replica and sequence number */
 /* The messages of many chains name no height. Their view, with this bit, stands for it. */

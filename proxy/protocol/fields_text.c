@@ -3,7 +3,6 @@
 #include "fields_alloc.h"
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #define BYTES_SHOWN    8
 #define TEXT_SHOWN     64

@@ -1,6 +1,5 @@
 /* The replica's process. It is signalled through a pidfd, so that no signal reaches a later process with its pid. */
 #include "internal.h"
-#include "proxy/nodes/sockets/facts.h"
 #include "proxy/nodes/sockets/listeners.h"
 
 #include <errno.h>

@@ -3,7 +3,6 @@
 #include "internal.h"
 
 #include "lua/host/api/script.h"
-#include "reference/replica/bugs.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -1,6 +1,5 @@
 #include "dump.h"
 
-#include "injectors/process/process.h"
 #include "proxy/base/shell.h"
 #include "proxy/worlds/virtual/snapshot.h"
 #include "repeat.h"

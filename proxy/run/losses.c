@@ -2,7 +2,6 @@
 
 #include "confirm.h"
 #include "outcome.h"
-#include "proxy/base/names.h"
 #include "reports/failure.h"
 #include "reports/findings/known.h"
 #include "reports/page/report.h"

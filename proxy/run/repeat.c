@@ -1,13 +1,11 @@
 #include "repeat.h"
 
-#include "lua/host/api/script.h"
 #include "proxy/base/shell.h"
 #include "proxy/worlds/virtual/environment.h"
 #include "reports/out.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

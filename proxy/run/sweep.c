@@ -3,7 +3,6 @@
 #include "internal.h"
 #include "proxy/run/session/trial_cost.h"
 #include "reports/page/cost.h"
-#include "reports/page/report.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define TEXT_MAX    8192 /* bytes read of a text line */
 #define HEAD_MAX    512  /* bytes in which the logger's head must begin */

@@ -15,8 +15,6 @@
 #include "proxy/protocol/fields_alloc.h"
 #include "replica_internal.h"
 
-#include <string.h>
-
 #define RECORDS_PER_SLOT (SLOT_BATCHES_MAX + 3)
 
 static const struct tc_slice no_head = {NULL, 0};

@@ -2,7 +2,6 @@
 #include "replica_internal.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct pending *tc_pbft_pending_find(const struct pbft *r, uint16_t client, uint64_t timestamp)
 {

@@ -1,8 +1,6 @@
 /* Commits, which prove that a block was decided, and the evidence of double votes; both are parts of a block. */
 #include "replica_internal.h"
 
-#include <string.h>
-
 /* ---- commits ---- */
 
 static const struct vote *precommit_for(const struct tendermint *r, const struct vote_pair *pair,

@@ -1,8 +1,6 @@
 /* Blocks and proposals: making them, and checking those of others. */
 #include "replica_internal.h"
 
-#include <string.h>
-
 static struct tc_slice executed_id(const struct tendermint *r)
 {
     return (struct tc_slice){r->executed.block_id, TC_VALUE_SIZE};

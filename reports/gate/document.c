@@ -8,7 +8,6 @@
 #include "untested.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #define SEEDS_SHOWN   5u

@@ -2,7 +2,6 @@
 #include "hunt.h"
 #include "reports/out.h"
 
-#include "proxy/base/nodeset.h"
 #include "proxy/runner/verdict.h"
 
 #include <inttypes.h>

@@ -3,7 +3,6 @@
 
 #include "proxy/base/worlds.h"
 
-#include <stdio.h>
 #include <string.h>
 
 bool tc_hunt_has_processes(const struct tc_hunt_result *r)

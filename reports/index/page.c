@@ -5,7 +5,6 @@
 #include "reports/page/summary.h"
 #include "reports/result_read.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define TITLE       "All runs" /* of the page; tells it from a page of the user */

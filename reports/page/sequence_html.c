@@ -1,7 +1,6 @@
 /* A row of the sequence diagram as a <details> element: it opens, also without a script, to the times of its messages
  * and to their fields. */
 #include "oracles/facts/text.h"
-#include "reports/words.h"
 #include "sequence.h"
 
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "reports/record/recorder_parts.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 /* A report that could not be written was removed: its path is shown only if the file exists. */

@@ -5,7 +5,6 @@
 #include "reactions.h"
 
 #include <assert.h>
-#include <string.h>
 
 #define INTERRUPTED 130
 

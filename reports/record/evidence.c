@@ -3,7 +3,6 @@
 #include "oracles/judge/causes.h"
 #include "oracles/judge/live.h"
 #include "proxy/base/fault_kinds.h"
-#include "proxy/base/names.h"
 #include "proxy/protocol/fields.h"
 #include "recorder_parts.h"
 #include "reports/json.h"

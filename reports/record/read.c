@@ -1,7 +1,6 @@
 #include "read.h"
 
 #include "parse.h"
-#include "proxy/base/names.h"
 #include "reports/json_lines.h"
 
 #include <stdio.h>

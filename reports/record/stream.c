@@ -1,13 +1,11 @@
 #include "stream.h"
 
 #include "parse.h"
-#include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
 #include "reports/json_lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define ARENA_MAX ((size_t)16 << 20) /* memory for one line */
 

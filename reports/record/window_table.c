@@ -11,7 +11,6 @@
 #include "window_parts.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct row {
     const struct tc_window_record *record;

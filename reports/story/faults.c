@@ -1,7 +1,6 @@
 #include "faults.h"
 
 #include "oracles/facts/text.h"
-#include "proxy/base/names.h"
 #include "reports/json_lines.h"
 #include "reports/words.h"
 

@@ -8,7 +8,6 @@
 #include "proxy/base/noun.h"
 #include "sites.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define UNDECLARED_MAX 32

@@ -8,7 +8,6 @@
 #include "steps.h"
 
 #include <math.h>
-#include <string.h>
 
 /* c:peers(replica): the replicas with which it has had a connection; all others where none is known. */
 static int context_peers(lua_State *L)

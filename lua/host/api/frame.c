@@ -7,7 +7,6 @@
 #include "lua/host/sandbox/module.h"
 #include "sites.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

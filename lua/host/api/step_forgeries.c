@@ -1,7 +1,6 @@
 /* c:forge and c:equivocate choose their traitors and receivers here. lua/forgeries.lua makes the messages. */
 #include "steps.h"
 
-#include "frame.h"
 #include "lua/host/sandbox/module.h"
 #include "sites.h"
 

@@ -1,6 +1,5 @@
 /* `defaults` of a protocol file: the times of a system, for cluster files that leave them out. */
 #include "protocol_read.h"
-#include "proxy/protocol/registry/registry.h"
 
 enum { VIEW_TIMEOUT, VIEW_TIMEOUT_MAX }; /* positions in `keys` */
 

@@ -1,7 +1,6 @@
 /* Reads the other commands of a replica (`upgrade` and `join`), and the stops that a cluster has planned. */
 #include "scenario_read.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* Copies the entries of the table at `from`, if it is one, into that at the top of the stack. False removes one. */

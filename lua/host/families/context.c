@@ -3,7 +3,6 @@
 #include "lua/host/api/groups.h"
 #include "lua/host/api/plain.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static struct tc_family_run *get_run(lua_State *L)

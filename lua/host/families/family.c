@@ -4,7 +4,6 @@
 #include "lua/host/sandbox/extend.h"
 #include "proxy/base/names.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "internal.h"
 #include "lua/host/api/internal.h"
 #include "lua/host/api/plain.h"
-#include "proxy/base/names.h"
 #include "proxy/protocol/wire.h"
 #include "proxy/wire/described/value.h"
 

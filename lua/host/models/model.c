@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define BUG_NUMBER 100 /* behind those of the reference replicas */
 

@@ -5,7 +5,6 @@
 #include "command.h"
 #include "proxy/base/files/files.h"
 #include "proxy/commands/gate/findings.h"
-#include "reports/probe/reactions.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
 

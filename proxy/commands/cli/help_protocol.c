@@ -5,7 +5,6 @@
 #include "lua/host/config/scenario.h"
 #include "proxy/base/names.h"
 #include "proxy/commands/gate/gate.h"
-#include "proxy/protocol/fields.h"
 #include "reports/gate/untested.h"
 
 #include <protobuf-c/protobuf-c.h>

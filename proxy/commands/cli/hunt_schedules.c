@@ -1,6 +1,5 @@
 /* turncoat hunt on processes: its world, and its runs, which are those of `turncoat run` with the same options. */
 #include "command.h"
-#include "lua/host/api/script.h"
 #include "lua/host/config/overrides.h"
 #include "proxy/commands/hunt/hunt.h"
 #include "proxy/commands/hunt/schedule_request.h"

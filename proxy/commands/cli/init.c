@@ -1,7 +1,6 @@
 /* turncoat init: passes the command line to lua/init/main.lua. */
 #include "proxy/commands/init/init.h"
 #include "command.h"
-#include "lua/host/config/scenario.h"
 #include "new.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/worlds.h"

@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define NAME_COLUMN 38 /* columns: the length of the longest name in the library */
 

@@ -3,7 +3,6 @@
 #include "new.h"
 
 #include "command.h"
-#include "lua/host/config/scenario.h"
 #include "manual.h"
 #include "reports/out.h"
 

@@ -12,7 +12,6 @@
 #include "proxy/protocol/registry/registry.h"
 #include "proxy/run/repeat.h"
 #include "proxy/run/run.h"
-#include "reference/replica/replica.h"
 #include "reports/failure.h"
 #include "reports/out.h"
 #include "reports/record/recorder.h"

@@ -4,7 +4,6 @@
 
 #include "proxy/base/names.h"
 #include "proxy/base/net/listen_link.h"
-#include "proxy/base/nodeset.h"
 #include "proxy/nodes/start/open.h"
 #include "proxy/nodes/start/places.h"
 #include "proxy/run/session/session.h"

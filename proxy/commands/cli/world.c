@@ -9,7 +9,6 @@
 #include "proxy/worlds/virtual/warp.h"
 #include "reference/replica/replica.h"
 
-#include <string.h>
 #include <time.h>
 
 bool tc_command_can_renew(const struct tc_arguments *a, const struct tc_cluster_spec *cluster)

@@ -7,7 +7,6 @@
 #include "prune.h"
 
 #include "proxy/base/net/loop.h"
-#include "reports/json.h"
 #include "reports/out.h"
 #include "reports/page/html_links.h"
 #include "reports/record/recorder.h"

@@ -5,7 +5,6 @@
 #include "proxy/base/fault_kinds.h"
 #include "reports/out.h"
 #include "reports/page/html_links.h"
-#include "reports/probe/reactions.h"
 
 #include <stdarg.h>
 #include <stdio.h>

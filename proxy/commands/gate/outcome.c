@@ -6,7 +6,6 @@
 #include "reports/out.h"
 #include "reports/probe/found_probe.h"
 #include "reports/probe/probe.h"
-#include "reports/probe/reactions.h"
 #include "reports/result_read.h"
 #include "reports/steps.h"
 #include "reports/virtual.h"

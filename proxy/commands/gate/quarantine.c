@@ -1,7 +1,6 @@
 /* Quarantine: missed thresholds and slower timings that do not fail the gate until a date. */
 #include "compare.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

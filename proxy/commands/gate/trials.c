@@ -7,7 +7,6 @@
 #include "lua/host/config/overrides.h"
 #include "proxy/base/fault_kinds.h"
 #include "proxy/base/net/loop.h"
-#include "proxy/nodes/driver/launch_files.h"
 #include "reports/findings/logged.h"
 #include "reports/out.h"
 #include "reports/page/report.h"

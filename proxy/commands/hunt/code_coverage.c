@@ -1,7 +1,6 @@
 #include "code_coverage.h"
 
 #include "injectors/process/counters.h"
-#include "injectors/process/process.h"
 #include "reports/hunt/unreached.h"
 #include "reports/out.h"
 

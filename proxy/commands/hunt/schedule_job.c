@@ -11,7 +11,6 @@
 #include "schedule_job.h"
 #include "schedule_request.h"
 
-#include "injectors/process/process.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/commands/jobs/pool.h"
 #include "proxy/run/repeat.h"

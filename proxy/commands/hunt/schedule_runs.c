@@ -3,7 +3,6 @@
  * on which job ends first. */
 #include "schedule_state.h"
 
-#include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 
 #include <assert.h>

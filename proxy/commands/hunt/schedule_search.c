@@ -6,7 +6,6 @@
 #include "schedule_state.h"
 
 #include "code_coverage.h"
-#include "injectors/process/process.h"
 #include "proxy/base/files/files.h"
 
 #include <inttypes.h>

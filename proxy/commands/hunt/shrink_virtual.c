@@ -5,7 +5,6 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/commands/jobs/pool.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -4,7 +4,6 @@
  * silence. */
 #include "map.h"
 
-#include "proxy/base/shell.h"
 #include "reports/result_read.h"
 
 #include <stdio.h>

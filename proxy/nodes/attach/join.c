@@ -7,7 +7,6 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/nodes/start/commands.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* Below the ports that the kernel assigns, so that it is the same in each run. */

@@ -10,7 +10,6 @@
 #include "signers.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* Whether the attack signs messages, and the protocol has signatures. */
 static bool needs_keys(const struct tc_run_checks *checks)

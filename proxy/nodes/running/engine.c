@@ -2,7 +2,6 @@
  * the replica's. Its image contains nothing else, and stays in the engine. */
 #include "programs.h"
 #include "proxy/base/random.h"
-#include "proxy/relay/mux/frames.h"
 #include "way.h"
 
 #include <archive.h>

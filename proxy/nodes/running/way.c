@@ -2,7 +2,6 @@
 #include "way.h"
 
 #include "programs.h"
-#include "proxy/relay/mux/frames.h"
 
 #include <stdio.h>
 #include <string.h>

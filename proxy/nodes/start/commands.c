@@ -7,7 +7,6 @@
 #include "program.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/base/pattern.h"
-#include "proxy/nodes/driver/launch_files.h"
 #include "view.h"
 
 #include <assert.h>

@@ -3,7 +3,6 @@
 #include "injectors/process/copy.h"
 #include "injectors/process/mounts.h"
 #include "injectors/process/paths.h"
-#include "proxy/nodes/driver/launch_files.h"
 #include "proxy/nodes/images/images.h"
 #include "view.h"
 

@@ -8,7 +8,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define CALLS_MAX    8                  /* requests that one node has at a time */
 #define BURSTS_MAX   256                /* that wait for one node */

@@ -4,7 +4,6 @@
 #include "driver.h"
 #include "lua/host/config/overrides.h"
 #include "proxy/nodes/driver/homes.h"
-#include "proxy/protocol/registry/registry.h"
 #include "view.h"
 
 #include <stdio.h>

@@ -1,7 +1,6 @@
 #include "decisions_internal.h"
 
 #include "proxy/base/names.h"
-#include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 #include "proxy/base/worlds.h"
 #include "reports/json_lines.h"

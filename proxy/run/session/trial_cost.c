@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define ROWS_MAX 64
 #define SKIPPED  3 /* first decisions of a run, not counted: the first views differ, connections are new */

@@ -4,13 +4,9 @@
 #include "aggregate.h"
 #include "inner.h"
 #include "names.h"
-#include "proxy/protocol/base.h"
 #include "proxy/wire/schema/layout.h"
 #include "proxy/wire/schema/numeral.h"
 #include "proxy/wire/schema/rewrite.h"
-
-#include <inttypes.h>
-#include <stdio.h>
 
 /* ---- names and numbers ---- */
 

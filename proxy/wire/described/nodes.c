@@ -2,9 +2,6 @@
 #include "proxy/wire/schema/numeral.h"
 #include "signers.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 static uint16_t find_number(const struct tc_description *d, uint64_t number)
 {
     if (!d->has_names)

@@ -2,8 +2,6 @@
 #include "parts.h"
 #include "proxy/protocol/fields.h"
 
-#include <string.h>
-
 /* The type in which a path begins; NULL: not known, as of JSON. */
 static const void *find_root_type(const struct tc_description *d, const struct tc_path *path, const void *message)
 {

@@ -1,8 +1,6 @@
 /* What arrives in HTTP/1.1: messages are collected for the engine, or flow. */
 #include "http1_parts.h"
 
-#include <string.h>
-
 static size_t get_held(const struct tc_http1_message *m)
 {
     return m->head_len > 0 ? m->raw.len - m->head_len : 0;

@@ -3,7 +3,6 @@
 #include "proxy/base/cursor.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Packet{1 ping, 2 pong, 3 msg}; PacketMsg{1 channel_id, 2 eof, 3 data} */
 #define TAG_PING    0x0a

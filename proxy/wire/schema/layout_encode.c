@@ -2,8 +2,6 @@
 #include "layout_parts.h"
 #include "output.h"
 
-#include <string.h>
-
 struct writer {
     const struct tc_layout_encoding *encoding;
     struct tc_output out;

@@ -6,7 +6,6 @@
  * between two sockets. Further datagrams are lost, which the run reports if an attack held them up. */
 #include "internal.h"
 
-#include <string.h>
 #include <sys/socket.h>
 
 #define BATCH_MAX   64   /* datagrams that are read from one port in one turn */

@@ -7,7 +7,6 @@
 
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define CAPTURE_BYTES_DEFAULT (UINT64_C(1) << 30)
 #define HELD_UP_ONCE_NS       UINT64_C(500000000)  /* shorter pauses are normal */

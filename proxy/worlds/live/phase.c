@@ -4,7 +4,6 @@
 #include "start.h"
 
 #include <poll.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #define PROBE_MS    500

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <time.h>
-#include <unistd.h>
 
 /* Nodes mostly begin to listen soon after their start. For this time after a process starts or ends, all nodes are
  * surveyed in the short interval. */

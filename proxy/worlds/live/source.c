@@ -4,13 +4,11 @@
 #include "source.h"
 #include "proxy/base/nodeset.h"
 
-#include "proxy/base/names.h"
 #include "repeats.h"
 #include "upgrade.h"
 
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,13 +1,11 @@
 /* The second processes of replicas. The engine does not hear of their start and exit, and their output is only kept. */
 #include "internal.h"
-#include "proxy/base/nodeset.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define TURN_READS 1    /* of a pipe in one turn */

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define BOOT_NS      UINT64_C(2000000) /* from a restart to the first step */
 #define KILLED       (-9)

@@ -7,7 +7,6 @@
 #include "internal.h"
 #include "snapshot.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* Births, deaths and signals. A stopped thread notices no signal by itself, so the scheduler looks for them. */
 #include "internal.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <sched.h>
 #include <stdlib.h>

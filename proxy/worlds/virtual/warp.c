@@ -13,7 +13,6 @@
  * reference/manual/virtual-time.md and virtual-machine.md list the differences from a live run. */
 #define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method */
 #include "disk.h"
-#include "injectors/process/process.h"
 #include "injectors/process/rights.h"
 #include "proxy/base/files/files.h"
 #include "snapshot.h"

@@ -4,7 +4,6 @@
 
 #include "proxy/base/net/listen.h"
 #include "proxy/nodes/cometbft/home.h"
-#include "proxy/nodes/driver/launch_files.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
