@@ -288,3 +288,17 @@ const char *tc_buf_get(const struct tc_buf *t)
 {
     return t->data ? t->data : "";
 }
+
+void tc_buf_lua_field(struct tc_buf *t, const char *name, const char *text)
+{
+    if (!text[0])
+        return;
+    tc_buf_format(t, ", %s = ", name);
+    tc_buf_lua(t, text);
+}
+
+void tc_buf_counted(struct tc_buf *out, uint64_t count, const char *noun)
+{
+    tc_buf_count(out, count);
+    tc_buf_format(out, " %s%s", noun, count == 1 ? "" : "s");
+}

@@ -39,11 +39,15 @@ void tc_buf_escape_bytes(struct tc_buf *t, enum tc_escape escape, const char *te
 
 /* A Lua string, in quotes, that has the same bytes. */
 void tc_buf_lua(struct tc_buf *t, const char *text);
+/* `, name = "text"` for a Lua table; nothing if the text is empty. */
+void tc_buf_lua_field(struct tc_buf *t, const char *name, const char *text);
 
 /* Lower-case hexadecimal. */
 void tc_buf_hex(struct tc_buf *t, struct tc_slice bytes);
 /* 12003 → "12,003". */
 void tc_buf_count(struct tc_buf *t, uint64_t count);
+/* "1 run", "1,200 runs". */
+void tc_buf_counted(struct tc_buf *out, uint64_t count, const char *noun);
 /* "412 ms", "2.1 ms", "9.3 s": three significant digits and a unit. */
 void tc_buf_duration(struct tc_buf *t, uint64_t duration_ns);
 /* A measured value: durations for unit "ns", grouped digits otherwise, followed by the unit. */

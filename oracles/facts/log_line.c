@@ -19,25 +19,10 @@
 #define WORD_WIDTH   40 /* a word of more characters is data */
 #define BASE64_BYTES 6  /* so is one of this many letters that are often capitals */
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static bool is_capital(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
-static bool is_letter(char c)
-{
-    return is_capital(c) || (c >= 'a' && c <= 'z');
-}
-
 static size_t count_letters(const char *text)
 {
     size_t len = 0;
-    while (is_letter(text[len]))
+    while (tc_is_letter(text[len]))
         len++;
     return len;
 }
@@ -60,7 +45,7 @@ void tc_log_clean(struct tc_slice line, char *to, size_t size)
     size_t len = 0;
     for (size_t i = 0; i < line.len && len + 1 < size; i++) {
         if (line.data[i] == '\033' && i + 1 < line.len && line.data[i + 1] == '[') {
-            while (i < line.len && !is_letter((char)line.data[i]))
+            while (i < line.len && !tc_is_letter((char)line.data[i]))
                 i++;
         } else {
             to[len++] = (char)(line.data[i] < ' ' || line.data[i] == 0x7f ? ' ' : line.data[i]);
@@ -75,9 +60,9 @@ const char *tc_log_find_location(const char *text)
 {
     for (const char *colon = strchr(text, ':'); colon; colon = strchr(colon + 1, ':')) {
         const char *extension = colon;
-        while (extension > text && is_letter(extension[-1]))
+        while (extension > text && tc_is_letter(extension[-1]))
             extension--;
-        if (is_digit(colon[1]) && extension < colon && extension > text && extension[-1] == '.')
+        if (tc_is_digit(colon[1]) && extension < colon && extension > text && extension[-1] == '.')
             return colon;
     }
     return NULL;
@@ -147,7 +132,7 @@ struct tc_log_word tc_log_scan_word(struct tc_slice text, const char *signs)
         const uint8_t *at = text.data + word.len;
         const enum character kind = read_character(at, text.len - word.len, &len);
         const bool is_sign = *at && strchr(signs, *at) &&
-                             (*at != '\'' || (word.len > 0 && word.len + 1 < text.len && is_letter((char)at[1])));
+                             (*at != '\'' || (word.len > 0 && word.len + 1 < text.len && tc_is_letter((char)at[1])));
         const bool is_stray = *at >= 0x80 && len == 1; /* it spoils a word of either sort */
         if ((kind == SEPARATOR && !is_sign) || (word.len > 0 && !is_stray && (kind == UNSPACED) != (word.width == 0)))
             break;
@@ -291,7 +276,7 @@ static const char *skip_level(const char *text, struct tc_log_line *line)
     for (size_t words = 0, len; *at && words<HEADER_WORDS; at += len> 0 ? len : 1) {
         len = count_letters(at);
         words += len > 0;
-        const bool is_marked = len > 1 && (is_capital(at[1]) || at[len] == ']' || at == first);
+        const bool is_marked = len > 1 && (tc_is_capital(at[1]) || at[len] == ']' || at == first);
         line->level = is_marked ? read_level(at) : TC_LOG_NO_LEVEL;
         if (line->level != TC_LOG_NO_LEVEL)
             return at + len + strspn(at + len, "]:");
@@ -306,7 +291,8 @@ static const char *split_plain(const char *text, struct tc_log_line *line)
     for (int i = 0; rest > text && i <= LOGGER_WORDS && *skip_word(at); i++, at = skip_word(at)) {
         if (read_place(at, strcspn(at, " "), line))
             return skip_header(skip_word(at), line);
-        if (is_letter(*at) && is_letter(*skip_word(at)) && !memchr(skip_word(at), ':', strcspn(skip_word(at), " ")))
+        if (tc_is_letter(*at) && tc_is_letter(*skip_word(at)) &&
+            !memchr(skip_word(at), ':', strcspn(skip_word(at), " ")))
             break; /* a sentence has begun */
     }
     return skip_header(rest, line);
@@ -360,7 +346,7 @@ static bool is_node_name(const char *word, size_t len)
         return true;
     if (letters < len)
         return is_one_of(word, letters, roles) && (word[letters] == '-' || letters + 2 == len);
-    return is_capital(word[len - 1]) && is_one_of(word, len - 1, roles);
+    return tc_is_capital(word[len - 1]) && is_one_of(word, len - 1, roles);
 }
 
 static bool is_constant(const char *word, size_t len, const struct tc_log_word *scanned)
@@ -371,10 +357,10 @@ static bool is_constant(const char *word, size_t len, const struct tc_log_word *
     for (size_t i = 0; i < len; i++) {
         if (scanned->is_data || word[i] == '/' || word[i] == '+' || word[i] == '\\')
             return false;
-        capitals += i > 0 && is_capital(word[i]);
+        capitals += i > 0 && tc_is_capital(word[i]);
         hex += (word[i] | 0x20) >= 'a' && (word[i] | 0x20) <= 'f';
     }
-    const bool is_host = (uint8_t)*word < 0x80 && word[len] == ':' && is_digit(word[len + 1]);
+    const bool is_host = (uint8_t)*word < 0x80 && word[len] == ':' && tc_is_digit(word[len + 1]);
     const bool is_base64 = letters >= BASE64_BYTES && capitals + 1 < letters && 3 * capitals >= letters;
     const bool is_long = scanned->width > WORD_WIDTH && !memchr(word, '.', len);
     const bool is_hex = hex == letters && !is_one_of(word, len, english);

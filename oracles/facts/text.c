@@ -203,17 +203,12 @@ void tc_text_place(struct tc_text *t, const struct tc_protocol *protocol, const 
     }
 }
 
-static bool is_letter(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 /* Whether the text begins with this phrase or its plural. Its first letter may be a capital. */
 static bool begins_with_phrase(const char *text, const char *phrase)
 {
     const size_t len = strlen(phrase);
     return (text[0] | 0x20) == phrase[0] && strncmp(text + 1, phrase + 1, len - 1) == 0 &&
-           !is_letter(text[len + (text[len] == 's')]);
+           !tc_is_letter(text[len + (text[len] == 's')]);
 }
 
 void tc_text_words(struct tc_text *t, const struct tc_protocol *protocol, const char *text)
@@ -226,7 +221,7 @@ void tc_text_words(struct tc_text *t, const struct tc_protocol *protocol, const 
                  {"view change", "failed ", view},
                  {"view", "", view}};
     for (const char *at = text; *at;) {
-        const bool begins = at == text || !is_letter(at[-1]);
+        const bool begins = at == text || !tc_is_letter(at[-1]);
         const size_t start = t->len;
         size_t i = 0;
         while (i < sizeof words / sizeof *words &&

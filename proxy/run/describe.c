@@ -12,14 +12,6 @@
 
 #define KEY_FILE "replica-%u.pub"
 
-static void add_field(struct tc_buf *t, const char *name, const char *text)
-{
-    if (!text[0])
-        return;
-    tc_buf_format(t, ", %s = ", name);
-    tc_buf_lua(t, text);
-}
-
 static void add_key(struct tc_buf *t, const struct tc_run *run, uint32_t node)
 {
     const struct tc_signer_key key = tc_keyring_signer(run->session.keys, node);
@@ -52,8 +44,8 @@ static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
 {
     char foreign[TC_FOREIGN_TEXT_MAX];
     tc_buf_format(t, "    { id = %u", id);
-    add_field(t, "address", tc_run_node_address(&run->nodes, id));
-    add_field(t, "listen", tc_run_dialled(&run->nodes, TC_NODE_NONE, id));
+    tc_buf_lua_field(t, "address", tc_run_node_address(&run->nodes, id));
+    tc_buf_lua_field(t, "listen", tc_run_dialled(&run->nodes, TC_NODE_NONE, id));
     if (id >= tc_cluster_voters(&run->session.cluster))
         tc_buf_add(t, ", follower = true");
     add_link_ports(t, run, id);
@@ -63,7 +55,7 @@ static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
         tc_buf_add(t, ",\n      public_key = ");
         add_key(t, run, id);
     } else {
-        add_field(t, "public_key", foreign);
+        tc_buf_lua_field(t, "public_key", foreign);
     }
     tc_buf_add(t, " },\n");
 }
@@ -123,8 +115,8 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
     tc_buf_add(t, "return cluster {\n  protocol = ");
     tc_buf_lua(t, files->path ? files->path : run->session.protocol->name);
     if (files->schema_folder)
-        add_field(t, "schemas", files->schema_folder);
-    add_field(t, "id", c->id);
+        tc_buf_lua_field(t, "schemas", files->schema_folder);
+    tc_buf_lua_field(t, "id", c->id);
     tc_buf_format(t, ", listen = \"%s\",\n  f = %u",
                   spec->listen_mode == TC_LISTEN_PER_LINK ? "per-link" : "per-destination", c->f);
     if (c->quorum)

@@ -7,12 +7,6 @@
 
 #include <string.h>
 
-static void add_counted(struct tc_buf *out, uint64_t count, const char *noun)
-{
-    tc_buf_count(out, count);
-    tc_buf_format(out, " %s%s", noun, count == 1 ? "" : "s");
-}
-
 /* The groups of an older result have no ids. */
 const struct tc_hunt_group *tc_hunt_group_of(const struct tc_hunt_result *r, const struct tc_found *found)
 {
@@ -62,7 +56,7 @@ static void add_tried(struct tc_buf *out, const struct tc_hunt_result *r)
     for (uint32_t i = 0; i < r->strategy_count; i++)
         count += r->strategies[i].sum.runs > 0;
     tc_buf_add(out, "The hunt made ");
-    add_counted(out, total.runs, "run");
+    tc_buf_counted(out, total.runs, "run");
     if (count > 0)
         tc_buf_add(out, count == 1 ? " with the strategy" : " with the strategies");
     for (uint32_t i = 0; i < r->strategy_count; i++) {
@@ -72,7 +66,7 @@ static void add_tried(struct tc_buf *out, const struct tc_hunt_result *r)
         tc_buf_format(out, "%s %s", shown == 1 ? "" : shown == count ? " and" : ",", r->strategies[i].name);
     }
     tc_buf_add(out, ". In all, ");
-    add_counted(out, total.effective, "fault");
+    tc_buf_counted(out, total.effective, "fault");
     tc_buf_add(out, " took effect.");
 }
 
@@ -128,15 +122,15 @@ static void add_counts(struct tc_summary *s, const struct tc_hunt_result *r)
     const struct tc_hunt_sum total = tc_hunt_total(r);
     const struct tc_hunt_slow *slowest = NULL;
     if (total.inconclusive > 0 && r->group_count == 0) {
-        add_counted(tc_summary_entry(&s->notes), total.inconclusive, "run");
+        tc_buf_counted(tc_summary_entry(&s->notes), total.inconclusive, "run");
         tc_buf_format(&s->notes, " found no opening for %s faults.", total.inconclusive == 1 ? "its" : "their");
     }
     if (total.expected > 0) {
-        add_counted(tc_summary_entry(&s->notes), total.expected, "run");
+        tc_buf_counted(tc_summary_entry(&s->notes), total.expected, "run");
         tc_buf_add(&s->notes, " failed as expected, with more faulty replicas than the protocol tolerates.");
     }
     if (r->groups_lost > 0) {
-        add_counted(tc_summary_entry(&s->notes), r->groups_lost, "more run");
+        tc_buf_counted(tc_summary_entry(&s->notes), r->groups_lost, "more run");
         tc_buf_add(&s->notes, " failed with findings that the hunt had no room to keep.");
     }
     for (const struct tc_hunt_slow *slow = r->slowest; slow < r->slowest + r->slow_count; slow++)

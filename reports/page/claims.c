@@ -44,7 +44,7 @@ void tc_page_claims(struct tc_doc *parent, const json_t *result)
     static const struct tc_column columns[] = {{.width = TC_PAGE_STATUS_WIDTH}, {.width = TC_PAGE_NAME_WIDTH}, {0}};
     const json_t *claims = json_object_get(result, "claims"), *claim;
     size_t i;
-    if (json_array_size(claims) == 0 || strcmp(tc_json_string(result, "verdict"), "error") == 0)
+    if (json_array_size(claims) == 0 || tc_json_is(result, "verdict", "error"))
         return;
     struct tc_doc *table = tc_doc_table(parent, columns, sizeof columns / sizeof *columns);
     table->class = "claims";

@@ -28,17 +28,17 @@ bool tc_found_is_timeout(const json_t *finding)
     const char *text = tc_json_string(finding, "text");
     if (tc_steps_read_finding(finding))
         return strstr(text, ", and none came") != NULL;
-    return strcmp(tc_json_string(finding, "oracle"), "checks") == 0 && strstr(text, ", after a wait had timed out)");
+    return tc_json_is(finding, "oracle", "checks") && strstr(text, ", after a wait had timed out)");
 }
 
 enum tc_harm tc_found_harm(const json_t *finding)
 {
     for (size_t i = 0; i < sizeof harms / sizeof *harms; i++)
-        if (strcmp(tc_json_string(finding, "oracle"), harms[i].oracle) == 0)
+        if (tc_json_is(finding, "oracle", harms[i].oracle))
             return harms[i].harm;
-    if (tc_found_is_timeout(finding) || strcmp(tc_json_string(finding, "cause"), "lone-request") == 0)
+    if (tc_found_is_timeout(finding) || tc_json_is(finding, "cause", "lone-request"))
         return TC_HARM_HALT;
-    return strcmp(tc_json_string(finding, "property"), "liveness") == 0 ? TC_HARM_HALT : TC_HARM_SAFETY;
+    return tc_json_is(finding, "property", "liveness") ? TC_HARM_HALT : TC_HARM_SAFETY;
 }
 
 /* A traitor that only withholds messages is not in the Byzantine set: a fault of the network does the same. */

@@ -12,8 +12,6 @@
 #define TC_PAGE_STATUS_WIDTH 12u
 #define TC_PAGE_NAME_WIDTH   22u
 
-/* Whether a member of the object is this text. */
-bool tc_page_is(const json_t *object, const char *member, const char *value);
 /* The entry with this name in the result's "oracles" or "claims"; NULL if there is none. Borrowed. */
 const json_t *tc_page_find(const json_t *result, const char *list, const char *name);
 /* The length of an error's first line. The traceback that Lua wrote follows it, possibly on the same line. */

@@ -53,7 +53,7 @@ static void add_row(struct tc_doc *table, const json_t *step, const char *file, 
         line = tc_doc_anchor(line, "timeline", NULL);
         tc_doc_attribute(line, "data-moment", moment);
     }
-    if (!tc_page_is(step, "file", file))
+    if (!tc_json_is(step, "file", file))
         tc_doc_format(line, "%s:", tc_json_string(step, "file"));
     tc_doc_format(line, "%lld", (long long)tc_json_integer(step, "line"));
     tc_doc_cell_count(row, tc_step_has_outcome(step, "unreached") ? TC_NEVER_NS : tc_json_ns(step, "count"));

@@ -21,7 +21,7 @@ static void add_entry(struct tc_buf *out, const char *before, const char *text)
 /* The claim of safety rests on these two oracles, so the summary says why they were not tested. */
 static bool is_central(const json_t *oracle)
 {
-    return tc_page_is(oracle, "name", "agreement") || tc_page_is(oracle, "name", "justification");
+    return tc_json_is(oracle, "name", "agreement") || tc_json_is(oracle, "name", "justification");
 }
 
 /* Whether an oracle's silence leaves a gap. It does not if the oracle is for other protocols, only measures or names
@@ -29,16 +29,16 @@ static bool is_central(const json_t *oracle)
 static bool is_gap(const json_t *oracle)
 {
     static const char *const minor[] = {"message-cost", "bad-signatures", "lasso", "client-validity", "exactly-once"};
-    if (!tc_page_is(oracle, "status", "not judged") && !tc_page_is(oracle, "status", "inconclusive"))
+    if (!tc_json_is(oracle, "status", "not judged") && !tc_json_is(oracle, "status", "inconclusive"))
         return false;
     if (tc_json_integer(oracle, "findings_total") > 0)
         return true;
     for (size_t i = 0; i < sizeof minor / sizeof *minor; i++)
-        if (tc_page_is(oracle, "name", minor[i]))
+        if (tc_json_is(oracle, "name", minor[i]))
             return false;
     if (tc_json_true(oracle, "foreign"))
-        return tc_page_is(oracle, "name", "justification");
-    return tc_page_is(oracle, "property", "safety") || tc_page_is(oracle, "property", "liveness");
+        return tc_json_is(oracle, "name", "justification");
+    return tc_json_is(oracle, "property", "safety") || tc_json_is(oracle, "property", "liveness");
 }
 
 static void add_untested_oracles(struct tc_buf *out, const json_t *result, bool has_passed)
@@ -78,11 +78,11 @@ static void add_claims(struct tc_summary *summary, const json_t *result)
         const char *name = tc_json_string(claim, "name"), *text = tc_json_string(claim, "text");
         /* A finding leaves most other claims open. An inconclusive run has its open claims in the headline. */
         if (tc_claim_is_open(claim) && summary->outcome != TC_SUMMARY_INCONCLUSIVE &&
-            (!tc_json_has(result, "first") || tc_page_is(claim, "name", "run")))
+            (!tc_json_has(result, "first") || tc_json_is(claim, "name", "run")))
             tc_buf_format(tc_summary_entry(&summary->untested), "the claim %s: %s", name, text);
         if (!tc_json_true(claim, "waived"))
             continue;
-        if (tc_page_is(claim, "outcome", "broken"))
+        if (tc_json_is(claim, "outcome", "broken"))
             tc_buf_format(tc_summary_entry(&summary->notes), "`%s` failed, but is waived: %s", name, text);
         else
             tc_buf_format(tc_summary_entry(&summary->untested), "the claim %s, which is waived: %s", name, text);
@@ -117,7 +117,7 @@ static void add_replica_notes(struct tc_buf *out, const json_t *result)
     size_t i;
     json_array_foreach(json_object_get(result, "excuses"), i, item)
     {
-        if (!*tc_json_string(item, "error") || !tc_page_is(result, "verdict", "holds")) /* a pass has told of it */
+        if (!*tc_json_string(item, "error") || !tc_json_is(result, "verdict", "holds")) /* a pass has told of it */
             add_entry(out, "", tc_json_string(item, "text"));
     }
     if (tc_json_integer(validators, "changes_total") > 0 || !tc_json_true(validators, "equal") ||
@@ -146,13 +146,13 @@ void tc_summary_add_caveats(struct tc_summary *summary, const json_t *result)
 {
     const json_t *notes = json_object_get(result, "notes");
     const char *error = tc_json_string(result, "error");
-    if (!tc_page_is(result, "verdict", "error")) {
+    if (!tc_json_is(result, "verdict", "error")) {
         if (*error)
             tc_buf_format(tc_summary_entry(&summary->notes), "the run ended early: %.*s",
                           (int)tc_page_first_line(error), error);
         add_entry(&summary->untested, "what could not be read: ", tc_json_string(result, "partial"));
         add_claims(summary, result);
-        if (tc_page_is(tc_page_find(result, "claims", "safety"), "cause", "derived"))
+        if (tc_json_is(tc_page_find(result, "claims", "safety"), "cause", "derived"))
             add_entry(&summary->notes, "",
                       "the logs do not name the decided values, so they were derived from messages");
         add_unjudged_thresholds(&summary->untested, result);

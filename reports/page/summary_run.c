@@ -15,18 +15,13 @@
 #define BECAUSE_BYTES 200u /* a longer explanation is left to the page */
 #define NODES_BYTES   640u
 
-bool tc_page_is(const json_t *object, const char *member, const char *value)
-{
-    return strcmp(tc_json_string(object, member), value) == 0;
-}
-
 const json_t *tc_page_find(const json_t *result, const char *list, const char *name)
 {
     const json_t *item;
     size_t i;
     json_array_foreach(json_object_get(result, list), i, item)
     {
-        if (tc_page_is(item, "name", name))
+        if (tc_json_is(item, "name", name))
             return item;
     }
     return NULL;
@@ -66,7 +61,7 @@ __attribute__((format(printf, 2, 3))) static void add_sentence(struct tc_buf *ou
 
 static const struct tc_advice *find_advice(const json_t *finding)
 {
-    const bool is_own_check = tc_page_is(finding, "cause", TC_STEPS_KEY) && !tc_steps_read_finding(finding);
+    const bool is_own_check = tc_json_is(finding, "cause", TC_STEPS_KEY) && !tc_steps_read_finding(finding);
     return tc_advice_find(tc_json_string(finding, "oracle"),
                           tc_found_is_timeout(finding) ? "timeout" : tc_json_string(finding, "rule"),
                           is_own_check ? NULL : tc_json_string(finding, "cause"));
@@ -86,7 +81,7 @@ static void add_headline(struct tc_buf *out, const json_t *finding)
         tc_buf_add(out, tc_json_node_list(suspects, nodes, sizeof nodes));
         headline += strlen(SUBJECT);
     }
-    const bool is_check = tc_page_is(finding, "oracle", "checks") && *tc_json_string(finding, "cause");
+    const bool is_check = tc_json_is(finding, "oracle", "checks") && *tc_json_string(finding, "cause");
     tc_buf_format(out, "%s (%s ", headline, is_check ? "check" : "oracle");
     tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_json_string(finding, is_check ? "cause" : "oracle"));
     tc_buf_add(out, ")");
@@ -99,10 +94,10 @@ void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding)
     add_headline(&summary->headline, finding);
     if (!tc_steps_read_finding(finding))
         add_sentence(&summary->happened, "%s", tc_json_string(finding, "text"));
-    if (tc_page_is(finding, "oracle", "justification") && *tc_json_string(finding, "rule"))
+    if (tc_json_is(finding, "oracle", "justification") && *tc_json_string(finding, "rule"))
         add_sentence(&summary->happened, "this breaks the rule `%s`", tc_json_string(finding, "rule"));
-    else if (tc_page_is(finding, "oracle", "crashes") ||
-             (strlen(because) <= BECAUSE_BYTES && !tc_page_is(finding, "oracle", "agreement")))
+    else if (tc_json_is(finding, "oracle", "crashes") ||
+             (strlen(because) <= BECAUSE_BYTES && !tc_json_is(finding, "oracle", "agreement")))
         add_sentence(&summary->happened, "%s", because);
     tc_buf_add(&summary->means, find_advice(finding)->means);
     tc_buf_add(&summary->check, find_advice(finding)->check);
@@ -141,7 +136,7 @@ static void add_incidents(struct tc_summary *summary, const json_t *result)
     add_named_sentence(&summary->happened, result, tc_json_string(json_object_get(result, "first"), "disk"));
     json_array_foreach(json_object_get(result, "story"), i, line)
     {
-        if (!tc_page_is(line, "role", "programs"))
+        if (!tc_json_is(line, "role", "programs"))
             continue;
         add_named_sentence(&summary->happened, result, tc_json_string(line, "text"));
         add_sentence(&summary->check, "also check how each version reads the other's data and messages");
@@ -171,8 +166,8 @@ static void add_other_failures(struct tc_buf *out, const json_t *result, const j
     json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
-        if (finding && tc_page_is(oracle, "status", "violated") &&
-            !tc_page_is(oracle, "name", tc_json_string(first, "oracle")))
+        if (finding && tc_json_is(oracle, "status", "violated") &&
+            !tc_json_is(oracle, "name", tc_json_string(first, "oracle")))
             add_headline(tc_summary_entry(out), finding);
     }
 }
@@ -203,9 +198,9 @@ static const json_t *find_waiter(const json_t *result)
     const json_t *first = json_object_get(result, "first"), *entry;
     const json_t *waiting = json_object_get(json_object_get(result, "halt"), "waiting");
     size_t i;
-    if (!tc_page_is(first, "oracle", "replica-progress"))
+    if (!tc_json_is(first, "oracle", "replica-progress"))
         return json_array_get(waiting, 0);
-    if (tc_page_is(first, "cause", "not-joining") || tc_page_is(first, "cause", "never-decided"))
+    if (tc_json_is(first, "cause", "not-joining") || tc_json_is(first, "cause", "never-decided"))
         return NULL;
     json_array_foreach(waiting, i, entry)
     {
@@ -235,7 +230,7 @@ static void explain_finding(struct tc_summary *summary, const json_t *result, co
 {
     const json_t *first = json_object_get(result, "first"), *waiting = find_waiter(result);
     const char *lack = json_string_value(json_array_get(json_object_get(waiting, "lacks"), 0));
-    const bool is_first = first && tc_page_is(first, "id", tc_json_string(finding, "id"));
+    const bool is_first = first && tc_json_is(first, "id", tc_json_string(finding, "id"));
     tc_summary_of_finding(summary, finding);
     if (is_first && tc_steps_read_finding(first))
         add_decisive_step(summary, result);
@@ -244,7 +239,7 @@ static void explain_finding(struct tc_summary *summary, const json_t *result, co
         add_sentence(&summary->happened, "replica %d lacks %s", (int)tc_json_integer(waiting, "replica"), lack);
     if (!is_first || !tc_json_true(first, "unprovoked"))
         add_traitors(summary, result);
-    if (is_first && tc_page_is(first, "oracle", "replica-progress"))
+    if (is_first && tc_json_is(first, "oracle", "replica-progress"))
         tc_page_add_quote(&summary->happened, tc_page_find_accused(result));
 }
 
@@ -259,12 +254,12 @@ static void describe_findings(struct tc_summary *summary, const json_t *result)
 {
     const json_t *finding = json_object_get(result, "first"), *causes = json_object_get(result, "causes");
     const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
-    const bool is_expected = outcome == TC_SUMMARY_PASSED, is_beyond = tc_page_is(result, "verdict", "expected");
+    const bool is_expected = outcome == TC_SUMMARY_PASSED, is_beyond = tc_json_is(result, "verdict", "expected");
     if (!is_beyond)
         tc_found_of_run(result, "", &summary->findings);
     const struct tc_found *gravest = tc_summary_lead(summary);
     for (size_t i = json_array_size(causes); gravest && i-- > 0;)
-        if (tc_page_is(json_array_get(causes, i), "id", tc_buf_get(&gravest->id)))
+        if (tc_json_is(json_array_get(causes, i), "id", tc_buf_get(&gravest->id)))
             finding = json_array_get(causes, i);
     tc_buf_add(&summary->headline, is_expected ? "as the scenario expects, " : "");
     tc_buf_add(&summary->headline, outcome >= TC_SUMMARY_ERROR ? "before the run was stopped, " : "");
@@ -288,7 +283,7 @@ static void describe_thresholds(struct tc_summary *summary, const json_t *result
     const bool is_expected = tc_json_integer(result, "exit") == 0;
     tc_buf_format(&summary->headline, "%s%s", is_expected ? "as the scenario expects, " : "", advice->headline);
     add_missed(&summary->happened, result);
-    if (tc_page_is(result, "verdict", "expected")) /* a known weakness, which the headline of the result names */
+    if (tc_json_is(result, "verdict", "expected")) /* a known weakness, which the headline of the result names */
         add_sentence(&summary->happened, "%s", tc_json_string(result, "headline"));
     tc_buf_add(&summary->means, advice->means);
     tc_buf_add(&summary->check, is_expected ? "" : advice->check);
@@ -299,7 +294,7 @@ static const json_t *choose_open_claim(const json_t *result)
 {
     const json_t *claim = tc_page_find(result, "claims", "safety");
     size_t i;
-    if (tc_claim_is_open(claim) && (tc_page_is(claim, "cause", "unread") || tc_page_is(claim, "cause", "identity")) &&
+    if (tc_claim_is_open(claim) && (tc_json_is(claim, "cause", "unread") || tc_json_is(claim, "cause", "identity")) &&
         !tc_claim_is_open(tc_page_find(result, "claims", "run")))
         return claim;
     json_array_foreach(json_object_get(result, "claims"), i, claim)
@@ -317,7 +312,7 @@ static const struct tc_claim_advice *find_claim_advice(const json_t *result, con
         return tc_claim_advice_find(name, tc_json_string(tc_steps_find_decisive(result), "verb"));
     if (strcmp(name, TC_STEPS_KEY) == 0) /* a script's own check */
         return tc_claim_advice_find("", NULL);
-    return tc_claim_advice_find(tc_page_is(claim, "oracle", name) ? "require" : name, tc_json_string(claim, "cause"));
+    return tc_claim_advice_find(tc_json_is(claim, "oracle", name) ? "require" : name, tc_json_string(claim, "cause"));
 }
 
 static void describe_open(struct tc_summary *summary, const json_t *result, const json_t *open)
@@ -349,7 +344,7 @@ static void describe_inconclusive(struct tc_summary *summary, const json_t *resu
     const json_t *open = choose_open_claim(result);
     if (open) {
         describe_open(summary, result, open);
-    } else if (tc_page_is(result, "verdict", "holds") && json_array_size(json_object_get(result, "claims")) > 0) {
+    } else if (tc_json_is(result, "verdict", "holds") && json_array_size(json_object_get(result, "claims")) > 0) {
         tc_buf_add(&summary->headline, "the scenario expects a failure, but no failure occurred");
         tc_buf_add(&summary->check, "Try a longer --during or another --seed. If the cluster should withstand this "
                                     "attack, change `expect` in the scenario.");
@@ -361,7 +356,7 @@ static void describe_inconclusive(struct tc_summary *summary, const json_t *resu
 
 static bool is_shown(const json_t *result, const char *claim)
 {
-    return tc_page_is(tc_page_find(result, "claims", claim), "outcome", "shown");
+    return tc_json_is(tc_page_find(result, "claims", claim), "outcome", "shown");
 }
 
 static void add_pass_headline(struct tc_buf *out, const json_t *result)
@@ -417,7 +412,7 @@ static void describe_pass(struct tc_summary *summary, const json_t *result)
     add_only_disk_change(out, result);
     add_refusals(out, result);
     tc_buf_count(&count, (uint64_t)tc_json_integer(agreement, "compared"));
-    if (tc_page_is(agreement, "status", "holds"))
+    if (tc_json_is(agreement, "status", "holds"))
         add_sentence(out, "the correct replicas agreed on the values of %s %s", tc_buf_get(&count),
                      tc_json_string(agreement, "unit"));
     tc_buf_free(&count);
@@ -429,7 +424,7 @@ static void describe_pass(struct tc_summary *summary, const json_t *result)
     json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
         const json_t *suspects = json_object_get(json_array_get(json_object_get(oracle, "findings"), 0), "suspects");
-        if (tc_page_is(oracle, "status", "caught") && json_array_size(suspects) > 0)
+        if (tc_json_is(oracle, "status", "caught") && json_array_size(suspects) > 0)
             add_sentence(out, "the oracle %s caught %s", tc_json_string(oracle, "name"),
                          tc_json_node_list(suspects, nodes, sizeof nodes));
     }
@@ -462,14 +457,14 @@ void tc_summary_of_run(struct tc_summary *summary, const json_t *result)
     const enum tc_summary_outcome outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
     const json_t *repeat = json_object_get(result, "repeat");
     const bool has_finding = json_is_object(json_object_get(result, "first"));
-    const bool is_violated = tc_page_is(result, "verdict", "violated");
-    if (tc_page_is(result, "verdict", "error") || (outcome >= TC_SUMMARY_ERROR && !has_finding))
+    const bool is_violated = tc_json_is(result, "verdict", "violated");
+    if (tc_json_is(result, "verdict", "error") || (outcome >= TC_SUMMARY_ERROR && !has_finding))
         describe_early_end(summary, result, outcome);
     else if (outcome == TC_SUMMARY_INCONCLUSIVE && !is_violated)
         describe_inconclusive(summary, result);
     else if (has_finding)
         describe_findings(summary, result);
-    else if (tc_page_is(result, "verdict", "threshold") || tc_page_is(result, "verdict", "expected"))
+    else if (tc_json_is(result, "verdict", "threshold") || tc_json_is(result, "verdict", "expected"))
         describe_thresholds(summary, result);
     else if (outcome == TC_SUMMARY_PASSED && !is_violated)
         describe_pass(summary, result);

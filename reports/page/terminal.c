@@ -16,10 +16,8 @@ static bool has_nothing_judged(const json_t *list)
     json_array_foreach(list, i, oracle)
     {
         /* That no process has crashed yet says nothing. */
-        const bool is_empty = strcmp(tc_json_string(oracle, "name"), "crashes") == 0 &&
-                              strcmp(tc_json_string(oracle, "status"), "holds") == 0;
-        if (!is_empty && strcmp(tc_json_string(oracle, "status"), "not judged") != 0 &&
-            tc_json_integer(oracle, "compared") > 0)
+        const bool is_empty = tc_json_is(oracle, "name", "crashes") && tc_json_is(oracle, "status", "holds");
+        if (!is_empty && !tc_json_is(oracle, "status", "not judged") && tc_json_integer(oracle, "compared") > 0)
             return false;
     }
     return json_array_size(list) > 0;
@@ -42,7 +40,7 @@ static void add_breach(struct tc_doc *root, const json_t *result)
 {
     const json_t *first = json_object_get(result, "first");
     const bool is_beyond = tc_json_beyond(result);
-    const bool is_expected = !is_beyond && strcmp(tc_json_string(result, "verdict"), "expected") == 0;
+    const bool is_expected = !is_beyond && tc_json_is(result, "verdict", "expected");
     struct tc_doc *line = tc_doc_add(root, TC_DOC_PARAGRAPH, NULL);
     if (is_beyond)
         tc_doc_status(line, TC_TONE_WARN, "BEYOND f");
@@ -57,7 +55,7 @@ static void add_breach(struct tc_doc *root, const json_t *result)
     tc_doc_add(root, TC_DOC_PARAGRAPH, tc_json_string(first, "text"))->indent = 2;
     struct tc_doc *pairs = tc_doc_pairs(root, LABEL_WIDTH);
     tc_doc_pair(pairs, "because", tc_json_string(first, "because"));
-    if (tc_page_is(first, "oracle", "replica-progress")) {
+    if (tc_json_is(first, "oracle", "replica-progress")) {
         tc_doc_pair(pairs, "last error", tc_json_string(tc_page_find_accused(result), "last_error"));
         tc_doc_pair(pairs, "last line", tc_json_string(tc_page_find_accused(result), "last_line"));
     }
@@ -90,7 +88,7 @@ static void add_remarks(struct tc_doc *root, const json_t *result, bool has_brea
         tc_doc_pair(pairs, "error", tc_json_string(result, "error"));
     if (has_breach || tc_json_integer(result, "exit") == 0)
         return;
-    if (strcmp(tc_json_string(result, "verdict"), "error") == 0) /* only the page has the lines of Lua's traceback */
+    if (tc_json_is(result, "verdict", "error")) /* only the page has the lines of Lua's traceback */
         tc_doc_format(tc_doc_pair(pairs, "error", NULL), "%.*s", (int)strcspn(sentence, "\n"), sentence);
     else
         tc_doc_pair(pairs, "why", sentence);
@@ -127,7 +125,7 @@ static void add_last_line(struct tc_doc *root, const json_t *result, const char 
     else if (exit_code == 130)
         tc_doc_status(line, TC_TONE_WARN, "INTERRUPTED");
     else
-        tc_doc_status(line, TC_TONE_BAD, strcmp(tc_json_string(result, "verdict"), "error") == 0 ? "ERROR" : "FAIL");
+        tc_doc_status(line, TC_TONE_BAD, tc_json_is(result, "verdict", "error") ? "ERROR" : "FAIL");
     tc_doc_text(line, "  ");
     tc_buf_duration(tc_doc_buf(line), duration_ns == TC_NEVER_NS ? 0 : duration_ns);
     if (exit_code != 0)

@@ -55,12 +55,6 @@ static const char *list_steps(const char *answer, struct tc_buf *text)
     return tc_buf_get(text);
 }
 
-static void add_counted(struct tc_buf *out, size_t count, const char *noun)
-{
-    tc_buf_count(out, count);
-    tc_buf_format(out, " %s%s", noun, count == 1 ? "" : "s");
-}
-
 /* The file or the program that has the earlier answers. */
 static const char *get_base(const json_t *result)
 {
@@ -283,21 +277,21 @@ void tc_reactions_explain_pass(const json_t *result, struct tc_summary *s)
         tc_buf_add(&s->headline, "turncoat learned how the replicas react, and had no map to compare that with");
     } else if (tc_json_true(map, "written")) {
         tc_buf_add(&s->headline, "the map was updated, with ");
-        add_counted(&s->headline, tc_reactions_count_cells(result, TC_CELL_CHANGED), "changed cell");
+        tc_buf_counted(&s->headline, tc_reactions_count_cells(result, TC_CELL_CHANGED), "changed cell");
     } else if (tc_json_has(map, "against")) {
         tc_buf_format(&s->headline, "the replicas react as those of %s do", get_base(result));
     } else {
         tc_buf_format(&s->headline, "the replicas react as %s says", get_base(result));
     }
     tc_buf_add(begin_sentence(&s->happened), "The map has the answers to ");
-    add_counted(&s->happened, tc_reactions_count_variants(result), "variant");
+    tc_buf_counted(&s->happened, tc_reactions_count_variants(result), "variant");
     tc_buf_add(&s->happened, ".");
 }
 
 void tc_reactions_add_sums(const json_t *result, struct tc_buf *out)
 {
     const char *before = ": ";
-    add_counted(out, json_array_size(tc_reactions_cells(result)), "cell");
+    tc_buf_counted(out, json_array_size(tc_reactions_cells(result)), "cell");
     for (enum tc_cell_status status = 0; status < TC_CELL_STATUSES; status++) {
         const size_t count = tc_reactions_count_cells(result, status);
         if (count == 0)
@@ -309,7 +303,7 @@ void tc_reactions_add_sums(const json_t *result, struct tc_buf *out)
     }
     if (json_array_size(tc_reactions_findings(result)) > 0) {
         tc_buf_add(out, "; ");
-        add_counted(out, json_array_size(tc_reactions_findings(result)), "finding");
+        tc_buf_counted(out, json_array_size(tc_reactions_findings(result)), "finding");
     }
 }
 

@@ -193,8 +193,7 @@ static void set_oracles(json_t *result, struct tc_recorder *r, const struct tc_r
         const json_t *findings = json_object_get(json_array_get(list, i), "findings");
         for (size_t k = 0; k < json_array_size(findings) && !first; k++) {
             json_t *f = json_array_get(findings, k);
-            if (tc_json_ns(f, "time_ns") == decisive->time_ns &&
-                strcmp(tc_json_string(f, "oracle"), decisive->oracle) == 0)
+            if (tc_json_ns(f, "time_ns") == decisive->time_ns && tc_json_is(f, "oracle", decisive->oracle))
                 first = json_incref(f);
         }
     }

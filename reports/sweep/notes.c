@@ -82,7 +82,7 @@ void tc_sweep_keep_notes(const json_t *run_result, json_t *run)
     tc_json_set(run, "note_keys", json_array());
     json_array_foreach(json_object_get(run_result, "claims"), i, claim)
     {
-        if (tc_json_true(claim, "waived") && strcmp(tc_json_string(claim, "outcome"), "broken") == 0)
+        if (tc_json_true(claim, "waived") && tc_json_is(claim, "outcome", "broken"))
             keep_waiver(claim, run);
     }
     for (i = 0; i < json_array_size(json_object_get(run_result, "notes")); i++)

@@ -1,14 +1,10 @@
 /* Finds similar words for "did you mean …", by edit distance. */
+#include "proxy/base/order.h"
 #include "sandbox.h"
 
 #include <string.h>
 
 #define WORD_MAX 64
-
-static size_t smallest_of(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 /* The number of changes, insertions and deletions from a to b; words longer than WORD_MAX are cut. */
 static size_t edit_distance(const char *a, const char *b)
@@ -23,7 +19,7 @@ static size_t edit_distance(const char *a, const char *b)
         for (size_t j = 1; j <= len_b; j++) {
             size_t changed = corner + (a[i - 1] == b[j - 1] ? 0 : 1);
             corner = row[j];
-            row[j] = smallest_of(changed, smallest_of(row[j], row[j - 1]) + 1);
+            row[j] = tc_min(changed, tc_min(row[j], row[j - 1]) + 1);
         }
     }
     return row[len_b];

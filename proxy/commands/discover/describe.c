@@ -4,19 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-static void add_field(struct tc_buf *t, const char *name, const char *text)
-{
-    if (!text[0])
-        return;
-    tc_buf_format(t, ", %s = ", name);
-    tc_buf_lua(t, text);
-}
-
 /* A path, relative to the cluster file's folder if it lies below that. */
 static void add_path(struct tc_buf *t, const char *name, const char *path, const char *folder)
 {
     const size_t len = strlen(folder);
-    add_field(t, name, len && strncmp(path, folder, len) == 0 && path[len] == '/' ? path + len + 1 : path);
+    tc_buf_lua_field(t, name, len && strncmp(path, folder, len) == 0 && path[len] == '/' ? path + len + 1 : path);
 }
 
 /* One file for several replicas cannot be read: its lines do not say whose they are. */
@@ -63,13 +55,13 @@ static void add_location(struct tc_buf *t, const struct tc_discovered_cluster *c
                  replica->process.address.port);
     else
         (void)tc_socket_end_text(&replica->process.address, address);
-    add_field(t, "address", address);
+    tc_buf_lua_field(t, "address", address);
     if (is_container && !is_connected(cluster)) {
-        add_field(t, "at", "here");
-        add_field(t, "container", location.name);
+        tc_buf_lua_field(t, "at", "here");
+        tc_buf_lua_field(t, "container", location.name);
     } else {
         const bool is_elsewhere = !replica->process.pid && tc_discovered_can_intercept(cluster);
-        add_field(t, "at", is_elsewhere ? "elsewhere" : replica->program.at);
+        tc_buf_lua_field(t, "at", is_elsewhere ? "elsewhere" : replica->program.at);
     }
 }
 
@@ -91,7 +83,7 @@ static void add_replica(struct tc_buf *t, const struct tc_discovered_cluster *cl
         tc_buf_add(t, " }");
     }
     if (replica->rpc.port)
-        add_field(t, "rpc", tc_socket_end_text(&replica->rpc, address));
+        tc_buf_lua_field(t, "rpc", tc_socket_end_text(&replica->rpc, address));
     tc_buf_format(t, " },%s\n", replica->is_guess ? " -- on another machine; the port is a guess" : "");
 }
 
