@@ -58,10 +58,8 @@ static void add_blamed(struct tc_oracle *o, uint16_t node, const struct tc_findi
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "blamed: %s", proof->text);
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "the log forked at sequence ");
-    tc_text_number(&t, fork->sequence);
-    tc_text_add(&t, "; two signed messages convict ");
-    tc_text_who(&t, node);
+    tc_text_add(&t, "the log forked at sequence %s; two signed messages convict %s", tc_say_number(fork->sequence).text,
+                tc_say_who(node).text);
     o->env->report(o->env->judge, &f);
 }
 
@@ -90,10 +88,8 @@ static void accountability_finish(struct tc_oracle *o, uint64_t now_ns, struct t
         tc_nodeset_add(&blamed, i);
         add_blamed(o, i, proof, fork);
     }
-    tc_text_add(&t, "fork at sequence ");
-    tc_text_number(&t, fork->sequence);
-    tc_text_add(&t, "; blamed by signed messages: ");
-    tc_text_whos(&t, &blamed);
+    tc_text_add(&t, "fork at sequence %s; blamed by signed messages: %s", tc_say_number(fork->sequence).text,
+                tc_say_whos(&blamed).text);
     if (is_enough_blamed(o, &blamed, fork->sequence))
         return;
     result->status = TC_INCONCLUSIVE;

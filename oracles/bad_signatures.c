@@ -56,10 +56,8 @@ static void report_complaint(struct tc_oracle *o, const struct tc_observation *o
     tc_nodeset_add(&f.suspects, observation->node);
     tc_nodeset_add(&f.suspects, observation->peer);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " complains about ");
-    tc_text_who(&t, observation->peer);
-    tc_text_add(&t, ", although no message between them was changed: %s", text);
+    tc_text_add(&t, "%s complains about %s, although no message between them was changed: %s",
+                tc_say_who(observation->node).text, tc_say_who(observation->peer).text, text);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "%s", text);
     o->env->report(o->env->judge, &f);

@@ -115,11 +115,8 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
     f.has_sequence = true;
     f.sequence = stamp->sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "the time of ");
-    tc_text_sequence(&t, o->env->protocol, stamp->sequence);
-    tc_text_add(&t, " is ");
-    tc_text_duration(&t, by_ns);
-    tc_text_add(&t, "%s", words[breach]);
+    tc_text_add(&t, "the time of %s is %s%s", tc_say_sequence(o->env->protocol, stamp->sequence).text,
+                tc_say_duration(by_ns).text, words[breach]);
     if (breach == WENT_BACK) {
         tc_text_sequence(&t, o->env->protocol, o->last[node].sequence);
         add_stamp(&f, o, node, &o->last[node]);
@@ -131,10 +128,8 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
     }
     add_stamp(&f, o, node, stamp);
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "the tolerance is ");
-    tc_text_duration(&t, get_tolerance_ns(o));
-    tc_text_add(&t, "; traitors and replicas with a wrong clock: ");
-    tc_text_nodes(&t, &wrong);
+    tc_text_add(&t, "the tolerance is %s; traitors and replicas with a wrong clock: %s",
+                tc_say_duration(get_tolerance_ns(o)).text, tc_say_nodes(&wrong).text);
     o->env->report(o->env->judge, &f);
 }
 
@@ -209,9 +204,8 @@ static void block_time_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_or
         result->foreign = !o->has_times;
         return;
     }
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->compared);
-    tc_text_add(&t, " times of decisions in order and near the true time");
+    snprintf(result->reason, sizeof result->reason, "%s times of decisions in order and near the true time",
+             tc_say_number(o->compared).text);
 }
 
 const struct tc_oracle_class tc_oracle_block_time = {

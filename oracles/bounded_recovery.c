@@ -81,22 +81,17 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
     tc_finding_begin(&f, &tc_oracle_bounded_recovery, now_ns);
     tc_finding_set_cause(&f, standstill ? "standstill" : "late-decision");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "no decision for ");
-    tc_text_duration(&t, now_ns - o->clock_ns);
-    tc_text_add(&t, " while ");
+    tc_text_add(&t, "no decision for %s while ", tc_say_duration(now_ns - o->clock_ns).text);
     tc_work_describe(o->work, &t);
     if (standstill) {
         tc_text_add(&t, ": the cluster stands still");
     } else {
-        tc_text_add(&t, " (bound ");
-        tc_text_duration(&t, o->bound_ns);
-        tc_text_add(&t, ")");
+        tc_text_add(&t, " (bound %s)", tc_say_duration(o->bound_ns).text);
     }
     t = tc_text_begin(f.because, sizeof f.because);
     if (o->decisions > 0) {
-        tc_text_add(&t, "the cluster stalled at ");
-        tc_text_duration(&t, o->last_decision_ns);
-        tc_text_add(&t, ", after %" PRIu64 " decision%s", o->decisions, o->decisions == 1 ? "" : "s");
+        tc_text_add(&t, "the cluster stalled at %s, after %" PRIu64 " decision%s",
+                    tc_say_duration(o->last_decision_ns).text, o->decisions, o->decisions == 1 ? "" : "s");
     } else {
         tc_text_add(&t, "nothing was ever decided");
     }

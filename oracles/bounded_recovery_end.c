@@ -8,32 +8,19 @@
 
 static void describe_recovery(const struct tc_oracle *o, struct tc_text *t)
 {
-    tc_text_add(t, "longest time without a decision while requests waited ");
-    tc_text_duration(t, o->longest_gap_ns);
-    tc_text_add(t, ", longest wait judged ");
-    tc_text_duration(t, o->longest_ns);
-    tc_text_add(t, " (bound ");
-    tc_text_duration(t, tc_pace_bound_ns(o->env->pace, o->env));
-    tc_text_add(t, ")");
-    if (o->first_after_attack_ns != TC_NEVER_NS) {
-        tc_text_add(t, ", first decision ");
-        tc_text_duration(t, o->first_after_attack_ns - o->attack_ns);
-        tc_text_add(t, " after the attack began");
-    }
-    if (o->unjudged_ns > 0) {
-        tc_text_add(t, "; ");
-        tc_text_duration(t, o->unjudged_ns);
-        tc_text_add(t, " not judged: more than f faulty or cut off");
-    }
-    if (o->longest_unjudged_ns > 0) {
-        tc_text_add(t, ", longest wait then ");
-        tc_text_duration(t, o->longest_unjudged_ns);
-    }
-    if (o->cut_off_ns > 0) {
-        tc_text_add(t, "; ");
-        tc_text_duration(t, o->cut_off_ns);
-        tc_text_add(t, " not judged: the waiting clients were cut off from the replicas");
-    }
+    tc_text_add(t, "longest time without a decision while requests waited %s, longest wait judged %s (bound %s)",
+                tc_say_duration(o->longest_gap_ns).text, tc_say_duration(o->longest_ns).text,
+                tc_say_duration(tc_pace_bound_ns(o->env->pace, o->env)).text);
+    if (o->first_after_attack_ns != TC_NEVER_NS)
+        tc_text_add(t, ", first decision %s after the attack began",
+                    tc_say_duration(o->first_after_attack_ns - o->attack_ns).text);
+    if (o->unjudged_ns > 0)
+        tc_text_add(t, "; %s not judged: more than f faulty or cut off", tc_say_duration(o->unjudged_ns).text);
+    if (o->longest_unjudged_ns > 0)
+        tc_text_add(t, ", longest wait then %s", tc_say_duration(o->longest_unjudged_ns).text);
+    if (o->cut_off_ns > 0)
+        tc_text_add(t, "; %s not judged: the waiting clients were cut off from the replicas",
+                    tc_say_duration(o->cut_off_ns).text);
 }
 
 /* True if for most of the time since the attack began no decision was due, and either no decision was judged in the
@@ -103,29 +90,24 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
         tc_work_describe_load(o->work, t);
     } else if (o->abandoned_ns > 0 && !is_due(o)) {
         tc_work_describe_load(o->work, t);
-        tc_text_add(t, ", after ");
-        tc_text_duration(t, o->abandoned_ns);
-        tc_text_add(t, " without a decision, and none came later: let it run longer than the bound");
+        tc_text_add(t, ", after %s without a decision, and none came later: let it run longer than the bound",
+                    tc_say_duration(o->abandoned_ns).text);
     } else if (o->away) {
         tc_text_add(t,
                     "links that the attack had cut were still down when the run ended (after a long cut nodes retry "
                     "less and less often)%s",
                     o->env->wait_advice);
     } else if (is_standstill_unexplained(o)) {
-        tc_text_add(t, "no decision for the last ");
-        tc_text_duration(t, o->end_ns - o->gap_ns);
-        tc_text_add(t, ", but ");
+        tc_text_add(t, "no decision for the last %s, but ", tc_say_duration(o->end_ns - o->gap_ns).text);
         tc_work_describe(o->work, t);
     } else if (!tc_work_has_occurred(o->work)) {
         tc_work_describe(o->work, t);
     } else if (o->restless_ns > 0 && !is_one_wait) {
-        tc_text_add(t, "no decision for ");
-        tc_text_duration(t, o->restless_ns);
+        tc_text_add(t, "no decision for %s", tc_say_duration(o->restless_ns).text);
         tc_text_add(t, " with at most f faulty at once, but the set of faulty nodes changed too often to judge it");
     } else if (o->cut_short) {
-        tc_text_add(t, "the run ended in the middle of a long wait, ");
-        tc_text_duration(t, tc_since_ns(get_limit_ns(o), o->end_ns - o->clock_ns));
-        tc_text_add(t, " before it would count as a halt%s", o->env->wait_advice);
+        tc_text_add(t, "the run ended in the middle of a long wait, %s before it would count as a halt%s",
+                    tc_say_duration(tc_since_ns(get_limit_ns(o), o->end_ns - o->clock_ns)).text, o->env->wait_advice);
     } else {
         return false;
     }
@@ -138,14 +120,11 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
     /* Decisions in the first moments of an attack were under way before it. */
     const uint64_t tested_ns = o->attack_ns + tc_pace_pause_ns(o->env->pace, o->env);
     if (o->stall_ns > 0) {
-        tc_text_add(t, "nothing was decided in the last ");
-        tc_text_duration(t, o->stall_ns);
-        tc_text_add(t, " of the attack on ");
-        tc_text_whos(t, &o->stalled_by);
+        tc_text_add(t, "nothing was decided in the last %s of the attack on %s", tc_say_duration(o->stall_ns).text,
+                    tc_say_whos(&o->stalled_by).text);
         const bool is_over = o->stall_ns >= o->stall_bound_ns;
-        tc_text_add(t, ". A stall counts as a halt only %s ", is_over ? "if it clearly exceeds" : "after");
-        tc_text_duration(t, o->stall_bound_ns);
-        tc_text_add(t, ", so let the attack last longer");
+        tc_text_add(t, ". A stall counts as a halt only %s %s, so let the attack last longer",
+                    is_over ? "if it clearly exceeds" : "after", tc_say_duration(o->stall_bound_ns).text);
     } else if (o->decisions == 0) {
         tc_text_add(t, "nothing was decided");
     } else if (has_work(o) && is_recovery_unseen(o)) {
@@ -162,18 +141,14 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
 
 static void describe_shown(const struct tc_oracle *o, struct tc_text *t)
 {
-    tc_text_number(t, o->decisions);
-    tc_text_add(t, " decision%s, longest wait ", o->decisions == 1 ? "" : "s");
-    tc_text_duration(t, o->longest_ns);
-    tc_text_add(t, " (bound ");
-    tc_text_duration(t, tc_pace_bound_ns(o->env->pace, o->env));
-    tc_text_add(t, "%s)", o->longest_ns > tc_pace_bound_ns(o->env->pace, o->env) ? ", missed within its error" : "");
+    tc_text_add(t, "%s decision%s, longest wait %s (bound %s%s)", tc_say_number(o->decisions).text,
+                o->decisions == 1 ? "" : "s", tc_say_duration(o->longest_ns).text,
+                tc_say_duration(tc_pace_bound_ns(o->env->pace, o->env)).text,
+                o->longest_ns > tc_pace_bound_ns(o->env->pace, o->env) ? ", missed within its error" : "");
     /* With gossip, the relayed copies that an attack holds can make this the whole attack. */
-    if (o->env->protocol->gossips && o->unjudged_ns > 0) {
-        tc_text_add(t, "; not judged for ");
-        tc_text_duration(t, o->unjudged_ns);
-        tc_text_add(t, ", while more than f were faulty or had slow links");
-    }
+    if (o->env->protocol->gossips && o->unjudged_ns > 0)
+        tc_text_add(t, "; not judged for %s, while more than f were faulty or had slow links",
+                    tc_say_duration(o->unjudged_ns).text);
     if (tc_work_has_load_ended(o->work)) {
         tc_text_add(t, "; ");
         tc_work_describe_load(o->work, t);
@@ -185,9 +160,8 @@ static void settle_by_decisions(const struct tc_oracle *o, struct tc_oracle_resu
 {
     struct tc_text t = tc_text_begin(result->untested, sizeof result->untested);
     if (is_standstill_unexplained(o)) {
-        tc_text_add(&t, "no decision for the last ");
-        tc_text_duration(&t, o->end_ns - o->gap_ns);
-        tc_text_add(&t, ", but %s", result->reason);
+        tc_text_add(&t, "no decision for the last %s, but %s", tc_say_duration(o->end_ns - o->gap_ns).text,
+                    result->reason);
     } else {
         describe_untested(o, &t);
     }

@@ -64,20 +64,14 @@ static void report_two_certificates(struct tc_oracle *o, const struct tc_vote *v
     struct tc_nodeset right = tc_votes_signers(votes, slot, vote->column, vote->value, true);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_place(&t, NULL, slot->has_view ? &slot->view : NULL, slot->has_sequence ? &slot->sequence : NULL);
-    tc_text_add(&t, ": two values have a quorum of %ss: ", name);
-    tc_text_value(&t, &slot->values[other]);
-    tc_text_add(&t, " from ");
-    tc_text_nodes(&t, &left);
-    tc_text_add(&t, ", ");
-    tc_text_value(&t, &slot->values[vote->value]);
-    tc_text_add(&t, " from ");
-    tc_text_nodes(&t, &right);
+    tc_text_add(&t, ": two values have a quorum of %ss: %s from %s, %s from %s", name,
+                tc_say_value(&slot->values[other]).text, tc_say_nodes(&left).text,
+                tc_say_value(&slot->values[vote->value]).text, tc_say_nodes(&right).text);
     struct tc_nodeset twice = left;
     for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
         twice.words[i] &= right.words[i];
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_whos(&t, &twice);
-    tc_text_add(&t, " voted for both");
+    tc_text_add(&t, "%s voted for both", tc_say_whos(&twice).text);
     attach_votes(o, slot, vote->column, other, TC_EVIDENCE_MAX / 2, &f);
     attach_votes(o, slot, vote->column, vote->value, TC_EVIDENCE_MAX, &f);
     /* `suspects` stays empty: the votes breach the property together, whichever of their signers are Byzantine. */

@@ -271,8 +271,7 @@ static void check_act(struct tc_oracle *o, const struct tc_observation *observat
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, node);
     tc_text_add(&t, m ? " voted for " : " executed ");
-    tc_text_value(&t, &act->value);
-    tc_text_add(&t, " on a bad certificate");
+    tc_text_add(&t, "%s on a bad certificate", tc_say_value(&act->value).text);
     if (bad.text.len > 0)
         tc_text_add(&t, ": %.*s", (int)bad.text.len, (const char *)bad.text.data);
     t = tc_text_begin(f.because, sizeof f.because);
@@ -413,8 +412,7 @@ static void certificate_validity_finish(struct tc_oracle *o, uint64_t now_ns, st
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->certificates);
-    tc_text_add(&t, " certificates checked");
+    tc_text_add(&t, "%s certificates checked", tc_say_number(o->certificates).text);
     if (o->flawed)
         tc_text_add(&t, ", %" PRIu64 " bad", o->flawed);
     if (o->undecided) {

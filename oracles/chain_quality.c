@@ -55,9 +55,8 @@ static void chain_quality_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     describe_share(&t, "growth", tc_growth_share(growth->committed, growth->views));
     tc_text_add(&t, " blocks a view, ");
     describe_share(&t, "quality", tc_growth_share(growth->honest, growth->committed));
-    tc_text_add(&t, " proposed by correct leaders, over ");
-    tc_text_number(&t, growth->views);
-    tc_text_add(&t, " views (95 %% confidence)");
+    tc_text_add(&t, " proposed by correct leaders, over %s views (95 %% confidence)",
+                tc_say_number(growth->views).text);
 }
 
 const struct tc_oracle_class tc_oracle_chain_quality = {

@@ -94,11 +94,9 @@ static enum standing weigh_watch(const struct tc_oracle *o, const struct watch *
 
 static void describe_watch(const struct watch *w, uint64_t now_ns, struct tc_text *t)
 {
-    tc_text_add(t, "a request of ");
-    tc_text_who(t, w->client);
-    tc_text_add(t, " to replica %u was not served for ", w->replica);
-    tc_text_duration(t, tc_since_ns(now_ns, w->since_ns));
-    tc_text_add(t, ", while %" PRIu64 " later ones were", w->overtaken);
+    tc_text_add(t, "a request of %s to replica %u was not served for %s, while %" PRIu64 " later ones were",
+                tc_say_who(w->client).text, w->replica, tc_say_duration(tc_since_ns(now_ns, w->since_ns)).text,
+                w->overtaken);
 }
 
 static void report_starved(struct tc_oracle *o, struct watch *w, uint64_t now_ns)
@@ -113,9 +111,8 @@ static void report_starved(struct tc_oracle *o, struct watch *w, uint64_t now_ns
         tc_text_add(&t, "the client repeated it");
     else
         tc_text_add(&t, "none of %" PRIu64 " more on its connection was served either", w->further);
-    tc_text_add(&t, ", and no fault of a correct replica explains it (bound ");
-    tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
-    tc_text_add(&t, ")");
+    tc_text_add(&t, ", and no fault of a correct replica explains it (bound %s)",
+                tc_say_duration(tc_pace_single_bound_ns(o->env->pace, o->env)).text);
     t = tc_finding_fact(&f, w->since_ns, w->replica);
     tc_text_add(&t, "received the request");
     w->is_reported = true;
@@ -327,8 +324,7 @@ static void describe_repeated(const struct tc_oracle *o, uint64_t now_ns, struct
             repeated_ns < tc_since_ns(now_ns, w->since_ns) / 2)
             continue;
         struct tc_text t = tc_text_begin(result->untested, sizeof result->untested);
-        tc_text_add(&t, "a client repeated one request for ");
-        tc_text_duration(&t, repeated_ns);
+        tc_text_add(&t, "a client repeated one request for %s", tc_say_duration(repeated_ns).text);
         tc_text_add(&t, " while others sent new ones, and it is not seen which are served: " REPLY_ADVICE);
         return;
     }
@@ -348,10 +344,8 @@ static void client_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct 
         return;
     }
     client_progress_tick(o, now_ns);
-    struct tc_text shown = tc_text_begin(result->shown, sizeof result->shown);
-    tc_text_number(&shown, o->served);
-    tc_text_add(&shown, " requests were %s, and none was passed over for long",
-                o->env->protocol->may_hide_requests ? "proposed or served" : "served");
+    snprintf(result->shown, sizeof result->shown, "%s requests were %s, and none was passed over for long",
+             tc_say_number(o->served).text, o->env->protocol->may_hide_requests ? "proposed or served" : "served");
     for (uint32_t i = 0; i < o->watch_count && !result->untested[0]; i++) {
         const struct watch *w = &o->watches[i];
         const enum standing standing = weigh_watch(o, w, now_ns);

@@ -93,12 +93,9 @@ static void report_unrequested(struct tc_oracle *o, const struct tc_observation 
     struct tc_value digest = {.state = TC_VALUE_BYTES};
     memcpy(digest.bytes, op->digest, TC_VALUE_SIZE);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "sequence ");
-    tc_text_number(&t, observation->executed.sequence);
-    tc_text_add(&t, ": ");
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " applied request %" PRIu64 " (", op->timestamp);
-    tc_text_value(&t, &digest);
+    tc_text_add(&t, "sequence %s: %s applied request %" PRIu64 " (%s",
+                tc_say_number(observation->executed.sequence).text, tc_say_who(observation->node).text, op->timestamp,
+                tc_say_value(&digest).text);
     tc_text_add(&t, seen ? ") without the signature of " : ") that was never requested by ");
     tc_text_who(&t, op->client);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
@@ -152,8 +149,7 @@ static void client_validity_finish(struct tc_oracle *o, uint64_t now_ns, struct 
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->judged);
-    tc_text_add(&t, " operations traced to their clients' signatures");
+    tc_text_add(&t, "%s operations traced to their clients' signatures", tc_say_number(o->judged).text);
     if (o->unjudged)
         tc_text_add(&t, ", %" PRIu64 " not (signature not checked, or seen too long ago)", o->unjudged);
 }

@@ -123,8 +123,7 @@ static void consistency_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     result->compared = o->judged;
     snprintf(result->unit, sizeof result->unit, "reads");
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->judged);
-    tc_text_add(&t, " reads at the level %s, %" PRIu64 " of them stale",
+    tc_text_add(&t, "%s reads at the level %s, %" PRIu64 " of them stale", tc_say_number(o->judged).text,
                 levels[o->env->protocol_env.cluster->consistency], o->stale);
     if (history->dropped)
         tc_text_add(&t, "; %" PRIu64 " operations more than the %d that are kept", history->dropped, TC_HISTORY_MAX);

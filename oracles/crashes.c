@@ -317,8 +317,7 @@ static void crashes_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracl
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (o->unread > 0) {
         result->status = TC_NOT_JUDGED;
-        tc_text_add(&t, "the log of ");
-        tc_text_who(&t, o->unread_node);
+        tc_text_add(&t, "the log of %s", tc_say_who(o->unread_node).text);
         if (o->unread > 1)
             tc_text_add(&t, " and %" PRIu32 " more", o->unread - 1);
         tc_text_add(&t, " cannot be read or has an unknown format, and a halt would be reported only there");
@@ -335,9 +334,7 @@ static void crashes_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracl
                 o->asked);
     if (tc_nodeset_empty(&o->stopped))
         return;
-    tc_text_add(&t, "; ");
-    tc_text_whos(&t, &o->stopped);
-    tc_text_add(&t, " stopped after an injected disk error");
+    tc_text_add(&t, "; %s stopped after an injected disk error", tc_say_whos(&o->stopped).text);
 }
 
 const struct tc_oracle_class tc_oracle_crashes = {

@@ -96,11 +96,9 @@ static void report_forgotten(struct tc_oracle *o, const struct tc_observation *o
     f.view = observation->executed.view;
     f.sequence = observation->executed.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " executed sequence ");
-    tc_text_number(&t, observation->executed.sequence);
-    tc_text_add(&t, " again after its restart: before, its log reached sequence ");
-    tc_text_number(&t, r->end_before);
+    tc_text_add(&t, "%s executed sequence %s again after its restart: before, its log reached sequence %s",
+                tc_say_who(observation->node).text, tc_say_number(observation->executed.sequence).text,
+                tc_say_number(r->end_before).text);
     t = tc_finding_fact(&f, r->end_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64 ", an earlier incarnation", r->end_before);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
@@ -224,12 +222,10 @@ static void report_lost_operation(struct tc_oracle *o, uint64_t now_ns, uint16_t
     f.has_sequence = sequence != 0;
     f.sequence = sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, client);
-    tc_text_add(&t, " accepted the result of its request %" PRIu64, timestamp);
+    tc_text_add(&t, "%s accepted the result of its request %" PRIu64, tc_say_who(client).text, timestamp);
     if (sequence) {
-        tc_text_add(&t, ", and no correct replica's log reaches to sequence ");
-        tc_text_number(&t, sequence);
-        tc_text_add(&t, " any more, where it was executed");
+        tc_text_add(&t, ", and no correct replica's log reaches to sequence %s any more, where it was executed",
+                    tc_say_number(sequence).text);
     } else {
         tc_text_add(&t, ", and no correct replica ever executed it");
     }
@@ -275,9 +271,8 @@ static void report_broken_promise(struct tc_oracle *o, const struct tc_observati
     tc_nodeset_add(&f.suspects, m->from);
     tc_finding_place(&f, s);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, m->from);
-    tc_text_add(&t, " sent a %s for view %" PRIu64 " after its restart: before, it had asked for view %" PRIu64,
-                m->type, s->view, r->asked_before);
+    tc_text_add(&t, "%s sent a %s for view %" PRIu64 " after its restart: before, it had asked for view %" PRIu64,
+                tc_say_who(m->from).text, m->type, s->view, r->asked_before);
     const bool valid = s->signature.len > 0 && tc_votes_check(o->env->votes, s) == 0;
     t = tc_finding_message(&f, observation->time_ns, m->from, m->to, s->signer, m->frame, valid);
     tc_finding_describe(&t, o->env, s, m->type);
@@ -401,10 +396,8 @@ static void durability_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_or
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->restarts);
-    tc_text_add(&t, " restart%s, ", o->restarts == 1 ? "" : "s");
-    tc_text_number(&t, o->acknowledged);
-    tc_text_add(&t, " acknowledged operation%s", o->acknowledged == 1 ? "" : "s");
+    tc_text_add(&t, "%s restart%s, %s acknowledged operation%s", tc_say_number(o->restarts).text,
+                o->restarts == 1 ? "" : "s", tc_say_number(o->acknowledged).text, o->acknowledged == 1 ? "" : "s");
     if (find_replacement(o->env->protocol))
         tc_text_add(&t, " (not judged: %s)", find_replacement(o->env->protocol));
     else if (o->acknowledged > 0 && is_every_log_read(o))

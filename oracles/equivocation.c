@@ -55,14 +55,10 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
                 tc_votes_column_name(votes, vote->column));
     if (slot->has_view)
         tc_text_add(&t, "view %" PRIu64 "%s", slot->view, slot->has_sequence ? ", " : "");
-    if (slot->has_sequence) {
-        tc_text_add(&t, "sequence ");
-        tc_text_number(&t, slot->sequence);
-    }
-    tc_text_add(&t, ": ");
-    tc_text_value(&t, &slot->values[value]);
-    tc_text_add(&t, " and ");
-    tc_text_value(&t, &slot->values[vote->value]);
+    if (slot->has_sequence)
+        tc_text_add(&t, "sequence %s", tc_say_number(slot->sequence).text);
+    tc_text_add(&t, ": %s and %s", tc_say_value(&slot->values[value]).text,
+                tc_say_value(&slot->values[vote->value]).text);
     if (!is_signed) {
         t = tc_text_begin(f.because, sizeof f.because);
         tc_text_add(&t, "the protocol does not sign these messages, so there is no proof for others");
@@ -181,15 +177,12 @@ static void equivocation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
             tc_nodeset_add(&named, i);
     }
     if (proven) {
-        tc_text_whos(&t, &named);
-        tc_text_add(&t, " signed twice in ");
-        tc_text_number(&t, proven);
-        tc_text_add(&t, " slot%s", proven == 1 ? "" : "s");
+        tc_text_add(&t, "%s signed twice in %s slot%s", tc_say_whos(&named).text, tc_say_number(proven).text,
+                    proven == 1 ? "" : "s");
         if (o->unchecked)
             tc_text_add(&t, ", and seemingly in %" PRIu64 " more that were not verified", o->unchecked);
     } else {
-        tc_text_number(&t, result->compared);
-        tc_text_add(&t, " slots, no node signed two values for one");
+        tc_text_add(&t, "%s slots, no node signed two values for one", tc_say_number(result->compared).text);
     }
     if (o->unproven)
         tc_text_add(&t,

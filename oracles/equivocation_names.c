@@ -84,8 +84,7 @@ static void describe_pair(const struct tc_message *m, const struct tc_kept_frame
     for (size_t i = 0; i < 2; i++) {
         t = tc_finding_message(f, frames[i].time_ns, frames[i].from, frames[i].to, s->signer, frames[i].bytes,
                                is_signed);
-        tc_text_add(&t, "%s that names ", tc_noun_of_type(m->type).text);
-        tc_text_value(&t, &names[i]);
+        tc_text_add(&t, "%s that names %s", tc_noun_of_type(m->type).text, tc_say_value(&names[i]).text);
     }
 }
 

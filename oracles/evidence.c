@@ -72,15 +72,10 @@ static void report_accusation(struct tc_oracle *o, const struct accusation *a, u
     tc_nodeset_add(&f.suspects, node);
     f.has_sequence = true;
     f.sequence = a->height;
-    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, node);
-    tc_text_add(&t, " decided sequence ");
-    tc_text_number(&t, a->height);
-    tc_text_add(&t, ", which accuses ");
-    tc_text_who(&t, a->signer);
-    tc_text_add(&t, " of two votes for view %" PRIu64 ", sequence ", a->view);
-    tc_text_number(&t, a->sequence);
-    tc_text_add(&t, ": %s", flaw->text);
+    snprintf(f.text, sizeof f.text,
+             "%s decided sequence %s, which accuses %s of two votes for view %" PRIu64 ", sequence %s: %s",
+             tc_say_who(node).text, tc_say_number(a->height).text, tc_say_who(a->signer).text, a->view,
+             tc_say_number(a->sequence).text, flaw->text);
     o->env->report(o->env->judge, &f);
 }
 

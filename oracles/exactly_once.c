@@ -47,13 +47,9 @@ static void report_second_execution(struct tc_oracle *o, const struct tc_observa
     f.has_sequence = true;
     f.sequence = observation->executed.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " applied request %" PRIu64 " of ", row->timestamp);
-    tc_text_who(&t, row->client);
-    tc_text_add(&t, " twice: at sequence ");
-    tc_text_number(&t, row->sequence);
-    tc_text_add(&t, " and at sequence ");
-    tc_text_number(&t, observation->executed.sequence);
+    tc_text_add(&t, "%s applied request %" PRIu64 " of %s twice: at sequence %s and at sequence %s",
+                tc_say_who(observation->node).text, row->timestamp, tc_say_who(row->client).text,
+                tc_say_number(row->sequence).text, tc_say_number(observation->executed.sequence).text);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64 " names it as fresh again", observation->executed.sequence);
     o->env->report(o->env->judge, &f);
@@ -70,14 +66,10 @@ static void report_after_transfer(struct tc_oracle *o, const struct tc_observati
     f.has_sequence = true;
     f.sequence = observation->executed.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " applied request %" PRIu64 " of ", op->timestamp);
-    tc_text_who(&t, op->client);
-    tc_text_add(&t, " at sequence ");
-    tc_text_number(&t, observation->executed.sequence);
-    tc_text_add(&t, ", though the state of sequence ");
-    tc_text_number(&t, o->transferred[observation->node]);
-    tc_text_add(&t, " that it received contains it already");
+    tc_text_add(&t, "%s applied request %" PRIu64 " of ", tc_say_who(observation->node).text, op->timestamp);
+    tc_text_add(&t, "%s at sequence %s, though the state of sequence %s that it received contains it already",
+                tc_say_who(op->client).text, tc_say_number(observation->executed.sequence).text,
+                tc_say_number(o->transferred[observation->node]).text);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64 " names it as fresh", observation->executed.sequence);
     o->env->report(o->env->judge, &f);
@@ -141,9 +133,7 @@ static void exactly_once_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
         tc_oracle_not_judged(result, "no replica reported which requests its decisions contain");
         return;
     }
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->operations);
-    tc_text_add(&t, " requests");
+    snprintf(result->reason, sizeof result->reason, "%s requests", tc_say_number(o->operations).text);
 }
 
 const struct tc_oracle_class tc_oracle_exactly_once = {

@@ -107,11 +107,8 @@ static void record_faults(struct tc_oracle *o, uint64_t now_ns)
 
 static void describe_transaction(struct tc_text *t, const struct row *row)
 {
-    tc_text_add(t, "transaction ");
-    tc_text_value(t, &row->transaction.hash);
-    tc_text_add(t, " of ");
-    tc_text_number(t, row->transaction.bytes);
-    tc_text_add(t, " bytes");
+    tc_text_add(t, "transaction %s of %s bytes", tc_say_value(&row->transaction.hash).text,
+                tc_say_number(row->transaction.bytes).text);
 }
 
 /* Returns the finding's text, which begins with the transaction. */
@@ -141,11 +138,8 @@ static void report_stuck(struct tc_oracle *o, const struct row *row, uint64_t no
     tc_text_duration(&t, tc_since_ns(now_ns, row->since_ns));
     tc_text_add(&t, "%s", is_ignored ? ", like every other accepted transaction" : ", although blocks had room");
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "it is still in the mempools of ");
-    tc_text_whos(&t, &row->witnesses);
-    tc_text_add(&t, ", and no attack was active (bound ");
-    tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
-    tc_text_add(&t, ")");
+    tc_text_add(&t, "it is still in the mempools of %s, and no attack was active (bound %s)",
+                tc_say_whos(&row->witnesses).text, tc_say_duration(tc_pace_single_bound_ns(o->env->pace, o->env)).text);
     o->env->report(o->env->judge, &f);
 }
 
@@ -164,15 +158,12 @@ static void check_held(struct tc_oracle *o, const struct row *row, uint64_t now_
     o->has_held = true;
     struct tc_text t = begin_finding(&f, "held", row, now_ns);
     f.suspects = row->holders;
-    tc_text_add(&t, " has waited only at ");
-    tc_text_whos(&t, &row->holders);
-    tc_text_add(&t, " for %" PRIu32 " blocks in ", row->missed);
-    tc_text_duration(&t, tc_since_ns(now_ns, row->since_ns));
+    tc_text_add(&t, " has waited only at %s for %" PRIu32 " blocks in %s", tc_say_whos(&row->holders).text, row->missed,
+                tc_say_duration(tc_since_ns(now_ns, row->since_ns)).text);
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "no other node has it in its mempool, %s no attack was active (bound ",
-                is_kept_back(o, row) ? "since it was never passed on, although" : "although blocks had room and");
-    tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
-    tc_text_add(&t, ")");
+    tc_text_add(&t, "no other node has it in its mempool, %s no attack was active (bound %s)",
+                is_kept_back(o, row) ? "since it was never passed on, although" : "although blocks had room and",
+                tc_say_duration(tc_pace_single_bound_ns(o->env->pace, o->env)).text);
     o->env->report(o->env->judge, &f);
 }
 
@@ -183,10 +174,8 @@ static void report_repeat(struct tc_oracle *o, const struct row *row, uint64_t n
     struct tc_text t = begin_finding(&f, "decided-twice", row, now_ns);
     f.has_sequence = true;
     f.sequence = o->top;
-    tc_text_add(&t, " was decided at ");
-    tc_text_sequence(&t, o->env->protocol, row->sequence);
-    tc_text_add(&t, " and again at ");
-    tc_text_sequence(&t, o->env->protocol, o->top);
+    tc_text_add(&t, " was decided at %s and again at %s", tc_say_sequence(o->env->protocol, row->sequence).text,
+                tc_say_sequence(o->env->protocol, o->top).text);
     snprintf(f.because, sizeof f.because, "%s",
              row->is_own ? "the built-in load sent it only once"
                          : "no node gossiped it in between, as it would if a client had sent it again");
@@ -460,9 +449,7 @@ static void add_count(struct tc_text *t, uint64_t count, const char *what)
 {
     if (count == 0)
         return;
-    tc_text_add(t, ", ");
-    tc_text_number(t, count);
-    tc_text_add(t, " %s", what);
+    tc_text_add(t, ", %s %s", tc_say_number(count).text, what);
 }
 
 static void describe_open(const struct tc_oracle *o, const struct row *row, uint64_t now_ns, struct tc_text *t)
@@ -476,9 +463,8 @@ static void describe_open(const struct tc_oracle *o, const struct row *row, uint
         tc_text_add(t, " was not decided, and no answer over rpc shows whether it was evicted by ");
         tc_text_whos(t, &row->holders);
     } else if (!tc_nodeset_empty(&row->witnesses)) {
-        tc_text_add(t, " still waits at ");
-        tc_text_whos(t, &row->witnesses);
-        tc_text_add(t, ", but the others may have it too, or its gossip was lost");
+        tc_text_add(t, " still waits at %s, but the others may have it too, or its gossip was lost",
+                    tc_say_whos(&row->witnesses).text);
     } else {
         tc_text_add(t, " still waits in a mempool, but too few blocks are known to have had room for it");
     }
@@ -513,12 +499,10 @@ static void inclusion_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
     } else if (o->doubled > 0) {
         tc_text_add(&t, "a transaction was decided twice, and the load may have sent it twice: make each one unique");
     } else if (!tc_inclusion_describe_refuser(o, &t)) {
-        tc_text_number(&t, o->decided);
-        tc_text_add(&t, " transactions decided");
+        tc_text_add(&t, "%s transactions decided", tc_say_number(o->decided).text);
         if (o->decided > 0) {
             result->status = TC_HOLDS;
-            tc_text_add(&t, " once within ");
-            tc_text_duration(&t, o->slowest_ns);
+            tc_text_add(&t, " once within %s", tc_say_duration(o->slowest_ns).text);
         }
         add_count(&t, o->refused, "refused");
         add_count(&t, rest.evicted, "evicted");

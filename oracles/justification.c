@@ -284,9 +284,7 @@ static void judge_rest(struct tc_oracle *o, uint64_t now_ns)
 
 static void describe_unjudged(struct tc_text *t, uint64_t count, const char *why)
 {
-    tc_text_add(t, ", ");
-    tc_text_number(t, count);
-    tc_text_add(t, " not (%s)", why);
+    tc_text_add(t, ", %s not (%s)", tc_say_number(count).text, why);
 }
 
 static enum tc_status find_status(uint64_t judged, uint64_t unjudged)
@@ -315,9 +313,8 @@ static void describe_unexplained(const struct tc_oracle *o, uint64_t count, stru
     struct tc_text unread = tc_text_begin(traffic, sizeof traffic);
     result->status = TC_NOT_JUDGED;
     result->has_failed = tc_unread_describe(o->env->unread, &unread);
-    tc_text_add(t, "the messages that were read do not explain ");
-    tc_text_number(t, count);
-    tc_text_add(t, " step%s of correct replicas, ", count == 1 ? "" : "s");
+    tc_text_add(t, "the messages that were read do not explain %s step%s of correct replicas, ",
+                tc_say_number(count).text, count == 1 ? "" : "s");
     if (result->has_failed)
         tc_text_add(t, "and turncoat could not read %s; ", traffic);
     else
@@ -374,8 +371,7 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         why = "the messages that they depend on were not seen";
     }
     describe_misnamed(o, result, &t);
-    tc_text_number(&t, judged);
-    tc_text_add(&t, " statements judged");
+    tc_text_add(&t, "%s statements judged", tc_say_number(judged).text);
     if (late)
         describe_unjudged(&t, late, "the cluster ran before the run began: they may depend on messages from that time");
     if (unjudged > late)

@@ -137,8 +137,7 @@ static bool is_client_traitor(const struct tc_oracle *o)
 static void describe_operation(struct tc_text *t, const struct tc_linear_operation *op)
 {
     static const char *const names[] = {"get", "put", "delete", "compare-and-swap"};
-    tc_text_who(t, op->client);
-    tc_text_add(t, ", request %" PRIu64 ": %s", op->timestamp, names[op->code]);
+    tc_text_add(t, "%s, request %" PRIu64 ": %s", tc_say_who(op->client).text, op->timestamp, names[op->code]);
     if (op->code == TC_KV_COMPARE_AND_SWAP)
         tc_text_add(t, " #%04x by", (unsigned)(op->expected & 0xffff));
     if (op->code == TC_KV_PUT || op->code == TC_KV_COMPARE_AND_SWAP)
@@ -416,8 +415,7 @@ static void linearizability_finish(struct tc_oracle *o, uint64_t now_ns, struct 
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     tc_text_number(&t, o->judged);
     tc_text_add(&t, is_judged(o, TC_KV_GET) ? " answers about " : " answers to writes about ");
-    tc_text_number(&t, o->key_count);
-    tc_text_add(&t, " keys");
+    tc_text_add(&t, "%s keys", tc_say_number(o->key_count).text);
     if (o->open)
         tc_text_add(&t, ", %" PRIu64 " operations left open", o->open);
     if (o->given_up)

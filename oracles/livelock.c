@@ -137,8 +137,7 @@ static struct tc_text begin_finding(const struct tc_oracle *o, struct tc_finding
 static struct tc_text begin_explanation(struct tc_finding *f, uint64_t first_ns)
 {
     struct tc_text t = tc_text_begin(f->because, sizeof f->because);
-    tc_text_add(&t, "since ");
-    tc_text_duration(&t, first_ns);
+    tc_text_add(&t, "since %s", tc_say_duration(first_ns).text);
     return t;
 }
 
@@ -425,13 +424,10 @@ static void livelock_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_orac
         tc_oracle_not_judged(result, why);
         return;
     }
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_add(&t, "at most ");
-    tc_text_number(&t, o->longest);
-    tc_text_add(&t,
-                " view%s in a row made no progress although all messages were delivered and a request was pending (a "
-                "rotation has %" PRIu32 " leaders)",
-                o->longest == 1 ? "" : "s", o->members);
+    snprintf(result->reason, sizeof result->reason,
+             "at most %s view%s in a row made no progress although all messages were delivered and a request was "
+             "pending (a rotation has %" PRIu32 " leaders)",
+             tc_say_number(o->longest).text, o->longest == 1 ? "" : "s", o->members);
 }
 
 const struct tc_oracle_class tc_oracle_livelock = {

@@ -162,13 +162,10 @@ static void report_vote(struct tc_oracle *o, uint16_t signer, bool spoken, const
     f.view = block->at.view;
     f.sequence = block->at.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, signer);
-    tc_text_add(&t, " voted for ");
-    tc_text_value(&t, &voted);
-    tc_text_add(&t, " of view %" PRIu64 ", which does not extend ", block->at.view);
-    tc_text_value(&t, &locked);
-    tc_text_add(&t, " of view %" PRIu64 ", on which its vote of view %" PRIu64 " locks it", lock->at.view,
-                lock->voted.view);
+    tc_text_add(&t, "%s voted for %s of view %" PRIu64 ", which does not extend ", tc_say_who(signer).text,
+                tc_say_value(&voted).text, block->at.view);
+    tc_text_add(&t, "%s of view %" PRIu64 ", on which its vote of view %" PRIu64 " locks it",
+                tc_say_value(&locked).text, lock->at.view, lock->voted.view);
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "the certificate in the proposal is of view %" PRIu64 ", not above the lock's",
                 block->justify_view);
@@ -250,10 +247,7 @@ static void report_prevote(struct tc_oracle *o, uint16_t signer, const struct tc
     f.view = at->view;
     f.sequence = at->sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, signer);
-    tc_text_add(&t, " prevoted for ");
-    tc_text_value(&t, &voted);
-    tc_text_add(&t, " in ");
+    tc_text_add(&t, "%s prevoted for %s in ", tc_say_who(signer).text, tc_say_value(&voted).text);
     tc_text_place(&t, o->env->protocol, &at->view, &at->sequence);
     tc_text_add(&t, ", but its precommit of round %" PRIu64 " locks it on ", lock->at.view);
     tc_text_value(&t, &locked);
@@ -383,12 +377,9 @@ static bool report_view_change(struct tc_oracle *o, const struct tc_observation 
     f.view = s->view;
     f.sequence = slot->sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "the view change of ");
-    tc_text_who(&t, s->signer);
-    tc_text_add(&t, " to view %" PRIu64 " leaves out sequence ", s->view);
-    tc_text_number(&t, slot->sequence);
-    tc_text_add(&t, ", for which it had sent a %s in view %" PRIu64, tc_votes_column_name(o->env->votes, column),
-                slot->view);
+    tc_text_add(&t, "the view change of %s", tc_say_who(s->signer).text);
+    tc_text_add(&t, " to view %" PRIu64 " leaves out sequence %s, for which it had sent a %s in view %" PRIu64, s->view,
+                tc_say_number(slot->sequence).text, tc_votes_column_name(o->env->votes, column), slot->view);
     bool proven = tc_finding_vote(&f, o->env, slot, column, value, s->signer) && f.evidence[0].signature_valid;
     const bool valid = tc_votes_check(o->env->votes, s) == 0;
     t = tc_finding_message(&f, observation->time_ns, m->from, m->to, s->signer, m->frame, valid);
@@ -479,17 +470,14 @@ static void lock_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_r
     if (o->judged == 0 && o->locks > 0 && o->unjudged == 0) {
         char why[96];
         struct tc_text t = tc_text_begin(why, sizeof why);
-        tc_text_add(&t, "no %s put the ", what);
-        tc_text_number(&t, o->locks);
-        tc_text_add(&t, " lock%s to the test", o->locks == 1 ? "" : "s");
+        tc_text_add(&t, "no %s put the %s lock%s to the test", what, tc_say_number(o->locks).text,
+                    o->locks == 1 ? "" : "s");
         tc_oracle_not_judged(result, why);
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->judged);
-    tc_text_add(&t, " %s%s judged by ", what, o->judged == 1 ? "" : "s");
-    tc_text_number(&t, o->locks);
-    tc_text_add(&t, " lock%s", o->locks == 1 ? "" : "s");
+    tc_text_add(&t, "%s %s%s judged by %s lock%s", tc_say_number(o->judged).text, what, o->judged == 1 ? "" : "s",
+                tc_say_number(o->locks).text, o->locks == 1 ? "" : "s");
     if (o->unjudged)
         tc_text_add(&t,
                     ", %" PRIu64 " %ss not (their block, its ancestors or a message to their signer could not be read)",

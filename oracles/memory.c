@@ -59,10 +59,8 @@ static void report_growth(struct tc_oracle *o, const struct flood *flood, const 
         tc_text_add(&t, " from ");
     tc_text_who(&t, meter->memory.peer);
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "it kept ");
-    tc_text_number(&t, flood->grown);
-    tc_text_add(&t, " more bytes after %" PRIu64 " messages, and another ", flood->frames / 4);
-    tc_text_number(&t, grown);
+    tc_text_add(&t, "it kept %s more bytes after %" PRIu64 " messages, and another %s",
+                tc_say_number(flood->grown).text, flood->frames / 4, tc_say_number(grown).text);
     tc_text_add(&t, " after the next %" PRIu64 ", while no replica decided or changed its view", flood->frames / 2);
     t = tc_finding_message(&f, meter->time_ns, meter->memory.peer, meter->node, TC_NODE_NONE, meter->memory.frame,
                            false);

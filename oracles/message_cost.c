@@ -112,8 +112,7 @@ static void describe_cost(const struct tc_oracle *o, struct tc_text *t)
 {
     uint64_t tenths = o->messages * 10 / o->slots;
     tc_text_add(t, "%" PRIu64 ".%" PRIu64 " messages a decision over ", tenths / 10, tenths % 10);
-    tc_text_number(t, o->slots);
-    tc_text_add(t, " decisions before the attack (formula %" PRIu64 ")", o->cost);
+    tc_text_add(t, "%s decisions before the attack (formula %" PRIu64 ")", tc_say_number(o->slots).text, o->cost);
 }
 
 static void report_cost(struct tc_oracle *o, uint64_t now_ns)

@@ -359,15 +359,9 @@ static void report_edge(struct tc_oracle *o, uint64_t now_ns, uint16_t from, uin
     tc_finding_begin(&f, &tc_oracle_participation, now_ns);
     tc_finding_set_cause(&f, "withheld-votes");
     tc_nodeset_add(&f.suspects, from);
-    struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, from);
-    tc_text_add(&t, " sent ");
-    tc_text_number(&t, edge->sent);
-    tc_text_add(&t, " of ");
-    tc_text_number(&t, edge->expected);
-    tc_text_add(&t, " votes to ");
-    tc_text_who(&t, to);
-    tc_text_add(&t, ", and a larger share to other replicas");
+    snprintf(f.text, sizeof f.text, "%s sent %s of %s votes to %s, and a larger share to other replicas",
+             tc_say_who(from).text, tc_say_number(edge->sent).text, tc_say_number(edge->expected).text,
+             tc_say_who(to).text);
     o->env->report(o->env->judge, &f);
 }
 
@@ -411,13 +405,9 @@ static void participation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     tc_text_number(&t, sent);
     if (sent > expected) { /* votes are also sent on links that came up after they fell due */
-        tc_text_add(&t, " votes sent (");
-        tc_text_number(&t, expected);
-        tc_text_add(&t, " were due on links then up), ");
+        tc_text_add(&t, " votes sent (%s were due on links then up), ", tc_say_number(expected).text);
     } else {
-        tc_text_add(&t, " of ");
-        tc_text_number(&t, expected);
-        tc_text_add(&t, " votes sent, ");
+        tc_text_add(&t, " of %s votes sent, ", tc_say_number(expected).text);
     }
     tc_text_number(&t, sent > delivered ? sent - delivered : 0);
     tc_text_add(&t, " of them lost or changed by injection");

@@ -27,10 +27,9 @@ static void describe_dials(struct tc_text *t, const struct tc_observation *link)
         tc_text_add(t, "no dial was seen after the link broke");
         return;
     }
-    tc_text_add(t, "replica %u dialled %" PRIu64 " time%s, last ", link->node, link->outage.dials,
-                link->outage.dials == 1 ? "" : "s");
-    tc_text_duration(t, tc_since_ns(link->outage.dialled_ns, link->outage.began_ns));
-    tc_text_add(t, " after the link broke");
+    tc_text_add(t, "replica %u dialled %" PRIu64 " time%s, last %s after the link broke", link->node,
+                link->outage.dials, link->outage.dials == 1 ? "" : "s",
+                tc_say_duration(tc_since_ns(link->outage.dialled_ns, link->outage.began_ns)).text);
 }
 
 static void report_link(struct tc_oracle *o, const struct tc_observation *link)
@@ -44,16 +43,13 @@ static void report_link(struct tc_oracle *o, const struct tc_observation *link)
     if (link->outage.dials == 0 && !link->outage.is_directed)
         tc_nodeset_add(&f.suspects, link->peer);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "the link from replica %u to replica %u was still down ", link->node, link->peer);
-    tc_text_duration(&t, tc_since_ns(link->time_ns, link->outage.end_ns));
-    tc_text_add(&t, " after an outage of ");
-    tc_text_duration(&t, o->length_ns);
-    tc_text_add(&t, ": ");
+    tc_text_add(&t, "the link from replica %u to replica %u was still down %s after an outage of %s: ", link->node,
+                link->peer, tc_say_duration(tc_since_ns(link->time_ns, link->outage.end_ns)).text,
+                tc_say_duration(o->length_ns).text);
     describe_dials(&t, link);
     if (link->outage.dials > 1) {
         t = tc_text_begin(f.because, sizeof f.because);
-        tc_text_add(&t, "its longest pause between two dials was ");
-        tc_text_duration(&t, link->outage.pause_ns);
+        tc_text_add(&t, "its longest pause between two dials was %s", tc_say_duration(link->outage.pause_ns).text);
     }
     if (link->outage.dials > 0) {
         t = tc_finding_fact(&f, link->outage.dialled_ns, link->node);
@@ -149,15 +145,10 @@ static void reconnection_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
     struct tc_text t = tc_text_begin(result->shown, sizeof result->shown);
     tc_text_add(&t, "%" PRIu64 " link%s came back within ", o->back, o->back == 1 ? "" : "s");
     tc_text_duration(&t, o->slowest_ns);
-    if (o->decided_ns > 0) {
-        tc_text_add(&t, ", and decisions within ");
-        tc_text_duration(&t, o->decided_ns);
-    }
-    if (o->pause_ns > 0) {
-        tc_text_add(&t, "; dials were up to ");
-        tc_text_duration(&t, o->pause_ns);
-        tc_text_add(&t, " apart");
-    }
+    if (o->decided_ns > 0)
+        tc_text_add(&t, ", and decisions within %s", tc_say_duration(o->decided_ns).text);
+    if (o->pause_ns > 0)
+        tc_text_add(&t, "; dials were up to %s apart", tc_say_duration(o->pause_ns).text);
     if (o->unused > 0)
         tc_text_add(&t, "; %" PRIu64 " stayed down without being needed", o->unused);
     snprintf(result->reason, sizeof result->reason, "%s", result->shown);

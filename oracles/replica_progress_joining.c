@@ -116,8 +116,7 @@ void tc_progress_describe_join(const struct tc_oracle *o, uint32_t node, enum du
         if (track->has_stepped)
             tc_text_sequence(t, o->env->protocol, track->place);
     }
-    tc_text_add(t, ", while the others reached ");
-    tc_text_sequence(t, o->env->protocol, o->fronts[duty].place);
+    tc_text_add(t, ", while the others reached %s", tc_say_sequence(o->env->protocol, o->fronts[duty].place).text);
 }
 
 void tc_progress_describe_joined(const struct tc_oracle *o, struct tc_text *t)
@@ -126,10 +125,8 @@ void tc_progress_describe_joined(const struct tc_oracle *o, struct tc_text *t)
         const struct replica *r = &o->replicas[node];
         if (!r->join.level_ns)
             continue;
-        tc_text_add(t, "; ");
-        tc_text_who(t, node);
-        tc_text_add(t, " joined in ");
-        tc_text_duration(t, tc_since_ns(r->join.level_ns, r->join.since_ns));
-        tc_text_add(t, "%s", r->tracks[VOTING].is_joining ? "" : " and voted");
+        tc_text_add(t, "; %s joined in %s%s", tc_say_who(node).text,
+                    tc_say_duration(tc_since_ns(r->join.level_ns, r->join.since_ns)).text,
+                    r->tracks[VOTING].is_joining ? "" : " and voted");
     }
 }

@@ -156,19 +156,16 @@ static void report_refusals(struct tc_oracle *o, uint32_t node, uint64_t now_ns)
     f.has_sequence = true;
     f.sequence = last->sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, node);
-    tc_text_add(&t, " refused %" PRIu32 " proposals that the others decided, from ", refusals->count);
-    tc_text_sequence(&t, o->env->protocol, refusals->first_sequence);
-    tc_text_add(&t, " to ");
-    tc_text_sequence(&t, o->env->protocol, last->sequence);
+    tc_text_add(&t, "%s refused %" PRIu32 " proposals that the others decided, from %s to %s", tc_say_who(node).text,
+                refusals->count, tc_say_sequence(o->env->protocol, refusals->first_sequence).text,
+                tc_say_sequence(o->env->protocol, last->sequence).text);
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "it received each from a correct leader while no fault was in force; at the last one, %s",
                 last->answer == AGAINST               ? "it voted for nothing before its timer could expire"
                 : refusals->asked_ns >= last->time_ns ? "it did not vote, and had asked for another view"
                                                       : "it did not vote, and fell behind");
     t = tc_finding_fact(&f, last->time_ns, (uint16_t)node);
-    tc_text_add(&t, "it received the proposal for ");
-    tc_text_sequence(&t, o->env->protocol, last->sequence);
+    tc_text_add(&t, "it received the proposal for %s", tc_say_sequence(o->env->protocol, last->sequence).text);
     r->has_refused_often = true;
     o->env->report(o->env->judge, &f);
 }

@@ -300,13 +300,11 @@ static void describe_track(const struct tc_oracle *o, uint32_t node, enum duty d
     }
     tc_text_who(t, node);
     if (track->has_stepped) {
-        tc_text_add(t, " has not %s since ", verb);
-        tc_text_sequence(t, o->env->protocol, track->place);
+        tc_text_add(t, " has not %s since %s", verb, tc_say_sequence(o->env->protocol, track->place).text);
     } else {
         tc_text_add(t, " has never %s", verb);
     }
-    tc_text_add(t, ", while the others reached ");
-    tc_text_sequence(t, o->env->protocol, o->fronts[duty].place);
+    tc_text_add(t, ", while the others reached %s", tc_say_sequence(o->env->protocol, o->fronts[duty].place).text);
 }
 
 static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uint64_t now_ns)
@@ -330,9 +328,8 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     if (has_resigned(o, r)) {
         tc_text_add(&t, ", and says that it has given up");
     } else {
-        tc_text_add(&t, " (bound ");
-        tc_text_duration(&t, get_bound_ns(o, r));
-        tc_text_add(&t, ")%s", track->trigger_ns ? ", since a checkpoint beyond its place" : "");
+        tc_text_add(&t, " (bound %s)%s", tc_say_duration(get_bound_ns(o, r)).text,
+                    track->trigger_ns ? ", since a checkpoint beyond its place" : "");
     }
     if (track->has_lost && !track->is_joining)
         tc_text_add(&t, "; it had lost messages, and must catch up with the help of the correct replicas");
@@ -421,20 +418,18 @@ static const char *get_view_advice(const struct tc_oracle *o)
 
 static void describe_silence(const struct tc_oracle *o, uint32_t node, struct tc_text *t)
 {
-    tc_text_who(t, node);
-    tc_text_add(t, " did not vote for ");
-    tc_text_duration(t, o->replicas[node].silent_ns);
-    tc_text_add(t, ", which is longer than its bound; it may have waited in a later view: in the protocol file, %s",
-                get_view_advice(o));
+    tc_text_add(t, "%s did not vote for ", tc_say_who(node).text);
+    tc_text_add(t, "%s, which is longer than its bound; it may have waited in a later view: in the protocol file, %s",
+                tc_say_duration(o->replicas[node].silent_ns).text, get_view_advice(o));
 }
 
 static void describe_debt(const struct tc_oracle *o, uint32_t node, const struct phase_track *debt, struct tc_text *t)
 {
-    tc_text_who(t, node);
     tc_text_add(t,
-                " votes again after its fault, but in %" PRIu64 " slots it has cast no %s vote that a quorum can use: "
-                "its votes of that phase are missing, for old slots, or wrongly signed",
-                debt->missed,
+                "%s votes again after its fault, but in %" PRIu64
+                " slots it has cast no %s vote that a quorum can use: its votes of that phase are missing, for old "
+                "slots, or wrongly signed",
+                tc_say_who(node).text, debt->missed,
                 tc_protocol_phase_name(o->env->protocol, (enum tc_phase)(debt - o->replicas[node].phases)));
 }
 
@@ -448,11 +443,9 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
         return;
     }
     if (standing == TRAILS) {
-        tc_text_who(t, node);
-        tc_text_add(t, " decides, but stays far behind: it is at ");
-        tc_text_sequence(t, o->env->protocol, track->place);
-        tc_text_add(t, ", the others at ");
-        tc_text_sequence(t, o->env->protocol, o->fronts[duty].place);
+        tc_text_add(t, "%s decides, but stays far behind: it is at %s, the others at %s", tc_say_who(node).text,
+                    tc_say_sequence(o->env->protocol, track->place).text,
+                    tc_say_sequence(o->env->protocol, o->fronts[duty].place).text);
         return;
     }
     describe_track(o, node, duty, t);

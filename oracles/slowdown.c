@@ -34,11 +34,8 @@ static void report_slowdown(struct tc_oracle *o, const struct tc_meter *meter, u
     tc_finding_set_cause(&f, "pace-collapsed");
     f.property = TC_SAFETY; /* a short delay makes its link faulty, which excuses no slowdown */
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "the pace collapsed: %" PRIu64 " requests took ", meter->pace.operations);
-    tc_text_duration(&t, meter->time_ns);
-    tc_text_add(&t, ", and ");
-    tc_text_duration(&t, due_ns);
-    tc_text_add(&t, " with the same seed without faults");
+    tc_text_add(&t, "the pace collapsed: %" PRIu64 " requests took %s, and %s with the same seed without faults",
+                meter->pace.operations, tc_say_duration(meter->time_ns).text, tc_say_duration(due_ns).text);
     t = tc_text_begin(f.because, sizeof f.because);
     describe_count(&t, meter->pace.repeated, "messages that were repeated", &before);
     describe_count(&t, meter->pace.withheld, "late or lost votes of at most f replicas", &before);

@@ -73,13 +73,10 @@ static void report_starved(struct tc_oracle *o, uint32_t client, const struct re
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, client);
     tc_text_add(&t, " starves: its request %" PRIu64 " was not executed for ", request->timestamp);
-    tc_text_duration(&t, now_ns - request->due_ns);
-    tc_text_add(&t, " (bound ");
-    tc_text_duration(&t, tc_pace_single_bound_ns(o->env->pace, o->env));
-    tc_text_add(&t, "), while other clients were served");
+    tc_text_add(&t, "%s (bound %s), while other clients were served", tc_say_duration(now_ns - request->due_ns).text,
+                tc_say_duration(tc_pace_single_bound_ns(o->env->pace, o->env)).text);
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_whos(&t, &request->receivers);
-    tc_text_add(&t, " had received it");
+    tc_text_add(&t, "%s had received it", tc_say_whos(&request->receivers).text);
     tc_text_faulty(&t, &o->faulty);
     t = tc_finding_fact(&f, request->due_ns, (uint16_t)client);
     tc_text_add(&t, "enough correct replicas had the request");

@@ -22,22 +22,15 @@ static void report_digests(struct tc_oracle *o, const struct tc_observation *obs
     f.has_sequence = true;
     f.sequence = sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "after sequence ");
-    tc_text_number(&t, sequence);
-    tc_text_add(&t, " the state of ");
-    tc_text_who(&t, earlier->witness.node);
-    tc_text_add(&t, " is ");
+    tc_text_add(&t, "after sequence %s the state of %s is ", tc_say_number(sequence).text,
+                tc_say_who(earlier->witness.node).text);
     tc_text_value_unlike(&t, &earlier->executed->state, state);
-    tc_text_add(&t, ", that of ");
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " ");
+    tc_text_add(&t, ", that of %s ", tc_say_who(observation->node).text);
     tc_text_value_unlike(&t, state, &earlier->executed->state);
     const uint16_t joiner = o->joined_by[observation->node] ? observation->node : earlier->witness.node;
-    if (o->joined_by[joiner]) {
-        tc_text_add(&t, "; ");
-        tc_text_who(&t, joiner);
-        tc_text_add(&t, " had joined %s", o->joined_by[joiner] == TC_HOW_SNAPSHOT ? "by a snapshot" : "later");
-    }
+    if (o->joined_by[joiner])
+        tc_text_add(&t, "; %s had joined %s", tc_say_who(joiner).text,
+                    o->joined_by[joiner] == TC_HOW_SNAPSHOT ? "by a snapshot" : "later");
     t = tc_finding_fact(&f, earlier->witness.time_ns, earlier->witness.node);
     tc_text_add(&t, "state ");
     tc_text_value_unlike(&t, &earlier->executed->state, state);
@@ -72,9 +65,8 @@ static void state_digest_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
         tc_oracle_not_judged(result, "no two correct replicas reported the digest of one state");
         return;
     }
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->compared);
-    tc_text_add(&t, " states compared with another replica's");
+    snprintf(result->reason, sizeof result->reason, "%s states compared with another replica's",
+             tc_say_number(o->compared).text);
 }
 
 const struct tc_oracle_class tc_oracle_state_digest = {

@@ -84,14 +84,12 @@ static void report_gap(struct tc_oracle *o, const struct tc_observation *observa
     if (observation->executed.sequence <= last) /* how far it goes back is chance */
         snprintf(f.signature, sizeof f.signature, "executed-again");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " executed sequence ");
-    tc_text_number(&t, observation->executed.sequence);
+    tc_text_add(&t, "%s executed sequence %s", tc_say_who(observation->node).text,
+                tc_say_number(observation->executed.sequence).text);
     if (observation->executed.sequence == last) {
         tc_text_add(&t, " twice");
     } else {
-        tc_text_add(&t, " after sequence ");
-        tc_text_number(&t, last);
+        tc_text_add(&t, " after sequence %s", tc_say_number(last).text);
         tc_text_add(&t,
                     observation->executed.sequence > last ? ": what lies between is missing" : ": its log went back");
     }
@@ -115,13 +113,10 @@ static void report_contents(struct tc_oracle *o, const struct tc_observation *ob
     tc_finding_set_cause(&f, "operations-differ");
     tc_nodeset_add(&f.suspects, earlier->witness.node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "sequence ");
-    tc_text_number(&t, observation->executed.sequence);
-    tc_text_add(&t, ": ");
-    tc_text_who(&t, observation->node);
-    tc_text_add(&t, " executed %" PRIu32 " operations, and ", observation->executed.operation_count);
-    tc_text_who(&t, earlier->witness.node);
-    tc_text_add(&t, " %" PRIu32 ": not the same ones in the same order", earlier->executed->operation_count);
+    tc_text_add(&t, "sequence %s", tc_say_number(observation->executed.sequence).text);
+    tc_text_add(&t, ": %s executed %" PRIu32 " operations, and %s %" PRIu32 ": not the same ones in the same order",
+                tc_say_who(observation->node).text, observation->executed.operation_count,
+                tc_say_who(earlier->witness.node).text, earlier->executed->operation_count);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64, observation->executed.sequence);
     o->env->report(o->env->judge, &f);
@@ -165,11 +160,9 @@ static void report_omission(struct tc_oracle *o, const struct omission *omission
     f.sequence = omission->sequence;
     tc_nodeset_add(&f.suspects, omission->node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, omission->node);
-    tc_text_add(&t, " executed sequence %" PRIu64 " directly after %" PRIu64 ", and ", omission->sequence,
-                omission->before);
-    tc_text_who(&t, omission->witness);
-    tc_text_add(&t, " executed %" PRIu64 " in between", omission->omitted);
+    tc_text_add(&t, "%s executed sequence %" PRIu64 " directly after %" PRIu64 ", and ",
+                tc_say_who(omission->node).text, omission->sequence, omission->before);
+    tc_text_add(&t, "%s executed %" PRIu64 " in between", tc_say_who(omission->witness).text, omission->omitted);
     if (o->env->protocol->may_hide_transfers)
         snprintf(f.because, sizeof f.because, "%s", samples_advice);
     t = tc_finding_fact(&f, omission->time_ns, omission->node);
@@ -240,10 +233,9 @@ static void check_ancestors(struct tc_oracle *o, const struct tc_observation *ob
     begin_order_finding(&f, observation);
     tc_finding_set_cause(&f, "ancestors-differ");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, conflict.includes.node);
-    tc_text_add(&t, " decided sequence %" PRIu64 ", whose chain has a block of view %" PRIu64 ", and ",
-                conflict.includes.sequence, conflict.view);
-    tc_text_who(&t, conflict.skips.node);
+    tc_text_add(&t, "%s decided sequence %" PRIu64 ", whose chain has a block of view %" PRIu64 ", and %s",
+                tc_say_who(conflict.includes.node).text, conflict.includes.sequence, conflict.view,
+                tc_say_who(conflict.skips.node).text);
     tc_text_add(&t, " decided sequence %" PRIu64 ", whose chain skips that view", conflict.skips.sequence);
     const struct tc_descendant both[] = {conflict.includes, conflict.skips};
     for (size_t i = 0; i < 2; i++) {
@@ -304,12 +296,10 @@ static void total_order_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_o
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (o->forked) {
         result->status = TC_NOT_JUDGED;
-        tc_text_add(&t, "not judged from sequence ");
-        tc_text_number(&t, o->forked_from);
-        tc_text_add(&t, " on: agreement broke there; before, ");
+        tc_text_add(&t, "not judged from sequence %s on: agreement broke there; before, ",
+                    tc_say_number(o->forked_from).text);
     }
-    tc_text_number(&t, o->compared);
-    tc_text_add(&t, " executions compared with another replica's");
+    tc_text_add(&t, "%s executions compared with another replica's", tc_say_number(o->compared).text);
     const struct omission *proven = find_proven(o);
     if (proven && count_correct_omitters(o) <= tc_protocol_bearable(o->env->protocol_env.cluster)) {
         report_omission(o, proven);

@@ -116,8 +116,7 @@ static void describe_decrease(const struct tc_oracle *o, const struct tc_observa
     tc_text_place(&t, o->env->protocol, &s->view, restart ? &s->sequence : NULL);
     tc_text_add(&t, " after one for ");
     tc_text_place(&t, o->env->protocol, &floor->view, restart ? &floor->sequence : NULL);
-    tc_text_add(&t, ", on one connection to ");
-    tc_text_who(&t, m->to);
+    tc_text_add(&t, ", on one connection to %s", tc_say_who(m->to).text);
     bool valid = s->signature.len > 0 && tc_votes_check(o->env->votes, s) == 0;
     t = tc_finding_message(f, observation->time_ns, m->from, m->to, s->signer, m->frame, valid);
     tc_finding_describe(&t, o->env, s, m->type);

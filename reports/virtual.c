@@ -1,4 +1,5 @@
 #include "virtual.h"
+#include "oracles/facts/text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -126,10 +127,8 @@ void tc_virtual_read(const json_t *object, struct tc_virtual *r)
 
 static void add_times(const struct tc_virtual_event *e, struct tc_buf *out)
 {
-    if (e->count > 1) {
-        tc_buf_count(out, e->count);
-        tc_buf_add(out, " times, first ");
-    }
+    if (e->count > 1)
+        tc_buf_format(out, "%s times, first ", tc_say_number(e->count).text);
     tc_buf_add(out, "at ");
     tc_buf_duration(out, e->first_ns);
 }

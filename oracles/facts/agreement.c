@@ -24,12 +24,8 @@ struct tc_oracle {
 static void add_execution_fact(struct tc_finding *f, const struct tc_execution_fact *fact)
 {
     struct tc_text t = tc_finding_fact(f, fact->time_ns, fact->node);
-    tc_text_who(&t, fact->node);
-    tc_text_add(&t, " executed ");
-    tc_text_value(&t, &fact->value);
-    tc_text_add(&t, " at sequence ");
-    tc_text_number(&t, fact->sequence);
-    tc_text_add(&t, " in view %" PRIu64, fact->view);
+    tc_text_add(&t, "%s executed %s at sequence %s in view %" PRIu64, tc_say_who(fact->node).text,
+                tc_say_value(&fact->value).text, tc_say_number(fact->sequence).text, fact->view);
 }
 
 static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, const struct tc_execution_fact *b)
@@ -44,15 +40,9 @@ static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, 
     tc_nodeset_add(&f.suspects, a->node);
     tc_nodeset_add(&f.suspects, b->node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "sequence ");
-    tc_text_number(&t, b->sequence);
-    tc_text_add(&t, ": ");
-    tc_text_who(&t, a->node);
-    tc_text_add(&t, " executed ");
+    tc_text_add(&t, "sequence %s: %s executed ", tc_say_number(b->sequence).text, tc_say_who(a->node).text);
     tc_text_value_unlike(&t, &a->value, &b->value);
-    tc_text_add(&t, ", ");
-    tc_text_who(&t, b->node);
-    tc_text_add(&t, " executed ");
+    tc_text_add(&t, ", %s executed ", tc_say_who(b->node).text);
     tc_text_value_unlike(&t, &b->value, &a->value);
     if (tc_derived_count(o->env->derived) > 0)
         tc_text_add(&t, " (values derived from messages)");
@@ -123,13 +113,9 @@ static bool describe_split(const struct tc_oracle *o, struct tc_text *t)
     free(decisions);
     if (!is_split)
         return false;
-    tc_text_add(t, "from sequence ");
-    tc_text_number(t, split.from);
-    tc_text_add(t, " on, ");
-    tc_text_whos(t, &split.sides[0]);
-    tc_text_add(t, " and ");
-    tc_text_whos(t, &split.sides[1]);
-    tc_text_add(t, " have no decision in common, so they may have forked; let `decided` report every decision");
+    tc_text_add(t, "from sequence %s on, %s", tc_say_number(split.from).text, tc_say_whos(&split.sides[0]).text);
+    tc_text_add(t, " and %s have no decision in common, so they may have forked; let `decided` report every decision",
+                tc_say_whos(&split.sides[1]).text);
     return true;
 }
 
@@ -147,11 +133,10 @@ static bool describe_valueless(const struct tc_oracle *o, struct tc_text *t)
     }
     if (tc_nodeset_empty(&unread))
         return false;
-    tc_text_add(t, "neither output nor messages tell the value of %" PRIu64 " decision%s of ", count,
-                count == 1 ? "" : "s");
-    tc_text_whos(t, &unread);
-    tc_text_add(t, ", first at sequence %" PRIu64 "; let `decided` return a `value`, or a `state` such as the request",
-                first);
+    tc_text_add(t,
+                "neither output nor messages tell the value of %" PRIu64 " decision%s of %s, first at sequence %" PRIu64
+                "; let `decided` return a `value`, or a `state` such as the request",
+                count, count == 1 ? "" : "s", tc_say_whos(&unread).text, first);
     return true;
 }
 
@@ -175,9 +160,8 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
         tc_text_add(&t, "no sequence number was executed by two correct replicas");
         return;
     }
-    tc_text_add(&t, "%" PRIu32 " replicas, ", tc_nodeset_count(&o->executed));
-    tc_text_number(&t, counts.shared);
-    tc_text_add(&t, " sequence numbers compared");
+    tc_text_add(&t, "%" PRIu32 " replicas, %s sequence numbers compared", tc_nodeset_count(&o->executed),
+                tc_say_number(counts.shared).text);
     if (tc_derived_count(o->env->derived) > 0)
         tc_text_add(&t, ", %" PRIu64 " values derived from messages", tc_derived_count(o->env->derived));
     if (o->by_state > 0)

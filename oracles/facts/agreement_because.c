@@ -37,17 +37,14 @@ static bool is_vote_column(const struct tc_oracle_env *env, uint8_t column)
 /* "replica 3 executed 77aa…12 of view 0: prepares from 0, 3; commits from 0, 2, 3" */
 static void describe_side(struct tc_text *t, const struct tc_oracle_env *env, const struct side *side)
 {
-    tc_text_who(t, side->fact->node);
-    tc_text_add(t, " executed ");
-    tc_text_value(t, &side->fact->value);
-    tc_text_add(t, " of view %" PRIu64, side->slot->view);
+    tc_text_add(t, "%s executed %s of view %" PRIu64, tc_say_who(side->fact->node).text,
+                tc_say_value(&side->fact->value).text, side->slot->view);
     const char *between = ": ";
     for (uint8_t column = 0; column < tc_votes_column_count(env->votes); column++) {
         if (!is_vote_column(env, column))
             continue;
         struct tc_nodeset signers = tc_votes_signers(env->votes, side->slot, column, side->value, true);
-        tc_text_add(t, "%s%ss from ", between, tc_votes_column_name(env->votes, column));
-        tc_text_nodes(t, &signers);
+        tc_text_add(t, "%s%ss from %s", between, tc_votes_column_name(env->votes, column), tc_say_nodes(&signers).text);
         between = "; ";
     }
 }
@@ -95,9 +92,8 @@ static bool describe_missing(struct tc_text *t, const struct tc_oracle_env *env,
             continue;
         const uint32_t quorum = tc_protocol_quorum_of(env->protocol, env->protocol_env.cluster, TC_KIND_VOTE,
                                                       tc_votes_column_phase(env->votes, column));
-        tc_text_add(t, "; ");
-        tc_text_value(t, &side->fact->value);
-        tc_text_add(t, " has %" PRIu32 " %ss on the wire", count, tc_votes_column_name(env->votes, column));
+        tc_text_add(t, "; %s has %" PRIu32 " %ss on the wire", tc_say_value(&side->fact->value).text, count,
+                    tc_votes_column_name(env->votes, column));
         if (count < quorum)
             tc_text_add(t, " where %" PRIu32 " are needed", quorum);
         else
@@ -133,9 +129,7 @@ static void describe_double_voters(struct tc_text *t, const struct tc_oracle_env
         for (size_t i = 0; i < TC_NODES_MAX / 64; i++)
             twice.words[i] |= left.words[i] & right.words[i];
     }
-    tc_text_add(t, "; both have their quorums, because ");
-    tc_text_whos(t, &twice);
-    tc_text_add(t, " signed both");
+    tc_text_add(t, "; both have their quorums, because %s signed both", tc_say_whos(&twice).text);
 }
 
 /* Attaches the votes for one side, as they were offered to the replica that executed it. */

@@ -63,18 +63,15 @@ static void report_unanswered(struct tc_answers *a, uint16_t client, const struc
     tc_finding_begin(&f, a->oracle, now_ns);
     tc_finding_set_cause(&f, "executed-unanswered");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, client);
-    tc_text_add(&t, " still waits for its %s %" PRIu64 " after ", request->is_read ? "read" : "request",
-                request->timestamp);
-    tc_text_duration(&t, now_ns - request->due_ns);
-    tc_text_add(&t, " (bound ");
-    tc_text_duration(&t, tc_pace_single_bound_ns(a->env->pace, a->env));
-    tc_text_add(&t, "): it was executed at sequence %" PRIu64 ", and %" PRIu64 " decisions have followed",
-                request->sequence, a->sequence - request->sequence);
+    tc_text_add(&t, "%s still waits for its %s %" PRIu64 " after ", tc_say_who(client).text,
+                request->is_read ? "read" : "request", request->timestamp);
+    tc_text_add(&t, "%s (bound %s): it was executed at sequence %" PRIu64 ", and %" PRIu64 " decisions have followed",
+                tc_say_duration(now_ns - request->due_ns).text,
+                tc_say_duration(tc_pace_single_bound_ns(a->env->pace, a->env)).text, request->sequence,
+                a->sequence - request->sequence);
     t = tc_text_begin(f.because, sizeof f.because);
-    tc_text_add(&t, "the client needs the answers of a quorum, and ");
-    tc_text_whos(&t, &request->asked);
-    tc_text_add(&t, " received the request again but never replied");
+    tc_text_add(&t, "the client needs the answers of a quorum, and %s received the request again but never replied",
+                tc_say_whos(&request->asked).text);
     tc_text_faulty(&t, &a->faulty);
     t = tc_finding_fact(&f, request->due_ns, client);
     tc_text_add(&t, "an answer was due from each correct replica");

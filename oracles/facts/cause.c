@@ -208,8 +208,7 @@ void tc_crash_quote(const char *message, char *quote, size_t size)
     tc_log_split(clean, &line);
     const bool has_header = strcspn(clean, "0123456789[{=") < strcspn(clean, " :");
     if (has_header && line.message[0]) {
-        struct tc_text t = tc_text_begin(clean, sizeof clean);
-        tc_text_add(&t, "%s%s%s", line.place, line.place[0] ? ": " : "", line.message);
+        snprintf(clean, sizeof clean, "%s%s%s", line.place, line.place[0] ? ": " : "", line.message);
     }
     struct tc_text out = tc_text_begin(quote, size);
     tc_text_shortened(&out, clean, size - 1);

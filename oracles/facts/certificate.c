@@ -90,13 +90,10 @@ static bool has_enough_members(const struct count *count, const struct tc_statem
     tc_text_add(&t, "%s", name);
     if (s->has_view)
         tc_text_add(&t, " of view %" PRIu64, s->view);
-    if (s->has_sequence) {
-        tc_text_add(&t, "%s sequence ", s->has_view ? "," : " of");
-        tc_text_number(&t, s->sequence);
-    }
-    tc_text_add(&t, " has %" PRIu32 " distinct members%s (", tc_nodeset_count(&possible),
-                tc_nodeset_empty(&count->unverified) ? " with a valid signature" : "");
-    tc_text_nodes(&t, &possible);
+    if (s->has_sequence)
+        tc_text_add(&t, "%s sequence %s", s->has_view ? "," : " of", tc_say_number(s->sequence).text);
+    tc_text_add(&t, " has %" PRIu32 " distinct members%s (%s", tc_nodeset_count(&possible),
+                tc_nodeset_empty(&count->unverified) ? " with a valid signature" : "", tc_say_nodes(&possible).text);
     if (powers && protocol->quorum_power)
         tc_text_add(&t, ") and a voting power of %" PRIu64 " of %" PRIu64 "; %" PRIu64 " are needed",
                     tc_powers_sum(powers, &possible), powers->total,

@@ -135,8 +135,7 @@ void tc_excuse_describe(const struct tc_excuse *excuse, struct tc_text *t)
 {
     const struct tc_excuse_class *class = &tc_excuse_classes[excuse->kind];
     const char *before = ": it is excused from ";
-    tc_text_who(t, excuse->node);
-    tc_text_add(t, " %s", class->cause);
+    tc_text_add(t, "%s %s", tc_say_who(excuse->node).text, class->cause);
     if (excuse->quote)
         tc_text_add(t, ", with \"%s\"", excuse->quote);
     for (uint32_t i = 0; i < TC_DUTY_COUNT; i++)
@@ -147,9 +146,7 @@ void tc_excuse_describe(const struct tc_excuse *excuse, struct tc_text *t)
     tc_text_add(t, " until %s (", class->until);
     if (excuse->periods > 1)
         tc_text_add(t, "%" PRIu32 " times, ", excuse->periods);
-    tc_text_add(t, "from ");
-    tc_text_duration(t, excuse->since_ns);
-    tc_text_add(t, " to ");
+    tc_text_add(t, "from %s to ", tc_say_duration(excuse->since_ns).text);
     if (excuse->end_ns == TC_NEVER_NS)
         tc_text_add(t, "the end of the run");
     else

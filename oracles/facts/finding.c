@@ -52,16 +52,12 @@ struct tc_text tc_finding_fact(struct tc_finding *f, uint64_t time_ns, uint16_t 
 static void add_vote_words(struct tc_text *t, const char *name, uint16_t signer, const struct tc_slot *slot,
                            const struct tc_value *value)
 {
-    tc_text_add(t, "%s of ", name);
-    tc_text_who(t, signer);
+    tc_text_add(t, "%s of %s", name, tc_say_who(signer).text);
     if (slot->has_view)
         tc_text_add(t, " for view %" PRIu64, slot->view);
-    if (slot->has_sequence) {
-        tc_text_add(t, "%s sequence ", slot->has_view ? "," : " for");
-        tc_text_number(t, slot->sequence);
-    }
-    tc_text_add(t, ": ");
-    tc_text_value(t, value);
+    if (slot->has_sequence)
+        tc_text_add(t, "%s sequence %s", slot->has_view ? "," : " for", tc_say_number(slot->sequence).text);
+    tc_text_add(t, ": %s", tc_say_value(value).text);
 }
 
 bool tc_finding_vote_to(struct tc_finding *f, const struct tc_oracle_env *env, struct tc_slot *slot, uint8_t column,

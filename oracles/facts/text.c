@@ -264,3 +264,59 @@ void tc_text_duration(struct tc_text *t, uint64_t duration_ns)
     else
         tc_text_add(t, "%" PRIu64 " ns", duration_ns);
 }
+
+struct tc_said tc_say_number(uint64_t number)
+{
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_number(&t, number);
+    return said;
+}
+
+struct tc_said tc_say_duration(uint64_t duration_ns)
+{
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_duration(&t, duration_ns);
+    return said;
+}
+
+struct tc_said tc_say_value(const struct tc_value *value)
+{
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_value(&t, value);
+    return said;
+}
+
+struct tc_said tc_say_who(uint32_t node)
+{
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_who(&t, node);
+    return said;
+}
+
+struct tc_said tc_say_whos(const struct tc_nodeset *set)
+{
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_whos(&t, set);
+    return said;
+}
+
+struct tc_said tc_say_nodes(const struct tc_nodeset *set)
+{
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_nodes(&t, set);
+    return said;
+}
+
+struct tc_said tc_say_sequence(const struct tc_protocol *protocol, uint64_t sequence)
+{
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_sequence(&t, protocol, sequence);
+    return said;
+}

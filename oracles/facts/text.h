@@ -68,4 +68,18 @@ void tc_text_words(struct tc_text *t, const struct tc_protocol *protocol, const 
 /* Appends a duration with three significant digits: 412 ms, 1.5 s, 83 us. */
 void tc_text_duration(struct tc_text *t, uint64_t duration_ns);
 
+/* The same pieces as values, so that a sentence is one format: tc_text_add(t, "%s left", tc_say_who(node).text). Such a
+ * text lives until the end of its statement. */
+struct tc_said {
+    char text[TC_NODES_MAX * sizeof "c127,"]; /* holds the names of all nodes */
+};
+
+struct tc_said tc_say_number(uint64_t number);
+struct tc_said tc_say_duration(uint64_t duration_ns);
+struct tc_said tc_say_value(const struct tc_value *value);
+struct tc_said tc_say_who(uint32_t node);
+struct tc_said tc_say_whos(const struct tc_nodeset *set);
+struct tc_said tc_say_nodes(const struct tc_nodeset *set);
+struct tc_said tc_say_sequence(const struct tc_protocol *protocol, uint64_t sequence);
+
 #endif

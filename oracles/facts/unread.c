@@ -141,14 +141,11 @@ uint64_t tc_unread_count_on(const struct tc_unread_account *account, uint16_t fr
 static void describe_kind(const struct tc_unread_kind *kind, struct tc_text *t)
 {
     if (kind->sum.messages == 0) {
-        tc_text_number(t, kind->sum.bytes);
-        tc_text_add(t, " bytes outside of any frame");
+        tc_text_add(t, "%s bytes outside of any frame", tc_say_number(kind->sum.bytes).text);
         return;
     }
-    tc_text_number(t, kind->sum.messages);
-    tc_text_add(t, " message%s (", kind->sum.messages == 1 ? "" : "s");
-    tc_text_number(t, kind->sum.bytes);
-    tc_text_add(t, " bytes) of '%s'", kind->what.type);
+    tc_text_add(t, "%s message%s (%s bytes) of '%s'", tc_say_number(kind->sum.messages).text,
+                kind->sum.messages == 1 ? "" : "s", tc_say_number(kind->sum.bytes).text, kind->what.type);
     if (kind->what.channel[0] && strcmp(kind->what.channel, kind->what.type) != 0)
         tc_text_add(t, " on channel %s", kind->what.channel);
 }

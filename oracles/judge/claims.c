@@ -317,8 +317,7 @@ static void add_premise_and_checks(struct tc_judge *judge)
         tc_text_add(&t, "no fault of the attack took effect");
         return;
     }
-    tc_text_number(&t, effective);
-    tc_text_add(&t, " fault%s took effect", effective == 1 ? "" : "s");
+    tc_text_add(&t, "%s fault%s took effect", tc_say_number(effective).text, effective == 1 ? "" : "s");
 }
 
 /* Adds the oracle's outcome to a claim. Unless the claim is made, only a breach or a doubt is added. */
@@ -345,8 +344,7 @@ static void add_judgement(struct tc_judge *judge, const char *name, const struct
     } else if (result->shown[0]) {
         tc_text_words(&t, judge->config.protocol, result->shown);
     } else {
-        tc_text_number(&t, result->compared);
-        tc_text_add(&t, " ");
+        tc_text_add(&t, "%s ", tc_say_number(result->compared).text);
         tc_text_words(&t, judge->config.protocol, result->unit);
     }
 }
@@ -410,9 +408,8 @@ static void add_safety(struct tc_judge *judge)
                     holding == 1 ? "s" : "");
         if (!core || core->judgement.status != TC_HOLDS)
             return;
-        tc_text_add(&t, "; %s compared ", core->judgement.oracle->name);
-        tc_text_number(&t, core->judgement.result.compared);
-        tc_text_add(&t, " ");
+        tc_text_add(&t, "; %s compared %s ", core->judgement.oracle->name,
+                    tc_say_number(core->judgement.result.compared).text);
         tc_text_words(&t, judge->config.protocol, core->judgement.result.unit);
         if (tc_derived_count(judge->env.derived) > 0) {
             tc_text_add(&t, ", with values derived from messages");
@@ -447,8 +444,7 @@ static void add_evidence(struct tc_judge *judge)
                         : "no detector caught the traitor, although the scenario expects it");
         return;
     }
-    tc_text_whos(&t, &caught);
-    tc_text_add(&t, " caught");
+    tc_text_add(&t, "%s caught", tc_say_whos(&caught).text);
 }
 
 static void add_required_oracle(struct tc_judge *judge, const char *name, const struct subscriber *subscriber)

@@ -339,17 +339,16 @@ static void settle_empty(struct tc_judgement *judgement)
 {
     struct tc_oracle_result *result = &judgement->result;
     judgement->status = result->status = TC_NOT_JUDGED;
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_add(&t, "nothing to compare: no %s were seen", result->unit[0] ? result->unit : "facts");
+    snprintf(result->reason, sizeof result->reason, "nothing to compare: no %s were seen",
+             result->unit[0] ? result->unit : "facts");
 }
 
 static void settle_aside(struct subscriber *subscriber)
 {
     struct tc_oracle_result *result = &subscriber->judgement.result;
     subscriber->judgement.status = result->status = TC_NOT_JUDGED;
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_add(&t, "%" PRIu64 " finding%s set aside; it has no other", subscriber->set_aside,
-                subscriber->set_aside == 1 ? " is" : "s are");
+    snprintf(result->reason, sizeof result->reason, "%" PRIu64 " finding%s set aside; it has no other",
+             subscriber->set_aside, subscriber->set_aside == 1 ? " is" : "s are");
 }
 
 /* There is a finding, and the voting powers that decide whether it is a violation are not known. */
@@ -358,11 +357,10 @@ static void settle_unweighed(const struct tc_judge *judge, struct subscriber *su
     struct tc_oracle_result *result = &subscriber->judgement.result;
     subscriber->judgement.status = result->status = TC_INCONCLUSIVE;
     put_decisive_first(judge, subscriber, TC_INCONCLUSIVE);
-    struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_add(&t,
-                "the voting powers are not known (set rpc, or powers in the cluster file), so that the breach cannot "
-                "be judged: %s",
-                subscriber->findings[0].text);
+    snprintf(result->reason, sizeof result->reason,
+             "the voting powers are not known (set rpc, or powers in the cluster file), so that the breach cannot "
+             "be judged: %s",
+             subscriber->findings[0].text);
 }
 
 void tc_judge_settle(struct tc_judge *judge)

@@ -1,5 +1,6 @@
 /* Dispatches every observation to the oracles that subscribed to its kind. findings.c and verdict.c judge. */
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -301,8 +302,7 @@ static void note_observation(struct tc_judge *judge, const struct tc_observation
                                 !tc_nodeset_has(&judge->faults.signed_for, observation->node);
         if (judge->overflows++ == 0) {
             judge->overflow_kind = observation->note.kind;
-            struct tc_text t = tc_text_begin(judge->overflow, sizeof judge->overflow);
-            tc_text_add(&t, "%s", observation->text ? observation->text : "");
+            snprintf(judge->overflow, sizeof judge->overflow, "%s", observation->text ? observation->text : "");
         }
         break;
     default:
@@ -345,8 +345,7 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
 void tc_judge_meter(struct tc_judge *judge, const struct tc_meter *meter)
 {
     if (meter->kind == TC_METER_PLACE) {
-        struct tc_text t = tc_text_begin(judge->place, sizeof judge->place);
-        tc_text_add(&t, "%s", meter->place);
+        snprintf(judge->place, sizeof judge->place, "%s", meter->place);
         judge->place_node = meter->node;
     }
     for (size_t i = 0; i < judge->subscriber_count; i++)

@@ -4,6 +4,7 @@
 #include "proxy/protocol/editor.h"
 #include "proxy/protocol/fields.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define SIGNATURE_LEN_MIN 8 /* bytes; shorter ones are flags or names */
@@ -135,8 +136,7 @@ static void note_lie(struct tc_lies *lies, const struct tc_protocol *protocol, c
         return;
     const struct tc_statement *s = m->statements;
     if (lies->unsigned_count++ == 0) {
-        struct tc_text t = tc_text_begin(lies->unsigned_field, sizeof lies->unsigned_field);
-        tc_text_add(&t, "%s", field);
+        snprintf(lies->unsigned_field, sizeof lies->unsigned_field, "%s", field);
         lies->is_inner = inner != NULL;
         lies->unsigned_type = protocol->rows[s->type].name;
     }
@@ -178,8 +178,7 @@ void tc_lies_observe(struct tc_lies *lies, const struct tc_oracle_env *env, cons
     } else if (observation->kind == TC_OBS_EXECUTED) {
         note_support(lies, observation->node, &observation->executed.value, &observation->executed.sequence);
     } else if (observation->kind == TC_OBS_NOTE && observation->not_carried && lies->refused++ == 0) {
-        struct tc_text t = tc_text_begin(lies->refusal, sizeof lies->refusal);
-        tc_text_add(&t, "%s", observation->text);
+        snprintf(lies->refusal, sizeof lies->refusal, "%s", observation->text);
     }
 }
 
@@ -194,9 +193,8 @@ enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text
         return TC_LIES_NONE;
     /* A message that its connection refuses is still observed as delivered. */
     if (lies->delivered <= lies->refused) {
-        tc_text_add(t, "messages were forged for ");
-        tc_text_whos(t, lies->forged);
-        tc_text_add(t, ", but none reached a correct replica");
+        tc_text_add(t, "messages were forged for %s, but none reached a correct replica",
+                    tc_say_whos(lies->forged).text);
         if (lies->refused > 0)
             tc_text_add(t, " as the attack sent it (%s)", lies->refusal);
         return TC_LIES_OPEN;

@@ -14,10 +14,8 @@ static void describe_spliced(struct tc_text *t, const struct tc_judge *judge)
         tc_text_add(t, "%s", judge->hidden);
         return;
     }
-    tc_text_add(t, "a connection between ");
-    tc_text_who(t, judge->spliced_from);
-    tc_text_add(t, " and ");
-    tc_text_who(t, judge->spliced_to);
+    tc_text_add(t, "a connection between %s and %s", tc_say_who(judge->spliced_from).text,
+                tc_say_who(judge->spliced_to).text);
     tc_text_add(t, judge->gap ? " is not to be read from " : " is passed raw since ");
     tc_text_duration(t, judge->spliced_ns);
     tc_text_add(t, judge->gap ? " on: bytes of it are missing in the capture" : ": its bytes could not be framed");
@@ -88,8 +86,7 @@ void tc_judge_withdraw_since(struct tc_judge *judge, uint64_t since_ns)
 
 void tc_judge_links_hidden(struct tc_judge *judge, const char *why)
 {
-    struct tc_text t = tc_text_begin(judge->hidden, sizeof judge->hidden);
-    tc_text_add(&t, "%s", why);
+    snprintf(judge->hidden, sizeof judge->hidden, "%s", why);
     judge->env.links_complete = false;
     tc_judge_withdraw_since(judge, 0);
 }
@@ -132,8 +129,7 @@ void tc_judge_unsure(struct tc_judge *judge, const char *why)
 {
     if (!judge || judge->unsure[0])
         return;
-    struct tc_text t = tc_text_begin(judge->unsure, sizeof judge->unsure);
-    tc_text_add(&t, "%s", why);
+    snprintf(judge->unsure, sizeof judge->unsure, "%s", why);
     tc_judge_recount(judge);
 }
 
@@ -171,8 +167,7 @@ void tc_judge_unread(struct tc_judge *judge, const char *why)
 {
     if (!judge || judge->unread[0])
         return;
-    struct tc_text t = tc_text_begin(judge->unread, sizeof judge->unread);
-    tc_text_add(&t, "%s", why);
+    snprintf(judge->unread, sizeof judge->unread, "%s", why);
 }
 
 void tc_judge_lacks_key(struct tc_judge *judge, const char *why)

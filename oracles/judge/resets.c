@@ -63,7 +63,6 @@ void tc_resets_explain(const struct tc_resets *resets, const struct tc_protocol_
     memcpy(former, finding->because, sizeof former);
     tc_finding_set_cause(finding, "not-reconnected");
     struct tc_text t = tc_text_begin(finding->because, sizeof finding->because);
-    tc_text_add(&t, "the attack reset connections when it cut their links, and ");
-    tc_text_whos(&t, &stranded);
-    tc_text_add(&t, " did not reconnect to a quorum%s%s", *former ? "; " : "", former);
+    tc_text_add(&t, "the attack reset connections when it cut their links, and %s did not reconnect to a quorum%s%s",
+                tc_say_whos(&stranded).text, *former ? "; " : "", former);
 }

@@ -204,8 +204,7 @@ static void add_accountable(struct tc_text *t, const struct tc_judge *judge)
         const struct subscriber *subscriber = &judge->subscribers[i];
         if (subscriber->judgement.oracle != &tc_oracle_accountability || tc_nodeset_count(&subscriber->named) == 0)
             continue;
-        tc_text_add(t, "; accountability: blamed ");
-        tc_text_nodes(t, &subscriber->named);
+        tc_text_add(t, "; accountability: blamed %s", tc_say_nodes(&subscriber->named).text);
     }
 }
 
@@ -262,11 +261,8 @@ static void describe_holds(struct tc_text *t, const struct tc_judge *judge, cons
     }
     if (tally->of[TC_NOT_JUDGED] > 0)
         tc_text_add(t, ", %" PRIu32 " of %zu oracles not judged", tally->of[TC_NOT_JUDGED], judge->subscriber_count);
-    if (tc_nodeset_count(&tally->caught) > 0) {
-        tc_text_add(t, "; ");
-        tc_text_whos(t, &tally->caught);
-        tc_text_add(t, " caught");
-    }
+    if (tc_nodeset_count(&tally->caught) > 0)
+        tc_text_add(t, "; %s caught", tc_say_whos(&tally->caught).text);
     describe_waived(t, judge);
 }
 

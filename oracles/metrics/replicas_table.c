@@ -158,9 +158,7 @@ const struct tc_health_table *tc_metrics_health(const struct tc_metrics *m)
 
 static void add_tally(struct tc_text *t, struct tc_tally_of_symptom tally)
 {
-    tc_text_number(t, tally.cases);
-    tc_text_add(t, " of ");
-    tc_text_number(t, tally.chances);
+    tc_text_add(t, "%s of %s", tc_say_number(tally.cases).text, tc_say_number(tally.chances).text);
 }
 
 void tc_health_describe(const struct tc_metrics *m, uint32_t node, uint32_t wanted, struct tc_text *t)

@@ -117,8 +117,7 @@ static void show_place(const struct tc_run *run, const struct tc_metrics_now *no
     else
         tc_text_add(&t, "%s ?", tc_view_word(run->session.protocol));
     if (now->sequence > 0 && changes > 0) {
-        tc_text_add(&t, "   ");
-        tc_text_number(&t, changes);
+        tc_text_add(&t, "   %s", tc_say_number(changes).text);
         tc_text_words(&t, run->session.protocol, changes == 1 ? " view change" : " view changes");
     }
     printf("   %s", words);

@@ -31,9 +31,7 @@ static void add_scheme(const struct tc_signature_model *scheme, struct tc_buf *o
 {
     tc_buf_add(out, "signatures are a model of cost: ");
     tc_buf_escape(out, TC_ESCAPE_TERMINAL, scheme->name);
-    tc_buf_add(out, ", ");
-    tc_buf_count(out, scheme->bytes);
-    tc_buf_add(out, " bytes, ");
+    tc_buf_format(out, ", %s bytes, ", tc_say_number(scheme->bytes).text);
     tc_buf_duration(out, scheme->sign_ns);
     tc_buf_add(out, " to sign, ");
     tc_buf_duration(out, scheme->verify_ns);
@@ -47,13 +45,10 @@ static void add_largest(const struct tc_signature_totals *totals, struct tc_buf 
     if (row < 0)
         return;
     const struct tc_signature_tally *tally = &totals->types[row];
-    tc_buf_format(out, ". Largest message: %s, ", totals->protocol->rows[row].name);
-    tc_buf_count(out, tally->largest_bytes);
-    tc_buf_add(out, " bytes (");
-    tc_buf_count(out, tally->largest_actual_bytes);
-    tc_buf_add(out, " as sent) for ");
-    tc_buf_count(out, tally->largest_signatures);
-    tc_buf_add(out, tally->largest_signatures == 1 ? " signature" : " signatures");
+    tc_buf_format(out, ". Largest message: %s, %s bytes (%s as sent) for %s%s", totals->protocol->rows[row].name,
+                  tc_say_number(tally->largest_bytes).text, tc_say_number(tally->largest_actual_bytes).text,
+                  tc_say_number(tally->largest_signatures).text,
+                  tally->largest_signatures == 1 ? " signature" : " signatures");
 }
 
 /* The slowest message of a change of views. The timer of other programs is known only if their file states it. */
@@ -112,8 +107,7 @@ static void add_gaps(const struct tc_run *run, const struct tc_signature_totals 
     }
     if (totals->undecoded > 0) {
         begin_gap(out);
-        tc_buf_add(out, "none is charged for undecodable messages: ");
-        tc_buf_count(out, totals->undecoded);
+        tc_buf_format(out, "none is charged for undecodable messages: %s", tc_say_number(totals->undecoded).text);
     }
 }
 

@@ -1,6 +1,7 @@
 /* The sentences that terminal, page, junit.xml and result.json share. */
 #include "hunt.h"
 
+#include "oracles/facts/text.h"
 #include "proxy/base/worlds.h"
 
 #include <string.h>
@@ -12,10 +13,7 @@ bool tc_hunt_has_processes(const struct tc_hunt_result *r)
 
 static void add_share(struct tc_buf *out, uint64_t part, uint64_t whole, const char *what)
 {
-    tc_buf_count(out, part);
-    tc_buf_add(out, " of ");
-    tc_buf_count(out, whole);
-    tc_buf_add(out, what);
+    tc_buf_format(out, "%s of %s%s", tc_say_number(part).text, tc_say_number(whole).text, what);
 }
 
 void tc_hunt_add_attribution(const struct tc_hunt_group *g, struct tc_buf *out)
@@ -151,19 +149,11 @@ void tc_hunt_add_effort(const struct tc_hunt_result *r, struct tc_buf *out)
 {
     const struct tc_hunt_sum total = tc_hunt_total(r);
     const double rate = r->seconds > 0 ? (double)total.runs * 3600 / r->seconds : 0;
-    tc_buf_count(out, total.runs);
-    tc_buf_add(out, total.runs == 1 ? " run" : " runs");
-    if (tc_hunt_has_processes(r) && rate >= 1 && rate < 1e18) {
-        tc_buf_add(out, " (");
-        tc_buf_count(out, (uint64_t)rate);
-        tc_buf_add(out, " an hour)");
-    }
-    tc_buf_add(out, ", ");
-    tc_buf_count(out, total.effective);
-    tc_buf_add(out, " effective faults");
+    tc_buf_format(out, "%s%s", tc_say_number(total.runs).text, total.runs == 1 ? " run" : " runs");
+    if (tc_hunt_has_processes(r) && rate >= 1 && rate < 1e18)
+        tc_buf_format(out, " (%s an hour)", tc_say_number((uint64_t)rate).text);
+    tc_buf_format(out, ", %s effective faults", tc_say_number(total.effective).text);
     if (r->states == 0)
         return;
-    tc_buf_add(out, r->shards_merged > 1 ? ", at least " : ", ");
-    tc_buf_count(out, r->states);
-    tc_buf_add(out, " states");
+    tc_buf_format(out, "%s%s states", r->shards_merged > 1 ? ", at least " : ", ", tc_say_number(r->states).text);
 }

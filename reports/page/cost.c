@@ -1,5 +1,6 @@
 #include "cost.h"
 
+#include "oracles/facts/text.h"
 #include "proxy/base/worlds.h"
 #include "proxy/protocol/protocol.h"
 #include "render.h"
@@ -112,17 +113,15 @@ static void add_quoted(const struct tc_cost_table *table, struct tc_buf *out)
                              *pipelined = find_quoted(table, TC_QUOTED_PIPELINED);
     if (!quadratic || !linear)
         return;
-    tc_buf_format(out, "  at n = %d   ", QUOTED_N);
-    tc_buf_count(out, (uint64_t)(quadratic->messages + 0.5));
-    tc_buf_format(out, " messages of %s against ", quadratic->protocol);
+    tc_buf_format(out, "  at n = %d   %s messages of %s against ", QUOTED_N,
+                  tc_say_number((uint64_t)(quadratic->messages + 0.5)).text, quadratic->protocol);
     add_times(out, quadratic, linear);
     if (pipelined) {
         tc_buf_add(out, " or ");
         add_times(out, quadratic, pipelined);
     }
-    tc_buf_add(out, ".\n              The often quoted ");
-    tc_buf_count(out, QUOTED_QUADRATIC);
-    tc_buf_format(out, " against %u are n² and 4n: %s,\n              and %s.\n", QUOTED_LINEAR,
+    tc_buf_format(out, ".\n              The often quoted %s against %u are n² and 4n: %s,\n              and %s.\n",
+                  tc_say_number(QUOTED_QUADRATIC).text, QUOTED_LINEAR,
                   tc_protocol_find(quadratic->protocol)->quoted_part, tc_protocol_find(linear->protocol)->quoted_part);
 }
 

@@ -1,4 +1,5 @@
 /* The modelled cost of signatures, if the run asked for one. */
+#include "oracles/facts/text.h"
 #include "run_parts.h"
 
 static void add_scheme(struct tc_doc *section, const json_t *scheme)
@@ -6,9 +7,7 @@ static void add_scheme(struct tc_doc *section, const json_t *scheme)
     struct tc_doc *line = tc_doc_add(section, TC_DOC_PARAGRAPH, NULL);
     tc_doc_add(line, TC_DOC_STRONG, tc_json_string(scheme, "name"));
     struct tc_buf *text = tc_doc_buf(line);
-    tc_buf_add(text, ": ");
-    tc_buf_count(text, (uint64_t)tc_json_integer(scheme, "bytes"));
-    tc_buf_add(text, " bytes, ");
+    tc_buf_format(text, ": %s bytes, ", tc_say_number((uint64_t)tc_json_integer(scheme, "bytes")).text);
     tc_buf_duration(text, tc_json_ns(scheme, "sign_ns"));
     tc_buf_add(text, " to sign, ");
     tc_buf_duration(text, tc_json_ns(scheme, "verify_ns"));

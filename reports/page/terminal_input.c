@@ -49,10 +49,8 @@ static void add_progress_faults(struct tc_buf *t, const struct tc_engine_stats *
 static void add_progress_messages(struct tc_buf *t, const struct tc_engine_stats *stats, uint64_t in_ns)
 {
     const uint64_t messages = stats ? stats->messages : 0;
-    tc_buf_count(t, messages);
-    tc_buf_add(t, messages == 1 ? " message, " : " messages, ");
-    tc_buf_count(t, in_ns > 0 ? (uint64_t)((double)messages * 1e9 / (double)in_ns + 0.5) : 0);
-    tc_buf_add(t, "/s  ");
+    tc_buf_format(t, "%s%s%s/s  ", tc_say_number(messages).text, messages == 1 ? " message, " : " messages, ",
+                  tc_say_number(in_ns > 0 ? (uint64_t)((double)messages * 1e9 / (double)in_ns + 0.5) : 0).text);
 }
 
 static void add_progress_place(struct tc_buf *t, const struct tc_metrics_now *now)

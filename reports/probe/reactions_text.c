@@ -1,6 +1,7 @@
 /* The sentences about a map of reactions. */
 #include "reactions.h"
 
+#include "oracles/facts/text.h"
 #include "probe.h"
 
 #include <string.h>
@@ -296,9 +297,7 @@ void tc_reactions_add_sums(const json_t *result, struct tc_buf *out)
         const size_t count = tc_reactions_count_cells(result, status);
         if (count == 0)
             continue;
-        tc_buf_add(out, before);
-        tc_buf_count(out, count);
-        tc_buf_format(out, " %s", tc_cell_status_name(status));
+        tc_buf_format(out, "%s%s %s", before, tc_say_number(count).text, tc_cell_status_name(status));
         before = ", ";
     }
     if (json_array_size(tc_reactions_findings(result)) > 0) {

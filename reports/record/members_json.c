@@ -74,10 +74,8 @@ static void describe_change(struct tc_text *t, const struct source *source, cons
     } else {
         tc_text_add(t, change->before == 0 ? " joined with power " : " has power ");
         tc_text_number(t, after);
-        if (change->before > 0) {
-            tc_text_add(t, " instead of ");
-            tc_text_number(t, change->before);
-        }
+        if (change->before > 0)
+            tc_text_add(t, " instead of %s", tc_say_number(change->before).text);
         tc_text_add(t, change->before == 0 ? " at " : " from ");
     }
     tc_text_sequence(t, source->protocol, change->sequence);
@@ -182,8 +180,7 @@ static json_t *make_sentence(const struct source *source, const struct tc_member
     add_start(&t, sorted, s->first->count, total);
     const uint32_t absent = tc_nodeset_count(&source->absent);
     if (absent > 0) {
-        tc_text_add(&t, "; ");
-        tc_text_whos(&t, &source->absent);
+        tc_text_add(&t, "; %s", tc_say_whos(&source->absent).text);
         tc_text_add(&t, absent == 1 ? " does not vote" : " do not vote");
     }
     for (size_t i = 0; i < json_array_size(told) && i < CHANGES_TEXT; i++)

@@ -228,8 +228,7 @@ static void add_cut_link(struct tc_run_events *events, uint16_t from, uint16_t t
         events->count--;
     }
     tc_nodeset_add(&peers, to);
-    tc_text_add(&t, "%s ↔ ", tc_node_name(from, name));
-    tc_text_nodes(&t, &peers);
+    tc_text_add(&t, "%s ↔ %s", tc_node_name(from, name), tc_say_nodes(&peers).text);
     struct tc_run_event *event = add_cut(events, time_ns, text);
     event->hub = from;
     event->peers = peers;
@@ -289,11 +288,9 @@ static void add_process_event(struct tc_run_events *events, const json_t *source
         tc_text_add(&t, " (%.63s)", tc_json_string(source, "side"));
     if (tc_json_has(source, "status") && !is_asked)
         tc_text_add(&t, status < 0 ? " by signal %d" : " with code %d", abs((int)(status % 1000)));
-    if (amount_ns != 0) {
-        tc_text_add(&t, " (%s", amount_ns < 0 ? "-" : "");
-        tc_text_duration(&t, amount_ns < 0 ? 0 - (uint64_t)amount_ns : (uint64_t)amount_ns);
-        tc_text_add(&t, ")");
-    }
+    if (amount_ns != 0)
+        tc_text_add(&t, " (%s%s)", amount_ns < 0 ? "-" : "",
+                    tc_say_duration(amount_ns < 0 ? 0 - (uint64_t)amount_ns : (uint64_t)amount_ns).text);
     if (*tc_json_string(source, "text"))
         tc_text_add(&t, ": %s", tc_json_string(source, "text"));
     struct tc_run_event *event = add_event(events, word->kind, time_ns, text);

@@ -121,8 +121,7 @@ static void add_nodes(struct tc_text *t, const char *before, const struct tc_nod
     if (tc_nodeset_count(nodes) > 8) {
         tc_text_add(t, "%s%u nodes", before, tc_nodeset_count(nodes));
     } else if (!tc_nodeset_empty(nodes)) {
-        tc_text_add(t, "%s", before);
-        tc_text_nodes(t, nodes);
+        tc_text_add(t, "%s%s", before, tc_say_nodes(nodes).text);
     }
 }
 
@@ -134,10 +133,8 @@ static void add_span(struct tc_text *t, const struct tc_protocol *protocol, cons
     tc_text_add(t, " (");
     tc_text_place(t, protocol, has_view && is_one ? &g->view.min : NULL,
                   g->sequence.min == TC_NEVER_NS ? NULL : &g->sequence.min);
-    if (!is_one) {
-        tc_text_add(t, " to ");
-        tc_text_number(t, g->sequence.max);
-    }
+    if (!is_one)
+        tc_text_add(t, " to %s", tc_say_number(g->sequence.max).text);
     tc_text_add(t, ")");
 }
 
@@ -159,11 +156,9 @@ static void write_group(const struct tc_protocol *protocol, const struct group *
     add_nodes(&t, " from ", &g->from);
     add_nodes(&t, " to ", &g->to);
     add_span(&t, protocol, g);
-    if (g->delay_ns.max > 0) {
-        tc_text_add(&t, "%s %s", g->verb == TC_DELAY ? " by" : " after",
-                    g->delay_ns.min < g->delay_ns.max ? "up to " : "");
-        tc_text_duration(&t, g->delay_ns.max);
-    }
+    if (g->delay_ns.max > 0)
+        tc_text_add(&t, "%s %s%s", g->verb == TC_DELAY ? " by" : " after",
+                    g->delay_ns.min < g->delay_ns.max ? "up to " : "", tc_say_duration(g->delay_ns.max).text);
     snprintf(line->reason, sizeof line->reason, "%s", g->has_reasons ? "" : g->why);
     if (line->reason[0])
         tc_text_add(&t, ": %s", line->reason);

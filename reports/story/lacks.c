@@ -150,10 +150,8 @@ static void add_quorum(const struct tc_waiter *o, const struct need *need)
         is_equal &= set->of[node] <= unit;
     tc_text_add(o->t, is_equal ? ", and needs " : ", and needs a voting power of ");
     tc_text_number(o->t, is_equal ? needed / unit + (needed % unit > 0) : needed);
-    if (!is_equal) {
-        tc_text_add(o->t, " out of ");
-        tc_text_number(o->t, set->total);
-    }
+    if (!is_equal)
+        tc_text_add(o->t, " out of %s", tc_say_number(set->total).text);
 }
 
 /* "it has messages from replicas 1, 2, and needs 3", by value if there are several. */
@@ -238,9 +236,8 @@ void tc_lacks_view_change(const struct tc_waiter *o)
     if (asks_one(o, &need)) {
         tc_text_add(o->t, "a quorum of %s", name_step(o->s, TC_STANDING_ASK));
         add_place(o, &need);
-        tc_text_add(o->t, ", or the answer of ");
-        tc_text_whos(o->t, &o->r->latest[o->s->steps[TC_STANDING_ASK].type].to);
-        tc_text_add(o->t, ": it sent its own to no other");
+        tc_text_add(o->t, ", or the answer of %s: it sent its own to no other",
+                    tc_say_whos(&o->r->latest[o->s->steps[TC_STANDING_ASK].type].to).text);
     } else if (find_complete(o, &need)) {
         tc_text_add(o->t, "the leader's first message");
         add_place(o, &need);
@@ -399,8 +396,7 @@ void tc_lacks_decision(const struct tc_waiter *o)
     for (uint32_t i = 0; i < TC_STANDING_AHEAD && (had == 0 || o->s->executions == 0); i++, sequence++) {
         need.list = need.has_sequence ? find_tallies(o->r, sequence, &empty) : need.list;
         if (need.has_sequence && sequence >= o->r->unkept_min && sequence < o->r->unkept_end) {
-            tc_text_add(o->t, "not known: the messages for ");
-            tc_text_sequence(o->t, o->s->protocol, sequence);
+            tc_text_add(o->t, "not known: the messages for %s", tc_say_sequence(o->s->protocol, sequence).text);
             tc_text_add(o->t, " came while it was more than %u behind, and were not counted", TC_STANDING_AHEAD);
             return;
         }
@@ -434,8 +430,6 @@ void tc_lacks_commitment(const struct tc_waiter *o)
             latest = t;
     if (!latest)
         return;
-    tc_text_add(o->t, "; sent %s for ", name_step(o->s, last));
-    tc_text_value(o->t, &latest->value);
-    tc_text_add(o->t, " in ");
+    tc_text_add(o->t, "; sent %s for %s in ", name_step(o->s, last), tc_say_value(&latest->value).text);
     tc_text_place(o->t, o->s->protocol, &latest->view, &list->sequence);
 }

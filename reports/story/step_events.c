@@ -11,9 +11,8 @@ static void write_label(const json_t *step, struct tc_text t)
     tc_text_add(&t, "line %lld, ", (long long)tc_json_integer(step, "line"));
     if (!tc_step_has_outcome(step, "shown"))
         tc_text_add(&t, "%s, ", tc_step_word(step));
-    tc_text_number(&t, count);
-    tc_text_add(&t, " match%s, %s: %s", count == 1 ? "" : "es", tc_json_string(step, "verb"),
-                tc_json_string(step, "text"));
+    tc_text_add(&t, "%s match%s, %s: %s", tc_say_number(count).text, count == 1 ? "" : "es",
+                tc_json_string(step, "verb"), tc_json_string(step, "text"));
 }
 
 void tc_run_events_add_steps(struct tc_run_events *events, const json_t *result)

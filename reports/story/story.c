@@ -138,10 +138,8 @@ static void add_programs(json_t *story, const json_t *lanes, uint64_t until_ns)
     if (tc_nodeset_empty(&second) || tc_nodeset_empty(&first)) {
         tc_text_add(&t, "all replicas now run %s", tc_nodeset_empty(&second) ? "the first program again" : name);
     } else {
-        tc_text_add(&t, "%s now runs on ", name);
-        tc_text_whos(&t, &second);
-        tc_text_add(&t, ", and the first on ");
-        tc_text_whos(&t, &first);
+        tc_text_add(&t, "%s now runs on %s, and the first on %s", name, tc_say_whos(&second).text,
+                    tc_say_whos(&first).text);
     }
     add_line(story, "programs", time_ns, text);
 }

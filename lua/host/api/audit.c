@@ -352,31 +352,24 @@ int tc_audit_report(struct tc_script *script, struct tc_error *err)
 static void describe_message(struct tc_text *t, const struct tc_protocol *protocol, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statement_count ? m->statements : NULL;
-    tc_text_add(t, ", on the %s from ", tc_noun_of_type(m->decoded ? m->type : "unreadable message").text);
-    tc_text_who(t, m->from);
-    tc_text_add(t, " to ");
-    tc_text_who(t, m->to);
+    tc_text_add(t, ", on the %s from %s to %s", tc_noun_of_type(m->decoded ? m->type : "unreadable message").text,
+                tc_say_who(m->from).text, tc_say_who(m->to).text);
     if (!s)
         return;
     if (s->has_view || s->has_sequence) {
         tc_text_add(t, " for ");
         tc_text_place(t, protocol, s->has_view ? &s->view : NULL, s->has_sequence ? &s->sequence : NULL);
     }
-    if (s->value.state != TC_VALUE_ABSENT) {
-        tc_text_add(t, ", value ");
-        tc_text_value(t, &s->value);
-    }
-    if (s->signer != TC_NODE_NONE && s->signer != m->from) {
-        tc_text_add(t, ", signed by ");
-        tc_text_who(t, s->signer);
-    }
+    if (s->value.state != TC_VALUE_ABSENT)
+        tc_text_add(t, ", value %s", tc_say_value(&s->value).text);
+    if (s->signer != TC_NODE_NONE && s->signer != m->from)
+        tc_text_add(t, ", signed by %s", tc_say_who(s->signer).text);
 }
 
 static void describe_event(struct tc_text *t, const struct tc_protocol *protocol, const struct tc_call *call)
 {
     const struct tc_observation *o = call->observation;
-    tc_text_add(t, ", when ");
-    tc_text_who(t, o->node);
+    tc_text_add(t, ", when %s", tc_say_who(o->node).text);
     if (call->kind == TC_CALL_WRITE) {
         tc_text_add(t, " called %s on %s", tc_disk_call_name(o->disk.call), o->text);
     } else if (call->kind == TC_CALL_VIEW) {

@@ -207,10 +207,8 @@ static void push_step(lua_State *L, const struct tc_step *step)
     push_entry(L, step->file, step->line, tc_step_verb_name(step->verb),
                is_unused ? "unused" : tc_outcome_name(step->outcome));
     describe_pattern(step, &t);
-    if (step->within_ns) {
-        tc_text_add(&t, " within ");
-        tc_text_duration(&t, step->within_ns);
-    }
+    if (step->within_ns)
+        tc_text_add(&t, " within %s", tc_say_duration(step->within_ns).text);
     if (step->expected) {
         tc_text_add(&t, ", and each is ");
         tc_filter_describe(step->expected, &t);

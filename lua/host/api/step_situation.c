@@ -124,9 +124,7 @@ bool tc_situation_explain(const struct tc_step *step, struct tc_text *t)
     } else if (!situation->is_reached) {
         tc_text_add(t, ", but the cluster never got that far");
     } else if (!tc_nodeset_empty(&situation->awaited)) {
-        tc_text_add(t, ", but ");
-        tc_text_whos(t, &situation->awaited);
-        tc_text_add(t, " neither sent nor received a message there");
+        tc_text_add(t, ", but %s neither sent nor received a message there", tc_say_whos(&situation->awaited).text);
     } else if (!situation->has_value) {
         tc_text_add(t, ", but none of its replicas was offered such a value there");
     }

@@ -223,9 +223,8 @@ static bool add_doubt(const struct tc_script *script, struct tc_step *step, stru
         doubt = "all its replicas have become traitors, which assertions ignore";
     tc_situation_find_unheard(script, step, true);
     if (!tc_nodeset_empty(&step->unheard)) {
-        tc_text_add(t, ", but the script had stopped or cut off ");
-        tc_text_whos(t, &step->unheard);
-        tc_text_add(t, "%s", (f->parts & TC_FILTER_TO) ? ", or the receiver" : "");
+        tc_text_add(t, ", but the script had stopped or cut off %s%s", tc_say_whos(&step->unheard).text,
+                    (f->parts & TC_FILTER_TO) ? ", or the receiver" : "");
         return true;
     }
     if (doubt)
@@ -244,10 +243,8 @@ static void settle_wait(lua_State *L, struct tc_script *script, struct tc_step *
     }
     tc_step_find_nearest(script->steps, step, &rest);
     tc_text_add(&t, ", and none came");
-    if (step->count > 0) {
-        tc_text_add(&t, " from ");
-        tc_text_whos(&t, &rest.by);
-    }
+    if (step->count > 0)
+        tc_text_add(&t, " from %s", tc_say_whos(&rest.by).text);
     tc_text_add(&t, is_due ? " within " : " before the attack ended, after ");
     tc_text_duration(&t, script->call->now_ns - step->begun_ns);
     const bool is_doubtful = add_doubt(script, step, &t);

@@ -5,6 +5,7 @@
 #include "oracles/rules/rules.h"
 #include "proxy/protocol/roles.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define MARK_KEY    "unconfirmed"
@@ -71,12 +72,12 @@ static void add_mark(struct tc_reader *r, struct tc_protocol_file *file, const c
         return;
     }
     char text[TC_AUDIT_TEXT_SIZE];
-    struct tc_text t = tc_text_begin(text, sizeof text);
-    tc_text_add(&t, "%sthe %s of `%.60s` is unconfirmed (if the line is right, delete its `" MARK_KEY "`)", place,
-                strcmp(word, "signers") == 0   ? "list of signers"
-                : strcmp(word, "carries") == 0 ? "content"
-                                               : word,
-                d->rows[row].name);
+    snprintf(text, sizeof text, "%sthe %s of `%.60s` is unconfirmed (if the line is right, delete its `" MARK_KEY "`)",
+             place,
+             strcmp(word, "signers") == 0   ? "list of signers"
+             : strcmp(word, "carries") == 0 ? "content"
+                                            : word,
+             d->rows[row].name);
     uint32_t roles = 0;
     for (; row <= d->says_count; row++)
         roles |= find_marked_roles(&d->rows[row], word);
@@ -116,9 +117,9 @@ int tc_protocol_read_leader(struct tc_reader *r, struct tc_protocol_file *file, 
     if (!r->code && lua_getfield(r->L, table, "leader") == LUA_TTABLE &&
         lua_rawgeti(r->L, entry, PLACE_INDEX) == LUA_TSTRING && lua_getfield(r->L, entry, MARK_KEY) == LUA_TFUNCTION) {
         char text[TC_AUDIT_TEXT_SIZE];
-        struct tc_text t = tc_text_begin(text, sizeof text);
-        tc_text_add(&t, "%s`leader` is unconfirmed and does not fit this run (if it is right, delete `" MARK_KEY "`)",
-                    lua_tostring(r->L, -2));
+        snprintf(text, sizeof text,
+                 "%s`leader` is unconfirmed and does not fit this run (if it is right, delete `" MARK_KEY "`)",
+                 lua_tostring(r->L, -2));
         function = tc_protocol_function(r, file, "leader");
         append_mark(r, file, TC_ROLE_LEADER, text);
     } else {

@@ -235,8 +235,7 @@ static int read_result(lua_State *L)
         result->status = lua_isstring(L, 4) ? TC_INCONCLUSIVE : TC_NOT_JUDGED;
         tc_text_add(&t, "%s", lua_tostring(L, lua_isstring(L, 4) ? 4 : 5));
     } else {
-        tc_text_number(&t, result->compared);
-        tc_text_add(&t, " %s", result->unit);
+        tc_text_add(&t, "%s %s", tc_say_number(result->compared).text, result->unit);
     }
     return 0;
 }

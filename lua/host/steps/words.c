@@ -39,18 +39,15 @@ static void add_numbers(struct tc_text *t, const char *before, const struct tc_n
 
 static void add_values(struct tc_text *t, const char *before, const struct tc_values *values)
 {
-    for (size_t i = 0; i < values->count; i++) {
-        tc_text_add(t, "%s", i == 0 ? before : " or ");
-        tc_text_value(t, &values->list[i]);
-    }
+    for (size_t i = 0; i < values->count; i++)
+        tc_text_add(t, "%s%s", i == 0 ? before : " or ", tc_say_value(&values->list[i]).text);
 }
 
 static void add_nodes(struct tc_text *t, const char *before, const struct tc_nodeset *nodes)
 {
     if (tc_nodeset_empty(nodes))
         return;
-    tc_text_add(t, "%s", before);
-    tc_text_whos(t, nodes);
+    tc_text_add(t, "%s%s", before, tc_say_whos(nodes).text);
 }
 
 void tc_filter_describe(const struct tc_filter *f, struct tc_text *t)
@@ -100,20 +97,14 @@ void tc_filter_describe_sighting(const struct tc_filter *f, const struct tc_prot
         add_number(t, s->kind == TC_SIGHTING_VIEW ? " entered view " : " of view ", s->view, f->origin.view);
     if (s->has_sequence && f->origin.has_sequence && ((f->parts | tc_filter_misses(f, s)) & TC_FILTER_SEQUENCE))
         add_number(t, " at sequence ", s->sequence, f->origin.sequence);
-    if (s->value.state != TC_VALUE_ABSENT) {
-        tc_text_add(t, " for ");
-        tc_text_value(t, &s->value);
-    }
+    if (s->value.state != TC_VALUE_ABSENT)
+        tc_text_add(t, " for %s", tc_say_value(&s->value).text);
     if (s->carrier != TC_CARRIER_NONE) {
         tc_text_add(t, ", inside ");
         add_noun(t, s->message_type);
     }
-    if (!tc_sighting_is_event(s) && (f->parts & TC_FILTER_FROM) && s->from != s->by) {
-        tc_text_add(t, " from ");
-        tc_text_who(t, s->from);
-    }
-    if (!tc_sighting_is_event(s) && (f->parts & TC_FILTER_TO)) {
-        tc_text_add(t, " to ");
-        tc_text_who(t, s->to);
-    }
+    if (!tc_sighting_is_event(s) && (f->parts & TC_FILTER_FROM) && s->from != s->by)
+        tc_text_add(t, " from %s", tc_say_who(s->from).text);
+    if (!tc_sighting_is_event(s) && (f->parts & TC_FILTER_TO))
+        tc_text_add(t, " to %s", tc_say_who(s->to).text);
 }

@@ -46,10 +46,8 @@ const char *tc_run_silences(struct tc_run_silence *silence, uint32_t n, uint64_t
         end_silence(silence, node, now_ns, least_ns);
         if (silence->of[node].until_ns == 0)
             continue;
-        tc_text_add(&t, "%sreplica %u sent nothing from ", before, node);
-        tc_text_duration(&t, silence->of[node].from_ns);
-        tc_text_add(&t, " to ");
-        tc_text_duration(&t, silence->of[node].until_ns);
+        tc_text_add(&t, "%sreplica %u sent nothing from %s to %s", before, node,
+                    tc_say_duration(silence->of[node].from_ns).text, tc_say_duration(silence->of[node].until_ns).text);
         before = "; ";
     }
     if (*before)

@@ -84,12 +84,10 @@ static void check_vital(struct tc_run_checks *checks, const struct tc_protocol *
     struct tc_unread what;
     if (u->why[0] || !tc_protocol_find_unread(p, m, &what) || what.weight != TC_UNREAD_VITAL)
         return;
-    struct tc_text t = tc_text_begin(u->why, sizeof u->why);
-    tc_text_who(&t, m->from);
-    tc_text_add(&t,
-                " sent a %s message from which no field could be read: check `schema` and `decode` with 'turncoat "
-                "protocol --trace'",
-                what.type);
+    snprintf(u->why, sizeof u->why,
+             "%s sent a %s message from which no field could be read: check `schema` and `decode` with 'turncoat "
+             "protocol --trace'",
+             tc_say_who(m->from).text, what.type);
 }
 
 /* A link of layers that is not read leaves safety open, whatever rows the protocol has. */

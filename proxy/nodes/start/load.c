@@ -255,15 +255,10 @@ void tc_sender_stop(struct tc_sender *s)
     if (s->asked == 0)
         return;
     struct tc_text t = tc_text_begin(text, sizeof text);
-    tc_text_add(&t, "the nodes answered ");
-    tc_text_number(&t, s->answered);
-    tc_text_add(&t, " of the built-in load's ");
-    tc_text_number(&t, s->asked);
-    tc_text_add(&t, " requests");
-    if (s->answered > 0) {
-        tc_text_add(&t, ", the slowest after ");
-        tc_text_duration(&t, s->slowest_ns);
-    }
+    tc_text_add(&t, "the nodes answered %s of the built-in load's %s requests", tc_say_number(s->answered).text,
+                tc_say_number(s->asked).text);
+    if (s->answered > 0)
+        tc_text_add(&t, ", the slowest after %s", tc_say_duration(s->slowest_ns).text);
     const struct tc_observation check = {.kind = TC_OBS_CHECK,
                                          .node = TC_NODE_NONE,
                                          .peer = TC_NODE_NONE,

@@ -5,6 +5,7 @@
 #include "reports/record/evidence.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -117,9 +118,8 @@ static json_t *make_condition(const struct tc_monitor *m, bool has_begun, const 
 static json_t *make_stall(const struct tc_monitor *m, const struct tc_health_state *state)
 {
     char text[128];
-    struct tc_text t = tc_text_begin(text, sizeof text);
-    tc_text_add(&t, "work is pending, and nothing was decided for ");
-    tc_text_duration(&t, state->waiting_ns);
+    snprintf(text, sizeof text, "work is pending, and nothing was decided for %s",
+             tc_say_duration(state->waiting_ns).text);
     json_t *body = make_condition(m, true, text);
     tc_json_set(body, "waiting_ns", tc_json_time(state->waiting_ns));
     tc_json_set(body, "limit_ns", tc_json_time(state->limit_ns));
@@ -132,9 +132,7 @@ static json_t *make_slowdown(const struct tc_monitor *m, const struct tc_health_
     struct tc_text t = tc_text_begin(text, sizeof text);
     tc_text_add(&t, state->is_by_latency ? "a proposal is decided after "
                                          : "with work pending, there is a decision every ");
-    tc_text_duration(&t, state->present_ns);
-    tc_text_add(&t, "; usual is ");
-    tc_text_duration(&t, state->usual_ns);
+    tc_text_add(&t, "%s; usual is %s", tc_say_duration(state->present_ns).text, tc_say_duration(state->usual_ns).text);
     json_t *body = make_condition(m, true, text);
     tc_json_set(body, "present_ns", tc_json_time(state->present_ns));
     tc_json_set(body, "usual_ns", tc_json_time(state->usual_ns));
@@ -198,8 +196,7 @@ void tc_monitor_announce_suspects(struct tc_monitor *m)
         if (!b)
             continue;
         s->is_announced = holds;
-        struct tc_text t = tc_text_begin(text, sizeof text);
-        tc_text_add(&t, "replica %u: %s", i, holds ? s->text : "no longer a suspect");
+        snprintf(text, sizeof text, "replica %u: %s", i, holds ? s->text : "no longer a suspect");
         json_t *body = make_condition(m, holds, text);
         tc_json_set(body, "suspects", json_pack("[i]", (int)i));
         if (holds)
