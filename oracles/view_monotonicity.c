@@ -11,7 +11,6 @@
  * unknown sequence number is a breach if the run has shown by its end that views last (facts/views.h), and otherwise
  * leaves the oracle inconclusive. A described replica may ask for any view above the last in which it worked: some do
  * so to help those that lag. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

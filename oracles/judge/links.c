@@ -1,6 +1,5 @@
 /* Judges worlds that do not show every message: spliced or hidden links, gaps in a capture, oracles without ground
  * truth, and runs without known faulty nodes. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

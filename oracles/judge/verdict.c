@@ -1,6 +1,5 @@
 /* The run's verdict in one sentence, from the outcomes of all oracles. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "internal.h"

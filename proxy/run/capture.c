@@ -6,10 +6,8 @@
 
 #include "proxy/base/nodeset.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* A node's line must not be processed before the messages that caused it, but another clock stamped those. So lines are
  * delayed by LINE_SLACK_NS. They may be late at any time, since sockets and pipes have no common order. */

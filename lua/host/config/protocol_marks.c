@@ -1,7 +1,6 @@
 /* Reads the marks `unconfirmed` in the entries of `says` and on `leader`, and tells which roles each rule reads. */
 #include "protocol_read.h"
 
-#include "oracles/facts/text.h"
 #include "oracles/rules/rules.h"
 #include "proxy/protocol/roles.h"
 

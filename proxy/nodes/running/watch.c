@@ -2,7 +2,6 @@
  * the end of a relay means either an exit or a loss, and only the engine can tell which.
  *
  * All decisions are made in advance_replica, after each event of a relay and on each tick. */
-#define _GNU_SOURCE
 #include "internal.h"
 
 #include <errno.h>

@@ -3,7 +3,6 @@
  *
  * A third filter traps the calls that calls.c lets pass. They take no virtual time and end no turn, so a run is the
  * same with and without tracking until a node loses power. */
-#define _GNU_SOURCE
 #include "disk.h"
 #include "injectors/process/paths.h"
 
@@ -11,7 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <inttypes.h>
 #include <seccomp.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,4 @@
 /* The journal of a node's unsynced changes (disk.h): what enters it, and what a sync takes out of it. */
-#define _GNU_SOURCE
 #include "disk.h"
 
 #include <assert.h>
