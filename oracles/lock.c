@@ -214,7 +214,7 @@ static void judge_vote(struct tc_oracle *o, uint16_t signer, bool spoken, const 
 /* ---- rounds: a prevote against the lock ---- */
 
 /* Whether a quorum may have prevoted for the value in the round of this slot; NULL: one without any vote. Faulty
- * replicas may have sent any vote to anyone, and the signer's own votes may be delayed on other links, so these count
+ * replicas may have sent any vote anywhere, and the signer's own votes may be delayed on other links, so these count
  * as prevotes for it. */
 static bool may_be_proved(const struct tc_oracle *o, const struct tc_point *vote, const struct tc_slot *slot,
                           uint16_t signer)

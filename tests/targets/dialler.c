@@ -1,5 +1,5 @@
 /* A replica of a program that knows nothing of turncoat, for the tests: its peers' ports are compiled in, it dials anew
- * for each message, and it does not say who it is. dialler ID
+ * for each message, and it does not send its id. dialler ID
  *
  * A message of replica i to replica j has 100 + 10 i + j bytes, so that its length names its link. Every second a
  * replica prints how many messages it has received from each. */

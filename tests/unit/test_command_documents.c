@@ -54,7 +54,7 @@ static void a_probe_leads_with_its_verdict(void **state)
         {"votes", "commit-twice", "refused", 130, "Interrupted: ", "\nINTERRUPTED "},
         {"votes", "commit-twice", "accepted", 130, "Failed: a replica counted the same vote twice", "\nFAIL "},
         {"votes", "commit-twice", "stuck", 0, "Failed: a replica stopped working", "log"},
-        {"votes", "commit-twice", "inconclusive", 0, "Inconclusive: ", "--waive commit-twice"},
+        {"votes", "commit-twice", "inconclusive", 0, "Inconclusive: ", "another --seed"},
         {"votes", "commit-stranger", "accepted", 0, "Failed: ", "unknown key"},
         {"mine", "commit-stranger", "accepted", 0, "Failed: a replica acted on an invalid message", "protocol allows"},
     };

@@ -126,7 +126,7 @@ static struct tc_discovered discover(void)
     return found;
 }
 
-/* Of two replicas one dials the other, so the first one is dialled by nobody. A client is connected with all. */
+/* Of two replicas one dials the other, so the first one is never dialled. A client is connected with all. */
 static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
 {
     struct member members[PROCESSES_MAX];

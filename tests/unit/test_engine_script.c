@@ -288,7 +288,7 @@ static void test_reload(void **state)
     bool seen = false;
     for (size_t i = 0; i < acts.count; i++)
         if (acts.items[i].kind == TC_ACT_DECISION) {
-            assert_string_equal(acts.items[i].decision->rule, "test"); /* who took it, not who is there now */
+            assert_string_equal(acts.items[i].decision->rule, "test"); /* the rule that took it, not the present one */
             seen = true;
         }
     assert_true(seen);

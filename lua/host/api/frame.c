@@ -114,6 +114,9 @@ static int use_module(lua_State *L)
     }
     if (push_shared(L, frame, name))
         return 1;
+    if (strcmp(name, "states") == 0)
+        return luaL_error(L, "%s.use: no file states.lua. For the library's, write require \"experiment.states\"",
+                          frame->name);
     const char *first = frame->beside ? lua_pushfstring(L, "%s%s or ", folder, frame->beside) : "";
     return luaL_error(L, "%s.use: no file %s.lua in %s%s/%s", frame->name, name, first, box->lua_dir, frame->shared[0]);
 }

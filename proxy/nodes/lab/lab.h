@@ -7,8 +7,8 @@
  *   replica 0 | 10.0.0.1 ---- 10.0.0.2, 10.0.0.3, … | gate of 0    turncoat's sockets    gate of 2 | … ---- 10.0.0.3 |
  * replica 2
  *
- * What a replica sends to another's address arrives in its own gate, on a socket of turncoat's: the socket tells who
- * dialled whom. To reach a replica, turncoat dials from within the gate of that one, by the address of the sender.
+ * What a replica sends to another's address arrives in its own gate, on a socket of turncoat's: the socket tells both
+ * ends. To reach a replica, turncoat dials from within the gate of that one, by the address of the sender.
  * Loopback addresses need no gate: there turncoat listens in the member's own namespace, where the others' ports are
  * free.
  *

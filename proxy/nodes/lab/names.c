@@ -160,6 +160,6 @@ int tc_lab_names_write(const struct tc_lab_names *names, const char *directory, 
     FILE *resolver = status == 0 ? create_file(directory, "resolv.conf", path, err) : NULL;
     if (!resolver)
         return TC_EIO;
-    fputs("nameserver 127.0.0.1\noptions timeout:1 attempts:1\n", resolver); /* refuses: nobody listens there */
+    fputs("nameserver 127.0.0.1\noptions timeout:1 attempts:1\n", resolver); /* refuses: nothing listens there */
     return close_file(resolver, path, err);
 }

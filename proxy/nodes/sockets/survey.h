@@ -1,4 +1,4 @@
-/* The sockets of all processes of this machine, in all network namespaces, and who is connected with whom. Containers
+/* The sockets of all processes of this machine, in all network namespaces, and the connections between them. Containers
  * have namespaces of their own. */
 #ifndef TC_SURVEY_H
 #define TC_SURVEY_H
