@@ -41,11 +41,11 @@ int tc_junit_prepare(const char *path, struct tc_error *err)
         return tc_error_set(err, TC_EUSAGE, "--junit %s: expected a file, found a directory", path);
     if (access(exists ? path : dir, W_OK) != 0)
         return tc_error_set(err, TC_EUSAGE, "--junit %s: %s", path, strerror(errno));
-    if (!exists || !S_ISREG(info.st_mode) || tc_files_remove(path, NULL))
+    if (!exists || !S_ISREG(info.st_mode))
         return 0;
     if (!is_report(path))
         return tc_error_set(err, TC_EUSAGE, "--junit %s: the file exists, and is no JUnit report", path);
-    if (tc_files_replace(path, unfinished, strlen(unfinished), err) == 0)
+    if (tc_files_remove(path, NULL) || tc_files_replace(path, unfinished, strlen(unfinished), err) == 0)
         return 0;
     (void)tc_files_replace(path, "", 0, NULL); /* on a full disk */
     return tc_error_wrap(err, "--junit");

@@ -2,11 +2,11 @@
 #ifndef TC_HTML_LINKS_H
 #define TC_HTML_LINKS_H
 
-#include "proxy/base/error.h"
+#include "proxy/base/files/files.h"
 #include "reports/buf.h"
 
-#define TC_HTML_GATE_FILE  "gate.txt"  /* in the directory of a gate's run: gate-NAME/TIME-SEED */
-#define TC_HTML_UNFIT_FILE "unfit.txt" /* beside it, if the attack was refused: why it does not fit the cluster */
+#define TC_HTML_GATE_FILE  TC_FILES_GATE /* in the directory of a gate's run: gate-NAME/TIME-SEED */
+#define TC_HTML_UNFIT_FILE "unfit.txt"   /* beside it, if the attack was refused: why it does not fit the cluster */
 
 /* Notes in the directory of a run to which gate it belongs; both are OUT/NAME/TIME-SEED. TC_EIO, TC_EMEMORY. */
 int tc_html_mark_gate(const char *dir, const char *gate_dir, struct tc_error *err);

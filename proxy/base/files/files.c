@@ -161,7 +161,6 @@ struct walk {
     const char *listing;     /* the files that are turncoat's own; NULL: all */
     const char *const *kept; /* as in tc_files_remove */
     FILE *out;               /* WALK_LIST */
-    struct timespec since;   /* WALK_FREE: when the directory was claimed */
     bool has_freed;          /* WALK_FREE */
     char foreign[256];       /* WALK_CHECK: the first file of the user's; "": none */
 };
@@ -182,9 +181,7 @@ static bool is_mark(const struct walk *w, const char *path)
 /* Truncates the file before unlinking it, because a process may still hold it open. */
 static void free_file(struct walk *w, const char *path, const struct stat *st)
 {
-    const bool is_older = st->st_mtim.tv_sec == w->since.tv_sec ? st->st_mtim.tv_nsec < w->since.tv_nsec
-                                                                : st->st_mtim.tv_sec < w->since.tv_sec;
-    if (S_ISREG(st->st_mode) && st->st_nlink == 1 && !is_older)
+    if (S_ISREG(st->st_mode) && st->st_nlink == 1)
         w->has_freed |= truncate(path, 0) == 0 && unlink(path) == 0;
 }
 
@@ -239,7 +236,7 @@ bool tc_files_free(const char *dir, const char *name)
     struct stat mark;
     if (lstat(locate_mark(dir, path), &mark) != 0 || mark.st_size > 0)
         return false;
-    struct walk w = {.task = WALK_FREE, .top_len = strlen(dir), .since = mark.st_mtim};
+    struct walk w = {.task = WALK_FREE, .top_len = strlen(dir)};
     (void)snprintf(path, sizeof path, "%s/%.*s", dir, (int)strcspn(name, "/"), name);
     walk_tree(path, &w);
     return w.has_freed;
@@ -334,7 +331,7 @@ static void hand_over(const char *dir, char *real)
  * a hunt are forked processes. Directories that do not fit are never sealed. */
 static struct {
     atomic_size_t len;
-    char paths[4 << 20]; /* each ends with NUL */
+    char paths[4 << 20]; /* each ends with NUL, after a slash if it may hold files of the user's and so gets no seal */
 } * claimed;
 
 __attribute__((constructor)) static void map_claimed(void)
@@ -353,14 +350,30 @@ static void add_claimed(const char *dir)
         memcpy(claimed->paths + at, dir, size);
 }
 
+static bool is_claimed(const char *real)
+{
+    for (const char *dir = claimed ? claimed->paths : ""; *dir; dir += strlen(dir) + 1) {
+        const size_t len = strlen(dir) - (dir[strlen(dir) - 1] == '/');
+        if (strncmp(real, dir, len) == 0 && (real[len] == '/' || real[len] == '\0'))
+            return true;
+    }
+    return false;
+}
+
 /* Opens the mark for this process, after `task` has been done to the files that it lists. */
 static int take_directory(const char *dir, enum task task, struct tc_error *err)
 {
+    static const char *const handed[] = {TC_FILES_GATE, TC_FILES_KNOWN, NULL};
     char real[PATH_MAX];
     if (!realpath(dir, real) || access(real, R_OK | W_OK | X_OK) != 0)
         return tc_files_fail(dir, errno, err);
     char *listing = read_listing(real);
-    struct walk w = {.task = WALK_CHECK, .top_len = strlen(real), .listing = listing};
+    struct walk w = {.task = WALK_CHECK, .top_len = strlen(real)};
+    if (!listing && !is_claimed(real)) { /* the mark is of a gate, or of a command that was killed */
+        listing = strdup("");
+        w.kept = handed;
+    }
+    w.listing = listing;
     if (listing)
         walk_tree(real, &w);
     w.task = task;
@@ -385,9 +398,11 @@ int tc_files_claim(const char *dir, struct tc_error *err)
 
 void tc_files_reopen(const char *dir)
 {
-    char *listing = read_listing(dir);
+    char real[PATH_MAX + 1], *listing = read_listing(dir);
     if (listing && *listing)
         (void)take_directory(dir, WALK_CHECK, NULL);
+    else if (!listing && realpath(dir, real))
+        add_claimed(strcat(real, "/"));
     free(listing);
 }
 
@@ -408,7 +423,8 @@ static void seal(const char *dir)
 void tc_files_seal(void)
 {
     for (const char *dir = claimed ? claimed->paths : ""; *dir; dir += strlen(dir) + 1)
-        seal(dir);
+        if (dir[strlen(dir) - 1] != '/')
+            seal(dir);
 }
 
 int tc_files_compare_entries(const FTSENT **a, const FTSENT **b)

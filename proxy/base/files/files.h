@@ -2,7 +2,8 @@
  *
  * A directory is turncoat's own if it has the mark, a file with the name TC_FILES_MARK. While a command works there,
  * the mark stands for all that is below the directory. At its end the command seals the directory: the mark then lists
- * each file with its size and time, and a file that is added or changed later is the user's.
+ * each file with its size and time, and a file that is added or changed later is the user's. What is in the
+ * directory of a command that was killed cannot be told apart, so no other command takes that directory.
  *
  * Errors name the path. They are TC_EIO if the disk is the cause, and TC_EUSAGE if the path is. `err` may be NULL. */
 #ifndef TC_FILES_H
@@ -13,6 +14,9 @@
 #include <fts.h>
 
 #define TC_FILES_MARK ".made-by-turncoat"
+/* What a gate may have put into a directory before its run claims it. */
+#define TC_FILES_GATE  "gate.txt"  /* names the gate's own directory */
+#define TC_FILES_KNOWN "known.txt" /* for --known */
 
 /* Makes a directory and its parents, unless they exist. They get no mark. */
 int tc_files_make_path(const char *path, struct tc_error *err);
@@ -39,8 +43,8 @@ void tc_files_seal(void);
  * no link and enters no other file system. True if `path` is gone. */
 bool tc_files_remove(const char *path, const char *const *kept);
 
-/* Frees the space of the file or folder DIR/NAME, also if it is open. Takes only plain files that were written since
- * DIR was claimed, and none once it is sealed. False: there was none. */
+/* Frees the space of the file or folder DIR/NAME, also if it is open. Takes only plain files without a second
+ * name, and none once DIR is sealed. False: there was none. */
 bool tc_files_free(const char *dir, const char *name);
 
 /* Removes a file or tree without asking for a mark: for one that this process has made, or a node's private copy. */

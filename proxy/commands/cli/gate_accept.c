@@ -196,7 +196,7 @@ static int accept_omissions(const struct acceptance *job, struct tc_buf *out, st
                          "the suite must name its untested cases, but %s belongs to the library. Copy it into your "
                          "project, and run the gate with the copy",
                          job->suite->path);
-    else if (status > 0 && tc_gate_add_untested(job->suite->path, lines, err) < 0)
+    else if (status > 0 && tc_gate_add_untested(job->lua_dir, job->suite, lines, err) < 0)
         status = err->code;
     else if (status > 0)
         tc_buf_format(out, "%s%s names these as untested, so the gate can pass without them.\n", tc_buf_get(&said),

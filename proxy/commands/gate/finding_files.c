@@ -1,5 +1,4 @@
-/* Writes the files of findings, which lua/host/config/finding_file.c reads, and the lines that --accept adds to a
- * suite.
+/* Writes the files of findings, which lua/host/config/finding_file.c reads.
  *
  * The paths in a new file already begin at the directory of the committed ones, which its key `directory` names. It
  * can therefore be run where it is, and be accepted in another checkout by a copy without that line. */
@@ -204,86 +203,6 @@ int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir
 }
 
 /* ---- committed files ---- */
-
-/* Writes the source to its file again, with `added` at this offset. The source has lost the file's line endings. */
-static int insert_text(const struct tc_source *source, size_t at, const char *added, struct tc_error *err)
-{
-    struct tc_buf stored = {0}, text = {0}, ended = {0};
-    const int status = tc_out_read(*source->path == '/' ? "" : ".", source->path, TC_SOURCE_MAX, &stored, err);
-    const bool has_returns = strstr(tc_buf_get(&stored), "\r\n");
-    tc_buf_bytes(&text, source->text, at);
-    tc_buf_add(&text, added);
-    add_rest(&text, source, at);
-    for (size_t i = 0; i < text.len; i++) {
-        tc_buf_add(&ended, text.data[i] == '\n' && has_returns ? "\r" : "");
-        tc_buf_bytes(&ended, &text.data[i], 1);
-    }
-    ended.failed |= text.failed;
-    tc_buf_free(&stored);
-    tc_buf_free(&text);
-    if (status == 0)
-        return save_text(source->path, &ended, err);
-    tc_buf_free(&ended);
-    return status;
-}
-
-int tc_gate_mark_fixed(const struct tc_finding_file *file, struct tc_error *err)
-{
-    char line[64];
-    struct tc_source source = {0};
-    int status = tc_source_read(file->path, &source, err);
-    snprintf(line, sizeof line, "\n  fixed   = \"%s\",", tc_gate_get_today());
-    if (status == 0 && (source.len < file->script_at || source.text[file->facts_at - 1] != '{'))
-        status = tc_error_set(err, TC_EUSAGE, "%s has changed since it was read", file->path);
-    if (status == 0)
-        status = insert_text(&source, file->facts_at, line, err);
-    tc_source_free(&source);
-    return status;
-}
-
-/* The token of the first `KEY =` inside a table; NULL: there is none. At least one more token follows the `=`. */
-static const struct tc_token *find_key(const struct tc_source *source, const char *key)
-{
-    for (size_t i = 1; i + 2 < source->token_count; i++) {
-        const struct tc_token *token = &source->tokens[i];
-        if (token->len == strlen(key) && memcmp(source->text + token->start, key, token->len) == 0 &&
-            token[1].type == '=' && strchr("{,;", token[-1].type))
-            return token;
-    }
-    return NULL;
-}
-
-int tc_gate_add_untested(const char *suite, json_t *lines, struct tc_error *err)
-{
-    struct tc_source source = {0};
-    struct tc_buf text = {0};
-    const json_t *reason;
-    const char *name;
-    int status = tc_source_read(suite, &source, err);
-    const struct tc_token *table = find_key(&source, "untested"), *scenarios = find_key(&source, "scenarios");
-    tc_buf_add(&text, table ? "" : "untested = {");
-    json_object_foreach(lines, name, reason)
-    {
-        tc_buf_add(&text, "\n    [");
-        tc_buf_lua(&text, name);
-        tc_buf_add(&text, "] = ");
-        tc_buf_lua(&text, json_string_value(reason));
-        tc_buf_add(&text, ",");
-    }
-    tc_buf_add(&text, table ? "" : "\n  },\n  ");
-    if (status == 0 && table && table[2].type == '{')
-        status = insert_text(&source, table[2].start + 1, tc_buf_get(&text), err);
-    else if (status == 0 && !table && scenarios)
-        status = insert_text(&source, scenarios->start, tc_buf_get(&text), err);
-    else
-        status = tc_error_set(err, TC_EUSAGE,
-                              "%s has no table to which these lines can be added. Write them into "
-                              "`untested` of a suite's file:\n%s",
-                              suite, tc_buf_get(&text));
-    tc_source_free(&source);
-    tc_buf_free(&text);
-    return status;
-}
 
 int tc_gate_copy_finding(const char *gate_dir, const char *name, const char *committed_dir, struct tc_error *err)
 {

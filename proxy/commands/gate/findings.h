@@ -11,9 +11,10 @@
 #include "gate.h"
 
 #include "lua/host/config/finding_file.h"
+#include "proxy/base/files/files.h"
 
-#define TC_GATE_FINDINGS   "findings"  /* the directory beside a suite, and the one in a gate's directory */
-#define TC_GATE_KNOWN_FILE "known.txt" /* for --known; in the directory of a gate, and of a walk's later runs */
+#define TC_GATE_FINDINGS   "findings"     /* the directory beside a suite, and the one in a gate's directory */
+#define TC_GATE_KNOWN_FILE TC_FILES_KNOWN /* for --known; in the directory of a gate, and of a walk's later runs */
 
 enum tc_build { TC_BUILD_OWN, TC_BUILD_BASE, TC_BUILDS };
 
@@ -93,14 +94,17 @@ bool tc_tracked_set_attack(struct tc_tracked *tracked, const char *line, const s
 uint32_t tc_tracked_sum_scripts(const struct tc_tracked *tracked);
 /* Writes the file of a new finding into the gate's directory. TC_EIO, TC_EUSAGE, TC_EMEMORY. */
 int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir, struct tc_error *err);
+/* Copies the file NAME.lua of a new finding from a gate's directory to the committed ones. Errors as tc_out_read and
+ * tc_files_make_path. */
+int tc_gate_copy_finding(const char *gate_dir, const char *name, const char *committed_dir, struct tc_error *err);
+
+/* ---- file_edits.c ---- */
+
 /* Adds the key `fixed` to a committed file. TC_EUSAGE: the file has changed since it was read; TC_EIO, TC_EMEMORY. */
 int tc_gate_mark_fixed(const struct tc_finding_file *file, struct tc_error *err);
 /* Adds these lines, an object with a reason for each name, to `untested` of a suite's file. TC_EUSAGE: the file has no
  * place for them, and the error shows them; TC_EIO, TC_EMEMORY. */
-int tc_gate_add_untested(const char *suite, json_t *lines, struct tc_error *err);
-/* Copies the file NAME.lua of a new finding from a gate's directory to the committed ones. Errors as tc_out_read and
- * tc_files_make_path. */
-int tc_gate_copy_finding(const char *gate_dir, const char *name, const char *committed_dir, struct tc_error *err);
+int tc_gate_add_untested(const char *lua_dir, const struct tc_suite *suite, json_t *lines, struct tc_error *err);
 
 /* ---- finding_migrate.c ---- */
 

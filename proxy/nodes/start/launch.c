@@ -126,10 +126,9 @@ static int make_data_dir(struct tc_launch *launch, const char *other, struct tc_
     const char *chosen = launch->scenario.cluster.data_dir;
     if (chosen[0]) {
         (void)snprintf(launch->data_dir, sizeof launch->data_dir, "%s/turncoat-data", chosen);
-        const int rc = tc_files_claim(launch->data_dir, err);
-        if (rc == 0) /* the state of an earlier run of this command, or of one that was killed */
+        if (tc_files_is_marked(launch->data_dir)) /* the state of an earlier run, also of one that was killed */
             (void)tc_files_remove(launch->data_dir, NULL);
-        return rc < 0 ? rc : tc_files_mark(launch->data_dir, err);
+        return tc_files_claim(launch->data_dir, err);
     }
     const uint64_t needed = estimate_state_bytes(launch);
     const bool has_tmpfs = access(TMPFS, W_OK | X_OK) == 0;
