@@ -173,14 +173,17 @@ void tc_writer_u64le(struct tc_writer *w, uint64_t value)
     write_little_endian(w, value, 8);
 }
 
+size_t tc_varint_write(uint8_t *at, uint64_t value)
+{
+    size_t len = 0;
+    for (; value >= 0x80; value >>= 7)
+        at[len++] = (uint8_t)(value | 0x80);
+    at[len++] = (uint8_t)value;
+    return len;
+}
+
 void tc_writer_varint(struct tc_writer *w, uint64_t value)
 {
     uint8_t bytes[VARINT_BYTES_MAX];
-    size_t len = 0;
-    do {
-        bytes[len] = (uint8_t)((value & 0x7f) | (value > 0x7f ? 0x80 : 0));
-        value >>= 7;
-        len++;
-    } while (value > 0);
-    tc_writer_slice(w, (struct tc_slice){bytes, len});
+    tc_writer_slice(w, (struct tc_slice){bytes, tc_varint_write(bytes, value)});
 }

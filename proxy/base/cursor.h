@@ -66,4 +66,7 @@ void tc_writer_u64le(struct tc_writer *w, uint64_t value);
 void tc_writer_varint(struct tc_writer *w, uint64_t value);
 void tc_writer_slice(struct tc_writer *w, struct tc_slice bytes);
 
+/* Writes a varint where the caller has room for it, ten bytes at most. Returns its length. */
+size_t tc_varint_write(uint8_t *at, uint64_t value);
+
 #endif

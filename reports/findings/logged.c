@@ -24,19 +24,6 @@ void tc_logged_add_healthy(json_t *healthy, const json_t *result)
     }
 }
 
-/* The finding with this id; NULL if no oracle reported it. */
-static const json_t *find_finding(const json_t *result, const char *id)
-{
-    const json_t *finding;
-    size_t i;
-    json_array_foreach(json_object_get(result, "causes"), i, finding)
-    {
-        if (tc_json_is(finding, "id", id))
-            return finding;
-    }
-    return NULL;
-}
-
 /* The time up to which the run was healthy; 0 if it did not show that. */
 static uint64_t find_healthy_end_ns(const json_t *result, uint64_t found_ns)
 {
@@ -106,7 +93,7 @@ static void add_line(struct tc_buf *out, const json_t *warning)
 void tc_logged_set_from(const json_t *healthy, const json_t *result, struct tc_found *found)
 {
     const json_t *warnings = json_object_get(result, "log_warnings");
-    const json_t *finding = find_finding(result, tc_buf_get(&found->id));
+    const json_t *finding = tc_json_find(json_object_get(result, "causes"), "id", tc_buf_get(&found->id));
     const uint64_t found_ns = tc_json_ns(finding, "time_ns");
     const uint64_t healthy_ns = find_healthy_end_ns(result, found_ns);
     size_t lines = 0;

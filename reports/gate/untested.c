@@ -9,10 +9,7 @@
 
 bool tc_untested_has(const json_t *untested, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(untested); i++)
-        if (tc_json_is(json_array_get(untested, i), "name", name))
-            return true;
-    return false;
+    return tc_json_find(untested, "name", name) != NULL;
 }
 
 /* "`says.new_view` in protocol.lua" */

@@ -17,14 +17,7 @@
 
 const json_t *tc_page_find(const json_t *result, const char *list, const char *name)
 {
-    const json_t *item;
-    size_t i;
-    json_array_foreach(json_object_get(result, list), i, item)
-    {
-        if (tc_json_is(item, "name", name))
-            return item;
-    }
-    return NULL;
+    return tc_json_find(json_object_get(result, list), "name", name);
 }
 
 size_t tc_page_first_line(const char *text)

@@ -2,6 +2,7 @@
 #include "proxy/wire/described/parts.h"
 
 #include "described_fixture.h"
+#include "proxy/base/cursor.h"
 #include "proxy/base/names.h"
 #include "proxy/wire/keys/keys.h"
 

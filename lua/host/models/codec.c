@@ -1,6 +1,7 @@
 /* A model's messages between Lua tables and protobuf. The decoder takes only what the encoder could have written, so
  * that a node never acts on bytes which the description reads differently. */
 #include "internal.h"
+#include "proxy/base/cursor.h"
 #include "proxy/protocol/wire.h"
 
 #include <assert.h>
@@ -33,19 +34,10 @@ void tc_model_put(lua_State *L, struct tc_replica *node, const void *bytes, size
     node->len += len;
 }
 
-static size_t write_varint(uint8_t out[static 10], uint64_t number)
-{
-    size_t len = 0;
-    for (; number >= 0x80; number >>= 7)
-        out[len++] = (uint8_t)(number | 0x80);
-    out[len++] = (uint8_t)number;
-    return len;
-}
-
 void tc_model_put_varint(lua_State *L, struct tc_replica *node, uint64_t number)
 {
     uint8_t bytes[10];
-    tc_model_put(L, node, bytes, write_varint(bytes, number));
+    tc_model_put(L, node, bytes, tc_varint_write(bytes, number));
 }
 
 /* Writes the key of a delimited field, and returns where its content begins. */
@@ -59,7 +51,7 @@ static size_t open_field(lua_State *L, struct tc_replica *node, uint32_t number)
 static void close_field(lua_State *L, struct tc_replica *node, size_t start)
 {
     uint8_t length[10];
-    const size_t len = node->len - start, more = write_varint(length, len) - 1;
+    const size_t len = node->len - start, more = tc_varint_write(length, len) - 1;
     tc_model_put(L, node, length, more);
     memmove(node->bytes + start + more, node->bytes + start, more > 0 ? len : 0);
     memcpy(node->bytes + start - 1, length, more + 1);

@@ -1,6 +1,7 @@
 /* Parses the command line by the tables of commands and options. */
 #include "option.h"
 
+#include "lua/host/sandbox/sandbox.h"
 #include "proxy/base/worlds.h"
 
 #include <errno.h>
@@ -20,55 +21,12 @@ const struct tc_option_row tc_options[TC_OPTION_COUNT] = {
 };
 #undef ON
 
-#define WORD_MAX 40u
-
-/* The Levenshtein distance, for "did you mean"; WORD_MAX if a word is longer than that. */
-static size_t measure_distance(const char *a, const char *b)
-{
-    size_t la = strlen(a), lb = strlen(b);
-    if (la > WORD_MAX || lb > WORD_MAX)
-        return WORD_MAX;
-    size_t row[WORD_MAX + 1];
-    for (size_t j = 0; j <= lb; j++)
-        row[j] = j;
-    for (size_t i = 1; i <= la; i++) {
-        size_t diagonal = row[0];
-        row[0] = i;
-        for (size_t j = 1; j <= lb; j++) {
-            size_t above = row[j];
-            size_t best = diagonal + (a[i - 1] != b[j - 1]);
-            if (above + 1 < best)
-                best = above + 1;
-            if (row[j - 1] + 1 < best)
-                best = row[j - 1] + 1;
-            row[j] = best;
-            diagonal = above;
-        }
-    }
-    return row[lb];
-}
-
-/* The word with the smallest distance to `word`; NULL if every distance is more than a third of its length plus 1. */
-static const char *find_nearest_word(const char *word, const char *const *words, size_t count)
-{
-    const char *best = NULL;
-    size_t best_distance = strlen(word) / 3 + 2;
-    for (size_t i = 0; i < count; i++) {
-        size_t d = measure_distance(word, words[i]);
-        if (d < best_distance) {
-            best_distance = d;
-            best = words[i];
-        }
-    }
-    return best;
-}
-
 static int reject_command(const char *word, struct tc_error *err)
 {
     const char *names[TC_COMMAND_COUNT];
     for (size_t i = 0; i < TC_COMMAND_COUNT; i++)
         names[i] = tc_commands[i].name;
-    const char *near = find_nearest_word(word, names, TC_COMMAND_COUNT);
+    const char *near = tc_lua_nearest(word, names, TC_COMMAND_COUNT);
     return tc_error_set(err, TC_EUSAGE, "unknown command '%s'%s%s%s; 'turncoat help' lists the commands", word,
                         near ? " (did you mean '" : "", near ? near : "", near ? "'?)" : "");
 }
@@ -80,7 +38,7 @@ static int reject_option(const char *word, enum tc_command_id command, struct tc
     for (size_t i = 0; i < TC_OPTION_COUNT; i++)
         if (tc_options[i].commands & (1u << command))
             names[count++] = tc_options[i].name;
-    const char *near = find_nearest_word(word, names, count);
+    const char *near = tc_lua_nearest(word, names, count);
     return tc_error_set(err, TC_EUSAGE, "'turncoat %s' has no option --%s%s%s%s; see 'turncoat help %s'",
                         tc_commands[command].name, word, near ? " (did you mean --" : "", near ? near : "",
                         near ? "?)" : "", tc_commands[command].name);

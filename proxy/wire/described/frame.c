@@ -5,6 +5,7 @@
  * new connection. That is impossible if connections begin with a hello or a preamble. Each receiver then gets one of
  * the messages, and copies have no effect. */
 #include "named.h"
+#include "proxy/base/cursor.h"
 #include "proxy/wire/schema/msgpack_codec.h"
 #include "proxy/wire/schema/tree.h"
 
@@ -41,16 +42,6 @@ int tc_varint_read(struct tc_slice in, uint64_t *value)
             return (int)i + 1;
     }
     return -1;
-}
-
-size_t tc_varint_write(uint8_t *at, uint64_t value)
-{
-    size_t size = 0;
-    do {
-        at[size++] = (uint8_t)((value & 0x7f) | (value > 0x7f ? 0x80 : 0));
-        value >>= 7;
-    } while (value > 0);
-    return size;
 }
 
 /* The size of everything up to the payload, and of the whole frame. */

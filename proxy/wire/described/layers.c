@@ -1,5 +1,6 @@
 /* A payload as messages, each of which holds the bytes of the next one. */
 #include "parts.h"
+#include "proxy/base/cursor.h"
 #include "proxy/protocol/fields.h"
 
 #include <string.h>

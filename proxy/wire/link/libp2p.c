@@ -80,13 +80,9 @@ bool tc_libp2p_take_field(struct tc_slice *rest, struct tc_libp2p_field *field)
 
 struct tc_slice tc_libp2p_write_head(unsigned number, size_t len, uint8_t head[static TC_LIBP2P_HEAD_MAX])
 {
-    size_t at = 0;
     assert(number < 16);
-    head[at++] = (uint8_t)(number << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
-    for (; len >= 0x80; len >>= 7)
-        head[at++] = (uint8_t)(len | 0x80);
-    head[at++] = (uint8_t)len;
-    return (struct tc_slice){head, at};
+    head[0] = (uint8_t)(number << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
+    return (struct tc_slice){head, 1 + tc_varint_write(head + 1, len)};
 }
 
 bool tc_libp2p_append_field(struct tc_bytes *out, unsigned number, struct tc_slice value)

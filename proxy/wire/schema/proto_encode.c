@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "proxy/base/cursor.h"
 #include "proxy/protocol/fields_read.h"
 
 struct output {
@@ -106,15 +107,6 @@ static void put(struct output *out, struct tc_slice bytes)
     tc_output_put(&out->bytes, bytes.data, bytes.len);
 }
 
-static struct tc_slice make_varint(uint64_t value, uint8_t bytes[static VARINT_MAX_64])
-{
-    size_t len = 0;
-    for (; value >= 0x80; value >>= 7)
-        bytes[len++] = (uint8_t)(value | 0x80);
-    bytes[len++] = (uint8_t)value;
-    return (struct tc_slice){bytes, len};
-}
-
 static void put_packed(struct output *out, const ProtobufCMessage *message)
 {
     struct tc_slice bytes;
@@ -162,11 +154,12 @@ static void put_like(struct output *out, ProtobufCFieldDescriptor field, const P
 static void put_nested(struct output *out, const ProtobufCFieldDescriptor *field, const struct change *change)
 {
     uint8_t number[VARINT_MAX_64];
-    put(out, make_varint((uint64_t)field->id << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED, number));
+    put(out, (struct tc_slice){
+                 number, tc_varint_write(number, (uint64_t)field->id << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED)});
     const size_t start = out->bytes.len;
     put_message(out, change);
     const size_t len = out->bytes.len - start;
-    const struct tc_slice length = make_varint(len, number);
+    const struct tc_slice length = (struct tc_slice){number, tc_varint_write(number, len)};
     if (!tc_output_put(&out->bytes, length.data, length.len))
         return;
     memmove(out->bytes.data + start + length.len, out->bytes.data + start, len);
