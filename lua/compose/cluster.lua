@@ -2,6 +2,7 @@
 local host = ...
 local nodes, paths = host.import("nodes"), host.import("paths")
 local read_project, mentions, roles = host.import("project"), host.import("mentions"), host.import("roles")
+local lists = require "lists"
 local sides, steps = host.import("sides"), host.import("steps")
 local add_once, list_free = roles.add_once, roles.list_free
 
@@ -38,15 +39,15 @@ local function read_list(key, value)
 end
 
 local function read_beside(value, wanted)
-  local lists = {}
+  local beside = {}
   for node, names in pairs(type(value) == "table" and value or { value }) do
     if type(node) ~= "string" then refuse('beside: expected the services of each node, like { node1 = { "app1" } }') end
-    lists[node] = read_list("beside", names)
-    for _, name in ipairs(lists[node]) do
+    beside[node] = read_list("beside", names)
+    for _, name in ipairs(beside[node]) do
       wanted[name] = true
     end
   end
-  return lists
+  return beside
 end
 
 local function find_files(names, folder)
@@ -101,14 +102,6 @@ end
 local function advise(options, entry)
   local file = ('return cluster { compose = { "%s", %s } }'):format(options.first:match("[^/]*$"), entry)
   return "use a cluster file beside the Compose file: " .. file
-end
-
-local function list_keys(set)
-  local keys = {}
-  for key in pairs(set) do
-    keys[#keys + 1] = key
-  end
-  return keys
 end
 
 local function join_names(containers)
@@ -172,7 +165,7 @@ local function list_containers(project)
 end
 
 local function of_service(containers, name)
-  return roles.filter(containers, function(container) return container.service.name == name end)
+  return lists.filter(containers, function(container) return container.service.name == name end)
 end
 
 -- Gives the role to the containers of the services that an option names, and returns them. Nil: it is not given.
@@ -417,7 +410,7 @@ local function make_question(plan, options)
     end
   end
   if candidates then
-    local is_common = #roles.filter(ports, function(port) return port == ports[1] end) == #ports
+    local is_common = #lists.filter(ports, function(port) return port == ports[1] end) == #ports
     local by_id = ("function(id) return ({ %s })[id + 1] end"):format(table.concat(ports, ", "))
     table.insert(entries, "port = " .. (is_common and ports[1] or by_id))
   end
@@ -454,16 +447,16 @@ local function describe(project, plan, options)
     { "setup", "set-up: " },
     { "service", "beside the replicas: " },
   }) do
-    add(row[2], join_names(roles.filter(plan.steps, function(container) return container.role == row[1] end)))
+    add(row[2], join_names(lists.filter(plan.steps, function(container) return container.role == row[1] end)))
   end
   add(
     "not started: ",
-    join_names(roles.filter(plan.containers, function(container) return not container.is_started end))
+    join_names(lists.filter(plan.containers, function(container) return not container.is_started end))
   )
-  add("in other profiles: ", table.concat(list_keys(project.inactive), ", "))
+  add("in other profiles: ", table.concat(lists.keys(project.inactive), ", "))
   add("also read: ", options.added or "")
-  add("variables that are not set: ", table.concat(list_keys(project.unset), ", "))
-  add("ignored: ", (table.concat(list_keys(ignored), ", "):gsub("%c", "?")))
+  add("variables that are not set: ", table.concat(lists.keys(project.unset), ", "))
+  add("ignored: ", (table.concat(lists.keys(ignored), ", "):gsub("%c", "?")))
   local question = make_question(plan, options)
   add("question: ", question)
   notes.has_question = question ~= ""

@@ -4,6 +4,8 @@
 -- id, and so another key. Committed cluster files depend on these rules, so a better guess belongs in `init`, which
 -- writes its result into the file.
 
+local lists = require "lists"
+
 ---@class compose.Members
 local members = {}
 
@@ -68,10 +70,7 @@ end
 local function is_numbered(path, container)
   local number = (path .. "/"):match(".*/(%d+)[./]")
   if not number then return false end
-  for _, setting in ipairs(list_settings(container)) do
-    if setting:find("[= ]" .. number .. "$") then return true end
-  end
-  return false
+  return lists.any(list_settings(container), function(setting) return setting:find("[= ]" .. number .. "$") end)
 end
 
 ---How many settings of the cluster files point at the container that has their id in this order.
@@ -95,10 +94,7 @@ end
 ---@param patterns string[]
 ---@return boolean
 local function matches_any(text, patterns)
-  for _, pattern in ipairs(patterns) do
-    if text:lower():find(pattern) then return true end
-  end
-  return false
+  return lists.any(patterns, function(pattern) return text:lower():find(pattern) end)
 end
 
 ---@param containers Container[]

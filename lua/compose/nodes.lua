@@ -1,4 +1,6 @@
 -- The tree of a YAML file, and access to it that refuses a value of the wrong kind with its file and line.
+local lists = require "lists"
+
 local nodes = {}
 
 ---@class Node a text, a list, a map, or null if it has none of these. Nodes are shared, so they are never changed.
@@ -58,11 +60,7 @@ end
 
 ---@type fun(node: Node?, what: string): string[]
 function nodes.texts(node, what)
-  local texts = {}
-  for i, entry in ipairs(nodes.list(node, what)) do
-    texts[i] = nodes.required(entry, what)
-  end
-  return texts
+  return lists.map(nodes.list(node, what), function(entry) return nodes.required(entry, what) end)
 end
 
 local FLAGS =

@@ -14,6 +14,7 @@
 local host = ...
 local nodes, mentions = host.import("nodes"), host.import("mentions")
 local members = require "compose.members"
+local lists = require "lists"
 local has_any = mentions.has_any
 
 local roles = {}
@@ -74,31 +75,16 @@ local function is_called_client(container)
   return has_any(name, CLIENT_WORDS) or name:find("%f[%a]cli%f[%A]")
 end
 
-local function filter(list, keeps)
-  local kept = {}
-  for _, entry in ipairs(list) do
-    kept[#kept + 1] = keeps(entry) and entry or nil
-  end
-  return kept
-end
-
-local function has(list, value)
-  for _, entry in ipairs(list) do
-    if entry == value then return true end
-  end
-  return false
-end
-
 local function add_once(list, value)
-  if not has(list, value) then table.insert(list, value) end
+  if not lists.has(list, value) then table.insert(list, value) end
 end
 
 local function subtract(list, others)
-  return filter(list, function(entry) return not has(others, entry) end)
+  return lists.filter(list, function(entry) return not lists.has(others, entry) end)
 end
 
 local function list_called(group, words)
-  return filter(group, function(container) return has_any(container.service.name:lower(), words) end)
+  return lists.filter(group, function(container) return has_any(container.service.name:lower(), words) end)
 end
 
 local function list_validators(group)
@@ -109,14 +95,11 @@ local function is_called_replicas(group) return 2 * #list_called(group, REPLICA_
 
 local function has_alike(group, container, get_key)
   local key = get_key(container)
-  for _, other in ipairs(group) do
-    if get_key(other) == key then return true end
-  end
-  return false
+  return lists.any(group, function(other) return get_key(other) == key end)
 end
 
 local function count_diallers(container, group)
-  return #filter(group, function(other) return other ~= container and other.mentions[container.name] end)
+  return #lists.filter(group, function(other) return other ~= container and other.mentions[container.name] end)
 end
 
 local function group_by(candidates, get_key, groups)
@@ -177,7 +160,7 @@ local function choose_port(replica, common)
         end
       end
       if best then
-        local equals = filter(ports, function(port) return scores[port] == scores[best] end)
+        local equals = lists.filter(ports, function(port) return scores[port] == scores[best] end)
         if #equals > 1 then return best, ("a guess among %s, %s"):format(table.concat(ports, ", "), reason), ports end
         local is_sure = scores[best] > (source.is_weak and 2 or 1)
         return best, reason, not is_sure and ports or nil
@@ -207,7 +190,7 @@ local function complete_group(group, candidates)
   for _, container in ipairs(group) do
     is_member[container.name] = true
   end
-  return filter(candidates, function(container)
+  return lists.filter(candidates, function(container)
     local fits = is_member[container.name]
       or get_program(container) == get_program(group[1]) and 2 * count_diallers(container, group) > #group
     return fits and not is_auxiliary(container, group, #numbered == 1 and numbered[1] or {})
@@ -216,8 +199,8 @@ end
 
 -- The best group is one in which most name each member; then one in which any does; then names and size count.
 local function rate_group(group)
-  local named = #filter(group, function(container) return count_diallers(container, group) > 0 end)
-  local known = #filter(group, function(container) return 2 * count_diallers(container, group) > #group end)
+  local named = #lists.filter(group, function(container) return count_diallers(container, group) > 0 end)
+  local known = #lists.filter(group, function(container) return 2 * count_diallers(container, group) > #group end)
   return (known == #group and known > 2 and 4000 or named > 0 and 2000 or 0)
     + (is_called_replicas(group) and 1000 or 0)
     + #group
@@ -228,7 +211,7 @@ local function serves(group, users)
   for _, container in ipairs(group) do
     local name = container.service.name
     local function needs(user) return user.service.depends_on[name] or user.mentions[container.name] end
-    if #filter(users, needs) ~= 1 then return false end
+    if #lists.filter(users, needs) ~= 1 then return false end
   end
   return true
 end
@@ -267,7 +250,7 @@ end
 ---@return Container[]? group the best one before names were weighed
 function roles.find_replicas(candidates)
   local groups, best, rival, best_rate = {}, nil, nil, 0
-  candidates = filter(
+  candidates = lists.filter(
     candidates,
     function(container)
       return not is_called_client(container) and not is_tool(container) and not container.is_like_setup
@@ -277,13 +260,13 @@ function roles.find_replicas(candidates)
   group_by(candidates, get_launch, groups)
   if #groups == 0 then group_by(candidates, get_program, groups) end
   for i = 1, #groups do -- a client may differ from the replicas only in that none names it
-    local named = filter(groups[i], function(container) return count_diallers(container, groups[i]) > 0 end)
+    local named = lists.filter(groups[i], function(container) return count_diallers(container, groups[i]) > 0 end)
     local stems = {}
     for _, container in ipairs(named) do
       stems[get_stem(container)] = true
     end
     if #named > 2 then
-      table.insert(groups, filter(groups[i], function(container) return stems[get_stem(container)] end))
+      table.insert(groups, lists.filter(groups[i], function(container) return stems[get_stem(container)] end))
     end
   end
   for _, seed in ipairs(groups) do
@@ -329,12 +312,12 @@ end
 ---@type fun(candidates: Container[], replicas: Container[], group: Container[]): Container[]
 function roles.find_followers(candidates, replicas, group)
   local are_validators = #list_validators(replicas) == #replicas
-  return filter(candidates, function(container)
+  return lists.filter(candidates, function(container)
     if container.service.lacks or container.service.network_of or container.is_like_setup then return false end
     if is_called_client(container) or not has_alike(replicas, container, get_program) then return false end
     if has_alike(replicas, container, get_stem) then return runs_as_node(container, replicas) end
     local port = choose_port({ service = container.service, dialled = mentions.dialled(container, replicas) }, {})
-    local is_in_group = has(group, container) and has(group, replicas[1])
+    local is_in_group = lists.has(group, container) and lists.has(group, replicas[1])
     local is_alike = has_alike(replicas, container, get_launch) or port and port == replicas[1].port
     if #list_called({ container }, FOLLOWER_WORDS) > 0 then return is_alike or is_in_group end
     return is_in_group and is_alike or are_validators and is_alike and is_called_replicas({ container })
@@ -358,10 +341,7 @@ end
 --- True if both mount a volume or directory that at most `users_max` containers mount.
 ---@type fun(container: Container, other: Container, users_max: number): boolean
 function roles.shares_mount(container, other, users_max)
-  for _, users in ipairs(container.mount_users) do
-    if #users <= users_max and has(users, other) then return true end
-  end
-  return false
+  return lists.any(container.mount_users, function(users) return #users <= users_max and lists.has(users, other) end)
 end
 
 -- Nothing says that it listens or stays.
@@ -399,7 +379,7 @@ end
 --- The containers that have no role yet, and whose end no service awaits.
 ---@type fun(containers: Container[]): Container[]
 function roles.list_free(containers)
-  return filter(containers, function(container) return not container.role and not container.is_finite end)
+  return lists.filter(containers, function(container) return not container.role and not container.is_finite end)
 end
 
 --- True for a step like the making of a genesis file, even if no replica waits for it.
@@ -413,7 +393,7 @@ function roles.prepares(container, replicas)
       if (theirs.source or ""):sub(1, #mount.source + 1) == mount.source .. "/" then return true end
     end
   end
-  return #filter(replicas, function(replica) return roles.shares_mount(container, replica, math.huge) end) > 0
+  return #lists.filter(replicas, function(replica) return roles.shares_mount(container, replica, math.huge) end) > 0
 end
 
 --- The first that is called a client, or else names or waits for the most replicas.
@@ -422,7 +402,7 @@ function roles.find_load(candidates, replicas)
   local best, best_rate = nil, 0
   for _, container in ipairs(candidates) do
     local rate = (is_called_client(container) and 1000 or 0)
-      + #filter(replicas, function(replica)
+      + #lists.filter(replicas, function(replica)
         local is_mentioned = container.mentions[replica.name]
         return is_mentioned or container.service.depends_on[replica.service.name]
       end)
@@ -445,10 +425,10 @@ function roles.find_ports(group, all)
   for _, node in ipairs(group) do
     node.port, node.port_reason, node.port_candidates = choose_port(node, common)
   end
-  local settled = filter(all, function(node) return node.port and not node.port_candidates end)
+  local settled = lists.filter(all, function(node) return node.port and not node.port_candidates end)
   for _, node in ipairs(all) do
     if node.port then add_once(found, node.port) end
-    if has(settled, node) then add_once(sure, node.port) end
+    if lists.has(settled, node) then add_once(sure, node.port) end
   end
   for _, node in ipairs(subtract(group, settled)) do
     if #sure == 1 and #settled > 1 or #found == 1 and not node.port then
@@ -461,9 +441,9 @@ end
 ---@type fun(candidates: Container[], replicas: Container[]): Container[]
 function roles.drop_spare_replicas(candidates, replicas)
   local stem = get_stem(replicas[#replicas])
-  return filter(candidates, function(container) return get_stem(container) ~= stem end)
+  return lists.filter(candidates, function(container) return get_stem(container) ~= stem end)
 end
 
-roles.filter, roles.is_tool, roles.is_called_client, roles.choose_port = filter, is_tool, is_called_client, choose_port
+roles.is_tool, roles.is_called_client, roles.choose_port = is_tool, is_called_client, choose_port
 roles.add_once = add_once
 return roles

@@ -4,6 +4,7 @@
 -- it shares the node's network, another node must have a namesake of it. A single database stays a shared service.
 local host = ...
 local mentions, roles = host.import("mentions"), host.import("roles")
+local lists = require "lists"
 
 local sides = {}
 local SIDES_MAX, CHAIN_MAX = 16, 3
@@ -42,7 +43,7 @@ end
 local function find_owner(plan, side)
   for _, is_tied in ipairs(TIES) do
     local function fits(part) return is_tied(side, part) end
-    local owners = roles.filter(plan.nodes, function(node) return has_part(node, fits) end)
+    local owners = lists.filter(plan.nodes, function(node) return has_part(node, fits) end)
     if #owners == 1 then return owners[1], is_tied end
   end
 end

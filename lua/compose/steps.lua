@@ -9,6 +9,7 @@
 --  - A `setup` beside `compose` in a cluster file replaces all these steps.
 local host = ...
 local nodes, mentions, roles = host.import("nodes"), host.import("mentions"), host.import("roles")
+local lists = require "lists"
 
 local steps = {}
 local STEPS_MAX = 16
@@ -49,7 +50,7 @@ end
 
 local function list_dependencies(plan, container)
   local depends_on = container.service.depends_on
-  return roles.filter(
+  return lists.filter(
     next(depends_on) and plan.containers or {},
     function(other) return depends_on[other.service.name] end
   )
@@ -121,7 +122,7 @@ function steps.add_required(plan, container)
 end
 
 local function is_like_client(plan, container)
-  local named = roles.filter(plan.replicas, function(replica) return container.mentions[replica.name] end)
+  local named = lists.filter(plan.replicas, function(replica) return container.mentions[replica.name] end)
   return roles.is_called_client(container) or #named > 0 and not is_needed(container, plan.replicas)
 end
 
@@ -168,7 +169,7 @@ end
 --- The container whose fixed address the shared network must have, because others dial that.
 ---@type fun(plan: Plan): Container?
 function steps.find_addressed(plan)
-  local found = roles.filter(
+  local found = lists.filter(
     list_sharers(plan),
     function(container) return container.is_dialled_by_address and container.port end
   )
@@ -193,7 +194,7 @@ function steps.make_entries(plan, container)
   local entries =
     { runs = ({ service = "throughout", client = "with load" })[container.role], optional = container.is_optional }
   if container.role ~= "service" then return entries end
-  local users = roles.filter(plan.containers, function(other) return IS_EARLY[other.role] or IS_LATE[other.role] end)
+  local users = lists.filter(plan.containers, function(other) return IS_EARLY[other.role] or IS_LATE[other.role] end)
   for _, user in ipairs(users) do
     local dependency = user.service.depends_on[container.service.name]
     if dependency and dependency.condition == "service_healthy" then

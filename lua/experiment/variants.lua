@@ -4,6 +4,7 @@
 -- changed, which is chosen by the role of its signer, and a field that names a replica gets the names of roles. A
 -- number of 1 has no "-1", and a list of one element no "shortened": those would be "zero" and "empty" this time.
 local changes = require "experiment.changes"
+local lists = require "lists"
 local messages, names, nouns = require "experiment.messages", require "probes.lib.names", require "probes.lib.nouns"
 
 ---@class experiment.Variants
@@ -74,9 +75,7 @@ local WHOLES = {
 }
 
 local function find_whole(key)
-  for _, whole in ipairs(WHOLES) do
-    if whole.key == key then return whole end
-  end
+  return lists.find(WHOLES, function(whole) return whole.key == key end)
 end
 
 local identities, is_studied = {}, {} -- by a field's last name: what it holds for each replica; by type
@@ -167,10 +166,7 @@ end
 ---@param m turncoat.Message
 ---@return boolean
 function variants.has_fields(m)
-  for _, part in ipairs(m:paths()) do
-    if not part.path:find "^envelope%." then return true end
-  end
-  return false
+  return lists.any(m:paths(), function(part) return not part.path:find "^envelope%." end)
 end
 
 -- Indexes are left out, and so are the keys of maps, which are numbers or digests.
@@ -269,9 +265,7 @@ end
 ---@param path string
 ---@return experiment.Part?
 local function find_part(m, path)
-  for _, part in ipairs(m:paths()) do
-    if part.path == path then return part end
-  end
+  return lists.find(m:paths(), function(part) return part.path == path end)
 end
 
 -- A message that lacks the field, or has the same in it, would make another variant or none.

@@ -27,14 +27,12 @@
 -- All keys of a fault are printed, and the printed line must be enough to repeat the fault. What changes during a run
 -- is in f.state and f.memory (fault_state.lua).
 
+local lists = require "lists"
+
 local faults = {}
 
 local function list_replicas(c, r, except)
-  local others = {}
-  for _, id in ipairs(c.replicas) do
-    if id ~= except then others[#others + 1] = id end
-  end
-  return r:subset(others)
+  return r:subset(lists.filter(c.replicas, function(id) return id ~= except end))
 end
 
 ---Some of the messages between replicas: of one type, one kind or all, and on some links.

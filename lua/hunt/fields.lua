@@ -2,6 +2,7 @@
 -- say.
 
 local changes = require "experiment.changes"
+local lists = require "lists"
 local traitor, new_random = schedule.use "lies_traitor", schedule.use "random"
 local try = traitor.try
 
@@ -141,10 +142,7 @@ end
 ---A receiver that ignores the label of a message would act on what the oracles read as another type, and be accused for
 ---it.
 local function is_relabelled(c, m, lie)
-  for _, row in ipairs(lie and lie.type ~= m.type and c.types or {}) do
-    if row.name == lie.type then return true end
-  end
-  return false
+  return lists.any(lie and lie.type ~= m.type and c.types or {}, function(row) return row.name == lie.type end)
 end
 
 ---With `rehash` a proposal gets the value of its changed content, by the description's `second`.

@@ -1,5 +1,7 @@
 -- The form of schedules: their keys, their parts, and the mistakes that a file can have.
 
+local lists = require "lists"
+
 local form = {}
 
 local FAULTS_MAX, PARTS_MAX = 24, 32 -- of a part; of a schedule
@@ -38,10 +40,7 @@ function form.as_list(value) return type(value) == "table" and value or { value 
 ---@return boolean
 function form.has(value, wanted)
   if type(value) ~= "table" then return value == wanted end
-  for _, element in ipairs(value) do
-    if element == wanted then return true end
-  end
-  return false
+  return lists.has(value, wanted)
 end
 
 local function is_heal(f) return type(f) == "table" and f[1] == "heal" and next(f, 1) == nil end
@@ -60,13 +59,7 @@ function form.split_parts(declared)
   return parts
 end
 
-local function list_keys(set)
-  local keys = {}
-  for key in pairs(set) do
-    table.insert(keys, key)
-  end
-  return table.concat(keys, ", ")
-end
+local function list_keys(set) return table.concat(lists.keys(set), ", ") end
 
 local function is_nodes(value, n, has_clients)
   for _, id in ipairs(form.as_list(value)) do

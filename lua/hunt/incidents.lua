@@ -6,6 +6,7 @@
 --   words        The values that its key `how` may have.
 
 local faults = schedule.use "faults"
+local lists = require "lists"
 
 local FLOODED = { vote = true, propose = true, checkpoint = true, view_change = true }
 
@@ -15,13 +16,7 @@ local function can(action)
   return function(c) return c:can(action) end
 end
 
-local function list_nodes(f)
-  local nodes = {}
-  for id in pairs(f.state.node) do
-    table.insert(nodes, id)
-  end
-  return nodes
-end
+local function list_nodes(f) return lists.keys(f.state.node) end
 
 ---The function that calls `act(c, id, f)` for each replica of a fault.
 local function for_nodes(act)
@@ -255,10 +250,7 @@ local function define_side_fault(action, ending)
       return "side: expected the name of a side service, or its place from 1"
     end,
     draw = function(c, r, cast)
-      local owners = {}
-      for _, id in ipairs(c.replicas) do
-        owners[#owners + 1] = c:sides(id)[1] and id or nil
-      end
+      local owners = lists.filter(c.replicas, function(id) return c:sides(id)[1] end)
       local node = c:sides(cast.victim)[1] and cast.victim or r:pick(owners)
       return { node = node, side = r:int(1, #c:sides(node)) }
     end,

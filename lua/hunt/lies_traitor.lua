@@ -1,5 +1,7 @@
 -- What the kinds of lie share: the traitor's memory, the messages that it may call its own, and its second proposals.
 
+local lists = require "lists"
+
 ---@class ScheduleTraitor
 ---@field refusal string? why the latest call of `try` that failed did so; fit.lua reads it
 local traitor = {}
@@ -39,11 +41,7 @@ local get = traitor.get
 ---@param kinds table<string, boolean>
 ---@return table[] rows of c.types with one of these kinds
 function traitor.rows(c, kinds)
-  local rows = {}
-  for _, row in ipairs(c.types) do
-    if kinds[row.kind] then rows[#rows + 1] = row end
-  end
-  return rows
+  return lists.filter(c.types, function(row) return kinds[row.kind] end)
 end
 
 ---The `can` of a kind that needs messages of one of these kinds.
@@ -64,10 +62,7 @@ end
 ---@param all number the probability that these are all replicas
 ---@return integer[]? some not all of the others; nil for all
 function traitor.draw_receivers(c, r, cast, all)
-  local others = {}
-  for _, id in ipairs(c.replicas) do
-    if id ~= cast.traitor then others[#others + 1] = id end
-  end
+  local others = lists.filter(c.replicas, function(id) return id ~= cast.traitor end)
   if r:chance(all) then return nil end
   local some = r:subset(others)
   if #some == #others and #some > 1 then table.remove(some, r:int(1, #some)) end

@@ -5,6 +5,8 @@
 -- the same traitor. Where the leader stays, a traitor that was drawn as the leader must still lead. The hunt offers the
 -- remaining runs to the next life (proxy/commands/hunt/schedule_queue.h).
 
+local lists = require "lists"
+
 local strategies, operations, kinds = schedule.use "strategies", schedule.use "operations", schedule.use "draft".kinds
 local roles, write = schedule.use "roles", schedule.use "text"
 
@@ -56,10 +58,7 @@ function Life.foresee(offered)
 end
 
 local function cuts_power(offered)
-  for _, f in ipairs(Life.foresee(offered)) do
-    if kinds[f[1]] and kinds[f[1]].cuts_power then return true end
-  end
-  return false
+  return lists.any(Life.foresee(offered), function(f) return kinds[f[1]] and kinds[f[1]].cuts_power end)
 end
 
 ---What a life may do to processes. It can cut the power only if its first run does, because following the disks costs a
@@ -93,21 +92,13 @@ local function find_traitor(faults)
 end
 
 local function is_final(faults)
-  for _, f in ipairs(faults) do
-    if kinds[f[1]].is_final then return true end
-  end
-  return false
+  return lists.any(faults, function(f) return kinds[f[1]].is_final end)
 end
 
 ---Runs of a lower rank come first.
 local function rank(faults) return (find_traitor(faults) and 2 or 0) + (is_final(faults) and 1 or 0) end
 
-local function has_rotating_leader(sent)
-  for _, entry in ipairs(sent or {}) do
-    if entry.rotates then return true end
-  end
-  return false
-end
+local function has_rotating_leader(sent) return lists.any(sent or {}, "rotates") end
 
 function Life:fits(c, d)
   local by = find_traitor(d.faults)

@@ -1,6 +1,8 @@
 -- Faults name replicas by their numbers, but mean their roles: the leader, the next leader, and so on. In a long life
 -- the leader moves on, so faults are renamed between a fresh cluster and the present one.
 
+local lists = require "lists"
+
 local roles = {}
 
 local REPLICA_KEYS = { by = true, node = true, from = true, to = true, except = true, sees = true }
@@ -30,11 +32,7 @@ end
 
 local function rename_value(value, names)
   if type(value) ~= "table" then return names[value] or value end
-  local list = {}
-  for at, id in ipairs(value) do
-    list[at] = names[id] or id
-  end
-  return list
+  return lists.map(value, function(id) return names[id] or id end)
 end
 
 local function rename_fault(f, names)
@@ -50,11 +48,7 @@ end
 ---@param names table<integer, integer> replicas that it lacks keep their numbers
 ---@return table[] copies
 function roles.rename(faults, names)
-  local renamed = {}
-  for at, f in ipairs(faults) do
-    renamed[at] = rename_fault(f, names)
-  end
-  return renamed
+  return lists.map(faults, function(f) return rename_fault(f, names) end)
 end
 
 return roles

@@ -5,6 +5,8 @@
 -- recovered. A schedule with `draw` is a life of `turncoat hunt`, whose parts life.lua draws. form.lua checks a
 -- schedule, course.lua performs each part, and report.lua hands over what happened in it.
 
+local lists = require "lists"
+
 local course, form = schedule.use "course", schedule.use "form"
 
 local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last two are lengthened as needed
@@ -20,11 +22,7 @@ local PHASES = { before = 1, during = 0.1, after = 0.1 } -- seconds; the last tw
 ---Leaves out the faults of a corpus that are mistaken for this cluster.
 local function check_parents(c, runs)
   for _, offered in ipairs(runs) do
-    local faults = {}
-    for _, f in ipairs(offered.parent or {}) do
-      faults[#faults + 1] = not form.find_mistake(f, c.n) and f or nil
-    end
-    offered.parent = faults
+    offered.parent = lists.filter(offered.parent or {}, function(f) return not form.find_mistake(f, c.n) end)
   end
 end
 
@@ -72,11 +70,7 @@ local function declare_faults(made, declared)
   end
   function made.processes() return actions end
   function made.late(_, n)
-    local nodes = {}
-    for i, f in ipairs(late) do
-      nodes[i] = f.node or n - 1
-    end
-    return nodes
+    return lists.map(late, function(f) return f.node or n - 1 end)
   end
 end
 

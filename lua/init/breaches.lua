@@ -1,7 +1,7 @@
 -- Turns what correct replicas did against the final description into questions. The description stays as it is. A
 -- weaker line is only offered, and the owner decides whether to write it.
 local conflicts, facts, families = require "init.conflicts", require "init.facts", require "init.families"
-local lists = require "init.lists"
+local lists = require "lists"
 
 ---@class Breaches
 local breaches = {}

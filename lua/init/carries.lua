@@ -1,6 +1,6 @@
 -- Finds the statements inside other messages: votes, the certificates that they make, reports of proposals, and view
 -- changes.
-local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local code, fields, lists, names = host.use "code", host.use "fields", require "lists", host.use "names"
 local items, values = host.use "items", host.use "values"
 local protobuf = require "init.protobuf"
 local carries = {}

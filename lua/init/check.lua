@@ -1,7 +1,7 @@
 -- turncoat init --check: makes the experiments with a description that a person wrote, and compares it with what can be
 -- learned.
 local lists, rows, runs, trials, writer =
-  host.use "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
+  require "lists", host.use "rows", host.use "runs", host.use "trials", host.use "writer"
 local misfits = host.use "misfits"
 local protection = require "init.protection"
 local confirmation, facts = require "init.confirmation", require "init.facts"

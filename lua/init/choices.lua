@@ -1,6 +1,6 @@
 -- Where a step of the inference has several candidates, it takes the likeliest one and keeps the others. trials.lua
 -- revises such a choice by learning the model again with another pick.
-local lists = host.use "lists"
+local lists = require "lists"
 local choices = {}
 
 local CANDIDATES_MAX = 4

@@ -1,7 +1,7 @@
 -- Lua source text. A field of a message is named by the expression that reads it, such as `m.block.view` or
 -- `c.frame.kind`. All text that comes from the cluster enters code through `quote`, `key` or `member`, and comments
 -- through `plain`.
-local lists = host.use "lists"
+local lists = require "lists"
 local code = {}
 
 local RESERVED = lists.set {

@@ -1,6 +1,6 @@
 -- Finds the log line of a decision: one that each replica prints once for each slot, after the votes.
 local code, fields, lists, names, patterns =
-  host.use "code", host.use "fields", host.use "lists", host.use "names", host.use "patterns"
+  host.use "code", host.use "fields", require "lists", host.use "names", host.use "patterns"
 local choices = host.use "choices"
 local divergence = require "init.divergence"
 local decisions = {}

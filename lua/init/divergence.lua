@@ -1,6 +1,6 @@
 -- Compares what the replicas print for one sequence number. A difference is no reason to read less of the line: init
 -- keeps it, and asks.
-local conflicts, lists, names = require "init.conflicts", require "init.lists", require "init.names"
+local conflicts, lists, names = require "init.conflicts", require "lists", require "init.names"
 
 ---@class Divergences
 local divergence = {}

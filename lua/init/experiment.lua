@@ -1,6 +1,7 @@
 -- The experiments of 'turncoat init' on a running cluster. They use only the kinds of messages, so they work with any
 -- description.
 local stages = require "init.stages"
+local lists = require "lists"
 
 local PATIENCE, STARVING_MAX = 65, 120 -- seconds: for a view change or a start; without proposals
 local SLOTS = 3 -- that a step of an experiment lasts
@@ -199,10 +200,7 @@ end
 local function find_spare(c, leader, traitor)
   local is_spare = {}
   local function is_quorum_without(absent)
-    local rest = {}
-    for _, id in ipairs(voters) do
-      rest[#rest + 1] = id ~= absent and not is_spare[id] and id or nil
-    end
+    local rest = lists.map(voters, function(id) return id ~= absent and not is_spare[id] and id or nil end)
     return c:is_quorum(rest)
   end
   for distance = 1, #voters - 1 do

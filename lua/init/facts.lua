@@ -1,5 +1,5 @@
 -- Reads what a person has stated in the cluster and protocol files.
-local code, lists, project, sheets = host.use "code", host.use "lists", host.use "project", host.use "sheets"
+local code, lists, project, sheets = host.use "code", require "lists", host.use "project", host.use "sheets"
 local facts = { RECORD = ".learned", functions = {} }
 
 local LAYERS_MAX, FILE_MAX = 8, 1 << 20

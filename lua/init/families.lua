@@ -1,7 +1,7 @@
 -- Matches the traffic with the presets. Rules say which roles must exist: Simplex, for example, needs two voting
 -- phases, a view for each block, timeouts and a parent. The owner's rules always win. Without them, a preset is taken
 -- only if no other one fits.
-local code, facts, lists = require "init.code", require "init.facts", require "init.lists"
+local code, facts, lists = require "init.code", require "init.facts", require "lists"
 
 ---@class Families
 local families = {}

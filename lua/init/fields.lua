@@ -1,5 +1,5 @@
 -- A message as a flat list of its fields, and what a field's values say about it.
-local code, lists, protobuf = host.use "code", host.use "lists", host.use "protobuf"
+local code, lists, protobuf = host.use "code", require "lists", host.use "protobuf"
 local fields = {}
 
 local DEPTH_MAX, FIELDS_MAX, TUPLE_MAX = 6, 160, 10

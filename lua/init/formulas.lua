@@ -1,6 +1,6 @@
 -- The ways in which programs make bytes of a message, to hash or to sign them. Each way is an expression of a protocol
 -- file.
-local code, fields, lists = host.use "code", host.use "fields", host.use "lists"
+local code, fields, lists = host.use "code", host.use "fields", require "lists"
 local formulas = {}
 
 local SEPARATORS = { "", "|", ":", ",", " ", "-", "_", "/", ";" }

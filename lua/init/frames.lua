@@ -1,5 +1,5 @@
 -- Finds the link, the frame and the encoding: the first way to cut the streams with which nearly all payloads decode.
-local code, lists, protobuf, recording = host.use "code", host.use "lists", host.use "protobuf", host.use "recording"
+local code, lists, protobuf, recording = host.use "code", require "lists", host.use "protobuf", host.use "recording"
 local items, stacks = host.use "items", host.use "stacks"
 local frames = {}
 

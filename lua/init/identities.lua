@@ -1,5 +1,5 @@
 -- Finds the keys with which the replicas encrypt RLPx or libp2p.
-local lists, project, recording = host.use "lists", host.use "project", host.use "recording"
+local lists, project, recording = require "lists", host.use "project", host.use "recording"
 local runs, stacks = host.use "runs", host.use "stacks"
 local identities = {}
 

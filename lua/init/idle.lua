@@ -1,5 +1,5 @@
 -- Explains a cluster in which no slot was seen: the likely cause, and the last output of its nodes.
-local lists, names, recording, writer = host.use "lists", host.use "names", host.use "recording", host.use "writer"
+local lists, names, recording, writer = require "lists", host.use "names", host.use "recording", host.use "writer"
 local idle = {}
 
 local LINES = 4

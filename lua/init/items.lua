@@ -1,5 +1,5 @@
 -- Makes a schema for payloads in RLP. Its fields are named by their places: f1, f2 and so on.
-local lists = host.use "lists"
+local lists = require "lists"
 local items = {}
 
 local DEPTH_MAX, FIELDS_MAX, SAMPLES = 12, 32, 2000

@@ -1,6 +1,6 @@
 -- From recordings to a model of the protocol. Each step needs the ones before it, and the model has as much as could be
 -- found.
-local carries, decisions, wires, lists = host.use "carries", host.use "decisions", host.use "wires", host.use "lists"
+local carries, decisions, wires, lists = host.use "carries", host.use "decisions", host.use "wires", require "lists"
 local messages, recording, signatures = host.use "messages", host.use "recording", host.use "signatures"
 local signers, slots, stacks, values, views =
   host.use "signers", host.use "slots", host.use "stacks", host.use "values", host.use "views"

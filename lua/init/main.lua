@@ -1,5 +1,5 @@
 -- turncoat init: runs the cluster, tests what a person has stated, learns the rest, and keeps the files up to date.
-local check, idle, learn, lists = host.use "check", host.use "idle", host.use "learn", host.use "lists"
+local check, idle, learn, lists = host.use "check", host.use "idle", host.use "learn", require "lists"
 local output, start, stated, survey = host.use "output", host.use "start", host.use "stated", host.use "survey"
 local stock, trials, writer = host.use "stock", host.use "trials", host.use "writer"
 local protection = require "init.protection"

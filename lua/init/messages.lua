@@ -1,5 +1,5 @@
 -- Turns recordings into decoded messages, and sorts them into rows by their type.
-local code, fields, frames, lists = host.use "code", host.use "fields", host.use "frames", host.use "lists"
+local code, fields, frames, lists = host.use "code", host.use "fields", host.use "frames", require "lists"
 local items, protobuf, recording, types = host.use "items", host.use "protobuf", host.use "recording", host.use "types"
 local facts, sheets = host.use "facts", host.use "sheets"
 local messages = {}

@@ -1,5 +1,5 @@
 -- Compares a description with what honest replicas did in runs with it, by the counts of experiment.lua.
-local identities, lists, runs = host.use "identities", host.use "lists", host.use "runs"
+local identities, lists, runs = host.use "identities", require "lists", host.use "runs"
 local misfits = {}
 
 ---@class Misfit

@@ -1,5 +1,5 @@
 -- Writes init's files. Each time, it reads them again first, since a person may edit them while init runs.
-local code, facts, lists, project = host.use "code", host.use "facts", host.use "lists", host.use "project"
+local code, facts, lists, project = host.use "code", host.use "facts", require "lists", host.use "project"
 local sections, sheets, suite, writer = host.use "sections", host.use "sheets", host.use "suite", host.use "writer"
 local learn, wires = host.use "learn", host.use "wires"
 local conformance = require "init.conformance"

@@ -1,5 +1,5 @@
 -- Groups the lines of a log by their constant words, and writes a Lua pattern for a group.
-local lists, names = host.use "lists", host.use "names"
+local lists, names = require "lists", host.use "names"
 local patterns = {}
 
 local WORD = "[%w_\128-\255]+"

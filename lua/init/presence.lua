@@ -1,5 +1,5 @@
 -- Finds the fields that rows name, but that no recorded message has. It also looks into what the rows carry.
-local code, facts, lists = require "init.code", require "init.facts", require "init.lists"
+local code, facts, lists = require "init.code", require "init.facts", require "lists"
 local messages = require "init.messages"
 
 ---@class FieldPresence

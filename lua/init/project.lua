@@ -1,5 +1,5 @@
 -- The files of the user's project that may be schemas or keys, and the secrets that no generated file may have.
-local lists, names = host.use "lists", host.use "names"
+local lists, names = require "lists", host.use "names"
 local project = {}
 
 local ENTRIES_MAX, KEYS_MAX, KEY_FILE_MAX = 20000, 600, 256 << 10

@@ -1,6 +1,6 @@
 -- The table with which init ends: what misbehaviour the finished files would show. One more run is made with them, and
 -- oracles/protection judges edited copies of its recording.
-local lists, runs, writer = require "init.lists", require "init.runs", require "init.writer"
+local lists, runs, writer = require "lists", require "init.runs", require "init.writer"
 
 ---@class Protection
 local protection = {}

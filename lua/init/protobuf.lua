@@ -1,6 +1,6 @@
 -- Finds the protobuf types that explain payloads: in the project's .proto files, or in a schema that is made from field
 -- numbers.
-local lists = host.use "lists"
+local lists = require "lists"
 local protobuf = {}
 
 local DEPTH_MAX, NUMBER_MAX, SAMPLES, FILES_MAX = 8, 2047, 40, 100

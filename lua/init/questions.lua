@@ -1,6 +1,6 @@
 -- The gaps that only the owner of a program can close. Each is a section with a question, samples of the program's
 -- bytes or lines, and the candidates that were weighed. Its entries are examples to fill in.
-local code, frames, lists, patterns = host.use "code", host.use "frames", host.use "lists", host.use "patterns"
+local code, frames, lists, patterns = host.use "code", host.use "frames", require "lists", host.use "patterns"
 local recording, stacks = host.use "recording", host.use "stacks"
 local families = require "init.families"
 local questions = {}

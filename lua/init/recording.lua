@@ -1,6 +1,6 @@
 -- Reads what a run has recorded: the bytes of its links and the replicas' output. Times are seconds since the run
 -- began.
-local lists = host.use "lists"
+local lists = require "lists"
 local recording = {}
 
 local SEGMENT, NO_NODE = "=I8I4I2I2I2I2I2I2I4s4", 0xffff -- struct head of proxy/commands/init/streams.c

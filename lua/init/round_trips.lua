@@ -1,6 +1,5 @@
 -- Tries the functions of an adapter in the standard form on recorded messages. Each check raises a Contradiction.
-local facts, lists, steps, wires =
-  require "init.facts", require "init.lists", require "init.steps", require "init.wires"
+local facts, lists, steps, wires = require "init.facts", require "lists", require "init.steps", require "init.wires"
 local expand, kinds = require "standard.form", require "standard.kinds"
 
 ---@class RoundTrips

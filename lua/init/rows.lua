@@ -1,5 +1,5 @@
 -- Writes the entries `says` and `sign` of a protocol file.
-local carries, code, lists = host.use "carries", host.use "code", host.use "lists"
+local carries, code, lists = host.use "carries", host.use "code", require "lists"
 local names, signatures, values = host.use "names", host.use "signatures", host.use "values"
 local facts = require "init.facts"
 local rows = {}

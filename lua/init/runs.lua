@@ -1,6 +1,5 @@
 -- Makes the runs of 'turncoat init' in its temporary directory, each with a draft of the two files.
-local lists, recording, sections, writer =
-  host.use "lists", host.use "recording", host.use "sections", host.use "writer"
+local lists, recording, sections, writer = require "lists", host.use "recording", host.use "sections", host.use "writer"
 local code, facts, sheets, stacks = host.use "code", host.use "facts", host.use "sheets", host.use "stacks"
 local project, wires = host.use "project", host.use "wires"
 local runs = {}

@@ -1,6 +1,6 @@
 -- What a model says, as the sections of a protocol file. The file and the summary on the terminal are both made from
 -- them.
-local code, frames, lists, project = host.use "code", host.use "frames", host.use "lists", host.use "project"
+local code, frames, lists, project = host.use "code", host.use "frames", require "lists", host.use "project"
 local rows, signatures, stacks = host.use "rows", host.use "signatures", host.use "stacks"
 local facts, patterns, questions = host.use "facts", host.use "patterns", host.use "questions"
 local families, fields = require "init.families", require "init.fields"

@@ -1,6 +1,6 @@
 -- A sheet is the text of a cluster or protocol file, cut into blocks of whole lines. init records a fingerprint of each
 -- block that it writes. Every other block is a person's, and keeps its text and its order.
-local lists = host.use "lists"
+local lists = require "lists"
 local sheets = {}
 
 local OPENERS = lists.set { "{", "(", "[", "function", "if", "do", "repeat" }

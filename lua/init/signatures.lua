@@ -1,5 +1,5 @@
 -- Finds the key files, the scheme and the signed bytes, by verifying the signatures that replicas sent.
-local code, fields, formulas, lists = host.use "code", host.use "fields", host.use "formulas", host.use "lists"
+local code, fields, formulas, lists = host.use "code", host.use "fields", host.use "formulas", require "lists"
 local names, project, values = host.use "names", host.use "project", host.use "values"
 local conflicts = require "init.conflicts"
 local signatures = {}

@@ -1,5 +1,5 @@
 -- Finds what replicas are called in messages, and the field of each row that names its sender.
-local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local code, fields, lists, names = host.use "code", host.use "fields", require "lists", host.use "names"
 local signers = {}
 
 -- The value of the field for each sender, if every sender has one of its own. A number that is left out is 0.

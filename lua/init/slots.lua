@@ -1,7 +1,7 @@
 -- Finds the normal case in a run without faults. For each slot one replica sends a proposal to the others; then several
 -- replicas send votes, phase by phase, that share its sequence number or its value. The run's links have a latency,
 -- which separates the phases.
-local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local code, fields, lists, names = host.use "code", host.use "fields", require "lists", host.use "names"
 local choices, facts = host.use "choices", host.use "facts"
 local families = require "init.families"
 local slots = {}

@@ -1,5 +1,5 @@
 -- Recognises encrypted links by their first bytes, and writes the entry `link` for them.
-local code, lists = host.use "code", host.use "lists"
+local code, lists = host.use "code", require "lists"
 local stacks = {}
 
 local BEGINNINGS = { -- patterns of what the dialler sends first

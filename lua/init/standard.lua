@@ -1,6 +1,6 @@
 -- What init does if the adapter speaks the standard form. Roles, fields and the preset are then the owner's statements.
 -- They are checked against the traffic, and never revised.
-local code, facts, lists, wires = require "init.code", require "init.facts", require "init.lists", require "init.wires"
+local code, facts, lists, wires = require "init.code", require "init.facts", require "lists", require "init.wires"
 local families, messages, rows = require "init.families", require "init.messages", require "init.rows"
 local kinds, round_trips, steps = require "standard.kinds", require "init.round_trips", require "init.steps"
 local views = require "init.views"

@@ -1,7 +1,7 @@
 -- The entries that start the cluster. They come from the files on the command line, from an earlier init, or from
 -- --start, --load and --address, in which {id} stands for a replica's number from 0, and {7000+id} for a sum.
 local code, lists, project, recording, runs =
-  host.use "code", host.use "lists", host.use "project", host.use "recording", host.use "runs"
+  host.use "code", require "lists", host.use "project", host.use "recording", host.use "runs"
 local facts, sheets = host.use "facts", host.use "sheets"
 local start = {}
 

@@ -1,5 +1,5 @@
 -- Tests a person's entries about meaning. Each check raises a Contradiction with what the program sent or printed.
-local code, facts, lists, misfits = host.use "code", host.use "facts", host.use "lists", host.use "misfits"
+local code, facts, lists, misfits = host.use "code", host.use "facts", require "lists", host.use "misfits"
 local questions = host.use "questions"
 local families = require "init.families"
 local stated = {}

@@ -1,5 +1,5 @@
 -- Finds which steps of the standard form a program sends, and writes them as the entry `steps`.
-local code, kinds, lists = require "init.code", require "standard.kinds", require "init.lists"
+local code, kinds, lists = require "init.code", require "standard.kinds", require "lists"
 
 ---@class Steps
 local steps = {}

@@ -1,6 +1,6 @@
 -- Finds the built-in protocol that fits a cluster. The first bytes name the candidates, and a run tests each.
 local code, facts, frames, identities = host.use "code", host.use "facts", host.use "frames", host.use "identities"
-local learn, lists, project, recording = host.use "learn", host.use "lists", host.use "project", host.use "recording"
+local learn, lists, project, recording = host.use "learn", require "lists", host.use "project", host.use "recording"
 local misfits, runs, wires, writer = host.use "misfits", host.use "runs", host.use "wires", host.use "writer"
 local stock = {}
 

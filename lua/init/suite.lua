@@ -1,6 +1,6 @@
 -- Writes two suites: a short one for each commit, and a long one for nights. A case that lacks something is named in
 -- `untested` if the gate sees that by itself, and is a comment otherwise. A failure of the program removes no case.
-local code, facts, lists, sheets = host.use "code", host.use "facts", host.use "lists", host.use "sheets"
+local code, facts, lists, sheets = host.use "code", host.use "facts", require "lists", host.use "sheets"
 local conformance, project = require "init.conformance", require "init.project"
 local suite = {}
 

@@ -1,6 +1,6 @@
 -- Observes the cluster without faults, until its port, its link and its validators are known.
 local code, facts, identities, learn = host.use "code", host.use "facts", host.use "identities", host.use "learn"
-local lists, project, runs, stock = host.use "lists", host.use "project", host.use "runs", host.use "stock"
+local lists, project, runs, stock = require "lists", host.use "project", host.use "runs", host.use "stock"
 local slots, wires = host.use "slots", host.use "wires"
 local standard = require "init.standard"
 local survey = {}

@@ -1,5 +1,5 @@
 -- Learns a model from experiments, and tests its guesses on the program.
-local choices, facts, learn, lists = host.use "choices", host.use "facts", host.use "learn", host.use "lists"
+local choices, facts, learn, lists = host.use "choices", host.use "facts", host.use "learn", require "lists"
 local misfits, runs = host.use "misfits", host.use "runs"
 local stated = host.use "stated"
 local breaches, families = require "init.breaches", require "init.families"

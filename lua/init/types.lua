@@ -1,5 +1,5 @@
 -- Finds what names the type of a message: a path, a field, or the member that is present.
-local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local code, fields, lists, names = host.use "code", host.use "fields", require "lists", host.use "names"
 local facts = host.use "facts"
 local types = {}
 

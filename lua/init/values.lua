@@ -1,6 +1,6 @@
 -- Finds how the value that votes name follows from a proposal, and from that the candidates for a second proposal.
 local code, fields, formulas = host.use "code", host.use "fields", host.use "formulas"
-local facts, lists, names = host.use "facts", host.use "lists", host.use "names"
+local facts, lists, names = host.use "facts", require "lists", host.use "names"
 local values = {}
 
 local SAMPLES, JOINS_MAX, CHANGES_MAX = 20, 150000, 4

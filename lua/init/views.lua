@@ -1,6 +1,6 @@
 -- Finds views from the runs with faults: the field of the view, view changes and new views, the leader's rule and the
 -- timers. The types that remain are requests, replies, catch-up or of no concern.
-local code, fields, lists, names = host.use "code", host.use "fields", host.use "lists", host.use "names"
+local code, fields, lists, names = host.use "code", host.use "fields", require "lists", host.use "names"
 local messages, protobuf = host.use "messages", host.use "protobuf"
 local facts, families = require "init.facts", require "init.families"
 local views = {}

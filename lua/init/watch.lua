@@ -1,6 +1,6 @@
 -- turncoat discover: learns what it can from a few seconds of a running cluster's traffic and logs. Nothing is sent, so
 -- nothing is tested.
-local learn, lists, project, recording = host.use "learn", host.use "lists", host.use "project", host.use "recording"
+local learn, lists, project, recording = host.use "learn", require "lists", host.use "project", host.use "recording"
 local sections, writer = host.use "sections", host.use "writer"
 
 local SECONDS, EXIT_NOT_LEARNED = 3, 3

@@ -1,6 +1,6 @@
 -- The ways to read a recording. What a person has stated about links, frames and encodings is carried out by the same
 -- code as in a run, and frames.lua finds the rest.
-local facts, frames, lists, protobuf = host.use "facts", host.use "frames", host.use "lists", host.use "protobuf"
+local facts, frames, lists, protobuf = host.use "facts", host.use "frames", require "lists", host.use "protobuf"
 local recording = host.use "recording"
 local wires = {}
 

@@ -1,5 +1,5 @@
 -- Writes sections as a protocol or cluster file, and as the summary on the terminal.
-local code, lists, project = host.use "code", host.use "lists", host.use "project"
+local code, lists, project = host.use "code", require "lists", host.use "project"
 local writer = {}
 
 local WIDTH, SUMMARY_WIDTH = 118, 42

@@ -1,6 +1,8 @@
 -- Does a replica check what is inside a validly signed message? The questions follow from the inner signatures of the
 -- protocol's types, and from what each kind of message carries. They use the scenes of the other probes, and leave out
 -- what those ask.
+local lists = require "lists"
+
 local change, endurance, entry, heard = probe.use "change", probe.use "endurance", probe.use "entry", probe.use "heard"
 local nouns, shape = probe.use "nouns", probe.use "shape"
 local lag, lead, members, names = probe.use "lag", probe.use "lead", probe.use "members", probe.use "names"
@@ -76,11 +78,9 @@ end
 -- ---- inner signatures ----
 
 local function list_seal_makers(m, name)
-  local makers = {}
-  for i, doubt in ipairs(seals.doubts) do
-    makers[i] = function() return seals.falsify(doubt, m, name) end
-  end
-  return makers
+  return lists.map(seals.doubts, function(doubt)
+    return function() return seals.falsify(doubt, m, name) end
+  end)
 end
 
 local function list_seal(c, list, row, name)

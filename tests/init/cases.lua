@@ -1,6 +1,6 @@
 -- The cases of tests/unit/test_init.c. Each makes up a run of four replicas, and checks the protocol file that is
 -- learned from it.
-local code, learn, lists, project = host.use "code", host.use "learn", host.use "lists", host.use "project"
+local code, learn, lists, project = host.use "code", host.use "learn", require "lists", host.use "project"
 local facts, identities, runs = host.use "facts", host.use "identities", host.use "runs"
 
 local SLOTS, LATENCY = 8, 0.005

@@ -1,6 +1,6 @@
 -- The cases of tests/unit/test_init_defects.c. A defect of the program must lead to a question, and not to a weaker
 -- description or suite. Each defect has a correct twin, about which init must not ask.
-local facts, learn, lists = require "init.facts", require "init.learn", require "init.lists"
+local facts, learn, lists = require "init.facts", require "init.learn", require "lists"
 local project, rows, suite = require "init.project", require "init.rows", require "init.suite"
 local conformance, nouns, sheets = require "init.conformance", require "probes.lib.nouns", require "init.sheets"
 local breaches, divergence = require "init.breaches", require "init.divergence"

@@ -1,7 +1,7 @@
 -- Cases of tests/unit/test_init.c. Each makes up two runs of a protocol, one of them with a silent leader, and checks
 -- which preset and which roles init finds in them.
 local facts, families, learn = require "init.facts", require "init.families", require "init.learn"
-local lists, project, rows = require "init.lists", require "init.project", require "init.rows"
+local lists, project, rows = require "lists", require "init.project", require "init.rows"
 local sections = require "init.sections"
 
 local SLOTS, SILENT_SLOT, LATENCY = 12, 6, 0.005

@@ -1,7 +1,7 @@
 -- Cases of tests/unit/test_init.c. They make up runs of a QBFT whose messages have a numeric type inside a signed body.
 -- Further bodies follow in a list, as the proof.
 local confirmation, facts, learn = require "init.confirmation", require "init.facts", require "init.learn"
-local lists, project, rows = require "init.lists", require "init.project", require "init.rows"
+local lists, project, rows = require "lists", require "init.project", require "init.rows"
 local runs, sections = require "init.runs", require "init.sections"
 
 local SLOTS, SILENT_SLOT, LATENCY = 12, 6, 0.005

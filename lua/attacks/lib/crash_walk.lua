@@ -2,6 +2,7 @@
 -- point with an untried crash. That replica must be back before the next crash, so the latest crash is the cause of a
 -- failure. Only crashes in a recovery or a catch-up follow each other directly.
 local Survey = schedule.use "crash_survey"
+local lists = require "lists"
 local Trail = require "attacks.lib.trail"
 local states, traffic = require "experiment.states", require "probes.lib.traffic"
 
@@ -197,9 +198,7 @@ end
 local function is_open(crash) return not crash.is_tried and (crash.misses or 0) < MISSES_MAX end
 
 function Walk:find_open(situations)
-  for _, crash in ipairs(self.survey.crashes) do
-    if situations[crash.situation] and is_open(crash) then return crash end
-  end
+  return lists.find(self.survey.crashes, function(crash) return situations[crash.situation] and is_open(crash) end)
 end
 
 -- Returns whether such a crash was made within so many decisions.
@@ -215,9 +214,7 @@ function Walk:find_next_aim(situations)
   for _, crash in ipairs(self.survey.crashes) do
     is_tried[Trail.clean(crash.name)] = crash.is_tried
   end
-  for _, aim in ipairs(self.trail.aims) do
-    if situations[aim:match("^[^:]*")] and not is_tried[aim] then return aim end
-  end
+  return lists.find(self.trail.aims, function(aim) return situations[aim:match("^[^:]*")] and not is_tried[aim] end)
 end
 
 -- Whether crashes in these situations may be left to try. Without aims, a new point can come at any time.
@@ -301,10 +298,7 @@ function Walk:walk_restarts(c)
 end
 
 local function has_proposals(c)
-  for _, row in ipairs(c.types) do
-    if row.kind == "propose" then return true end
-  end
-  return false
+  return lists.any(c.types, function(row) return row.kind == "propose" end)
 end
 
 -- Once an earlier run has walked the decisions, only the recoveries need some of their crashes again.

@@ -1,6 +1,7 @@
 -- Ends a test that does not fit the cluster, or that demands more than the protocol's rules do. The functions whose
 -- names begin with `if_` then do not return, and a gate lists the test as not tested.
 local premises = require "probes.lib.premises"
+local lists = require "lists"
 
 ---@class conformance.Applies
 local applies = {}
@@ -31,10 +32,7 @@ end
 ---@param kind string
 ---@return boolean
 function applies.has_kind(c, kind)
-  for _, row in ipairs(c.types) do
-    if row.kind == kind then return true end
-  end
-  return false
+  return lists.any(c.types, function(row) return row.kind == kind end)
 end
 
 ---Whether the first replica to take the step needs one of the withheld preconditions to meet this one.
@@ -46,10 +44,7 @@ end
 local function is_blocked(rules, step, premise, withheld)
   local word = IMPLIED_WORDS[premise.word] or premise.word
   if word == "any" or word == "all" then
-    local count = 0
-    for _, part in ipairs(premise) do
-      if is_blocked(rules, step, part, withheld) then count = count + 1 end
-    end
+    local count = #lists.filter(premise, function(part) return is_blocked(rules, step, part, withheld) end)
     return count >= (word == "any" and #premise or 1)
   end
   if word == "chain" or word == "locked" then return withheld["quorum " .. rules.phases[1]] == true end

@@ -1,6 +1,7 @@
 -- Chooses replicas by what their votes mean for a quorum, so that a test fits any number of replicas and any weights.
 -- If the cluster has no such replicas, these functions do not return, and the test does not apply.
 local applies = require "conformance.lib.applies"
+local lists = require "lists"
 
 ---@class conformance.Quorums
 local quorums = {}
@@ -14,10 +15,7 @@ local quorums = {}
 ---@return boolean is_all whether they are one in each
 local function weigh(c, replicas, phase)
   local names = phase and { applies.translate(c, phase) } or { "view_change", table.unpack(c.rules.phases) }
-  local count = 0
-  for _, name in ipairs(names) do
-    if c:is_quorum(replicas, name) then count = count + 1 end
-  end
+  local count = #lists.filter(names, function(name) return c:is_quorum(replicas, name) end)
   return count > 0, count == #names
 end
 

@@ -6,6 +6,7 @@
 -- changes of different fields are combined in one message. A group with another outcome is asked again in parts.
 local messages, variants = require "experiment.messages", require "experiment.variants"
 local stall = probe.use "map-stall"
+local lists = require "lists"
 
 local session = {}
 
@@ -138,10 +139,7 @@ end
 
 -- The genuine message no longer counts, and one of the quiet variants is the cause.
 local function settle_blocked(self)
-  local far = {}
-  for _, sent in ipairs(self.quiet) do
-    if sent.is_far_ahead then far[#far + 1] = sent end
-  end
+  local far = lists.filter(self.quiet, "is_far_ahead")
   if far[1] then self.turn.is_last = true end
   if #self.quiet == 1 then return answer_quiet(self, "blocks") end
   if far[1] then return self.job:isolate(far) end

@@ -1,6 +1,8 @@
 -- Certificates that are a quorum only with one false member, the pivot. All spare members are removed first, so a
 -- replica that skips false members and counts the others refuses them, too. The view changes in a new view count as a
 -- certificate here.
+local lists = require "lists"
+
 local ballots, heard, names = probe.use "ballots", probe.use "heard", probe.use "names"
 local proofs, seals, traffic, trial = probe.use "proofs", probe.use "seals", probe.use "traffic", probe.use "trial"
 
@@ -23,19 +25,8 @@ local join = ballots.join
 ---@field pivot integer the signer that would complete them
 ---@field spare integer a signer whose place the pivot can take
 
-local function contains(list, node)
-  for _, other in ipairs(list) do
-    if other == node then return true end
-  end
-  return false
-end
-
 local function subtract(list, others)
-  local rest = {}
-  for _, node in ipairs(list) do
-    rest[#rest + 1] = not contains(others, node) and node or nil
-  end
-  return rest
+  return lists.filter(list, function(node) return not lists.has(others, node) end)
 end
 
 ---As m:certificates, and then the votes that a message carries beside its view changes, as a proposal of QBFT does.
@@ -104,7 +95,7 @@ local function split_signers(p, pivot)
   end
   for _, node in ipairs(pivot and { pivot } or join(others, subtract(voters, others))) do
     local short = ballots.fall_short(p.c, is_quorum, implied, subtract(voters, { node }), node)
-    local spare = short and (contains(voters, node) and node or subtract(voters, short)[1])
+    local spare = short and (lists.has(voters, node) and node or subtract(voters, short)[1])
     local kept = spare and join(subtract(found.signers, voters), short)
     if kept then return { kept = kept, unlisted = subtract(implied, kept), pivot = node, spare = spare } end
   end

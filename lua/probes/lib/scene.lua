@@ -10,6 +10,7 @@
 -- change, a question is inconclusive when the traitor is not a member at its slot, or has a third of the power.
 local experiment, relays, traffic = probe.use "experiment", probe.use "relays", probe.use "traffic"
 local shape = probe.use "shape"
+local lists = require "lists"
 
 local scene = {
   -- the subject does not get messages of the kind other either, since one of them may bring a decision
@@ -116,9 +117,7 @@ function scene.patience(c) return math.max(c.recovery_bound, 10 * c.pace, 4 * c.
 ---@return integer?
 function scene.betray(c, candidates)
   if c.traitors[1] then return c.traitors[1] end
-  for _, node in ipairs(candidates) do
-    if c:power(node) > 0 and c:betray(node) then return node end
-  end
+  return lists.find(candidates, function(node) return c:power(node) > 0 and c:betray(node) end)
 end
 
 ---The replicas that vote.
@@ -126,11 +125,7 @@ end
 ---@param sequence? integer now if not given
 ---@return integer[]
 function scene.members(c, sequence)
-  local members = {}
-  for _, node in ipairs(c.replicas) do
-    members[#members + 1] = c:power(node, sequence) > 0 and node or nil
-  end
-  return members
+  return lists.filter(c.replicas, function(node) return c:power(node, sequence) > 0 end)
 end
 
 ---Whether these replicas are more than may be faulty, by power where votes have weights.
@@ -433,11 +428,7 @@ end
 ---The first message of the inbox that passes the test.
 ---@param test fun(m: Message): any
 ---@return Message?
-function Scene:find(test)
-  for _, m in ipairs(self.inbox) do
-    if test(m) then return m end
-  end
-end
+function Scene:find(test) return lists.find(self.inbox, test) end
 
 ---Waits for such a message in the inbox.
 ---@param test fun(m: Message): any

@@ -39,6 +39,18 @@ function lists.find(list, selector)
   return nil
 end
 
+---@param list any[]
+---@param selector Selector
+---@return boolean
+function lists.any(list, selector) return lists.find(list, selector) ~= nil end
+
+---@param list any[]
+---@param value any
+---@return boolean
+function lists.has(list, value)
+  return lists.any(list, function(item) return item == value end)
+end
+
 ---The share of the elements that are selected, from 0 to 1; 0 of an empty list.
 ---@param list any[]
 ---@param selector Selector
