@@ -51,8 +51,7 @@ static void report_complaint(struct tc_oracle *o, const struct tc_observation *o
         return;
     }
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_bad_signatures, observation->time_ns);
-    tc_finding_set_cause(&f, "genuine-refused");
+    tc_finding_begin(&f, &tc_oracle_bad_signatures, observation->time_ns, "genuine-refused");
     tc_nodeset_add(&f.suspects, observation->node);
     tc_nodeset_add(&f.suspects, observation->peer);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);

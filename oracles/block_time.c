@@ -109,8 +109,7 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
     if (o->has_reported[breach][is_expected] || (is_expected && !is_wanted))
         return;
     o->has_reported[breach][is_expected] = true;
-    tc_finding_begin(&f, &tc_oracle_block_time, stamp->seen_ns);
-    tc_finding_set_cause(&f, causes[breach]);
+    tc_finding_begin(&f, &tc_oracle_block_time, stamp->seen_ns, causes[breach]);
     tc_nodeset_add(&f.suspects, node);
     f.has_sequence = true;
     f.sequence = stamp->sequence;

@@ -78,8 +78,7 @@ static void update_waiting(struct tc_oracle *o, bool was_due, uint64_t now_ns, b
 static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool standstill)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_bounded_recovery, now_ns);
-    tc_finding_set_cause(&f, standstill ? "standstill" : "late-decision");
+    tc_finding_begin(&f, &tc_oracle_bounded_recovery, now_ns, standstill ? "standstill" : "late-decision");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "no decision for %s while ", tc_say_duration(now_ns - o->clock_ns).text);
     tc_work_describe(o->work, &t);

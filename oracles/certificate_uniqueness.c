@@ -53,8 +53,7 @@ static void report_two_certificates(struct tc_oracle *o, const struct tc_vote *v
     const char *name = tc_votes_column_name(votes, vote->column);
     struct tc_slot *slot = vote->slot;
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_certificate_uniqueness, now_ns);
-    tc_finding_set_cause(&f, "two-quorums");
+    tc_finding_begin(&f, &tc_oracle_certificate_uniqueness, now_ns, "two-quorums");
     f.roles = tc_roles_of(tc_votes_column_kind(votes, vote->column), tc_votes_column_phase(votes, vote->column));
     f.has_view = slot->has_view;
     f.view = slot->view;

@@ -133,7 +133,7 @@ static void report_sent(struct tc_oracle *o, const struct tc_observation *observ
 {
     const struct tc_message *m = observation->message.message;
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
+    tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns, "");
     set_cause(&f, "sent", judged->flaw.defect);
     tc_nodeset_add(&f.suspects, m->from);
     f.has_view = m->statements[0].has_view;
@@ -169,7 +169,7 @@ static void report_kept(struct tc_oracle *o, const struct sent *sent)
 {
     struct tc_finding f;
     struct tc_kept_frame kept = {.bytes = {NULL, 0}};
-    tc_finding_begin(&f, &tc_oracle_certificate_validity, sent->time_ns);
+    tc_finding_begin(&f, &tc_oracle_certificate_validity, sent->time_ns, "");
     set_cause(&f, "sent", sent->flaw.defect);
     tc_nodeset_add(&f.suspects, sent->from);
     f.has_view = sent->flaw.what.has_view;
@@ -231,7 +231,7 @@ static void check_entered_view(struct tc_oracle *o, const struct tc_observation 
         return;
     }
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
+    tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns, "");
     set_cause(&f, "entered-view", offer->defect);
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_view = true;
@@ -261,8 +261,7 @@ static void check_act(struct tc_oracle *o, const struct tc_observation *observat
         return;
     const struct tc_message *m = observation->kind == TC_OBS_MESSAGE ? observation->message.message : NULL;
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns);
-    tc_finding_set_cause(&f, m ? "voted" : "executed");
+    tc_finding_begin(&f, &tc_oracle_certificate_validity, observation->time_ns, m ? "voted" : "executed");
     tc_nodeset_add(&f.suspects, node);
     f.has_view = act->has_view;
     f.view = act->view;

@@ -51,7 +51,7 @@ static void checks_observe(struct tc_oracle *o, const struct tc_observation *obs
     o->reports += observation->check.outcome != TC_OPEN;
     if (observation->check.outcome != TC_BROKEN)
         return;
-    tc_finding_begin(&f, &tc_oracle_checks, observation->time_ns);
+    tc_finding_begin(&f, &tc_oracle_checks, observation->time_ns, "");
     snprintf(f.cause, TC_NAME_MAX, "%s", observation->check.name); /* as long as the name of its claim */
     if (strcmp(f.cause, "steps") == 0)
         sign_step(&f, observation->text);

@@ -102,8 +102,7 @@ static void describe_watch(const struct watch *w, uint64_t now_ns, struct tc_tex
 static void report_starved(struct tc_oracle *o, struct watch *w, uint64_t now_ns)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_client_progress, now_ns);
-    tc_finding_set_cause(&f, "starved");
+    tc_finding_begin(&f, &tc_oracle_client_progress, now_ns, "starved");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     describe_watch(w, now_ns, &t);
     t = tc_text_begin(f.because, sizeof f.because);

@@ -84,8 +84,7 @@ static void report_unrequested(struct tc_oracle *o, const struct tc_observation 
                                const struct tc_operation *op, bool seen)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_client_validity, observation->time_ns);
-    tc_finding_set_cause(&f, "unrequested");
+    tc_finding_begin(&f, &tc_oracle_client_validity, observation->time_ns, "unrequested");
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_view = f.has_sequence = true;
     f.view = observation->executed.view;

@@ -64,8 +64,7 @@ static void report_read(struct tc_oracle *o, const struct tc_dated_read *read)
     const struct tc_history_entry *e = &read->get->entry;
     const struct tc_history_operation *other = read->initial ? read->initial : read->earlier;
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_consistency, read->get->time_ns);
-    tc_finding_set_cause(&f, find_cause(read));
+    tc_finding_begin(&f, &tc_oracle_consistency, read->get->time_ns, find_cause(read));
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "key %s: client %s read %s", e->key_name, e->client_name,
                 read->initial                    ? "a value that no client had written"

@@ -127,7 +127,7 @@ static uint64_t identify_incident(const struct tc_observation *observation, cons
 static void report_crash(struct tc_oracle *o, const struct tc_observation *observation, const char *what)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_crashes, observation->time_ns);
+    tc_finding_begin(&f, &tc_oracle_crashes, observation->time_ns, "");
     tc_nodeset_add(&f.suspects, observation->node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, observation->node);

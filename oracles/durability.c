@@ -89,8 +89,7 @@ static void report_forgotten(struct tc_oracle *o, const struct tc_observation *o
 {
     struct replica *r = &o->replicas[observation->node];
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_durability, observation->time_ns);
-    tc_finding_set_cause(&f, "forgotten-execution");
+    tc_finding_begin(&f, &tc_oracle_durability, observation->time_ns, "forgotten-execution");
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_view = f.has_sequence = true;
     f.view = observation->executed.view;
@@ -217,8 +216,7 @@ static void report_lost_operation(struct tc_oracle *o, uint64_t now_ns, uint16_t
                                   uint64_t sequence)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_durability, now_ns);
-    tc_finding_set_cause(&f, "lost-operation");
+    tc_finding_begin(&f, &tc_oracle_durability, now_ns, "lost-operation");
     f.has_sequence = sequence != 0;
     f.sequence = sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
@@ -266,8 +264,7 @@ static void report_broken_promise(struct tc_oracle *o, const struct tc_observati
     const struct tc_statement *s = m->statements;
     struct replica *r = &o->replicas[m->from];
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_durability, observation->time_ns);
-    tc_finding_set_cause(&f, "broken-promise");
+    tc_finding_begin(&f, &tc_oracle_durability, observation->time_ns, "broken-promise");
     tc_nodeset_add(&f.suspects, m->from);
     tc_finding_place(&f, s);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);

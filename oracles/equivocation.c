@@ -36,8 +36,7 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     const struct tc_slot *slot = vote->slot;
     struct tc_votes *votes = o->env->votes;
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_equivocation, observation->time_ns);
-    tc_finding_set_cause(&f, "two-values");
+    tc_finding_begin(&f, &tc_oracle_equivocation, observation->time_ns, "two-values");
     f.roles = tc_roles_of(tc_votes_column_kind(votes, vote->column), tc_votes_column_phase(votes, vote->column));
     tc_nodeset_add(&f.suspects, vote->signer);
     f.binds_wiped = tc_votes_is_remembered(votes, slot, vote->column, value, vote->signer) &&

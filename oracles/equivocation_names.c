@@ -68,8 +68,7 @@ static void describe_pair(const struct tc_message *m, const struct tc_kept_frame
 {
     const struct tc_statement *s = m->statements;
     const bool is_signed = s->signature.len > 0;
-    tc_finding_begin(f, &tc_oracle_equivocation, frames[1].time_ns);
-    tc_finding_set_cause(f, "two-values");
+    tc_finding_begin(f, &tc_oracle_equivocation, frames[1].time_ns, "two-values");
     f->roles = tc_roles_of(s->kind, s->phase);
     tc_nodeset_add(&f->suspects, s->signer);
     f->has_view = s->has_view;

@@ -67,8 +67,7 @@ static void report_accusation(struct tc_oracle *o, const struct accusation *a, u
                               const struct flaw *flaw)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_evidence, time_ns);
-    tc_finding_set_cause(&f, flaw->cause);
+    tc_finding_begin(&f, &tc_oracle_evidence, time_ns, flaw->cause);
     tc_nodeset_add(&f.suspects, node);
     f.has_sequence = true;
     f.sequence = a->height;

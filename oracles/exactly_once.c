@@ -41,8 +41,7 @@ static void report_second_execution(struct tc_oracle *o, const struct tc_observa
                                     const struct row *row)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_exactly_once, observation->time_ns);
-    tc_finding_set_cause(&f, "applied-twice");
+    tc_finding_begin(&f, &tc_oracle_exactly_once, observation->time_ns, "applied-twice");
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_sequence = true;
     f.sequence = observation->executed.sequence;
@@ -60,8 +59,7 @@ static void report_after_transfer(struct tc_oracle *o, const struct tc_observati
 {
     struct tc_finding f;
     o->again[observation->node] = true;
-    tc_finding_begin(&f, &tc_oracle_exactly_once, observation->time_ns);
-    tc_finding_set_cause(&f, "applied-after-transfer");
+    tc_finding_begin(&f, &tc_oracle_exactly_once, observation->time_ns, "applied-after-transfer");
     tc_nodeset_add(&f.suspects, observation->node);
     f.has_sequence = true;
     f.sequence = observation->executed.sequence;

@@ -74,8 +74,7 @@ static void report_growth(const struct tc_oracle *o, const struct tc_flood_level
 {
     struct tc_finding f;
     const uint64_t begin_ns = o->samples->usage->flood_begin_ns;
-    tc_finding_begin(&f, &tc_oracle_growth, begin_ns + levels->length_ns);
-    tc_finding_set_cause(&f, resources[resource].cause);
+    tc_finding_begin(&f, &tc_oracle_growth, begin_ns + levels->length_ns, resources[resource].cause);
     tc_nodeset_add(&f.suspects, node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     add_growth(&t, levels, node, resource);

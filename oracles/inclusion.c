@@ -114,8 +114,7 @@ static void describe_transaction(struct tc_text *t, const struct row *row)
 /* Returns the finding's text, which begins with the transaction. */
 static struct tc_text begin_finding(struct tc_finding *f, const char *cause, const struct row *row, uint64_t now_ns)
 {
-    tc_finding_begin(f, &tc_oracle_inclusion, now_ns);
-    tc_finding_set_cause(f, cause);
+    tc_finding_begin(f, &tc_oracle_inclusion, now_ns, cause);
     struct tc_text t = tc_finding_fact(f, row->accepted_ns, row->origin);
     tc_text_add(&t, "replica %u accepted the transaction with the hash ", row->origin);
     for (size_t i = 0; i < TC_VALUE_SIZE; i++)

@@ -41,8 +41,7 @@ static void report_refuser(struct tc_oracle *o, uint16_t node, uint64_t now_ns)
     struct answers *a = &o->answers[node];
     struct tc_finding f;
     a->is_reported = true;
-    tc_finding_begin(&f, &tc_oracle_inclusion, now_ns);
-    tc_finding_set_cause(&f, "refusing");
+    tc_finding_begin(&f, &tc_oracle_inclusion, now_ns, "refusing");
     tc_nodeset_add(&f.suspects, node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     describe_streak(a, node, &t);

@@ -195,7 +195,7 @@ static void take_breach(void *self, const struct tc_breach *breach)
         return;
     struct tc_finding f;
     const uint64_t time_ns = breach->time_ns ? breach->time_ns : o->now->time_ns;
-    tc_finding_begin(&f, &tc_oracle_justification, time_ns);
+    tc_finding_begin(&f, &tc_oracle_justification, time_ns, "");
     tc_nodeset_add(&f.suspects, breach->replica);
     f.binds_wiped = binds_wiped;
     if (s) {

@@ -154,8 +154,7 @@ static void report_no_order(struct tc_oracle *o, const struct tc_linear_key *key
                             uint64_t now_ns)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_linearizability, now_ns);
-    tc_finding_set_cause(&f, "no-order");
+    tc_finding_begin(&f, &tc_oracle_linearizability, now_ns, "no-order");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "key %s: no order of the clients' operations explains the answer to ", key->name);
     tc_text_who(&t, op->client);
@@ -193,8 +192,7 @@ static void report_no_order_of_lines(struct tc_oracle *o, const struct tc_linear
         o->doubtful++;
         return;
     }
-    tc_finding_begin(&f, &tc_oracle_linearizability, logged->time_ns);
-    tc_finding_set_cause(&f, "no-order");
+    tc_finding_begin(&f, &tc_oracle_linearizability, logged->time_ns, "no-order");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "key %s: no order of the clients' operations explains the answer to client %s", key->name,
                 logged->entry.client_name);

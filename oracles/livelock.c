@@ -127,8 +127,7 @@ static void settle_deliveries(struct tc_oracle *o)
 /* Starts a finding for the present view; returns its text, which is empty. */
 static struct tc_text begin_finding(const struct tc_oracle *o, struct tc_finding *f, uint64_t now_ns)
 {
-    tc_finding_begin(f, &tc_oracle_livelock, now_ns);
-    tc_finding_set_cause(f, "livelock");
+    tc_finding_begin(f, &tc_oracle_livelock, now_ns, "livelock");
     f->has_view = true;
     f->view = o->view;
     return tc_text_begin(f->text, sizeof f->text);

@@ -153,8 +153,7 @@ static void report_vote(struct tc_oracle *o, uint16_t signer, bool spoken, const
     const struct tc_value voted = find_value(block->at.digest);
     const struct tc_value locked = find_value(lock->at.digest);
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_lock, now_ns);
-    tc_finding_set_cause(&f, "vote");
+    tc_finding_begin(&f, &tc_oracle_lock, now_ns, "vote");
     f.binds_wiped = is_vote_since_loss(o, &lock->voted, locking_phase(o), signer) &&
                     is_vote_since_loss(o, &block->at, judged_phase(o), signer);
     tc_nodeset_add(&f.suspects, signer);
@@ -239,8 +238,7 @@ static void report_prevote(struct tc_oracle *o, uint16_t signer, const struct tc
 {
     const struct tc_value voted = find_value(at->digest), locked = find_value(lock->at.digest);
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_lock, now_ns);
-    tc_finding_set_cause(&f, "prevote");
+    tc_finding_begin(&f, &tc_oracle_lock, now_ns, "prevote");
     f.binds_wiped = tc_votes_is_past_loss(o->env->votes, signer, at->sequence);
     tc_nodeset_add(&f.suspects, signer);
     f.has_view = f.has_sequence = true;
@@ -368,8 +366,7 @@ static bool report_view_change(struct tc_oracle *o, const struct tc_observation 
     const struct tc_message *m = observation->message.message;
     const struct tc_statement *s = &m->statements[index];
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_lock, observation->time_ns);
-    tc_finding_set_cause(&f, "view-change");
+    tc_finding_begin(&f, &tc_oracle_lock, observation->time_ns, "view-change");
     f.binds_wiped = tc_nodeset_has(&o->env->faults->wiped, s->signer) &&
                     tc_votes_is_remembered(o->env->votes, slot, column, value, s->signer);
     tc_nodeset_add(&f.suspects, s->signer);

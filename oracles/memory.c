@@ -47,8 +47,7 @@ static void report_growth(struct tc_oracle *o, const struct flood *flood, const 
 {
     struct tc_finding f;
     const uint64_t grown = meter->memory.bytes - flood->bytes;
-    tc_finding_begin(&f, &tc_oracle_memory, meter->time_ns);
-    tc_finding_set_cause(&f, "growth");
+    tc_finding_begin(&f, &tc_oracle_memory, meter->time_ns, "growth");
     tc_nodeset_add(&f.suspects, meter->node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "the memory of replica %u grows by %" PRIu64 " bytes with each message", meter->node,

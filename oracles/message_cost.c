@@ -118,8 +118,7 @@ static void describe_cost(const struct tc_oracle *o, struct tc_text *t)
 static void report_cost(struct tc_oracle *o, uint64_t now_ns)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_message_cost, now_ns);
-    tc_finding_set_cause(&f, "above-formula");
+    tc_finding_begin(&f, &tc_oracle_message_cost, now_ns, "above-formula");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     describe_cost(o, &t);
     o->env->report(o->env->judge, &f);

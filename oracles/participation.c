@@ -356,8 +356,7 @@ static void report_edge(struct tc_oracle *o, uint64_t now_ns, uint16_t from, uin
 {
     const struct edge *edge = find_edge(o, from, to);
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_participation, now_ns);
-    tc_finding_set_cause(&f, "withheld-votes");
+    tc_finding_begin(&f, &tc_oracle_participation, now_ns, "withheld-votes");
     tc_nodeset_add(&f.suspects, from);
     snprintf(f.text, sizeof f.text, "%s sent %s of %s votes to %s, and a larger share to other replicas",
              tc_say_who(from).text, tc_say_number(edge->sent).text, tc_say_number(edge->expected).text,

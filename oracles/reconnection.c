@@ -36,8 +36,7 @@ static void report_link(struct tc_oracle *o, const struct tc_observation *link)
 {
     const bool has_given_up = link->outage.dialled_ns <= link->outage.end_ns;
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_reconnection, link->time_ns);
-    tc_finding_set_cause(&f, has_given_up ? "gave-up" : "not-accepted");
+    tc_finding_begin(&f, &tc_oracle_reconnection, link->time_ns, has_given_up ? "gave-up" : "not-accepted");
     f.stated = TC_VIOLATED; /* the missing links themselves make more than f replicas unreachable */
     tc_nodeset_add(&f.suspects, has_given_up ? link->node : link->peer);
     if (link->outage.dials == 0 && !link->outage.is_directed)

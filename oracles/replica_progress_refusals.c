@@ -150,8 +150,7 @@ static void report_refusals(struct tc_oracle *o, uint32_t node, uint64_t now_ns)
     const struct refusals *refusals = &r->refusals;
     const struct offer *last = &refusals->last;
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns);
-    tc_finding_set_cause(&f, "refusing-proposals");
+    tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns, "refusing-proposals");
     tc_nodeset_add(&f.suspects, node);
     f.has_sequence = true;
     f.sequence = last->sequence;

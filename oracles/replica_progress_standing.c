@@ -312,7 +312,7 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     struct replica *r = &o->replicas[node];
     struct track *track = &r->tracks[duty];
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns);
+    tc_finding_begin(&f, &tc_oracle_replica_progress, now_ns, "");
     if (track->is_joining)
         tc_finding_set_cause(&f, r->tracks[DECIDING].is_joining ? "not-joining" : "joined-not-voting");
     else if (!track->has_stepped)

@@ -30,8 +30,7 @@ static void report_slowdown(struct tc_oracle *o, const struct tc_meter *meter, u
 {
     struct tc_finding f;
     const char *before = "the only faults were harmless; ";
-    tc_finding_begin(&f, &tc_oracle_slowdown, meter->time_ns);
-    tc_finding_set_cause(&f, "pace-collapsed");
+    tc_finding_begin(&f, &tc_oracle_slowdown, meter->time_ns, "pace-collapsed");
     f.property = TC_SAFETY; /* a short delay makes its link faulty, which excuses no slowdown */
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "the pace collapsed: %" PRIu64 " requests took %s, and %s with the same seed without faults",

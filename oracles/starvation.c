@@ -68,8 +68,7 @@ static void record_delivery(struct tc_oracle *o, const struct tc_message *m, uin
 static void report_starved(struct tc_oracle *o, uint32_t client, const struct request *request, uint64_t now_ns)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_starvation, now_ns);
-    tc_finding_set_cause(&f, "starved");
+    tc_finding_begin(&f, &tc_oracle_starvation, now_ns, "starved");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_who(&t, client);
     tc_text_add(&t, " starves: its request %" PRIu64 " was not executed for ", request->timestamp);

@@ -15,8 +15,8 @@ static void report_digests(struct tc_oracle *o, const struct tc_observation *obs
                            const struct tc_precedent *earlier, uint64_t sequence, const struct tc_value *state)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_state_digest, observation->time_ns);
-    tc_finding_set_cause(&f, observation->kind == TC_OBS_STABLE ? "checkpoints-differ" : "states-differ");
+    tc_finding_begin(&f, &tc_oracle_state_digest, observation->time_ns,
+                     observation->kind == TC_OBS_STABLE ? "checkpoints-differ" : "states-differ");
     tc_nodeset_add(&f.suspects, observation->node);
     tc_nodeset_add(&f.suspects, earlier->witness.node);
     f.has_sequence = true;

@@ -61,7 +61,7 @@ static void total_order_release(struct tc_oracle *o)
 
 static void begin_order_finding(struct tc_finding *f, const struct tc_observation *observation)
 {
-    tc_finding_begin(f, &tc_oracle_total_order, observation->time_ns);
+    tc_finding_begin(f, &tc_oracle_total_order, observation->time_ns, "");
     f->has_sequence = true;
     f->sequence = observation->executed.sequence;
     f->has_view = true;
@@ -154,8 +154,7 @@ static bool was_proposed(const struct tc_oracle *o, uint64_t sequence)
 static void report_omission(struct tc_oracle *o, const struct omission *omission)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_total_order, omission->time_ns);
-    tc_finding_set_cause(&f, "omission");
+    tc_finding_begin(&f, &tc_oracle_total_order, omission->time_ns, "omission");
     f.has_sequence = true;
     f.sequence = omission->sequence;
     tc_nodeset_add(&f.suspects, omission->node);

@@ -104,8 +104,7 @@ static void describe_decrease(const struct tc_oracle *o, const struct tc_observa
 {
     const struct tc_message *m = observation->message.message;
     const struct tc_statement *s = m->statements;
-    tc_finding_begin(f, &tc_oracle_view_monotonicity, observation->time_ns);
-    tc_finding_set_cause(f, "view-decreased");
+    tc_finding_begin(f, &tc_oracle_view_monotonicity, observation->time_ns, "view-decreased");
     tc_nodeset_add(&f->suspects, m->from);
     tc_finding_place(f, s);
     struct tc_text t = tc_text_begin(f->text, sizeof f->text);

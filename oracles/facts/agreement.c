@@ -31,8 +31,7 @@ static void add_execution_fact(struct tc_finding *f, const struct tc_execution_f
 static void report_fork(struct tc_oracle *o, const struct tc_execution_fact *a, const struct tc_execution_fact *b)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, &tc_oracle_agreement, b->time_ns);
-    tc_finding_set_cause(&f, "fork");
+    tc_finding_begin(&f, &tc_oracle_agreement, b->time_ns, "fork");
     f.has_view = true;
     f.view = b->view;
     f.has_sequence = true;

@@ -60,8 +60,7 @@ static bool is_due(const struct tc_answers *a, uint32_t client)
 static void report_unanswered(struct tc_answers *a, uint16_t client, const struct request *request, uint64_t now_ns)
 {
     struct tc_finding f;
-    tc_finding_begin(&f, a->oracle, now_ns);
-    tc_finding_set_cause(&f, "executed-unanswered");
+    tc_finding_begin(&f, a->oracle, now_ns, "executed-unanswered");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "%s still waits for its %s %" PRIu64 " after ", tc_say_who(client).text,
                 request->is_read ? "read" : "request", request->timestamp);

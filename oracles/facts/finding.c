@@ -8,12 +8,13 @@
 #include "proxy/base/noun.h"
 #include "proxy/protocol/roles.h"
 
-void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle, uint64_t time_ns)
+void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle, uint64_t time_ns, const char *cause)
 {
     memset(f, 0, sizeof *f);
     f->oracle = oracle->name;
     f->property = oracle->property;
     f->time_ns = time_ns;
+    tc_finding_set_cause(f, cause);
 }
 
 void tc_finding_set_cause(struct tc_finding *f, const char *cause)

@@ -70,8 +70,8 @@ static inline bool tc_oracle_is_unordered(const struct tc_oracle_env *env, const
            protocol->operation(protocol, requested->client.operation, &operation) == 0 && operation.is_unordered;
 }
 
-/* Starts an empty finding of this class at `time_ns`. The struct is large: 7 kB. */
-void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle, uint64_t time_ns)
+/* Starts an empty finding of this class at `time_ns`, with a cause as below or "". The struct is large: 7 kB. */
+void tc_finding_begin(struct tc_finding *f, const struct tc_oracle_class *oracle, uint64_t time_ns, const char *cause)
     __attribute__((cold));
 
 /* Sets the finding's cause to a copy of this identifier, which is shorter than TC_CAUSE_MAX. */

@@ -183,7 +183,7 @@ static int context_report(lua_State *L)
     luaL_checktype(L, 3, LUA_TTABLE);
     luaL_checkstack(L, 2 * LUA_MINSTACK, NULL);
     tc_sandbox_charge(L, 1000);
-    tc_finding_begin(&f, check_oracle(L, run->family, 2), run->now_ns);
+    tc_finding_begin(&f, check_oracle(L, run->family, 2), run->now_ns, "");
     if (lua_getfield(L, 3, "text") != LUA_TSTRING)
         luaL_error(L, "report: expected `text`, which says what is wrong");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
