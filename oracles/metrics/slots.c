@@ -1,5 +1,4 @@
 /* Measures proposals and votes: when a slot was proposed, and how long its quorums took. */
-#include <string.h>
 
 #include "internal.h"
 #include "oracles/facts/work.h"

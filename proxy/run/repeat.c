@@ -2,7 +2,6 @@
 
 #include "proxy/base/shell.h"
 #include "proxy/worlds/virtual/environment.h"
-#include "reports/out.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,6 @@
  * Certificates contain only signatures; the signed bodies are made again from the certificate's fields. */
 #include "protocol_parts.h"
 #include "proxy/base/nodeset.h"
-#include <string.h>
 
 struct builder {
     const struct tc_protocol *self;

@@ -4,11 +4,9 @@
 #include "proxy/base/files/files.h"
 #include "proxy/protocol/wire.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define TIMEOUT_NS     UINT64_C(300000000)

@@ -3,7 +3,6 @@
 
 #include "proxy/base/names.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* Bytes beyond the buffer are counted but not written, so that one check at the end suffices. */

@@ -11,7 +11,6 @@
 #include "protocol_parts.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/fields_alloc.h"
-#include <string.h>
 
 const uint8_t tc_pbft_null_digest[TC_VALUE_SIZE];
 

@@ -5,7 +5,6 @@
  * one, it is the last line of a replica that has fallen behind. */
 #include "health.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

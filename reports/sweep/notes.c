@@ -3,8 +3,6 @@
 
 #include "sweep.h"
 
-#include <string.h>
-
 #define NOTES_MAX 24 /* different ones that a sweep shows */
 
 static void append_note(json_t *run, enum tc_note_kind kind, const char *key, const char *text)

@@ -9,7 +9,6 @@
 #include "proxy/wire/link/piece.h"
 #include <assert.h>
 #include <protobuf-c/protobuf-c.h>
-#include <string.h>
 
 #define SIGNED_AGAIN_MAX 16   /* embedded statements */
 #define SHOWN_BYTES_MAX  1024 /* of a field whose value m:paths gives */

@@ -6,7 +6,6 @@
 #include "lua/host/steps/sighting.h"
 #include "proxy/base/names.h"
 #include "proxy/protocol/fields.h"
-#include <string.h>
 
 enum field {
     F_KIND = 1,

@@ -10,7 +10,6 @@
 #include "proxy/commands/gate/gate.h"
 #include "proxy/nodes/start/names.h"
 #include "proxy/protocol/registry/registry.h"
-#include "proxy/run/repeat.h"
 #include "proxy/run/run.h"
 #include "reports/failure.h"
 #include "reports/out.h"
