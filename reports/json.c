@@ -133,10 +133,9 @@ bool tc_json_is_missed(const json_t *threshold)
 
 const json_t *tc_json_metric(const json_t *result, const char *name, const char *tags, const char *statistic)
 {
-    const json_t *metric;
-    size_t i;
-    json_array_foreach(json_object_get(result, "metrics"), i, metric)
-    {
+    const json_t *metrics = json_object_get(result, "metrics");
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *metric = json_array_get(metrics, i);
         if (strcmp(tc_json_string(metric, "name"), name) == 0 && strcmp(tc_json_string(metric, "tags"), tags) == 0 &&
             strcmp(tc_json_string(metric, "statistic"), statistic) == 0)
             return metric;

@@ -137,10 +137,8 @@ bool tc_steps_is_claim(const json_t *claim)
 /* That entry of a list of claims if it is open or broken, and not waived; else NULL. */
 static const json_t *find_unmet(const json_t *claims)
 {
-    const json_t *claim;
-    size_t i;
-    json_array_foreach(claims, i, claim)
-    {
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         if (tc_steps_is_claim(claim) && !tc_json_is(claim, "outcome", "shown") && !tc_json_true(claim, "waived"))
             return claim;
     }

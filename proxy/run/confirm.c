@@ -17,11 +17,10 @@ static bool is_distrusted(const char *dir)
 {
     struct tc_error err = {0};
     json_t *result = tc_result_read(dir, &err);
-    const json_t *claim;
-    size_t i;
     bool is_found = false;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         is_found |= tc_json_is(claim, "cause", "not-faithful");
     }
     json_decref(result);

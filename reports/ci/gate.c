@@ -25,13 +25,12 @@ static void set_time(json_t *item, const struct tc_gate_result *gate, uint32_t a
 /* The open and broken claims of each case, what was not tested, the other remarks, and the notes. */
 static json_t *list_remarks(const struct tc_gate_result *gate)
 {
-    json_t *all = json_array(), *groups = tc_gate_group_remarks(gate), *remark;
-    size_t k;
+    json_t *all = json_array(), *groups = tc_gate_group_remarks(gate);
     for (uint32_t i = 0; i < gate->case_count; i++) {
         const struct tc_gate_case *c = &gate->cases[tc_gate_nth(gate, i)];
         const struct tc_gate_run *run = tc_gate_decisive(gate, tc_gate_nth(gate, i));
-        json_array_foreach(c->remarks, k, remark)
-        {
+        for (size_t k = 0; k < json_array_size(c->remarks); k++) {
+            json_t *remark = json_array_get(c->remarks, k);
             json_t *copy = tc_gate_is_reason(remark) ? json_copy(remark) : NULL;
             if (copy) {
                 tc_json_set_text(copy, "cases", c->name);

@@ -95,11 +95,9 @@ static bool is_same(const json_t *a, const json_t *b)
 /* Groups the cases of one weight, and returns how many found no room. */
 static unsigned collect_groups(const struct tc_ci *ci, enum tc_ci_weight weight, struct group *groups, size_t *count)
 {
-    const json_t *item;
-    size_t i;
     unsigned lost = 0;
-    json_array_foreach(ci->cases, i, item)
-    {
+    for (size_t i = 0; i < json_array_size(ci->cases); i++) {
+        const json_t *item = json_array_get(ci->cases, i);
         size_t at = 0;
         if (tc_ci_weight(item) != weight || tc_json_true(item, "listed"))
             continue;
@@ -120,10 +118,9 @@ static unsigned collect_groups(const struct tc_ci *ci, enum tc_ci_weight weight,
 /* The first case that has this finding as its gravest, or else the first that shows it; NULL if there is none. */
 static const json_t *find_case(const struct tc_ci *ci, const struct tc_found *found)
 {
-    const json_t *item, *named = NULL;
-    size_t i;
-    json_array_foreach(ci->cases, i, item)
-    {
+    const json_t *named = NULL;
+    for (size_t i = 0; i < json_array_size(ci->cases); i++) {
+        const json_t *item = json_array_get(ci->cases, i);
         if (tc_json_is(item, "id", tc_buf_get(&found->id)))
             return item;
         if (json_equal(json_object_get(item, "name"), json_array_get(found->cases, 0)))

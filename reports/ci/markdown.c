@@ -13,10 +13,8 @@ static void add_rows(struct tc_doc *table, const struct tc_ci *ci, enum tc_ci_we
 {
     static const enum tc_tone tones[] = {
         [TC_CI_PASSED] = TC_TONE_GOOD, [TC_CI_UNSURE] = TC_TONE_WARN, [TC_CI_FAILED] = TC_TONE_BAD};
-    const json_t *item;
-    size_t i;
-    json_array_foreach(ci->cases, i, item)
-    {
+    for (size_t i = 0; i < json_array_size(ci->cases); i++) {
+        const json_t *item = json_array_get(ci->cases, i);
         const char *world = tc_json_string(item, "world");
         if (tc_ci_weight(item) != weight || (*shown)++ >= TC_CI_ROWS_MAX)
             continue;

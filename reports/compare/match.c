@@ -83,11 +83,10 @@ bool tc_results_match(const json_t *a, const json_t *b, char why[static TC_MISMA
 /* The lengths that were asked for, such as "1 s, 3 s, 1 s". */
 static json_t *list_phases(const json_t *result)
 {
-    const json_t *phase;
-    size_t i;
     struct tc_buf text = {0};
-    json_array_foreach(json_object_get(result, "phases"), i, phase)
-    {
+    const json_t *phases = json_object_get(result, "phases");
+    for (size_t i = 0; i < json_array_size(phases); i++) {
+        const json_t *phase = json_array_get(phases, i);
         tc_buf_add(&text, i > 0 ? ", " : "");
         tc_buf_duration(&text, tc_json_has(phase, "asked_ns") ? tc_json_ns(phase, "asked_ns") : 0);
     }

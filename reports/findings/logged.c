@@ -14,12 +14,11 @@
 
 void tc_logged_add_healthy(json_t *healthy, const json_t *result)
 {
-    const json_t *warnings = json_object_get(result, "log_warnings"), *warning;
-    size_t i;
+    const json_t *warnings = json_object_get(result, "log_warnings");
     if (json_is_array(warnings))
         tc_json_set(healthy, ANY_RUN, json_true());
-    json_array_foreach(warnings, i, warning)
-    {
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const json_t *warning = json_array_get(warnings, i);
         tc_json_set(healthy, tc_json_string(warning, "key"), json_true());
     }
 }

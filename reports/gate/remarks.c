@@ -33,13 +33,11 @@ void tc_gate_remark(json_t **remarks, const char *kind, const char *name, const 
 {
     char text[1536];
     va_list arguments;
-    const json_t *old;
-    size_t i;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    json_array_foreach(*remarks, i, old)
-    {
+    for (size_t i = 0; i < json_array_size(*remarks); i++) {
+        const json_t *old = json_array_get(*remarks, i);
         if (has_kind(old, kind) && tc_json_is(old, name ? "name" : "text", name ? name : text))
             return;
     }
@@ -72,10 +70,8 @@ bool tc_gate_is_reason(const json_t *remark)
 static void add_run(struct tc_gate_result *r, const struct tc_gate_run *run)
 {
     struct tc_gate_case *c = &r->cases[run->at];
-    const json_t *remark;
-    size_t i;
-    json_array_foreach(run->remarks, i, remark)
-    {
+    for (size_t i = 0; i < json_array_size(run->remarks); i++) {
+        const json_t *remark = json_array_get(run->remarks, i);
         const char *name = json_string_value(json_object_get(remark, "name")), *text = tc_json_string(remark, "text");
         const bool is_full = json_array_size(c->remarks) >= REMARKS_MAX;
         const char *missed = run->step ? TC_STEPS_KEY : "premise";
@@ -137,13 +133,11 @@ static json_t *join_names(const struct tc_gate_result *r, const json_t *names, s
 static void add_groups(const struct tc_gate_result *r, const char *kind, size_t shown, json_t *groups)
 {
     json_t *cases = json_object(), *names; /* by text */
-    const json_t *remark;
     const char *text;
-    size_t k;
     for (uint32_t i = 0; i < r->case_count; i++) {
         const struct tc_gate_case *c = &r->cases[tc_gate_nth(r, i)];
-        json_array_foreach(c->remarks, k, remark)
-        {
+        for (size_t k = 0; k < json_array_size(c->remarks); k++) {
+            const json_t *remark = json_array_get(c->remarks, k);
             text = tc_json_string(remark, "text");
             if (!has_kind(remark, kind))
                 continue;

@@ -112,10 +112,8 @@ static void read_waived(const json_t *o, struct tc_hunt_result *r)
 
 static void read_items(const json_t *list, struct tc_reach_list *out)
 {
-    const json_t *item;
-    size_t i;
-    json_array_foreach(list, i, item)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
         tc_reach_add(out, tc_json_string(item, "name"), read_count_member(item, "runs"));
     }
 }

@@ -55,11 +55,10 @@ static void set_text(json_t *entry, const char *name, const char *text)
 
 static void set_args(json_t *entry, const json_t *result)
 {
-    const json_t *arg;
     struct tc_buf text = {0};
-    size_t i;
-    json_array_foreach(json_object_get(result, "args"), i, arg)
-    {
+    const json_t *args = json_object_get(result, "args");
+    for (size_t i = 0; i < json_array_size(args); i++) {
+        const json_t *arg = json_array_get(args, i);
         const char *value = json_string_value(arg) ? json_string_value(arg) : "", *dot = strchr(value, '.');
         const size_t decimals = dot ? strspn(dot + 1, "0123456789") : 0;
         const bool is_long = decimals > 4 && !dot[1 + decimals]; /* 1/3 */
@@ -136,10 +135,9 @@ static void set_gate_text(json_t *entry, const json_t *result)
 /* The attack's phase is the one that every run of a scenario has, also without an attack. */
 static void set_measured(json_t *entry, const json_t *result)
 {
-    const json_t *phase;
-    size_t i;
-    json_array_foreach(json_object_get(result, "phases"), i, phase)
-    {
+    const json_t *phases = json_object_get(result, "phases");
+    for (size_t i = 0; i < json_array_size(phases); i++) {
+        const json_t *phase = json_array_get(phases, i);
         if (!tc_json_is(phase, "name", "during"))
             continue;
         if (tc_json_integer(phase, "latency_p50_ns") > 0 &&

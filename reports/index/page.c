@@ -19,11 +19,9 @@ struct choices {
 
 static void count_choices(const json_t *list, const char *member, struct choices *out)
 {
-    const json_t *entry;
-    size_t i;
     out->count = 0;
-    json_array_foreach(list, i, entry)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
         const char *value = tc_json_string(entry, member);
         size_t at = 0;
         while (at < out->count && strcmp(out->values[at], value) != 0)
@@ -115,10 +113,9 @@ static void add_gate(struct tc_doc *root, const char *out_dir, const json_t *ent
 /* Adds the latest gate of each suite, and returns all gates by their path. Released by the caller. */
 static json_t *add_gates(struct tc_doc *root, const char *out_dir, const json_t *list)
 {
-    json_t *gates = json_object(), *suites = json_object(), *entry;
-    size_t i;
-    json_array_foreach(list, i, entry)
-    {
+    json_t *gates = json_object(), *suites = json_object();
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *entry = json_array_get(list, i);
         if (!is_gate(entry))
             continue;
         json_object_set(gates, tc_json_string(entry, "path"), entry);
@@ -240,10 +237,9 @@ static void add_run(struct tc_doc *table, const json_t *entry, const json_t *gat
 /* A gate begins before its runs, but its row stands above theirs. */
 static void add_rows(struct tc_doc *table, const json_t *list, json_t *gates)
 {
-    json_t *waiting = json_copy(gates), *entry;
-    size_t i;
-    json_array_foreach(list, i, entry)
-    {
+    json_t *waiting = json_copy(gates);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *entry = json_array_get(list, i);
         const char *gate = tc_json_string(entry, is_gate(entry) ? "path" : "gate");
         if (json_object_get(waiting, gate))
             add_run(table, json_object_get(waiting, gate), NULL);

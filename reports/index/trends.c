@@ -56,10 +56,9 @@ static bool is_comparable(const json_t *entry)
 
 static size_t collect_trends(const struct tc_index_runs *runs, struct trend *trends, unsigned *lost)
 {
-    const json_t *entry;
-    size_t i, count = 0;
-    json_array_foreach(runs->list, i, entry)
-    {
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(runs->list); i++) {
+        const json_t *entry = json_array_get(runs->list, i);
         if (!is_comparable(entry))
             continue;
         struct trend *t = find_trend(trends, &count, entry);

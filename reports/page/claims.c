@@ -27,10 +27,9 @@ static void add_word(struct tc_doc *parent, const char *word)
 /* The excuses that the claims rely on. */
 static void add_excuses(struct tc_doc *table, const json_t *result)
 {
-    const json_t *excuses = json_object_get(result, "excuses"), *excuse;
-    size_t i;
-    json_array_foreach(excuses, i, excuse)
-    {
+    const json_t *excuses = json_object_get(result, "excuses");
+    for (size_t i = 0; i < json_array_size(excuses); i++) {
+        const json_t *excuse = json_array_get(excuses, i);
         struct tc_doc *row = tc_doc_row(table);
         add_word(tc_doc_cell(row, NULL), "excused");
         tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(excuse, "kind"));
@@ -42,16 +41,15 @@ static void add_excuses(struct tc_doc *table, const json_t *result)
 void tc_page_claims(struct tc_doc *parent, const json_t *result)
 {
     static const struct tc_column columns[] = {{.width = TC_PAGE_STATUS_WIDTH}, {.width = TC_PAGE_NAME_WIDTH}, {0}};
-    const json_t *claims = json_object_get(result, "claims"), *claim;
-    size_t i;
+    const json_t *claims = json_object_get(result, "claims");
     if (json_array_size(claims) == 0 || tc_json_is(result, "verdict", "error"))
         return;
     struct tc_doc *table = tc_doc_table(parent, columns, sizeof columns / sizeof *columns);
     table->class = "claims";
     table->headless = TC_PAGE | TC_TERMINAL;
     tc_doc_attribute(table, "aria-label", "Claims");
-    json_array_foreach(claims, i, claim)
-    {
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         struct tc_doc *row = tc_doc_row(table);
         add_word(tc_doc_cell(row, NULL), tc_claim_word(claim));
         tc_doc_add(tc_doc_cell(row, NULL), TC_DOC_STRONG, tc_json_string(claim, "name"));
@@ -65,10 +63,9 @@ void tc_page_claims_folded(struct tc_doc *parent, const json_t *result)
 {
     struct tc_doc *fold = tc_doc_styled(parent, TC_DOC_FOLD, "folded", "Claims"), *names = NULL;
     const char *word = "";
-    const json_t *claim;
-    size_t i;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         if (names && strcmp(word, tc_claim_word(claim)) == 0) {
             tc_doc_text(names, ",");
         } else {

@@ -8,8 +8,7 @@
 
 static void add_recoveries(struct tc_doc *section, const json_t *result)
 {
-    const json_t *list = json_object_get(result, "recoveries_ns"), *one;
-    size_t i;
+    const json_t *list = json_object_get(result, "recoveries_ns");
     if (tc_json_ns(result, "recovered_ns") == TC_NEVER_NS)
         return;
     struct tc_buf *text = tc_doc_buf(tc_doc_add(section, TC_DOC_PARAGRAPH, NULL));
@@ -17,8 +16,8 @@ static void add_recoveries(struct tc_doc *section, const json_t *result)
                  "Decisions paused for longer than the view timer and than is usual here; ");
     tc_buf_format(text, "the first one after the pause came %.3f s into the run",
                   (double)tc_json_ns(result, "recovered_ns") / 1e9);
-    json_array_foreach(list, i, one)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *one = json_array_get(list, i);
         if (i > 0)
             tc_buf_format(text, "%s%.1f s",
                           i == 1                           ? ", after later pauses at "
@@ -32,10 +31,8 @@ static void add_recoveries(struct tc_doc *section, const json_t *result)
 /* Whether operations are known: a chain's blocks may contain transactions of other clients. */
 static bool has_operations(const json_t *phases)
 {
-    const json_t *phase;
-    size_t i;
-    json_array_foreach(phases, i, phase)
-    {
+    for (size_t i = 0; i < json_array_size(phases); i++) {
+        const json_t *phase = json_array_get(phases, i);
         if (tc_json_number(phase, "operations_per_s") > 0)
             return true;
     }
@@ -45,11 +42,10 @@ static bool has_operations(const json_t *phases)
 /* A capture without phases has one row. */
 static const char *name_phase(const json_t *result, const json_t *phase)
 {
-    const json_t *other;
     bool whole = !tc_world_of(tc_json_string(result, "world"))->can_attack;
-    size_t i;
-    json_array_foreach(json_object_get(result, "phases"), i, other)
-    {
+    const json_t *phases = json_object_get(result, "phases");
+    for (size_t i = 0; i < json_array_size(phases); i++) {
+        const json_t *other = json_array_get(phases, i);
         whole &= other == phase || tc_json_ns(other, "begin_ns") == TC_NEVER_NS;
     }
     return whole ? "all of it" : tc_json_string(phase, "name");
@@ -59,11 +55,10 @@ static const char *name_phase(const json_t *result, const json_t *phase)
 static uint64_t count_view_changes(const json_t *result, const char *phase)
 {
     char tags[64];
-    const json_t *metric;
-    size_t i;
     snprintf(tags, sizeof tags, "%s%s", *phase ? "phase:" : "", phase);
-    json_array_foreach(json_object_get(result, "metrics"), i, metric)
-    {
+    const json_t *metrics = json_object_get(result, "metrics");
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *metric = json_array_get(metrics, i);
         const double value = tc_json_number(metric, "value");
         if (tc_json_is(metric, "name", "view_changes") && tc_json_is(metric, "tags", tags) && value > 0 && value < 1e15)
             return (uint64_t)value;
@@ -104,11 +99,10 @@ static void add_number_column(struct tc_doc *table, const char *name, const char
 void tc_page_phases(struct tc_doc *section, const json_t *result)
 {
     static const char *const names[] = {"Phase", "Lasted", "Decisions"};
-    const json_t *phases = json_object_get(result, "phases"), *phase;
+    const json_t *phases = json_object_get(result, "phases");
     const bool operations = has_operations(phases), changes = count_view_changes(result, "") > 0;
     struct tc_doc *table = tc_page_table(section, names, sizeof names / sizeof *names, 1);
     bool has_bound = false;
-    size_t i;
     for (size_t k = 0; k < sizeof speeds / sizeof *speeds; k++)
         add_number_column(table, speeds[k].name, speeds[k].label);
     if (changes) {
@@ -119,8 +113,8 @@ void tc_page_phases(struct tc_doc *section, const json_t *result)
     }
     if (operations)
         add_number_column(table, operation_speed.name, operation_speed.label);
-    json_array_foreach(phases, i, phase)
-    {
+    for (size_t i = 0; i < json_array_size(phases); i++) {
+        const json_t *phase = json_array_get(phases, i);
         uint64_t begin = tc_json_ns(phase, "begin_ns"), end = tc_json_ns(phase, "end_ns");
         if (begin == TC_NEVER_NS || end == TC_NEVER_NS)
             continue;
@@ -254,15 +248,14 @@ void tc_page_cost(struct tc_doc *root, const json_t *result)
 void tc_page_metrics(struct tc_doc *root, const json_t *result)
 {
     const char *const names[] = {"Metric", "Of", "Statistic", tc_page_name_values(result)};
-    const json_t *list = json_object_get(result, "metrics"), *metric;
-    size_t i;
+    const json_t *list = json_object_get(result, "metrics");
     if (json_array_size(list) == 0)
         return;
     struct tc_doc *section = tc_doc_section(root, "metrics", "All that was measured");
     struct tc_doc *fold = tc_doc_addf(section, TC_DOC_FOLD, "%zu values", json_array_size(list));
     struct tc_doc *table = tc_page_table(fold, names, 4, 3);
-    json_array_foreach(list, i, metric)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *metric = json_array_get(list, i);
         struct tc_doc *row = tc_doc_row(table);
         tc_doc_cell(row, tc_json_string(metric, "name"));
         tc_doc_cell(row, tc_json_string(metric, "tags"));

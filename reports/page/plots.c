@@ -147,14 +147,13 @@ static void mark_one(struct tc_buf *gp, uint64_t recovered_ns, uint64_t end_ns, 
 
 static void mark_recoveries(struct tc_buf *gp, const json_t *result)
 {
-    const json_t *list = json_object_get(result, "recoveries_ns"), *one;
+    const json_t *list = json_object_get(result, "recoveries_ns");
     uint64_t first = tc_json_ns(result, "recovered_ns"), end = tc_json_ns(result, "duration_ns");
     unsigned number = 0;
-    size_t i;
     if (json_array_size(list) == 0 && first != TC_NEVER_NS)
         mark_one(gp, first, end, ++number);
-    json_array_foreach(list, i, one)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *one = json_array_get(list, i);
         if (json_is_integer(one) && json_integer_value(one) >= 0 && number < RECOVERIES_MAX)
             mark_one(gp, (uint64_t)json_integer_value(one), end, ++number);
     }

@@ -71,10 +71,9 @@ static void add_untested_oracles(struct tc_buf *out, const json_t *result, bool 
 
 static void add_claims(struct tc_summary *summary, const json_t *result)
 {
-    const json_t *claim;
-    size_t i;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         const char *name = tc_json_string(claim, "name"), *text = tc_json_string(claim, "text");
         /* A finding leaves most other claims open. An inconclusive run has its open claims in the headline. */
         if (tc_claim_is_open(claim) && summary->outcome != TC_SUMMARY_INCONCLUSIVE &&
@@ -91,10 +90,9 @@ static void add_claims(struct tc_summary *summary, const json_t *result)
 
 static void add_unjudged_thresholds(struct tc_buf *out, const json_t *result)
 {
-    const json_t *threshold;
-    size_t i;
-    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
-    {
+    const json_t *thresholds = json_object_get(result, "thresholds");
+    for (size_t i = 0; i < json_array_size(thresholds); i++) {
+        const json_t *threshold = json_array_get(thresholds, i);
         if (tc_json_is_processor_bound(threshold))
             tc_buf_format(tc_summary_entry(out), "the threshold %s %s %s", tc_json_string(threshold, "metric"),
                           tc_json_string(threshold, "condition"), tc_json_string(threshold, "reason"));

@@ -138,10 +138,9 @@ static void add_incidents(struct tc_summary *summary, const json_t *result)
 
 static void add_missed(struct tc_buf *out, const json_t *result)
 {
-    const json_t *threshold;
-    size_t i;
-    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
-    {
+    const json_t *thresholds = json_object_get(result, "thresholds");
+    for (size_t i = 0; i < json_array_size(thresholds); i++) {
+        const json_t *threshold = json_array_get(thresholds, i);
         if (!tc_json_is_missed(threshold))
             continue;
         tc_buf_format(tc_summary_entry(out), "The threshold %s %s was missed: ", tc_json_string(threshold, "metric"),
@@ -154,10 +153,9 @@ static void add_missed(struct tc_buf *out, const json_t *result)
 /* For a run that was stopped, which has no list of its findings. */
 static void add_other_failures(struct tc_buf *out, const json_t *result, const json_t *first)
 {
-    const json_t *oracle;
-    size_t i;
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    const json_t *oracles = json_object_get(result, "oracles");
+    for (size_t i = 0; i < json_array_size(oracles); i++) {
+        const json_t *oracle = json_array_get(oracles, i);
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
         if (finding && tc_json_is(oracle, "status", "violated") &&
             !tc_json_is(oracle, "name", tc_json_string(first, "oracle")))
@@ -188,15 +186,14 @@ static void describe_beyond(struct tc_summary *summary, const json_t *result)
  * replica that has not begun to take part lacks more than one message. */
 static const json_t *find_waiter(const json_t *result)
 {
-    const json_t *first = json_object_get(result, "first"), *entry;
+    const json_t *first = json_object_get(result, "first");
     const json_t *waiting = json_object_get(json_object_get(result, "halt"), "waiting");
-    size_t i;
     if (!tc_json_is(first, "oracle", "replica-progress"))
         return json_array_get(waiting, 0);
     if (tc_json_is(first, "cause", "not-joining") || tc_json_is(first, "cause", "never-decided"))
         return NULL;
-    json_array_foreach(waiting, i, entry)
-    {
+    for (size_t i = 0; i < json_array_size(waiting); i++) {
+        const json_t *entry = json_array_get(waiting, i);
         if (tc_json_has_node(json_object_get(first, "suspects"), (uint32_t)tc_json_integer(entry, "replica")))
             return entry;
     }
@@ -311,8 +308,6 @@ static const struct tc_claim_advice *find_claim_advice(const json_t *result, con
 static void describe_open(struct tc_summary *summary, const json_t *result, const json_t *open)
 {
     const struct tc_claim_advice *advice = find_claim_advice(result, open);
-    const json_t *claim;
-    size_t i;
     if (tc_steps_is_claim(open)) {
         tc_buf_escape(&summary->headline, TC_ESCAPE_TERMINAL, tc_json_string(open, "text"));
         add_decisive_step(summary, result);
@@ -324,8 +319,9 @@ static void describe_open(struct tc_summary *summary, const json_t *result, cons
                                     "demonstrated nor refuted this claim.");
     }
     tc_buf_add(&summary->check, advice->cure);
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         if (tc_claim_is_open(claim) && claim != open)
             tc_buf_format(tc_summary_entry(&summary->also), "%s: %s", tc_json_string(claim, "name"),
                           tc_json_string(claim, "text"));
@@ -381,10 +377,9 @@ static void add_only_disk_change(struct tc_buf *out, const json_t *result)
 
 static void add_refusals(struct tc_buf *out, const json_t *result)
 {
-    const json_t *excuse;
-    size_t i;
-    json_array_foreach(json_object_get(result, "excuses"), i, excuse)
-    {
+    const json_t *excuses = json_object_get(result, "excuses");
+    for (size_t i = 0; i < json_array_size(excuses); i++) {
+        const json_t *excuse = json_array_get(excuses, i);
         if (*tc_json_string(excuse, "error"))
             add_sentence(out, "replica %u refused to start, as it may: \"%s\"",
                          (unsigned)tc_json_integer(excuse, "replica"), tc_json_string(excuse, "error"));

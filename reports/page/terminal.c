@@ -11,10 +11,8 @@
 /* Whether no oracle judged anything. */
 static bool has_nothing_judged(const json_t *list)
 {
-    const json_t *oracle;
-    size_t i;
-    json_array_foreach(list, i, oracle)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *oracle = json_array_get(list, i);
         /* That no process has crashed yet says nothing. */
         const bool is_empty = tc_json_is(oracle, "name", "crashes") && tc_json_is(oracle, "status", "holds");
         if (!is_empty && !tc_json_is(oracle, "status", "not judged") && tc_json_integer(oracle, "compared") > 0)
@@ -101,11 +99,10 @@ static void add_remarks(struct tc_doc *root, const json_t *result, bool has_brea
 static void add_pass(struct tc_doc *line, const json_t *result)
 {
     const char *before = " with waivers: ";
-    const json_t *claim;
-    size_t i;
     tc_doc_add(line, TC_DOC_STRONG, "PASS")->tone = TC_TONE_GOOD;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         if (!tc_json_true(claim, "waived"))
             continue;
         tc_doc_format(line, "%s%s", before, tc_json_string(claim, "name"));

@@ -175,10 +175,9 @@ void tc_health_quote_logs(json_t *result, const char *dir)
     const json_t *rows = json_object_get(json_object_get(result, "health"), "replicas");
     const uint64_t end_ns = find_end_ns(result);
     struct shapes usual = {0};
-    json_t *row;
-    size_t i, quoted = 0;
-    json_array_foreach(rows, i, row)
-    {
+    size_t quoted = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
         struct quote quote = {0};
         if (quoted == QUOTED_MAX || !is_sick(result, row))
             continue;

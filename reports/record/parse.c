@@ -64,11 +64,10 @@ static const char *find_wrong(const json_t *object, const char **expected)
 
 const char *tc_record_wrong(const json_t *line, const char **expected)
 {
-    const json_t *operation;
-    size_t i;
     const char *wrong = find_wrong(line, expected);
-    json_array_foreach(json_object_get(line, "ops"), i, operation)
-    {
+    const json_t *ops = json_object_get(line, "ops");
+    for (size_t i = 0; i < json_array_size(ops); i++) {
+        const json_t *operation = json_array_get(ops, i);
         if (!wrong)
             wrong = find_wrong(operation, expected);
     }

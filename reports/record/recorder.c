@@ -383,12 +383,11 @@ static void note_given_up(struct tc_recorder *r, unsigned had, struct tc_error *
  * member of its own. */
 static void write_result(struct tc_recorder *r, struct tc_error *err)
 {
-    json_t *oracle;
-    size_t i;
     if (tc_json_save(r->dir, "result.json", r->result, err) != TC_EIO)
         return;
-    json_array_foreach(json_object_get(r->result, "oracles"), i, oracle)
-    {
+    const json_t *oracles = json_object_get(r->result, "oracles");
+    for (size_t i = 0; i < json_array_size(oracles); i++) {
+        json_t *oracle = json_array_get(oracles, i);
         json_t *findings = json_object_get(oracle, "findings");
         while (json_array_size(findings) > FINDINGS_KEPT)
             json_array_remove(findings, json_array_size(findings) - 1);

@@ -186,10 +186,9 @@ static void add_clause(struct tc_buf *text, const json_t *entry)
 
 static void add_points(struct tc_buf *text, const json_t *result)
 {
-    json_t *selected = tc_disk_select(result), *entry;
-    size_t i;
-    json_array_foreach(selected, i, entry)
-    {
+    json_t *selected = tc_disk_select(result);
+    for (size_t i = 0; i < json_array_size(selected); i++) {
+        json_t *entry = json_array_get(selected, i);
         if (is_point(entry))
             add_clause(text, entry);
     }

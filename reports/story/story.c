@@ -109,12 +109,11 @@ static void add_programs(json_t *story, const json_t *lanes, uint64_t until_ns)
 {
     struct tc_nodeset exited = {0}, first = {0}, second = {0};
     const char *name = NULL;
-    const json_t *event;
     uint64_t time_ns = 0;
     char text[800];
-    size_t i;
-    json_array_foreach(json_object_get(lanes, "events"), i, event)
-    {
+    const json_t *events = json_object_get(lanes, "events");
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
         const uint32_t node = (uint32_t)tc_json_integer(event, "node");
         const char *what = tc_json_string(event, "what"), *program = tc_json_string(event, "text");
         if (strcmp(what, "node_exit") == 0)
@@ -173,10 +172,9 @@ static void add_steps(json_t *story, const json_t *first)
     const json_t *evidence = json_object_get(first, "evidence"), *suspects = json_object_get(first, "suspects");
     uint64_t before_ns = tc_json_ns(first, "time_ns");
     for (uint32_t shown = 0; shown < STEPS_MAX && json_array_size(suspects) == 1; shown++) {
-        const json_t *last = NULL, *item;
-        size_t i;
-        json_array_foreach(evidence, i, item)
-        {
+        const json_t *last = NULL;
+        for (size_t i = 0; i < json_array_size(evidence); i++) {
+            const json_t *item = json_array_get(evidence, i);
             if (tc_json_ns(item, "time_ns") < before_ns && tc_json_integer(item, "frame_bytes") > 0 &&
                 tc_json_has(item, "signer") && tc_json_has_node(suspects, (uint32_t)tc_json_integer(item, "signer")) &&
                 (!last || tc_json_ns(item, "time_ns") > tc_json_ns(last, "time_ns")))
@@ -192,11 +190,10 @@ static void add_steps(json_t *story, const json_t *first)
 /* The first finding of each other oracle that was violated, in the order of the oracles. Returns how many. */
 static uint32_t add_other_findings(json_t *story, const json_t *result, const json_t *first)
 {
-    const json_t *oracle;
     uint32_t count = 0;
-    size_t i;
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    const json_t *oracles = json_object_get(result, "oracles");
+    for (size_t i = 0; i < json_array_size(oracles); i++) {
+        const json_t *oracle = json_array_get(oracles, i);
         const json_t *finding = json_array_get(json_object_get(oracle, "findings"), 0);
         const char *status = tc_json_string(oracle, "status"), *name = tc_json_string(oracle, "name");
         char text[640];
@@ -231,10 +228,9 @@ static void add_outcomes(json_t *story, const json_t *result, const json_t *firs
 
 static void add_thresholds(json_t *story, const json_t *result)
 {
-    const json_t *threshold;
-    size_t i;
-    json_array_foreach(json_object_get(result, "thresholds"), i, threshold)
-    {
+    const json_t *thresholds = json_object_get(result, "thresholds");
+    for (size_t i = 0; i < json_array_size(thresholds); i++) {
+        const json_t *threshold = json_array_get(thresholds, i);
         struct tc_buf text = {0};
         if (!tc_json_is_missed(threshold))
             continue;

@@ -187,10 +187,9 @@ static bool is_of_lines(const struct picture *p, const json_t *variable)
 
 static bool is_same_line(const struct picture *p, const json_t *a, const json_t *b)
 {
-    const json_t *variable;
-    size_t i;
-    json_array_foreach(json_object_get(p->result, "variables"), i, variable)
-    {
+    const json_t *variables = json_object_get(p->result, "variables");
+    for (size_t i = 0; i < json_array_size(variables); i++) {
+        const json_t *variable = json_array_get(variables, i);
         const char *name = tc_json_string(variable, "name");
         if (is_of_lines(p, variable) && !json_equal(get_value(a, name), get_value(b, name)))
             return false;
@@ -200,10 +199,9 @@ static bool is_same_line(const struct picture *p, const json_t *a, const json_t 
 
 static void find_lines(struct picture *p)
 {
-    const json_t *point;
-    size_t i;
-    json_array_foreach(json_object_get(p->result, "points"), i, point)
-    {
+    const json_t *points = json_object_get(p->result, "points");
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        const json_t *point = json_array_get(points, i);
         size_t line = 0;
         while (line < p->line_count && !is_same_line(p, p->lines[line], point))
             line++;
@@ -392,10 +390,9 @@ static void add_picture(const json_t *result, const json_t *plot, const json_t *
 
 void tc_sweep_plot(const json_t *result, const char *dir, json_t *made)
 {
-    const json_t *plot;
-    size_t i;
-    json_array_foreach(json_object_get(result, "plots"), i, plot)
-    {
+    const json_t *plots = json_object_get(result, "plots");
+    for (size_t i = 0; i < json_array_size(plots); i++) {
+        const json_t *plot = json_array_get(plots, i);
         const json_t *panels = json_object_get(
             tc_json_find(json_object_get(result, "variables"), "name", tc_json_string(plot, "by")), "values");
         for (size_t k = 0; (k == 0 || k < json_array_size(panels)) && json_array_size(made) <= PICTURES_MAX; k++)

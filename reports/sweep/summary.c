@@ -49,11 +49,10 @@ const json_t *tc_sweep_worst_run(const json_t *point)
 static json_t *summarise_measure(const json_t *runs, const char *label)
 {
     double samples[SAMPLES_MAX];
-    const json_t *run;
-    size_t i, count = 0;
+    size_t count = 0;
     bool is_bound = false, is_at_least = false;
-    json_array_foreach(runs, i, run)
-    {
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        const json_t *run = json_array_get(runs, i);
         const json_t *item = json_object_get(json_object_get(run, "measures"), label);
         if (tc_json_has(item, "value") && count < SAMPLES_MAX)
             samples[count++] = tc_json_number(item, "value");
@@ -70,11 +69,10 @@ static json_t *summarise_measure(const json_t *runs, const char *label)
 
 static void judge_point(const json_t *measures, json_t *point)
 {
-    const json_t *measure, *worst = tc_sweep_worst_run(point);
+    const json_t *worst = tc_sweep_worst_run(point);
     json_t *summary = json_object();
-    size_t i;
-    json_array_foreach(measures, i, measure)
-    {
+    for (size_t i = 0; i < json_array_size(measures); i++) {
+        const json_t *measure = json_array_get(measures, i);
         const char *label = tc_json_string(measure, "label");
         tc_json_set(summary, label, summarise_measure(json_object_get(point, "runs"), label));
     }
@@ -87,10 +85,9 @@ int tc_sweep_judge(json_t *result, int ended)
 {
     const json_t *points = json_object_get(result, "points"), *worst = NULL;
     struct tc_buf sentence = {0};
-    size_t i, counts[VERDICTS] = {0}, tolerated = 0;
-    json_t *point;
-    json_array_foreach(points, i, point)
-    {
+    size_t counts[VERDICTS] = {0}, tolerated = 0;
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        json_t *point = json_array_get(points, i);
         judge_point(json_object_get(result, "measures"), point);
         const json_t *run = tc_sweep_worst_run(point);
         counts[rank_verdict(run)]++;
@@ -151,10 +148,9 @@ void tc_sweep_add_value(const json_t *value, const char *unit, struct tc_buf *ou
 
 void tc_sweep_add_point(const json_t *result, const json_t *point, struct tc_buf *out)
 {
-    const json_t *variable, *variables = json_object_get(result, "variables");
-    size_t i;
-    json_array_foreach(variables, i, variable)
-    {
+    const json_t *variables = json_object_get(result, "variables");
+    for (size_t i = 0; i < json_array_size(variables); i++) {
+        const json_t *variable = json_array_get(variables, i);
         const char *name = tc_json_string(variable, "name");
         tc_buf_format(out, "%s%s=", i ? ", " : "", name);
         tc_sweep_add_value(json_object_get(json_object_get(point, "values"), name), tc_json_string(variable, "unit"),
@@ -191,9 +187,8 @@ void tc_sweep_add_measure(const json_t *point, const json_t *measure, struct tc_
 
 void tc_sweep_add_question(const json_t *result, struct tc_buf *out)
 {
-    const json_t *bisect = json_object_get(result, "bisect"), *holds = json_object_get(bisect, "holds"), *condition;
+    const json_t *bisect = json_object_get(result, "bisect"), *holds = json_object_get(bisect, "holds");
     const char *unit = tc_json_string(json_array_get(json_object_get(result, "measures"), 0), "unit");
-    size_t i;
     if (!bisect)
         return;
     tc_buf_format(out, "the largest %s from ", tc_json_string(bisect, "name"));
@@ -203,8 +198,8 @@ void tc_sweep_add_question(const json_t *result, struct tc_buf *out)
     tc_buf_add(out, ", in steps of ");
     tc_sweep_add_value(json_object_get(bisect, "precision"), unit, out);
     tc_buf_add(out, json_array_size(holds) ? ", with " : ", with which the run passes");
-    json_array_foreach(holds, i, condition)
-    {
+    for (size_t i = 0; i < json_array_size(holds); i++) {
+        const json_t *condition = json_array_get(holds, i);
         tc_buf_add(out, i ? " and " : "");
         tc_sweep_add_value(condition, "", out);
     }
@@ -212,11 +207,10 @@ void tc_sweep_add_question(const json_t *result, struct tc_buf *out)
 
 void tc_sweep_add_legend(const json_t *result, struct tc_buf *out)
 {
-    const json_t *point;
     bool has_unknown = false, has_bound = false, has_end = false;
-    size_t i;
-    json_array_foreach(json_object_get(result, "points"), i, point)
-    {
+    const json_t *points = json_object_get(result, "points");
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        const json_t *point = json_array_get(points, i);
         const char *label;
         const json_t *item;
         json_object_foreach(json_object_get(point, "measures"), label, item)

@@ -113,10 +113,9 @@ static void describe_threshold(const struct findings *f, struct tc_gate_run *run
 
 const json_t *tc_gate_find_open_claim(const json_t *result)
 {
-    const json_t *claim;
-    size_t i;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         if (is_unmet(claim) && has_outcome(claim, "open") && !tc_json_is(claim, "name", WALK_CLAIM))
             return claim;
     }
@@ -173,11 +172,10 @@ static bool is_about_situation(const json_t *result, const json_t *claim)
  * With `is_known`, known findings explain the broken claims. */
 static bool has_only_missed_situation(const json_t *result, bool is_known)
 {
-    const json_t *claim;
-    size_t i;
     bool is_missed = false;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         const char *name = tc_json_string(claim, "name");
         if (!is_unmet(claim) || strcmp(name, "evidence") == 0 || (is_known && !has_outcome(claim, "open")))
             continue;
@@ -190,12 +188,10 @@ static bool has_only_missed_situation(const json_t *result, bool is_known)
 
 static void read_claims(const json_t *result, struct tc_gate_run *run)
 {
-    const json_t *item;
-    size_t i;
     run->claims = json_incref(json_object_get(result, "claims"));
     run->can_repeat = has_only_missed_situation(result, false);
-    json_array_foreach(run->claims, i, item)
-    {
+    for (size_t i = 0; i < json_array_size(run->claims); i++) {
+        const json_t *item = json_array_get(run->claims, i);
         const char *name = tc_json_string(item, "name");
         const bool is_open = has_outcome(item, "open");
         const char *kind = tc_json_true(item, "waived") ? (is_open ? TC_GATE_WAIVED : TC_GATE_SET_ASIDE)
@@ -204,8 +200,9 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
         if (!has_outcome(item, "shown") && strcmp(name, WALK_CLAIM) != 0)
             tc_gate_remark(&run->remarks, kind, name, "%s: %s", name, tc_json_string(item, "text"));
     }
-    json_array_foreach(json_object_get(result, "notes"), i, item)
-    {
+    const json_t *notes = json_object_get(result, "notes");
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const json_t *item = json_array_get(notes, i);
         /* The note on a virtual run's speed differs in every run, and would bury the other remarks. */
         if (json_is_string(item) && tc_json_note_kind(result, i) != TC_NOTE_VIRTUAL_TIME)
             tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s", json_string_value(item));
@@ -244,10 +241,9 @@ static void read_events(const json_t *result, struct tc_gate_run *run)
 static void count_oracles(const json_t *result, struct tc_gate_run *run)
 {
     struct tc_buf names = {0};
-    const json_t *oracle;
-    size_t i;
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    const json_t *oracles = json_object_get(result, "oracles");
+    for (size_t i = 0; i < json_array_size(oracles); i++) {
+        const json_t *oracle = json_array_get(oracles, i);
         const char *status = tc_json_string(oracle, "status");
         run->oracles++;
         if (strcmp(status, "not judged") == 0 || strcmp(status, "inconclusive") == 0)
@@ -262,10 +258,9 @@ static void count_oracles(const json_t *result, struct tc_gate_run *run)
 /* What limits a pass. The gate's summary shows the names of these remarks. */
 static void remark_gaps(const json_t *result, struct tc_gate_run *run)
 {
-    const json_t *oracle;
-    size_t i;
-    json_array_foreach(json_object_get(result, "oracles"), i, oracle)
-    {
+    const json_t *oracles = json_object_get(result, "oracles");
+    for (size_t i = 0; i < json_array_size(oracles); i++) {
+        const json_t *oracle = json_array_get(oracles, i);
         const char *name = tc_json_string(oracle, "name"), *off = tc_json_string(oracle, "rules_off");
         char rules[512];
         snprintf(rules, sizeof rules, "the rules that the protocol file turns off (%s)", off);
@@ -304,10 +299,9 @@ static void read_walk(const json_t *json, struct tc_gate_case *what, struct tc_g
 static bool lacks_own_check(const json_t *result)
 {
     static const char of_oracles[] = "safety,progress,replicas,clients,evidence";
-    const json_t *claim;
-    size_t i;
-    json_array_foreach(json_object_get(result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         if (is_unmet(claim) && has_outcome(claim, "open") && !tc_list_has(of_oracles, tc_json_string(claim, "name")))
             return true;
     }

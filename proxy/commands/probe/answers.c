@@ -72,10 +72,9 @@ static void read_note(struct reading *r, const json_t *note)
 
 static bool is_correct_replica(const struct reading *r, int64_t node)
 {
-    const json_t *traitor;
-    size_t i;
-    json_array_foreach(json_object_get(r->result, "traitors"), i, traitor)
-    {
+    const json_t *traitors = json_object_get(r->result, "traitors");
+    for (size_t i = 0; i < json_array_size(traitors); i++) {
+        const json_t *traitor = json_array_get(traitors, i);
         if (json_integer_value(traitor) == node)
             return false;
     }
@@ -178,10 +177,9 @@ static bool is_own_check(const json_t *finding)
 /* A detector that accuses a correct replica lists the traitors that it caught, too. */
 static bool blames_only_traitors(const struct reading *r, const json_t *finding)
 {
-    const json_t *suspect, *suspects = json_object_get(finding, "suspects");
-    size_t i;
-    json_array_foreach(suspects, i, suspect)
-    {
+    const json_t *suspects = json_object_get(finding, "suspects");
+    for (size_t i = 0; i < json_array_size(suspects); i++) {
+        const json_t *suspect = json_array_get(suspects, i);
         if (is_correct_replica(r, json_integer_value(suspect)))
             return false;
     }
@@ -190,10 +188,8 @@ static bool blames_only_traitors(const struct reading *r, const json_t *finding)
 
 bool tc_probe_has_violation(const json_t *list, const json_t *finding)
 {
-    const json_t *old;
-    size_t i;
-    json_array_foreach(list, i, old)
-    {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *old = json_array_get(list, i);
         if (json_equal(json_object_get(old, "id"), json_object_get(finding, "id")) &&
             (tc_json_true(old, "unprovoked") || !tc_json_true(finding, "unprovoked")))
             return true;
@@ -210,11 +206,10 @@ static bool is_of_staging(const json_t *finding)
 /* Whether the run counts the finding only as the consequence of one that the probe reports. */
 static bool is_consequence(const struct reading *r, const json_t *finding)
 {
-    const json_t *cause;
     bool has_other = false;
-    size_t i;
-    json_array_foreach(json_object_get(r->result, "causes"), i, cause)
-    {
+    const json_t *causes = json_object_get(r->result, "causes");
+    for (size_t i = 0; i < json_array_size(causes); i++) {
+        const json_t *cause = json_array_get(causes, i);
         if (json_equal(json_object_get(cause, "id"), json_object_get(finding, "id")))
             return false;
         has_other |= !is_of_staging(cause) && !is_own_check(cause) && !tc_json_true(cause, "waived");
@@ -295,10 +290,9 @@ static void read_findings(struct reading *r, json_t *others)
  * on a mark. Each keeps the run's last question open. */
 static void read_doubts(const struct reading *r, json_t **notes)
 {
-    const json_t *claim;
-    size_t i;
-    json_array_foreach(json_object_get(r->result, "claims"), i, claim)
-    {
+    const json_t *claims = json_object_get(r->result, "claims");
+    for (size_t i = 0; i < json_array_size(claims); i++) {
+        const json_t *claim = json_array_get(claims, i);
         const char *name = tc_json_string(claim, "name");
         json_t *last = r->count > 0 ? r->spans[r->count - 1].answer : NULL;
         if (!tc_json_is(claim, "outcome", "open") || tc_json_true(claim, "waived") ||

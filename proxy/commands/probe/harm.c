@@ -48,11 +48,9 @@ static bool is_due(const json_t *cell)
 /* Returns the number of variants, of which some may have no point. */
 static int64_t list_points(const json_t *cells, json_t *points)
 {
-    const json_t *cell;
     int64_t count = 0;
-    size_t i;
-    json_array_foreach(cells, i, cell)
-    {
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        const json_t *cell = json_array_get(cells, i);
         char point[POINT_BYTES_MAX + 1];
         if (!is_due(cell))
             continue;
@@ -102,11 +100,10 @@ static void start_run(void *self)
 /* The point that was tried last before the finding. */
 static const char *find_point(const json_t *run, const json_t *cause)
 {
-    const json_t *item, *tries = json_object_get(run, "tries");
+    const json_t *tries = json_object_get(run, "tries");
     const char *point = "";
-    size_t i;
-    json_array_foreach(tries, i, item)
-    {
+    for (size_t i = 0; i < json_array_size(tries); i++) {
+        const json_t *item = json_array_get(tries, i);
         if (i == 0 || tc_json_ns(item, "time_ns") <= tc_json_ns(cause, "time_ns"))
             point = tc_json_string(item, "point");
     }

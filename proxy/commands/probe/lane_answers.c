@@ -243,8 +243,6 @@ void tc_lanes_take_control(struct tc_asking *a, struct tc_lane *lane, const stru
 void tc_lanes_take_outcome(struct tc_asking *a, struct tc_lane *lane, const struct tc_probe_outcome *outcome)
 {
     const size_t count = json_array_size(outcome->answers);
-    json_t *item;
-    size_t i;
     if (!lane->findings)
         lane->findings = json_array();
     for (uint32_t nth = 0; nth < count && nth < lane->asked_count; nth++) {
@@ -255,8 +253,8 @@ void tc_lanes_take_outcome(struct tc_asking *a, struct tc_lane *lane, const stru
         if (!defer_answer(a, lane, nth, answer))
             take_answer(a, lane, nth, answer);
     }
-    json_array_foreach(outcome->findings, i, item)
-    {
+    for (size_t i = 0; i < json_array_size(outcome->findings); i++) {
+        json_t *item = json_array_get(outcome->findings, i);
         const uint32_t begun = (uint32_t)tc_json_integer(item, "begun");
         const uint32_t asked = begun < 1 ? 1 : begun < lane->asked_count ? begun : lane->asked_count;
         set_origin(a, lane, asked, item);
@@ -265,8 +263,8 @@ void tc_lanes_take_outcome(struct tc_asking *a, struct tc_lane *lane, const stru
             tc_json_set(item, "during", tc_json_text(a->plan->items[lane->asked[asked - 1]].question.text));
         add_finding(a, lane, item);
     }
-    json_array_foreach(outcome->notes, i, item)
-    {
+    for (size_t i = 0; i < json_array_size(outcome->notes); i++) {
+        json_t *item = json_array_get(outcome->notes, i);
         tc_probe_note(&lane->notes, "%s", json_string_value(item));
     }
     if (count > 0 && tc_answer_of(json_array_get(outcome->answers, count - 1)) <= TC_ANSWER_REFUSED &&

@@ -203,12 +203,11 @@ static json_t *list_questions(const struct tc_probe_plan *plan, const char *requ
 /* Each violation once, and none that a question shows: the unprovoked ones first, then in the order of the lanes. */
 static json_t *list_findings(const struct tc_asking *a, const json_t *questions, bool is_waived)
 {
-    json_t *findings = json_array(), *item;
-    size_t k;
+    json_t *findings = json_array();
     for (int unprovoked = 1; unprovoked >= 0; unprovoked--)
         for (uint32_t i = 0; i < a->lane_count; i++)
-            json_array_foreach(a->lanes[i].findings, k, item)
-            {
+            for (size_t k = 0; k < json_array_size(a->lanes[i].findings); k++) {
+                json_t *item = json_array_get(a->lanes[i].findings, k);
                 if (tc_json_true(item, "unprovoked") == unprovoked && tc_json_true(item, "waived") == is_waived &&
                     !tc_probe_has_violation(findings, item) && !tc_probe_has_violation(questions, item))
                     json_array_append(findings, item);
@@ -219,11 +218,9 @@ static json_t *list_findings(const struct tc_asking *a, const json_t *questions,
 /* Takes each note of the lanes once, and frees the lanes. */
 static void end_lanes(struct tc_asking *a)
 {
-    const json_t *note;
-    size_t k;
     for (uint32_t i = 0; i < a->lane_count; i++) {
-        json_array_foreach(a->lanes[i].notes, k, note)
-        {
+        for (size_t k = 0; k < json_array_size(a->lanes[i].notes); k++) {
+            const json_t *note = json_array_get(a->lanes[i].notes, k);
             tc_probe_note(&a->plan->notes, "%s", json_string_value(note));
         }
         json_decref(a->lanes[i].findings);

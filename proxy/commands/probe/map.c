@@ -313,14 +313,12 @@ static void begin_track(struct mapping *m, uint32_t index)
 /* An interrupted track keeps the answers that agree with the map, and all that its runs have found. */
 static void end_track(struct mapping *m, struct tc_map_track *track, json_t *reactions)
 {
-    json_t *finding;
-    size_t i;
     if (track->stage == TC_MAP_FINDINGS && !asks_one_cell(m))
         json_array_extend(track->found, track->jobs);
     tc_map_close_cells(track);
     list_cells(track, json_object_get(reactions, "cells"));
-    json_array_foreach(m->request->is_base ? NULL : track->found, i, finding)
-    {
+    for (size_t i = 0; i < json_array_size(m->request->is_base ? NULL : track->found); i++) {
+        json_t *finding = json_array_get(m->request->is_base ? NULL : track->found, i);
         json_object_del(finding, "memory"); /* it was a job */
         json_object_del(finding, "answers");
         tc_json_set(finding, "waived", json_boolean(is_waived(m, finding)));

@@ -74,11 +74,9 @@ static bool is_in_part(const json_t *cell, const json_t *part)
 
 void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *request)
 {
-    const json_t *old;
-    size_t i;
     track->allows_fixes = !request->updates && tc_json_true(json_array_get(request->base, 0), "provisional");
-    json_array_foreach(request->base, i, old)
-    {
+    for (size_t i = 0; i < json_array_size(request->base); i++) {
+        const json_t *old = json_array_get(request->base, i);
         const bool is_void = tc_json_is(old, "answer", "varies") || tc_json_is(old, "answer", "unreached");
         if (!tc_json_is(old, "scene", track->scene) || !is_in_part(old, request->part) ||
             (request->updates && is_void && tc_json_is(old, "variant", "count")))
@@ -394,10 +392,9 @@ void tc_map_close_cells(struct tc_map_track *track)
 
 json_t *tc_map_list_kept(const json_t *cells)
 {
-    json_t *kept = json_array(), *cell;
-    size_t i;
-    json_array_foreach(cells, i, cell)
-    {
+    json_t *kept = json_array();
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        json_t *cell = json_array_get(cells, i);
         json_t *copy = json_copy(cell);
         if (tc_json_is(cell, "status", "open") || tc_json_is(cell, "status", "skipped"))
             json_object_set(copy, "answer", json_object_get(cell, "before"));
@@ -438,10 +435,9 @@ static int weigh_finding(const json_t *finding)
 
 bool tc_map_add_finding(json_t *findings, const json_t *item)
 {
-    json_t *finding = make_finding(item), *old;
-    size_t i;
-    json_array_foreach(findings, i, old)
-    {
+    json_t *finding = make_finding(item);
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        json_t *old = json_array_get(findings, i);
         if (!is_same(old, finding, "name") || !tc_probe_has_same_id(old, finding))
             continue;
         const int64_t count = tc_json_integer(old, "count") + tc_json_integer(finding, "count");

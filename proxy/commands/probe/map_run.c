@@ -203,10 +203,9 @@ static void identify_crash(const char *dir, json_t *cell)
 {
     struct tc_error ignored = {0};
     json_t *result = tc_result_read(dir, &ignored);
-    const json_t *cause;
-    size_t i;
-    json_array_foreach(json_object_get(result, "causes"), i, cause)
-    {
+    const json_t *causes = json_object_get(result, "causes");
+    for (size_t i = 0; i < json_array_size(causes); i++) {
+        const json_t *cause = json_array_get(causes, i);
         if (!tc_json_is(cause, "oracle", "crashes"))
             continue;
         json_object_set(cell, "id", json_object_get(cause, "id"));
@@ -233,15 +232,14 @@ static void read_cells(struct tc_map_track *track, const char *dir, json_t *job,
 static void read_note(struct tc_map_track *track, const char *dir, const json_t *note, struct tc_map_progress *progress)
 {
     const char *name = tc_json_string(note, "name");
-    json_t *table = json_object_get(note, "table"), *job;
-    size_t i;
+    json_t *table = json_object_get(note, "table");
     if (strcmp(name, "map.scene") == 0) {
         json_object_set(track->survey, "text", json_object_get(table, "text"));
         json_object_update(tc_map_branch(track->survey, "types"), json_object_get(table, "types"));
         progress->has_finished = true;
     }
-    json_array_foreach(track->jobs, i, job)
-    {
+    for (size_t i = 0; i < json_array_size(track->jobs); i++) {
+        json_t *job = json_array_get(track->jobs, i);
         if (!json_equal(json_object_get(job, "type"), json_object_get(table, "type")))
             continue;
         read_cells(track, dir, job, table);

@@ -29,14 +29,12 @@ void tc_probe_note(json_t **notes, const char *format, ...)
 {
     char text[1024];
     va_list arguments;
-    const json_t *old;
-    size_t i;
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     json_t *note = tc_json_text(text);
-    json_array_foreach(*notes, i, old)
-    {
+    for (size_t i = 0; i < json_array_size(*notes); i++) {
+        const json_t *old = json_array_get(*notes, i);
         if (json_equal(old, note)) {
             json_decref(note);
             return;

@@ -32,13 +32,12 @@ void tc_probe_render_run(const char *dir, const char *run)
 static enum tc_answer weigh_run(const json_t *result, const char *run)
 {
     enum tc_answer heaviest = tc_json_is(result, "run", run) ? TC_ANSWER_ERROR : TC_ANSWER_SKIPPED;
-    const json_t *item;
-    size_t i;
     if (tc_json_find(json_object_get(result, "findings"), "run", run) ||
         tc_json_find(json_object_get(result, "waived_findings"), "run", run))
         return TC_ANSWER_VIOLATED;
-    json_array_foreach(json_object_get(result, "questions"), i, item)
-    {
+    const json_t *questions = json_object_get(result, "questions");
+    for (size_t i = 0; i < json_array_size(questions); i++) {
+        const json_t *item = json_array_get(questions, i);
         if (tc_json_is(item, "run", run) && tc_answer_of(item) > heaviest)
             heaviest = tc_answer_of(item);
     }

@@ -78,13 +78,11 @@ void tc_decisions_text(struct tc_decisions_reader *r, const json_t *line, const 
 
 struct tc_nodeset tc_decisions_set(struct tc_decisions_reader *r, const json_t *array)
 {
-    size_t i;
-    const json_t *node;
     struct tc_nodeset set = {0};
     if (!json_is_array(array))
         tc_decisions_error(r, TC_EMALFORMED, "expected a list of nodes");
-    json_array_foreach(array, i, node)
-    {
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const json_t *node = json_array_get(array, i);
         if (json_is_integer(node) && json_integer_value(node) >= 0 && json_integer_value(node) < TC_NODES_MAX)
             tc_nodeset_add(&set, (uint32_t)json_integer_value(node));
         else

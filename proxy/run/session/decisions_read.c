@@ -31,14 +31,13 @@ static void read_limits(struct tc_decisions_reader *r, const json_t *line)
 static void read_options(struct tc_decisions_reader *r, const json_t *line)
 {
     struct tc_decisions_header *h = &r->out->header;
-    const json_t *array = json_object_get(line, "options"), *option;
-    size_t i;
+    const json_t *array = json_object_get(line, "options");
     if (!json_is_array(array) || json_array_size(array) > TC_DECISIONS_OPTIONS_MAX) {
         tc_decisions_error(r, TC_EMALFORMED, "expected \"options\", a list");
         return;
     }
-    json_array_foreach(array, i, option)
-    {
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const json_t *option = json_array_get(array, i);
         const char *text = json_string_value(option);
         if (!text || strlen(text) >= sizeof h->options[0])
             tc_decisions_error(r, TC_EMALFORMED, "expected \"options\" as texts");
@@ -202,14 +201,13 @@ static void read_verdict(struct tc_decisions_reader *r, const json_t *line, stru
 
 static void read_blocks(struct tc_decisions_reader *r, const json_t *line, struct tc_op *op)
 {
-    const json_t *blocks = json_object_get(line, "blocks"), *block;
-    size_t i;
+    const json_t *blocks = json_object_get(line, "blocks");
     if (!json_is_array(blocks) || json_array_size(blocks) > sizeof op->blocks / sizeof *op->blocks) {
         tc_decisions_error(r, TC_EMALFORMED, "expected \"blocks\", at most 8 lists of nodes");
         return;
     }
-    json_array_foreach(blocks, i, block)
-    {
+    for (size_t i = 0; i < json_array_size(blocks); i++) {
+        const json_t *block = json_array_get(blocks, i);
         op->blocks[i] = tc_decisions_set(r, block);
     }
     op->block_count = (uint32_t)json_array_size(blocks);
