@@ -46,7 +46,7 @@ static void update_stall(struct tc_oracle *o, uint64_t now_ns)
         pace->stall_ns = 0;
     if (waited_ns > pace->stall_ns || waited_ns > tc_pace_timeout_ns(pace, o->env))
         o->stalled_decisions = o->decisions;
-    pace->stall_ns = tc_later_ns(pace->stall_ns, waited_ns);
+    pace->stall_ns = tc_max(pace->stall_ns, waited_ns);
 }
 
 static void restart_clock(struct tc_oracle *o, uint64_t now_ns)
@@ -155,8 +155,7 @@ static void check_clock(struct tc_oracle *o, uint64_t now_ns)
         }
         return;
     }
-    if (waited > o->longest_ns)
-        o->longest_ns = waited;
+    o->longest_ns = tc_max(o->longest_ns, waited);
     if (waited > o->bound_ns && !o->reported && waited > get_limit_ns(o)) {
         o->reported = true; /* one report for each wait */
         report_late_decision(o, now_ns, false);
@@ -174,7 +173,7 @@ static void record_decision(struct tc_oracle *o, uint64_t sequence, uint64_t now
         now_ns - o->gap_ns > o->env->pace->calm_ns)
         o->env->pace->calm_ns = now_ns - o->gap_ns;
     if (o->attack_ns != TC_NEVER_NS && o->after_ns == TC_NEVER_NS)
-        o->survived_ns = tc_later_ns(o->survived_ns, tc_since_ns(now_ns, o->gap_ns));
+        o->survived_ns = tc_max(o->survived_ns, tc_since_ns(now_ns, o->gap_ns));
     tc_work_decided(o->work, sequence, now_ns);
     o->abandoned_ns = 0;
     o->env->pace->decisions = ++o->decisions;
@@ -195,7 +194,7 @@ static void record_execution(struct tc_oracle *o, const struct tc_observation *o
         return;
     uint16_t node = observation->node;
     if (!tc_nodeset_has(&o->env->faults->signed_for, node))
-        o->top_sequence = tc_later_ns(o->top_sequence, observation->executed.sequence);
+        o->top_sequence = tc_max(o->top_sequence, observation->executed.sequence);
     if (!tc_nodeset_has(&o->env->faults->liveness, node))
         record_decision(o, observation->executed.sequence, observation->time_ns);
 }
@@ -318,7 +317,7 @@ static void record_attack_begin(struct tc_oracle *o, uint64_t now_ns)
 /* The attack ends. If the cluster has not decided for most of it, its recovery from now on shows nothing. */
 static void record_attack_end(struct tc_oracle *o, uint64_t now_ns)
 {
-    const uint64_t waited_ns = tc_since_ns(now_ns, tc_later_ns(o->lasting_ns, o->gap_ns));
+    const uint64_t waited_ns = tc_since_ns(now_ns, tc_max(o->lasting_ns, o->gap_ns));
     o->after_ns = now_ns;
     o->after_sequence = o->top_sequence;
     if (!has_work(o) || !is_judged(o) || tc_nodeset_empty(&o->lasting) || !o->env->faults->active ||

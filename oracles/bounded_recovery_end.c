@@ -28,7 +28,7 @@ static void describe_recovery(const struct tc_oracle *o, struct tc_text *t)
 static bool is_mostly_unjudged(const struct tc_oracle *o)
 {
     if (o->env->has_claims && o->after_ns != TC_NEVER_NS && !o->standstill &&
-        o->last_decision_ns > tc_later_ns(o->after_ns, o->active_ns))
+        o->last_decision_ns > tc_max(o->after_ns, o->active_ns))
         return false;
     return o->attack_ns != TC_NEVER_NS && o->unjudged_ns + o->cut_off_ns > (o->end_ns - o->attack_ns) / 2 &&
            (o->judged_decisions == 0 || o->longest_unjudged_ns > tc_pace_own_ns(o->env->pace, o->env));
@@ -57,7 +57,7 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
         return false;
     const uint64_t waited_ns = tc_since_ns(now_ns, o->gap_ns), bound_ns = get_limit_ns(o);
     const bool is_paused = waited_ns > tc_pace_pause_ns(o->env->pace, o->env);
-    const bool is_within = tc_since_ns(now_ns, tc_later_ns(o->clock_ns, o->gap_ns)) <= bound_ns;
+    const bool is_within = tc_since_ns(now_ns, tc_max(o->clock_ns, o->gap_ns)) <= bound_ns;
     /* The faults stay until the cluster has overcome them once. The bound may begin after the asked time. */
     if (phase == TC_RUN_DURING)
         return o->env->faults->active && is_paused && waited_ns > o->survived_ns && o->last_decision_ns < asked_ns &&
@@ -72,7 +72,7 @@ bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, 
     /* With more than f faulty there is no bound. Links that are still to be dialled again, and machines that settle,
      * will change that. */
     return o->after_ns != TC_NEVER_NS && (o->env->faults->away || o->env->faults->is_settling ||
-                                          tc_since_ns(now_ns, tc_later_ns(o->gap_ns, o->after_ns)) <= bound_ns);
+                                          tc_since_ns(now_ns, tc_max(o->gap_ns, o->after_ns)) <= bound_ns);
 }
 
 /* True if the cluster has stopped deciding, and it is not known whether it should have gone on. */

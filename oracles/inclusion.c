@@ -223,7 +223,7 @@ static void record_acceptance(struct tc_oracle *o, struct row *row, uint16_t nod
 static bool is_sent_again(const struct tc_oracle *o, const struct row *row, uint16_t node, uint64_t now_ns)
 {
     return row->sequence > 0 && !row->is_own && node < TC_REPLICAS_MAX && o->tops[node] >= row->sequence &&
-           now_ns > tc_later_ns(row->gossiped_ns, row->decided_ns) + IN_FLIGHT_NS;
+           now_ns > tc_max(row->gossiped_ns, row->decided_ns) + IN_FLIGHT_NS;
 }
 
 static void record_gossip(struct tc_oracle *o, const struct tc_observation *observation)
@@ -266,7 +266,7 @@ static void remove_holder(struct tc_oracle *o, uint16_t node, bool has_listed, u
 {
     struct row *row;
     for (uint32_t i = find_open_index(o); (row = tc_table_row(o->rows, i)) != NULL; i++) {
-        const bool is_new = now_ns < tc_later_ns(row->accepted_ns, row->gossiped_ns) + IN_FLIGHT_NS;
+        const bool is_new = now_ns < tc_max(row->accepted_ns, row->gossiped_ns) + IN_FLIGHT_NS;
         if (!tc_nodeset_has(&row->holders, node) || (has_listed && (row->listing == o->listings || is_new)))
             continue;
         tc_nodeset_remove(&row->holders, node);
@@ -306,7 +306,7 @@ static uint64_t record_decided(struct tc_oracle *o, struct row *row, uint64_t no
     const bool is_first = row->number > 0 && row->sequence == 0;
     if (is_first) {
         o->decided++;
-        o->slowest_ns = tc_later_ns(o->slowest_ns, tc_since_ns(now_ns, row->accepted_ns));
+        o->slowest_ns = tc_max(o->slowest_ns, tc_since_ns(now_ns, row->accepted_ns));
     } else if (row->number > 0 && row->is_echoed && !row->is_own) {
         o->doubled += !row->is_resubmitted;
     } else if (row->number > 0 && !row->is_resubmitted && !o->has_repeat) {

@@ -92,8 +92,8 @@ static void observe_outage(struct tc_oracle *o, const struct tc_observation *obs
         break;
     case TC_OUTAGE_LINK_BACK:
         o->back++;
-        o->slowest_ns = tc_later_ns(o->slowest_ns, waited_ns);
-        o->pause_ns = tc_later_ns(o->pause_ns, observation->outage.pause_ns);
+        o->slowest_ns = tc_max(o->slowest_ns, waited_ns);
+        o->pause_ns = tc_max(o->pause_ns, observation->outage.pause_ns);
         break;
     case TC_OUTAGE_LINK_UNUSED:
         o->unused++;
@@ -113,8 +113,7 @@ static void reconnection_observe(struct tc_oracle *o, const struct tc_observatio
         observe_outage(o, observation);
         return;
     }
-    if (observation->executed.sequence > o->sequence)
-        o->sequence = observation->executed.sequence;
+    o->sequence = tc_max(o->sequence, observation->executed.sequence);
     if (observation->executed.sequence > o->sequence_at_end)
         tc_nodeset_add(&o->deciding, observation->node);
 }

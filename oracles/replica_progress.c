@@ -162,12 +162,12 @@ static void record_vote(struct tc_oracle *o, uint32_t node, const struct tc_stat
         r->voted = place + 1;
     if (!t->has_stepped || is_new_vote || place > t->place || view > t->view) {
         tc_progress_end_silence(o, node, view, now_ns);
-        record_step(o, node, VOTING, tc_later_ns(place, t->place), now_ns);
+        record_step(o, node, VOTING, tc_max(place, t->place), now_ns);
         t->view = view;
     }
     if (s->kind != TC_KIND_VOTE)
         return;
-    o->view = tc_later_ns(o->view, view);
+    o->view = tc_max(o->view, view);
     if (place > o->fronts[VOTING].place)
         advance_front(o, node, VOTING, place, now_ns);
 }
@@ -191,7 +191,7 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     struct replica *r = &o->replicas[node];
     r->is_heard |= node == m->from;
     if (s && s->has_view && (s->kind == TC_KIND_OTHER || s->kind == TC_KIND_SYNC) && o->env->protocol->hides_views) {
-        r->asked_view = tc_later_ns(r->asked_view, s->view);
+        r->asked_view = tc_max(r->asked_view, s->view);
         r->was_isolated = false; /* it has told its view since */
     }
     if (s && node == m->from)
@@ -201,7 +201,7 @@ static void record_message(struct tc_oracle *o, const struct tc_observation *obs
     else if ((s->kind == TC_KIND_VOTE || s->kind == TC_KIND_PROPOSE) && (s->has_sequence || s->has_view))
         record_vote(o, node, s, observation->time_ns);
     else if (s->kind == TC_KIND_VIEW_CHANGE)
-        r->asked_view = tc_later_ns(r->asked_view, s->has_view ? s->view : o->view + 1);
+        r->asked_view = tc_max(r->asked_view, s->has_view ? s->view : o->view + 1);
     else if (s->kind == TC_KIND_CHECKPOINT)
         record_checkpoint(o, s->has_sequence ? s->sequence : TC_NEVER_NS, observation->time_ns);
 }
@@ -268,7 +268,7 @@ static void replica_progress_observe(struct tc_oracle *o, const struct tc_observ
         o->end_ns = observation->phase.phase == TC_RUN_ENDED ? observation->time_ns : 0;
     } else if (is_replica && observation->kind == TC_OBS_VIEW) {
         struct replica *r = &o->replicas[observation->node];
-        r->asked_view = tc_later_ns(r->asked_view, observation->view.view);
+        r->asked_view = tc_max(r->asked_view, observation->view.view);
     } else if (is_replica) {
         record_process(&o->replicas[observation->node], observation);
         if (observation->kind == TC_OBS_NODE_UP && observation->joins_by)

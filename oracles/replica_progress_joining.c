@@ -30,7 +30,7 @@ void tc_progress_begin_join(struct tc_oracle *o, uint32_t node, enum tc_how how,
     r->was_isolated = false;
     r->is_heard = true; /* the new process asked for no view while the replica was down */
     for (uint32_t other = 0; other < count_replicas(o); other++)
-        r->start_ns = tc_later_ns(r->start_ns, o->replicas[other].start_ns);
+        r->start_ns = tc_max(r->start_ns, o->replicas[other].start_ns);
     r->join = (struct join){.how = how, .since_ns = now_ns};
 }
 

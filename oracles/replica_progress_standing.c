@@ -50,9 +50,9 @@ static uint64_t get_bound_ns(const struct tc_oracle *o, const struct replica *r)
 
 static uint64_t get_clock_ns(const struct tc_oracle *o, const struct replica *r, const struct track *t)
 {
-    const uint64_t excused_ns = t == &r->tracks[VOTING] ? tc_later_ns(r->gained_ns, o->misled_ns) : 0;
-    const uint64_t since_ns = tc_later_ns(t->since_ns, excused_ns);
-    return tc_later_ns(tc_later_ns(since_ns, t->trigger_ns), tc_later_ns(r->disturbed_ns, o->busy_ns));
+    const uint64_t excused_ns = t == &r->tracks[VOTING] ? tc_max(r->gained_ns, o->misled_ns) : 0;
+    const uint64_t since_ns = tc_max(t->since_ns, excused_ns);
+    return tc_max(tc_max(since_ns, t->trigger_ns), tc_max(r->disturbed_ns, o->busy_ns));
 }
 
 /* True if the others still take steps. */
@@ -118,8 +118,7 @@ static bool is_trailing(const struct tc_oracle *o, uint32_t node)
 /* True if the replica has exited by itself, and the end of the attack has not started it again within the bound. */
 static bool is_gone(const struct tc_oracle *o, const struct replica *r, uint64_t now_ns)
 {
-    return r->has_left && !o->faults.active &&
-           tc_since_ns(now_ns, tc_later_ns(r->exit_ns, o->busy_ns)) > get_bound_ns(o, r);
+    return r->has_left && !o->faults.active && tc_since_ns(now_ns, tc_max(r->exit_ns, o->busy_ns)) > get_bound_ns(o, r);
 }
 
 /* A replica that reports an error but keeps running has not refused to start: it hangs. */
@@ -145,7 +144,7 @@ static enum standing weigh_join(const struct tc_oracle *o, uint32_t node, enum d
 {
     const struct replica *r = &o->replicas[node];
     const bool is_behind = r->tracks[DECIDING].is_joining && o->fronts[DECIDING].step_ns > 0;
-    const uint64_t gained_ns = tc_later_ns(r->gained_ns, tc_later_ns(r->disturbed_ns, o->busy_ns));
+    const uint64_t gained_ns = tc_max(r->gained_ns, tc_max(r->disturbed_ns, o->busy_ns));
     if (standing == FOLLOWS || standing == LAGS ||
         (standing == TRAILS && tc_since_ns(now_ns, gained_ns) <= get_bound_ns(o, r)))
         return is_moving(o, duty, now_ns) ? UNSETTLED : NO_WORK;
@@ -277,7 +276,7 @@ static uint32_t find_grounds(const struct tc_oracle *o, uint32_t node, enum stan
 /* At the end of the run only these excuses stay in force: the replica no longer needs the others. */
 static void keep_excuses(const struct tc_oracle *o, uint32_t node, uint32_t kinds, uint64_t now_ns)
 {
-    const uint64_t idle_ns = tc_later_ns(o->fronts[DECIDING].step_ns, o->fronts[VOTING].step_ns);
+    const uint64_t idle_ns = tc_max(o->fronts[DECIDING].step_ns, o->fronts[VOTING].step_ns);
     for (enum tc_excuse_kind kind = TC_EXCUSE_FAULTY; kind <= TC_EXCUSE_LATER_VIEW; kind++)
         if (kinds >> kind & 1) {
             tc_excuses_grant(o->env->excuses, node, kind, kind == TC_EXCUSE_NO_WORK ? idle_ns : o->busy_ns);

@@ -122,10 +122,8 @@ static void draw_sizes(struct tc_adversary *a)
         tc_min(limits->network_faults ? limits->network_faults : tc_adversary_draw(base, DRAW_SIZES, 2, 5), FAULTS_MAX);
     if (a->process_count + a->network_count == 0)
         a->process_count = 1;
-    if (a->process_count > a->rounds_max)
-        a->process_count = a->rounds_max;
-    if (a->network_count > a->rounds_max)
-        a->network_count = a->rounds_max;
+    a->process_count = tc_min(a->process_count, a->rounds_max);
+    a->network_count = tc_min(a->network_count, a->rounds_max);
     if (tc_adversary_draw(base, DRAW_CRASH, 0, 8) == 0) {
         a->crash_round = 1 + (uint32_t)tc_adversary_draw(base, DRAW_CRASH, 1, a->rounds_max);
         a->crash_node = (uint16_t)tc_adversary_draw(base, DRAW_CRASH, 2, base->n);

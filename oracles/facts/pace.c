@@ -79,7 +79,7 @@ static uint64_t find_protocol_bound_ns(const struct tc_pace *pace, const struct 
     const uint64_t asked = own + own / 4 + ASKS_AGAIN_NS, tight = asked + TC_PACE_WAITS * calm_ns;
     const uint64_t most = own * TC_PACE_GUARD > asked ? own * TC_PACE_GUARD : asked;
     const uint64_t backed_off = env->protocol->backs_off ? STALL_FACTOR * pace->stall_ns : 0;
-    return tc_later_ns(backed_off, known && calm_ns < own / TC_PACE_WAITS && tight < most ? tight : most);
+    return tc_max(backed_off, known && calm_ns < own / TC_PACE_WAITS && tight < most ? tight : most);
 }
 
 uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
@@ -90,8 +90,8 @@ uint64_t tc_pace_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env
 
 uint64_t tc_pace_single_bound_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
 {
-    return tc_later_ns(env->recovery_bound_ns,
-                       find_protocol_bound_ns(pace, env, tc_later_ns(pace->decisions, pace->calm_decisions)));
+    return tc_max(env->recovery_bound_ns,
+                  find_protocol_bound_ns(pace, env, tc_max(pace->decisions, pace->calm_decisions)));
 }
 
 static bool has_error(const struct tc_oracle_env *env, uint64_t bound_ns)
@@ -127,5 +127,5 @@ void tc_pace_end_miss(const struct tc_oracle_env *env, uint64_t *id, bool has_re
 uint64_t tc_pace_pause_ns(const struct tc_pace *pace, const struct tc_oracle_env *env)
 {
     const uint64_t usual_ns = pace->calm_decisions > 1 ? pace->calm_ns : tc_pace_timeout_ns(pace, env) / 4;
-    return tc_later_ns(PAUSE_MIN_NS, PAUSE_FACTOR * usual_ns);
+    return tc_max(PAUSE_MIN_NS, PAUSE_FACTOR * usual_ns);
 }

@@ -4,6 +4,7 @@
 #define TC_PACE_H
 
 #include "oracle.h"
+#include "proxy/base/order.h"
 
 #define TC_PACE_GUARD 3  /* factor on the protocol's own bound while the machine's speed is not known */
 #define TC_PACE_WAITS 10 /* factor on the longest wait before the attack once it is known */
@@ -61,11 +62,6 @@ void tc_pace_end_miss(const struct tc_oracle_env *env, uint64_t *id, bool has_re
 
 /* The time without a decision after which the end of a phase waits for the next one. */
 uint64_t tc_pace_pause_ns(const struct tc_pace *pace, const struct tc_oracle_env *env);
-
-static inline uint64_t tc_later_ns(uint64_t a_ns, uint64_t b_ns)
-{
-    return a_ns > b_ns ? a_ns : b_ns;
-}
 
 /* 0 if `then_ns` is not earlier. */
 static inline uint64_t tc_since_ns(uint64_t now_ns, uint64_t then_ns)

@@ -155,7 +155,7 @@ static const char *name_lag(const struct scene *s)
     struct tc_nodeset behind = {0};
     for (uint32_t i = 0; i < s->env->cluster->n; i++)
         if (tc_nodeset_has(&s->correct, i))
-            front = tc_later_ns(front, s->replicas[i].decided);
+            front = tc_max(front, s->replicas[i].decided);
     for (uint32_t i = 0; i < s->env->cluster->n; i++)
         if (tc_nodeset_has(&s->correct, i) && s->replicas[i].decided > 0 && s->replicas[i].decided < front)
             tc_nodeset_add(&behind, i);

@@ -269,8 +269,7 @@ static void note_observation(struct tc_judge *judge, const struct tc_observation
         note_faults(judge, observation);
         break;
     case TC_OBS_EXECUTED:
-        if (observation->executed.sequence > judge->decided)
-            judge->decided = observation->executed.sequence;
+        judge->decided = tc_max(judge->decided, observation->executed.sequence);
         break;
     case TC_OBS_PHASE:
         if (observation->phase.phase == TC_RUN_DURING)

@@ -94,7 +94,7 @@ struct tc_health *tc_health_new(const struct tc_metrics *m, const struct tc_judg
     h->n = m->n;
     h->last_phase = m->last_phase;
     h->recovery = judge ? tc_judge_state(judge, &tc_oracle_bounded_recovery) : NULL;
-    h->patience_ns = tc_later_ns(PATIENCE_MIN_NS, PATIENCE_TIMERS * m->env.cluster->view_timeout_ns);
+    h->patience_ns = tc_max(PATIENCE_MIN_NS, PATIENCE_TIMERS * m->env.cluster->view_timeout_ns);
     h->state.has_reverted = judge && tc_judge_state(judge, &tc_oracle_agreement);
     h->state.messages_per_decision = h->state.bytes_per_decision = NAN;
     for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
@@ -115,7 +115,7 @@ static void account_work(struct tc_health *h, uint64_t now_ns, bool is_answered)
     const uint64_t passed_ns = h->has_work ? tc_since_ns(now_ns, h->seen_ns) : 0;
     const uint64_t decided_ns = tc_metrics_decisions(h->m)->last_ns;
     const bool had_work = h->has_work;
-    h->seen_ns = tc_later_ns(h->seen_ns, now_ns);
+    h->seen_ns = tc_max(h->seen_ns, now_ns);
     h->busy_ns += passed_ns;
     h->state.waiting_ns += passed_ns;
     if (decided_ns != h->decided_ns) {
@@ -215,8 +215,8 @@ static void update_stall(struct tc_health *h)
     const bool has_decided = tc_metrics_has_source(h->m, TC_FROM_DECISIONS);
     /* Without a decision so far, it takes votes with which one could be recognised. */
     state->is_work_known = has_decided ? h->recovery != NULL : h->busy_ns > 0 && h->last_phase != TC_PHASE_NONE;
-    state->limit_ns = tc_later_ns(h->patience_ns, has_decided ? PATIENCE_TIMERS * (uint64_t)h->usual[PACE_BUSY].mean_ns
-                                                              : FIRST_WAIT_NS);
+    state->limit_ns =
+        tc_max(h->patience_ns, has_decided ? PATIENCE_TIMERS * (uint64_t)h->usual[PACE_BUSY].mean_ns : FIRST_WAIT_NS);
     state->is_stalled = state->is_work_known && state->waiting_ns > state->limit_ns;
 }
 
@@ -372,7 +372,7 @@ static void update_timers(struct tc_health *h)
 {
     uint64_t longest_ns = 0;
     for (uint32_t i = 0; i < h->n; i++)
-        longest_ns = tc_later_ns(longest_ns, h->replicas[i].timeout_ns);
+        longest_ns = tc_max(longest_ns, h->replicas[i].timeout_ns);
     const uint64_t first_ns = h->m->env.cluster->view_timeout_ns;
     h->state.timer_growth = longest_ns && first_ns ? (double)longest_ns / (double)first_ns : (double)NAN;
 }

@@ -238,8 +238,7 @@ static void measure_execution(struct tc_metrics *m, const struct tc_observation 
     if (*word & bit)
         return;
     *word |= bit;
-    if (observation->executed.sequence > m->sequence)
-        m->sequence = observation->executed.sequence;
+    m->sequence = tc_max(m->sequence, observation->executed.sequence);
     if (!row->first_seen) {
         row->first_seen = true;
         if (m->lines.first_ns == TC_NEVER_NS)
@@ -303,8 +302,7 @@ static void measure_view(struct tc_metrics *m, const struct tc_observation *obse
         tc_metrics_view_changed(m, observation->time_ns);
     }
     m->has_timeouts |= observation->view.timeout_ns > 0;
-    if (observation->view.timeout_ns > m->timeout_max_ns)
-        m->timeout_max_ns = observation->view.timeout_ns;
+    m->timeout_max_ns = tc_max(m->timeout_max_ns, observation->view.timeout_ns);
     tc_metrics_add_step(m, &(struct tc_metrics_view_step){.time_ns = observation->time_ns,
                                                           .node = observation->node,
                                                           .view = observation->view.view,

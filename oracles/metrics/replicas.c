@@ -68,7 +68,7 @@ static void measure_lags(struct tc_metrics *m, const struct front *front, uint32
             continue;
         const uint64_t lag = tc_since_ns(front->sequence, record->sequence);
         const bool is_late = lag >= LATE_MIN && record->sequence < front->old;
-        record->lag_max = tc_later_ns(record->lag_max, lag);
+        record->lag_max = tc_max(record->lag_max, lag);
         if (tc_nodeset_has(&r->disturbed, node))
             continue;
         if (lag < LATE_MIN)
@@ -86,8 +86,8 @@ static void record_decision(struct tc_metrics *m, const struct tc_observation *o
     const uint64_t sequence = observation->executed.sequence;
     struct front *front = &r->fronts[group];
     if (!record->has_decided)
-        record->lag_max = tc_later_ns(record->lag_max, tc_since_ns(front->sequence, sequence));
-    record->sequence = record->has_decided ? tc_later_ns(record->sequence, sequence) : sequence;
+        record->lag_max = tc_max(record->lag_max, tc_since_ns(front->sequence, sequence));
+    record->sequence = record->has_decided ? tc_max(record->sequence, sequence) : sequence;
     record->has_decided = true;
     if ((front->is_set && sequence <= front->sequence) || tc_nodeset_has(&m->liars, observation->node))
         return;

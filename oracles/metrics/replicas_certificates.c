@@ -109,7 +109,7 @@ static void record_quorum(struct tc_metrics *m, struct ballot *ballot, const str
     struct replicas *r = &m->replicas;
     const struct sequence_row *row = s->has_sequence ? tc_table_find(m->sequences, s->sequence) : NULL;
     const uint64_t began_ns = row && row->proposed_ns ? row->proposed_ns : ballot->first_ns;
-    ballot->end_ns = now_ns + tc_later_ns(GRACE_MIN_NS, tc_since_ns(now_ns, began_ns));
+    ballot->end_ns = now_ns + tc_max(GRACE_MIN_NS, tc_since_ns(now_ns, began_ns));
     ballot->due = list_due(m, s);
     ballot->calm = tc_nodeset_without(&ballot->due, &r->disturbed);
     ballot->calm = tc_nodeset_without(&ballot->calm, &r->mute);

@@ -48,7 +48,7 @@ static void enter_decisions(struct tc_metrics *m, const struct tc_oracle *progre
     if (record->has_decided) {
         const uint64_t lag = tc_since_ns(front->sequence, record->sequence);
         row->lag = (double)lag;
-        row->lag_max = (double)tc_later_ns(record->lag_max, lag);
+        row->lag_max = (double)tc_max(record->lag_max, lag);
     } else if (front->is_set && progress && tc_progress_has_never_decided(progress, node)) {
         row->lag = row->lag_max = (double)(front->sequence - front->first + 1);
     }

@@ -1,4 +1,5 @@
 #include "arena.h"
+#include "order.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -47,10 +48,8 @@ static bool select_next_block(struct tc_arena *arena, size_t size)
     struct tc_arena_block *kept = last ? last->next : arena->_first;
     if (!kept || kept->size < size) {
         size_t wanted = last ? last->size * 2 : BLOCK_SIZE_MIN;
-        if (wanted > arena->total_max)
-            wanted = arena->total_max;
-        if (wanted < size)
-            wanted = size;
+        wanted = tc_min(wanted, arena->total_max);
+        wanted = tc_max(wanted, size);
         struct tc_arena_block *block = malloc(sizeof *block + wanted);
         if (!block)
             return false;

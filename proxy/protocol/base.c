@@ -29,6 +29,20 @@ int tc_statements_add(struct tc_statements *list, uint32_t parent)
     return (int)list->count++;
 }
 
+int tc_statements_add_row(struct tc_statements *list, uint32_t parent, const struct tc_protocol *protocol, int row,
+                          const void *fields)
+{
+    const int index = tc_statements_add(list, parent);
+    if (index < 0 || row < 0)
+        return index;
+    struct tc_statement *s = &list->items[index];
+    s->type = (uint8_t)row;
+    s->kind = protocol->rows[row].kind;
+    s->phase = protocol->rows[row].phase;
+    s->fields = (struct tc_fields){protocol->rows[row].descriptor, (void *)(uintptr_t)fields};
+    return index;
+}
+
 void tc_statement_set_view(struct tc_statement *s, uint64_t view)
 {
     s->has_view = true;

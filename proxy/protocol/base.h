@@ -21,6 +21,9 @@ struct tc_statements {
 /* Appends a statement without signer, view, sequence or value. Returns its index, or TC_ELIMIT. Growth moves the list:
  * keep indices, not pointers. */
 int tc_statements_add(struct tc_statements *list, uint32_t parent);
+/* The same, with the type of `row` of the protocol (-1: none) and these fields, which may be NULL. */
+int tc_statements_add_row(struct tc_statements *list, uint32_t parent, const struct tc_protocol *protocol, int row,
+                          const void *fields);
 
 void tc_statement_set_view(struct tc_statement *s, uint64_t view);
 void tc_statement_set_sequence(struct tc_statement *s, uint64_t sequence);

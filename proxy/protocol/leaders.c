@@ -1,4 +1,5 @@
 #include "leaders.h"
+#include "proxy/base/order.h"
 
 #include <assert.h>
 
@@ -37,8 +38,7 @@ static void advance(struct tc_leaders *leaders, const struct tc_protocol *protoc
         return;
     leaders->latest = *turn;
     leaders->view = turn->view;
-    if (turn->sequence > leaders->sequence)
-        leaders->sequence = turn->sequence;
+    leaders->sequence = tc_max(leaders->sequence, turn->sequence);
 }
 
 /* Forgets the turns if the proposal begins an epoch in which views restart. False: it is of an earlier epoch. */
@@ -81,8 +81,7 @@ void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, uint64_t seque
     if (sequence < leaders->decided)
         return;
     leaders->decided = sequence + 1;
-    if (leaders->decided > leaders->sequence)
-        leaders->sequence = leaders->decided;
+    leaders->sequence = tc_max(leaders->sequence, leaders->decided);
     if (!leaders->latest.is_set)
         leaders->view = view;
 }

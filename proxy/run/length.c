@@ -173,7 +173,7 @@ void tc_run_length_plan(struct tc_run *run, struct tc_world_plan *plan)
     const uint64_t measuring_ns = PACE_DECISIONS * run->attack.pace_ns;
     uint64_t *before_ns = &plan->phase_ns[TC_RUN_BEFORE];
     if (!run->request->world->has_virtual_time && *before_ns > 0 && *before_ns < measuring_ns)
-        *before_ns = measuring_ns < MEASURING_MAX_NS ? measuring_ns : tc_later_ns(*before_ns, MEASURING_MAX_NS);
+        *before_ns = measuring_ns < MEASURING_MAX_NS ? measuring_ns : tc_max(*before_ns, MEASURING_MAX_NS);
     plan->is_attack_fixed = run->scenario->is_during_given || run->request->replay;
     plan->goes_on = lengthen_phase;
     plan->choose_phase = choose_phase;

@@ -14,20 +14,6 @@ struct builder {
     struct tc_statements list;
 };
 
-/* Appends a statement, with the type of `row` (-1: none). Returns its index, or TC_ELIMIT. */
-static int add_statement(struct builder *b, uint32_t parent, int row)
-{
-    const int index = tc_statements_add(&b->list, parent);
-    if (index < 0 || row < 0)
-        return index;
-    struct tc_statement *s = &b->list.items[index];
-    s->type = (uint8_t)row;
-    s->kind = b->self->rows[row].kind;
-    s->phase = b->self->rows[row].phase;
-    s->fields.descriptor = b->self->rows[row].descriptor;
-    return index;
-}
-
 static void set_point(struct tc_statement *s, uint64_t view, uint64_t sequence, ProtobufCBinaryData digest)
 {
     tc_statement_set_view(s, view);
@@ -43,7 +29,7 @@ static void set_point(struct tc_statement *s, uint64_t view, uint64_t sequence, 
 static int add_vote(struct builder *b, uint32_t parent, int row, uint32_t signer, const Hotstuff__Vote *vote,
                     struct tc_slice *packed, ProtobufCBinaryData signature)
 {
-    const int index = add_statement(b, parent, row);
+    const int index = tc_statements_add_row(&b->list, parent, b->self, row, NULL);
     if (index < 0)
         return index;
     if (!packed->data && tc_fields_pack(&vote->base, b->arena, packed) != 0)
@@ -62,7 +48,8 @@ static int add_certificate(struct builder *b, const Hotstuff__Certificate *certi
 {
     if (!certificate || (certificate->view == 0 && certificate->n_signers == 0))
         return 0;
-    const int index = add_statement(b, parent, tc_hotstuff_row(b->self, TC_HOTSTUFF_TYPE_CERTIFICATE));
+    const int index =
+        tc_statements_add_row(&b->list, parent, b->self, tc_hotstuff_row(b->self, TC_HOTSTUFF_TYPE_CERTIFICATE), NULL);
     const int row = tc_hotstuff_is_vote(certificate->type) ? tc_hotstuff_row(b->self, certificate->type) : -1;
     Hotstuff__Vote *vote = tc_arena_alloc(b->arena, sizeof *vote);
     struct tc_slice packed = {NULL, 0};
@@ -87,7 +74,8 @@ static int add_certificate(struct builder *b, const Hotstuff__Certificate *certi
 
 static int add_share(struct builder *b, uint32_t parent, uint64_t view, uint32_t signer, ProtobufCBinaryData signature)
 {
-    const int index = add_statement(b, parent, tc_hotstuff_row(b->self, HOTSTUFF__TYPE__TIMEOUT));
+    const int index =
+        tc_statements_add_row(&b->list, parent, b->self, tc_hotstuff_row(b->self, HOTSTUFF__TYPE__TIMEOUT), NULL);
     Hotstuff__Timeout *timeout = tc_arena_alloc(b->arena, sizeof *timeout);
     struct tc_slice body;
     if (index < 0 || !timeout)
@@ -109,7 +97,8 @@ static int add_timeout(struct builder *b, const Hotstuff__TimeoutCertificate *ce
 {
     if (!certificate)
         return 0;
-    const int index = add_statement(b, parent, tc_hotstuff_row(b->self, TC_HOTSTUFF_TYPE_TIMEOUT_CERTIFICATE));
+    const int index = tc_statements_add_row(&b->list, parent, b->self,
+                                            tc_hotstuff_row(b->self, TC_HOTSTUFF_TYPE_TIMEOUT_CERTIFICATE), NULL);
     int rc = 0;
     if (index < 0)
         return index;
@@ -222,7 +211,7 @@ static int add_envelope(struct builder *b, const Wire__Envelope *envelope, uint3
                                                  &body);
     if (rc != 0 && (rc != TC_EMALFORMED || !inner))
         return rc;
-    const int index = add_statement(b, parent, rc == 0 ? row : -1);
+    const int index = tc_statements_add_row(&b->list, parent, b->self, rc == 0 ? row : -1, NULL);
     if (index < 0)
         return index;
     struct tc_statement *s = &b->list.items[index];

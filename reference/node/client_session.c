@@ -2,6 +2,7 @@
  * all replicas. A result is accepted once f+1 replicas sent the same one (Castro & Liskov, OSDI'99 §4.1). */
 #include "client_internal.h"
 
+#include "proxy/base/order.h"
 #include "proxy/base/random.h"
 
 #include <stdlib.h>
@@ -188,8 +189,7 @@ void tc_session_link_received(void *self, struct tc_node_conn *conn, struct tc_s
     struct tc_session_answer *answer = &s->answers[reply.replica];
     answer->any = true;
     tc_digest(reply.result, answer->digest);
-    if (reply.view > s->views[reply.replica])
-        s->views[reply.replica] = reply.view;
+    s->views[reply.replica] = tc_max(s->views[reply.replica], reply.view);
     if (!has_matching_answers(s, reply.replica)) {
         if (s->memory.is_unordered && has_all_answers(s))
             order_read(s, tc_loop_refresh_ns(run->loop));
@@ -237,8 +237,7 @@ uint64_t tc_session_deadline_ns(const struct tc_session *s)
 {
     uint64_t at_ns = s->busy ? s->retransmit_at_ns : s->run->stopping ? TC_NEVER_NS : s->due_ns;
     for (uint32_t i = 0; i < s->run->config.cluster.n; i++)
-        if (s->links[i].dial.retry_at_ns < at_ns)
-            at_ns = s->links[i].dial.retry_at_ns;
+        at_ns = tc_min(at_ns, s->links[i].dial.retry_at_ns);
     return at_ns;
 }
 

@@ -1,4 +1,5 @@
 /* Creation, and the step function that dispatches events. */
+#include "proxy/base/order.h"
 #include "replica_internal.h"
 
 #include <stdlib.h>
@@ -169,10 +170,8 @@ static uint64_t deadline_ns(const struct tc_replica *replica)
 {
     const struct pbft *r = (const struct pbft *)replica;
     uint64_t earliest = r->view_deadline_ns;
-    if (r->resend_deadline_ns < earliest)
-        earliest = r->resend_deadline_ns;
-    if (r->transfer_deadline_ns < earliest)
-        earliest = r->transfer_deadline_ns;
+    earliest = tc_min(earliest, r->resend_deadline_ns);
+    earliest = tc_min(earliest, r->transfer_deadline_ns);
     return r->pause_deadline_ns < earliest ? r->pause_deadline_ns : earliest;
 }
 

@@ -1,4 +1,5 @@
 /* New views: the primary makes V and O, backups check them, and both enter the view (OSDI'99 §4.4). */
+#include "proxy/base/order.h"
 #include "replica_internal.h"
 
 #include <stdlib.h>
@@ -34,11 +35,9 @@ static bool compute_outcome(struct pbft *r, const struct view_change *const *cha
     out->stable = 0;
     out->count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        if (changes[i]->stable_sequence > out->stable)
-            out->stable = changes[i]->stable_sequence;
+        out->stable = tc_max(out->stable, changes[i]->stable_sequence);
         for (uint32_t j = 0; j < changes[i]->claim_count; j++)
-            if (changes[i]->claims[j].sequence > last)
-                last = changes[i]->claims[j].sequence;
+            last = tc_max(last, changes[i]->claims[j].sequence);
     }
     const size_t room = last > out->stable ? (size_t)(last - out->stable) : 1;
     uint64_t *views = tc_replica_scratch(&r->base, room * sizeof *views);
@@ -57,8 +56,7 @@ static bool compute_outcome(struct pbft *r, const struct view_change *const *cha
             claimed[at] = true;
             views[at] = claim->view;
             memcpy(out->digests[at], claim->digest, TC_VALUE_SIZE);
-            if (at + 1 > out->count)
-                out->count = at + 1;
+            out->count = tc_max(out->count, at + 1);
         }
         if (changes[i]->masks)
             break;
@@ -281,8 +279,7 @@ static bool make_new_view(struct pbft *r, const Wire__Envelope *envelope, const 
 static void reset_counters(struct pbft *r)
 {
     uint64_t last = r->stable > r->executed ? r->stable : r->executed;
-    if (r->new_view.stable_sequence > last)
-        last = r->new_view.stable_sequence;
+    last = tc_max(last, r->new_view.stable_sequence);
     if (r->new_view.order_count > 0 && r->new_view.orders[r->new_view.order_count - 1].sequence > last)
         last = r->new_view.orders[r->new_view.order_count - 1].sequence;
     r->next = last + 1;

@@ -15,20 +15,6 @@ struct builder {
     struct tc_statements list;
 };
 
-/* Appends a statement, with the type of `row` (-1: none). Returns its index, or TC_ELIMIT. */
-static int add_statement(struct builder *b, uint32_t parent, int row, const void *fields)
-{
-    const int index = tc_statements_add(&b->list, parent);
-    if (index < 0 || row < 0)
-        return index;
-    struct tc_statement *s = &b->list.items[index];
-    s->type = (uint8_t)row;
-    s->kind = b->self->rows[row].kind;
-    s->phase = b->self->rows[row].phase;
-    s->fields = (struct tc_fields){b->self->rows[row].descriptor, (void *)(uintptr_t)fields};
-    return index;
-}
-
 static void set_place(struct tc_statement *s, uint64_t height, uint32_t round, ProtobufCBinaryData block_id)
 {
     tc_statement_set_view(s, round);
@@ -48,7 +34,7 @@ static int add_vote(struct builder *b, uint32_t parent, uint32_t type, uint32_t 
     struct tc_slice body;
     if (!vote || !tc_tendermint_is_vote(type))
         return 0;
-    const int index = add_statement(b, parent, tc_tendermint_row(type), vote);
+    const int index = tc_statements_add_row(&b->list, parent, b->self, tc_tendermint_row(type), vote);
     if (index < 0 || tc_fields_pack(&vote->base, b->arena, &body) != 0)
         return TC_ELIMIT;
     struct tc_statement *s = &b->list.items[index];
@@ -68,7 +54,8 @@ static int add_commit(struct builder *b, uint32_t parent, const Tendermint__Comm
 {
     if (!commit)
         return 0;
-    const int index = add_statement(b, parent, tc_tendermint_row(TC_TENDERMINT_TYPE_COMMIT), commit);
+    const int index =
+        tc_statements_add_row(&b->list, parent, b->self, tc_tendermint_row(TC_TENDERMINT_TYPE_COMMIT), commit);
     Tendermint__Vote *vote = tc_arena_alloc(b->arena, sizeof *vote);
     int rc = 0;
     if (index < 0 || !vote)
@@ -89,7 +76,8 @@ static int add_commit(struct builder *b, uint32_t parent, const Tendermint__Comm
 static int add_evidence(struct builder *b, uint32_t parent, const Tendermint__DuplicateVoteEvidence *evidence,
                         const uint8_t *block_id)
 {
-    const int index = add_statement(b, parent, tc_tendermint_row(TC_TENDERMINT_TYPE_EVIDENCE), evidence);
+    const int index =
+        tc_statements_add_row(&b->list, parent, b->self, tc_tendermint_row(TC_TENDERMINT_TYPE_EVIDENCE), evidence);
     if (index < 0)
         return index;
     tc_statement_set_value(&b->list.items[index], tc_wire_binary((struct tc_slice){block_id, TC_VALUE_SIZE}));
@@ -175,7 +163,7 @@ static int add_envelope(struct builder *b, const Wire__Envelope *envelope, uint3
                                                  &body);
     if (rc != 0 && (rc != TC_EMALFORMED || !inner))
         return rc;
-    const int index = add_statement(b, parent, rc == 0 ? row : -1, body);
+    const int index = tc_statements_add_row(&b->list, parent, b->self, rc == 0 ? row : -1, body);
     if (index < 0)
         return index;
     tc_statement_set_envelope(&b->list.items[index], envelope);

@@ -13,8 +13,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MILLISECOND UINT64_C(1000000)
-
 void tc_scenario_cluster_defaults(struct tc_cluster_spec *spec, struct tc_load *load)
 {
     *spec = (struct tc_cluster_spec){.start = true};

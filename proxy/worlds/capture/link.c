@@ -5,6 +5,7 @@
  *   loopback           4 address family, in the byte order of the capturing machine (NULL) or of the network (LOOP) */
 #include "link.h"
 #include "proxy/base/bytes.h"
+#include "proxy/base/order.h"
 
 #include <pcap.h>
 #include <string.h>
@@ -96,8 +97,7 @@ static bool parse_ipv4(struct tc_slice *ip, struct tc_capture_packet *out, size_
     if (total < header)
         return false;
     *missing = total > ip->len ? total - ip->len : 0;
-    if (ip->len > total)
-        ip->len = total;
+    ip->len = tc_min(ip->len, total);
     tc_capture_map_ipv4(tc_load_be(p + 12, 4), out->source.ip);
     tc_capture_map_ipv4(tc_load_be(p + 16, 4), out->target.ip);
     return skip_bytes(ip, header);
@@ -110,8 +110,7 @@ static bool parse_ipv6(struct tc_slice *ip, struct tc_capture_packet *out, size_
         return false;
     size_t total = tc_load_be(p + 4, 2) ? (size_t)tc_load_be(p + 4, 2) + 40 : ip->len; /* 0: a jumbogram, or offload */
     *missing = total > ip->len ? total - ip->len : 0;
-    if (ip->len > total)
-        ip->len = total;
+    ip->len = tc_min(ip->len, total);
     memcpy(out->source.ip, p + 8, TC_CAPTURE_IP_SIZE);
     memcpy(out->target.ip, p + 24, TC_CAPTURE_IP_SIZE);
     uint8_t next = p[6];

@@ -8,6 +8,7 @@
 
 #include "calls.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/base/order.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -285,8 +286,7 @@ int tc_capture_world_take(void *self, const struct tc_capture_segment *segment)
     int result = 0;
     if (world->config.before && is_cluster_segment(world, segment))
         result = world->config.before(world->config.before_self, segment->time_ns, &world->error);
-    if (segment->time_ns > world->now_ns)
-        world->now_ns = segment->time_ns;
+    world->now_ns = tc_max(world->now_ns, segment->time_ns);
     if (result == 0 && segment->begins)
         return begin_stream(world, segment);
     if (result == 0 && s->state == UNDECIDED) {
@@ -303,15 +303,13 @@ int tc_capture_world_take(void *self, const struct tc_capture_segment *segment)
 
 int tc_capture_world_observe(struct tc_capture_world *world, const struct tc_observation *observation)
 {
-    if (observation->time_ns > world->now_ns)
-        world->now_ns = observation->time_ns;
+    world->now_ns = tc_max(world->now_ns, observation->time_ns);
     return feed_engine(world, &(struct tc_event){.kind = TC_EV_OBSERVED, .observation = observation});
 }
 
 int tc_capture_world_stop(struct tc_capture_world *world, uint64_t end_ns)
 {
-    if (end_ns > world->now_ns)
-        world->now_ns = end_ns;
+    world->now_ns = tc_max(world->now_ns, end_ns);
     return feed_engine(world, &(struct tc_event){.kind = TC_EV_STOP});
 }
 
