@@ -25,6 +25,13 @@ json_t *tc_json_text(const char *text)
     return describe_size(text ? text : "", text ? strlen(text) : 0);
 }
 
+json_t *tc_json_take_text(struct tc_buf *text)
+{
+    json_t *string = tc_json_text(tc_buf_get(text));
+    tc_buf_free(text);
+    return string;
+}
+
 json_t *tc_json_time(uint64_t time_ns)
 {
     return time_ns > INT64_MAX ? json_null() : json_integer((json_int_t)time_ns);

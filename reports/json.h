@@ -12,6 +12,8 @@
 
 /* A JSON string of untrusted text (invalid UTF-8 becomes U+FFFD). NULL counts as "". NULL if out of memory. */
 json_t *tc_json_text(const char *text);
+/* The same for the text of a buffer, which is freed. */
+json_t *tc_json_take_text(struct tc_buf *text);
 /* A number, or null for TC_NEVER_NS and what a signed 64-bit integer does not hold. */
 json_t *tc_json_time(uint64_t time_ns);
 /* The numbers of the set's nodes, ascending. NULL if out of memory. */

@@ -279,9 +279,7 @@ static json_t *recover_note_key(const json_t *note)
             tc_buf_bytes(&words, at, len);
         at += len;
     }
-    json_t *key = tc_json_text(tc_buf_get(&words));
-    tc_buf_free(&words);
-    return key;
+    return tc_json_take_text(&words);
 }
 
 static void migrate_sweep_runs(const json_t *runs)

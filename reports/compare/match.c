@@ -90,9 +90,7 @@ static json_t *list_phases(const json_t *result)
         tc_buf_add(&text, i > 0 ? ", " : "");
         tc_buf_duration(&text, tc_json_has(phase, "asked_ns") ? tc_json_ns(phase, "asked_ns") : 0);
     }
-    json_t *list = tc_json_text(tc_buf_get(&text));
-    tc_buf_free(&text);
-    return list;
+    return tc_json_take_text(&text);
 }
 
 bool tc_results_repeat(const json_t *a, const json_t *b, char why[static TC_MISMATCH_MAX])

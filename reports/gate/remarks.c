@@ -125,9 +125,7 @@ static json_t *join_names(const struct tc_gate_result *r, const json_t *names, s
         tc_buf_format(&text, "%s%s", i > 0 ? ", " : "", json_string_value(json_array_get(names, i)));
     if (count > shown)
         tc_buf_format(&text, " and %zu more", count - shown);
-    json_t *joined = tc_json_text(tc_buf_get(&text));
-    tc_buf_free(&text);
-    return joined;
+    return tc_json_take_text(&text);
 }
 
 static void add_groups(const struct tc_gate_result *r, const char *kind, size_t shown, json_t *groups)

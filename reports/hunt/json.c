@@ -66,8 +66,7 @@ static json_t *group_json(const struct tc_hunt_result *r, const struct tc_hunt_g
     tc_json_set(o, "cause", json_integer(g->cause));
     tc_json_set(o, "cause_text", tc_json_text(tc_hunt_cause_name(g->cause)));
     tc_hunt_add_attribution(g, &attribution);
-    tc_json_set(o, "attribution", tc_json_text(tc_buf_get(&attribution)));
-    tc_buf_free(&attribution);
+    tc_json_set(o, "attribution", tc_json_take_text(&attribution));
     tc_json_set(o, "traitors", tc_json_nodes(&g->traitors));
     tc_json_set(o, "confirmed", json_pack("[ii]", g->confirmed, g->confirmed_of));
     tc_json_set(o, "neighbours", json_pack("[ii]", g->neighbours, g->neighbours_of));

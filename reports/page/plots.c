@@ -256,8 +256,7 @@ static void set_plot_text(json_t *made, const char *name, const struct tc_protoc
 {
     struct tc_buf words = {0};
     tc_words_add(&words, protocol, text);
-    json_object_set_new(made, name, tc_json_text(tc_buf_get(&words)));
-    tc_buf_free(&words);
+    json_object_set_new(made, name, tc_json_take_text(&words));
 }
 
 static json_t *prepare_plot(const char *dir, const struct plot *plot, const json_t *result)

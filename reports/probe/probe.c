@@ -127,8 +127,7 @@ int tc_probe_judge(json_t *result, int ended)
                              : code == 3           ? "inconclusive"
                              : code == INTERRUPTED ? "interrupted"
                                                    : "error"));
-    tc_json_set(result, "sentence", tc_json_text(tc_buf_get(&sentence)));
-    tc_buf_free(&sentence);
+    tc_json_set(result, "sentence", tc_json_take_text(&sentence));
     return code;
 }
 

@@ -128,8 +128,7 @@ static json_t *first_bad_decision(const struct tc_recorder *r, const struct tc_p
     json_t *o = json_object();
     tc_json_set(o, "id", tc_json_count(d->id));
     tc_json_set(o, "time_ns", tc_json_time(d->time_ns));
-    tc_json_set(o, "text", tc_json_text(tc_buf_get(&t)));
-    tc_buf_free(&t);
+    tc_json_set(o, "text", tc_json_take_text(&t));
     return o;
 }
 
@@ -138,8 +137,7 @@ static void set_protocol_text(json_t *o, const char *name, const struct tc_proto
 {
     struct tc_buf words = {0};
     tc_words_add(&words, protocol, text);
-    tc_json_set(o, name, tc_json_text(tc_buf_get(&words)));
-    tc_buf_free(&words);
+    tc_json_set(o, name, tc_json_take_text(&words));
 }
 
 static bool is_same_finding(const struct tc_finding *a, const struct tc_finding *b)

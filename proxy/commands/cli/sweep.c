@@ -292,9 +292,7 @@ static json_t *describe_replicas(const struct tc_arguments *a, const struct tc_c
         tc_buf_format(&text, ", of %s", a->values[TC_OPTION_CLUSTER]);
     if (!is_fixed_variable("protocol="))
         tc_buf_format(&text, " (%s)", cluster->protocol);
-    json_t *description = tc_json_text(tc_buf_get(&text));
-    tc_buf_free(&text);
-    return description;
+    return tc_json_take_text(&text);
 }
 
 static json_t *begin_result(const struct tc_arguments *a, const struct tc_run_request *run, uint64_t seed)

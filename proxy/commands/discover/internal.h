@@ -27,7 +27,7 @@ struct tc_service {
     struct tc_socket_end ends[TC_SERVICE_ENDS_MAX]; /* on which it listens, sorted by port; further ones are left out */
     uint32_t end_count;
     char file[256];       /* its executable */
-    char arguments[2048]; /* as of tc_process_arguments */
+    char arguments[2048]; /* as in /proc/PID/cmdline */
     size_t arguments_len;
     struct tc_program program;
     char command[32]; /* the first argument, if several processes of this executable have it: "start"; else "" */

@@ -4,7 +4,7 @@
 
 #include "proxy/nodes/driver/inspect.h"
 
-/* `arguments`: as of tc_process_arguments. `at` is the location of a process that a relay reads, and else NULL. */
+/* `arguments`: as in /proc/PID/cmdline. `at` is the location of a process that a relay reads, and else NULL. */
 void tc_recognise(const struct tc_inspected *process, const char *at, const char *arguments, size_t len,
                   struct tc_program *program);
 

@@ -48,8 +48,7 @@ int tc_map_parse_part(const char *text, json_t **part, struct tc_error *err)
     do {
         struct tc_buf word = {0};
         at = read_word(count > 0 ? at + 1 : at, &word);
-        tc_json_set(*part, members[count++], tc_json_text(tc_buf_get(&word)));
-        tc_buf_free(&word);
+        tc_json_set(*part, members[count++], tc_json_take_text(&word));
     } while (*at == ':' && count < CELL_WORDS);
     if (*at || (count != TYPE_WORDS && count != PLACE_WORDS && !*tc_json_string(*part, "answer")))
         return tc_error_set(err, TC_EUSAGE,

@@ -107,9 +107,7 @@ static json_t *explain_error(const json_t *result, const char *output)
     if (tc_json_is(result, "verdict", "violated"))
         tc_buf_format(&text, "%s. ", tc_json_string(result, "sentence"));
     tc_buf_add(&text, error);
-    json_t *explanation = tc_json_text(tc_buf_get(&text));
-    tc_buf_free(&text);
-    return explanation;
+    return tc_json_take_text(&text);
 }
 
 /* The entry of a run that has ended. `conditions` gets what it found of the bisection's; the caller releases both. */

@@ -22,8 +22,8 @@ struct tc_homes_class {
      * run already or the run `intercepts`. TC_EUSAGE: the homes are no cluster (spec->cluster.n is 0 if there is none
      * of this protocol); TC_EUNREACHABLE: the nodes' program is not installed. */
     int (*read_directory)(const char *path, bool intercepts, struct tc_cluster_spec *spec, struct tc_error *err);
-    /* Fills in `program` if the process has such a home; else returns false. `arguments`: `len` bytes, as of
-     * tc_process_arguments. */
+    /* Fills in `program` if the process has such a home; else returns false. `arguments`: `len` bytes, as in
+     * /proc/PID/cmdline. */
     bool (*recognise)(const struct tc_inspected *process, const char *arguments, size_t len,
                       struct tc_program *program);
     /* The settings that a node will get from its home, its command and its environment. 1; 0: it has neither a readable

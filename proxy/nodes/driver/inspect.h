@@ -23,7 +23,7 @@ struct tc_program {
         at[TC_PATH_MAX]; /* for its cluster file, whose paths are then its own; "": it sees the files of this machine */
 };
 
-/* The value of `--name VALUE` or `--name=VALUE`, borrowed from `arguments` (`len` bytes, as of tc_process_arguments).
+/* The value of `--name VALUE` or `--name=VALUE`, borrowed from `arguments` (`len` bytes, as in /proc/PID/cmdline).
  * NULL: not given. */
 const char *tc_inspect_option(const char *arguments, size_t len, const char *name);
 

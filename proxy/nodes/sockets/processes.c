@@ -160,14 +160,6 @@ static size_t read_text(pid_t pid, const char *name, char *text, size_t size)
     return len;
 }
 
-size_t tc_process_arguments(pid_t pid, char *text, size_t size)
-{
-    const size_t len = read_text(pid, "cmdline", text, size);
-    if (len > 0)
-        text[len - 1] = '\0'; /* if truncated */
-    return len;
-}
-
 bool tc_process_link(pid_t pid, const char *name, char *path, size_t size)
 {
     char link[64];

@@ -41,10 +41,6 @@ const struct tc_socket_holder *tc_processes_holders(const struct tc_processes *p
 
 /* ---- one process ---- */
 
-/* Reads its command line: arguments that end with a NUL each, truncated to `size` bytes. Returns the number of bytes;
- * 0: it has ended, or is a thread of the kernel. */
-size_t tc_process_arguments(pid_t pid, char *text, size_t size);
-
 /* The target of a link in /proc/PID, such as "exe", "cwd" or "fd/1". False: it has ended, or may not be read. */
 bool tc_process_link(pid_t pid, const char *name, char *path, size_t size);
 
