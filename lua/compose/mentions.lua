@@ -1,4 +1,6 @@
 -- Finds the hosts and ports that a service names: in its command, its variables and its configuration files.
+local lists = require "lists"
+
 local host = ...
 local paths = host.import("paths")
 
@@ -23,10 +25,7 @@ local OTHER_WORDS = { "rpc", "api", "metric", "prometheus", "admin", "operations
 ---  2
 
 local function has_any(text, words)
-  for _, word in ipairs(words) do
-    if text:find(word, 1, true) then return true end
-  end
-  return false
+  return lists.any(words, function(word) return text:find(word, 1, true) end)
 end
 
 local function add_port(scores, digits, label)

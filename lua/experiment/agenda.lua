@@ -3,6 +3,8 @@
 -- Within a state, the cell that covers the most open pairs comes first. For the pairs, the states take turns: a bug of
 -- any state then shows early, and each experiment meets what another state has left behind.
 
+local lists = require "lists"
+
 ---@class experiment.Agenda
 ---@field private is_whole boolean each cell is tried
 ---@field private states string[] in their order
@@ -41,10 +43,7 @@ end
 ---@param are_impossible? boolean they do not count as listed either
 function Agenda:remove(test, are_impossible)
   for state, list in pairs(self.open) do
-    local kept = {}
-    for _, cell in ipairs(list) do
-      if not test(cell) then kept[#kept + 1] = cell end
-    end
+    local kept = lists.filter(list, function(cell) return not test(cell) end)
     self.open[state] = kept
     if are_impossible then self.counts[state].listed = self.counts[state].listed - (#list - #kept) end
   end

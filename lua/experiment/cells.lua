@@ -5,6 +5,7 @@
 --   steady: prevote: value: after               a lie
 --   steady: each step: value: after             the same lie in every step
 --   steady: proposal: block time far: before    a lie with one change
+local lists = require "lists"
 local incidents, lies, moments = require "experiment.incidents", require "experiment.lies", require "experiment.moments"
 local messages, states, steps = require "experiment.messages", require "experiment.states", require "experiment.steps"
 
@@ -163,9 +164,7 @@ end
 ---@param name string?
 ---@return T?
 local function find_row(rows, name)
-  for _, row in ipairs(rows) do
-    if row.name == name then return row end
-  end
+  return lists.find(rows, function(row) return row.name == name end)
 end
 
 ---Makes the cell of this name.

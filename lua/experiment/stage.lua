@@ -6,6 +6,7 @@
 --
 -- The state's messages are lost until `recovering`. The disturbance begins with its step, in any phase. Lies go on
 -- until `over`, so a halt that needs them lasts long enough to be judged.
+local lists = require "lists"
 local messages, states = require "experiment.messages", require "experiment.states"
 local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 
@@ -133,9 +134,7 @@ end
 ---@param m turncoat.Message
 ---@return experiment.Rule?
 function Stage:find_rule(m)
-  for _, rule in ipairs(self.rules) do
-    if self.c.now < rule.ends and rule.fits(m) then return rule end
-  end
+  return lists.find(self.rules, function(rule) return self.c.now < rule.ends and rule.fits(m) end)
 end
 
 ---Keeps the fitting messages back for a while, and then delivers them.

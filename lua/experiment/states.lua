@@ -5,6 +5,7 @@
 --   if state:loses(m) then return drop() end           -- for each message between replicas, the proposal included
 --
 -- A state has a plan for each view that must fail. Nothing here names a protocol or needs its rules.
+local lists = require "lists"
 local messages, shape, traffic = require "experiment.messages", require "probes.lib.shape", require "probes.lib.traffic"
 
 local get, get_author = messages.get, messages.get_author
@@ -401,9 +402,7 @@ end
 ---@param name string
 ---@return experiment.StateRow?
 function states.find(name)
-  for _, row in ipairs(states.list) do
-    if row.name == name then return row end
-  end
+  return lists.find(states.list, function(row) return row.name == name end)
 end
 
 ---Begins a state of states.list.

@@ -1,6 +1,7 @@
 -- The kinds of fault that need a traitor, `by`. faults.lua describes a kind. What a protocol cannot do is left
 -- undone.
 
+local lists = require "lists"
 local traitor, fields = schedule.use "lies_traitor", schedule.use "fields"
 local try, get, recall = traitor.try, traitor.get, traitor.recall
 
@@ -21,12 +22,7 @@ local PLACED =
 ---A whole number of a fault that a user may have written.
 local function get_number(f, key, default) return math.tointeger(f[key]) or default end
 
-local function has_signed_votes(c)
-  for _, row in ipairs(traitor.rows(c, VOTES)) do
-    if row.signed then return true end
-  end
-  return false
-end
+local function has_signed_votes(c) return lists.any(traitor.rows(c, VOTES), "signed") end
 
 local function remember_proposals(_, f, m)
   if m.kind == "propose" then traitor.remember(f, m, "propose") end

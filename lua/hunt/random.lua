@@ -1,5 +1,7 @@
 -- A generator of random numbers (SplitMix64) that depends only on its seed: a fault draws the same in every schedule.
 
+local lists = require "lists"
+
 ---@class Random
 ---@field state integer
 local Random = {}
@@ -30,10 +32,7 @@ function Random:pick(list) return list[self:int(1, #list)] end
 ---@param list any[]
 ---@return any[] subset in the same order; empty only if the list is
 function Random:subset(list)
-  local subset = {}
-  for _, element in ipairs(list) do
-    if self:chance(0.5) then subset[#subset + 1] = element end
-  end
+  local subset = lists.filter(list, function(element) return self:chance(0.5) end)
   return #subset > 0 and subset or { self:pick(list) }
 end
 

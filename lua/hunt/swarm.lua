@@ -2,6 +2,7 @@
 -- A shape is a form with the choices that matter most. The first 200 runs have each shape, whatever the seed.
 -- With --corpus DIR, half of the drawn runs vary a schedule of the corpus.
 
+local lists = require "lists"
 local Draft, field_scan = schedule.use "draft", schedule.use "field_scan"
 
 -- alone in the first runs, which then need no shrinking
@@ -353,10 +354,7 @@ return {
     return d:add(FIRST_KINDS[run + 1]) ~= nil
   end,
   draw = function(d)
-    local weights = {}
-    for place, shape in ipairs(SHAPES) do
-      weights[place] = shape.weight
-    end
+    local weights = lists.map(SHAPES, "weight")
     while next(weights) do
       local place = d.r:weighted(weights)
       if add_shape(d, SHAPES[place]) then return end

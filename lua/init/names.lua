@@ -1,5 +1,7 @@
 -- What the names of types and fields suggest. Names choose between candidates that behave alike; an entry that rests on
 -- a name alone is written as a guess.
+local lists = require "lists"
+
 local names = {}
 
 -- Patterns for a name in lower case, without punctuation.
@@ -113,10 +115,7 @@ local PATTERNS = {
 ---@return boolean
 function names.suggests(name, meaning)
   local bare = tostring(name):lower():gsub("%W", "")
-  for _, pattern in ipairs(PATTERNS[meaning]) do
-    if bare:find(pattern) then return true end
-  end
-  return false
+  return lists.any(PATTERNS[meaning], function(pattern) return bare:find(pattern) end)
 end
 
 ---The sum of the weights of the meanings that the name suggests.

@@ -1,4 +1,5 @@
 -- Where rounds end by votes, as in Tendermint: when does a replica enter the next round, and what does its lock forbid?
+local lists = require "lists"
 local ballots, premises, scene, trial = probe.use "ballots", probe.use "premises", probe.use "scene", probe.use "trial"
 local experiment, states, traffic = probe.use "experiment", require "experiment.states", probe.use "traffic"
 
@@ -177,10 +178,7 @@ local function make_conflict(c, q, rounds)
 end
 
 local function can_skip(c, votes, nodes)
-  local supporters = {}
-  for _, node in ipairs(nodes) do
-    supporters[#supporters + 1] = votes[node].value ~= NIL and node or nil
-  end
+  local supporters = lists.filter(nodes, function(node) return votes[node].value ~= NIL end)
   return not c:is_quorum(supporters, c.rules.phases[1])
 end
 

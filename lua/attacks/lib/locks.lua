@@ -7,6 +7,8 @@
 -- Each group begins with the leader of its round, so the order of the leaders need not be known. Messages are chosen by
 -- their signer, so relayed copies are held too. No message is lost: all are delivered once the replicas have left round
 -- 1.
+local lists = require "lists"
+
 local locks = {}
 
 -- a hold of this name counts as a delay, so progress is due afterwards even if losses are final
@@ -67,10 +69,7 @@ local function list_except(c, ...)
 end
 
 local function describe_group(s, round)
-  local ids = {}
-  for id in pairs(s.groups[round]) do
-    ids[#ids + 1] = id
-  end
+  local ids = lists.keys(s.groups[round])
   return ("%s %s prepared %s in round %d"):format(
     ids[2] and "replicas" or "replica",
     table.concat(ids, ", "),

@@ -1,4 +1,6 @@
 -- The scene for doubtful new views: the subject gets one and a proposal of that view, and then the genuine one.
+local lists = require "lists"
+
 local change, experiment, offer, proofs =
   probe.use "change", probe.use "experiment", probe.use "offer", probe.use "proofs"
 local scene, traffic, trial = probe.use "scene", probe.use "traffic", probe.use "trial"
@@ -57,10 +59,7 @@ end
 -- Ends the view, and returns the message that begins the next one. The subject gets the view changes, unless
 -- q.is_unasked.
 local function await_opening(c, s, q)
-  local everyone = {}
-  for _, node in ipairs(c.replicas) do
-    everyone[node] = true
-  end
+  local everyone = lists.set(c.replicas)
   s.misses_slot = q.proves_slot
   change.provoke(s, q.is_prepared and everyone, function(m)
     if m.to == s.subject and s:concerns(m) and m.kind == "view_change" and not q.is_unasked then return "pass" end

@@ -1,5 +1,6 @@
 -- A job is the part of the map for one type of message in one scene: which of its cells are answered, and which may be
 -- tested together. `turncoat probe` passes its answers and its memory from one run to the next.
+local lists = require "lists"
 local offences, variants = probe.use "map-offences", require "experiment.variants"
 
 local job = {}
@@ -224,10 +225,7 @@ end
 ---Whether a variant lacks its answer.
 ---@return boolean
 function Job:has_pending()
-  for _, key in ipairs(self.keys) do
-    if not self.answers[key] then return true end
-  end
-  return false
+  return lists.any(self.keys, function(key) return not self.answers[key] end)
 end
 
 ---The variants that may be sent next.

@@ -2,6 +2,7 @@
 --
 -- Most accepted variants are harmless, since a replica need not read every field. So the rules forbid a variant only if
 -- the genuine message met a condition of the step, and the variant clearly does not.
+local lists = require "lists"
 local names, scene, variants = probe.use "names", probe.use "scene", require "experiment.variants"
 
 local offences = {}
@@ -61,10 +62,7 @@ end
 ---@param cell table with key and answer
 ---@param sent? Sent the variant; nil for a cell about genuine messages
 function offences.judge(c, job, cell, sent)
-  local traitors = {}
-  for node in pairs(sent and sent.keys or {}) do
-    traitors[#traitors + 1] = node
-  end
+  local traitors = lists.keys(sent and sent.keys or {})
   cell.traitors = #traitors
   cell.tolerated = not scene.has_correct(c, traitors) and not (sent and sent.keys[cell.replica])
   if cell.answer == "blocks" then cell.suffices = job.habits.count == 1 end -- for proxy/commands/probe/harm.c

@@ -1,5 +1,6 @@
 -- What happens to each message between replicas during a stall (map-stall.lua). First the scene loses messages, and
 -- those of one type are gathered. Then the cluster is frozen, and nearly all messages wait.
+local lists = require "lists"
 local shape, states, traffic = probe.use "shape", require "experiment.states", probe.use "traffic"
 local steps, variants = probe.use "map-steps", require "experiment.variants"
 
@@ -74,10 +75,7 @@ local function keep(s, m)
 end
 
 local function has_sender(s, m)
-  for _, other in ipairs(s.inbox[m.to]) do
-    if other.from == m.from then return true end
-  end
-  return false
+  return lists.any(s.inbox[m.to], function(other) return other.from == m.from end)
 end
 
 local function add_to_inbox(s, m)

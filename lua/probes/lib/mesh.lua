@@ -1,5 +1,7 @@
 -- The connections between replicas. A cluster may decide before all replicas have dialled each other, and a replica may
 -- ban a peer that has sent it an invalid message. A question that ignored this would withhold more than it means to.
+local lists = require "lists"
+
 local mesh = {
   is_complete = false, -- each two replicas had a connection when the questions began, and they do not gossip
 }
@@ -26,10 +28,7 @@ local function count_links(c)
 end
 
 local function has_disconnects(c)
-  for _, node in ipairs(c.replicas) do
-    if c:disconnects(node) > 0 then return true end
-  end
-  return false
+  return lists.any(c.replicas, function(node) return c:disconnects(node) > 0 end)
 end
 
 local function lacks_link(c) return c.traitors[1] ~= nil and count_peers(c, c.traitors[1]) < c.n - 1 end

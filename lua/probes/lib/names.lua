@@ -1,6 +1,8 @@
 -- What the fields of messages say about their sender, beyond what the description names. A program may write a
 -- replica's name into several fields, or sign what the description leaves unsigned. Both show when the votes of
 -- different replicas are compared.
+local lists = require "lists"
+
 local names = {}
 
 local SAMPLES = 2 -- of each type and replica, for different values
@@ -33,10 +35,7 @@ local samples = {} -- by type and replica: lists of { value = …, fields = … 
 local has_field = {} -- by type and key
 
 local function has_word(text, words)
-  for _, word in ipairs(words) do
-    if text:lower():find(word) then return true end
-  end
-  return false
+  return lists.any(words, function(word) return text:lower():find(word) end)
 end
 
 local function get_leaf(path) return path:match("[^.]*$") end

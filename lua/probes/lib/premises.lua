@@ -2,6 +2,8 @@
 --
 -- Probes suggest other rules (a variant) for `proposal_votes`, `rounds`, a shorter `chain`, and backups that `enter` a
 -- view merely because the leader says so.
+local lists = require "lists"
+
 local premises = {}
 
 ---The place of a phase in the order of voting; the decision comes last.
@@ -75,12 +77,7 @@ function premises.names_parents(rules) return premises.find(rules[rules.phases[1
 ---@param list? string[]|false
 ---@param step string
 ---@return boolean
-function premises.is_listed(list, step)
-  for _, listed in ipairs(list or {}) do
-    if listed == step then return true end
-  end
-  return false
-end
+function premises.is_listed(list, step) return lists.has(list or {}, step) end
 
 ---Whether a replica needs a quorum of the phase's votes for something.
 ---@param rules Rules

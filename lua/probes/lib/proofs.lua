@@ -1,4 +1,5 @@
 -- Certificates that fall just short of a quorum. The view changes in a new view count as a certificate here.
+local lists = require "lists"
 local ballots, names, traffic = probe.use "ballots", probe.use "names", probe.use "traffic"
 
 local proofs = {}
@@ -80,10 +81,7 @@ function proofs.complete_name(c, changed, m, signers, node)
 end
 
 local function add_absent(c, short, all)
-  local has = {}
-  for _, node in ipairs(all) do
-    has[node] = true
-  end
+  local has = lists.set(all)
   for _, node in ipairs(c.replicas) do
     if not has[node] and c:is_quorum(ballots.join(short, { node })) then return ballots.join(short, { node }) end
   end

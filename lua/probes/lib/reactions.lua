@@ -7,6 +7,7 @@
 -- types that the scene has shown). It ends when the cluster no longer takes part.
 --
 -- All members are traitors, so that carried statements can be signed again. The oracles therefore judge nothing.
+local lists = require "lists"
 local mesh, scene, shape, states = probe.use "mesh", probe.use "scene", probe.use "shape", require "experiment.states"
 local habits, job, routes = probe.use "map-habits", probe.use "map-job", probe.use "map-routes"
 local session, stall = probe.use "map-session", probe.use "map-stall"
@@ -172,9 +173,7 @@ local function use_stall(life, s, j)
 end
 
 local function find_row(c, type)
-  for _, row in ipairs(c.types) do
-    if row.name == type then return row end
-  end
+  return lists.find(c.types, function(row) return row.name == type end)
 end
 
 -- Only a fresh cluster shows that a type cannot be reached, or that the scene alone makes a replica crash.

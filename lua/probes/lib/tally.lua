@@ -1,5 +1,6 @@
 -- The scene for doubtful votes: the subject has one vote of q.phase too few for q.step, or for its certificate if there
 -- is no q.step.
+local lists = require "lists"
 local ballots, premises, scene = probe.use "ballots", probe.use "premises", probe.use "scene"
 local mesh, traffic, trial = probe.use "mesh", probe.use "traffic", probe.use "trial"
 
@@ -112,10 +113,7 @@ local function has_early_vote(s, q)
   for _, part in ipairs(s.proposal.statements) do
     if s:is_vote(part, q.phase) then return true end
   end
-  for _, m in ipairs(s.early) do
-    if s:is_vote(m, q.phase) and (not s.subject or m.to == s.subject) then return true end
-  end
-  return false
+  return lists.any(s.early, function(m) return s:is_vote(m, q.phase) and (not s.subject or m.to == s.subject) end)
 end
 
 -- A replica that counts a false vote with an inner signature may build a block that it then refuses itself, and so show

@@ -4,6 +4,7 @@
 -- The habits are whether votes go to all replicas or to a collector, whether the leader votes, whether it does so
 -- before or after its proposal, and whether votes are the responses of calls. Votes without a view are recognised by
 -- their value.
+local lists = require "lists"
 local names, shape = probe.use "names", probe.use "shape"
 
 local traffic = {
@@ -232,10 +233,7 @@ function traffic.lacks_votes() return traffic.count > 8 and not next(habits) end
 ---@param c table
 ---@return boolean
 function traffic.has_decisions(c)
-  for _, node in ipairs(c.replicas) do
-    if c:decided(node) then return true end
-  end
-  return false
+  return lists.any(c.replicas, function(node) return c:decided(node) end)
 end
 
 ---The details of a question that could not be staged: the description's fault if the messages show one, else
