@@ -3,7 +3,6 @@
 #ifndef TC_BOUNDED_RECOVERY_H
 #define TC_BOUNDED_RECOVERY_H
 
-#include "oracles/facts/oracles.h"
 #include "oracles/facts/pace.h"
 #include "oracles/facts/work.h"
 

@@ -3,7 +3,6 @@
 #define TC_PROCESS_COPY_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 
 /* Copies the directory or file `from` to `to`, whose parents are made and must be no links. Directories that exist are
  * merged, and other entries replaced. It copies with permissions, times, extended attributes, holes, the

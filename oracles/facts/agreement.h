@@ -2,8 +2,6 @@
 #ifndef TC_AGREEMENT_H
 #define TC_AGREEMENT_H
 
-#include <string.h>
-
 #include "oracles.h"
 #include "proxy/base/bytes.h"
 

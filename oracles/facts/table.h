@@ -4,7 +4,6 @@
 #define TC_TABLE_H
 
 #include "proxy/base/random.h"
-#include "proxy/base/types.h"
 
 struct tc_table;
 

@@ -11,8 +11,6 @@
 #include "proxy/base/arena.h"
 #include "proxy/base/bytes.h"
 
-#include <string.h>
-
 #define TC_BALLOTS_MAX     4096 /* of one slot */
 #define TC_BALLOTS_BUCKETS 8
 

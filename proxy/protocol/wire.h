@@ -5,11 +5,9 @@
 #define TC_WIRE_H
 
 #include "cluster.h"
-#include "crypto.h"
 #include "protocol.h"
 #include "proxy/base/arena.h"
 #include "proxy/base/bytes.h"
-#include "proxy/base/error.h"
 #include "proxy/base/types.h"
 #include "wire.pb-c.h"
 

@@ -5,7 +5,6 @@
 
 #include "lua/host/config/scenario.h"
 #include "oracles/facts/flood.h"
-#include "oracles/facts/oracle.h"
 #include "proxy/base/error.h"
 #include "proxy/base/worlds.h"
 #include "proxy/run/session/decisions.h"

@@ -4,7 +4,6 @@
 #define TC_RUN_WORLD_H
 
 #include "proxy/base/worlds.h"
-#include "proxy/run/session/session.h"
 #include "reports/record/recorder.h"
 
 #define TC_RUN_PARTIAL_MAX 240 /* bytes of the text of `describe_partial`, with its NUL */

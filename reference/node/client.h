@@ -8,7 +8,6 @@
 #define TC_CLIENT_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 
 struct tc_client_options {
     const char *config_path; /* node configuration; its addresses are the default for every client */

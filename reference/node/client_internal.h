@@ -6,7 +6,6 @@
 #include "config.h"
 #include "dial.h"
 #include "output.h"
-#include "proxy/base/net/loop.h"
 #include "proxy/protocol/registry/registry.h"
 #include "reference/replica/client_operations.h"
 

@@ -7,7 +7,6 @@
 #ifndef TC_NODE_CONN_H
 #define TC_NODE_CONN_H
 
-#include "proxy/base/error.h"
 #include "proxy/base/net/loop.h"
 #include "proxy/base/types.h"
 

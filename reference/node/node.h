@@ -11,7 +11,6 @@
 #define TC_NODE_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 
 struct tc_node_options {
     const char *config_path; /* node configuration (config.h) */

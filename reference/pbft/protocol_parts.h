@@ -2,7 +2,6 @@
 #ifndef TC_PBFT_PROTOCOL_PARTS_H
 #define TC_PBFT_PROTOCOL_PARTS_H
 
-#include "protocol.h"
 #include "proxy/protocol/base.h"
 #include "proxy/protocol/fields_alloc.h"
 #include "wire.h"

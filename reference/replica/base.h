@@ -13,7 +13,6 @@
 #include "heap_calls.h"
 #include "pending.h"
 #include "proxy/base/arena.h"
-#include "proxy/protocol/wire.h"
 #include "replica.h"
 #include "store.h"
 #include "verified.h"

@@ -4,7 +4,6 @@
 #define TC_NODE_WIRE_H
 
 #include "proxy/base/arena.h"
-#include "proxy/base/error.h"
 #include "proxy/base/types.h"
 #include "proxy/protocol/protocol.h"
 

@@ -14,8 +14,6 @@
 
 #include "proxy/base/error.h"
 #include "proxy/base/types.h"
-#include "proxy/protocol/cluster.h"
-#include "proxy/protocol/crypto.h"
 #include "proxy/protocol/protocol.h"
 
 enum tc_replica_event_kind {

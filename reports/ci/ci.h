@@ -7,7 +7,6 @@
 #define TC_CI_H
 
 #include "reports/gate/gate.h"
-#include "reports/json.h"
 
 #define TC_CI_ANNOTATIONS_MAX 10u  /* GitHub shows no more of a step */
 #define TC_CI_ROWS_MAX        300u /* of the table; GitHub refuses summaries of more than a megabyte */

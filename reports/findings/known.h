@@ -6,7 +6,6 @@
 #define TC_KNOWN_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 
 /* Adds the identities of a file that has one on each line. Errors as tc_out_read. */
 int tc_known_read(const char *path, struct tc_error *err);

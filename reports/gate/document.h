@@ -3,7 +3,6 @@
 #define TC_GATE_DOCUMENT_H
 
 #include "gate.h"
-#include "reports/document/idioms.h"
 
 /* Whether a finding in the list explains why the run fails the gate. */
 bool tc_gate_is_listed(const struct tc_gate_result *result, const struct tc_gate_run *run);

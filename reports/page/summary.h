@@ -4,7 +4,6 @@
 
 #include "found_show.h"
 #include "reports/document/document.h"
-#include "reports/json.h"
 
 #define TC_SUMMARY_COLUMNS     120u
 #define TC_SUMMARY_LINES       11u /* on a terminal, for the texts that may be cut */

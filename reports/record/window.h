@@ -4,7 +4,6 @@
 #ifndef TC_WINDOW_H
 #define TC_WINDOW_H
 
-#include "proxy/base/error.h"
 #include "reports/json.h"
 
 #define TC_WINDOW_BLOCK_MIN  512u /* records of a block; n² where that is more, so that it has a phase of votes */

@@ -11,8 +11,6 @@
 #ifndef TC_FINDING_FILE_H
 #define TC_FINDING_FILE_H
 
-#include "scenario.h"
-
 #include "oracles/facts/oracle.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/worlds.h"

@@ -4,7 +4,6 @@
 #define TC_LISTEN_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 #include <sys/socket.h>
 
 #define TC_ENDPOINT_TEXT_MAX 64

@@ -8,7 +8,6 @@
 #define TC_LOOP_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 #include <sys/epoll.h>
 
 /* Nanoseconds before a precise deadline at which the loop wakes to poll until it is due: a timerfd alone fires 65–165

@@ -10,7 +10,6 @@
 #define TC_JOBS_POOL_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 
 #define TC_JOBS_MAX      256
 #define TC_JOBS_GRACE_NS UINT64_C(30000000000) /* enough for a run to stop its cluster and write its report */

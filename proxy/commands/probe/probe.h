@@ -11,9 +11,7 @@
 
 #include "lua/host/api/probe.h"
 #include "lua/host/config/scenario.h"
-#include "proxy/base/worlds.h"
 #include "proxy/commands/gate/gate.h"
-#include "proxy/commands/jobs/pool.h"
 #include "reports/probe/found_probe.h"
 #include "reports/probe/probe.h"
 

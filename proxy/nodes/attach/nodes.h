@@ -4,7 +4,6 @@
 #define TC_ATTACH_NODES_H
 
 #include "proxy/base/worlds.h"
-#include "proxy/nodes/start/driver.h"
 #include "proxy/nodes/start/launch.h"
 #include "proxy/run/session/session.h"
 #include "proxy/worlds/live/live.h"

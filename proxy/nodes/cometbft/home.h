@@ -2,7 +2,6 @@
 #ifndef TC_COMETBFT_HOME_H
 #define TC_COMETBFT_HOME_H
 
-#include "proxy/protocol/crypto.h"
 #include "proxy/protocol/identity.h"
 
 /* The file with what a validator has signed last, and its text before the first vote. */

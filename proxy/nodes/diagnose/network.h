@@ -2,7 +2,6 @@
 #ifndef TC_RUN_NETWORK_H
 #define TC_RUN_NETWORK_H
 
-#include "bypass.h"
 #include "checks.h"
 
 struct tc_run_network {

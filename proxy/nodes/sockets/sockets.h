@@ -6,7 +6,6 @@
 #define TC_SOCKETS_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #define TC_ADOPT_H
 
 #include "proxy/base/error.h"
-#include "proxy/base/types.h"
 
 #include <sys/types.h>
 

@@ -5,7 +5,6 @@
 #define TC_DESCRIBED_ADAPTER_H
 
 #include "proxy/base/arena.h"
-#include "proxy/protocol/outside.h"
 #include "proxy/protocol/transport.h"
 
 struct tc_described;

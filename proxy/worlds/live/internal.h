@@ -34,7 +34,6 @@
 #include "proxy/base/net/loop.h"
 #include "proxy/base/notes.h"
 #include "proxy/worlds/capture/write.h"
-#include "reference/node/lines.h"
 #include "trace.h"
 
 #define TC_LIVE_READ_DEFAULT   ((size_t)64 << 10)

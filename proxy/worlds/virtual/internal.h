@@ -7,7 +7,6 @@
 #include "proxy/base/random.h"
 #include "shared.h"
 
-#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/types.h>

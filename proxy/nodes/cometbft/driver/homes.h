@@ -6,7 +6,6 @@
 #include "invocation.h"
 #include "proxy/nodes/cometbft/settings.h"
 #include "proxy/nodes/driver/homes.h"
-#include "proxy/protocol/identity.h"
 
 #define TC_COMETBFT_CHAIN_FILE "config/app.toml" /* only the nodes of a Cosmos SDK chain have it */
 
