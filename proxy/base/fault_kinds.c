@@ -11,7 +11,8 @@ uint8_t tc_fault_kind_of(enum tc_verb verb)
         return 0;
     if (verb == TC_REPLACE || verb == TC_SEND || verb == TC_TWIN)
         return TC_FAULT_TRAITOR;
-    if (verb == TC_BURST || tc_action_has(verb, TC_ON_MACHINE))
+    if (verb == TC_DELAY || verb == TC_REORDER || verb == TC_DUPLICATE || verb == TC_BURST ||
+        tc_action_has(verb, TC_ON_MACHINE))
         return TC_FAULT_STRAIN;
     const bool keeps_running = verb == TC_PAUSE || verb == TC_PAUSE_SIDE || verb == TC_CUT_SIDE;
     return tc_action_has(verb, TC_ON_PROCESS) && !keeps_running ? TC_FAULT_RESTART : TC_FAULT_CUT;

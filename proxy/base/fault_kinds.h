@@ -10,8 +10,8 @@
 enum tc_fault_kind {
     TC_FAULT_TRAITOR = 1 << 0, /* a message was changed or made up, or a replica got a twin */
     TC_FAULT_RESTART = 1 << 1, /* a process was ended or started, or its files were changed */
-    TC_FAULT_CUT = 1 << 2,     /* messages were lost, delayed or repeated, or a process was paused */
-    TC_FAULT_STRAIN = 1 << 3,  /* a clock, processor or disk was disturbed, or the load was raised */
+    TC_FAULT_CUT = 1 << 2,     /* messages were lost or held back, or a process was paused */
+    TC_FAULT_STRAIN = 1 << 3,  /* messages were late or repeated, a machine was disturbed, or the load was raised */
     TC_MIX_COUNT = 1 << 4
 };
 

@@ -146,6 +146,7 @@ static void a_finding_covers_only_runs_with_its_faults(void **state)
     assert_int_equal(tc_mixes_reduce(cut | both | restart), cut | restart);
     assert_int_equal(tc_fault_kind_of(TC_PAUSE), TC_FAULT_CUT);
     assert_int_equal(tc_fault_kind_of(TC_POWER_OFF), TC_FAULT_RESTART);
+    assert_int_equal(tc_fault_kind_of(TC_REORDER), TC_FAULT_STRAIN);
     assert_int_equal(tc_fault_kind_of(TC_HEAL), 0);
 }
 
