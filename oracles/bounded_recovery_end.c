@@ -136,6 +136,9 @@ static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
             tc_text_add(t, ": ");
             tc_work_describe(o->work, t);
         }
+    } else if (tc_work_has_load_ended(o->work) && is_recovery_unseen(o) && o->last_decision_ns < o->active_ns) {
+        tc_text_add(t, "nothing was decided after the attack's last fault: ");
+        tc_work_describe_load(o->work, t);
     }
 }
 

@@ -23,7 +23,8 @@ static bool is_report(const char *path)
     const bool is_empty = !file || fread(head, 1, sizeof head - 1, file) == 0;
     if (file)
         (void)fclose(file);
-    return is_empty || strstr(head, "<testsuite");
+    const char *first = head + strspn(head, "\xef\xbb\xbf \t\r\n");
+    return is_empty || (*first == '<' && strstr(first, "<testsuite"));
 }
 
 int tc_junit_prepare(const char *path, struct tc_error *err)

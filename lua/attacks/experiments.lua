@@ -64,13 +64,12 @@ local function run(c, a)
   )
   local walk = Walk.new(c, c.state.trail, { is_whole = a.cover == "all", selects = selects, has_traitor = true })
   c.state.walk = walk
-  if a.cover == "pairs" then c.state.trail.failures_max = CLUSTERS_MAX end
   walk:run()
   c:finish()
 end
 
 ---@param c turncoat.Context
----@param a { only: string }
+---@param a { only: string, cover: string }
 local function report(c, a)
   local walk, trail = c.state.walk, c.state.trail ---@type experiment.Walk?, Trail
   if not walk then return end
@@ -80,6 +79,7 @@ local function report(c, a)
     local text = walk.tried_count == 1 and "1 experiment was made" or walk.tried_count .. " experiments were made"
     premise_shown(c, "%s%s", text, left[1] and ", and the run ended before the others" or "")
   end
+  if a.cover == "pairs" and not walk.is_banned then trail.failures_max = CLUSTERS_MAX end
   trail:report(c, left, true)
 end
 

@@ -11,7 +11,7 @@ return attack "diem-vote-once" {
   brief = true,
   run = function(c)
     local leader, voter = c:leader(0), c:others(c:leader(0), c:leader(1))[1]
-    applies.if_true(c, c:betray(leader))
+    applies.betray(c, leader)
     c:equivocate { "propose", view = 0, to = voter }
     c:hold { "prepare", view = 0, carried = true }
     local vote = c:given { "prepare", view = 0, by = voter }

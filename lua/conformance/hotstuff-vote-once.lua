@@ -12,7 +12,7 @@ return attack "hotstuff-vote-once" {
   brief = true,
   run = function(c)
     local leader, voter = c:leader(3), c:others(c:leader(3), c:leader(4))[1]
-    applies.if_true(c, c:betray(leader))
+    applies.betray(c, leader)
     c:equivocate { "propose", view = 3, to = voter }
     c:hold { "prepare", view = 3, carried = true }
     local vote = c:given { "prepare", view = 3, by = voter }

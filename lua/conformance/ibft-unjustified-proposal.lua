@@ -12,7 +12,7 @@ return attack "ibft-unjustified-proposal" {
   run = function(c)
     c:hold { "commit", view = 0 }
     local first = c:given { "commit", view = 0, by = c:others() }
-    applies.if_true(c, c:betray(c:leader(1)))
+    applies.betray(c, c:leader(1))
     c:forge({ "propose", view = 1 }, function(m) return m:perturb() end)
     c:given { "propose", view = 1 }
     c:never { "prepare", view = 1, unlike = first.value, within = c.view_timeout / 4 }

@@ -12,7 +12,7 @@ return attack "pbft-matching-votes" {
   brief = true,
   run = function(c)
     applies.if_needed(c, "commit", "quorum prepare")
-    applies.if_true(c, c:betray(c:leader(0)))
+    applies.betray(c, c:leader(0))
     local victim = quorums.spare(c, c:others(c:leader(0)))[1]
     c:equivocate { "propose", view = 0, to = victim }
     local first = c:given { "commit", view = 0, by = c:others(c:leader(0), victim) }

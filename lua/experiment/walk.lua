@@ -40,6 +40,7 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 ---@field tried_count integer
 ---@field has_disturbed? boolean one of the tried cells had a disturbance
 ---@field is_spent? boolean
+---@field is_banned? boolean the cluster is spent only because the traitor no longer takes part
 local Walk = {}
 Walk.__index = Walk
 
@@ -400,7 +401,8 @@ function Walk:run()
     if stage and outcome then
       c:note(("experiment %s: %s"):format(stage.cell.name, outcome))
       self:take_outcome(stage, outcome)
-      self.is_spent = outcome == "stuck" or not self:await_traitor()
+      self.is_banned = outcome ~= "stuck" and not self:await_traitor()
+      self.is_spent = outcome == "stuck" or self.is_banned
     end
   end
   c:intercept(nil)

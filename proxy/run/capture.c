@@ -324,7 +324,8 @@ static void check_complete(struct tc_checking *c)
         snprintf(why, sizeof c->hidden, "the capture begins after the run did");
     else if (c->counts.late > 0)
         snprintf(why, sizeof c->hidden, "packets are out of order");
-    else if (tc_capture_world_unseen(c->world, c->run->session.cluster.n, &a, &b))
+    else if (tc_capture_world_unseen(c->world, c->run->session.cluster.n, c->run->session.cluster.follower_count, &a,
+                                     &b))
         snprintf(why, sizeof c->hidden, "no connection between replicas %u and %u is in the capture", a, b);
     else if (tc_capture_world_unheard(c->world, c->run->session.cluster.n, &a))
         snprintf(why, sizeof c->hidden, "no connection from the proxy to replica %u is in the capture", a);

@@ -50,7 +50,7 @@ static void check(const struct tc_protocol *protocol, const struct tc_protocol_e
         uint16_t a, b;
         tc_capture_read_file(file, "fuzz", tc_capture_world_take, world, &counts, &err);
         tc_capture_world_stop(world, 0);
-        if (tc_capture_world_unseen(world, 4, &a, &b))
+        if (tc_capture_world_unseen(world, 4, 0, &a, &b))
             tc_judge_links_hidden(judge, "unseen");
         tc_judge_finish(judge, tc_capture_world_now_ns(world));
         tc_judge_summary(judge, 0, &summary);

@@ -170,11 +170,11 @@ static void foreign_streams_are_skipped_and_missing_links_are_reported(void **st
     bytes(&s, 0, 22, true, false, "V103");
     assert_int_equal(tc_capture_world_counts(s.world)->foreign_streams, 1);
     assert_int_equal(tc_capture_world_counts(s.world)->foreign_bytes, 6);
-    assert_true(tc_capture_world_unseen(s.world, 2, &a, &b));
+    assert_true(tc_capture_world_unseen(s.world, 2, 0, &a, &b));
     open_stream(&s, 1, 7001, false);
     bytes(&s, 1, 7001, true, false, "H000");
-    assert_false(tc_capture_world_unseen(s.world, 2, &a, &b));
-    assert_true(tc_capture_world_unseen(s.world, 3, &a, &b));
+    assert_false(tc_capture_world_unseen(s.world, 2, 0, &a, &b));
+    assert_true(tc_capture_world_unseen(s.world, 3, 0, &a, &b));
     assert_int_equal(a, 0);
     assert_int_equal(b, 2);
     finish(&s, "link_up 0 1\nsaidheard 0>1 H000\n");

@@ -18,6 +18,15 @@ function applies.if_true(c, condition, why)
   c:await(function() return false end)
 end
 
+---Makes the replica a traitor. Where the cluster does not allow that, the test applies, but a gate's suite must name it.
+---@param c turncoat.Context
+---@param node integer
+function applies.betray(c, node)
+  local is_allowed, why = c:betray(node)
+  if not is_allowed then c:check("traitor", nil, why) end
+  applies.if_true(c, is_allowed, why)
+end
+
 ---Returns the protocol's own name for "prepare" or "commit". As in a pattern, these are its first and its last phase.
 ---@param c turncoat.Context
 ---@param name string any other name stays as it is

@@ -51,7 +51,7 @@ end
 ---@param block turncoat.Match
 ---@return turncoat.Match
 function chains.forge_rival(c, view, block)
-  applies.if_true(c, c:betray(c:leader(view)))
+  applies.betray(c, c:leader(view))
   local rival, why
   c:forge({ "propose", view = view }, function(m)
     if not rival then

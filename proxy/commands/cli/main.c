@@ -122,7 +122,8 @@ int main(int argc, char **argv)
         return 0;
     }
     /* An old report must not outlive a mistake in a later option either. */
-    const int prepared = tc_junit_prepare(arguments.values[TC_OPTION_JUNIT], result == 0 ? &err : NULL);
+    const char *junit = tc_arguments_has(&arguments, TC_OPTION_ACCEPT) ? NULL : arguments.values[TC_OPTION_JUNIT];
+    const int prepared = tc_junit_prepare(junit, result == 0 ? &err : NULL);
     if (result == 0)
         result = prepared;
     if (result == 0)

@@ -44,9 +44,13 @@ static const char *find_inapplicable(const struct tc_gate_run *run, const char *
 
 /* Such a test decides by the protocol's description whether it applies. Other attacks go by what they see, which may be
  * a bug. */
-static bool is_conformance_test(const struct tc_gate_request *request, const struct tc_suite_case *what)
+static bool is_conformance_test(const struct tc_gate_request *request, const struct tc_gate_run *run)
 {
+    const struct tc_suite_case *what = &request->cases[run->at];
     char path[TC_SUBPATH_MAX];
+    for (size_t i = 0; i < json_array_size(run->claims); i++)
+        if (tc_item_has(json_array_get(run->claims, i), "name", "traitor")) /* the cluster allows it none */
+            return false;
     snprintf(path, sizeof path, "%.400s/conformance/%.200s.lua", request->library,
              what->attack ? what->attack : what->entry->scenario);
     return access(path, F_OK) == 0;
@@ -61,7 +65,7 @@ void tc_gate_check_fit(const struct tc_gate_request *request, const char *dir, s
                              run->attempt == request->suite->repeats;
     if (run->step) /* its script may be wrong */
         return;
-    if (inapplicable && is_conformance_test(request, &request->cases[run->at]))
+    if (inapplicable && is_conformance_test(request, run))
         snprintf(c->need, sizeof c->need, "%s", inapplicable);
     else if (inapplicable)
         tc_gate_omit(c, "", "%s", inapplicable);

@@ -75,9 +75,10 @@ static void record_pair(struct tc_capture_world *world, uint16_t a, uint16_t b)
         tc_nodeset_add(&world->seen[low], high);
 }
 
-bool tc_capture_world_unseen(const struct tc_capture_world *world, uint32_t n, uint16_t *a, uint16_t *b)
+bool tc_capture_world_unseen(const struct tc_capture_world *world, uint32_t n, uint32_t followers, uint16_t *a,
+                             uint16_t *b)
 {
-    for (*a = 0; *a < n; ++*a)
+    for (*a = 0; *a + followers < n; ++*a)
         for (*b = *a + 1; *b < n; ++*b)
             if (!tc_nodeset_has(&world->seen[*a], *b))
                 return true;

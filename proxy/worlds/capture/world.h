@@ -51,8 +51,10 @@ int tc_capture_world_take(void *world, const struct tc_capture_segment *segment)
 /* Passes a fact from another source, at its own time or now, whichever is later. TC_EMEMORY. */
 int tc_capture_world_observe(struct tc_capture_world *world, const struct tc_observation *observation);
 
-/* Finds two replicas below n without a captured connection: part of the cluster's traffic is missing. False: none. */
-bool tc_capture_world_unseen(const struct tc_capture_world *world, uint32_t n, uint16_t *a, uint16_t *b);
+/* Finds two replicas below n without a captured connection: part of the cluster's traffic is missing. The last
+ * `followers` need no link with each other. False: none. */
+bool tc_capture_world_unseen(const struct tc_capture_world *world, uint32_t n, uint32_t followers, uint16_t *a,
+                             uint16_t *b);
 
 /* Finds a replica below n with connections to its proxy, but none from the proxy to it: the messages delivered to it
  * are not in the capture, unless it was down all the time. False: none. */

@@ -23,7 +23,9 @@ static enum weight weigh_line(const struct tc_log_line *line)
 /* Frames of a stack, a program's usage, and what a shell or `go run` says about the end. */
 static bool is_trailer(const char *text)
 {
-    const bool is_one_word = !strpbrk(text, " :");
+    const struct tc_log_word first = tc_log_scan_word((struct tc_slice){(const uint8_t *)text, strlen(text)}, "");
+    const bool is_unspaced = first.letters > 1 && first.width == 0; /* Chinese or Japanese */
+    const bool is_one_word = !strpbrk(text, " :") && !is_unspaced;
     return is_one_word || *text == ' ' || text[strlen(text) - 1] == ':' || strstr(text, "(core dumped)") ||
            strstr(text, "exit status ") == text;
 }
