@@ -92,7 +92,7 @@ static uint64_t measure_lead_ns(int64_t a_ns, int64_t b_ns)
 static void add_stamp(struct tc_finding *f, const struct tc_oracle *o, uint16_t node, const struct stamp *stamp)
 {
     struct tc_text t = tc_finding_fact(f, stamp->seen_ns, node);
-    tc_text_sequence(&t, o->env->protocol, stamp->sequence);
+    tc_text_add(&t, "%s", tc_say_sequence(o->env->protocol, stamp->sequence).text);
     tc_text_add(&t, " has the Unix time %.3f", (double)stamp->carried_ns / 1e9);
 }
 
@@ -117,7 +117,7 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
     tc_text_add(&t, "the time of %s is %s%s", tc_say_sequence(o->env->protocol, stamp->sequence).text,
                 tc_say_duration(by_ns).text, words[breach]);
     if (breach == WENT_BACK) {
-        tc_text_sequence(&t, o->env->protocol, o->last[node].sequence);
+        tc_text_add(&t, "%s", tc_say_sequence(o->env->protocol, o->last[node].sequence).text);
         add_stamp(&f, o, node, &o->last[node]);
     }
     if (is_expected) {

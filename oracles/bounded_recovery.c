@@ -97,7 +97,7 @@ static void report_late_decision(struct tc_oracle *o, uint64_t now_ns, bool stan
     tc_text_faulty(&t, &o->env->faults->liveness);
     t = tc_finding_fact(&f, o->clock_ns, TC_NODE_NONE);
     tc_text_add(&t, "the wait began; view timer then ");
-    tc_text_duration(&t, tc_pace_timeout_ns(o->env->pace, o->env));
+    tc_text_add(&t, "%s", tc_say_duration(tc_pace_timeout_ns(o->env->pace, o->env)).text);
     if (!standstill && !o->miss)
         o->miss = tc_pace_follow(o->env->pace, o->env, o->clock_ns, o->bound_ns, &f);
     o->env->report(o->env->judge, &f);

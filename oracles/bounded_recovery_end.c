@@ -169,7 +169,7 @@ static void settle_by_decisions(const struct tc_oracle *o, struct tc_oracle_resu
         describe_untested(o, &t);
     }
     t = tc_text_begin(result->shown, sizeof result->shown);
-    tc_text_number(&t, o->decisions);
+    tc_text_add(&t, "%s", tc_say_number(o->decisions).text);
     tc_text_add(&t, " decisions; waits were not judged, because %s", result->reason);
 }
 

@@ -117,7 +117,7 @@ static void certificate_uniqueness_finish(struct tc_oracle *o, uint64_t now_ns, 
                     "propose side by side, add `leader = false` to the protocol file; otherwise add %s; ",
                     o->env->protocol->has_one_proposer ? "`view` to its proposals and votes" : "`rules`");
     }
-    tc_text_number(&t, o->certificates);
+    tc_text_add(&t, "%s", tc_say_number(o->certificates).text);
     tc_text_add(&t, " quorums of votes%s", o->spent ? "; the budget of verifications ran out" : "");
     if (o->is_undecided && !o->spent)
         tc_text_add(&t, "; two values seem to have a quorum, but not all of their votes can be verified: give each "

@@ -141,7 +141,7 @@ static void report_sent(struct tc_oracle *o, const struct tc_observation *observ
     f.has_sequence = judged->flaw.what.has_sequence;
     f.sequence = judged->flaw.what.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, m->from);
+    tc_text_add(&t, "%s", tc_say_who(m->from).text);
     tc_text_add(&t, " sent a %s with a bad certificate: %s", tc_noun_of_type(m->type).text, judged->flaw.text);
     bool valid = m->statements[0].signature.len > 0 && tc_votes_check(o->env->votes, &m->statements[0]) == 0;
     t = tc_finding_message(&f, observation->time_ns, m->from, m->to, m->statements[0].signer, m->frame, valid);
@@ -177,7 +177,7 @@ static void report_kept(struct tc_oracle *o, const struct sent *sent)
     f.has_sequence = sent->flaw.what.has_sequence;
     f.sequence = sent->flaw.what.sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, sent->from);
+    tc_text_add(&t, "%s", tc_say_who(sent->from).text);
     tc_text_add(&t, " sent a %s with a bad certificate: %s", tc_noun_of_type(sent->type).text, sent->flaw.text);
     tc_frames_get(o->frames, sent->frame, &kept);
     t = tc_finding_message(&f, sent->time_ns, sent->from, sent->to, TC_NODE_NONE, kept.bytes, false);
@@ -237,7 +237,7 @@ static void check_entered_view(struct tc_oracle *o, const struct tc_observation 
     f.has_view = true;
     f.view = view;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, observation->node);
+    tc_text_add(&t, "%s", tc_say_who(observation->node).text);
     tc_text_add(&t, " entered view %" PRIu64 " on a bad certificate: %s", view, offer->text);
     struct tc_kept_frame kept;
     if (tc_frames_get(o->frames, offer->frame, &kept)) {
@@ -268,7 +268,7 @@ static void check_act(struct tc_oracle *o, const struct tc_observation *observat
     f.has_sequence = act->has_sequence;
     f.sequence = act->sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, node);
+    tc_text_add(&t, "%s", tc_say_who(node).text);
     tc_text_add(&t, m ? " voted for " : " executed ");
     tc_text_add(&t, "%s on a bad certificate", tc_say_value(&act->value).text);
     if (bad.text.len > 0)

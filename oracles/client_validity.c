@@ -96,7 +96,7 @@ static void report_unrequested(struct tc_oracle *o, const struct tc_observation 
                 tc_say_number(observation->executed.sequence).text, tc_say_who(observation->node).text, op->timestamp,
                 tc_say_value(&digest).text);
     tc_text_add(&t, seen ? ") without the signature of " : ") that was never requested by ");
-    tc_text_who(&t, op->client);
+    tc_text_add(&t, "%s", tc_say_who(op->client).text);
     t = tc_finding_fact(&f, observation->time_ns, observation->node);
     tc_text_add(&t, "execution line of sequence %" PRIu64, observation->executed.sequence);
     o->env->report(o->env->judge, &f);

@@ -130,7 +130,7 @@ static void report_crash(struct tc_oracle *o, const struct tc_observation *obser
     tc_finding_begin(&f, &tc_oracle_crashes, observation->time_ns, "");
     tc_nodeset_add(&f.suspects, observation->node);
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, observation->node);
+    tc_text_add(&t, "%s", tc_say_who(observation->node).text);
     const char *text = observation->text ? observation->text : "";
     const char *quote = text;
     char output[TEXT_BYTES + 1], quoted_output[TEXT_BYTES + 1] = "";

@@ -49,7 +49,7 @@ static void report_equivocation(struct tc_oracle *o, const struct tc_observation
     tc_text_add(&t, "%s", tc_votes_column_name(votes, vote->column));
     t = tc_text_begin(f.text, sizeof f.text);
     const bool is_signed = tc_votes_column_signed(votes, vote->column);
-    tc_text_who(&t, vote->signer);
+    tc_text_add(&t, "%s", tc_say_who(vote->signer).text);
     tc_text_add(&t, is_signed ? " signed two %ss for " : " sent two %ss on its own link for ",
                 tc_votes_column_name(votes, vote->column));
     if (slot->has_view)

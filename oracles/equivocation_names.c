@@ -76,7 +76,7 @@ static void describe_pair(const struct tc_message *m, const struct tc_kept_frame
     f->has_sequence = s->has_sequence;
     f->sequence = s->sequence;
     struct tc_text t = tc_text_begin(f->text, sizeof f->text);
-    tc_text_who(&t, s->signer);
+    tc_text_add(&t, "%s", tc_say_who(s->signer).text);
     tc_text_add(&t, " %s two %ss for ", is_signed ? "signed" : "sent", tc_noun_of_type(m->type).text);
     tc_text_place(&t, NULL, s->has_view ? &s->view : NULL, s->has_sequence ? &s->sequence : NULL);
     tc_text_add(&t, ", one of them for a value that was not proposed");

@@ -49,7 +49,10 @@ static bool growth_needs_time(const struct tc_oracle *o, enum tc_run_phase phase
 
 static void add_amount(struct tc_text *t, enum tc_resource resource, int64_t amount)
 {
-    (resource == TC_RESOURCE_FILES ? tc_text_number : tc_usage_add_bytes)(t, (uint64_t)amount);
+    if (resource == TC_RESOURCE_FILES)
+        tc_text_add(t, "%s", tc_say_number((uint64_t)amount).text);
+    else
+        tc_usage_add_bytes(t, (uint64_t)amount);
 }
 
 static void add_change(struct tc_text *t, const struct tc_flood_levels *levels, uint16_t node,

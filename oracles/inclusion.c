@@ -134,7 +134,7 @@ static void report_stuck(struct tc_oracle *o, const struct row *row, uint64_t no
     o->has_ignored |= is_ignored;
     struct tc_text t = begin_finding(&f, is_ignored ? "none-included" : "stuck", row, now_ns);
     tc_text_add(&t, " was left out of %" PRIu32 " blocks in ", row->missed);
-    tc_text_duration(&t, tc_since_ns(now_ns, row->since_ns));
+    tc_text_add(&t, "%s", tc_say_duration(tc_since_ns(now_ns, row->since_ns)).text);
     tc_text_add(&t, "%s", is_ignored ? ", like every other accepted transaction" : ", although blocks had room");
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "it is still in the mempools of %s, and no attack was active (bound %s)",
@@ -460,7 +460,7 @@ static void describe_open(const struct tc_oracle *o, const struct row *row, uint
         tc_text_add(t, " still waited when the run ended%s", o->env->wait_advice);
     } else if (row->listing == 0) {
         tc_text_add(t, " was not decided, and no answer over rpc shows whether it was evicted by ");
-        tc_text_whos(t, &row->holders);
+        tc_text_add(t, "%s", tc_say_whos(&row->holders).text);
     } else if (!tc_nodeset_empty(&row->witnesses)) {
         tc_text_add(t, " still waits at %s, but the others may have it too, or its gossip was lost",
                     tc_say_whos(&row->witnesses).text);

@@ -32,7 +32,7 @@ static bool is_refusing(const struct tc_oracle *o, const struct answers *a, uint
 
 static void describe_streak(const struct answers *a, uint16_t node, struct tc_text *t)
 {
-    tc_text_who(t, node);
+    tc_text_add(t, "%s", tc_say_who(node).text);
     tc_text_add(t, " refused its last %" PRIu64 " transactions (\"%s\")", a->streak, a->reason);
 }
 

@@ -157,7 +157,7 @@ static void report_no_order(struct tc_oracle *o, const struct tc_linear_key *key
     tc_finding_begin(&f, &tc_oracle_linearizability, now_ns, "no-order");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
     tc_text_add(&t, "key %s: no order of the clients' operations explains the answer to ", key->name);
-    tc_text_who(&t, op->client);
+    tc_text_add(&t, "%s", tc_say_who(op->client).text);
     t = tc_text_begin(f.because, sizeof f.because);
     describe_operation(&t, op);
     tc_text_add(&t, " (values by the end of their hash)");
@@ -411,7 +411,7 @@ static void linearizability_finish(struct tc_oracle *o, uint64_t now_ns, struct 
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, o->judged);
+    tc_text_add(&t, "%s", tc_say_number(o->judged).text);
     tc_text_add(&t, is_judged(o, TC_KV_GET) ? " answers about " : " answers to writes about ");
     tc_text_add(&t, "%s keys", tc_say_number(o->key_count).text);
     if (o->open)

@@ -155,7 +155,7 @@ static void report_livelock(struct tc_oracle *o, uint64_t now_ns)
                 "of its time; "
                 "the highest certificate is of view %" PRIu64 ", the last decision sequence ",
                 o->certified);
-    tc_text_number(&t, o->decided);
+    tc_text_add(&t, "%s", tc_say_number(o->decided).text);
     t = tc_finding_fact(&f, o->first_ns, TC_NODE_NONE);
     tc_text_add(&t, "the rotation began with view %" PRIu64, o->first_view);
     o->reported = true;
@@ -177,7 +177,7 @@ static void report_spiral(struct tc_oracle *o, uint64_t now_ns)
         " all messages between correct replicas were delivered, and the faulty ones sent none; the highest certificate "
         "went from view %" PRIu64 " to %" PRIu64 ", the last decision is sequence ",
         w->first_certified, o->certified);
-    tc_text_number(&t, o->decided);
+    tc_text_add(&t, "%s", tc_say_number(o->decided).text);
     t = tc_finding_fact(&f, w->first_ns, TC_NODE_NONE);
     tc_text_add(&t, "the first repetition began with view %" PRIu64, w->first_view);
     o->rotation_reported = true;

@@ -248,7 +248,7 @@ static void report_prevote(struct tc_oracle *o, uint16_t signer, const struct tc
     tc_text_add(&t, "%s prevoted for %s in ", tc_say_who(signer).text, tc_say_value(&voted).text);
     tc_text_place(&t, o->env->protocol, &at->view, &at->sequence);
     tc_text_add(&t, ", but its precommit of round %" PRIu64 " locks it on ", lock->at.view);
-    tc_text_value(&t, &locked);
+    tc_text_add(&t, "%s", tc_say_value(&locked).text);
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "no quorum prevoted for that block from round %" PRIu64 " on", lock->at.view);
     add_signed_vote(o, &f, &lock->voted, TC_KIND_VOTE, locking_phase(o), signer);

@@ -56,7 +56,7 @@ static void report_growth(struct tc_oracle *o, const struct flood *flood, const 
         tc_text_add(&t, ", such as the %s from ", tc_noun_of_type(meter->memory.type).text);
     else
         tc_text_add(&t, " from ");
-    tc_text_who(&t, meter->memory.peer);
+    tc_text_add(&t, "%s", tc_say_who(meter->memory.peer).text);
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "it kept %s more bytes after %" PRIu64 " messages, and another %s",
                 tc_say_number(flood->grown).text, flood->frames / 4, tc_say_number(grown).text);

@@ -402,13 +402,13 @@ static void participation_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
         return;
     }
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
-    tc_text_number(&t, sent);
+    tc_text_add(&t, "%s", tc_say_number(sent).text);
     if (sent > expected) { /* votes are also sent on links that came up after they fell due */
         tc_text_add(&t, " votes sent (%s were due on links then up), ", tc_say_number(expected).text);
     } else {
         tc_text_add(&t, " of %s votes sent, ", tc_say_number(expected).text);
     }
-    tc_text_number(&t, sent > delivered ? sent - delivered : 0);
+    tc_text_add(&t, "%s", tc_say_number(sent > delivered ? sent - delivered : 0).text);
     tc_text_add(&t, " of them lost or changed by injection");
 }
 

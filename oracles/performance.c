@@ -154,7 +154,7 @@ static void describe_rate(const struct tc_oracle *o, struct tc_text *t, uint64_t
 {
     const uint64_t tenths = median * 50 / o->length;
     if (o->length == 1 || tenths >= 100)
-        tc_text_number(t, tenths / 10);
+        tc_text_add(t, "%s", tc_say_number(tenths / 10).text);
     else
         tc_text_add(t, "%" PRIu64 ".%" PRIu64, tenths / 10, tenths % 10);
 }

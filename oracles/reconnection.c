@@ -142,7 +142,7 @@ static void reconnection_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_
     }
     struct tc_text t = tc_text_begin(result->shown, sizeof result->shown);
     tc_text_add(&t, "%" PRIu64 " link%s came back within ", o->back, o->back == 1 ? "" : "s");
-    tc_text_duration(&t, o->slowest_ns);
+    tc_text_add(&t, "%s", tc_say_duration(o->slowest_ns).text);
     if (o->decided_ns > 0)
         tc_text_add(&t, ", and decisions within %s", tc_say_duration(o->decided_ns).text);
     if (o->pause_ns > 0)

@@ -107,14 +107,14 @@ void tc_progress_describe_join(const struct tc_oracle *o, uint32_t node, enum du
 {
     const struct replica *r = &o->replicas[node];
     const struct track *track = &r->tracks[duty];
-    tc_text_who(t, node);
+    tc_text_add(t, "%s", tc_say_who(node).text);
     if (duty == VOTING && !r->tracks[DECIDING].is_joining) {
         tc_text_add(t, " has joined and follows the decisions, but has cast no current vote");
     } else {
         tc_text_add(t, " has not finished joining%s: it ", r->join.how == TC_HOW_SNAPSHOT ? " by a snapshot" : "");
         tc_text_add(t, track->has_stepped ? "is at " : duty == VOTING ? "has not voted" : "has reported no decision");
         if (track->has_stepped)
-            tc_text_sequence(t, o->env->protocol, track->place);
+            tc_text_add(t, "%s", tc_say_sequence(o->env->protocol, track->place).text);
     }
     tc_text_add(t, ", while the others reached %s", tc_say_sequence(o->env->protocol, o->fronts[duty].place).text);
 }

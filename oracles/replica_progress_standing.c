@@ -297,7 +297,7 @@ static void describe_track(const struct tc_oracle *o, uint32_t node, enum duty d
         tc_progress_describe_join(o, node, duty, t);
         return;
     }
-    tc_text_who(t, node);
+    tc_text_add(t, "%s", tc_say_who(node).text);
     if (track->has_stepped) {
         tc_text_add(t, " has not %s since %s", verb, tc_say_sequence(o->env->protocol, track->place).text);
     } else {
@@ -323,7 +323,7 @@ static void report_stuck(struct tc_oracle *o, uint32_t node, enum duty duty, uin
     describe_track(o, node, duty, &t);
     t = tc_text_begin(f.because, sizeof f.because);
     tc_text_add(&t, "it was neither faulty nor cut off for the last ");
-    tc_text_duration(&t, now_ns - get_clock_ns(o, r, track));
+    tc_text_add(&t, "%s", tc_say_duration(now_ns - get_clock_ns(o, r, track)).text);
     if (has_resigned(o, r)) {
         tc_text_add(&t, ", and says that it has given up");
     } else {

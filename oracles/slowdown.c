@@ -41,7 +41,7 @@ static void report_slowdown(struct tc_oracle *o, const struct tc_meter *meter, u
     describe_count(&t, meter->pace.delayed, "short delays", &before);
     t = tc_finding_fact(&f, meter->time_ns, TC_NODE_NONE);
     tc_text_add(&t, "without faults, %" PRIu64 " requests took ", meter->pace.calm_operations);
-    tc_text_duration(&t, meter->pace.calm_ns);
+    tc_text_add(&t, "%s", tc_say_duration(meter->pace.calm_ns).text);
     o->env->report(o->env->judge, &f);
 }
 

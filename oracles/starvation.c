@@ -70,7 +70,7 @@ static void report_starved(struct tc_oracle *o, uint32_t client, const struct re
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_starvation, now_ns, "starved");
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_who(&t, client);
+    tc_text_add(&t, "%s", tc_say_who(client).text);
     tc_text_add(&t, " starves: its request %" PRIu64 " was not executed for ", request->timestamp);
     tc_text_add(&t, "%s (bound %s), while other clients were served", tc_say_duration(now_ns - request->due_ns).text,
                 tc_say_duration(tc_pace_single_bound_ns(o->env->pace, o->env)).text);

@@ -108,7 +108,7 @@ static void describe_decrease(const struct tc_oracle *o, const struct tc_observa
     tc_nodeset_add(&f->suspects, m->from);
     tc_finding_place(f, s);
     struct tc_text t = tc_text_begin(f->text, sizeof f->text);
-    tc_text_who(&t, m->from);
+    tc_text_add(&t, "%s", tc_say_who(m->from).text);
     const bool restart = o->env->protocol->views_restart && s->has_sequence && floor->has_sequence;
     tc_text_add(&t, " sent a %s for ", tc_noun_of_type(m->type).text);
     tc_text_place(&t, o->env->protocol, &s->view, restart ? &s->sequence : NULL);
@@ -269,7 +269,7 @@ static void view_monotonicity_finish(struct tc_oracle *o, uint64_t now_ns, struc
                     o->pending->text);
         return;
     }
-    tc_text_number(&t, o->compared);
+    tc_text_add(&t, "%s", tc_say_number(o->compared).text);
     tc_text_words(&t, o->env->protocol, " messages that name a view");
     if (o->env->protocol->tracks_peers)
         tc_text_add(&t, "; votes are not judged, because a replica keeps them until a peer needs them");

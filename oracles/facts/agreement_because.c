@@ -105,7 +105,7 @@ static bool describe_missing(struct tc_text *t, const struct tc_oracle_env *env,
             if (!tc_nodeset_has(&against, i) || tc_nodeset_has(&signers, i))
                 continue;
             tc_text_add(t, " — replica %" PRIu32 "'s %s names ", i, tc_votes_column_name(env->votes, column));
-            tc_text_value(t, &other->fact->value);
+            tc_text_add(t, "%s", tc_say_value(&other->fact->value).text);
         }
         return true;
     }

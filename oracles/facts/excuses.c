@@ -150,7 +150,7 @@ void tc_excuse_describe(const struct tc_excuse *excuse, struct tc_text *t)
     if (excuse->end_ns == TC_NEVER_NS)
         tc_text_add(t, "the end of the run");
     else
-        tc_text_duration(t, excuse->end_ns);
+        tc_text_add(t, "%s", tc_say_duration(excuse->end_ns).text);
     tc_text_add(t, ")");
     if (tc_excuse_is_open(excuse))
         tc_text_add(t, "; %s", class->advice);

@@ -56,8 +56,10 @@ void tc_text_shortened(struct tc_text *t, const char *text, size_t len_max)
     tc_text_add(t, "%.*s…", (int)len, text);
 }
 
-void tc_text_number(struct tc_text *t, uint64_t number)
+struct tc_said tc_say_number(uint64_t number)
 {
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     char digits[32]; /* 20 digits, 6 commas and the end */
     size_t at = sizeof digits;
     uint32_t count = 0;
@@ -69,13 +71,17 @@ void tc_text_number(struct tc_text *t, uint64_t number)
         number /= 10;
         count++;
     } while (number > 0);
-    tc_text_add(t, "%s", digits + at);
+    tc_text_add(&t, "%s", digits + at);
+    return said;
 }
 
-void tc_text_value(struct tc_text *t, const struct tc_value *value)
+struct tc_said tc_say_value(const struct tc_value *value)
 {
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     char brief[TC_VALUE_BRIEF_MAX];
-    tc_text_add(t, "%s", tc_value_brief(value, brief));
+    tc_text_add(&t, "%s", tc_value_brief(value, brief));
+    return said;
 }
 
 void tc_text_value_unlike(struct tc_text *t, const struct tc_value *value, const struct tc_value *other)
@@ -97,18 +103,21 @@ void tc_text_value_unlike(struct tc_text *t, const struct tc_value *value, const
         tc_text_add(t, "%s", tc_value_text(value, len, digits));
 }
 
-void tc_text_nodes(struct tc_text *t, const struct tc_nodeset *set)
+struct tc_said tc_say_nodes(const struct tc_nodeset *set)
 {
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     const char *between = "";
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
         if (!tc_nodeset_has(set, node))
             continue;
         char name[8];
-        tc_text_add(t, "%s%s", between, tc_node_name(node, name));
+        tc_text_add(&t, "%s%s", between, tc_node_name(node, name));
         between = ", ";
     }
     if (between[0] == '\0')
-        tc_text_add(t, "none");
+        tc_text_add(&t, "none");
+    return said;
 }
 
 void tc_text_ranges(struct tc_text *t, const struct tc_nodeset *set)
@@ -132,26 +141,31 @@ void tc_text_ranges(struct tc_text *t, const struct tc_nodeset *set)
         tc_text_add(t, "none");
 }
 
-void tc_text_who(struct tc_text *t, uint32_t node)
+struct tc_said tc_say_who(uint32_t node)
 {
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     char name[8];
     if (node >= TC_NODES_MAX)
-        tc_text_add(t, "an unknown node");
+        tc_text_add(&t, "an unknown node");
     else
-        tc_text_add(t, "%s %s", node < TC_CLIENT_FIRST ? "replica" : "client", tc_node_name(node, name));
+        tc_text_add(&t, "%s %s", node < TC_CLIENT_FIRST ? "replica" : "client", tc_node_name(node, name));
+    return said;
 }
 
-void tc_text_whos(struct tc_text *t, const struct tc_nodeset *set)
+struct tc_said tc_say_whos(const struct tc_nodeset *set)
 {
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     uint32_t count = tc_nodeset_count(set);
     if (count != 1) {
-        tc_text_add(t, "%s", count ? "replicas " : "");
-        tc_text_nodes(t, set);
-        return;
+        tc_text_add(&t, "%s%s", count ? "replicas " : "", tc_say_nodes(set).text);
+        return said;
     }
     for (uint32_t node = 0; node < TC_NODES_MAX; node++)
         if (tc_nodeset_has(set, node))
-            tc_text_who(t, node);
+            tc_text_add(&t, "%s", tc_say_who(node).text);
+    return said;
 }
 
 void tc_text_faulty(struct tc_text *t, const struct tc_nodeset *set)
@@ -159,7 +173,7 @@ void tc_text_faulty(struct tc_text *t, const struct tc_nodeset *set)
     const uint32_t count = tc_nodeset_count(set);
     tc_text_add(t, "; %s", count == 0 ? "no replica" : "");
     if (count > 0)
-        tc_text_whos(t, set);
+        tc_text_add(t, "%s", tc_say_whos(set).text);
     tc_text_add(t, " %s faulty or cut off", count > 1 ? "were" : "was");
 }
 
@@ -178,13 +192,16 @@ void tc_text_view(struct tc_text *t, const struct tc_protocol *protocol, uint64_
     tc_text_add(t, "%s %" PRIu64, tc_view_word(protocol), view);
 }
 
-void tc_text_sequence(struct tc_text *t, const struct tc_protocol *protocol, uint64_t sequence)
+struct tc_said tc_say_sequence(const struct tc_protocol *protocol, uint64_t sequence)
 {
-    tc_text_add(t, "%s ", tc_sequence_word(protocol));
+    struct tc_said said;
+    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
+    tc_text_add(&t, "%s ", tc_sequence_word(protocol));
     if (protocol && protocol->sequence_word)
-        tc_text_add(t, "%" PRIu64, sequence);
+        tc_text_add(&t, "%" PRIu64, sequence);
     else
-        tc_text_number(t, sequence);
+        tc_text_add(&t, "%s", tc_say_number(sequence).text);
+    return said;
 }
 
 void tc_text_place(struct tc_text *t, const struct tc_protocol *protocol, const uint64_t *view,
@@ -192,14 +209,13 @@ void tc_text_place(struct tc_text *t, const struct tc_protocol *protocol, const 
 {
     const bool sequence_first = protocol && protocol->views_restart;
     if (sequence && sequence_first)
-        tc_text_sequence(t, protocol, *sequence);
+        tc_text_add(t, "%s", tc_say_sequence(protocol, *sequence).text);
     if (view) {
         tc_text_add(t, "%s", sequence && sequence_first ? ", " : "");
         tc_text_view(t, protocol, *view);
     }
     if (sequence && !sequence_first) {
-        tc_text_add(t, "%s", view ? ", " : "");
-        tc_text_sequence(t, protocol, *sequence);
+        tc_text_add(t, "%s%s", view ? ", " : "", tc_say_sequence(protocol, *sequence).text);
     }
 }
 
@@ -251,72 +267,19 @@ static void add_scaled(struct tc_text *t, uint64_t value, uint64_t scale, const 
         tc_text_add(t, "%" PRIu64 ".%02" PRIu64 " %s", whole, thousandths / 10, unit);
 }
 
-void tc_text_duration(struct tc_text *t, uint64_t duration_ns)
-{
-    if (duration_ns == TC_NEVER_NS)
-        tc_text_add(t, "never");
-    else if (duration_ns >= 1000000000u)
-        add_scaled(t, duration_ns, 1000000000u, "s");
-    else if (duration_ns >= 1000000u)
-        add_scaled(t, duration_ns, 1000000u, "ms");
-    else if (duration_ns >= 1000u)
-        add_scaled(t, duration_ns, 1000u, "us");
-    else
-        tc_text_add(t, "%" PRIu64 " ns", duration_ns);
-}
-
-struct tc_said tc_say_number(uint64_t number)
-{
-    struct tc_said said;
-    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    tc_text_number(&t, number);
-    return said;
-}
-
 struct tc_said tc_say_duration(uint64_t duration_ns)
 {
     struct tc_said said;
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    tc_text_duration(&t, duration_ns);
-    return said;
-}
-
-struct tc_said tc_say_value(const struct tc_value *value)
-{
-    struct tc_said said;
-    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    tc_text_value(&t, value);
-    return said;
-}
-
-struct tc_said tc_say_who(uint32_t node)
-{
-    struct tc_said said;
-    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    tc_text_who(&t, node);
-    return said;
-}
-
-struct tc_said tc_say_whos(const struct tc_nodeset *set)
-{
-    struct tc_said said;
-    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    tc_text_whos(&t, set);
-    return said;
-}
-
-struct tc_said tc_say_nodes(const struct tc_nodeset *set)
-{
-    struct tc_said said;
-    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    tc_text_nodes(&t, set);
-    return said;
-}
-
-struct tc_said tc_say_sequence(const struct tc_protocol *protocol, uint64_t sequence)
-{
-    struct tc_said said;
-    struct tc_text t = tc_text_begin(said.text, sizeof said.text);
-    tc_text_sequence(&t, protocol, sequence);
+    if (duration_ns == TC_NEVER_NS)
+        tc_text_add(&t, "never");
+    else if (duration_ns >= 1000000000u)
+        add_scaled(&t, duration_ns, 1000000000u, "s");
+    else if (duration_ns >= 1000000u)
+        add_scaled(&t, duration_ns, 1000000u, "ms");
+    else if (duration_ns >= 1000u)
+        add_scaled(&t, duration_ns, 1000u, "us");
+    else
+        tc_text_add(&t, "%" PRIu64 " ns", duration_ns);
     return said;
 }

@@ -469,7 +469,7 @@ bool tc_work_has_load_failed(const struct tc_work *work)
 void tc_work_describe_load(const struct tc_work *work, struct tc_text *t)
 {
     tc_text_add(t, "the load %s at ", work->load == LOAD_FAILED ? "failed" : "ended");
-    tc_text_duration(t, work->load_end_ns);
+    tc_text_add(t, "%s", tc_say_duration(work->load_end_ns).text);
     if (work->load == LOAD_FAILED)
         tc_text_add(t, " with %s %d (see logs/node-c0.log)", work->load_status < 0 ? "signal" : "exit code",
                     abs(work->load_status));

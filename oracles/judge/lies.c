@@ -210,7 +210,7 @@ enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text
         return TC_LIES_OPEN;
     }
     const uint64_t count = lies->delivered - lies->refused;
-    tc_text_number(t, count);
+    tc_text_add(t, "%s", tc_say_number(count).text);
     tc_text_add(t, count == 1 ? " forged message reached a correct node" : " forged messages reached correct nodes");
     if (lies->is_inner)
         tc_text_add(t, "; turncoat cannot make the '%s' of a forged %s, so replicas may have refused it",

@@ -16,7 +16,7 @@ static void describe_spliced(struct tc_text *t, const struct tc_judge *judge)
     tc_text_add(t, "a connection between %s and %s", tc_say_who(judge->spliced_from).text,
                 tc_say_who(judge->spliced_to).text);
     tc_text_add(t, judge->gap ? " is not to be read from " : " is passed raw since ");
-    tc_text_duration(t, judge->spliced_ns);
+    tc_text_add(t, "%s", tc_say_duration(judge->spliced_ns).text);
     tc_text_add(t, judge->gap ? " on: bytes of it are missing in the capture" : ": its bytes could not be framed");
 }
 

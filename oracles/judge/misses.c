@@ -30,7 +30,7 @@ static void close_miss(const struct tc_judge *judge, struct tc_finding *f, bool 
         miss->sequel = TC_SEQUEL_UNKNOWN;
         return;
     }
-    tc_text_duration(&t, miss->waited_ns);
+    tc_text_add(&t, "%s", tc_say_duration(miss->waited_ns).text);
 }
 
 void tc_judge_end_miss(void *self, uint64_t id, bool has_recovered, uint64_t now_ns)

@@ -167,8 +167,7 @@ void tc_health_describe(const struct tc_metrics *m, uint32_t node, uint32_t want
     for (enum tc_symptom symptom = 0; symptom < TC_SYMPTOM_COUNT; symptom++) {
         if (!(wanted >> symptom & 1))
             continue;
-        tc_text_add(t, "%s", t->len > 0 ? "; " : "");
-        tc_text_who(t, node);
+        tc_text_add(t, "%s%s", t->len > 0 ? "; " : "", tc_say_who(node).text);
         if (row->reported >> symptom & 1) {
             tc_text_add(t, symptom == TC_SYMPTOM_LAG ? " has never decided" : " has begun to refuse all requests");
             continue;

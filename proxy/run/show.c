@@ -111,7 +111,7 @@ static void show_place(const struct tc_run *run, const struct tc_metrics_now *no
     struct tc_text t = tc_text_begin(words, sizeof words);
     const uint64_t changes = tc_metrics_view_changes(run->session.metrics, run->checks.phase);
     if (now->sequence > 0)
-        tc_text_sequence(&t, run->session.protocol, now->sequence);
+        tc_text_add(&t, "%s", tc_say_sequence(run->session.protocol, now->sequence).text);
     else if (now->view_known)
         tc_text_view(&t, run->session.protocol, now->view);
     else

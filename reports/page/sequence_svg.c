@@ -211,7 +211,7 @@ static void draw_mark(const struct tc_sequence *s, const struct tc_sequence_item
     if (count > 4 || (count > 1 && count * tc_sequence_name_width(s) > MARK_LETTERS))
         tc_text_add(&t, "%u replicas", count);
     else
-        tc_text_nodes(&t, &item->nodes);
+        tc_text_add(&t, "%s", tc_say_nodes(&item->nodes).text);
     find_extent(s, item, TC_SEQUENCE_NONE, extent);
     tc_buf_add(out, "<g class=\"step\">");
     mark_lanes(s, item, row->fate == TC_SEQ_EXECUTED ? "square" : "diamond", 0, out);

@@ -347,19 +347,11 @@ void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct
     tc_doc_free(&document);
 }
 
-void tc_probe_page(const json_t *result, struct tc_buf *out)
-{
-    struct tc_document document;
-    describe_probe(&document, result, "");
-    tc_doc_page(&document, out);
-    tc_doc_free(&document);
-}
-
-void tc_probe_junit(const json_t *result, const char *dir, struct tc_buf *out)
+void tc_probe_write(const json_t *result, const char *dir, tc_probe_writer *writer, struct tc_buf *out)
 {
     struct tc_document document;
     describe_probe(&document, result, dir);
-    tc_doc_junit(&document, out);
+    writer(&document, out);
     tc_doc_free(&document);
 }
 

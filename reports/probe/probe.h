@@ -91,10 +91,9 @@ bool tc_probe_add_tests(struct tc_doc *root, const json_t *result, const char *d
 void tc_probe_terminal_summary(const json_t *result, bool color, struct tc_buf *out);
 /* Adds what it shows with --verbose: all questions, and the same last line. `dir` is the result's directory. */
 void tc_probe_terminal(const json_t *result, const char *dir, bool color, struct tc_buf *out);
-/* Adds report.html. */
-void tc_probe_page(const json_t *result, struct tc_buf *out);
-/* Adds junit.xml. */
-void tc_probe_junit(const json_t *result, const char *dir, struct tc_buf *out);
+/* Adds the report in the format of a writer, such as tc_doc_page or tc_doc_junit. */
+typedef void tc_probe_writer(const struct tc_document *document, struct tc_buf *out);
+void tc_probe_write(const json_t *result, const char *dir, tc_probe_writer *writer, struct tc_buf *out);
 /* Shows the result in GitHub or GitLab, as tc_ci_write does. */
 void tc_probe_show_ci(const json_t *result, const char *dir);
 

@@ -353,12 +353,6 @@ void tc_record_unhashed_members(struct tc_buf *t, const struct tc_observation *o
     tc_buf_add(t, end);
 }
 
-void tc_record_observation(struct tc_buf *t, const struct tc_observation *o)
-{
-    tc_record_hashed_members(t, o);
-    tc_record_unhashed_members(t, o);
-}
-
 void tc_record_decision(struct tc_buf *t, const struct tc_protocol *protocol, const struct tc_decision *d)
 {
     tc_buf_format(t, "{\"id\":%llu,\"t\":%llu", (unsigned long long)d->id, (unsigned long long)d->time_ns);

@@ -4,12 +4,9 @@
 
 #include "reports/buf.h"
 
-/* Adds one line, newline included. Digests, keys and bytes are hexadecimal texts; nodes are numbers. */
-void tc_record_observation(struct tc_buf *line, const struct tc_observation *observation);
-
-/* The two steps of tc_record_observation. The first adds the line that the hash of a recording covers, which must stay
- * as released versions wrote it. The second inserts the other members at the end of that line. If there are any, they
- * begin with TC_RECORD_UNHASHED. */
+/* A line is written in two steps. The first adds it with its newline, as the hash of a recording covers it. The second
+ * inserts the other members at its end. If there are any, they begin with TC_RECORD_UNHASHED. Digests, keys and bytes
+ * are hexadecimal texts; nodes are numbers. */
 #define TC_RECORD_UNHASHED ",\"kind\":"
 void tc_record_hashed_members(struct tc_buf *line, const struct tc_observation *observation);
 void tc_record_unhashed_members(struct tc_buf *line, const struct tc_observation *observation);

@@ -42,7 +42,7 @@ static void add_name(struct tc_text *t, const struct tc_member *member)
 {
     char address[2 * ADDRESS_SIZE + 1];
     if (member->node != TC_NODE_NONE)
-        tc_text_who(t, member->node);
+        tc_text_add(t, "%s", tc_say_who(member->node).text);
     else if (*format_address(member, address))
         tc_text_add(t, "validator %.8s…", address);
     else
@@ -73,15 +73,15 @@ static void describe_change(struct tc_text *t, const struct source *source, cons
         tc_text_add(t, " left at ");
     } else {
         tc_text_add(t, change->before == 0 ? " joined with power " : " has power ");
-        tc_text_number(t, after);
+        tc_text_add(t, "%s", tc_say_number(after).text);
         if (change->before > 0)
             tc_text_add(t, " instead of %s", tc_say_number(change->before).text);
         tc_text_add(t, change->before == 0 ? " at " : " from ");
     }
-    tc_text_sequence(t, source->protocol, change->sequence);
+    tc_text_add(t, "%s", tc_say_sequence(source->protocol, change->sequence).text);
     if (evidence > 0) {
         tc_text_add(t, ": %s after evidence against it at ", after == 0 ? "jailed" : "slashed");
-        tc_text_sequence(t, source->protocol, evidence);
+        tc_text_add(t, "%s", tc_say_sequence(source->protocol, evidence).text);
     } else if (after == 0) {
         tc_text_add(t, ": jailed, unbonded or accused");
     }
@@ -141,7 +141,7 @@ static int compare_power(const void *a, const void *b)
 /* "4 validators of equal power", "100 validators, replica 0 with 12.1 % of the power, …" */
 static void add_start(struct tc_text *t, const struct tc_member *const *sorted, uint32_t count, uint64_t total)
 {
-    tc_text_number(t, count);
+    tc_text_add(t, "%s", tc_say_number(count).text);
     tc_text_add(t, count == 1 ? " validator" : " validators");
     if (sorted[0]->power == sorted[count - 1]->power) {
         tc_text_add(t, count == 1 ? "" : " of equal power");

@@ -149,7 +149,7 @@ static void write_group(const struct tc_protocol *protocol, const struct group *
     line->time_ns = g->time_ns.min;
     tc_text_add(&t, "turncoat %s ", verbs[g->verb]);
     if (!is_one) {
-        tc_text_number(&t, g->count);
+        tc_text_add(&t, "%s", tc_say_number(g->count).text);
         tc_text_add(&t, g->has_types || !*g->type ? " " : " × ");
     }
     tc_text_add(&t, "%s", !g->has_types && *g->type ? g->type : is_one ? "a message" : "messages");

@@ -20,7 +20,7 @@ static void describe_state(const struct tc_waiter *o)
                                                                : "");
     tc_text_add(o->t, o->r->has_executed ? "executed " : "no execution seen");
     if (o->r->has_executed) {
-        tc_text_sequence(o->t, o->s->protocol, o->r->executed);
+        tc_text_add(o->t, "%s", tc_say_sequence(o->s->protocol, o->r->executed).text);
         tc_halt_add_seconds(o->t, " at ", o->r->executed_ns);
     }
     if (o->r->restart_ns > 0)

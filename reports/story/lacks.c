@@ -149,7 +149,7 @@ static void add_quorum(const struct tc_waiter *o, const struct need *need)
     for (uint32_t node = 0; node < o->s->n; node++)
         is_equal &= set->of[node] <= unit;
     tc_text_add(o->t, is_equal ? ", and needs " : ", and needs a voting power of ");
-    tc_text_number(o->t, is_equal ? needed / unit + (needed % unit > 0) : needed);
+    tc_text_add(o->t, "%s", tc_say_number(is_equal ? needed / unit + (needed % unit > 0) : needed).text);
     if (!is_equal)
         tc_text_add(o->t, " out of %s", tc_say_number(set->total).text);
 }
@@ -169,8 +169,7 @@ static void add_tallies(const struct tc_waiter *o, const struct need *need)
                     tc_nodeset_count(&signers) == 1 ? "a message from replica" : "messages from replicas");
         tc_text_ranges(o->t, &signers);
         if (count > 1 || t->value.state == TC_VALUE_NIL) {
-            tc_text_add(o->t, " for ");
-            tc_text_value(o->t, &t->value);
+            tc_text_add(o->t, " for %s", tc_say_value(&t->value).text);
         }
     }
     add_quorum(o, need);

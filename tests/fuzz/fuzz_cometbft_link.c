@@ -33,7 +33,6 @@ static void run_handshake(struct tc_slice in, size_t step)
     require(secret.state != TC_SECRET_OPEN); /* the input cannot contain a valid proof of identity */
     require(plain.len == 0);
     require(status == 0 || secret.state == TC_SECRET_CLOSED);
-    tc_secret_wipe(&secret);
     tc_bytes_free(&wire);
     tc_bytes_free(&plain);
 }

@@ -2,6 +2,7 @@
  * run and of a probe; the others are the run's observations.jsonl. */
 #define _GNU_SOURCE
 #include "proxy/commands/probe/probe.h"
+#include "reports/document/write.h"
 #include "reports/out.h"
 
 #include <stdlib.h>
@@ -14,8 +15,8 @@ static void render_result(json_t *result)
     struct tc_buf out = {0};
     tc_probe_terminal(result, "out", true, &out);
     tc_probe_terminal_summary(result, true, &out);
-    tc_probe_page(result, &out);
-    tc_probe_junit(result, "out", &out);
+    tc_probe_write(result, "", tc_doc_page, &out);
+    tc_probe_write(result, "out", tc_doc_junit, &out);
     (void)tc_probe_judge(result, 0);
     tc_buf_free(&out);
 }

@@ -1,4 +1,5 @@
 /* The documents of hunts, probes and sweeps follow the fields of a result, whatever its sentences say. */
+#include "reports/document/write.h"
 #include "reports/hunt/hunt.h"
 #include "reports/probe/probe.h"
 #include "reports/sweep/sweep.h"
@@ -23,7 +24,7 @@ static void expect_evidence(json_int_t head, const char *on_terminal, const char
     json_t *result = json_pack("{s[{ss s[s] s[I]}]}", "questions", "answer", "accepted", "evidence", "a: {b}: c",
                                "evidence_heads", head);
     tc_probe_terminal(result, "out", false, &terminal);
-    tc_probe_page(result, &page);
+    tc_probe_write(result, "", tc_doc_page, &page);
     expect_text(&terminal, on_terminal);
     expect_text(&page, on_page);
     tc_buf_free(&terminal);
@@ -76,7 +77,7 @@ static void only_findings_with_a_rule_have_it_in_their_name(void **state)
     struct tc_buf junit = {0};
     json_t *result = json_pack("{s[{ss ss ss} {ss ss}]}", "findings", "oracle", "justification", "rule", "x", "because",
                                "against x", "oracle", "checks", "because", "rule of thumb");
-    tc_probe_junit(result, "out", &junit);
+    tc_probe_write(result, "out", tc_doc_junit, &junit);
     expect_text(&junit, "name=\"oracle justification, against x\"");
     expect_text(&junit, "name=\"oracle checks\"");
     tc_buf_free(&junit);

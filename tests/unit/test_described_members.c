@@ -74,7 +74,8 @@ static void print_line(uint16_t node, const char *line)
          has_more = driver->next_of_line(protocol, &o)) {
         struct tc_buf text = {0};
         o.node = node;
-        tc_record_observation(&text, &o);
+        tc_record_hashed_members(&text, &o);
+        tc_record_unhashed_members(&text, &o);
         json_t *parsed = json_loads(tc_buf_get(&text), 0, NULL);
         assert_true(tc_record_parse(parsed, &arena, &stored));
         observe(stored);

@@ -149,15 +149,15 @@ static void texts_are_truncated_and_printable(void **state)
                      {412000000, "412 ms"}, {1500000000, "1.50 s"}, {61000000000, "61.0 s"}, {TC_NEVER_NS, "never"}};
     for (size_t i = 0; i < sizeof durations / sizeof *durations; i++) {
         t = tc_text_begin(buffer, sizeof buffer);
-        tc_text_duration(&t, durations[i].ns);
+        tc_text_add(&t, "%s", tc_say_duration(durations[i].ns).text);
         assert_string_equal(buffer, durations[i].text);
     }
     t = tc_text_begin(buffer, sizeof buffer);
-    tc_text_number(&t, 7);
+    tc_text_add(&t, "%s", tc_say_number(7).text);
     tc_text_add(&t, " ");
-    tc_text_number(&t, 1913);
+    tc_text_add(&t, "%s", tc_say_number(1913).text);
     tc_text_add(&t, " ");
-    tc_text_number(&t, 12003456);
+    tc_text_add(&t, "%s", tc_say_number(12003456).text);
     assert_string_equal(buffer, "7 1,913 12,003,456");
 }
 

@@ -2,6 +2,7 @@
  * shell script stands for the runs), and the verdict and reports of a result. */
 #define _GNU_SOURCE
 #include "proxy/commands/probe/probe.h"
+#include "reports/document/write.h"
 #include "reports/findings/known.h"
 #include "reports/out.h"
 
@@ -388,8 +389,8 @@ static void test_texts_of_users_stay_texts(void **state)
     json_t *result = json_pack("{s[O] s[o] s[s] ss ss ss ss}", "questions", question, "findings", question, "notes",
                                evil, "subject", evil, "protocol", evil, "command", evil, "error", evil);
     assert_int_equal(tc_probe_judge(result, 0), 1);
-    tc_probe_page(result, &page);
-    tc_probe_junit(result, "out", &junit);
+    tc_probe_write(result, "", tc_doc_page, &page);
+    tc_probe_write(result, "out", tc_doc_junit, &junit);
     tc_probe_terminal(result, "out", false, &table);
     tc_probe_terminal_summary(result, false, &table);
     assert_non_null(strstr(tc_buf_get(&page), "&lt;svg"));

@@ -52,11 +52,9 @@ static void test_all_that_a_file_may_hold(void **state)
     assert_null(tc_proto_missing(schema, 0));
     assert_string_equal(((const ProtobufCMessageDescriptor *)tc_proto_type(schema, 1))->name, "demo.deep.Block.Header");
     assert_null(tc_proto_type(schema, 2));
-    assert_null(tc_proto_enum(schema, "Kindness"));
-    assert_int_equal(
-        protobuf_c_enum_descriptor_get_value_by_name(tc_proto_enum(schema, "demo.deep.Kind"), "SAME")->value, -2);
-    assert_string_equal(protobuf_c_enum_descriptor_get_value(tc_proto_enum(schema, "demo.deep.Kind"), -2)->name,
-                        "OTHER");
+    const ProtobufCEnumDescriptor *kinds = get_field(schema, "Header", "kind")->descriptor;
+    assert_int_equal(protobuf_c_enum_descriptor_get_value_by_name(kinds, "SAME")->value, -2);
+    assert_string_equal(protobuf_c_enum_descriptor_get_value(kinds, -2)->name, "OTHER");
     tc_proto_codec.free(schema);
 }
 

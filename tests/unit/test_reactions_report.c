@@ -2,6 +2,7 @@
  * golden/reactions.json. */
 #define _GNU_SOURCE
 #include "proxy/commands/gate/gate.h"
+#include "reports/document/write.h"
 #include "reports/probe/probe.h"
 #include "reports/probe/reactions.h"
 #include "reports/result_read.h"
@@ -82,7 +83,7 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
         tc_probe_terminal_summary(result, false, &text);
         assert_has(&text, rows[i].summary);
         assert_int_equal(tc_json_integer(result, "exit"), rows[i].code);
-        tc_probe_junit(result, "out", &text);
+        tc_probe_write(result, "out", tc_doc_junit, &text);
         assert_int_equal(strstr(text.data, "<failure") != NULL, rows[i].code == 1);
         assert_int_equal(strstr(text.data, "<error") != NULL, rows[i].code == 3);
         tc_buf_free(&text);
@@ -130,11 +131,11 @@ static void test_a_large_map_is_drawn_escaped_and_hides_no_finding(void **state)
         tc_json_set(cell, "type", json_sprintf("<u>%d", i));
         json_array_append_new(cells, cell);
     }
-    tc_probe_page(result, &text);
+    tc_probe_write(result, "", tc_doc_page, &text);
     assert_has(&text, "<th>&lt;u&gt;299</th>");
     assert_has(&text, "class=\"mark changed\" title=\"wrong: refused → accepted\"");
     assert_has(&text, "href=\"./runs/1/attack.lua\"");
-    tc_probe_junit(result, "out", &text);
+    tc_probe_write(result, "out", tc_doc_junit, &text);
     assert_has(&text, "name=\"reactions/commit-crash\"");
     assert_has(&text, "201 more cells");
     assert_null(strstr(text.data, "<u>"));

@@ -58,8 +58,10 @@ static void written_observations_are_read_back(void **state)
     sent[2].executed.value.state = TC_VALUE_BYTES;
     memset(sent[2].executed.value.bytes, 0xab, TC_VALUE_SIZE);
     struct tc_buf text = {0};
-    for (size_t i = 0; i < sizeof sent / sizeof sent[0]; i++)
-        tc_record_observation(&text, &sent[i]);
+    for (size_t i = 0; i < sizeof sent / sizeof sent[0]; i++) {
+        tc_record_hashed_members(&text, &sent[i]);
+        tc_record_unhashed_members(&text, &sent[i]);
+    }
     write_observations(text.data);
     struct tc_record_events events;
     struct tc_error err = {0};
@@ -201,7 +203,8 @@ static void read_back(const struct tc_observation *sent, struct tc_observation *
     struct tc_buf text = {0};
     tc_arena_free(&arena);
     tc_arena_init(&arena, 4096);
-    tc_record_observation(&text, sent);
+    tc_record_hashed_members(&text, sent);
+    tc_record_unhashed_members(&text, sent);
     json_t *line = json_loads(text.data, 0, NULL);
     assert_non_null(line);
     assert_true(tc_record_parse(line, &arena, read));

@@ -89,17 +89,17 @@ static struct tc_slice make_hello(unsigned version, const char *offers)
     for (char *end; *offers; offers = end + (*end == ' ')) {
         struct tc_writer offer = tc_writer_into(memory[3], 2048);
         const size_t len = strcspn(offers, "/");
-        tc_rlp_put_string(&offer, (struct tc_slice){(const uint8_t *)offers, len});
+        tc_rlp_put(&offer, false, (struct tc_slice){(const uint8_t *)offers, len});
         tc_rlp_put_number(&offer, strtoul(offers + len + 1, &end, 10));
-        tc_rlp_put_list(&list, tc_writer_bytes(&offer));
+        tc_rlp_put(&list, true, tc_writer_bytes(&offer));
     }
     tc_rlp_put_number(&fields, version);
-    tc_rlp_put_string(&fields, slice_text("client"));
-    tc_rlp_put_list(&fields, tc_writer_bytes(&list));
-    tc_rlp_put_list(&fields, HEX("827e43827e44"));
-    tc_rlp_put_string(&fields, (struct tc_slice){(uint8_t[64]){1}, 64});
+    tc_rlp_put(&fields, false, slice_text("client"));
+    tc_rlp_put(&fields, true, tc_writer_bytes(&list));
+    tc_rlp_put(&fields, true, HEX("827e43827e44"));
+    tc_rlp_put(&fields, false, (struct tc_slice){(uint8_t[64]){1}, 64});
     tc_rlp_put_number(&frame, 0);
-    tc_rlp_put_list(&frame, tc_writer_bytes(&fields));
+    tc_rlp_put(&frame, true, tc_writer_bytes(&fields));
     return tc_writer_bytes(&frame);
 }
 

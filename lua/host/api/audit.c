@@ -377,7 +377,7 @@ static void describe_event(struct tc_text *t, const struct tc_protocol *protocol
         tc_text_view(t, protocol, o->view.view);
     } else {
         tc_text_add(t, " %s ", call->kind == TC_CALL_DECIDE ? "decided" : "caught up to");
-        tc_text_sequence(t, protocol, o->executed.sequence);
+        tc_text_add(t, "%s", tc_say_sequence(protocol, o->executed.sequence).text);
     }
 }
 

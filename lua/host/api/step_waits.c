@@ -246,7 +246,7 @@ static void settle_wait(lua_State *L, struct tc_script *script, struct tc_step *
     if (step->count > 0)
         tc_text_add(&t, " from %s", tc_say_whos(&rest.by).text);
     tc_text_add(&t, is_due ? " within " : " before the attack ended, after ");
-    tc_text_duration(&t, script->call->now_ns - step->begun_ns);
+    tc_text_add(&t, "%s", tc_say_duration(script->call->now_ns - step->begun_ns).text);
     const bool is_doubtful = add_doubt(script, step, &t);
     tc_step_stop(L, step, is_demanded && is_due && !is_doubtful ? TC_BROKEN : TC_OPEN);
 }

@@ -90,7 +90,7 @@ static void add_deed(struct tc_text *t, const struct tc_protocol *protocol, cons
 void tc_filter_describe_sighting(const struct tc_filter *f, const struct tc_protocol *protocol,
                                  const struct tc_sighting *s, struct tc_text *t)
 {
-    tc_text_who(t, s->by);
+    tc_text_add(t, "%s", tc_say_who(s->by).text);
     if (s->kind != TC_SIGHTING_VIEW)
         add_deed(t, protocol, s);
     if (s->has_view)

@@ -49,7 +49,7 @@ static bool is_conformance_test(const struct tc_gate_request *request, const str
     const struct tc_suite_case *what = &request->cases[run->at];
     char path[TC_SUBPATH_MAX];
     for (size_t i = 0; i < json_array_size(run->claims); i++)
-        if (tc_item_has(json_array_get(run->claims, i), "name", "traitor")) /* the cluster allows it none */
+        if (tc_json_is(json_array_get(run->claims, i), "name", "traitor")) /* the cluster allows it none */
             return false;
     snprintf(path, sizeof path, "%.400s/conformance/%.200s.lua", request->library,
              what->attack ? what->attack : what->entry->scenario);

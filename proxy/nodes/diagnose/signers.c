@@ -74,6 +74,6 @@ const char *tc_run_signers_note(const struct tc_run_checks *checks)
                 "signatures are not verified where a key is neither Ed25519 nor secp256k1: such votes count by their "
                 "address, such proposals have no signer, and justification is not judged; replica%s ",
                 tc_nodeset_count(&unknown) == 1 ? "" : "s");
-    tc_text_nodes(&t, &unknown);
+    tc_text_add(&t, "%s", tc_say_nodes(&unknown).text);
     return note;
 }

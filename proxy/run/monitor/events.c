@@ -153,7 +153,7 @@ static json_t *make_partition(const struct tc_monitor *m, const struct tc_health
             if (state->group[i] == first)
                 tc_nodeset_add(&group, i);
         tc_text_add(&t, first ? " | " : " ");
-        tc_text_nodes(&t, &group);
+        tc_text_add(&t, "%s", tc_say_nodes(&group).text);
         json_array_append_new(groups, tc_json_nodes(&group));
     }
     json_t *body = make_condition(m, true, text);

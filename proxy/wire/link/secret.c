@@ -65,12 +65,6 @@ void tc_secret_node_id(const uint8_t public_key[static 32], char id[static 41])
     sodium_bin2hex(id, 41, hash, 20);
 }
 
-void tc_secret_wipe(struct tc_secret *s)
-{
-    sodium_memzero(s, sizeof *s);
-    s->state = TC_SECRET_CLOSED;
-}
-
 /* ---- frames ---- */
 
 static void write_nonce(uint64_t count, uint8_t nonce[static 12])

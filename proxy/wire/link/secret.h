@@ -61,7 +61,4 @@ int tc_secret_seal(struct tc_secret *s, struct tc_slice data, struct tc_bytes *w
 /* Node id: the first 20 bytes of SHA-256 of the public key, as 40 lowercase hex digits. */
 void tc_secret_node_id(const uint8_t public_key[static 32], char id[static 41]);
 
-/* Wipes all keys. */
-void tc_secret_wipe(struct tc_secret *s);
-
 #endif

@@ -391,37 +391,17 @@ int tc_build_finish(struct tc_build *build, struct tc_error *err)
 
 /* ---- names ---- */
 
-struct search {
-    const char *name;
-    const void *found;
-    unsigned matches;
-};
-
-/* Whether this is the type: one with that full name. Types whose names only end with it are counted. */
-static bool is_found(struct search *search, const char *full, const void *type)
-{
-    const bool is_exact = strcmp(full, search->name) == 0;
-    if (!is_exact && !tc_codec_names(full, search->name))
-        return false;
-    search->found = type;
-    search->matches = is_exact ? 1 : search->matches + 1;
-    return is_exact;
-}
-
 const ProtobufCMessageDescriptor *tc_build_find(const struct tc_build *build, const char *name)
 {
-    struct search search = {.name = name};
-    for (size_t i = 0; i < build->message_count; i++)
-        if (is_found(&search, build->messages[i]->name, build->messages[i]))
-            break;
-    return search.matches == 1 ? search.found : NULL;
-}
-
-const ProtobufCEnumDescriptor *tc_build_find_enum(const struct tc_build *build, const char *name)
-{
-    struct search search = {.name = name};
-    for (size_t i = 0; i < build->enum_count; i++)
-        if (is_found(&search, build->enums[i]->name, build->enums[i]))
-            break;
-    return search.matches == 1 ? search.found : NULL;
+    const ProtobufCMessageDescriptor *found = NULL;
+    unsigned matches = 0; /* of types whose names only end with `name` */
+    for (size_t i = 0; i < build->message_count; i++) {
+        if (strcmp(build->messages[i]->name, name) == 0)
+            return build->messages[i];
+        if (tc_codec_names(build->messages[i]->name, name)) {
+            found = build->messages[i];
+            matches++;
+        }
+    }
+    return matches == 1 ? found : NULL;
 }

@@ -87,6 +87,5 @@ int tc_build_finish(struct tc_build *build, struct tc_error *err);
 
 /* The type with this name, as tc_codec_class.find. */
 const ProtobufCMessageDescriptor *tc_build_find(const struct tc_build *build, const char *name);
-const ProtobufCEnumDescriptor *tc_build_find_enum(const struct tc_build *build, const char *name);
 
 #endif

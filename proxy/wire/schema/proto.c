@@ -116,11 +116,6 @@ const void *tc_proto_type(const struct tc_schema *schema, size_t index)
     return index < schema->own_count ? schema->own[index] : NULL;
 }
 
-const void *tc_proto_enum(const struct tc_schema *schema, const char *name)
-{
-    return tc_build_find_enum(&schema->build, name);
-}
-
 const struct tc_proto_method *tc_proto_method(const struct tc_schema *schema, size_t index)
 {
     return index < schema->method_count ? &schema->methods[index] : NULL;

@@ -41,10 +41,6 @@ extern const struct tc_codec_class tc_proto_codec;
  * `const ProtobufCMessageDescriptor *`, as of tc_proto_codec.find. */
 const void *tc_proto_type(const struct tc_schema *schema, size_t index);
 
-/* The enum with this name, found as message types are: a `const ProtobufCEnumDescriptor *`. Some protocols declare the
- * values of a number in an enum, but not the number as one. */
-const void *tc_proto_enum(const struct tc_schema *schema, const char *name);
-
 /* A method of a service. */
 struct tc_proto_method {
     const char *name;            /* "ordering.Gorums.NodeStream" */

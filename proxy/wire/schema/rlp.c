@@ -74,25 +74,15 @@ size_t tc_rlp_head(uint8_t head[static TC_RLP_HEAD_MAX], bool is_list, struct tc
     return 1 + count;
 }
 
-static void put_item(struct tc_writer *w, bool is_list, struct tc_slice content)
+void tc_rlp_put(struct tc_writer *w, bool is_list, struct tc_slice content)
 {
     uint8_t head[TC_RLP_HEAD_MAX] = {0};
     tc_writer_slice(w, (struct tc_slice){head, tc_rlp_head(head, is_list, content)});
     tc_writer_slice(w, content);
 }
 
-void tc_rlp_put_string(struct tc_writer *w, struct tc_slice bytes)
-{
-    put_item(w, false, bytes);
-}
-
 void tc_rlp_put_number(struct tc_writer *w, uint64_t value)
 {
     uint8_t digits[8] = {0};
-    put_item(w, false, (struct tc_slice){digits, write_digits(digits, value)});
-}
-
-void tc_rlp_put_list(struct tc_writer *w, struct tc_slice items)
-{
-    put_item(w, true, items);
+    tc_rlp_put(w, false, (struct tc_slice){digits, write_digits(digits, value)});
 }

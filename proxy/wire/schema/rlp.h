@@ -34,9 +34,8 @@ struct tc_cursor tc_rlp_list(struct tc_cursor *c);
 /* Writes what precedes `content` in an item, and returns its length, which is 0 for a byte that stands for itself. */
 size_t tc_rlp_head(uint8_t head[static TC_RLP_HEAD_MAX], bool is_list, struct tc_slice content);
 
-/* Append an item. `items` are encoded already, in memory other than the writer's. */
-void tc_rlp_put_string(struct tc_writer *w, struct tc_slice bytes);
+/* Append an item. A list's content is encoded already, in memory other than the writer's. */
+void tc_rlp_put(struct tc_writer *w, bool is_list, struct tc_slice content);
 void tc_rlp_put_number(struct tc_writer *w, uint64_t value);
-void tc_rlp_put_list(struct tc_writer *w, struct tc_slice items);
 
 #endif
