@@ -127,6 +127,7 @@ static void the_last_words_are_quoted_and_are_the_cause(void **state)
     assert_string_equal(f.last_words, "Cannot read journal 3");
     assert_non_null(strstr(f.text, f.last_words));
     assert_string_equal(f.cause, "Cannot read journal");
+    assert_string_equal(crash_after("无法读取日志", 1).last_words, "无法读取日志");
     assert_string_equal(crash_after("FATAL 高度１７的区块损坏，réessayez", 1).cause, "FATAL 高度 的区块损坏 réessayez");
 }
 

@@ -113,6 +113,21 @@ static void a_load_that_ended_before_the_attack_shows_no_progress(void **state)
     chain_expect(&c, 3, "progress", TC_OPEN);
 }
 
+static void a_load_that_ended_before_the_last_fault_shows_no_recovery(void **state)
+{
+    struct chain c;
+    chain_init(&c);
+    begin_with_load(&c, ENDS);
+    chain_attack(&c, true);
+    chain_steps(&c, 25, ALL, ALL);
+    end_load(&c, 0);
+    bench_wait(&c.b, 10 * STEP);
+    chain_attack(&c, true);
+    chain_attack(&c, false);
+    bench_wait(&c.b, LONG_STEPS * STEP);
+    chain_expect(&c, 3, "progress", TC_OPEN);
+}
+
 static void a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over(void **state)
 {
     enum { REPLACED, ATTACK_ENDS, WITHIN_TOLERANCE, BOUND_IS_OVER };
@@ -295,6 +310,7 @@ int main(void)
         cmocka_unit_test(requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work),
         cmocka_unit_test(a_load_with_one_contact_is_work_if_that_sufficed),
         cmocka_unit_test(a_load_that_ended_before_the_attack_shows_no_progress),
+        cmocka_unit_test(a_load_that_ended_before_the_last_fault_shows_no_recovery),
         cmocka_unit_test(a_faulty_leader_stays_faulty_until_it_is_replaced_or_the_bound_is_over),
         cmocka_unit_test(a_dead_leader_stays_dead_while_a_lossy_link_becomes_quiet),
         cmocka_unit_test(decisions_show_progress_where_requests_bypass_the_proxy),
