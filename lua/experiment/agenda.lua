@@ -18,6 +18,7 @@ Agenda.__index = Agenda
 ---@field states table<string, { listed: integer, tried: integer }>
 ---@field pairs table<string, boolean> whether each is covered
 ---@field left? string[] the points of the argument `point` that the run did not get to
+---@field no_lies? boolean the run has continued a walk, and made no lie
 
 ---@param is_whole boolean
 ---@return experiment.Agenda

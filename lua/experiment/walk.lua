@@ -38,6 +38,7 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 ---@field private refused table<string, integer> by state: how often it was staged, from a refused proposal on
 ---@field private passed table<string, string[]> by state: the cells that were tried
 ---@field tried_count integer
+---@field private has_lied? boolean
 ---@field has_disturbed? boolean one of the tried cells had a disturbance
 ---@field is_spent? boolean
 ---@field is_banned? boolean the cluster is spent only because the traitor no longer takes part
@@ -333,6 +334,7 @@ end
 ---@param outcome experiment.Outcome
 function Walk:take_outcome(stage, outcome)
   local cell, survey = stage.cell, self.survey
+  self.has_lied = self.has_lied or stage.lie_count > 0
   if survey and outcome == "done" and not self:judge_refusal(cell, survey) then return end
   if cell.state.is_alone and outcome == "done" and not cell.is_mirrored then
     cell.is_mirrored, self.refused[cell.name] = true, nil
@@ -432,6 +434,7 @@ function Walk:report()
   end
   local coverage = self.agenda:report()
   coverage.left = self.trail.is_aimed and left[1] and left or nil
+  coverage.no_lies = self.trail.is_continued and not self.has_lied or nil
   self.c:report("experiments", coverage, "")
   return left
 end

@@ -13,8 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define WALK_CLAIM "walk" /* open while a walk has steps left, which the gate takes in further runs */
-
 /* The findings of a run that count, and one that does not. */
 struct findings {
     const struct tc_gate_request *request;
@@ -29,6 +27,13 @@ struct findings {
 static bool has_outcome(const json_t *claim, const char *outcome)
 {
     return tc_json_is(claim, "outcome", outcome);
+}
+
+/* Whether other runs of a walk settle the claim: later ones take its rest, and earlier ones have told its lies. */
+static bool is_about_walk(const json_t *result, const json_t *claim)
+{
+    return tc_json_is(claim, "name", "walk") ||
+           (tc_json_is(claim, "name", "premise") && tc_json_true(json_object_get(result, "experiments"), "no_lies"));
 }
 
 /* Whether the claim is open or broken, and counts. */
@@ -116,7 +121,7 @@ const json_t *tc_gate_find_open_claim(const json_t *result)
     const json_t *claims = json_object_get(result, "claims");
     for (size_t i = 0; i < json_array_size(claims); i++) {
         const json_t *claim = json_array_get(claims, i);
-        if (is_unmet(claim) && has_outcome(claim, "open") && !tc_json_is(claim, "name", WALK_CLAIM))
+        if (is_unmet(claim) && has_outcome(claim, "open") && !is_about_walk(result, claim))
             return claim;
     }
     return NULL;
@@ -197,7 +202,7 @@ static void read_claims(const json_t *result, struct tc_gate_run *run)
         const char *kind = tc_json_true(item, "waived") ? (is_open ? TC_GATE_WAIVED : TC_GATE_SET_ASIDE)
                            : is_open                    ? TC_GATE_OPEN
                                                         : TC_GATE_BROKEN;
-        if (!has_outcome(item, "shown") && strcmp(name, WALK_CLAIM) != 0)
+        if (!has_outcome(item, "shown") && !is_about_walk(result, item))
             tc_gate_remark(&run->remarks, kind, name, "%s: %s", name, tc_json_string(item, "text"));
     }
     const json_t *notes = json_object_get(result, "notes");
@@ -334,7 +339,8 @@ static void judge_rest(const struct findings *f, struct tc_gate_run *run)
 /* Whether only the rest of its walk keeps the run from passing. */
 static bool has_only_rest(const json_t *json, const struct tc_gate_run *run)
 {
-    return run->exit_code == 3 && (run->rest || tc_json_has(json, "untried")) && !tc_gate_find_open_claim(json);
+    const bool is_part = run->rest || tc_json_has(json, "untried") || tc_json_true(run->experiments, "no_lies");
+    return run->exit_code == 3 && is_part && !tc_gate_find_open_claim(json);
 }
 
 static void read_run(struct findings *f, struct tc_gate_case *what, struct tc_gate_run *run)
