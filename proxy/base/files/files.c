@@ -402,7 +402,7 @@ void tc_files_reopen(const char *dir)
     if (listing && *listing)
         (void)take_directory(dir, WALK_CHECK, NULL);
     else if (!listing && realpath(dir, real))
-        add_claimed(strcat(real, "/"));
+        add_claimed(strncat(real, "/", 2));
     free(listing);
 }
 
