@@ -62,7 +62,7 @@ function protection.print_table(setup, cluster, stock)
     run = test_files(setup, cluster)
     rows = run and read_rows(run)
   end
-  local why = not run and "no time was left. Give a larger --budget" or run.error or "the run left no result"
+  local why = run and (run.error or "the run left no result") or "no time was left. Give a larger --budget"
   if not rows then writer.print_line("protection", "not shown: " .. why) end
   for i, row in ipairs(rows or {}) do
     writer.print_line(i == 1 and "protection" or "", ("%-28s %s"):format(row.name, describe_row(row)))
