@@ -14,8 +14,10 @@ void tc_run_relaying_observe(struct tc_run_relaying *counts, const struct tc_pro
     const uint16_t author = tc_relay_find_author(protocol, n, m);
     if (author == TC_NODE_NONE || m->from >= n || m->to >= n || !tc_kind_is_vital(m->statements[0].kind))
         return;
+    uint8_t *sender = &counts->senders[author][m->to];
+    *sender = *sender == 0 || *sender == m->from + 1 ? (uint8_t)(m->from + 1) : UINT8_MAX;
     counts->own += author == m->from;
-    counts->relayed += author != m->from;
+    counts->relayed += author != m->from && *sender == UINT8_MAX; /* a star has no second way */
 }
 
 /* If no replica sends in its own name, the names are wrong, which the audit of the description reports. */

@@ -7,6 +7,7 @@
 /* Proposals and votes that replicas sent to each other. Zeroed at first. */
 struct tc_run_relaying {
     uint64_t own, relayed;
+    uint8_t senders[TC_REPLICAS_MAX][TC_REPLICAS_MAX]; /* by author and receiver: its number + 1; UINT8_MAX: several */
 };
 
 /* `n` is the number of replicas. */
