@@ -268,8 +268,7 @@ static void check_act(struct tc_oracle *o, const struct tc_observation *observat
     f.has_sequence = act->has_sequence;
     f.sequence = act->sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
-    tc_text_add(&t, "%s", tc_say_who(node).text);
-    tc_text_add(&t, m ? " voted for " : " executed ");
+    tc_text_add(&t, "%s %s ", tc_say_who(node).text, m ? "voted for" : "executed");
     tc_text_add(&t, "%s on a bad certificate", tc_say_value(&act->value).text);
     if (bad.text.len > 0)
         tc_text_add(&t, ": %.*s", (int)bad.text.len, (const char *)bad.text.data);

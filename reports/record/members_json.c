@@ -141,8 +141,7 @@ static int compare_power(const void *a, const void *b)
 /* "4 validators of equal power", "100 validators, replica 0 with 12.1 % of the power, …" */
 static void add_start(struct tc_text *t, const struct tc_member *const *sorted, uint32_t count, uint64_t total)
 {
-    tc_text_add(t, "%s", tc_say_number(count).text);
-    tc_text_add(t, count == 1 ? " validator" : " validators");
+    tc_text_add(t, "%s validator%s", tc_say_number(count).text, count == 1 ? "" : "s");
     if (sorted[0]->power == sorted[count - 1]->power) {
         tc_text_add(t, count == 1 ? "" : " of equal power");
         return;

@@ -18,7 +18,7 @@ function applies.if_true(c, condition, why)
   c:await(function() return false end)
 end
 
----Makes the replica a traitor. Where the cluster does not allow that, the test applies, but a gate's suite must name it.
+---Makes the replica a traitor. Where the cluster forbids that, the test applies, but a suite must name it.
 ---@param c turncoat.Context
 ---@param node integer
 function applies.betray(c, node)

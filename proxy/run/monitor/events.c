@@ -152,8 +152,7 @@ static json_t *make_partition(const struct tc_monitor *m, const struct tc_health
         for (uint32_t i = first; i < m->session->cluster.n; i++)
             if (state->group[i] == first)
                 tc_nodeset_add(&group, i);
-        tc_text_add(&t, first ? " | " : " ");
-        tc_text_add(&t, "%s", tc_say_nodes(&group).text);
+        tc_text_add(&t, "%s%s", first ? " | " : " ", tc_say_nodes(&group).text);
         json_array_append_new(groups, tc_json_nodes(&group));
     }
     json_t *body = make_condition(m, true, text);
