@@ -129,7 +129,8 @@ function output.write(setup, model, template, least)
   local is_kept = model.stock and facts.is_edited(found, found.target) -- the record of its lines stays too
   for _, name in ipairs((is_kept or found.entries.schema) and {} or OPTIONAL_FILES) do
     local path = found.out .. "/" .. name
-    if not is_written[name] and not facts.is_edited(found, path) then host.remove(path) end
+    local is_named = (host.read(found.target) or ""):find('"' .. name .. '"', 1, true) -- as a schema of the project
+    if not (is_written[name] or is_named or facts.is_edited(found, path)) then host.remove(path) end
   end
   if not is_kept then write_record(found, record) end
   return {
