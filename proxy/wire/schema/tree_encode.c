@@ -89,7 +89,7 @@ static void put_text(struct writer *w, struct tc_slice text)
 /* `old`: the value of the source whose place it takes, or NULL. */
 static void put_value(struct writer *w, const struct value *value, const struct tc_tree *old)
 {
-    if (is_same(w, value, old))
+    if (old && is_same(w, value, old))
         put_slice(w, old->text);
     else if (value->kinds == TC_TREE_NULL)
         tc_output_word(&w->out, w->syntax->null);

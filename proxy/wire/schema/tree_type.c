@@ -170,7 +170,7 @@ static ProtobufCMessageDescriptor *make_descriptor(const struct maker *m, const 
                                          .n_field_ranges = count > 0,
                                          .field_ranges = ranges,
                                          .reserved2 = (void *)m->syntax,
-                                         .reserved3 = (void *)(uintptr_t)m->spelling};
+                                         .reserved3 = (void *)(uintptr_t)m->spelling}; // NOLINT(*-int-to-ptr)
     return type;
 }
 
