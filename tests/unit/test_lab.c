@@ -1,4 +1,4 @@
-/* The laboratory: which nodes reach each other, from which address, and what happens to addresses that it does not know. */
+/* The laboratory: which nodes reach each other, from which address, and what happens to unknown addresses. */
 #define _GNU_SOURCE
 #include "../lib/skip.h"
 #include "proxy/nodes/attach/intercept.h"
