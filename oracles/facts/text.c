@@ -58,7 +58,7 @@ void tc_text_shortened(struct tc_text *t, const char *text, size_t len_max)
 
 struct tc_said tc_say_number(uint64_t number)
 {
-    struct tc_said said;
+    struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     char digits[32]; /* 20 digits, 6 commas and the end */
     size_t at = sizeof digits;
@@ -77,7 +77,7 @@ struct tc_said tc_say_number(uint64_t number)
 
 struct tc_said tc_say_value(const struct tc_value *value)
 {
-    struct tc_said said;
+    struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     char brief[TC_VALUE_BRIEF_MAX];
     tc_text_add(&t, "%s", tc_value_brief(value, brief));
@@ -105,7 +105,7 @@ void tc_text_value_unlike(struct tc_text *t, const struct tc_value *value, const
 
 struct tc_said tc_say_nodes(const struct tc_nodeset *set)
 {
-    struct tc_said said;
+    struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     const char *between = "";
     for (uint32_t node = 0; node < TC_NODES_MAX; node++) {
@@ -143,7 +143,7 @@ void tc_text_ranges(struct tc_text *t, const struct tc_nodeset *set)
 
 struct tc_said tc_say_who(uint32_t node)
 {
-    struct tc_said said;
+    struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     char name[8];
     if (node >= TC_NODES_MAX)
@@ -155,7 +155,7 @@ struct tc_said tc_say_who(uint32_t node)
 
 struct tc_said tc_say_whos(const struct tc_nodeset *set)
 {
-    struct tc_said said;
+    struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     uint32_t count = tc_nodeset_count(set);
     if (count != 1) {
@@ -194,7 +194,7 @@ void tc_text_view(struct tc_text *t, const struct tc_protocol *protocol, uint64_
 
 struct tc_said tc_say_sequence(const struct tc_protocol *protocol, uint64_t sequence)
 {
-    struct tc_said said;
+    struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     tc_text_add(&t, "%s ", tc_sequence_word(protocol));
     if (protocol && protocol->sequence_word)
@@ -269,7 +269,7 @@ static void add_scaled(struct tc_text *t, uint64_t value, uint64_t scale, const 
 
 struct tc_said tc_say_duration(uint64_t duration_ns)
 {
-    struct tc_said said;
+    struct tc_said said = {0};
     struct tc_text t = tc_text_begin(said.text, sizeof said.text);
     if (duration_ns == TC_NEVER_NS)
         tc_text_add(&t, "never");
