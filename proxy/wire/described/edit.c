@@ -441,9 +441,8 @@ static int pack(const struct tc_protocol *self, struct tc_fields fields, struct 
 {
     const struct tc_description *d = tc_described_of(self)->description;
     const bool is_text = d->codec && is_base64_object(d, original);
-    const int rc = d->codec
-                       ? d->codec->encode(d->schema, fields, is_text ? (struct tc_slice){0} : original, arena, bytes)
-                       : TC_EUSAGE;
+    const struct tc_slice none = {0}, source = is_text ? none : original;
+    const int rc = d->codec ? d->codec->encode(d->schema, fields, source, arena, bytes) : TC_EUSAGE;
     return rc == 0 && is_text ? tc_text_encode_like(*bytes, false, original, arena, bytes) : rc;
 }
 
