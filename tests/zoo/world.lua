@@ -28,7 +28,7 @@ local latency = any(
 
 local network = { latency = latency }
 if chance(40) then
-  network.gst = any(0.3, 1, 1.5)
+  network.gst = timer * any(6, 20, 30)
   network.delay_before_gst = timer * any(0.5, 2, 10)
   network.loss_before_gst = any(0.02, 0.1, 0.4)
 end
