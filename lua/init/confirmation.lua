@@ -80,21 +80,22 @@ local function list_learned(model)
   return lists.filter(model.rows, function(row) return not row.stated end)
 end
 
----What the experiment and the recorded messages contradict.
+---What the experiment and the recorded messages contradict. A replica may ignore a certificate, which only casts doubt
+---on a guess of init.
 ---@param model Model
 ---@param report RoleReport
 ---@return RoleDispute[]
 function confirmation.list_disputes(model, report)
   local disputes = {}
-  local function add(outcomes, item, format, name_row)
+  local function add(outcomes, item, format, name_row, is_allowed)
     for name, outcome in pairs(outcomes) do
       local rows = lists.filter(list_learned(model), function(row) return name_row(row) == name end)
       local dispute = { item = item, subject = format:format(name), evidence = outcome.contradiction, rows = rows }
-      if outcome.contradiction then table.insert(disputes, dispute) end
+      if outcome.contradiction and (rows[1] or not is_allowed) then table.insert(disputes, dispute) end
     end
   end
   add(report.votes, "role", "the %s votes", function(row) return row.kind == "vote" and row.phase end)
-  add(report.certificates, "role", "`%s`", name_type)
+  add(report.certificates, "role", "`%s`", name_type, true)
   add(report.views, "view", "`%s`", name_type)
   for _, field in ipairs(model.steps and {} or presence.list_missing(model)) do
     table.insert(disputes, {
