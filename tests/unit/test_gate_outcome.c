@@ -81,6 +81,16 @@ static int set_up(void **state)
     return 0;
 }
 
+#define WALKED(claims, no_lies) "{\"claims\": [" claims "], \"experiments\": {\"no_lies\": " no_lies "}}"
+
+/* Earlier runs have told the walk's lies, so its last one needs no premise. It needs all other claims. */
+static void the_end_of_a_walk_may_have_no_lie_left(void **state)
+{
+    assert_int_equal(read_run(3, WALKED(PREMISE, "true")), TC_GATE_PASSED);
+    assert_int_equal(read_run(3, WALKED(PREMISE, "false")), TC_GATE_INCONCLUSIVE);
+    assert_int_equal(read_run(3, WALKED(PREMISE "," CLAIM("safety", "open", "false"), "true")), TC_GATE_INCONCLUSIVE);
+}
+
 static void a_verdict_follows_the_exit_code(void **state)
 {
     static const char holds[] = RESULT("holds", "1", ORACLE("agreement", "holds"), "");
@@ -290,6 +300,7 @@ int main(void)
         cmocka_unit_test_setup(a_must_that_waited_in_vain_is_not_repeated, set_up),
         cmocka_unit_test(test_the_note_on_virtual_time_is_known_by_its_kind),
         cmocka_unit_test_setup(a_verdict_follows_the_exit_code, set_up),
+        cmocka_unit_test_setup(the_end_of_a_walk_may_have_no_lie_left, set_up),
         cmocka_unit_test_setup(a_run_without_a_result_is_no_pass, set_up),
         cmocka_unit_test_setup(an_interrupt_does_not_hide_a_violation, set_up),
         cmocka_unit_test_setup(quarantine_holds_its_threshold_and_nothing_else, set_up),
