@@ -54,13 +54,13 @@ end
 local function send_after_restart(stage, m, lies)
   local c, to = stage.c, m.to
   if stage.has_restarted then return end
-  local seconds = c.start_time + c.view_timeout / 2
+  local seconds = c.start_time + c.view_timeout / 2 + (stage.history.waking or 0)
   stage.has_restarted = true
   stage:after(c.latency + c.view_timeout / 50, function() stage:restart(to) end)
   stage:after(0, function()
     stage:delay(function(other) return messages.IS_STATEMENT[other.kind] end, seconds)
   end)
-  stage:after(seconds - c.view_timeout / 50, function() stage:send(lies, to) end)
+  stage:after(seconds - c.view_timeout / 50, function() stage:send_to_restarted(lies, to) end)
 end
 
 ---A replica may log a message before it checks it, and fail when it reads that log.

@@ -36,6 +36,8 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field variant_counts table<string, integer> by type: how many variants were sent
 ---@field has_rare_changes? boolean its lies also use the rare rows of changes.lua
 ---@field has_restarted? boolean for the moments with a restart
+---@field is_too_early? boolean the restarted replica may have slept through the lies
+---@field private sleeper? { node: turncoat.Node, told_at: number } it was restarted, and has not answered the lies
 ---@field private rival? turncoat.Message the traitor's proposal in place of the slot's
 ---@field private rules experiment.Rule[]
 ---@field private busy_until number when the last timer of the disturbance expires
@@ -189,7 +191,25 @@ function Stage:send(lies, to)
   end
 end
 
+---@param lies turncoat.Message[]
+---@param to turncoat.Node
+function Stage:send_to_restarted(lies, to)
+  self:send(lies, to)
+  self.sleeper = not self.history.waking and { node = to, told_at = self.c.now } or nil
+end
+
 -- ---- messages ----
+
+---A replica that takes part only long after the lies may have ignored them, because it was still starting.
+---@private
+---@param m turncoat.Message
+function Stage:note_waking(m)
+  local c, sleeper = self.c, self.sleeper
+  if not sleeper or m.from ~= sleeper.node or not messages.IS_STATEMENT[m.kind] then return end
+  self.sleeper = nil
+  self.is_too_early = c.now - sleeper.told_at > c.view_timeout + c.pace
+  if self.is_too_early then self.history.waking = c.now - sleeper.told_at end
+end
 
 ---The messages that the lies are made of: the genuine one, or its copies for the neighbouring slots.
 ---@private
@@ -305,6 +325,7 @@ end
 ---@return turncoat.Verdict?
 function Stage:route(m, step)
   local cell, state = self.cell, self.state
+  self:note_waking(m)
   if self.phase == "staging" and state:is_reached_by(m) then self:enter "reached" end
   local is_lost = self.phase ~= "recovering" and (state:loses(m) or self:would_spoil_lie(m))
   local is_step = step and cell.step and (cell.step.name == step or cell.step.name == steps.EACH and m.kind ~= "other")
