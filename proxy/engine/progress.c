@@ -63,7 +63,8 @@ static struct tc_tally *find_tally(const struct tc_engine *e)
 
 /* ---- decisions ---- */
 
-static void call_decision(struct tc_engine *e, enum tc_call_kind kind, const struct tc_observation *reported)
+/* False: its view is unknown. */
+static bool call_decision(struct tc_engine *e, enum tc_call_kind kind, const struct tc_observation *reported)
 {
     struct tc_observation decision = *reported;
     struct tc_call event = {.kind = kind, .observation = &decision};
@@ -79,6 +80,7 @@ static void call_decision(struct tc_engine *e, enum tc_call_kind kind, const str
             event.is_view_unknown = kind == TC_CALL_TRANSFER && value->state == TC_VALUE_ABSENT;
     }
     tc_engine_call_progress(e, &event);
+    return !event.is_view_unknown;
 }
 
 /* The longest time is kept apart, since it may be that of a cluster that is still starting. */
@@ -101,10 +103,10 @@ static void follow_execution(struct tc_engine *e, const struct tc_observation *o
         call_decision(e, TC_CALL_TRANSFER, o);
     if (o->executed.origin != TC_EXEC_EXECUTED)
         return;
-    call_decision(e, TC_CALL_DECIDE, o);
+    const bool has_view = call_decision(e, TC_CALL_DECIDE, o);
     if (o->executed.sequence >= e->leaders.decided)
         measure_pace(e);
-    tc_leaders_decide(&e->leaders, o->executed.view, o->executed.sequence);
+    tc_leaders_decide(&e->leaders, o->executed.view, !has_view, o->executed.sequence);
 }
 
 /* A replica replies to each request of a batch, and again if a client repeats its request. */

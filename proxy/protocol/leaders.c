@@ -73,17 +73,20 @@ void tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *pr
         return;
     if (proposes)
         *kept = turn;
+    leaders->is_view_unknown = !s->has_view;
     advance(leaders, protocol, &turn);
 }
 
-void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, uint64_t sequence)
+void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, bool is_view_unknown, uint64_t sequence)
 {
     if (sequence < leaders->decided)
         return;
     leaders->decided = sequence + 1;
     leaders->sequence = tc_max(leaders->sequence, leaders->decided);
-    if (!leaders->latest.is_set)
-        leaders->view = view;
+    if (leaders->latest.is_set)
+        return;
+    leaders->view = view;
+    leaders->is_view_unknown = is_view_unknown;
 }
 
 /* ---- leaders that no rule names ---- */

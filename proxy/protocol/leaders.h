@@ -21,6 +21,7 @@ struct tc_leaders {
     uint64_t decided;  /* 1 + the highest sequence number decided */
     uint64_t epoch;    /* the highest of a proposal; views may restart with it */
     bool rotates;      /* two sequence numbers in a row had different leaders in one view */
+    bool is_view_unknown;       /* neither the proposal nor the decision that `view` comes from has told it */
     bool has_stayed, has_moved; /* two in a row had the same leader in the first view; different ones */
     struct tc_turn latest;
     struct tc_turn turns[TC_TURNS_KEPT]; /* by view + sequence */
@@ -32,7 +33,7 @@ void tc_leaders_observe(struct tc_leaders *leaders, const struct tc_protocol *pr
                         const struct tc_protocol_env *env, const struct tc_statement *s);
 
 /* Learns from a replica's decision. Its view counts as long as no proposal was seen, as on undecoded links. */
-void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, uint64_t sequence);
+void tc_leaders_decide(struct tc_leaders *leaders, uint64_t view, bool is_view_unknown, uint64_t sequence);
 
 /* The leader at that place, always a replica. Where the protocol has no rule for it: the one that was seen to propose
  * there, or a whole number of rotations away; failing that, replicas with power are taken to follow in turn.

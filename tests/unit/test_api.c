@@ -4,6 +4,7 @@
 
 #include "lua/host/api/api.h"
 #include "lua/host/config/scenario_read.h"
+#include "proxy/protocol/leaders.h"
 
 static bool has_row(enum tc_api_scope scope, const char *name)
 {
@@ -108,6 +109,29 @@ static void events_have_the_fields_of_the_reference(void **state)
     assert_string_equal(w->plan->notes[0], "first node operations sequence value view");
     list_event_fields(w, TC_CALL_VIEW, &viewed);
     assert_string_equal(w->plan->notes[0], "active node timeout view");
+    world_free(w);
+}
+
+static void a_guessed_view_cannot_be_checked(void **state)
+{
+    struct world *w = world_new(4);
+    assert_int_equal(world_text(w, "return attack 't' { summary = 't', on_view = function(c) c:leader(c.view) end,\n"
+                                   "on_decide = function(c, e) c:check('calm', not e.first or c.view == 0) end }"),
+                     0);
+    assert_int_equal(world_begin(w), 0);
+    struct tc_leaders leaders = {0};
+    const struct tc_observation decided = {.kind = TC_OBS_EXECUTED}, viewed = {.kind = TC_OBS_VIEW};
+    const struct tc_call reads = {.kind = TC_CALL_VIEW, .observation = &viewed, .leaders = &leaders};
+    const struct tc_call checks = {.kind = TC_CALL_DECIDE, .observation = &decided, .leaders = &leaders};
+    struct tc_call compares = checks;
+    compares.first = true;
+    tc_leaders_decide(&leaders, 0, false, 1);
+    assert_int_equal(world_call(w, compares), 0);
+    tc_leaders_decide(&leaders, 0, true, 2);
+    assert_int_equal(world_call(w, reads), 0);
+    assert_int_equal(world_call(w, checks), 0);
+    assert_int_equal(world_call(w, compares), TC_ESCRIPT);
+    assert_non_null(strstr(w->err.text, "no message or log line shows the view"));
     world_free(w);
 }
 
@@ -232,6 +256,7 @@ int main(void)
         cmocka_unit_test(rows_are_complete_and_grouped_by_scope),
         cmocka_unit_test(events_have_the_fields_of_the_reference),
         cmocka_unit_test(an_unknown_view_cannot_be_read),
+        cmocka_unit_test(a_guessed_view_cannot_be_checked),
         cmocka_unit_test(lists_are_set_as_a_whole),
         cmocka_unit_test(ranges_are_checked_at_load),
         cmocka_unit_test(errors_name_script_and_line_first),

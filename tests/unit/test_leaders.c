@@ -118,12 +118,12 @@ static void test_a_sticky_leader_stays_until_a_round_fails(void **state)
 static void test_decisions_name_the_view_until_a_proposal_does(void **state)
 {
     begin(tc_protocol_find("pbft"));
-    tc_leaders_decide(&leaders, 2, 10);
-    tc_leaders_decide(&leaders, 1, 4); /* a replica that catches up */
+    tc_leaders_decide(&leaders, 2, false, 10);
+    tc_leaders_decide(&leaders, 1, false, 4); /* a replica that catches up */
     assert_int_equal(leaders.view, 2);
     assert_int_equal(leaders.sequence, 11);
     propose(3, 3, 11);
-    tc_leaders_decide(&leaders, 2, 11);
+    tc_leaders_decide(&leaders, 2, false, 11);
     assert_int_equal(leaders.view, 3);
 }
 

@@ -160,7 +160,9 @@ void tc_plan_check(lua_State *L, const char *name, enum tc_outcome outcome, cons
 /* c:check(name, outcome [, why]) */
 static int context_check(lua_State *L)
 {
-    tc_script_running(L);
+    const struct tc_script *script = tc_script_running(L);
+    if (script->has_guessed_view && !script->is_of_library)
+        return tc_lua_raise_mistake(L, "this check follows a use of c.view, but no message or log line shows the view");
     size_t len;
     const char *name = luaL_checklstring(L, 2, &len), *why = luaL_optstring(L, 4, "");
     luaL_argcheck(L, len > 0 && len < TC_NAME_MAX && strcspn(name, ",:\n") == len, 2,

@@ -401,6 +401,7 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
         tc_lua_push_quorum(L, script);
         break;
     case F_VIEW:
+        script->has_guessed_view |= script->call->leaders && script->call->leaders->is_view_unknown;
         lua_pushinteger(L, (lua_Integer)find_view(L, script->call));
         break;
     case F_NOW:

@@ -136,6 +136,7 @@ struct tc_script {
     bool state_full_noted, unreturned_noted;
     bool is_of_library;               /* its file is in lua_dir */
     bool has_protocol_failed;         /* in the current call, a function or the adapter of a described protocol did */
+    bool has_guessed_view;            /* the current call has read c.view, which nothing shows */
     struct tc_nodeset elsewhere;      /* as in struct tc_script_config */
     const char *const *organisations; /* as in struct tc_script_config */
     const char *traitors_of;

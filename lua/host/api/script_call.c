@@ -372,7 +372,7 @@ int tc_script_call(void *self, const struct tc_call *call, struct tc_plan *plan,
     script->call = call;
     script->plan = plan;
     script->unreturned = NULL;
-    script->has_protocol_failed = false;
+    script->has_protocol_failed = script->has_guessed_view = false;
     script->refusal.code = 0;
     script->is_refused = false;
     if (++script->generation == 0)
