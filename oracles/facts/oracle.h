@@ -90,6 +90,7 @@ struct tc_finding {
     struct tc_evidence evidence[TC_EVIDENCE_MAX];
     uint32_t evidence_count;
     struct tc_faults faults; /* in force at that time */
+    uint8_t mix;             /* the kinds of fault before it (proxy/base/fault_kinds.h); set by the judge */
     /* the next sequence number to decide at that time; its validator set weighs the finding; set by the judge */
     uint64_t undecided;
     uint32_t group; /* whose log it is about, and whose faults weigh it; 0: the whole cluster's; set by the judge */
@@ -153,6 +154,7 @@ struct tc_oracle_result {
     char unit[48];      /* "sequence numbers" */
     char reason[384];   /* a sentence */
     char untested[384]; /* why a claim of this property is open, also if it HOLDS; "": `status` and `reason` tell */
+    const char *cause;  /* of an open claim, as a key of its advice in reports/advice.def; static; NULL: none */
     char shown[200];    /* what shows the claim, also if it is NOT_JUDGED; "": `compared` and `unit` */
     bool foreign;       /* not judged because the protocol has nothing that it judges: shown only with --verbose */
     bool has_failed;    /* it could not judge because of a mistake in its script, or unread messages: see `reason` */
