@@ -313,10 +313,8 @@ static void add_closing(struct tc_doc *root, const struct tc_gate_result *r)
     struct tc_doc *line;
     if (tc_gate_total(r) == TC_GATE_SKIPPED && !r->interrupted)
         line = tc_doc_verdict_line(root, TC_TONE_WARN, "SKIPPED");
-    else if (code == 0)
-        line = tc_doc_verdict_line(root, TC_TONE_GOOD, "PASS");
     else
-        line = tc_doc_verdict_line(root, TC_TONE_BAD, "FAIL");
+        line = tc_doc_exit_line(root, code == TC_GATE_CANNOT_TELL ? 3 : code);
     tc_doc_format(line, "  %.0f s   ", r->seconds);
     if (code != 0)
         tc_doc_format(line, "exit %d   ", code);

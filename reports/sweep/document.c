@@ -252,7 +252,7 @@ static void add_closing(struct tc_doc *terminal, const json_t *result, const cha
         tc_doc_format(tc_doc_line(terminal, 2), "and %zu more: see the report", failed - SHOWN_MAX);
         tc_doc_add(terminal, TC_DOC_GAP, NULL);
     }
-    struct tc_doc *line = tc_doc_verdict_line(terminal, code ? TC_TONE_BAD : TC_TONE_GOOD, code ? "FAIL" : "PASS");
+    struct tc_doc *line = tc_doc_exit_line(terminal, code);
     tc_doc_format(line, "  %s", tc_json_string(result, "sentence"));
     if (code != 0)
         tc_doc_format(line, "   exit %d", code);

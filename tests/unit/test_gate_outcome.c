@@ -221,7 +221,7 @@ static void a_skipped_run_is_no_pass_and_hides_no_failure(void **state)
     expect_reports(77, "no ptrace", "<error type=\"skipped\" message=\"no ptrace\"");
     expect_reports(77, "\nSKIPPED ", "errors=\"1\"");
     read_next_run(3, CLAIMED(PREMISE, "", ""));
-    expect_reports(3, "\nFAIL ", "type=\"inconclusive\"");
+    expect_reports(3, "\nINCONCLUSIVE ", "type=\"inconclusive\"");
     result.cases[0].world = TC_WORLD(live)->name;
     read_next_run(77, NULL);
     assert_int_equal(result.runs[3].verdict, TC_GATE_ERROR);
