@@ -47,13 +47,22 @@ static void add_case_names(json_t *names, struct tc_buf *out)
     add_names(names, out);
 }
 
-/* Adds an entry about the cases with this verdict, if there are any. */
+static bool has_waived_finding(const struct tc_gate_result *r, const struct tc_gate_case *c)
+{
+    for (uint32_t i = 0; i < r->findings.count; i++)
+        if (r->findings.items[i].state == TC_FOUND_WAIVED && tc_found_has_case(&r->findings.items[i], c->name))
+            return true;
+    return false;
+}
+
+/* Adds an entry about the cases with this verdict, if there are any. A waived violation is no pass of the replicas. */
 static void add_cases_with(const struct tc_gate_result *r, enum tc_gate_verdict verdict, const char *before,
                            struct tc_buf *out)
 {
     json_t *names = json_object();
     for (uint32_t i = 0; i < r->case_count; i++)
-        if (r->cases[i].verdict == verdict && !r->cases[i].is_finding)
+        if (r->cases[i].verdict == verdict && !r->cases[i].is_finding &&
+            (verdict != TC_GATE_PASSED || !has_waived_finding(r, &r->cases[i])))
             note_name(names, r->cases[i].name);
     if (json_object_size(names) > 0) {
         tc_buf_add(tc_summary_entry(out), before);

@@ -106,6 +106,18 @@ static void the_summary_is_short_and_hides_no_caveat(void **state)
     expect_summary("Failed: ", "(inconclusive)");
 }
 
+static void a_case_with_a_waived_violation_is_not_called_passed(void **state)
+{
+    struct tc_found fork = {.harm = TC_HARM_FORK, .state = TC_FOUND_WAIVED};
+    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_PASSED}, 2);
+    result.cases[0].name = "correct";
+    result.cases[1].name = "forking";
+    tc_buf_add(&fork.id, "agreement/fork");
+    tc_found_add_case(&fork, "forking");
+    tc_found_add(&result.findings, &fork);
+    expect_summary("Passed: ", "The replicas passed the case \"correct\".");
+}
+
 static void an_open_case_is_never_called_failed(void **state)
 {
     make((enum tc_gate_verdict[]){TC_GATE_ERROR, TC_GATE_INCONCLUSIVE}, 2);
@@ -147,6 +159,7 @@ int main(void)
         cmocka_unit_test(a_repeated_run_does_not_count),
         cmocka_unit_test(the_worst_case_comes_first),
         cmocka_unit_test(the_summary_is_short_and_hides_no_caveat),
+        cmocka_unit_test(a_case_with_a_waived_violation_is_not_called_passed),
         cmocka_unit_test(an_open_case_is_never_called_failed),
         cmocka_unit_test(text_stays_text),
     };
