@@ -1,6 +1,6 @@
 /* The runs of a sweep. A task is one point with one seed: a single run, or the runs of a bisection.
  *
- * Reference replicas and models are simulated, and other programs run in virtual time where that is available. Such
+ * Reference replicas and models are simulated, and other programs run in virtual time by default. Such
  * runs execute in parallel. Live runs execute one after another, and so do runs that share the port of --metrics.
  *
  * reference/manual/formats.md describes the sweep's directory. */
