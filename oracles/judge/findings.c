@@ -190,6 +190,7 @@ static void complete_finding(const struct tc_judge *judge, const struct subscrib
     *place = *finding;
     place->oracle = subscriber->judgement.oracle->name;
     place->faults = own->faults;
+    place->mix = tc_halt_find_mix(&own->halt, place);
     place->undecided = own->decided + 1;
     place->order = judge->order;
     tc_resets_explain(&own->resets, &own->env.protocol_env, place);

@@ -8,6 +8,10 @@
 #include "oracles/facts/identity.h"
 #include "oracles/facts/pace.h"
 #include "oracles/facts/text.h"
+#include "proxy/base/fault_kinds.h"
+
+/* Decisions without a fault that show a recovery while a traitor remains. Earlier ones may have been under way. */
+#define DECISIONS_BESIDE_TRAITOR 3
 
 static void note_step(struct tc_halt_replica *r, enum tc_halt_step step, uint64_t view, uint64_t now_ns)
 {
@@ -40,10 +44,32 @@ static void note_sent(struct tc_halt *halt, const struct tc_protocol *protocol, 
         note_step(r, TC_HALT_VOTE, s->view, now_ns);
 }
 
-void tc_halt_observe(struct tc_halt *halt, const struct tc_protocol *protocol, const struct tc_observation *o)
+/* Whether the cluster has decided since the last fault, and so has each correct replica whose decisions are read. */
+static bool has_recovered(const struct tc_halt *halt, const struct tc_oracle_env *env)
 {
-    if (o->kind == TC_OBS_MESSAGE && o->message.sent)
-        note_sent(halt, protocol, o->message.message, o->time_ns);
+    const struct tc_nodeset *faulty = &env->faults->liveness;
+    if (env->pace->decisions < halt->fault_decisions + (tc_nodeset_empty(faulty) ? 1 : DECISIONS_BESIDE_TRAITOR))
+        return false;
+    for (uint32_t i = 0; i < env->protocol_env.cluster->n; i++)
+        if (!tc_nodeset_has(faulty, i) && halt->replicas[i].decided > 0 &&
+            halt->replicas[i].decided <= halt->fault_front)
+            return false;
+    return true;
+}
+
+static void note_recovery(struct tc_halt *halt, const struct tc_oracle_env *env, const struct tc_observation *o)
+{
+    halt->past_kinds &= (uint8_t)~o->asked;
+    if (o->asked || env->faults->healed_ns == TC_NEVER_NS) {
+        halt->fault_front = halt->front;
+        halt->fault_decisions = env->pace->decisions;
+    } else if (halt->past_kinds != env->faults->kinds && has_recovered(halt, env)) {
+        halt->past_kinds = env->faults->kinds;
+    }
+}
+
+static void note_replica(struct tc_halt *halt, const struct tc_observation *o)
+{
     if (o->node >= TC_REPLICAS_MAX)
         return;
     struct tc_halt_replica *r = &halt->replicas[o->node];
@@ -51,6 +77,24 @@ void tc_halt_observe(struct tc_halt *halt, const struct tc_protocol *protocol, c
         *r = (struct tc_halt_replica){.decided = o->executed.sequence};
     else if (o->kind == TC_OBS_NODE_UP && o->incarnation > 1)
         *r = (struct tc_halt_replica){.decided = r->decided, .has_restarted = true};
+    halt->front = tc_max(halt->front, r->decided);
+}
+
+void tc_halt_observe(struct tc_halt *halt, const struct tc_oracle_env *env, const struct tc_observation *o)
+{
+    if (o->kind != TC_OBS_MESSAGE)
+        note_replica(halt, o);
+    else if (o->message.sent)
+        note_sent(halt, env->protocol, o->message.message, o->time_ns);
+    note_recovery(halt, env, o);
+}
+
+uint8_t tc_halt_find_mix(const struct tc_halt *halt, const struct tc_finding *finding)
+{
+    const bool is_stop = finding->property == TC_LIVENESS || strcmp(finding->oracle, "crashes") == 0;
+    const bool is_healed = tc_halt_is_of_cluster(finding) && tc_nodeset_empty(&finding->faults.liveness) &&
+                           finding->faults.healed_ns != TC_NEVER_NS;
+    return tc_mix_of(finding->faults.kinds, is_stop ? halt->past_kinds : 0, is_healed);
 }
 
 bool tc_halt_is_of_cluster(const struct tc_finding *finding)

@@ -18,9 +18,13 @@ struct tc_halt_replica {
 /* Initialise with {0}. */
 struct tc_halt {
     struct tc_halt_replica replicas[TC_REPLICAS_MAX];
+    uint64_t front;           /* the highest sequence number that a replica has decided */
+    uint64_t fault_front;     /* `front` when a fault was last in force */
+    uint64_t fault_decisions; /* the number of the cluster's decisions at that time */
+    uint8_t past_kinds;       /* the kinds of fault from which the cluster has recovered */
 };
 
-void tc_halt_observe(struct tc_halt *halt, const struct tc_protocol *protocol, const struct tc_observation *o);
+void tc_halt_observe(struct tc_halt *halt, const struct tc_oracle_env *env, const struct tc_observation *o);
 
 /* Whether the finding says that no replica decides any more. */
 bool tc_halt_is_of_cluster(const struct tc_finding *finding);
@@ -29,5 +33,9 @@ bool tc_halt_is_of_cluster(const struct tc_finding *finding);
  * equivocates or breaks a rule, the signature says whether it has restarted since its last decision. The faults of the
  * finding must be filled in. */
 void tc_halt_sign(const struct tc_halt *halt, const struct tc_protocol_env *env, struct tc_finding *finding);
+
+/* The finding's mix of faults. Only a halt or a crash has past kinds: a cluster that decides again may still hold the
+ * seed of a fork. The faults of the finding must be filled in. */
+uint8_t tc_halt_find_mix(const struct tc_halt *halt, const struct tc_finding *finding);
 
 #endif

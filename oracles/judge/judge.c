@@ -327,7 +327,7 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
         tc_judge_observe_groups(judge, observation);
     if (observation->kind == TC_OBS_MESSAGE) {
         feed_message(judge, observation);
-        tc_halt_observe(&judge->halt, judge->config.protocol, observation);
+        tc_halt_observe(&judge->halt, &judge->env, observation);
         return;
     }
     if (!judge->groups) /* each group has a log and a judge of its own */
@@ -336,7 +336,7 @@ void tc_judge_observe(struct tc_judge *judge, const struct tc_observation *obser
         const struct subscriber *subscriber = &judge->subscribers[__builtin_ctzll(subscribed)];
         subscriber->judgement.oracle->observe(subscriber->oracle, observation);
     }
-    tc_halt_observe(&judge->halt, judge->config.protocol, observation); /* a late decision is reported before this */
+    tc_halt_observe(&judge->halt, &judge->env, observation); /* a late decision is reported before this */
     if (tc_executions_commit(judge->env.executions) != 0)
         judge->out_of_memory = true;
 }

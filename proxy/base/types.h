@@ -217,7 +217,7 @@ struct tc_faults {
     struct tc_nodeset disk_failed; /* replicas that got an injected disk error, until they start with a working disk */
     uint64_t healed_ns; /* when the last network or process fault ended; TC_NEVER_NS: one lasts; 0: there was none */
     uint64_t effective; /* number of faults that took effect so far */
-    uint8_t kinds;      /* of the faults that the attack has asked for so far: a mix of fault_kinds.h */
+    uint8_t kinds;      /* of the faults that the attack has asked for so far: bits of enum tc_fault_kind */
     bool active;        /* the attack may still cause faults */
     bool away; /* links that the attack cut and healed are still down, because their nodes have not reconnected yet */
     bool is_settling; /* a replica with a repaired machine is still faulty, but only briefly: the run can wait for it */
@@ -337,6 +337,7 @@ struct tc_observation { /* the first 64 bytes hold everything that a message nee
     bool is_gap;          /* TC_OBS_SPLICED: bytes are missing in the capture, somewhere between gap_since_ns and now */
     bool not_carried; /* TC_OBS_OVERFLOW: turncoat ran out of a resource and therefore refused or cut a connection */
     bool is_cut;      /* TC_OBS_LINK_DOWN: turncoat reset the connection because its link is cut; not recorded */
+    uint8_t asked;    /* the kinds of fault that the attack has asked for since the last observation; not recorded */
     uint64_t gap_since_ns;
     const char *text; /* complaint, note, overflow, spliced, log line of a crash; "" otherwise */
     union {

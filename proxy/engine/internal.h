@@ -314,7 +314,8 @@ struct tc_engine {
     struct tc_nodeset hindered, hindered_before; /* those of them that lost a correct replica's messages */
     struct tc_faults faults, reported;           /* reported: as last observed */
     bool faults_dirty;
-    bool asynchronous; /* the network currently keeps no bounds (TC_EV_NETWORK), or timers do not (outage.c) */
+    uint8_t asked_kinds; /* for tc_observation.asked */
+    bool asynchronous;   /* the network currently keeps no bounds (TC_EV_NETWORK), or timers do not (outage.c) */
 
     uint64_t next_observation, next_token;
     struct tc_engine_stats stats;

@@ -91,6 +91,8 @@ static inline struct tc_observation *create_observation(struct tc_engine *e, enu
     o->incarnation = node < TC_NODES_MAX ? e->incarnation[node] : 0;
     o->is_gap = false;
     o->not_carried = false;
+    o->asked = e->asked_kinds;
+    e->asked_kinds = 0;
     o->gap_since_ns = 0;
     o->text = "";
     append_action(e, &e->later, TC_ACT_OBSERVE)->observation = o;

@@ -22,6 +22,7 @@ struct tc_decision tc_engine_decide(struct tc_engine *e, enum tc_verb verb, cons
     e->stats.asked[verb]++;
     e->faults_dirty |= (tc_fault_kind_of(verb) & ~e->faults.kinds) != 0;
     e->faults.kinds |= tc_fault_kind_of(verb);
+    e->asked_kinds |= tc_fault_kind_of(verb);
     if (!m)
         return d;
     d.from = m->from;

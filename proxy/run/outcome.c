@@ -98,7 +98,7 @@ void tc_outcome_copy_finding(const struct tc_finding *finding, struct tc_outcome
     snprintf(out->because, sizeof out->because, "%s", finding->because);
     snprintf(out->last_words, sizeof out->last_words, "%s", finding->last_words);
     out->property = finding->property;
-    out->mix = finding->faults.kinds;
+    out->mix = finding->mix;
     out->has_rule = finding->rule[0] != 0;
     out->is_unprovoked = finding->is_unprovoked;
 }

@@ -1,8 +1,6 @@
 /* Keeps a list of findings, and converts it to and from JSON. */
 #include "found.h"
 
-#include "proxy/base/fault_kinds.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -202,20 +200,21 @@ static void write_rate(json_t *object, const char *name, struct tc_rate rate)
         tc_json_set(object, name, json_pack("{sI sI}", "shown", (json_int_t)rate.shown, "runs", (json_int_t)rate.runs));
 }
 
-json_t *tc_found_write_mixes(uint16_t mixes)
+json_t *tc_found_write_mixes(tc_mixes mixes)
 {
     char name[TC_MIX_NAME_SIZE];
     json_t *names = json_array();
+    mixes = tc_mixes_reduce(mixes);
     for (unsigned mix = 0; mix < TC_MIX_COUNT; mix++)
-        if (tc_mixes_reduce(mixes) & TC_MIX_BIT(mix))
+        if (mixes & TC_MIX_BIT(mix))
             json_array_append_new(names, json_string(tc_mix_name(mix, name)));
     return names;
 }
 
-uint16_t tc_found_read_mixes(const json_t *finding)
+tc_mixes tc_found_read_mixes(const json_t *finding)
 {
     const json_t *names = json_object_get(finding, "preceded_by");
-    uint16_t mixes = 0;
+    tc_mixes mixes = 0;
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));
         const int mix = name ? tc_mix_parse(name) : -1;

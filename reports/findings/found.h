@@ -5,6 +5,7 @@
 #ifndef TC_FOUND_H
 #define TC_FOUND_H
 
+#include "proxy/base/fault_kinds.h"
 #include "reports/json.h"
 
 #define TC_FOUND_MAX  4096            /* entries of a list */
@@ -71,7 +72,7 @@ struct tc_found {
     TC_FOUND_TEXTS(TC_FOUND_TEXT_MEMBER)
     enum tc_harm harm;
     enum tc_found_state state;
-    uint16_t mixes;           /* of the faults that came before it in its runs, see proxy/base/fault_kinds.h */
+    tc_mixes mixes;           /* of the faults that came before it in its runs */
     bool has_traitors;        /* their number is known */
     uint32_t traitors;        /* that suffice; 0: network faults and crashes do */
     bool is_short;            /* `repeat` has no fault that the finding does not need */
@@ -121,10 +122,10 @@ void tc_found_add_case(struct tc_found *found, const char *name);
 void tc_found_sort(struct tc_found_list *list);
 
 /* A set of mixes as the member "preceded_by" of a finding has it: a list of their names. Released by the caller. */
-json_t *tc_found_write_mixes(uint16_t mixes);
+json_t *tc_found_write_mixes(tc_mixes mixes);
 /* The member "preceded_by" of a finding. If that names no mix, the set has the empty one, which the fewest files
  * excuse. */
-uint16_t tc_found_read_mixes(const json_t *finding);
+tc_mixes tc_found_read_mixes(const json_t *finding);
 
 /* The list as result.json of a gate has it under "findings". Released by the caller. */
 json_t *tc_found_write(const struct tc_found_list *list);

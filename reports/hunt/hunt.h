@@ -7,6 +7,7 @@
 #include "oracles/facts/oracle.h"
 #include "oracles/metrics/reach.h"
 #include "proxy/base/error.h"
+#include "proxy/base/fault_kinds.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/types.h"
 #include "reports/replica_names.h"
@@ -59,7 +60,7 @@ struct tc_hunt_group {
     char text[512], because[768], last_words[256];
     struct tc_hunt_first all, by[TC_HUNT_STRATEGIES_MAX];
     uint64_t seed;        /* of run all.index */
-    uint16_t mixes;       /* of the faults that came before it, see proxy/base/fault_kinds.h */
+    tc_mixes mixes;       /* of the faults that came before it */
     bool has_rule;        /* `rule` is a rule of the protocol, and not the cause of a crash or circumstances */
     bool is_unprovoked;   /* the rule is broken without any attack, so the hunt went on past it */
     bool is_known;        /* --known names it, so it is not examined */

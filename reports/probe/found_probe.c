@@ -6,7 +6,6 @@
 
 #include "oracles/facts/oracle.h"
 #include "probe.h"
-#include "proxy/base/fault_kinds.h"
 #include "proxy/base/random.h"
 #include "reactions.h"
 #include "reports/findings/known.h"
@@ -153,6 +152,15 @@ static const char *get_waiver_name(const json_t *item)
     return tc_json_string(item, tc_json_is(item, "oracle", "checks") ? "cause" : "rule");
 }
 
+/* One crash can be the answer to a question, or a finding beside it, and questions differ in their staging. Which of
+ * them shows it depends on what is known, so all that a probe has provoked counts as the work of its traitor. */
+static tc_mixes choose_mixes(const json_t *item)
+{
+    const bool is_answer = is_question(item) || tc_json_has(item, "scene");
+    const bool had_faults = is_answer || tc_found_read_mixes(item) != TC_MIX_BIT(0);
+    return TC_MIX_BIT(tc_mix_of(had_faults ? TC_FAULT_TRAITOR : 0, 0, false));
+}
+
 static void add_item(const json_t *result, const char *dir, const json_t *item, struct tc_found_list *list)
 {
     struct tc_found found = {.harm = choose_harm(item),
@@ -160,8 +168,7 @@ static void add_item(const json_t *result, const char *dir, const json_t *item, 
                              .has_traitors = tc_json_has(item, "traitors"),
                              .traitors = (uint32_t)tc_json_integer(item, "traitors"),
                              .is_short = tc_json_true(item, "minimal")};
-    const bool is_answer = is_question(item) || tc_json_has(item, "scene"); /* to a doubtful message of the traitor */
-    found.mixes = is_answer ? TC_MIX_BIT(TC_FAULT_TRAITOR) : tc_found_read_mixes(item);
+    found.mixes = choose_mixes(item);
     tc_probe_add_id(item, &found.id);
     add_explanation(result, item, &found);
     tc_buf_add(&found.oracle, is_question(item) ? "" : tc_json_string(item, "oracle"));

@@ -80,7 +80,7 @@ static json_t *make_finding(const struct tc_protocol *protocol, const struct tc_
     json_object_set_new(o, "view", f->has_view ? tc_json_time(f->view) : json_null());
     json_object_set_new(o, "sequence", f->has_sequence ? tc_json_time(f->sequence) : json_null());
     json_object_set_new(o, "signed_for", tc_json_nodes(&f->faults.signed_for));
-    json_object_set_new(o, "preceded_by", json_pack("[s]", tc_mix_name(f->faults.kinds, mix)));
+    json_object_set_new(o, "preceded_by", json_pack("[s]", tc_mix_name(f->mix, mix)));
     json_object_set_new(o, "faulty_for_liveness", tc_json_nodes(&f->faults.liveness));
     json_t *items = json_array();
     for (uint32_t i = 0; i < f->evidence_count && i < TC_EVIDENCE_MAX; i++)

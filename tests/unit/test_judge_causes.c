@@ -100,6 +100,81 @@ static void a_standstill_is_named_by_the_views_that_replicas_ask_for(void **stat
     }
 }
 
+/* Ends the run, and compares the mix of its only finding. */
+static void expect_mix(struct chain *c, const char *expected)
+{
+    chain_finish(c);
+    json_t *causes = tc_evidence_list_causes(c->b.judge, &c->summary);
+    assert_int_equal(json_array_size(causes), 1);
+    const json_t *mixes = json_object_get(json_array_get(causes, 0), "preceded_by");
+    assert_string_equal(json_string_value(json_array_get(mixes, 0)), expected);
+    json_decref(causes);
+    bench_close(&c->b);
+}
+
+/* The attack asks for a fault of this kind, or for none with 0. `healed_ns` is as in struct tc_faults. */
+static void ask_for(struct chain *c, uint8_t kind, uint64_t healed_ns)
+{
+    c->b.faults.kinds |= kind;
+    c->b.faults.healed_ns = healed_ns;
+    bench_observe(&c->b, (struct tc_observation){.kind = TC_OBS_FAULTS, .faults = c->b.faults, .asked = kind});
+}
+
+static void a_fault_is_past_once_all_have_decided_again(void **state)
+{
+    static const struct {
+        bool is_healed;
+        uint32_t decisions;
+        unsigned deciders;
+        uint8_t later_kind;
+        const char *mixes[2]; /* of a halt, and of a crash */
+    } rows[] = {
+        {true, 1, ALL, 0, {"past-cut", "past-cut"}},
+        {true, 0, ALL, 0, {"healed-cut", "cut"}},
+        {false, 5, ALL, 0, {"cut", "cut"}},
+        {true, 1, 0x7, 0, {"healed-cut", "cut"}},
+        {true, 1, ALL, TC_FAULT_CUT, {"healed-cut", "cut"}},
+        {true, 1, ALL, TC_FAULT_RESTART, {"restart+past-cut", "restart+past-cut"}},
+    };
+    for (size_t i = 0; i < 2 * sizeof rows / sizeof *rows; i++) {
+        struct chain c;
+        begin(&c, NULL);
+        ask_for(&c, TC_FAULT_CUT, TC_NEVER_NS);
+        chain_steps(&c, 2, ALL, ALL);
+        if (rows[i / 2].is_healed)
+            ask_for(&c, 0, c.b.now_ns);
+        chain_steps(&c, rows[i / 2].decisions, rows[i / 2].deciders, ALL);
+        if (rows[i / 2].later_kind)
+            ask_for(&c, rows[i / 2].later_kind, c.b.now_ns);
+        if (i % 2)
+            crash(&c, 3);
+        else
+            stand_still(&c, 2 * BOUND_NS);
+        expect_mix(&c, rows[i / 2].mixes[i % 2]);
+    }
+}
+
+static void a_lie_is_past_after_several_decisions_but_never_for_a_fork(void **state)
+{
+    static const struct {
+        uint32_t decisions;
+        bool forks;
+        const char *mix;
+    } rows[] = {{2, false, "traitor"}, {3, false, "past-traitor"}, {3, true, "traitor"}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct chain c;
+        begin(&c, NULL);
+        tc_nodeset_add(&c.b.faults.liveness, 0);
+        ask_for(&c, TC_FAULT_TRAITOR, 0);
+        chain_steps(&c, rows[i].decisions, ALL, ALL);
+        if (rows[i].forks)
+            fork_chain(&c, 0);
+        else
+            stand_still(&c, 2 * BOUND_NS);
+        expect_mix(&c, rows[i].mix);
+    }
+}
+
 static void changing_views_are_named_by_their_missing_step(void **state)
 {
     static const enum toy_type steps[] = {TOY_VIEW_CHANGE, TOY_NEW_VIEW, TOY_PROPOSE, TOY_PREPARE};
@@ -309,15 +384,17 @@ static void a_broken_rule_says_whether_its_replica_has_just_restarted(void **sta
     } rows[] = {{2, false, "justification/reports/after-restart"},
                 {2, true, "justification/reports"},
                 {1, false, "justification/reports"}};
+    static const struct tc_faults none;
+    const struct tc_oracle_env env = {.faults = &none};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct tc_halt halt = {0};
         struct tc_finding f = {.oracle = "justification", .rule = "reports"};
         char id[TC_IDENTITY_MAX];
         tc_nodeset_add(&f.suspects, 2);
-        tc_halt_observe(&halt, &toy_protocol,
+        tc_halt_observe(&halt, &env,
                         &(struct tc_observation){.kind = TC_OBS_NODE_UP, .node = rows[i].restarted, .incarnation = 2});
         if (rows[i].has_decided)
-            tc_halt_observe(&halt, &toy_protocol,
+            tc_halt_observe(&halt, &env,
                             &(struct tc_observation){.kind = TC_OBS_EXECUTED, .node = 2, .executed.sequence = 1});
         tc_halt_sign(&halt, NULL, &f);
         tc_finding_identify(&f, id);
@@ -329,6 +406,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_standstill_is_named_by_the_views_that_replicas_ask_for),
+        cmocka_unit_test(a_fault_is_past_once_all_have_decided_again),
+        cmocka_unit_test(a_lie_is_past_after_several_decisions_but_never_for_a_fork),
         cmocka_unit_test(changing_views_are_named_by_their_missing_step),
         cmocka_unit_test(a_fork_is_named_by_its_votes),
         cmocka_unit_test(a_bad_certificate_is_named_by_its_defect),

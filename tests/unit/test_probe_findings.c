@@ -68,6 +68,27 @@ static void test_each_cause_is_listed_once(void **state)
     }
 }
 
+/* The first gate may list a crash beside the questions, and the next one as an answer. One file must cover both. */
+static void test_a_provoked_crash_has_one_mix_in_each_form(void **state)
+{
+    static const struct {
+        const char *result, *mix;
+    } rows[] = {
+        {QUESTIONS(QUESTION("a", CRASHED("x") ",'preceded_by':['traitor+cut']")), "traitor"},
+        {"{'findings':[{'oracle':'crashes','id':'x','preceded_by':['traitor+cut']}]}", "traitor"},
+        {"{'findings':[{'oracle':'crashes','id':'x','preceded_by':['past-traitor+cut']}]}", "traitor"},
+        {"{'findings':[{'oracle':'crashes','id':'x','preceded_by':['nothing']}]}", "nothing"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct tc_found_list list = {0};
+        json_t *result = parse(rows[i].result);
+        tc_found_of_probe(result, "out", &list);
+        assert_true(list.items[0].mixes == TC_MIX_BIT(tc_mix_parse(rows[i].mix)));
+        tc_found_list_free(&list);
+        json_decref(result);
+    }
+}
+
 static struct tc_map_track make_track(const char *reports)
 {
     return (struct tc_map_track){.scene = "steady",
@@ -141,6 +162,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_cause_is_listed_once),
+        cmocka_unit_test(test_a_provoked_crash_has_one_mix_in_each_form),
         cmocka_unit_test(test_an_interrupted_map_keeps_each_distinct_crash),
         cmocka_unit_test(test_only_a_stricter_answer_counts_as_a_fix),
         cmocka_unit_test(test_a_command_can_name_any_cell),

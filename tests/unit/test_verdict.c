@@ -136,14 +136,27 @@ static void any_other_end_of_one_run_fails_a_hunt(void **state)
 
 static void a_finding_covers_only_runs_with_its_faults(void **state)
 {
-    const uint16_t cut = TC_MIX_BIT(tc_mix_parse("cut")), both = TC_MIX_BIT(tc_mix_parse("traitor+cut"));
-    const uint16_t restart = TC_MIX_BIT(tc_mix_parse("restart")), nothing = TC_MIX_BIT(tc_mix_parse("nothing"));
+    const tc_mixes cut = TC_MIX_BIT(tc_mix_parse("cut")), both = TC_MIX_BIT(tc_mix_parse("traitor+cut"));
+    const tc_mixes restart = TC_MIX_BIT(tc_mix_parse("restart")), nothing = TC_MIX_BIT(tc_mix_parse("nothing"));
     assert_true(tc_mixes_cover(cut, cut | both));
     assert_true(tc_mixes_cover(nothing, restart));
     assert_false(tc_mixes_cover(both, cut));
     assert_false(tc_mixes_cover(cut, both | restart));
     assert_false(tc_mixes_cover(cut | restart, nothing));
-    assert_int_equal(tc_mixes_reduce(cut | both | restart), cut | restart);
+    assert_true(tc_mixes_reduce(cut | both | restart) == (cut | restart));
+    const tc_mixes past_cut = TC_MIX_BIT(tc_mix_parse("past-cut"));
+    assert_false(tc_mixes_cover(cut, past_cut));
+    assert_false(tc_mixes_cover(cut, TC_MIX_BIT(tc_mix_parse("traitor+past-cut"))));
+    assert_true(tc_mixes_cover(past_cut, past_cut | cut | both));
+    assert_false(tc_mixes_cover(past_cut, TC_MIX_BIT(tc_mix_parse("past-restart"))));
+    assert_false(tc_mixes_cover(past_cut, nothing));
+    assert_true(tc_mixes_reduce(past_cut | cut) == past_cut);
+    assert_int_equal(tc_mix_parse("past-traitor+past-restart+past-cut+past-strain"), tc_mix_of(0xf, 0xf, true));
+    assert_int_equal(tc_mix_parse("traitor+restart+cut+strain"), TC_MIX_COUNT - 1);
+    const tc_mixes healed_cut = TC_MIX_BIT(tc_mix_parse("healed-cut"));
+    assert_true(tc_mixes_cover(healed_cut, healed_cut | cut));
+    assert_false(tc_mixes_cover(healed_cut, past_cut));
+    assert_false(tc_mixes_cover(cut, healed_cut));
     assert_int_equal(tc_fault_kind_of(TC_PAUSE), TC_FAULT_CUT);
     assert_int_equal(tc_fault_kind_of(TC_POWER_OFF), TC_FAULT_RESTART);
     assert_int_equal(tc_fault_kind_of(TC_REORDER), TC_FAULT_STRAIN);

@@ -1,7 +1,6 @@
 /* Reads the files of known findings. Only their facts are executed here, because the script needs a cluster. */
 #include "finding_file.h"
 
-#include "proxy/base/fault_kinds.h"
 #include "proxy/base/formats.h"
 #include "scenario_read.h"
 

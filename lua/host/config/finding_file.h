@@ -12,6 +12,7 @@
 #define TC_FINDING_FILE_H
 
 #include "oracles/facts/oracle.h"
+#include "proxy/base/fault_kinds.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/worlds.h"
 
@@ -30,7 +31,7 @@ struct tc_finding_file {
     const struct tc_world *world;
     struct tc_shell_words command; /* without "turncoat". It has `path` in place of TC_FINDING_SELF */
     uint64_t seed;
-    uint16_t needs; /* the mixes of faults, one of which it needs (fault_kinds.h); 0: not stated */
+    tc_mixes needs; /* the mixes of faults, one of which it needs; 0: not stated */
     uint32_t format;
     uint32_t shown, runs; /* with other seeds; 0 runs: not measured */
     uint32_t scripts;     /* the checksum of the other Lua files that `command` names; 0: not stated */

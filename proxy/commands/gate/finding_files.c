@@ -5,7 +5,6 @@
 #include "findings.h"
 
 #include "lua/host/sandbox/sandbox.h"
-#include "proxy/base/fault_kinds.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
 #include "reports/out.h"
@@ -99,7 +98,7 @@ static void add_fact(struct tc_buf *out, const char *key, const char *value)
     tc_buf_add(out, ",\n");
 }
 
-static void add_needs(struct tc_buf *out, uint16_t needs)
+static void add_needs(struct tc_buf *out, tc_mixes needs)
 {
     char name[TC_MIX_NAME_SIZE];
     const char *before = "  needs   = { ";

@@ -3,8 +3,6 @@
  * Such a file has no `needs`, and its cause lacks the words that tell a replica's standing and a restart. */
 #include "findings.h"
 
-#include "proxy/base/fault_kinds.h"
-
 #include <stdio.h>
 #include <string.h>
 
@@ -39,7 +37,7 @@ void tc_tracked_migrate(struct tc_tracked *tracked, const struct tc_found_list *
     file->needs = found->mixes;
 }
 
-uint16_t tc_tracked_get_needs(const struct tc_tracked *tracked)
+tc_mixes tc_tracked_get_needs(const struct tc_tracked *tracked)
 {
-    return tracked->file.needs != 0 ? tracked->file.needs : (uint16_t)~TC_MIX_BIT(0);
+    return tracked->file.needs != 0 ? tracked->file.needs : ~TC_MIX_BIT(0);
 }

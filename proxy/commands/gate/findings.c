@@ -1,7 +1,6 @@
 /* Tracks a gate's findings, and decides which findings of a run are known. */
 #include "findings.h"
 
-#include "proxy/base/fault_kinds.h"
 #include "reports/hunt/found_hunt.h"
 #include "reports/out.h"
 #include "reports/page/found_run.h"
@@ -335,7 +334,8 @@ static void mark_seen(const struct tc_gate_findings *findings, struct tc_tracked
     const struct replicas of = {tracked->file.cluster, tracked->file.protocol};
     for (uint32_t i = 0; found->status.len == 0 && i < findings->count; i++)
         if (findings->items[i]->is_committed && has_cause(findings, findings->items[i], tracked->file.cause, of))
-            tc_buf_format(&found->status, "%s has this cause, but needs faults that had not taken place here",
+            tc_buf_format(&found->status,
+                          "%s has this cause, but needs faults that had not taken place here, or were over",
                           findings->items[i]->file.path);
 }
 

@@ -111,7 +111,7 @@ int tc_gate_add_untested(const char *lua_dir, const struct tc_suite *suite, json
 /* Completes a committed finding without `needs` by the findings of its own trial. */
 void tc_tracked_migrate(struct tc_tracked *tracked, const struct tc_found_list *list);
 /* The mixes of faults that it needs. While they are unknown, any fault will do. */
-uint16_t tc_tracked_get_needs(const struct tc_tracked *tracked);
+tc_mixes tc_tracked_get_needs(const struct tc_tracked *tracked);
 
 /* ---- trial_rules.c: pure ---- */
 

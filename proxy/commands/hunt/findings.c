@@ -5,7 +5,6 @@
 #include "parent.h"
 
 #include "oracles/judge/live.h"
-#include "proxy/base/fault_kinds.h"
 #include "reports/findings/known.h"
 
 #include <assert.h>
@@ -90,6 +89,7 @@ void tc_findings_describe(struct tc_hunt_group *g, const struct tc_outcome_findi
     snprintf(g->text, sizeof g->text, "%s", finding->text);
     snprintf(g->because, sizeof g->because, "%s", finding->because);
     snprintf(g->last_words, sizeof g->last_words, "%s", finding->last_words);
+    g->mixes |= TC_MIX_BIT(finding->mix); /* a shrunk attack has fewer faults than the counted runs */
 }
 
 struct tc_hunt_group *tc_findings_count(struct tc_hunt *hunt, uint64_t index, const struct tc_outcome_finding *finding,
