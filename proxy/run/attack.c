@@ -267,7 +267,7 @@ static void read_savings(struct tc_run *run)
 int tc_run_attack_open(void *self, struct tc_session *session, struct tc_error *err)
 {
     struct tc_run *run = self;
-    int result = run->request->replay ? open_replay(run, err) : tc_run_check_claim_names(run, err);
+    int result = run->request->replay ? open_replay(run, err) : tc_session_check_claim_names(session, err);
     read_savings(run);
     if (result == 0 && session->script) {
         format_digest(session->attack_path, run->attack.digest);

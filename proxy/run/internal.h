@@ -142,11 +142,6 @@ void tc_run_show_end(struct tc_run *run);
  * else NULL. */
 const char *tc_run_unused_models(const struct tc_run *run, char text[static 200]);
 
-/* ---- claim_names.c ---- */
-
-/* Checks the names that the run requires or waives, once its script is loaded. TC_EUSAGE: one cannot be meant. */
-int tc_run_check_claim_names(const struct tc_run *run, struct tc_error *err);
-
 /* ---- sink.c ---- */
 
 /* The session's config.observed: passes an observation that has been judged to monitor, recorder and terminal. */

@@ -63,6 +63,18 @@ static int find_unprovoked(struct tc_hunt *hunt, struct tc_error *err)
     return status;
 }
 
+static int check_claim_names(const struct tc_hunt_request *request, struct tc_error *err)
+{
+    struct tc_trial *trial = NULL;
+    if (!request->scenario->require[0] && !request->scenario->waive[0])
+        return 0;
+    int status = tc_hunt_open_trial(request, 0, &trial, err);
+    if (status == 0)
+        status = tc_trial_check_claim_names(trial, err);
+    tc_trial_free(trial);
+    return status;
+}
+
 static void note_unable_strategies(const struct tc_hunt_request *request, struct tc_hunt_result *r)
 {
     const struct tc_protocol *protocol = tc_protocol_find(r->protocol);
@@ -155,8 +167,8 @@ static int search_trials(struct tc_hunt *hunt, struct tc_error *err)
 {
     const struct tc_hunt_stage runs = {.jobs = hunt->result->jobs, .fill = fill_job, .take = take_job};
     note_unable_strategies(hunt->request, hunt->result);
-    const int status = find_unprovoked(hunt, err);
-    if (status < 0)
+    int status = check_claim_names(hunt->request, err);
+    if (status < 0 || (status = find_unprovoked(hunt, err)) < 0)
         return status;
     tc_hunt_set_timed(hunt, true);
     return tc_hunt_do_jobs(hunt, &runs, err);

@@ -92,6 +92,9 @@ void tc_session_close(struct tc_session *session);
 /* The hook `keys` for a simulated cluster: derives the keys of all nodes from the seed. */
 int tc_session_derive_keys(void *self, struct tc_session *session, struct tc_error *err);
 
+/* Checks the names that the run requires or waives, once its script is loaded. TC_EUSAGE: one cannot be meant. */
+int tc_session_check_claim_names(const struct tc_session *session, struct tc_error *err);
+
 /* The configuration of the session's strategy for the present run. */
 struct tc_adversary_config tc_session_adversary_config(const struct tc_session *session);
 

@@ -119,6 +119,18 @@ void tc_trial_free(struct tc_trial *trial)
     free(trial);
 }
 
+int tc_trial_check_claim_names(struct tc_trial *trial, struct tc_error *err)
+{
+    static const struct tc_trial_request plain = {0};
+    struct tc_error ignored = {0}; /* the first run reports it */
+    trial->request = &plain;
+    const bool has_begun = tc_session_begin(&trial->session, &ignored) == 0;
+    const int status = has_begun ? tc_session_check_claim_names(&trial->session, err) : 0;
+    tc_session_end(&trial->session);
+    trial->request = NULL;
+    return status;
+}
+
 /* ---- the sink ---- */
 
 static void mix_numbers(struct tc_trial *trial, uint64_t first, uint64_t second)

@@ -56,6 +56,9 @@ struct tc_trial;
  * mistakes in scenario, script or world are found by the first run. */
 int tc_trial_new(const struct tc_trial_setup *setup, struct tc_trial **out, struct tc_error *err);
 
+/* Checks the names that the scenario requires or waives, before the first run. TC_EUSAGE: one cannot be meant. */
+int tc_trial_check_claim_names(struct tc_trial *trial, struct tc_error *err);
+
 /* Runs the simulation and the oracles. Errors as tc_script_load, tc_sim_open and tc_sim_run; a script error is
  * TC_ESCRIPT. After an error of tc_sim_run, `out` contains the results until then (judge is not NULL), and the trial
  * can be used again. */

@@ -2,7 +2,8 @@
  *
  * A script can compute the name of a check, and a suite gives the same waivers to all its cases. A name that is not
  * known is therefore refused only if it misspells a known one, or if it is required of a run without a script. */
-#include "internal.h"
+#include "session.h"
+
 #include "lua/host/api/sites.h"
 #include "oracles/facts/text.h"
 #include "proxy/base/names.h"
@@ -61,20 +62,19 @@ static int check_name(const struct known *known, const char *key, const char *na
                         name);
 }
 
-int tc_run_check_claim_names(const struct tc_run *run, struct tc_error *err)
+int tc_session_check_claim_names(const struct tc_session *session, struct tc_error *err)
 {
-    const struct tc_script_info *info = run->session.script ? tc_script_info(run->session.script) : NULL;
+    const struct tc_scenario *scenario = session->config.scenario;
+    const struct tc_script_info *info = session->script ? tc_script_info(session->script) : NULL;
     struct known known = {.count = 0};
     char name[TC_NAME_MAX];
     int result = 0;
-    if (run->request->replay)
-        return 0;
-    list_known(&run->session, &known);
+    list_known(session, &known);
     for (uint32_t i = 0; result == 0 && info && i < info->require_count; i++)
         result = check_name(&known, "require", info->require[i], true, err);
-    for (const char *list = run->scenario->require; result == 0 && tc_claim_take_name(&list, name);)
-        result = check_name(&known, "require", name, info != NULL, err);
-    for (const char *list = run->scenario->waive; result == 0 && tc_claim_take_name(&list, name);)
+    for (const char *list = scenario->require; result == 0 && tc_claim_take_name(&list, name);)
+        result = check_name(&known, "require", name, scenario->attack[0] != 0, err);
+    for (const char *list = scenario->waive; result == 0 && tc_claim_take_name(&list, name);)
         result = strcmp(name, TC_ROLES_CLAIM) != 0
                      ? check_name(&known, "waive", name, true, err)
                      : tc_error_set(err, TC_EUSAGE,
