@@ -7,7 +7,7 @@
 #include "oracles/facts/oracles.h"
 #include "oracles/facts/pace.h"
 
-#define STEPS_MIN   5                   /* of the others; a replica may end fewer behind without a fault */
+#define STEPS_MIN   5                   /* of the others; in a run without faults, a replica may end fewer behind */
 #define LAG_NS      UINT64_C(250000000) /* a log or a query may be this much later than another */
 #define DOWN_FACTOR 3                   /* times a replica's time down: its peers' back-off before they dial again */
 

@@ -115,6 +115,19 @@ static bool is_trailing(const struct tc_oracle *o, uint32_t node)
     return tc_since_ns(front->overdue, t->place) >= STEPS_MIN && votes->place < o->fronts[VOTING].old;
 }
 
+/* True if the cluster has come to rest after a fault, and the replica lacks a decision of several others. One other
+ * shows nothing: a leader that collects the votes may tell its last decision only with its next proposal. */
+static bool is_stranded(const struct tc_oracle *o, uint32_t node, uint64_t now_ns)
+{
+    const struct replica *r = &o->replicas[node];
+    uint32_t ahead = 0;
+    if (is_moving(o, DECIDING, now_ns) || (!o->busy_ns && !needs_help(o, r, &r->tracks[DECIDING])))
+        return false;
+    for (uint32_t other = 0; other < count_replicas(o); other++)
+        ahead += o->replicas[other].tracks[DECIDING].place > r->tracks[DECIDING].place;
+    return ahead > 1;
+}
+
 /* True if the replica has exited by itself, and the end of the attack has not started it again within the bound. */
 static bool is_gone(const struct tc_oracle *o, const struct replica *r, uint64_t now_ns)
 {
@@ -172,6 +185,8 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
     enum standing standing = t->steps > 0 ? weigh_wait(o, node, duty, now_ns) : FOLLOWS;
     if (duty == DECIDING && (standing == FOLLOWS || standing == LAGS) && is_trailing(o, node))
         standing = TRAILS;
+    if (duty == DECIDING && standing == FOLLOWS && is_stranded(o, node, now_ns))
+        standing = NO_WORK;
     if (duty == VOTING && (standing == FOLLOWS || standing == LAGS) && tc_progress_find_debt(&o->replicas[node]))
         standing = waits_in_later_view(o, &o->replicas[node]) ? LATER_VIEW : OWES_PHASE;
     if (t->is_joining)

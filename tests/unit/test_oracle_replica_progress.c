@@ -239,6 +239,34 @@ static void a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing(void **stat
     chain_expect(&c, 3, "replicas", TC_OPEN);
 }
 
+static void a_cluster_at_rest_leaves_no_replica_behind_after_a_fault(void **state)
+{
+    static const struct {
+        bool is_attacked, rests;
+        unsigned deciders; /* of the last three decisions */
+        uint64_t fetched;  /* of these, by replica 3 */
+        enum tc_outcome outcome;
+    } rows[] = {{true, true, OTHERS, 0, TC_OPEN},   {true, true, OTHERS, 2, TC_OPEN},
+                {true, true, 0x3u, 3, TC_OPEN},     {true, true, OTHERS, 3, TC_SHOWN},
+                {true, false, OTHERS, 0, TC_SHOWN}, {false, true, OTHERS, 0, TC_SHOWN},
+                {true, true, 0x1u, 0, TC_SHOWN}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct chain c;
+        chain_init(&c);
+        c.b.config.waive = "bounded-recovery";
+        chain_begin(&c);
+        if (rows[i].is_attacked) {
+            chain_attack(&c, true);
+            chain_attack(&c, false);
+        }
+        chain_steps(&c, 3, rows[i].deciders, OTHERS);
+        for (uint64_t k = 0; k < rows[i].fetched; k++)
+            bench_execute(&c.b, 3, 0, c.height - 2 + k, 'a');
+        bench_wait(&c.b, rows[i].rests ? LONG_STEPS * STEP : 0);
+        chain_expect(&c, rows[i].outcome == TC_OPEN ? 3 : 0, "replicas", rows[i].outcome);
+    }
+}
+
 /* The traitor 0 withholds its messages from replica 3, and the attack goes on. */
 static void withhold(struct chain *c)
 {
@@ -303,6 +331,7 @@ int main(void)
         cmocka_unit_test(a_replica_that_never_votes_needs_the_power_0),
         cmocka_unit_test(messages_without_a_row_may_be_view_changes),
         cmocka_unit_test(a_traitor_owes_nothing_and_an_idle_cluster_shows_nothing),
+        cmocka_unit_test(a_cluster_at_rest_leaves_no_replica_behind_after_a_fault),
         cmocka_unit_test(only_a_fault_of_a_correct_link_stops_the_clock_during_an_attack),
         cmocka_unit_test(under_attack_a_vote_is_owed_only_to_a_correct_leader),
     };
