@@ -206,10 +206,7 @@ static void record_quorums(struct tc_oracle *o, uint64_t now_ns)
         return;
     size_t count;
     const struct tc_vote *votes = tc_votes_current(o->env->votes, &count);
-    uint8_t last = TC_NO_COLUMN;
-    for (uint8_t column = 0; column < tc_votes_column_count(o->env->votes); column++)
-        if (tc_votes_column_kind(o->env->votes, column) == TC_KIND_VOTE)
-            last = column;
+    const uint8_t last = tc_votes_last_column(o->env->votes);
     for (size_t i = 0; i < count; i++)
         if ((votes[i].flags & TC_VOTE_QUORUM) && votes[i].column == last)
             record_decision(o, votes[i].slot->sequence, now_ns);

@@ -50,8 +50,20 @@ static bool may_become_quiet(const struct tc_oracle *o, uint64_t added_ns)
            added_ns <= QUIET_TIMERS * o->env->protocol_env.cluster->view_timeout_ns;
 }
 
+/* True if a client has repeated a decided request for longer than the bound. The replicas then owe no decision, but the
+ * load is stuck. */
+static bool is_unanswered(const struct tc_oracle *o)
+{
+    return tc_work_find_repeats(o->work).length_ns > tc_pace_single_bound_ns(o->env->pace, o->env);
+}
+
 bool tc_recovery_needs_time(const struct tc_oracle *o, enum tc_run_phase phase, uint64_t now_ns, uint64_t asked_ns)
 {
+    /* A client that backs off may pause for twice as long as it has been repeating. */
+    const struct tc_work_repeats repeats = tc_work_find_repeats(o->work);
+    if (phase == TC_RUN_AFTER && repeats.since_ns < asked_ns && now_ns < repeats.since_ns + 3 * repeats.length_ns &&
+        !is_unanswered(o))
+        return true;
     if (!has_work(o) || o->reported || (find_missing_source(o) && o->decisions == 0) ||
         tc_work_has_load_failed(o->work))
         return false;
@@ -115,11 +127,15 @@ static bool describe_doubt(const struct tc_oracle *o, struct tc_text *t)
     return true;
 }
 
-static void describe_untested(const struct tc_oracle *o, struct tc_text *t)
+static void describe_untested(const struct tc_oracle *o, struct tc_text *t, const char **cause)
 {
     /* Decisions in the first moments of an attack were under way before it. */
     const uint64_t tested_ns = o->attack_ns + tc_pace_pause_ns(o->env->pace, o->env);
-    if (o->stall_ns > 0) {
+    if (is_unanswered(o)) {
+        *cause = "unanswered";
+        tc_text_add(t, "a client kept repeating one request for %s, although it was decided and no fault was in force",
+                    tc_say_duration(tc_work_find_repeats(o->work).length_ns).text);
+    } else if (o->stall_ns > 0) {
         tc_text_add(t, "nothing was decided in the last %s of the attack on %s", tc_say_duration(o->stall_ns).text,
                     tc_say_whos(&o->stalled_by).text);
         const bool is_over = o->stall_ns >= o->stall_bound_ns;
@@ -166,7 +182,7 @@ static void settle_by_decisions(const struct tc_oracle *o, struct tc_oracle_resu
         tc_text_add(&t, "no decision for the last %s, but %s", tc_say_duration(o->end_ns - o->gap_ns).text,
                     result->reason);
     } else {
-        describe_untested(o, &t);
+        describe_untested(o, &t, &result->cause);
     }
     t = tc_text_begin(result->shown, sizeof result->shown);
     tc_text_add(&t, "%s", tc_say_number(o->decisions).text);
@@ -199,7 +215,7 @@ void tc_recovery_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_r
     if (result->status != TC_HOLDS)
         return;
     t = tc_text_begin(result->untested, sizeof result->untested);
-    describe_untested(o, &t);
+    describe_untested(o, &t, &result->cause);
     t = tc_text_begin(result->shown, sizeof result->shown);
     describe_shown(o, &t);
 }

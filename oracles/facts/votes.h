@@ -65,6 +65,7 @@ enum tc_phase tc_votes_column_phase(const struct tc_votes *votes, uint8_t column
 const char *tc_votes_column_name(const struct tc_votes *votes, uint8_t column);
 bool tc_votes_column_signed(const struct tc_votes *votes, uint8_t column); /* else only the link tells the sender */
 uint8_t tc_votes_column_count(const struct tc_votes *votes);
+uint8_t tc_votes_last_column(const struct tc_votes *votes); /* of the last phase of votes; TC_NO_COLUMN: none */
 
 /* The slot of a statement, NULL if the window does not hold it (any more); the index-th slot, oldest first. */
 struct tc_slot *tc_votes_slot(const struct tc_votes *votes, const struct tc_statement *s);

@@ -312,3 +312,11 @@ uint64_t tc_votes_slots(const struct tc_votes *votes)
 {
     return votes->slots;
 }
+
+uint8_t tc_votes_last_column(const struct tc_votes *votes)
+{
+    for (uint8_t column = tc_votes_column_count(votes); column-- > 0;)
+        if (tc_votes_column_kind(votes, column) == TC_KIND_VOTE)
+            return column;
+    return TC_NO_COLUMN;
+}

@@ -24,8 +24,9 @@
 #define REQUESTS_MAX     16384
 #define STEADY_DECISIONS 5                   /* a cluster decides steadily after so many decisions … */
 #define STEADY_NS        UINT64_C(500000000) /* … over this time */
-#define MATCHED_MIN      3 /* requests that must have been found served before the others count as waiting */
-#define INSISTING        3 /* messages with requests since the last decision: the clients still send */
+#define MATCHED_MIN      3   /* requests that must have been found served before the others count as waiting */
+#define INSISTING        3   /* messages with requests since the last decision: the clients still send */
+#define SENDERS_MAX      256 /* connections of clients whose repetitions are followed at one time */
 #define RELAYED_NS       UINT64_C(1000000000) /* a replica may pass a request on this long after its decision */
 
 enum load { LOAD_NONE, LOAD_RUNS, LOAD_ENDED, LOAD_FAILED };
@@ -79,7 +80,13 @@ static const struct {
 
 struct request {
     uint64_t holders[WORDS]; /* while it is not decided: replicas that received it, and were not faulty since */
+    uint64_t served_ns;      /* when it was last the value of a decision or a reply */
     bool is_seen, is_decided;
+};
+
+/* The time in which a sender has sent nothing but one request. */
+struct repetition {
+    uint64_t key, first_ns, last_ns;
 };
 
 struct tc_work {
@@ -100,6 +107,9 @@ struct tc_work {
     struct tc_nodeset contacts; /* replicas that received a message of the load since the last decision */
     struct tc_nodeset reached;  /* the same since the run began */
     struct tc_nodeset faulty;   /* as of the last change */
+    uint64_t disturbed_ns;      /* of that change, or of the last request that a fault may have left without answer */
+    /* By connection. The last one is of all together, for a client that connects anew each time. */
+    struct repetition repetitions[SENDERS_MAX + 1];
     enum load load;
     int load_status; /* exit code, or minus the signal */
     uint64_t load_end_ns;
@@ -187,6 +197,11 @@ static void record_faults(struct tc_work *w, const struct tc_nodeset *faulty)
     }
 }
 
+static void record_repetition(struct repetition *r, uint64_t key, uint64_t now_ns)
+{
+    *r = (struct repetition){.key = key, .first_ns = r->key == key ? r->first_ns : now_ns, .last_ns = now_ns};
+}
+
 static void record_request(struct tc_work *w, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->message.message;
@@ -211,9 +226,16 @@ static void record_request(struct tc_work *w, const struct tc_observation *obser
     }
     if (w->waiting > 0 && key == w->newest && is_correct)
         tc_nodeset_add(&w->holders, m->to);
+    if (m->from < TC_CLIENT_FIRST || !is_correct)
+        return;
+    record_repetition(&w->repetitions[m->conn % SENDERS_MAX], key, observation->time_ns);
+    record_repetition(&w->repetitions[SENDERS_MAX], key, observation->time_ns);
+    if (w->env->faults->active || tc_nodeset_has(&w->faulty, m->from) ||
+        tc_bound_of(&w->env->protocol_env, &w->faulty, TC_SEQUENCE_LATEST) == TC_BOUND_BEYOND)
+        w->disturbed_ns = observation->time_ns;
 }
 
-static void record_served(struct tc_work *w, const struct tc_value *value)
+static void record_served(struct tc_work *w, const struct tc_value *value, uint64_t now_ns)
 {
     bool is_fresh;
     if (value->state != TC_VALUE_BYTES)
@@ -222,6 +244,7 @@ static void record_served(struct tc_work *w, const struct tc_value *value)
     w->held -= is_held(request);
     w->matched += request->is_seen && !request->is_decided;
     request->is_decided = true;
+    request->served_ns = now_ns;
 }
 
 static void record_values(struct tc_work *w, const struct tc_observation *observation)
@@ -238,7 +261,7 @@ static void record_values(struct tc_work *w, const struct tc_observation *observ
     if (m->statements[0].kind == TC_KIND_REQUEST)
         record_request(w, observation);
     else if (m->statements[0].kind == TC_KIND_REPLY && observation->message.sent)
-        record_served(w, &m->statements[0].value);
+        record_served(w, &m->statements[0].value, observation->time_ns);
 }
 
 /* A transaction is sent, or a replica proposes or votes after the last decision. After a cut of its links a replica
@@ -274,7 +297,7 @@ static void record_message(struct tc_work *w, const struct tc_observation *obser
 static void record_execution(struct tc_work *w, const struct tc_observation *observation)
 {
     if (w->requests && w->env->protocol->may_hide_requests)
-        record_served(w, &observation->executed.value);
+        record_served(w, &observation->executed.value, observation->time_ns);
     if (!tc_oracle_judges(w->env, observation->node) || observation->executed.origin != TC_EXEC_EXECUTED)
         return;
     w->has_begun = true;
@@ -430,6 +453,7 @@ void tc_work_observe(struct tc_work *work, const struct tc_observation *observat
         break;
     case TC_OBS_FAULTS:
         record_faults(work, &observation->faults.liveness);
+        work->disturbed_ns = observation->time_ns;
         break;
     case TC_OBS_PHASE:
         work->has_begun = true;
@@ -448,6 +472,20 @@ enum tc_work_state tc_work_state(const struct tc_work *work)
 bool tc_work_is_excused(const struct tc_work *work)
 {
     return tc_waiting_excused(work->numbered) > 0;
+}
+
+struct tc_work_repeats tc_work_find_repeats(const struct tc_work *work)
+{
+    struct tc_work_repeats longest = {0};
+    for (const struct repetition *r = work->repetitions; r <= &work->repetitions[SENDERS_MAX]; r++) {
+        const struct request *request = r->last_ns ? tc_table_find(work->requests, r->key) : NULL;
+        if (!request || !request->is_decided)
+            continue;
+        const uint64_t since_ns = tc_max(r->first_ns, tc_max(request->served_ns, work->disturbed_ns));
+        if (tc_since_ns(r->last_ns, since_ns) > longest.length_ns)
+            longest = (struct tc_work_repeats){.since_ns = since_ns, .length_ns = r->last_ns - since_ns};
+    }
+    return longest;
 }
 
 bool tc_work_has_occurred(const struct tc_work *work)

@@ -37,6 +37,14 @@ enum tc_work_state tc_work_state(const struct tc_work *work);
 /* Whether a request is not pending only because its client is cut off. */
 bool tc_work_is_excused(const struct tc_work *work);
 
+struct tc_work_repeats {
+    uint64_t since_ns, length_ns; /* both 0: there are none */
+};
+
+/* The longest time for which a client has done nothing but repeat a decided request, since the last fault and the last
+ * reply with its value. It ends with the latest repetition, and is forgotten once the client sends another request. */
+struct tc_work_repeats tc_work_find_repeats(const struct tc_work *work);
+
 /* Whether the cluster is known to have had work at some time. */
 bool tc_work_has_occurred(const struct tc_work *work);
 

@@ -108,6 +108,14 @@ static void add_text(struct tc_judge *judge, const char *name, enum tc_outcome o
     tc_text_add(&t, "%s", text);
 }
 
+/* Tells reports what limits a claim. The first cause counts. `cause` is static, or NULL. */
+static void set_cause(struct tc_judge *judge, const char *name, const char *cause)
+{
+    struct tc_claim *claim = find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, name);
+    if (claim && !claim->cause)
+        claim->cause = cause;
+}
+
 /* ---- during the run ---- */
 
 void tc_judge_record_check(struct tc_judge *judge, const struct tc_observation *observation)
@@ -341,6 +349,8 @@ static void add_judgement(struct tc_judge *judge, const char *name, const struct
         tc_text_add(&t, "%s%s", status == TC_EXPECTED ? "with more than f faulty: " : "", judgement->findings[0].text);
     } else if (!is_shown) {
         tc_text_words(&t, judge->config.protocol, result->untested[0] ? result->untested : result->reason);
+        if (t.buffer != judge->discarded)
+            set_cause(judge, name, result->cause);
     } else if (result->shown[0]) {
         tc_text_words(&t, judge->config.protocol, result->shown);
     } else {
@@ -360,14 +370,6 @@ static const struct subscriber *find_substitute(const struct tc_judge *judge, co
             return &judge->subscribers[i];
     }
     return NULL;
-}
-
-/* Tells reports what limits the claim of safety. The first cause counts. `cause` is static. */
-static void set_safety_cause(struct tc_judge *judge, const char *cause)
-{
-    struct tc_claim *claim = find_claim(judge->claims, &judge->claim_count, TC_CLAIMS_MAX, "safety");
-    if (claim && !claim->cause)
-        claim->cause = cause;
 }
 
 /* Safety needs agreement or justification, or what replaces them, unless neither is enabled. */
@@ -393,7 +395,7 @@ static void add_safety(struct tc_judge *judge)
     }
     if (judge->unread[0]) {
         add_text(judge, "safety", TC_OPEN, judge->unread);
-        set_safety_cause(judge, judge->lacks_key ? "identity" : "unread");
+        set_cause(judge, "safety", judge->lacks_key ? "identity" : "unread");
     }
     struct tc_text t =
         add_outcome(judge, "safety", (!core && unjudged_core) || holding == 0 ? TC_OPEN : TC_SHOWN, NULL);
@@ -413,7 +415,7 @@ static void add_safety(struct tc_judge *judge)
         tc_text_words(&t, judge->config.protocol, core->judgement.result.unit);
         if (tc_derived_count(judge->env.derived) > 0) {
             tc_text_add(&t, ", with values derived from messages");
-            set_safety_cause(judge, "derived");
+            set_cause(judge, "safety", "derived");
         }
     }
 }

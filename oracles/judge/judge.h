@@ -60,7 +60,7 @@ struct tc_claim {
     enum tc_outcome outcome;
     bool is_waived;     /* open: it may be; broken: the name's findings are set aside */
     const char *oracle; /* that `text` is from; NULL: none, or several */
-    const char *cause;  /* why the claim `run` is open, as a static identifier: "held-up"; else NULL */
+    const char *cause;  /* what limits the claim, as a static identifier: "held-up"; NULL: nothing known */
     char text[544];     /* with what it was shown, how it was broken, or what is missing */
 };
 

@@ -82,6 +82,37 @@ static void requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work(void 
     }
 }
 
+static void a_client_that_repeats_a_decided_request_leaves_progress_open(void **state)
+{
+    enum { ALONE, RECONNECTS, AMONG_OTHERS, GOES_ON, DECIDED_ANEW, UNDER_ATTACK };
+    for (int how = ALONE; how <= UNDER_ATTACK; how++) {
+        struct chain c;
+        chain_init(&c);
+        begin_with_load(&c, RUNS);
+        if (how == UNDER_ATTACK)
+            chain_attack(&c, true);
+        for (uint32_t step = 0; step < LONG_STEPS; step++) {
+            const char other = (char)('0' + step);
+            c.b.conn = how == RECONNECTS ? 2 + step : 2;
+            send_request(&c, 0, 'a');
+            c.b.conn = how == GOES_ON ? 2 : 3;
+            if (how >= AMONG_OTHERS)
+                send_request(&c, 0, other);
+            for (uint16_t node = 0; how >= AMONG_OTHERS && node < 4; node++)
+                bench_execute(&c.b, node, 0, c.height + 1 + step, how == DECIDED_ANEW ? 'a' : other);
+            bench_wait(&c.b, STEP);
+            if (how == ALONE && step == 5)
+                assert_true(chain_needs_time(&c, TC_RUN_AFTER, 0));
+        }
+        chain_finish(&c);
+        const struct tc_claim *claim = chain_claim(&c, "progress");
+        assert_int_equal(claim->outcome, how <= AMONG_OTHERS ? TC_OPEN : TC_SHOWN);
+        if (how <= AMONG_OTHERS)
+            assert_string_equal(claim->cause, "unanswered");
+        bench_close(&c.b);
+    }
+}
+
 static void a_load_with_one_contact_is_work_if_that_sufficed(void **state)
 {
     enum { SUFFICED, NEVER_SUFFICED, VIEW_CHANGED, IS_SILENT };
@@ -308,6 +339,7 @@ int main(void)
         cmocka_unit_test(a_standstill_is_judged_by_the_evidence_of_work_decoded_or_not),
         cmocka_unit_test(requests_are_work_even_if_nothing_was_ever_decided),
         cmocka_unit_test(requests_that_are_decided_or_lost_or_fill_no_batch_are_no_work),
+        cmocka_unit_test(a_client_that_repeats_a_decided_request_leaves_progress_open),
         cmocka_unit_test(a_load_with_one_contact_is_work_if_that_sufficed),
         cmocka_unit_test(a_load_that_ended_before_the_attack_shows_no_progress),
         cmocka_unit_test(a_load_that_ended_before_the_last_fault_shows_no_recovery),
