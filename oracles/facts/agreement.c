@@ -1,7 +1,7 @@
 /* Agreement: no two replicas outside the Byzantine set execute different values at one sequence number. Values are
  * compared, not views. Tentative executions are not compared. Executions may come in any order.
  *
- * It holds only if the comparisons connect the replicas (overlap.h). */
+ * It holds only if the comparisons connect the replicas (overlap.h), and if the values can tell decisions apart. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +11,9 @@
 #include "executions.h"
 #include "overlap.h"
 #include "proofs.h"
+#include "work.h"
+
+#define DIFFERENT_MIN 5 /* requests and proposals after which decisions must have had more than one value */
 
 struct tc_oracle {
     const struct tc_oracle_env *env;
@@ -18,8 +21,31 @@ struct tc_oracle {
     struct {
         uint64_t count, first; /* executions that cannot be; the sequence number of the first */
     } unknown[TC_REPLICAS_MAX];
-    uint64_t by_state; /* executions with a state in place of their value */
+    uint64_t by_state;                /* executions with a state in place of their value */
+    struct tc_value first;            /* the first value that was compared, or the state in its place */
+    bool has_varied;                  /* another one was compared since */
+    uint64_t requests[DIFFERENT_MIN]; /* keys of the first different requests */
+    uint32_t request_count;
 };
+
+static void record_compared(struct tc_oracle *o, uint16_t node, const struct tc_value *value)
+{
+    if (tc_nodeset_empty(&o->executed))
+        o->first = *value;
+    o->has_varied |= !tc_values_equal(&o->first, value);
+    tc_nodeset_add(&o->executed, node);
+}
+
+static void record_request(struct tc_oracle *o, const struct tc_message *m)
+{
+    if (o->request_count == DIFFERENT_MIN || m->touched || m->statements[0].kind != TC_KIND_REQUEST)
+        return;
+    const uint64_t key = tc_work_request_key(m, m->statements);
+    for (uint32_t i = 0; i < o->request_count; i++)
+        if (o->requests[i] == key)
+            return;
+    o->requests[o->request_count++] = key;
+}
 
 static void add_execution_fact(struct tc_finding *f, const struct tc_execution_fact *fact)
 {
@@ -65,7 +91,7 @@ static void record_valueless(struct tc_oracle *o, const struct tc_execution_repo
             ? tc_values_equal(&earlier.executed->state, state)
             : !tc_executions_find_precedent(o->env->executions, fact->sequence, TC_ASPECT_VALUE, &earlier);
     if (state->state == TC_VALUE_BYTES && is_comparable) {
-        tc_nodeset_add(&o->executed, fact->node);
+        record_compared(o, fact->node, state);
         o->by_state++;
     } else if (o->unknown[fact->node].count++ == 0) {
         o->unknown[fact->node].first = fact->sequence;
@@ -74,6 +100,10 @@ static void record_valueless(struct tc_oracle *o, const struct tc_execution_repo
 
 static void agreement_observe(struct tc_oracle *o, const struct tc_observation *observation)
 {
+    if (observation->kind == TC_OBS_MESSAGE) {
+        record_request(o, observation->message.message);
+        return;
+    }
     const struct tc_execution_report *report = tc_executions_current(o->env->executions);
     if (!report)
         return;
@@ -83,7 +113,7 @@ static void agreement_observe(struct tc_oracle *o, const struct tc_observation *
             record_valueless(o, report);
         return;
     }
-    tc_nodeset_add(&o->executed, fact->node);
+    record_compared(o, fact->node, &fact->value);
     struct tc_precedent earlier;
     if (!tc_executions_find_precedent(o->env->executions, fact->sequence, TC_ASPECT_VALUE, &earlier))
         return;
@@ -139,6 +169,46 @@ static bool describe_valueless(const struct tc_oracle *o, struct tc_text *t)
     return true;
 }
 
+/* The values for which correct replicas have voted in the last phase of this slot: their number, and one of them. */
+static uint32_t count_voted(const struct tc_oracle *o, const struct tc_slot *slot, const struct tc_value **voted)
+{
+    uint32_t count = 0;
+    const uint8_t last = tc_votes_last_column(o->env->votes);
+    for (uint8_t value = 0; last != TC_NO_COLUMN && value < slot->value_count; value++) {
+        bool is_voted = false;
+        for (uint16_t node = 0; node < o->env->protocol_env.cluster->n; node++)
+            is_voted |= tc_oracle_judges(o->env, node) && tc_votes_spoken(o->env->votes, slot, last, value, node);
+        if (is_voted && slot->values[value].state == TC_VALUE_BYTES) {
+            *voted = &slot->values[value];
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Writes why the one value of all decisions may hide a fork. False if it may be right: empty batches have one value
+ * even if their proposals differ, and so has a state that no request changes. */
+static bool describe_one_value(const struct tc_oracle *o, struct tc_text *t)
+{
+    const struct tc_slot *slot;
+    const struct tc_value *previous = NULL;
+    uint32_t different = 0;
+    bool has_rivals = false;
+    for (uint32_t i = 0; !o->has_varied && (slot = tc_votes_slot_at(o->env->votes, i)) != NULL; i++) {
+        const struct tc_value *voted = NULL;
+        has_rivals |= count_voted(o, slot, &voted) > 1 && !tc_votes_has_many_proposers(o->env->votes);
+        different += voted && (!previous || !tc_values_equal(previous, voted));
+        previous = voted ? voted : previous;
+    }
+    const bool has_requests = o->request_count == DIFFERENT_MIN && different >= DIFFERENT_MIN && o->by_state == 0;
+    if (!has_rivals && !has_requests)
+        return false;
+    tc_text_add(t, "every decision was reported with the same value, although %s; a fork would go unnoticed",
+                has_rivals ? "correct replicas cast their last votes for conflicting proposals"
+                           : "clients sent different requests and the replicas voted for different proposals");
+    return true;
+}
+
 static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_result *result)
 {
     const struct tc_execution_counts counts = tc_executions_count(o->env->executions);
@@ -159,6 +229,11 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
         tc_text_add(&t, "no sequence number was executed by two correct replicas");
         return;
     }
+    if (counts.shared >= DIFFERENT_MIN && describe_one_value(o, &t)) {
+        result->status = TC_INCONCLUSIVE;
+        result->cause = "one-value";
+        return;
+    }
     tc_text_add(&t, "%" PRIu32 " replicas, %s sequence numbers compared", tc_nodeset_count(&o->executed),
                 tc_say_number(counts.shared).text);
     if (tc_derived_count(o->env->derived) > 0)
@@ -174,7 +249,8 @@ const struct tc_oracle_class tc_oracle_agreement = {
     .name = "agreement",
     .summary = "no two correct replicas execute different values at one sequence number",
     .property = TC_SAFETY,
-    .observations = TC_OBS_BIT(TC_OBS_EXECUTED),
+    .observations = TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_MESSAGE),
+    .kinds = TC_KIND_BIT(TC_KIND_REQUEST),
     .binds_wiped = true,
     .size = sizeof(struct tc_oracle),
     .observe = agreement_observe,

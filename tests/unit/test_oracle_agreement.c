@@ -290,6 +290,28 @@ static void halves_with_different_ranges_show_nothing(void **state)
     }
 }
 
+static void one_value_for_different_decisions_shows_nothing(void **state)
+{
+    enum { REQUESTS, RIVALS, EMPTY_BATCHES, EQUAL_PROPOSALS, CHANGES_AT_LAST, TRAITOR_VOTES_TWICE };
+    for (int how = REQUESTS; how <= TRAITOR_VOTES_TWICE; how++) {
+        struct bench b;
+        bench_open(&b, 4, 1, NAME);
+        bench_traitor(&b, 0);
+        for (uint64_t sequence = 33; sequence <= 41; sequence++) {
+            const char own = (char)('A' + sequence), proposed = how == EQUAL_PROPOSALS ? 'a' : own;
+            const struct toy request = {.type = TOY_REQUEST, .value = own, .signer = TC_CLIENT_FIRST};
+            if (how == REQUESTS || how == EQUAL_PROPOSALS || how == CHANGES_AT_LAST)
+                bench_message(&b, TC_CLIENT_FIRST, 1, &request, 1);
+            bench_broadcast(&b, (struct toy){.type = TOY_COMMIT, .sequence = sequence, .value = proposed, .signer = 1});
+            for (uint16_t node = 1; node < 4; node++)
+                bench_execute(&b, node, 0, sequence, how == CHANGES_AT_LAST && sequence == 41 ? 'e' : 'd');
+        }
+        if (how == RIVALS || how == TRAITOR_VOTES_TWICE)
+            vote(&b, TOY_COMMIT, how == RIVALS ? 2 : 0, 3, '!');
+        assert_int_equal(bench_verdict(&b, NAME), how <= RIVALS ? TC_INCONCLUSIVE : TC_HOLDS);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +329,7 @@ int main(void)
         cmocka_unit_test(decisions_without_values_show_nothing),
         cmocka_unit_test(sparse_decisions_must_overlap),
         cmocka_unit_test(halves_with_different_ranges_show_nothing),
+        cmocka_unit_test(one_value_for_different_decisions_shows_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
