@@ -89,6 +89,8 @@ static void test_escapes_of_json(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         assert_gives("json", slice_of(rows[i][0]), "m.a = 'ü/<😀' return encode(m):match('\"a\":(.-),')", rows[i][1]);
+    assert_gives("json", slice_of("{\"a\":\"\\ufffd\"}"), "m.a = m.a .. '!' return encode(m)", "{\"a\":\"\\ufffd!\"}");
+    assert_gives("json", slice_of("{\"a\":1e+22}"), "m.a = 1.1e23 return encode(m)", "{\"a\":1.1e+23}");
     assert_gives("json", slice_of("{\"a\": 1}"), "m.a = {'\\xff\\xc3'} return hex(encode(m.a))", "5b22ffc3225d");
 }
 

@@ -84,7 +84,7 @@ function Trail.add_args(args)
   return args
 end
 
----@param args { point: string, done: string }? nil: a user's copy of a released attack, which lacks them
+---@param args { point: string, done: string }? nil: the attack has no such arguments
 ---@return Trail
 function Trail.new(args)
   local aims = {}

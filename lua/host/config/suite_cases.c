@@ -305,7 +305,7 @@ static void add_difference(struct list *l, uint32_t first, const char *key,
     }
 }
 
-/* Tells cases of one name apart. Those that an option made equal are numbered; others that are equal are a mistake. */
+/* Tells cases of one name apart. They are numbered if an option or a withheld value made them equal. */
 static int make_names_unique(struct list *l, struct tc_error *err)
 {
     for (uint32_t first = 0; first < l->count; first++) {
@@ -319,7 +319,7 @@ static int make_names_unique(struct list *l, struct tc_error *err)
             const size_t len = strlen(c->name);
             if (strcmp(c->name, l->cases[first].name) != 0)
                 continue;
-            if (l->suite->is_overridden && len + 8 < sizeof c->name) {
+            if ((l->suite->is_overridden || strstr(c->name, "=" TC_SHELL_WITHHELD)) && len + 8 < sizeof c->name) {
                 snprintf(c->name + len, sizeof c->name - len, " #%u", ++number);
                 continue;
             }

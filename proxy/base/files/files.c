@@ -149,6 +149,7 @@ static char *read_listing(const char *dir)
 enum task {
     WALK_LIST,    /* writes the listing */
     WALK_CHECK,   /* looks for a file of the user's */
+    WALK_REOPEN,  /* the same, as tc_files_reopen tells them */
     WALK_EMPTY,   /* removes the listed files */
     WALK_REMOVE,  /* the same, and those of the marked directories below */
     WALK_DISCARD, /* removes all, marks too */
@@ -160,16 +161,29 @@ struct walk {
     size_t top_len;          /* of the marked directory's path; a listing has paths relative to it */
     const char *listing;     /* the files that are turncoat's own; NULL: all */
     const char *const *kept; /* as in tc_files_remove */
+    const char *const *only; /* likewise, the files that are visited; NULL: all */
     FILE *out;               /* WALK_LIST */
     bool has_freed;          /* WALK_FREE */
     char foreign[256];       /* WALK_CHECK: the first file of the user's; "": none */
 };
 
-static bool is_kept(const struct walk *w, const char *relative)
+static bool has_prefix(const char *const *prefixes, const char *relative)
 {
-    for (const char *const *kept = w->kept; kept && *kept; kept++)
-        if (strncmp(relative, *kept, strlen(*kept)) == 0)
+    for (; prefixes && *prefixes; prefixes++)
+        if (strncmp(relative, *prefixes, strlen(*prefixes)) == 0)
             return true;
+    return false;
+}
+
+static bool is_listed_with_size(const char *listing, const char *name, off_t size)
+{
+    char end[LINE_BYTES];
+    const size_t len = (size_t)snprintf(end, sizeof end, " %s\n", name);
+    for (const char *line = strchr(listing, '\n'); line && line[1]; line = strchr(line + 1, '\n')) {
+        char *time;
+        if (strtoll(line, &time, 10) == size && strncmp(time + 1 + strcspn(time + 1, " "), end, len) == 0)
+            return true;
+    }
     return false;
 }
 
@@ -191,14 +205,18 @@ static void visit_file(struct walk *w, const char *path, const struct stat *st)
     const char *name = path + w->top_len + 1;
     (void)snprintf(line, sizeof line, "\n%lld %lld.%09ld %s\n", (long long)st->st_size, (long long)st->st_mtim.tv_sec,
                    st->st_mtim.tv_nsec, name);
-    const bool is_own = !w->listing || strstr(w->listing, line);
+    if (w->only && !has_prefix(w->only, name))
+        return;
+    bool is_own = !w->listing || strstr(w->listing, line);
+    if (w->task == WALK_REOPEN)
+        is_own = S_ISREG(st->st_mode) && (!w->listing || is_listed_with_size(w->listing, name, st->st_size));
     if (w->task == WALK_LIST)
         (void)fputs(line + 1, w->out);
     else if (w->task == WALK_FREE)
         free_file(w, path, st);
-    else if (w->task == WALK_CHECK && !is_own)
-        (void)snprintf(w->foreign, sizeof w->foreign, "%s", name);
-    else if (w->task != WALK_CHECK && is_own)
+    else if (w->task == WALK_CHECK || w->task == WALK_REOPEN)
+        (void)snprintf(w->foreign, sizeof w->foreign, "%s", is_own ? "" : name);
+    else if (is_own)
         (void)unlink(path);
 }
 
@@ -210,7 +228,7 @@ static void walk_tree(const char *path, struct walk *w) /* NOLINT(misc-no-recurs
     for (FTSENT *entry; tree && !w->foreign[0] && (entry = fts_read(tree));) {
         const char *at = entry->fts_path;
         const bool is_below = entry->fts_level > 0, is_entering = entry->fts_info == FTS_D;
-        if (entry->fts_info == FTS_NS || (is_below && is_kept(w, at + strlen(path) + 1)))
+        if (entry->fts_info == FTS_NS || (is_below && has_prefix(w->kept, at + strlen(path) + 1)))
             continue;
         const bool is_mount =
             is_entering && is_below && entry->fts_statp->st_dev != entry->fts_parent->fts_statp->st_dev;
@@ -331,7 +349,7 @@ static void hand_over(const char *dir, char *real)
  * a hunt are forked processes. Directories that do not fit are never sealed. */
 static struct {
     atomic_size_t len;
-    char paths[4 << 20]; /* each ends with NUL, after a slash if it may hold files of the user's and so gets no seal */
+    char paths[4 << 20]; /* each ends with NUL, after a slash if it may hold files of the user's */
 } * claimed;
 
 __attribute__((constructor)) static void map_claimed(void)
@@ -396,27 +414,40 @@ int tc_files_claim(const char *dir, struct tc_error *err)
     return status < 0 ? status : take_directory(dir, WALK_EMPTY, err);
 }
 
-void tc_files_reopen(const char *dir)
+static const char *const *rewritten; /* the names of tc_files_reopen */
+
+int tc_files_reopen(const char *dir, const char *const *names, struct tc_error *err)
 {
-    char real[PATH_MAX + 1], *listing = read_listing(dir);
-    if (listing && *listing)
-        (void)take_directory(dir, WALK_CHECK, NULL);
-    else if (!listing && realpath(dir, real))
+    char real[PATH_MAX + 1];
+    if (!realpath(dir, real))
+        return tc_files_fail(dir, errno, err);
+    char *listing = read_listing(real);
+    struct walk w = {.task = WALK_REOPEN, .top_len = strlen(real), .only = names};
+    w.listing = listing && *listing ? listing : NULL;
+    walk_tree(real, &w);
+    rewritten = names;
+    if (!w.foreign[0] && (!listing || (w.listing && take_directory(dir, WALK_CHECK, NULL) < 0)))
         add_claimed(strncat(real, "/", 2));
     free(listing);
+    return w.foreign[0] ? tc_error_set(err, TC_EUSAGE, "%s/%s is not turncoat's, and stays as it is", dir, w.foreign)
+                        : 0;
 }
 
-static void seal(const char *dir)
+/* `only`: the mark is sealed, and gets these names. NULL: it is open, and gets all. */
+static void seal(const char *dir, const char *const *only)
 {
     char path[PATH_MAX];
     char *listing = read_listing(dir);
-    FILE *mark = listing ? NULL : fopen(locate_mark(dir, path), "we");
+    FILE *mark = (listing != NULL) == (only != NULL) ? fopen(locate_mark(dir, path), only ? "ae" : "we") : NULL;
     free(listing);
     if (!mark)
         return;
-    (void)!ftruncate(fileno(mark), 1); /* on a full disk the mark lists nothing, but is sealed all the same */
-    (void)fputs(SEAL, mark);
-    walk_tree(dir, &(struct walk){.task = WALK_LIST, .top_len = strlen(dir), .listing = "", .out = mark});
+    if (!only) {
+        (void)!ftruncate(fileno(mark), 1); /* on a full disk the mark lists nothing, but is sealed all the same */
+        (void)fputs(SEAL, mark);
+    }
+    const size_t len = strlen(dir) - (only != NULL);
+    walk_tree(dir, &(struct walk){.task = WALK_LIST, .top_len = len, .listing = "", .only = only, .out = mark});
     (void)fclose(mark);
 }
 
@@ -424,7 +455,9 @@ void tc_files_seal(void)
 {
     for (const char *dir = claimed ? claimed->paths : ""; *dir; dir += strlen(dir) + 1)
         if (dir[strlen(dir) - 1] != '/')
-            seal(dir);
+            seal(dir, NULL);
+        else if (rewritten)
+            seal(dir, rewritten);
 }
 
 int tc_files_compare_entries(const FTSENT **a, const FTSENT **b)

@@ -26,9 +26,10 @@ int tc_files_make_path(const char *path, struct tc_error *err);
  * the working directory, if it lies in a directory of that user. */
 int tc_files_claim(const char *dir, struct tc_error *err);
 
-/* Lets this process add files to a sealed directory, which tc_files_seal then lists. Nothing is deleted. Does nothing
- * if the directory holds a file of the user's, and the added files then count as the user's too. */
-void tc_files_reopen(const char *dir);
+/* Lets this process write again in an earlier command's directory. Nothing is deleted. `names` is a static list, like
+ * `kept` below, of what it will replace. TC_EUSAGE if one of these is a link, or if a sealed mark does not list it with
+ * its size; a copy has other times. Beside a file of the user's, tc_files_seal adds only these names to the mark. */
+int tc_files_reopen(const char *dir, const char *const *names, struct tc_error *err);
 
 /* Makes and marks a working directory, with the mode 0700, without a look at what it holds. It is never sealed. */
 int tc_files_mark(const char *dir, struct tc_error *err);

@@ -21,6 +21,9 @@ tc_command_fn tc_command_check_interchange;
  * two are used without a check. Static or borrowed. */
 const char *tc_command_lua_dir(const struct tc_arguments *arguments);
 
+/* Prepares a stored result's directory for new pages. TC_EUSAGE if a file of the user's would be replaced. */
+int tc_command_open_result(const char *dir, struct tc_error *err);
+
 /* The path of this program, with which replicas are started. TC_EINTERNAL. */
 int tc_command_program(char path[static 512], struct tc_error *err);
 

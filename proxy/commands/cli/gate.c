@@ -94,6 +94,10 @@ static int read_gate_options(const struct tc_arguments *a, struct parts *p, stru
         return tc_error_set(err, TC_EUSAGE, "--budget expects a time greater than 0");
     if (bug && !tc_bug_find(bug))
         return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs", bug);
+    if (a->set_count > 0 && !p->findings.is_single)
+        return tc_error_set(err, TC_EUSAGE, "--set expects the file of one finding; in a suite, give a case `set`");
+    request->sets = a->sets;
+    request->set_count = a->set_count;
     request->jobs = (uint32_t)jobs;
     request->bug = bug;
     request->lua_dir = a->values[TC_OPTION_LUA_DIR];
@@ -351,7 +355,9 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
         return status;
     request->cases = p->cases;
     snprintf(p->result.name, sizeof p->result.name, "%s", p->suite.name);
-    p->result.command = a->line;
+    static char command[TC_SHELL_LINE_MAX];
+    tc_overrides_show_command(a->words, a->word_count, command);
+    p->result.command = command;
     p->result.seed = request->first_seed;
     if ((status = tc_gate_check(request, err)) < 0 || (status = check_maps(request, err)) < 0 ||
         (status = load_findings(a, p, err)) < 0 || (status = make_gate_dir(request, &p->result, err)) < 0)

@@ -283,7 +283,7 @@ static int resume_hunt(const struct tc_arguments *a, struct place *place, struct
         snprintf(place->dir, sizeof place->dir, "%s/%.*s", place->parent, (int)len, name);
     result->interrupted = false;
     result->error[0] = 0;
-    return 0;
+    return tc_command_open_result(place->dir, err);
 }
 
 /* ---- */

@@ -121,7 +121,7 @@ int main(int argc, char **argv)
         tc_help_command(arguments.command);
         return 0;
     }
-    /* An old report must not outlive a mistake in a later option either. */
+    /* An old report must not outlive a mistake in an option either. */
     const char *junit = tc_arguments_has(&arguments, TC_OPTION_ACCEPT) ? NULL : arguments.values[TC_OPTION_JUNIT];
     const int prepared = tc_junit_prepare(junit, result == 0 ? &err : NULL);
     if (result == 0)

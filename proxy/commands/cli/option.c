@@ -164,7 +164,9 @@ int tc_arguments_parse(int argc, char *const *argv, struct tc_arguments *out, st
     if (command < 0)
         return reject_command(argv[1], err);
     out->command = (enum tc_command_id)command;
+    struct tc_error later;
     bool only_operands = false;
+    int status = 0; /* of the first mistake. Later options still count, so that --junit's old report goes */
     for (int at = 2; at < argc; at++) {
         int result = 0;
         if (!only_operands && strcmp(argv[at], "--") == 0)
@@ -182,10 +184,12 @@ int tc_arguments_parse(int argc, char *const *argv, struct tc_arguments *out, st
                                   argv[at]);
         else
             out->operands[out->operand_count++] = argv[at];
-        if (result < 0)
-            return result;
+        if (result < 0 && status == 0) {
+            status = result;
+            err = &later;
+        }
     }
-    return 0;
+    return status;
 }
 
 int tc_arguments_u64(const struct tc_arguments *a, enum tc_option_id option, uint64_t otherwise, uint64_t *value,

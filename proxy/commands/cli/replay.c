@@ -364,9 +364,9 @@ static int store_smallest_run(const char *path, struct tc_run_request *request, 
         return tc_error_set(err, TC_EUSAGE, "%s: the result would overwrite this file; rename it first", path);
     snprintf(from, sizeof from, "%s", path);
     const char *dir = dirname(from);
-    if (tc_files_check(dir, "shrunk.jsonl", "{\"turncoat\":", err) < 0)
+    static const char *const names[] = {"shrunk.jsonl", NULL};
+    if (tc_files_check(dir, names[0], "{\"turncoat\":", err) < 0 || tc_files_reopen(dir, names, err) < 0)
         return TC_EUSAGE;
-    tc_files_reopen(dir);
     tc_shell_line(repeat, sizeof repeat, "replay", to);
     tc_shell_line(whole, sizeof whole, "replay", path);
     if (shrunk->result.kept == 0)

@@ -117,11 +117,13 @@ static int report_hunt_result(const struct tc_arguments *a, const struct tc_hunt
 
 /* The user may have copied a result beside a page or a JUnit file of another program. Each release's pages have this
  * policy, and a JUnit file beside such a page is turncoat's. */
-static int open_result(const char *dir, struct tc_error *err)
+int tc_command_open_result(const char *dir, struct tc_error *err)
 {
+    static const char *const names[] = {"report.html", "junit.xml", "plots", NULL};
     char page[PATH_MAX];
     snprintf(page, sizeof page, "%s/report.html", dir);
-    tc_files_reopen(dir);
+    if (tc_files_reopen(dir, names, err) < 0)
+        return TC_EUSAGE;
     if (access(page, F_OK) == 0)
         return tc_files_check(dir, "report.html", "\"Content-Security-Policy\" content=\"default-src 'none'; ", err);
     return tc_files_check(dir, "junit.xml", "<testsuites name=\"turncoat", err);
@@ -183,7 +185,7 @@ static int merge_shards(const struct tc_arguments *a, const struct shards *s, st
     status = tc_hunt_parent(tc_arguments_text(a, TC_OPTION_OUT, "out"), whole.name, parent, err);
     snprintf(dir, sizeof dir, "%s/merged", parent);
     if (status == 0)
-        status = tc_hunt_is(dir) ? open_result(dir, err) : tc_files_claim(dir, err); /* its corpus grows */
+        status = tc_hunt_is(dir) ? tc_command_open_result(dir, err) : tc_files_claim(dir, err); /* its corpus grows */
     if (status == 0)
         status = merge_corpora(s, dir, &whole, err);
     if (status == 0)
@@ -221,7 +223,7 @@ static int report_results(const struct tc_arguments *a, struct shards *s, struct
     int status = find_sharded_hunt(s, sharded, err), worst = 0;
     for (size_t i = 0; status >= 0 && i < s->count; i++) {
         const bool is_hunt = tc_hunt_is(s->list[i].dir);
-        status = open_result(s->list[i].dir, err);
+        status = tc_command_open_result(s->list[i].dir, err);
         if (status == 0)
             status = is_hunt ? tc_hunt_read(s->list[i].dir, &one, err) : render_run(s->list[i].dir, err);
         if (status == 0 && is_hunt && (one.shards > 1 || strcmp(one.name, sharded) == 0))

@@ -13,6 +13,8 @@
 #include "proxy/run/dump.h"
 #include "proxy/run/repeat.h"
 #include "reports/ci/ci.h"
+#include "reports/hunt/hunt.h"
+#include "reports/result_read.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -446,6 +448,15 @@ static int repeat_runs(struct tc_run_request *request, uint64_t times, const cha
     return result < 0 ? result : worst;
 }
 
+/* Whether it is the directory of a hunt or a gate, whose runs would stay behind in that of a new run. */
+static bool holds_other_runs(const char *dir)
+{
+    json_t *result = tc_result_read(dir, &(struct tc_error){0});
+    const bool is_gate = tc_json_has(result, "gate");
+    json_decref(result);
+    return is_gate || tc_hunt_is(dir);
+}
+
 int tc_command_run(const struct tc_arguments *a, struct tc_error *err)
 {
     static struct tc_scenario scenario;
@@ -469,6 +480,8 @@ int tc_command_run(const struct tc_arguments *a, struct tc_error *err)
         return tc_error_set(err, TC_EUSAGE, "--times expects at least 1");
     if (tc_arguments_has(a, TC_OPTION_RUN_DIR) && (times > 1 || scenario.sweep.protocol_count > 0))
         return tc_error_set(err, TC_EUSAGE, "--run-dir expects one run, without --times and sweep");
+    if (request.dir && holds_other_runs(request.dir))
+        return tc_error_set(err, TC_EUSAGE, "--run-dir: %s is that of a hunt or a gate; name another", request.dir);
     if (tc_arguments_has(a, TC_OPTION_DRY_RUN))
         return tc_run_dry(&request, err);
     tc_command_header(a, a->operands[0], &header);

@@ -22,9 +22,11 @@ struct tc_gate_request {
     const char *known;                 /* for --known of each run */
     const char *accept;                /* the command line to which --accept can be added */
     const char *program, *out_dir;
-    const char *lua_dir; /* for --lua-dir of each run; NULL: not given */
-    const char *library; /* the directory that the runs use, given or not */
-    const char *bug;     /* for --bug of each run; NULL: none */
+    const char *lua_dir;     /* for --lua-dir of each run; NULL: not given */
+    const char *library;     /* the directory that the runs use, given or not */
+    const char *bug;         /* for --bug of each run; NULL: none */
+    const char *const *sets; /* for --set of a single finding's runs */
+    size_t set_count;
     const char *date;    /* for --date of each run in a world that has_machines */
     uint64_t first_seed; /* of the cases that do not list theirs */
     uint64_t budget_ns;  /* 0: no limit */

@@ -142,6 +142,8 @@ static int start_trial(const struct round *round, struct tc_jobs *pool, struct t
     tc_gate_add_trial_options(request, trial->tracked, line);
     for (size_t i = 0; i < trial->tracked->file.command.count; i++)
         add_option(line, "set", find_withheld(request, tc_shell_word(&trial->tracked->file.command, i)));
+    for (size_t i = 0; i < request->set_count; i++)
+        add_option(line, "set", request->sets[i]);
     add_option(line, "date", trial->tracked->file.world->has_machines ? request->date : NULL);
     add_option(line, "program", trial->build == TC_BUILD_BASE ? request->against : NULL);
     snprintf(text, sizeof text, "0x%" PRIx64, trial->seed);

@@ -55,15 +55,16 @@ static unsigned get_escape_bit(uint32_t c)
     const char *listed = c > 0 && c < 0x80 ? strchr(optional, (int)c) : NULL;
     if (c < 0x80)
         return listed ? (unsigned)TC_SPELT_ESCAPED << (listed - optional) : 0;
+    if (c == 0xfffd) /* Go escapes it alone, for invalid UTF-8 */
+        return TC_SPELT_REPLACEMENT;
     return c == 0x2028 || c == 0x2029 ? TC_SPELT_LINES : TC_SPELT_ASCII;
 }
 
-/* `digits` are the four of a unit. Encoders that leave other characters alone also escape half a surrogate pair, and
- * Go writes U+FFFD for invalid UTF-8. */
+/* `digits` are the four of a unit. Encoders that leave other characters alone also escape half a surrogate pair. */
 static unsigned learn_escape(uint32_t unit, const uint8_t *digits, const uint8_t *end)
 {
     const bool is_pair = unit >= 0xd800 && unit < 0xdc00 && end - digits > 6 && digits[4] == '\\' && digits[5] == 'u';
-    const bool is_forced = unit == 0xfffd || (unit >= 0xd800 && unit < 0xe000 && !is_pair);
+    const bool is_forced = unit >= 0xd800 && unit < 0xe000 && !is_pair;
     unsigned spelling = is_forced ? 0 : get_escape_bit(unit);
     for (int i = 0; i < 4; i++)
         spelling |= digits[i] >= 'A' && digits[i] <= 'F' ? TC_SPELT_UPPER : 0;
@@ -304,7 +305,7 @@ static unsigned complete_spelling(struct tc_tree_like like)
     if (!(spelling & (TC_SPELT_UTF8 | SPELT_HTML)) && spelling & (TC_SPELT_SPACED | TC_SPELT_SLASH)) /* Python, PHP */
         spelling |= TC_SPELT_ASCII;
     if (spelling & TC_SPELT_ASCII) /* of the two, only Python escapes DEL */
-        spelling |= TC_SPELT_LINES | (spelling & TC_SPELT_SLASH ? 0 : get_escape_bit(0x7f));
+        spelling |= TC_SPELT_LINES | TC_SPELT_REPLACEMENT | (spelling & TC_SPELT_SLASH ? 0 : get_escape_bit(0x7f));
     return spelling;
 }
 

@@ -1,6 +1,7 @@
 #include "numeral.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,8 +10,9 @@
 
 struct tc_slice tc_numeral_of_float(double number, char out[static TC_NUMERAL_SIZE])
 {
+    const bool is_long_integer = fabs(number) >= 1e15 && fabs(number) < 1e20; /* it gets no exponent */
     for (int digits = 15; digits <= 17; digits++) {
-        snprintf(out, TC_NUMERAL_SIZE, "%.*g", number >= 1e15 || number < -1e15 ? 20 : digits, number);
+        snprintf(out, TC_NUMERAL_SIZE, "%.*g", is_long_integer ? 20 : digits, number);
         if (strtod(out, NULL) == number)
             break;
     }

@@ -51,13 +51,14 @@ enum tc_spelling {
     TC_SPELT_MEMBERS = 1 << 0,  /* an object has three members or more, so that their order means something */
     TC_SPELT_UNSORTED = 1 << 1, /* the members of an object are not in the order of their names */
     /* JSON */
-    TC_SPELT_SPACED = 1 << 2,  /* a space follows a comma or colon */
-    TC_SPELT_UTF8 = 1 << 3,    /* a character beyond ASCII stands for itself */
-    TC_SPELT_ASCII = 1 << 4,   /* one is escaped */
-    TC_SPELT_UPPER = 1 << 5,   /* an escape has a digit from A to F */
-    TC_SPELT_LINES = 1 << 6,   /* U+2028 or U+2029 is escaped */
-    TC_SPELT_SLASH = 1 << 7,   /* "\/" */
-    TC_SPELT_ESCAPED = 1 << 8, /* this bit and the next 14: the ASCII characters that json.c lists have "\u" */
+    TC_SPELT_SPACED = 1 << 2,       /* a space follows a comma or colon */
+    TC_SPELT_UTF8 = 1 << 3,         /* a character beyond ASCII stands for itself */
+    TC_SPELT_ASCII = 1 << 4,        /* one is escaped */
+    TC_SPELT_UPPER = 1 << 5,        /* an escape has a digit from A to F */
+    TC_SPELT_LINES = 1 << 6,        /* U+2028 or U+2029 is escaped */
+    TC_SPELT_SLASH = 1 << 7,        /* "\/" */
+    TC_SPELT_ESCAPED = 1 << 8,      /* this bit and the next 14: the ASCII characters that json.c lists have "\u" */
+    TC_SPELT_REPLACEMENT = 1 << 23, /* U+FFFD is escaped */
     /* MessagePack */
     TC_SPELT_WIDE = 1 << 24,   /* an integer has more bytes than it needs */
     TC_SPELT_SIGNED = 1 << 25, /* a positive one has a signed format */
