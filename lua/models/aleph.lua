@@ -1,10 +1,10 @@
 -- Aleph: every replica signs one unit a round, whose parents are a quorum of the units of the round before. No vote is
 -- sent: each replica elects one head a round from its copy of the graph, and outputs what that head adds to the earlier
 -- ones. The election is that of AlephBFT 0.45, which has no coin. tests/zoo/families.md says what is left out.
+local make_intake = require "models.lib.graph"
 
 local WAITING_MAX = 64 -- units of one creator that may wait for their parents
 local ANSWER_MAX = 48 -- units in one answer
-local FACT_MAX = 128 -- digests in one fact
 
 -- The vote of a unit whose parents disagree, by its distance in rounds from the candidate: yes, no, yes, yes, no, yes,
 -- no, …
@@ -88,24 +88,16 @@ local function replica(r)
   local units, rounds, count = {}, {}, 0 -- the graph: by digest, by round, its size
   local heights = {} -- creator + 1 → its highest round in the graph
   local slots, forkers = {}, {} -- creator → round → the first unit that was received; creator → the proof
-  local waiting, waiting_count = {}, {} -- digest → a unit with missing parents; creator → how many of them
-  local children = {} -- missing digest → the units that wait for it
+  local intake -- the units that wait for their parents
   local mine -- this replica's latest unit
-  local place, state, is_replaying = 1, "", false
+  local is_replaying = false
   local pace = r.timeout * settings.pace
   for id = 0, r.n - 1 do
-    heights[id + 1], slots[id], waiting_count[id] = 0, {}, 0
+    heights[id + 1], slots[id] = 0, {}
   end
 
   local elect = make_election(r, rounds, function(head)
-    local names = batch_of(r, head)
-    for first = 1, #names, FACT_MAX do
-      r:report(
-        "ordered",
-        { place = place + first - 1, units = table.move(names, first, math.min(first + FACT_MAX - 1, #names), 1, {}) }
-      )
-    end
-    place, state = place + #names, sha256(state .. table.concat(names))
+    local state = intake.output(batch_of(r, head))
     r:decide { sequence = head.round, value = head.digest, state = state, origin = is_replaying and "replayed" or nil }
   end)
 
@@ -131,10 +123,6 @@ local function replica(r)
     if not is_replaying and not r.bugs["units-not-durable"] then r:save(count, { unit.message, is_mine }) end
   end
 
-  local function stop_waiting(unit)
-    waiting[unit.digest], waiting_count[unit.creator] = nil, waiting_count[unit.creator] - 1
-  end
-
   -- Sets unit.parents, or returns a digest that is missing.
   local function find_parents(unit)
     local parents = {}
@@ -145,30 +133,14 @@ local function replica(r)
     unit.parents = parents
   end
 
-  local function wait_for(digest, unit)
-    children[digest] = children[digest] or {}
-    table.insert(children[digest], unit)
-    waiting[unit.digest], waiting_count[unit.creator] = unit, waiting_count[unit.creator] + 1
-    unit.since = unit.since or r:now()
-  end
-
-  -- Adds the unit if its parents are there, and then the units that waited for it.
-  local function add(first, is_mine)
-    local queue = { first }
-    for _, unit in ipairs(queue) do
-      local missing = find_parents(unit)
-      if missing then
-        wait_for(missing, unit)
-      elseif has_valid_parents(unit) then
-        add_to_graph(unit, is_mine and unit == first)
-        for _, child in ipairs(children[unit.digest] or {}) do
-          stop_waiting(child)
-          queue[#queue + 1] = child
-        end
-        children[unit.digest] = nil
-      end
-    end
-  end
+  intake = make_intake(r, {
+    find_parents = find_parents,
+    has_valid_parents = has_valid_parents,
+    add = add_to_graph,
+    heights = heights,
+    patience = pace / 2,
+  })
+  local waiting, children, ask = intake.waiting, intake.children, intake.ask
 
   local function convict(creator, proof)
     if forkers[creator] or r.bugs["forks-ignored"] then return end
@@ -188,10 +160,10 @@ local function replica(r)
     local is_fork = first and first.digest ~= digest
     if is_fork then convict(creator, { first = first.message, second = m }) end
     -- What a traitor can make without limit is kept only as another unit's parent.
-    local is_surplus = is_fork or waiting_count[creator] >= WAITING_MAX or unit.round > #rounds + WAITING_MAX
+    local is_surplus = is_fork or intake.counts[creator] >= WAITING_MAX or unit.round > #rounds + WAITING_MAX
     if is_surplus and not (children[digest] or is_mine or is_replaying) then return end
     slots[creator][unit.round] = first or unit
-    add(unit, is_mine)
+    intake.add(unit, is_mine)
     return units[digest] or waiting[digest]
   end
 
@@ -232,40 +204,10 @@ local function replica(r)
 
   -- Fetching what was lost
 
-  local function ask(peer)
-    local wanted = {}
-    for digest in pairs(children) do
-      if not waiting[digest] then wanted[#wanted + 1] = digest end
-    end
-    r:send(peer, "fetch", { heights = heights, wanted = wanted })
-  end
-
-  -- Asks the sender of a unit for missing parents, unless they arrive soon by themselves.
-  local function ask_soon(peer)
-    if r:has_timer("ask " .. peer) then return end
-    r:timer("ask " .. peer, pace / 2, function()
-      if next(children) then ask(peer) end
-    end)
-  end
-
-  local function forget_old_waiting()
-    for digest, list in pairs(children) do
-      local kept = {}
-      for _, unit in ipairs(list) do
-        if r:now() - unit.since < 8 * r.timeout then
-          kept[#kept + 1] = unit
-        else
-          stop_waiting(unit)
-        end
-      end
-      children[digest] = kept[1] and kept
-    end
-  end
-
   -- Asks all replicas while this one is stuck or lacks a parent, at growing intervals.
   local function watch(before, pause)
     local latest, is_stuck = mine, mine == before
-    forget_old_waiting()
+    intake.forget_old()
     for id = 0, r.n - 1 do
       if id ~= r.id and (is_stuck or next(children)) then ask(id) end
     end
@@ -293,7 +235,7 @@ local function replica(r)
   function on.unit(m, peer)
     local unit = receive(m)
     if not unit then return end
-    if waiting[unit.digest] then return ask_soon(peer) end
+    if waiting[unit.digest] then return intake.ask_soon(peer) end
     advance()
   end
 

@@ -1,10 +1,10 @@
 -- Hashgraph (Baird, SWIRLDS-TR-2016-01): an event names its creator's previous event and one of another replica. No
 -- vote is sent: each replica computes the rounds, the fame of their witnesses and the order from its copy of the graph.
 -- tests/zoo/families.md says what is left out.
+local make_intake = require "models.lib.graph"
 
 local WAITING_MAX = 64 -- events of one creator that may wait for their parents
 local ANSWER_MAX = 48 -- events in one answer
-local FACT_MAX = 128 -- digests in one fact
 local FORKED = {} -- in place of a creator's latest event, where the ancestors include a fork of it
 
 local function count_bits(set)
@@ -191,14 +191,13 @@ local function replica(r)
   -- creator → index → the first event in the graph; creator + 1 → its highest index
   local chains, heights = {}, {}
   local has_forked = {} -- by creator
-  local waiting, waiting_count = {}, {} -- digest → an event with missing parents; creator → how many of them
-  local children = {} -- missing digest → the events that wait for it
+  local intake -- the events that wait for their parents
   local mine, partner = nil, r.id -- this replica's latest event, and the creator of its other parent
   local round, in_round = 0, 0 -- the round of that event, and how many own events of it came before
-  local place, state, is_replaying = 1, "", false
+  local is_replaying = false
   local pace = r.timeout * settings.pace
   for id = 0, r.n - 1 do
-    chains[id], heights[id + 1], waiting_count[id] = {}, 0, 0
+    chains[id], heights[id + 1] = {}, 0
   end
 
   local add_to_consensus = make_consensus(r, has_forked, function(received, ordered)
@@ -206,13 +205,7 @@ local function replica(r)
     for i, event in ipairs(ordered) do
       names[i] = hex(event.digest)
     end
-    for first = 1, #names, FACT_MAX do
-      r:report(
-        "ordered",
-        { place = place + first - 1, units = table.move(names, first, math.min(first + FACT_MAX - 1, #names), 1, {}) }
-      )
-    end
-    place, state = place + #names, sha256(state .. table.concat(names))
+    local state = intake.output(names)
     r:decide { sequence = received, value = state, origin = is_replaying and "replayed" or nil }
   end)
 
@@ -242,10 +235,6 @@ local function replica(r)
     add_to_consensus(event)
   end
 
-  local function stop_waiting(event)
-    waiting[event.digest], waiting_count[event.creator] = nil, waiting_count[event.creator] - 1
-  end
-
   -- Sets the event's parents, or returns a digest that is missing.
   local function find_parents(event)
     local own, other = table.unpack(event.message.body.parents)
@@ -254,30 +243,14 @@ local function replica(r)
     return not events[own] and own or not events[other] and other
   end
 
-  local function wait_for(digest, event)
-    children[digest] = children[digest] or {}
-    table.insert(children[digest], event)
-    waiting[event.digest], waiting_count[event.creator] = event, waiting_count[event.creator] + 1
-    event.since = event.since or r:now()
-  end
-
-  -- Adds the event if its parents are there, and then the events that waited for it.
-  local function add(first, is_mine)
-    local queue = { first }
-    for _, event in ipairs(queue) do
-      local missing = find_parents(event)
-      if missing then
-        wait_for(missing, event)
-      elseif has_valid_parents(event) then
-        add_to_graph(event, is_mine and event == first)
-        for _, child in ipairs(children[event.digest] or {}) do
-          stop_waiting(child)
-          queue[#queue + 1] = child
-        end
-        children[event.digest] = nil
-      end
-    end
-  end
+  intake = make_intake(r, {
+    find_parents = find_parents,
+    has_valid_parents = has_valid_parents,
+    add = add_to_graph,
+    heights = heights,
+    patience = pace,
+  })
+  local waiting, children, ask = intake.waiting, intake.children, intake.ask
 
   -- Returns the event if it is new and kept.
   local function receive(m, is_mine)
@@ -286,9 +259,9 @@ local function replica(r)
     local digest = r:digest("body", body)
     if events[digest] or waiting[digest] then return nil end
     -- What a traitor can make without limit is kept only as another event's parent.
-    local is_surplus = has_forked[creator] or waiting_count[creator] >= WAITING_MAX
+    local is_surplus = has_forked[creator] or intake.counts[creator] >= WAITING_MAX
     if is_surplus and not (children[digest] or is_mine or is_replaying) then return nil end
-    add({ message = m, digest = digest, creator = creator, index = body.index, time = body.time }, is_mine)
+    intake.add({ message = m, digest = digest, creator = creator, index = body.index, time = body.time }, is_mine)
     return events[digest] or waiting[digest]
   end
 
@@ -329,41 +302,11 @@ local function replica(r)
 
   -- Fetching what was lost
 
-  local function ask(peer)
-    local wanted = {}
-    for digest in pairs(children) do
-      if not waiting[digest] then wanted[#wanted + 1] = digest end
-    end
-    r:send(peer, "fetch", { heights = heights, wanted = wanted })
-  end
-
-  -- Asks the sender of an event for missing parents, unless they arrive soon by themselves.
-  local function ask_soon(peer)
-    if r:has_timer("ask " .. peer) then return end
-    r:timer("ask " .. peer, pace, function()
-      if next(children) then ask(peer) end
-    end)
-  end
-
-  local function forget_old_waiting()
-    for digest, list in pairs(children) do
-      local kept = {}
-      for _, event in ipairs(list) do
-        if r:now() - event.since < 8 * r.timeout then
-          kept[#kept + 1] = event
-        else
-          stop_waiting(event)
-        end
-      end
-      children[digest] = kept[1] and kept
-    end
-  end
-
   -- Asks the replicas that have been silent, or all if a parent is missing; at growing intervals while the graph does
   -- not grow.
   local function watch(before, pause)
     local now, is_stuck = table.move(heights, 1, r.n, 1, { count = count }), count == before.count
-    forget_old_waiting()
+    intake.forget_old()
     for id = 0, r.n - 1 do
       if id ~= r.id and (heights[id + 1] == before[id + 1] or next(children)) then ask(id) end
     end
@@ -390,7 +333,7 @@ local function replica(r)
   function on.event(m, peer)
     local event = receive(m)
     if not event then return end
-    if waiting[event.digest] then return ask_soon(peer) end
+    if waiting[event.digest] then return intake.ask_soon(peer) end
     advance()
   end
 
