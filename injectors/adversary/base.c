@@ -80,14 +80,23 @@ static void drop_network_faults(const struct tc_adversary_base *base, const stru
 static int handle_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     const struct tc_adversary_base *base = self;
+    if (call->kind == TC_CALL_BEGIN)
+        plan->traitors = base->traitors;
     const int status = base->act(self, call, plan, err);
     if (status == 0 && call->phase == TC_RUN_AFTER)
         drop_network_faults(base, call, plan);
     return status;
 }
 
-int tc_adversary_init(struct tc_adversary_base *base, const struct tc_adversary_config *config, const char *name)
+void *tc_adversary_new(size_t size, const struct tc_adversary_config *config, const char *name,
+                       tc_adversary_act_fn *act)
 {
+    struct tc_adversary_base *base = calloc(1, size);
+    if (!base || !(base->delivered = tc_memory_new())) {
+        free(base);
+        return NULL;
+    }
+    base->act = act;
     base->config = *config;
     base->n = config->env.cluster->n;
     base->handler.self = base;
@@ -96,13 +105,10 @@ int tc_adversary_init(struct tc_adversary_base *base, const struct tc_adversary_
     base->handler.goes_on = true;
     base->handler.kinds = (1u << TC_KIND_COUNT) - 1u;
     base->handler.calls = 1u << TC_CALL_BEGIN | 1u << TC_CALL_MESSAGE;
-    base->delivered = tc_memory_new();
-    if (!base->delivered)
-        return TC_EMEMORY;
     base->mutator = (struct tc_mutator){
         .protocol = config->protocol, .env = &base->config.env, .ledger = config->ledger, .delivered = base->delivered};
     choose_traitors(base);
-    return 0;
+    return base;
 }
 
 void tc_adversary_deinit(struct tc_adversary_base *base)

@@ -17,12 +17,14 @@
 extern const struct tc_adversary_class tc_adversary_random, tc_adversary_byzzfuzz, tc_adversary_strategic,
     tc_adversary_twins, tc_adversary_performance, tc_adversary_stress, tc_adversary_stages;
 
+/* Handles one call; self is the strategy's struct. After the attack only actions on the traitors' own messages take
+ * effect. */
+typedef int tc_adversary_act_fn(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
+
 /* First member of every strategy's struct. */
 struct tc_adversary_base {
     struct tc_adversary_config config;
-    /* Handles one call; self is the strategy's struct. After the attack only actions on the traitors' own messages take
-     * effect. */
-    int (*act)(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err);
+    tc_adversary_act_fn *act;
     struct tc_handler handler;
     struct tc_mutator mutator;
     struct tc_memory *delivered;
@@ -31,8 +33,9 @@ struct tc_adversary_base {
     uint32_t n;
 };
 
-/* Sets everything but `act`; `name` is the strategy's. The seed determines the traitors. TC_EMEMORY. */
-int tc_adversary_init(struct tc_adversary_base *base, const struct tc_adversary_config *config, const char *name);
+/* A strategy's struct of `size` bytes, zeroed behind its base. The seed determines the traitors. NULL: no memory. */
+void *tc_adversary_new(size_t size, const struct tc_adversary_config *config, const char *name,
+                       tc_adversary_act_fn *act);
 void tc_adversary_deinit(struct tc_adversary_base *base);
 /* tc_adversary_class.destroy for a strategy that owns nothing but its base. Accepts NULL. */
 void tc_adversary_destroy(struct tc_adversary *adversary);

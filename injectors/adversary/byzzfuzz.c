@@ -99,9 +99,7 @@ static void byzzfuzz_message(struct tc_adversary *a, const struct tc_message *m,
 static int byzzfuzz_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     struct tc_adversary *a = self;
-    if (call->kind == TC_CALL_BEGIN)
-        plan->traitors = a->base.traitors;
-    else if (call->kind == TC_CALL_MESSAGE)
+    if (call->kind == TC_CALL_MESSAGE)
         byzzfuzz_message(a, call->message, plan);
     return 0;
 }
@@ -168,12 +166,9 @@ static void draw_faults(struct tc_adversary *a)
 
 static struct tc_adversary *byzzfuzz_create(const struct tc_adversary_config *config)
 {
-    struct tc_adversary *a = calloc(1, sizeof *a);
-    if (!a || tc_adversary_init(&a->base, config, "byzzfuzz")) {
-        free(a);
+    struct tc_adversary *a = tc_adversary_new(sizeof *a, config, "byzzfuzz", byzzfuzz_call);
+    if (!a)
         return NULL;
-    }
-    a->base.act = byzzfuzz_call;
     tc_rounds_init(&a->rounds, config->protocol);
     draw_sizes(a);
     draw_faults(a);

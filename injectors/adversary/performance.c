@@ -140,9 +140,7 @@ static void performance_message(struct tc_adversary *a, const struct tc_message 
 static int performance_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     struct tc_adversary *a = self;
-    if (call->kind == TC_CALL_BEGIN)
-        plan->traitors = a->base.traitors;
-    else if (call->kind == TC_CALL_MESSAGE)
+    if (call->kind == TC_CALL_MESSAGE)
         performance_message(a, call->message, plan);
     return 0;
 }
@@ -187,12 +185,9 @@ static void make_leader_traitor(struct tc_adversary_base *base)
 
 static struct tc_adversary *performance_create(const struct tc_adversary_config *config)
 {
-    struct tc_adversary *a = calloc(1, sizeof *a);
-    if (!a || tc_adversary_init(&a->base, config, "performance")) {
-        free(a);
+    struct tc_adversary *a = tc_adversary_new(sizeof *a, config, "performance", performance_call);
+    if (!a)
         return NULL;
-    }
-    a->base.act = performance_call;
     make_leader_traitor(&a->base);
     choose_candidates(a, config->index, tc_performance_count(config->protocol));
     return a;

@@ -55,9 +55,7 @@ static void random_message(struct tc_adversary *a, const struct tc_message *m, s
 static int random_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     struct tc_adversary *a = self;
-    if (call->kind == TC_CALL_BEGIN)
-        plan->traitors = a->base.traitors;
-    else if (call->kind == TC_CALL_MESSAGE)
+    if (call->kind == TC_CALL_MESSAGE)
         random_message(a, call->message, plan);
     return 0;
 }
@@ -65,12 +63,9 @@ static int random_call(void *self, const struct tc_call *call, struct tc_plan *p
 /* The published probability, a quarter each, prevents almost all progress, so most seeds use a lower one. */
 static struct tc_adversary *random_create(const struct tc_adversary_config *config)
 {
-    struct tc_adversary *a = calloc(1, sizeof *a);
-    if (!a || tc_adversary_init(&a->base, config, "random")) {
-        free(a);
+    struct tc_adversary *a = tc_adversary_new(sizeof *a, config, "random", random_call);
+    if (!a)
         return NULL;
-    }
-    a->base.act = random_call;
     a->fault = UINT64_C(16384) >> (2 * tc_adversary_draw(&a->base, DRAW_SCALE, 0, 3));
     a->network = tc_adversary_draw(&a->base, DRAW_NETWORK, 0, 2) ? a->fault / 4 : 0;
     return a;

@@ -272,8 +272,6 @@ static int stages_call(void *self, const struct tc_call *call, struct tc_plan *p
     const uint64_t stall_ns = 3 * a->base.config.env.cluster->view_timeout_max_ns;
     a->now_ns = call->now_ns;
     a->is_over |= call->phase == TC_RUN_AFTER || (a->round_count > 0 && a->now_ns - a->newest_ns > stall_ns);
-    if (call->kind == TC_CALL_BEGIN)
-        plan->traitors = a->base.traitors;
     if (call->kind == TC_CALL_MESSAGE)
         handle_message(a, call->message, plan);
     if (!a->is_over)
@@ -356,12 +354,11 @@ static void stages_destroy(struct tc_adversary *a)
 
 static struct tc_adversary *stages_create(const struct tc_adversary_config *config)
 {
-    struct tc_adversary *a = calloc(1, sizeof *a);
-    if (!a || tc_adversary_init(&a->base, config, "stages") || !add_copies(a)) {
+    struct tc_adversary *a = tc_adversary_new(sizeof *a, config, "stages", stages_call);
+    if (!a || !add_copies(a)) {
         stages_destroy(a);
         return NULL;
     }
-    a->base.act = stages_call;
     a->base.handler.calls |= 1u << TC_CALL_TIMER;
     list_stages(a);
     draw_run(a);

@@ -225,9 +225,7 @@ static void strategic_view(struct tc_adversary *a, const struct tc_call *call, s
 static int strategic_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     struct tc_adversary *a = self;
-    if (call->kind == TC_CALL_BEGIN)
-        plan->traitors = a->base.traitors;
-    else if (call->kind == TC_CALL_MESSAGE)
+    if (call->kind == TC_CALL_MESSAGE)
         strategic_message(a, call, plan);
     else if (a->hides)
         return 0;
@@ -300,12 +298,9 @@ static void draw_parameters(struct tc_adversary *a)
 
 static struct tc_adversary *strategic_create(const struct tc_adversary_config *config)
 {
-    struct tc_adversary *a = calloc(1, sizeof *a);
-    if (!a || tc_adversary_init(&a->base, config, "strategic")) {
-        free(a);
+    struct tc_adversary *a = tc_adversary_new(sizeof *a, config, "strategic", strategic_call);
+    if (!a)
         return NULL;
-    }
-    a->base.act = strategic_call;
     tc_arena_init(&a->arena, 1u << 20);
     a->base.handler.calls |= 1u << TC_CALL_TIMER | 1u << TC_CALL_VIEW | 1u << TC_CALL_DECIDE;
     a->stable_leader = tc_adversary_has_stable_leader(config->protocol);

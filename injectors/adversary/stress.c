@@ -179,12 +179,10 @@ static void stress_message(struct tc_adversary *a, const struct tc_call *call, s
 static int stress_call(void *self, const struct tc_call *call, struct tc_plan *plan, struct tc_error *err)
 {
     struct tc_adversary *a = self;
-    if (call->kind == TC_CALL_BEGIN) {
-        plan->traitors = a->base.traitors;
+    if (call->kind == TC_CALL_BEGIN)
         a->begin_ns = call->now_ns;
-    } else if (call->kind == TC_CALL_MESSAGE) {
+    else if (call->kind == TC_CALL_MESSAGE)
         stress_message(a, call, plan);
-    }
     return 0;
 }
 
@@ -204,12 +202,9 @@ static void draw_nodes(struct tc_adversary *a)
 
 static struct tc_adversary *stress_create(const struct tc_adversary_config *config)
 {
-    struct tc_adversary *a = calloc(1, sizeof *a);
-    if (!a || tc_adversary_init(&a->base, config, "stress")) {
-        free(a);
+    struct tc_adversary *a = tc_adversary_new(sizeof *a, config, "stress", stress_call);
+    if (!a)
         return NULL;
-    }
-    a->base.act = stress_call;
     a->parts = draw_parts(config);
     if (a->base.traitor == TC_NODE_NONE)
         a->parts &= (1u << STRESS_FLOOD) - 1;

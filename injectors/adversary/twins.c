@@ -242,8 +242,6 @@ static int twins_call(void *self, const struct tc_call *call, struct tc_plan *pl
 {
     struct tc_adversary *a = self;
     const struct tc_message *m = call->kind == TC_CALL_MESSAGE ? call->message : NULL;
-    if (call->kind == TC_CALL_BEGIN)
-        plan->traitors = a->base.traitors;
     tc_copies_call(&a->copies, call, plan);
     if (m && m->to < a->base.n && m->from < TC_NODES_MAX && !is_delivered(a, m, m->from, m->to))
         tc_adversary_drop(plan, "on the other side");
@@ -280,12 +278,9 @@ static bool twins_open(struct tc_adversary *a)
 
 static struct tc_adversary *twins_create(const struct tc_adversary_config *config)
 {
-    struct tc_adversary *a = calloc(1, sizeof *a);
-    if (!a || tc_adversary_init(&a->base, config, "twins")) {
-        free(a);
+    struct tc_adversary *a = tc_adversary_new(sizeof *a, config, "twins", twins_call);
+    if (!a)
         return NULL;
-    }
-    a->base.act = twins_call;
     a->base.handler.calls |= 1u << TC_CALL_TIMER;
     if (!twins_open(a)) {
         twins_destroy(a);
