@@ -1,6 +1,7 @@
 /* turncoat gate: reads the suite and the options, makes the runs, and prints and writes the result. */
 #include "command.h"
 #include "finding.h"
+#include "lua/host/config/overrides.h"
 #include "proxy/commands/gate/compare.h"
 #include "proxy/commands/gate/findings.h"
 
