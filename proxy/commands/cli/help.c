@@ -22,9 +22,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+typedef void print_fn(const struct tc_script_info *info, const char *run);
+
 struct query {
     const char *name;
     bool found;
+    print_fn *print; /* for the folder that is searched */
 };
 
 static const struct entry {
@@ -140,15 +143,6 @@ static void print_attack(const struct tc_script_info *info, const char *run)
                                                           : "");
 }
 
-static void match_attack(void *self, const struct tc_script_info *info)
-{
-    struct query *query = self;
-    if (!query->found && strcmp(info->name, query->name) == 0) {
-        query->found = true;
-        print_attack(info, info->name);
-    }
-}
-
 /* `run`: as in print_attack. */
 static void print_scenario(const struct tc_script_info *info, const char *run)
 {
@@ -158,29 +152,30 @@ static void print_scenario(const struct tc_script_info *info, const char *run)
                strncmp(info->name, "hunt-", 5) == 0 ? "   (this is what it is for)" : "");
 }
 
-static void match_scenario(void *self, const struct tc_script_info *info)
-{
-    struct query *query = self;
-    if (strcmp(info->name, query->name) != 0)
-        return;
-    printf("%s", query->found ? "\n" : "");
-    print_scenario(info, info->name);
-    query->found = true;
-}
-
 static void print_suite(const char *name, const char *summary, const char *path, const char *run)
 {
     printf("suite %s: %s\nfile      %s\nrun       turncoat gate %s\n", name, summary, path, run);
 }
 
-static void match_suite(void *self, const struct tc_script_info *info)
+static void print_listed_suite(const struct tc_script_info *info, const char *run)
+{
+    print_suite(info->name, info->summary, info->path, run);
+}
+
+static void print_match(void *self, const struct tc_script_info *info)
 {
     struct query *query = self;
-    if (strcmp(info->name, query->name) != 0)
+    if (strcmp(info->name, query->name) != 0 || (query->found && query->print == print_attack))
         return;
     printf("%s", query->found ? "\n" : "");
-    print_suite(info->name, info->summary, info->path, info->name);
+    query->print(info, info->name);
     query->found = true;
+}
+
+static void search_folder(const char *lua_dir, const char *folder, print_fn *print, struct query *query)
+{
+    query->print = print;
+    tc_script_each(lua_dir, folder, print_match, query);
 }
 
 static void print_probe(const struct tc_script_info *info, const char *run)
@@ -188,16 +183,6 @@ static void print_probe(const struct tc_script_info *info, const char *run)
     printf("probe %s: %s\n", info->name, info->summary);
     print_entry("probe", run, "asks");
     printf("file      %s\nquestions turncoat probe %s --list\nrun       turncoat probe %s\n", info->path, run, run);
-}
-
-static void match_probe(void *self, const struct tc_script_info *info)
-{
-    struct query *query = self;
-    if (strcmp(info->name, query->name) != 0)
-        return;
-    printf("%s", query->found ? "\n" : "");
-    print_probe(info, info->name);
-    query->found = true;
 }
 
 static bool is_probe_file(const char *lua_dir, const char *path)
@@ -388,7 +373,7 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
         tc_help_overview();
         return 0;
     }
-    struct query query = {a->operands[0], false};
+    struct query query = {.name = a->operands[0]};
     for (int i = 0; i < TC_COMMAND_COUNT; i++) {
         if (strcmp(tc_commands[i].name, query.name) == 0) {
             tc_help_command((enum tc_command_id)i);
@@ -397,10 +382,10 @@ int tc_command_help(const struct tc_arguments *a, struct tc_error *err)
     }
     const bool is_word = explain_words(a);
     if (!tc_script_is_path(query.name)) { /* scenarios load models, whose names a protocol file may have too */
-        tc_script_each(tc_command_lua_dir(a), "attacks", match_attack, &query);
-        tc_script_each(tc_command_lua_dir(a), "scenarios", match_scenario, &query);
-        tc_script_each(tc_command_lua_dir(a), "suites", match_suite, &query);
-        tc_script_each(tc_command_lua_dir(a), "probes", match_probe, &query);
+        search_folder(tc_command_lua_dir(a), "attacks", print_attack, &query);
+        search_folder(tc_command_lua_dir(a), "scenarios", print_scenario, &query);
+        search_folder(tc_command_lua_dir(a), "suites", print_listed_suite, &query);
+        search_folder(tc_command_lua_dir(a), "probes", print_probe, &query);
     }
     /* A name can have several meanings, such as 'scenario', 'replace' or 'pbft'. All are printed. */
     query.found |= print_oracle(query.name);
