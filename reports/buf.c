@@ -3,6 +3,7 @@
 #include "oracles/facts/text.h"
 
 #include <math.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -268,20 +269,11 @@ void tc_buf_value(struct tc_buf *t, double value, const char *unit)
 
 void tc_buf_base64(struct tc_buf *t, struct tc_slice bytes)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    if (bytes.len > TC_BUF_MAX / 2 || !reserve_room(t, (bytes.len + 2) / 3 * 4))
+    const size_t len = (bytes.len + 2) / 3 * 4;
+    if (bytes.len > TC_BUF_MAX / 2 || !reserve_room(t, len))
         return;
-    for (size_t i = 0; i < bytes.len; i += 3) {
-        size_t left = bytes.len - i;
-        uint32_t word = (uint32_t)bytes.data[i] << 16;
-        word |= left > 1 ? (uint32_t)bytes.data[i + 1] << 8 : 0;
-        word |= left > 2 ? bytes.data[i + 2] : 0;
-        t->data[t->len++] = digits[word >> 18];
-        t->data[t->len++] = digits[(word >> 12) & 63];
-        t->data[t->len++] = left > 1 ? digits[(word >> 6) & 63] : '=';
-        t->data[t->len++] = left > 2 ? digits[word & 63] : '=';
-    }
-    t->data[t->len] = '\0';
+    sodium_bin2base64(t->data + t->len, len + 1, bytes.data, bytes.len, sodium_base64_VARIANT_ORIGINAL);
+    t->len += len;
 }
 
 const char *tc_buf_get(const struct tc_buf *t)

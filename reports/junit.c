@@ -19,10 +19,7 @@ static const char unfinished[] =
 static bool is_report(const char *path)
 {
     char head[512] = "";
-    FILE *file = fopen(path, "re");
-    const bool is_empty = !file || fread(head, 1, sizeof head - 1, file) == 0;
-    if (file)
-        (void)fclose(file);
+    const bool is_empty = tc_files_read_text(path, head, sizeof head) <= 0;
     const char *first = head + strspn(head, "\xef\xbb\xbf \t\r\n");
     return is_empty || (*first == '<' && strstr(first, "<testsuite"));
 }

@@ -1,6 +1,7 @@
 #include "counters.h"
 
 #include "descendants.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 
 #include <elf.h>
@@ -167,11 +168,7 @@ static int open_memory(const struct tc_counters_program *program, pid_t pid, int
     char path[32];
     Elf64_auxv_t vector[64] = {0};
     snprintf(path, sizeof path, "/proc/%d/auxv", (int)pid);
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return -1;
-    const ssize_t got = pread(fd, vector, sizeof vector, 0);
-    close(fd);
+    const ssize_t got = tc_files_read(path, vector, sizeof vector);
     snprintf(path, sizeof path, "/proc/%d/mem", (int)pid);
     for (ssize_t i = 0; i < got / (ssize_t)sizeof *vector; i++) {
         *offset = vector[i].a_un.a_val - program->entry;

@@ -4,6 +4,7 @@
 #include "counters.h"
 #include "descendants.h"
 #include "pass.h"
+#include "proxy/base/files/files.h"
 #include "sides.h"
 #include "terminal.h"
 
@@ -85,14 +86,7 @@ static size_t list_processes(struct relation *list, size_t max)
         if (pid <= 0)
             continue;
         snprintf(path, sizeof path, "/proc/%ld/stat", pid);
-        const int fd = open(path, O_RDONLY | O_CLOEXEC);
-        if (fd < 0)
-            continue;
-        const ssize_t got = pread(fd, text, sizeof text - 1, 0); /* virtual time does not trap this call */
-        close(fd);
-        if (got <= 0)
-            continue;
-        text[got] = '\0';
+        (void)tc_files_read_text(path, text, sizeof text);
         const char *name_end = strrchr(text, ')'); /* the name may contain any character, including brackets */
         int parent;
         if (name_end && sscanf(name_end + 1, " %*c %d", &parent) == 1)

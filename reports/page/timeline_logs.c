@@ -1,5 +1,6 @@
 /* Chooses lines of the replicas' logs for the page. logs/times.tsv tells when each piece of a log was read; a piece is
  * what came within a millisecond, and begins with a line. */
+#include "proxy/base/files/files.h"
 #include "timeline.h"
 
 #include <fcntl.h>
@@ -44,8 +45,7 @@ static int open_regular(const char *path, uint64_t *size)
         *size = (uint64_t)status.st_size;
         return fd;
     }
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     return -1;
 }
 
@@ -70,8 +70,8 @@ static struct index read_index(const char *dir)
     }
     if (file)
         fclose(file);
-    else if (fd >= 0)
-        close(fd);
+    else
+        tc_files_close(fd);
     if (index.count > 0)
         qsort(index.pieces, index.count, sizeof *index.pieces, compare_pieces);
     return index;

@@ -5,6 +5,7 @@
 
 #include "lua/host/sandbox/extend.h"
 #include "lua/host/sandbox/sandbox.h"
+#include "proxy/base/files/files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -32,14 +33,9 @@ static int read_file(lua_State *L)
     if ((uint64_t)st.st_size > TC_SOURCE_MAX)
         return tc_lua_refuse(L, lua_pushfstring(L, "larger than %d bytes", (int)TC_SOURCE_MAX));
     char *bytes = lua_newuserdatauv(L, (size_t)st.st_size, 0);
-    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0)
-        return tc_lua_refuse(L, strerror(errno));
-    const ssize_t len = read(fd, bytes, (size_t)st.st_size);
-    const int reason = errno;
-    close(fd);
+    const ssize_t len = tc_files_read(path, bytes, (size_t)st.st_size);
     if (len < 0)
-        return tc_lua_refuse(L, strerror(reason));
+        return tc_lua_refuse(L, strerror(errno));
     lua_pushlstring(L, bytes, (size_t)len);
     return 1;
 }

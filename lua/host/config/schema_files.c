@@ -1,4 +1,5 @@
 #include "schema_files.h"
+#include "proxy/base/files/files.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -10,18 +11,13 @@
 
 static int read_text(const char *path, struct tc_arena *arena, struct tc_slice *text)
 {
-    FILE *stream = fopen(path, "rbe");
-    if (!stream)
+    static uint8_t bytes[TEXT_MAX + 1];
+    const ssize_t len = tc_files_read(path, bytes, sizeof bytes);
+    if (len < 0)
         return errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG ? TC_ENOT_FOUND : TC_EIO;
-    uint8_t *bytes = malloc(TEXT_MAX + 1);
-    const size_t len = bytes ? fread(bytes, 1, TEXT_MAX + 1, stream) : 0;
-    const bool is_wrong = !bytes || ferror(stream);
-    (void)fclose(stream);
-    *text = (struct tc_slice){NULL, 0};
-    if (!is_wrong && len <= TEXT_MAX)
-        *text = tc_arena_copy(arena, (struct tc_slice){bytes, len});
-    free(bytes);
-    return is_wrong ? TC_EIO : text->data ? 0 : TC_ELIMIT;
+    *text =
+        (size_t)len <= TEXT_MAX ? tc_arena_copy(arena, (struct tc_slice){bytes, (size_t)len}) : (struct tc_slice){0};
+    return text->data ? 0 : TC_ELIMIT;
 }
 
 /* The path of `name` in the index-th place. False: there is no such place, or the path is too long. */

@@ -26,6 +26,26 @@ int tc_files_fail(const char *path, int reason, struct tc_error *err)
 
 /* ---- files ---- */
 
+ssize_t tc_files_read(const char *path, void *bytes, size_t size)
+{
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    ssize_t got = fd < 0 ? -1 : 1;
+    size_t len = 0;
+    while (got > 0 && len < size && (got = pread(fd, (char *)bytes + len, size - len, (off_t)len)) > 0)
+        len += (size_t)got;
+    const int reason = errno;
+    tc_files_close(fd);
+    errno = reason;
+    return got < 0 ? -1 : (ssize_t)len;
+}
+
+ssize_t tc_files_read_text(const char *path, char *text, size_t size)
+{
+    const ssize_t len = tc_files_read(path, text, size - 1);
+    text[len > 0 ? len : 0] = '\0';
+    return len;
+}
+
 int tc_files_write_all(int fd, const char **bytes, size_t *len)
 {
     while (*len > 0) {
@@ -102,12 +122,10 @@ int tc_files_check(const char *dir, const char *name, const char *signature, str
 {
     char path[PATH_MAX], head[4096];
     (void)snprintf(path, sizeof path, "%s/%s", dir, name);
-    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0)
+    const ssize_t len = tc_files_read(path, head, sizeof head);
+    if (len < 0)
         return errno == ENOENT || errno == ENOTDIR ? 0 : tc_files_fail(path, errno, err);
-    const ssize_t len = read(fd, head, sizeof head);
-    close(fd);
-    if (len == 0 || (len > 0 && memmem(head, (size_t)len, signature, strlen(signature))))
+    if (len == 0 || memmem(head, (size_t)len, signature, strlen(signature)))
         return 0;
     return tc_error_set(err, TC_EUSAGE, "%s is not turncoat's, and stays as it is", path);
 }

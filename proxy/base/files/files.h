@@ -65,6 +65,12 @@ int tc_files_replace(const char *path, const char *text, size_t len, struct tc_e
  * exists, is not empty and lacks that `signature`. */
 int tc_files_check(const char *dir, const char *name, const char *signature, struct tc_error *err);
 
+/* Reads the first `size` bytes of a file, or all of a shorter one, and returns their number; -1 with errno. It never
+ * waits, so a pipe is an error. Virtual time traps none of its calls that read. */
+ssize_t tc_files_read(const char *path, void *bytes, size_t size);
+/* The same, with room for a NUL behind them. The text is empty after an error. */
+ssize_t tc_files_read_text(const char *path, char *text, size_t size);
+
 /* Writes all bytes. 0, or errno; `bytes` and `len` are then the part that was not written. */
 int tc_files_write_all(int fd, const char **bytes, size_t *len);
 

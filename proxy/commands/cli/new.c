@@ -4,6 +4,7 @@
 
 #include "command.h"
 #include "manual.h"
+#include "proxy/base/files/files.h"
 #include "reports/out.h"
 
 #include <ctype.h>
@@ -77,13 +78,10 @@ static bool is_kind(const char *kind)
 /* Reads the template to `text`, as a string. */
 static int read_template(const char *path, char text[static TEMPLATE_BYTES_MAX], struct tc_error *err)
 {
-    FILE *file = fopen(path, "re");
-    if (!file)
-        return tc_error_set(err, TC_EUSAGE, "%s: %s; --lua-dir must be the directory of the library", path,
-                            strerror(errno));
-    text[fread(text, 1, TEMPLATE_BYTES_MAX - 1, file)] = 0;
-    fclose(file);
-    return 0;
+    if (tc_files_read_text(path, text, TEMPLATE_BYTES_MAX) >= 0)
+        return 0;
+    return tc_error_set(err, TC_EUSAGE, "%s: %s; --lua-dir must be the directory of the library", path,
+                        strerror(errno));
 }
 
 static bool is_in_word(char c)
@@ -203,12 +201,7 @@ static int check_cluster_path(const char *path, struct tc_error *err)
 static bool is_suite(const char *path)
 {
     char text[TEMPLATE_BYTES_MAX] = "\n";
-    struct stat about;
-    FILE *file = stat(path, &about) == 0 && S_ISREG(about.st_mode) ? fopen(path, "re") : NULL;
-    if (!file)
-        return false;
-    text[1 + fread(text + 1, 1, sizeof text - 2, file)] = 0;
-    fclose(file);
+    (void)tc_files_read_text(path, text + 1, sizeof text - 1);
     return strstr(text, "\nreturn suite") || strstr(text, "\xef\xbb\xbfreturn suite");
 }
 

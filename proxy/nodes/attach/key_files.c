@@ -1,13 +1,13 @@
 /* Keys for protocols that are not turncoat's, from the files in which their programs keep them. */
 #include "keys.h"
 
+#include "proxy/base/files/files.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/wire/keys/keys.h"
 #include "proxy/wire/link/identity.h"
 #include "proxy/wire/tls/tls.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,26 +32,15 @@ static void free_text(struct key_text *text)
 static int read_file(const char *path, struct key_text *text, struct tc_error *err)
 {
     struct stat st;
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    int rc = 0;
-    if (fd < 0)
+    if (stat(path, &st) < 0)
         return tc_error_set(err, TC_EKEY, "cannot read it: %s", strerror(errno));
-    if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_size > KEY_FILE_MAX)
-        rc = tc_error_set(err, TC_EUSAGE, "expected a file of at most %u bytes", KEY_FILE_MAX);
-    text->bytes = rc == 0 ? malloc((size_t)st.st_size + 1) : NULL;
-    if (rc == 0 && !text->bytes)
-        rc = tc_error_set(err, TC_EMEMORY, "no memory for it");
-    while (rc == 0 && text->len < (size_t)st.st_size) {
-        const ssize_t n = read(fd, text->bytes + text->len, (size_t)st.st_size - text->len);
-        if (n == 0)
-            break;
-        if (n > 0)
-            text->len += (size_t)n;
-        else if (errno != EINTR)
-            rc = tc_error_set(err, TC_EKEY, "cannot read it: %s", strerror(errno));
-    }
-    close(fd);
-    return rc;
+    if (!S_ISREG(st.st_mode) || st.st_size > KEY_FILE_MAX)
+        return tc_error_set(err, TC_EUSAGE, "expected a file of at most %u bytes", KEY_FILE_MAX);
+    if (!(text->bytes = malloc((size_t)st.st_size + 1)))
+        return tc_error_set(err, TC_EMEMORY, "no memory for it");
+    const ssize_t len = tc_files_read(path, text->bytes, (size_t)st.st_size);
+    text->len = len > 0 ? (size_t)len : 0;
+    return len < 0 ? tc_error_set(err, TC_EKEY, "cannot read it: %s", strerror(errno)) : 0;
 }
 
 /* Replaces the text of a file by that of one of its fields. */

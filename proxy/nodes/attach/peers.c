@@ -2,11 +2,11 @@
  * its usual id; without one it has its own identity, and the peers must be configured with that id. */
 #include "identities.h"
 #include "keys.h"
+#include "proxy/base/files/files.h"
 #include "rpc.h"
 #include "settings.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,12 +19,8 @@
 static int read_key(const struct tc_run_nodes *nodes, uint16_t node, const char *path,
                     uint8_t text[static KEY_FILE_MAX], struct tc_error *err)
 {
-    const int fd = open(tc_run_home_file(nodes, node, path), O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return tc_error_set(err, TC_EKEY, "%s: cannot read the key: %s", path, strerror(errno));
-    const ssize_t len = read(fd, text, KEY_FILE_MAX);
-    close(fd);
-    return len > 0 ? (int)len : 0;
+    const ssize_t len = tc_files_read(tc_run_home_file(nodes, node, path), text, KEY_FILE_MAX);
+    return len < 0 ? tc_error_set(err, TC_EKEY, "%s: cannot read the key: %s", path, strerror(errno)) : (int)len;
 }
 
 static int read_link_key(struct tc_run_nodes *nodes, uint16_t node, const char *home, uint8_t text[static KEY_FILE_MAX],

@@ -1,6 +1,7 @@
 #include "sampler.h"
 
 #include "lab.h"
+#include "proxy/base/files/files.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/nodes/sockets/processes.h"
 #include "proxy/nodes/start/written.h"
@@ -54,16 +55,10 @@ struct tc_sampler *tc_sampler_new(const struct tc_run_nodes *nodes)
 /* Reads the first numbers of a file of the process; in `stat`, those after its name and state. False: it has ended. */
 static bool read_numbers(pid_t pid, const char *name, long numbers[static 3])
 {
-    char text[256];
-    snprintf(text, sizeof text, "/proc/%d/%s", (int)pid, name);
-    const int fd = open(text, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    char path[64], text[256];
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+    if (tc_files_read_text(path, text, sizeof text) <= 0)
         return false;
-    const ssize_t len = pread(fd, text, sizeof text - 1, 0);
-    close(fd);
-    if (len <= 0)
-        return false;
-    text[len] = '\0';
     char *at = strrchr(text, ')');
     at = at ? at + strnlen(at, strlen(") S")) : text;
     for (int i = 0; i < 3; i++)

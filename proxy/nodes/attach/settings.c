@@ -2,12 +2,12 @@
 #include "settings.h"
 
 #include "lab.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/nodeset.h"
 #include "proxy/nodes/driver/homes.h"
 #include "proxy/nodes/running/running.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,28 +27,6 @@ uint32_t tc_run_packet_bytes(uint16_t node)
 bool tc_run_finds_peers(uint16_t node)
 {
     return node < TC_REPLICAS_MAX && settings[node].finds_peers;
-}
-
-/* Returns the number of bytes read; -1 with errno if the file is no regular file or cannot be read. */
-static ssize_t read_file(const char *path, uint8_t *text, size_t size)
-{
-    struct stat st;
-    size_t len = 0;
-    ssize_t got = 1;
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not block the run */
-    if (fd < 0)
-        return -1;
-    errno = EINVAL;
-    if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
-        got = -1;
-    while (got > 0 && len < size) {
-        got = read(fd, text + len, size - len);
-        len += got > 0 ? (size_t)got : 0;
-    }
-    const int reason = errno;
-    close(fd);
-    errno = reason;
-    return got < 0 ? -1 : (ssize_t)len;
 }
 
 static void build_path(const struct tc_run_nodes *nodes, uint16_t node, const char *file,
@@ -169,7 +147,7 @@ static struct tc_slice read_genesis(const struct tc_run_nodes *nodes, uint16_t n
     char path[TC_RUN_HOME_PATH_MAX];
     build_path(nodes, node, nodes->driver->rpc->first_members_file, path);
     const ssize_t len = nodes->scenario->cluster.nodes[node].home[0]
-                            ? read_file(tc_run_home_file(nodes, node, path), text, GENESIS_SIZE_MAX)
+                            ? tc_files_read(tc_run_home_file(nodes, node, path), text, GENESIS_SIZE_MAX)
                             : 0;
     return (struct tc_slice){text, len > 0 && (size_t)len < GENESIS_SIZE_MAX ? (size_t)len : 0};
 }

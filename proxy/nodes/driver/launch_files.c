@@ -1,6 +1,7 @@
 #include "launch_files.h"
 
 #include "injectors/process/process.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 
 #include <fcntl.h>
@@ -35,9 +36,7 @@ static bool make_unique_directory(char *path)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
     char uuid[40] = "", *name = path + strlen(path) - strlen("XXXXXX");
-    const int fd = open("/proc/sys/kernel/random/uuid", O_RDONLY | O_CLOEXEC);
-    const bool has_uuid = fd >= 0 && read(fd, uuid, sizeof uuid - 1) > 0;
-    tc_files_close(fd);
+    const bool has_uuid = tc_files_read_text("/proc/sys/kernel/random/uuid", uuid, sizeof uuid) > 0;
     for (size_t i = 0; has_uuid && name[i]; i++)
         name[i] = letters[tc_random_below(tc_random_mix_text(i, uuid), sizeof letters - 1)];
     if (has_uuid && mkdir(path, 0700) == 0)

@@ -261,8 +261,7 @@ void tc_lab_close(struct tc_lab *lab)
         tc_files_close(m->dials_fd);
         tc_files_close(m->table_fd);
     }
-    if (lab->fd >= 0)
-        close(lab->fd); /* the helper then exits */
+    tc_files_close(lab->fd); /* the helper then exits */
     while (lab->helper > 0 && waitpid(lab->helper, NULL, 0) < 0 && errno == EINTR)
         ;
     free(lab);

@@ -1,6 +1,7 @@
 #include "contact.h"
 
 #include "programs.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/net/listen.h"
 
 #include <errno.h>
@@ -249,15 +250,13 @@ int tc_contact_connect(struct tc_mux_stream *stream)
     const int listener = tc_listen_open(&address, NULL);
     const int fd = listener < 0 ? -1 : tc_connect_start(&address, NULL);
     const int accepted = fd < 0 ? -1 : accept_own(listener, fd);
-    if (listener >= 0)
-        close(listener);
+    tc_files_close(listener);
     if (accepted >= 0) {
         stream->fd = accepted;
         tc_mux_pump(stream);
         return fd;
     }
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     tc_mux_reset(stream);
     errno = EMFILE;
     return -1;

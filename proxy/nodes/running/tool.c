@@ -1,4 +1,5 @@
 #include "tool.h"
+#include "proxy/base/files/files.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -89,8 +90,7 @@ int tc_tool_start(const struct tc_words *words, const struct tc_tool_options *op
     close(pair[1]);
     if (pid < 0) {
         close(pair[0]);
-        if (errors_fd >= 0)
-            close(errors_fd);
+        tc_files_close(errors_fd);
         return tc_error_set(err, TC_EIO, "cannot start %s: %s", words->list[0], strerror(reason));
     }
     (void)fcntl(pair[0], F_SETFL, O_NONBLOCK);
@@ -145,8 +145,7 @@ static bool await_exit(pid_t pid, int wait_ms)
 {
     const int fd = pidfd_open(pid, 0);
     const bool has_ended = fd < 0 || await_events(fd, POLLIN, wait_ms);
-    if (fd >= 0)
-        close(fd);
+    tc_files_close(fd);
     return has_ended;
 }
 
@@ -171,8 +170,7 @@ bool tc_tool_end(struct tc_tool *tool, int wait_ms)
         (void)kill(tool->pid, SIGKILL);
     while (waitpid(tool->pid, &status, 0) < 0 && errno == EINTR)
         ;
-    if (tool->fd >= 0)
-        close(tool->fd);
+    tc_files_close(tool->fd);
     close(tool->errors_fd);
     *tool = (struct tc_tool){0};
     return status == 0;

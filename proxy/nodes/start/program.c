@@ -3,6 +3,7 @@
 #include "program.h"
 
 #include "driver.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/shell.h"
 
 #include <stdio.h>
@@ -253,11 +254,7 @@ static void find_executable(const struct command *c, const char *name, char path
 static bool is_binary(const char *path)
 {
     char magic[4] = "";
-    FILE *file = fopen(path, "rbe");
-    const bool is = file && fread(magic, 1, sizeof magic, file) == sizeof magic && memcmp(magic, "\177ELF", 4) == 0;
-    if (file)
-        (void)fclose(file);
-    return is;
+    return tc_files_read(path, magic, sizeof magic) == sizeof magic && memcmp(magic, "\177ELF", 4) == 0;
 }
 
 /* ---- the program ---- */
