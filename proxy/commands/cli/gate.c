@@ -1,7 +1,6 @@
 /* turncoat gate: reads the suite and the options, makes the runs, and prints and writes the result. */
 #include "command.h"
 #include "finding.h"
-#include "lua/host/config/overrides.h"
 #include "proxy/commands/gate/compare.h"
 #include "proxy/commands/gate/findings.h"
 
@@ -356,9 +355,7 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
         return status;
     request->cases = p->cases;
     snprintf(p->result.name, sizeof p->result.name, "%s", p->suite.name);
-    static char command[TC_SHELL_LINE_MAX];
-    tc_overrides_show_command(a->words, a->word_count, command);
-    p->result.command = command;
+    p->result.command = a->set_count > 0 ? p->accept : a->line; /* the value may be secret */
     p->result.seed = request->first_seed;
     if ((status = tc_gate_check(request, err)) < 0 || (status = check_maps(request, err)) < 0 ||
         (status = load_findings(a, p, err)) < 0 || (status = make_gate_dir(request, &p->result, err)) < 0)
