@@ -7,7 +7,7 @@ local suite = {}
 local REASONS = {
   disk = "no replica was seen to store data",
   catch_up = 'replicas need not catch up with `loss = "final"`',
-  lying_peer = "it needs a `sync` in `says`, and messages that can be changed",
+  peer_to_test = "it needs a `sync` in `says`, and messages that can be changed",
   sync_fields = "it needs `sequence` and `value` in a `sync` of `says`, so that a peer can lie",
   upgrade = "it needs `upgrade` in the cluster file",
   sides = "it needs `beside` in the cluster file",
@@ -86,7 +86,7 @@ local function write_late_join(has, kind)
   return write_entry("late-join", args)
 end
 
-local LYING_PEER = { "late-join", "catch_up", "decisions", "spare", "lying_peer", "sync_fields", is_nightly = false }
+local LYING_PEER = { "late-join", "catch_up", "decisions", "spare", "peer_to_test", "sync_fields", is_nightly = false }
 LYING_PEER.entry = write_late_join
 
 -- The experiments make the cuts at each step already.
@@ -198,6 +198,7 @@ local function list_abilities(setup, model)
   local lacks_encoder = (stated.decode and not stated.encode)
     or (type(stated.frame) == "table" and stated.frame.open and not stated.frame.close)
   local can_change = not lacks_signing and not lacks_encoder
+  local can_lie = can_change and not model.lacks_keys and kinds.sync
   return {
     virtual = setup.world == "virtual",
     disk = setup.stores_data,
@@ -216,7 +217,9 @@ local function list_abilities(setup, model)
     keys = not model.lacks_keys,
     signs = report.signs,
     proofs = not kinds.new_view or report.carried["new_view view_change"],
-    lying_peer = can_change and not model.lacks_keys and kinds.sync,
+    lying_peer = can_lie,
+    -- A program whose catch-up is broken may send no `sync` from which init could learn. Its peers stay honest then.
+    peer_to_test = can_lie or setup.catches_up == false or model.has_caught_up == false,
     -- A protocol in C has no file, and late-join knows its fields.
     sync_fields = not kinds.sync or report.has_sync_fields or model.stock and not host.stat(model.stock.file),
     whole_node = model.stock and model.stock.is_whole_node,
