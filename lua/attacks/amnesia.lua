@@ -14,7 +14,7 @@ return attack "amnesia" {
     .. "for the same view.",
   source   = "narwhal issue 488; aptos issue 18298; babylon-node issue 243 (what a restart forgot)",
   tags     = { "safety", "durability", "crash" },
-  kinds    = { "propose", "vote?", "view_change?", "sync?", "request?" },
+  kinds    = { "propose", "vote?", "certificate?", "view_change?", "new_view?", "sync?", "request?" },
   args     = {
     after = { "vote", "when the replica is killed: after its \"vote\", or after its \"timeout\" in the "
       .. "traitor's view" },

@@ -33,7 +33,7 @@ return attack "lost-fsync" {
     .. "traitor sends it a different proposal for the same view. Needs --world virtual.",
   source   = "Rebello et al., Can applications recover from fsync failures?, ATC'20",
   tags     = { "safety", "durability", "operations", "disk", "machine" },
-  kinds    = { "propose", "vote", "view_change?", "sync?", "request?" },
+  kinds    = { "propose", "vote", "certificate?", "view_change?", "new_view?", "sync?", "request?" },
   args     = {
     down  = { 0.02, "how long the replica stays down, in seconds", min = 0 },
     wait  = { 0.08, "seconds from the restart to the second proposal", min = 0 },

@@ -96,14 +96,16 @@ local function repeat_offer(c, offer, since)
   c:after(math.min(0.1, c.view_timeout / 4), function() repeat_offer(c, offer, since) end)
 end
 
--- The others must not decide meanwhile, or the victim could fetch the slot. No statement reaches it before the offer.
+-- The others must not decide meanwhile, or the victim could fetch the slot. No statement reaches it before the offer:
+-- a new view or a certificate would take a victim that has just woken out of the view.
 local function guard_offer(c, m)
   local s = c.state
   local is_earlier = m.kind == "vote"
     and m:has("sequence")
     and s.first:has("sequence")
     and m.sequence < s.first.sequence
-  if not IS_STEP[m.kind] or is_earlier then return end
+  local is_step = IS_STEP[m.kind] or m.kind == "certificate" and m.to == s.victim
+  if not is_step or is_earlier then return end
   if m.from == s.victim and (is_own(m) or not m:has("signer")) then
     if not s.offered_at then return end
     end_offer(c)
