@@ -126,6 +126,9 @@ static bool is_nameless(const struct tc_protocol *protocol, const struct tc_stat
 static void note_lie(struct tc_lies *lies, const struct tc_protocol *protocol, const struct tc_message *m)
 {
     lies->delivered++;
+    if (m->to < TC_NODES_MAX)
+        lies->unread[m->to]++;
+    lies->has_unread = true;
     lies->unplaced += m->statement_count > 0 && m->statements[0].kind == TC_KIND_VOTE &&
                       (!m->statements[0].has_view || is_nameless(protocol, m->statements));
     if (lies->is_taken_up)
@@ -169,10 +172,39 @@ static void note_message(struct tc_lies *lies, const struct tc_oracle_env *env, 
     }
 }
 
+static void note_readers(struct tc_lies *lies, const struct tc_faults *faults, const struct tc_observation *o)
+{
+    if (lies->has_unread && o->time_ns > lies->now_ns) {
+        lies->has_unread = false;
+        for (uint16_t node = 0; node < TC_NODES_MAX; node++) {
+            if (!tc_nodeset_has(&lies->down, node))
+                lies->unread[node] = 0;
+            lies->has_unread |= lies->unread[node] > 0;
+        }
+    }
+    lies->now_ns = o->time_ns;
+    lies->down = o->kind == TC_OBS_FAULTS ? o->faults.down : faults->down;
+    const bool is_crash = o->kind == TC_OBS_NODE_EXIT && !o->exit.asked; /* a lie may have caused it */
+    if ((is_crash || o->kind == TC_OBS_NODE_UP) && o->node < TC_NODES_MAX) {
+        lies->missed += is_crash ? 0 : lies->unread[o->node];
+        lies->unread[o->node] = 0;
+    }
+}
+
+/* A message is observed as delivered even if its connection refuses it, or its receiver does not run. */
+static uint64_t count_received(const struct tc_lies *lies)
+{
+    uint64_t lost = lies->refused + lies->missed;
+    for (uint16_t node = 0; lies->has_unread && node < TC_NODES_MAX; node++)
+        lost += tc_nodeset_has(&lies->down, node) ? lies->unread[node] : 0;
+    return lies->delivered > lost ? lies->delivered - lost : 0;
+}
+
 void tc_lies_observe(struct tc_lies *lies, const struct tc_oracle_env *env, const struct tc_observation *observation)
 {
     if (!lies->forged || tc_nodeset_empty(lies->forged))
         return;
+    note_readers(lies, env->faults, observation);
     if (observation->kind == TC_OBS_MESSAGE) {
         note_message(lies, env, observation);
     } else if (observation->kind == TC_OBS_EXECUTED) {
@@ -191,12 +223,14 @@ enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text
 {
     if (!lies->forged || tc_nodeset_empty(lies->forged))
         return TC_LIES_NONE;
-    /* A message that its connection refuses is still observed as delivered. */
-    if (lies->delivered <= lies->refused) {
+    const uint64_t count = count_received(lies);
+    if (count == 0) {
         tc_text_add(t, "messages were forged for %s, but none reached a correct replica",
                     tc_say_whos(lies->forged).text);
         if (lies->refused > 0)
             tc_text_add(t, " as the attack sent it (%s)", lies->refusal);
+        else if (lies->delivered > 0)
+            tc_text_add(t, " that was running");
         return TC_LIES_OPEN;
     }
     if (lies->unsigned_count > 0 && !lies->is_taken_up) {
@@ -209,7 +243,6 @@ enum tc_lies_outcome tc_lies_describe(const struct tc_lies *lies, struct tc_text
                         lies->unsigned_field);
         return TC_LIES_OPEN;
     }
-    const uint64_t count = lies->delivered - lies->refused;
     tc_text_add(t, "%s", tc_say_number(count).text);
     tc_text_add(t, count == 1 ? " forged message reached a correct node" : " forged messages reached correct nodes");
     if (lies->is_inner)

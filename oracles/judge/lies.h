@@ -30,13 +30,18 @@ struct tc_lies {
     uint64_t unplaced; /* delivered lies that are votes without a view or a name of their value */
     bool has_views;    /* a genuine vote had one */
     bool is_taken_up;  /* a correct replica voted for an unsigned lie, or decided it */
+    /* A lie is unread until its receiver has run at a later instant. It is missed if that process ends first. */
+    uint64_t unread[TC_NODES_MAX], missed;
+    uint64_t now_ns;        /* of the latest observation */
+    struct tc_nodeset down; /* the nodes that did not run then */
+    bool has_unread;
     uint64_t waiting_count;
     struct tc_lie waiting[TC_LIES_KEPT];
 };
 
 enum tc_lies_outcome { TC_LIES_NONE = 0 /* nothing was forged */, TC_LIES_SHOWN, TC_LIES_OPEN };
 
-/* Reads any observation. env->faults must be current. */
+/* Reads any observation. env->faults must be those before it. */
 void tc_lies_observe(struct tc_lies *lies, const struct tc_oracle_env *env, const struct tc_observation *observation);
 
 #define TC_LIES_UNPLACED                                                                                               \

@@ -92,6 +92,38 @@ static void test_a_second_answer_is_not_delivered(void **state)
     assert_non_null(strstr(text, refusal.text));
 }
 
+static void observe(enum tc_observation_kind kind, uint64_t time_ns, bool is_down)
+{
+    struct tc_faults next = {.signed_for = forged};
+    struct tc_observation o = {.kind = kind, .time_ns = time_ns, .node = 1, .exit = {.asked = true}};
+    if (is_down)
+        tc_nodeset_add(&next.down, 1);
+    if (kind == TC_OBS_FAULTS)
+        o.faults = next;
+    tc_lies_observe(&lies, &oracle_env, &o);
+    faults = next;
+}
+
+static void test_a_lie_counts_once_its_receiver_runs(void **state)
+{
+    for (int is_killed = 0; is_killed < 2; is_killed++) {
+        begin("");
+        observe(TC_OBS_FAULTS, 0, true);
+        deliver("prepare", 0, 1, 1, 1, PLAIN);
+        observe(TC_OBS_FAULTS, 1, true);
+        assert_int_equal(judge(), TC_LIES_OPEN);
+        observe(TC_OBS_FAULTS, 2, false); /* a kill ends the pause, too */
+        if (is_killed) {
+            observe(TC_OBS_NODE_EXIT, 2, true);
+            observe(TC_OBS_FAULTS, 2, true);
+            observe(TC_OBS_NODE_UP, 3, false);
+        }
+        observe(TC_OBS_FAULTS, 4, false);
+        observe(TC_OBS_NODE_EXIT, 5, true);
+        assert_int_equal(judge(), is_killed ? TC_LIES_OPEN : TC_LIES_SHOWN);
+    }
+}
+
 static void test_an_unsigned_lie_counts_once_it_is_voted_for(void **state)
 {
     begin("");
@@ -167,6 +199,7 @@ int main(void)
                                        cmocka_unit_test(test_a_lie_must_reach_a_correct_replica),
                                        cmocka_unit_test(test_a_client_votes_for_a_replica),
                                        cmocka_unit_test(test_a_second_answer_is_not_delivered),
+                                       cmocka_unit_test(test_a_lie_counts_once_its_receiver_runs),
                                        cmocka_unit_test(test_an_unsigned_lie_counts_once_it_is_voted_for),
                                        cmocka_unit_test(test_an_unsigned_lie_counts_once_it_is_decided),
                                        cmocka_unit_test(test_a_signed_lie_may_be_refused),
