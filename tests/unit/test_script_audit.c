@@ -157,6 +157,8 @@ static void each_check_must_be_executed_or_meant_to_be_left_out(void **state)
         bool is_open;
     } rows[] = {
         {"c:check('x', true)\nif c.n == 9 then c:check('y', c.f == 2) end", true},
+        {"\nc:check('x', true) if c.n == 9 then c:check('y', c.f == 2) end", true},
+        {"\nc:check('x', true) c:check(\"y\", true) c:check('z' .. 1, true) c:check('\\65', true)", false},
         {"premise_shown(c, 'x')\nif c.n == 9 then c:check('y', c.f == 2) end", true},
         {"if c.n == 4 then c:kill(1)\nelse c:check('y', c.f == 2) end", true},
         {"if c.n == 4 then c:check('x', true)\nelse c:check('y', c.f == 2) end", false},
@@ -175,8 +177,9 @@ static void each_check_must_be_executed_or_meant_to_be_left_out(void **state)
 
 static void a_result_is_no_verdict(void **state)
 {
-    static const char *const refused[] = {"return false", "return c.n == 4", "return 'FAIL'", "return 1",
-                                          "return drop()"};
+    static const char *const refused[] = {
+        "return false",  "return c.n == 4",           "return 'FAIL'",        "return 1",
+        "return drop()", "return nil, 'wrong value'", "return { ok = false }"};
     struct world *w = *state;
     for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
         assert_int_equal(begin(w, refused[i], ""), TC_ESCRIPT);

@@ -125,7 +125,7 @@ void tc_routine_continue(lua_State *L, int arguments)
     routine->continued_ns = script->call->now_ns;
     tc_sandbox_resume(L, routine->thread, arguments);
     if (lua_status(routine->thread) == LUA_OK) {
-        lua_xmove(routine->thread, L, 1);
+        lua_xmove(routine->thread, L, 2);
         tc_sites_check_result(L, "run");
     }
     script->unreturned = unreturned;

@@ -294,8 +294,8 @@ static int call_other(lua_State *L)
     lua_pushvalue(L, 2);
     int extra = push_other_arguments(L, script);
     lua_pushvalue(L, 3);
-    lua_call(L, extra + 2, 1);
-    if (luaL_testudata(L, -1, TC_META_VERDICT))
+    lua_call(L, extra + 2, 2);
+    if (luaL_testudata(L, -2, TC_META_VERDICT))
         return luaL_error(L, "only on_message and on_hear return actions");
     if (script->call->kind == TC_CALL_END)
         tc_sites_check_result(L, "on_end");

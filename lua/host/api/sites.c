@@ -5,6 +5,7 @@
 #include "frame.h"
 #include "internal.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -227,6 +228,19 @@ const struct tc_outline *tc_sites_find_file(const struct tc_script *script, cons
     return NULL;
 }
 
+/* Whether the site is a check whose text spells out another name than the running c:check has. */
+static bool is_other_check(lua_State *L, const struct tc_site *site)
+{
+    char written[TC_NAME_MAX], called[TC_NAME_MAX];
+    if (strcmp(site->name, "check") != 0 || !tc_outline_is(site->outline, site->token + 3, ","))
+        return false;
+    const char quote = tc_outline_text(site->outline, site->token + 2, written)[0];
+    snprintf(called, sizeof called, "%c%s%c", quote, lua_tostring(L, 2), quote);
+    const bool is_plain =
+        (quote == '"' || quote == '\'') && !strchr(written, '\\') && strlen(written) < TC_NAME_MAX - 1;
+    return is_plain && strcmp(written, called) != 0;
+}
+
 /* Lua keeps the caller's frame during a tail call of a C function, so `return drop()` has its line too. */
 void tc_sites_mark(lua_State *L, const char *name)
 {
@@ -241,7 +255,7 @@ void tc_sites_mark(lua_State *L, const char *name)
         if (site->was_executed || line < site->first_line || line > site->last_line || strcmp(site->name, name) != 0)
             continue;
         lua_getinfo(L, "S", &caller);
-        site->was_executed = tc_sites_find_file(script, &caller) == site->outline;
+        site->was_executed = tc_sites_find_file(script, &caller) == site->outline && !is_other_check(L, site);
         sites->executed_count += site->was_executed;
     }
 }
@@ -385,10 +399,20 @@ void tc_sites_check_condition(lua_State *L, int index, const char *verb, bool ma
     }
 }
 
+/* Whether the value on top is a table without a metatable. The match that a step returns has one. */
+static bool is_plain_table(lua_State *L)
+{
+    if (!lua_getmetatable(L, -1))
+        return lua_istable(L, -1);
+    lua_pop(L, 1);
+    return false;
+}
+
 void tc_sites_check_result(lua_State *L, const char *name)
 {
     const struct tc_script *script = tc_script_of(L);
-    if (lua_isboolean(L, -1) || lua_isstring(L, -1) || luaL_testudata(L, -1, TC_META_VERDICT))
+    lua_remove(L, lua_isnil(L, -2) ? -2 : -1); /* in `return nil, why`, the second result tells of a failure */
+    if (is_plain_table(L) || lua_isboolean(L, -1) || lua_isstring(L, -1) || luaL_testudata(L, -1, TC_META_VERDICT))
         luaL_error(L, "%s:%d: `%s` returned %s, but its result is no verdict. Write c:check(\"name\", condition)",
                    script->source.chunk, (int)tc_source_line(&script->source, name, script->box.declared_line), name,
                    tc_lua_found(L, -1));

@@ -10,7 +10,7 @@ struct tc_site {
     uint32_t line;
     const char *name;  /* "must"; static */
     bool is_step;      /* c:release is a site, and a step, only with a table literal */
-    bool was_executed; /* sites with the same name on one line are marked together */
+    bool was_executed; /* sites with one name on one line are marked together, but checks by their own names */
     bool is_listed;    /* false: it calls a method of another object, or is in an unused function of a module */
     const struct tc_outline *outline;
     uint32_t token;                 /* of the name */
@@ -46,7 +46,7 @@ const char *tc_sites_find_nil_key(lua_State *L, const char *name, int argument);
  */
 void tc_sites_check_condition(lua_State *L, int index, const char *verb, bool may_mix);
 
-/* Pops the result of the attack's function `name`. Raises if it looks like a verdict, which nothing would read. */
+/* Pops two results of the attack's function `name`. Raises if they look like a verdict, which nothing would read. */
 void tc_sites_check_result(lua_State *L, const char *name);
 
 /* The file of a function, after lua_getinfo with "S"; NULL: it is not part of the text. */

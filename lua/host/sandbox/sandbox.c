@@ -255,7 +255,7 @@ int tc_sandbox_protect(struct tc_sandbox *box, lua_CFunction function, void *arg
 
 static int end_thread(lua_State *L, int status, lua_KContext context)
 {
-    return status == LUA_OK || status == LUA_YIELD ? 1 : lua_error(L);
+    return status == LUA_OK || status == LUA_YIELD ? 2 : lua_error(L);
 }
 
 /* The body of a coroutine: calls its first argument with the others, with the message handler of every call. */
@@ -263,7 +263,7 @@ static int run_thread(lua_State *L)
 {
     lua_pushcfunction(L, append_traceback);
     lua_insert(L, 1);
-    return end_thread(L, lua_pcallk(L, lua_gettop(L) - 2, 1, 1, 0, end_thread), 0);
+    return end_thread(L, lua_pcallk(L, lua_gettop(L) - 2, 2, 1, 0, end_thread), 0);
 }
 
 lua_State *tc_sandbox_new_thread(lua_State *L)

@@ -126,7 +126,7 @@ lua_State *tc_sandbox_new_thread(lua_State *L);
 
 /* Moves `arguments` values from L to the coroutine and runs it, on the present budget, until it yields or ends. Raises
  * its error, which has its traceback; it must not be resumed after that or after its end. At its end, its stack holds
- * the first result of its function. */
+ * the first two results of its function. */
 void tc_sandbox_resume(lua_State *L, lua_State *thread, int arguments);
 
 /* Loads and runs source and leaves its one result on the stack. Arms the budget. */
