@@ -334,6 +334,7 @@ int tc_command_probe(const struct tc_arguments *a, struct tc_error *err)
     if (status == 0)
         status = tc_probe_map_open(a, &parts.scenario.cluster, &parts.map, err);
     parts.plan.has_map = parts.map.is_wanted;
+    parts.plan.waived = a->values[TC_OPTION_WAIVE];
     if (status == 0 && (a->operand_count == 0 || parts.map.probe_count > 0))
         status = tc_probe_plan(lua_dir, &parts.scenario, parts.map.probes, parts.map.probe_count,
                                tc_arguments_text(a, TC_OPTION_ASK, ""), &parts.plan, err);

@@ -4,6 +4,7 @@
 #include "probe.h"
 
 #include "lua/host/config/protocol_file.h"
+#include "proxy/base/names.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -21,6 +22,7 @@ struct planning {
     bool has_names;   /* the command names its probes */
     bool lacks_rules; /* a probe of the library was left out for that reason */
     json_t *by_cost;  /* the names of the library's probes, in an array for each cost */
+    json_t *names;    /* as keys, NAME and PROBE/NAME of each question, even if it is not wanted */
     int status;
     struct tc_error *err;
 };
@@ -99,6 +101,10 @@ static int add_items(struct planning *p, const struct tc_question *questions, ui
         for (uint32_t k = first; k < plan->item_count; k++)
             if (items[k].question.number == questions[i].unless)
                 item->unless = k;
+        char whole[2 * TC_NAME_MAX];
+        snprintf(whole, sizeof whole, "%s/%s", plan->files[item->file].name, item->question.name);
+        json_object_set(p->names, whole, json_true());
+        json_object_set(p->names, item->question.name, json_true());
         plan->item_count += !*p->wanted || tc_probe_is_named(plan, item, p->wanted);
     }
     return 0;
@@ -197,6 +203,25 @@ static int add_library_probes(struct planning *p)
     return status;
 }
 
+/* A waiver may also name an oracle, a rule or a check, and a suite gives the same ones to all its cases. An unknown
+ * name is therefore refused only if it misspells that of a question. */
+static int check_waivers(const struct planning *p)
+{
+    for (const char *word = p->plan->waived; word && *word; word += strcspn(word, ","), word += *word == ',') {
+        char name[2 * TC_NAME_MAX + 1];
+        const char *question;
+        const json_t *ignored;
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(word, ","), word);
+        json_object_foreach(p->names, question, ignored)
+        {
+            if (tc_is_misspelling(name, question) && !json_object_get(p->names, name))
+                return tc_error_set(p->err, TC_EUSAGE, "--waive: there is no question '%s'; did you mean '%s'?", name,
+                                    question);
+        }
+    }
+    return 0;
+}
+
 int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const char *const *names, size_t name_count,
                   const char *wanted, struct tc_probe_plan *plan, struct tc_error *err)
 {
@@ -211,10 +236,14 @@ int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const
         return tc_error_set(err, TC_EUSAGE, "no protocol '%s'; 'turncoat list protocols' names them",
                             scenario->cluster.protocol);
     tc_cluster_defaults(&p.cluster);
+    p.names = json_object();
     if (name_count == 0)
         p.status = add_library_probes(&p);
     for (size_t i = 0; p.status == 0 && i < name_count; i++)
         p.status = add_probe(&p, names[i]);
+    if (p.status == 0)
+        p.status = check_waivers(&p);
+    json_decref(p.names);
     if (p.status == 0 && p.lacks_rules && (p.has_names || (plan->file_count == 0 && !plan->has_map)))
         return tc_error_set(err, TC_EUSAGE,
                             "the library's questions follow from a protocol's rules, and %s has none: add `rules = "

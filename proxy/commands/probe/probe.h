@@ -42,14 +42,16 @@ struct tc_probe_plan {
     uint32_t file_count, item_count;
     json_t *notes; /* texts for the result; NULL: none */
     bool has_map;  /* set before tc_probe_plan: the map of reactions is asked, too, so the protocol needs no rules */
+    /* Set before tc_probe_plan, or NULL: the names of --waive, with commas between them. Borrowed. */
+    const char *waived;
 };
 
 /* ---- plan.c ---- */
 
 /* Lists the questions of the probes `names` (of the library, or paths; none: all of the library) for the cluster. With
  * `wanted` (not ""), only those that it names: NAME or PROBE/NAME, with commas between them. TC_EUSAGE: a file is no
- * probe or has a mistake, a name is unknown, or there are no questions because the protocol has no rules; errors of
- * tc_script_load. */
+ * probe or has a mistake, a name is unknown, a waiver misspells a question, or there are no questions because the
+ * protocol has no rules; errors of tc_script_load. */
 int tc_probe_plan(const char *lua_dir, const struct tc_scenario *scenario, const char *const *names, size_t name_count,
                   const char *wanted, struct tc_probe_plan *plan, struct tc_error *err);
 /* TC_EUSAGE if the value of this option, a list like `wanted`, has a name that no question of the plan has. */
