@@ -18,6 +18,16 @@ local PAUSE = 0.001 -- seconds that end a call of the script: an error in the ne
 local answers = { refused = true, accepted = true, stuck = true, inconclusive = true, skipped = true }
 local reasons = { turncoat = true, description = true, replica = true }
 
+-- A question applies, but could not be asked, if it is skipped because a message could not be signed or forged. These
+-- are the patterns of such errors, each with the entry of `untested` that explains it (lua/host/config/gaps.c).
+local obstacles = {
+  { "cannot sign .*: key missing$", gap = "key" },
+  { "has no function 'second'$", gap = "second" },
+  { "needs `second`$", gap = "second" },
+  { "cannot sign a " },
+  { "^perturb: " },
+}
+
 -- The keys that a probe shares with attacks.
 local shared = {
   "summary",
@@ -160,6 +170,16 @@ local function describe_evidence(item)
   return format_line(head .. ": " .. m:text()), format_line(head)
 end
 
+-- A reason makes a skipped question count as not asked. Its run can go on with the next question.
+local function note_obstacle(report)
+  for _, obstacle in ipairs(obstacles) do
+    if report.detail:find(obstacle[1]) then
+      report.reason, report.gap = "description", obstacle.gap
+      return
+    end
+  end
+end
+
 -- Returns the table "probe.answer", whose keys but `alone` and `hopeless` are those of a question in result.json, and
 -- its note. A replay compares the note with the recorded one, so the library gives `noted`: its evidence in the form
 -- that recordings have.
@@ -178,6 +198,7 @@ local function describe_answer(answer, details)
   if answer == "inconclusive" then
     report.reason, report.hopeless = details.reason, not not details.hopeless
   end
+  if answer == "skipped" and details.text then note_obstacle(report) end
   local evidence, heads = {}, {}
   for i, item in ipairs(details.evidence or {}) do
     if i > EVIDENCE_MAX then break end

@@ -36,7 +36,8 @@ local SEEN_BY_GATE =
   lists.set { "roles", "second", "rules", "keys", "virtual", "upgrade", "sides", "names", "time", "sync_fields" }
 local RUNS_ANYWAY = lists.set { "experiments", "silent-leader", "one-field", "lone-request" }
 -- What the parts of the probe need, by the names that the gate gives them.
-local PROBE_PARTS = { map = "virtual", decided = "decisions", sign = "signs", ["new-view-proofs"] = "proofs" }
+local PROBE_PARTS =
+  { map = "virtual", decided = "decisions", sign = "signs", second = "second", ["new-view-proofs"] = "proofs" }
 local PROBE_WITH_MAP =
   { "probe", "fields", "changes", "keys", "rules", parts = PROBE_PARTS, entry = '{ "probe", map = "reactions.tsv" }' }
 local SIDE_SERVICE = '{ "side-service", args = { how = { "kill", "pause", "cut" } } }'

@@ -198,7 +198,7 @@ local function ask_lock(c, q)
     local locked = precommits[s.subject]
     s.given = { locked }
     if q.restarts and not s:restart(s.leader == s.subject and c:leader(1, s.sequence) or s.leader) then
-      return "skipped", "no connection after the restart"
+      return "inconclusive", { reason = "replica", text = "no connection after the restart" }
     end
     local conflict, parts
     if c:await(function() return rounds[last].proposal end, scene.patience(c)) then

@@ -77,8 +77,10 @@ local function list_questions(c)
 end
 
 local function ask(c, q)
-  if q.needs_later_view and c.view == 0 and not change.pass_view(c) then
-    return "skipped", { text = "the cluster did not change its view", alone = true }
+  if q.needs_later_view and c.view == 0 then
+    local opening, is_absent = change.pass_view(c)
+    if is_absent then return "skipped", { text = "no replica asks for another view", alone = true } end
+    if not opening then return "inconclusive", "the cluster did not change its view" end
   end
   return trial.ask(c, q, tally.attempt)
 end

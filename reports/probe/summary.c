@@ -241,7 +241,7 @@ static void add_plain_verdict(const json_t *result, struct tc_summary *s)
     } else if (tc_probe_count(result, TC_ANSWER_NOT_ASKED) > 0) {
         tc_buf_add(&s->headline, "not all questions could be asked");
         tc_buf_add(&s->happened, find_detail(result, TC_ANSWER_NOT_ASKED));
-        tc_buf_add(&s->check, "Ask them of a cluster that turncoat starts, or leave them out with --waive.");
+        tc_buf_add(&s->check, "Supply what is missing, or leave these questions out with --waive.");
     } else if (tc_probe_has_answers(result)) {
         if (passed > 0)
             tc_buf_format(&s->happened, "%zu question%s passed.", passed, passed == 1 ? "" : "s");

@@ -88,16 +88,17 @@ end
 ---Lets one view end, and waits until a replica has decided in the next.
 ---@param c table
 ---@return Message? opening the message that began it
+---@return boolean? is_absent no replica asks for another view
 function change.pass_view(c)
   local s = change.open(c, function(s)
     s.subject = s:choose(s.next_leader)
     return s.subject
   end)
-  if not s then return nil end
+  if not s then return nil, is_absent end
   change.provoke(s, nil, function(m) return m.kind == "view_change" and "pass" or nil end)
   local opening = s:await(function(m) return change.is_opening(s, m) end)
   s:close()
-  return s:recover() == "recovered" and opening or nil
+  return s:recover() == "recovered" and opening or nil, is_absent
 end
 
 ---As trial.ask, but the question is skipped where replicas never change the view.

@@ -78,7 +78,7 @@ function exclusion.tempt_vote(c, q)
     return give_up(c, s, "the replica did not time out")
   end
   if q.restarts and not restart(c, s) then
-    return "skipped", { text = "no connection after the restart", alone = true }
+    return "inconclusive", { reason = "replica", text = "no connection after the restart" }
   end
   s:give_all(function(m) return is_reason(s, q, m) and (not q.restarts or c:is_connected(m.from, s.subject)) end)
   experiment.wait(c, function() return sent.vote end, c.view_timeout / 2, s.subject)
@@ -100,7 +100,7 @@ function exclusion.tempt_timeout(c, q)
     return give_up(c, s, "the replica did not vote")
   end
   if q.restarts and not restart(c, s) then
-    return "skipped", { text = "no connection after the restart", alone = true }
+    return "inconclusive", { reason = "replica", text = "no connection after the restart" }
   end
   c:await(function() return sent.timeout or sent.later end, 2 * c.view_timeout)
   s.step = sent.timeout

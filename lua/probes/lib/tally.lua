@@ -345,7 +345,9 @@ function tally.attempt(c, q, doubt)
   end
 
   if doubt and q.restarts then
-    if not repeat_after_restart(c, s, q, b) then return "skipped", s, "no connection after the restart" end
+    if not repeat_after_restart(c, s, q, b) then
+      return "unasked", s, { reason = "replica", text = "no connection after the restart" }
+    end
   elseif doubt then
     why = ballots.give_doubtful(s, q, b, doubt)
     if why then return "skipped", s, why end

@@ -41,7 +41,7 @@ static void add_skipped(const json_t *questions, struct tc_gate_run *run)
 /* Whether the question is open for want of a line that the result names. A line that is wrong is no such gap. */
 static bool is_in_gap(const json_t *result, const json_t *question)
 {
-    return tc_answer_of(question) == TC_ANSWER_INCONCLUSIVE &&
+    return (tc_answer_of(question) == TC_ANSWER_INCONCLUSIVE || tc_answer_of(question) == TC_ANSWER_NOT_ASKED) &&
            tc_untested_has(json_object_get(result, "untested"), tc_json_string(question, "gap"));
 }
 

@@ -188,6 +188,8 @@ static json_t *list_questions(const struct tc_probe_plan *plan, const char *requ
     json_t *list = json_array();
     for (uint32_t at = 0; at < plan->item_count; at++) {
         json_t *question = tc_lanes_describe_item(plan, &plan->items[at], plan->items[at].answer);
+        if (tc_answer_of(question) == TC_ANSWER_SKIPPED && tc_json_has(question, "reason")) /* it applies */
+            tc_json_set(question, "answer", tc_json_text(tc_answer_name(TC_ANSWER_NOT_ASKED)));
         const bool is_unasked =
             tc_answer_of(question) == TC_ANSWER_SKIPPED || tc_answer_of(question) == TC_ANSWER_NOT_ASKED;
         if (is_unasked && tc_probe_is_named(plan, &plan->items[at], required))
