@@ -175,16 +175,17 @@ local function watch_second(s, q, o)
 end
 
 -- After a restart, a subject without a sign of life must vote at once when it gets the later slots. A later vote does
--- not show that it was awake at the last offer. Returns nothing if it was, and otherwise the answer and its reason.
+-- not show that it was awake at the last offer.
 local function await_waking(c, o, wait)
   local s = o.s
   c:await(function() return o.is_awake end, wait)
   local was_awake = o.is_awake
   local state = s:recover()
   if s.step or was_awake and state == "recovered" then return nil end
-  if state ~= "recovered" then return "skipped", "it does not work after a restart" end
-  local text = "it took no part for %.1f s after its restart, and may not have read the proposal"
-  return "inconclusive", text:format(scene.patience(c) / 2)
+  if state ~= "recovered" then return "it does not work after a restart" end
+  return ("it took no part for %.1f s after its restart, and may not have read the proposal"):format(
+    scene.patience(c) / 2
+  )
 end
 
 -- The control comes first here: the subject votes for one proposal, and then gets the other.
@@ -228,11 +229,9 @@ local function play_second(c, q)
   local details = trial.details(s)
   s:close()
   details.alone = true -- it voted for a value that was not decided, and the leader may lose its view over it
-  if q.restarts then
-    outcome, why = await_waking(c, o, wait)
-  end
+  why = q.restarts and await_waking(c, o, wait)
   if s.step then return "accepted", trial.details(s, "it voted twice, once it had caught up") end
-  if q.restarts and outcome then return outcome, { reason = "replica", text = why, alone = true } end
+  if why then return "skipped", { text = why, alone = true } end
   experiment.note_able()
   return "refused", details
 end
