@@ -270,6 +270,35 @@ static void a_quarantine_names_owner_and_date(void **state)
     }
 }
 
+static void an_untested_line_must_name_a_case(void **state)
+{
+    static const struct {
+        const char *name;
+        int status;
+        uint32_t notes;
+    } rows[] = {
+        {"correct", 0, 0},
+        {"correct: ended by crash-full", 0, 0},
+        {"finding crash-full", 0, 0},
+        {"timings of correct", 0, 0},
+        {"correct world=sim", 0, 1},
+        {"silent-leader", 0, 1},
+        {"probe: map", 0, 1},
+        {"corect", TC_EUSAGE, 0},
+        {"correct-too: rest", TC_EUSAGE, 0},
+        {"", TC_EUSAGE, 0},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char text[256];
+        struct tc_error err = {0};
+        snprintf(text, sizeof text, "return suite 's' { untested = { ['%s'] = 'why' }, scenarios = { 'correct' } }",
+                 rows[i].name);
+        assert_int_equal(load_text(text, &err), rows[i].status);
+        assert_int_equal(suite.note_count, rows[i].notes);
+        forget();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +308,7 @@ int main(void)
         cmocka_unit_test(protocols_attacks_and_arguments_are_combined),
         cmocka_unit_test(mistakes_are_named_with_their_line),
         cmocka_unit_test(limits_and_names_of_suite_and_entry_add_up),
+        cmocka_unit_test(an_untested_line_must_name_a_case),
         cmocka_unit_test(nothing_is_dropped_in_silence),
         cmocka_unit_test(one_scenario_runs_on_two_clusters_and_in_both_worlds),
         cmocka_unit_test(a_directory_is_a_suite_of_its_scenarios),

@@ -333,6 +333,37 @@ static int make_names_unique(struct list *l, struct tc_error *err)
     return 0;
 }
 
+/* ---- the lines of `untested` ---- */
+
+/* Whether the text is this name, or goes on after it with `separator`. */
+static bool begins_with(const char *text, const char *name, char separator)
+{
+    const size_t len = strlen(name);
+    return strncmp(text, name, len) == 0 && (!text[len] || text[len] == separator);
+}
+
+/* A line may outlive its case while that is commented out, or while an option changes the names of cases. A name that
+ * is no scenario at all is a mistake. A gate adds the cases "finding NAME" and "timings of NAME" later. */
+static int check_omission(const struct list *l, const char *line, struct tc_error *err)
+{
+    static struct tc_scenario scenario;
+    char word[TC_SUITE_UNTESTED_NAME_MAX];
+    snprintf(word, sizeof word, "%.*s", (int)strcspn(line, ": "), line);
+    bool exists = strcmp(word, TC_SUITE_PROBE) == 0 || strcmp(word, TC_SUITE_HUNT) == 0;
+    for (const struct tc_suite_case *c = l->cases; c < l->cases + l->count; c++) {
+        if (begins_with(line, c->name, ':') || begins_with(line, c->entry->scenario, ':'))
+            return 0;
+        exists |= begins_with(c->name, word, ' ');
+    }
+    if (strcmp(word, "finding") == 0 || strcmp(word, "timings") == 0)
+        return 0;
+    if (!exists && tc_scenario_load(l->lua_dir, word, &scenario, &(struct tc_error){0}) < 0)
+        return tc_error_set(err, TC_EUSAGE, "%s: untested: there is no case \"%s\"; correct that line, or delete it",
+                            l->suite->path, line);
+    tc_suite_note(l->suite, "%s: `untested` names \"%s\", but this gate has no such case", l->suite->path, line);
+    return 0;
+}
+
 int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_case **cases, uint32_t *count,
                    struct tc_error *err)
 {
@@ -347,6 +378,8 @@ int tc_suite_cases(struct tc_suite *suite, const char *lua_dir, struct tc_suite_
     }
     if (rc == 0)
         rc = make_names_unique(&l, err);
+    for (uint32_t i = 0; rc == 0 && i < suite->omission_count; i++)
+        rc = check_omission(&l, suite->omissions[i], err);
     if (rc) {
         free(l.cases);
         l = (struct list){0};
