@@ -48,19 +48,22 @@ static bool fits(const struct tc_gate_findings *findings, const struct tc_tracke
            (!tracked->is_committed || tc_mixes_cover(tc_tracked_get_needs(tracked), found->mixes));
 }
 
-/* Of several that fit, a known one comes first. */
+/* A known finding comes first. Of two, the one that needs more does, so that a new file takes no runs from another. */
+static bool fits_better(const struct tc_tracked *tracked, const struct tc_tracked *other)
+{
+    return tc_tracked_get_state(tracked) == TC_FOUND_KNOWN &&
+           (tc_tracked_get_state(other) != TC_FOUND_KNOWN ||
+            tc_mixes_cover(tc_tracked_get_needs(other), tc_tracked_get_needs(tracked)));
+}
+
 static struct tc_tracked *find_tracked(const struct tc_gate_findings *findings, const struct tc_found *found,
                                        struct replicas of)
 {
-    struct tc_tracked *first = NULL;
-    for (uint32_t i = 0; i < findings->count; i++) {
-        struct tc_tracked *tracked = findings->items[i];
-        if (fits(findings, tracked, found, of) && (!first || tc_tracked_get_state(tracked) == TC_FOUND_KNOWN))
-            first = tracked;
-        if (first && tc_tracked_get_state(first) == TC_FOUND_KNOWN)
-            break;
-    }
-    return first;
+    struct tc_tracked *best = NULL;
+    for (uint32_t i = 0; i < findings->count; i++)
+        if (fits(findings, findings->items[i], found, of) && (!best || fits_better(findings->items[i], best)))
+            best = findings->items[i];
+    return best;
 }
 
 static struct tc_tracked *add_tracked(struct tc_gate_findings *findings)
