@@ -287,6 +287,21 @@ function cases.halts_keep_their_cases()
   assert(list_left_out(setup, model) == "damaged-disk late-join")
 end
 
+-- A program that never catches up may send no `sync`, from which the case with a lying peer would follow.
+function cases.broken_catch_up_keeps_late_join()
+  local setup, model = make_able()
+  setup.facts.out = project.make_absolute "turncoat"
+  local template = assert(host.read(host.library .. "/templates/turncoat-suite.lua"))
+  local function write_short() return (suite.write(suite.SHORT, template, setup, model, {})) end
+  assert(write_short():find '\n    { "late%-join", args = { traitor')
+  model.report.kinds.sync = nil
+  assert(write_short():find '\n    %-%- "late%-join"')
+  setup.catches_up = false
+  assert(write_short():find '\n    "late%-join",\n')
+  model.report.must_catch_up = false
+  assert(write_short():find '\n    %-%- "late%-join"')
+end
+
 -- Heavy replicas may be a quorum of view changes, too, so the answer names the missing fact before the weaker rule.
 function cases.weights()
   for _, rule in ipairs { "commit", "decide", "enter" } do
