@@ -212,10 +212,12 @@ function cases.lacks_are_named()
   assert(list_untested(setup, model) == virtual and list_left_out(setup, model) == "")
   assert(write_nightly(setup, model):find '\n  world = "live",')
   setup.world, model.second = "virtual", nil
-  assert(list_untested(setup, model) == "equivocate-half,lost-fsync,power-loss" and list_left_out(setup, model) == "")
+  local without_second = "equivocate-half,lost-fsync,power-loss,probe: second"
+  assert(list_untested(setup, model) == without_second and list_left_out(setup, model) == "")
   setup.stores_data = false
-  assert(list_untested(setup, model) == "equivocate-half" and list_left_out(setup, model):find "^power%-loss ")
-  assert(suite.summarise_gaps(write_nightly(setup, model)):find "equivocate%-half; it leaves out 6 ")
+  assert(list_untested(setup, model) == "equivocate-half,probe: second")
+  assert(list_left_out(setup, model):find "^power%-loss ")
+  assert(suite.summarise_gaps(write_nightly(setup, model)):find "equivocate%-half, probe: second; it leaves out 6 ")
   model.decided, model.report.kinds = nil, {}
   assert(not write_nightly(setup, model):find "waive", "init must waive nothing")
 end

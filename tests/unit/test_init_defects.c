@@ -41,6 +41,7 @@ static void the_suite_has_each_case_that_can_run(void **state)
     run_case("experiments_replace_the_hunt");
     run_case("nights_keep_their_corpus");
     run_case("halts_keep_their_cases");
+    run_case("broken_catch_up_keeps_late_join");
     run_case("lacks_are_named");
     run_case("untested_lines");
 }
