@@ -2,15 +2,6 @@
 
 #include "proxy/base/nodeset.h"
 
-/* Clients have no vote, so they do not count towards the bound f. */
-static uint32_t count_traitor_replicas(const struct tc_nodeset *set)
-{
-    uint32_t count = 0;
-    for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++)
-        count += tc_nodeset_has(set, node);
-    return count;
-}
-
 int tc_ledger_freeze(struct tc_ledger *ledger, const struct tc_nodeset *traitors, struct tc_error *err)
 {
     if (ledger->frozen) {
@@ -18,7 +9,7 @@ int tc_ledger_freeze(struct tc_ledger *ledger, const struct tc_nodeset *traitors
             return 0;
         return tc_error_set(err, TC_EREFUSED, "the traitors were named when the attack began and cannot change");
     }
-    uint32_t count = count_traitor_replicas(traitors);
+    uint32_t count = tc_nodeset_count_replicas(traitors);
     if (count > ledger->traitors_max)
         return tc_error_set(err, TC_EREFUSED,
                             "the attack names %u replica%s, the scenario allows %u; raise `traitors` in the "

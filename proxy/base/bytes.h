@@ -12,6 +12,22 @@ static inline struct tc_slice tc_slice_of(const char *text)
     return (struct tc_slice){(const uint8_t *)text, strlen(text)};
 }
 
+/* What follows the first `len` bytes, which it must have. */
+static inline struct tc_slice tc_slice_after(struct tc_slice text, size_t len)
+{
+    return (struct tc_slice){text.data + len, text.len - len};
+}
+
+/* Without the blanks and control characters at its ends. */
+static inline struct tc_slice tc_slice_trim(struct tc_slice text)
+{
+    while (text.len > 0 && text.data[0] <= ' ')
+        text = tc_slice_after(text, 1);
+    while (text.len > 0 && text.data[text.len - 1] <= ' ')
+        text.len--;
+    return text;
+}
+
 static inline bool tc_slices_equal(struct tc_slice a, struct tc_slice b)
 {
     return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);

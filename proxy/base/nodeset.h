@@ -31,6 +31,13 @@ static inline void tc_nodeset_remove(struct tc_nodeset *set, uint32_t node)
 }
 
 /* Number of members. */
+/* Leaves out clients, which have no vote. */
+static inline uint32_t tc_nodeset_count_replicas(const struct tc_nodeset *set)
+{
+    _Static_assert(TC_REPLICAS_MAX == 128, "the replicas fill two words");
+    return tc_bits_count(set->words[0]) + tc_bits_count(set->words[1]);
+}
+
 static inline uint32_t tc_nodeset_count(const struct tc_nodeset *set)
 {
     uint32_t count = 0;

@@ -16,6 +16,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* `TC_AUTO(tc_buf) text = {0};` declares a struct tc_buf that tc_buf_free releases at the end of its block. A Lua error
+ * skips that. jansson's json_auto_t does the same for a reference. */
+#define TC_AUTO(type) __attribute__((cleanup(type##_free))) struct type
+
 #define TC_NEVER_NS          UINT64_MAX
 #define TC_STATUS_UNKNOWN    256                 /* in place of an exit code that only another process was told */
 #define TC_REPLICAS_MAX      128                 /* replicas are nodes 0 … n-1 */

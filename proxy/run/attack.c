@@ -3,6 +3,7 @@
 #include "internal.h"
 
 #include "lua/host/api/script.h"
+#include "reports/out.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -14,21 +15,14 @@
 /* Writes "sha256 0123456789ab…" of the file's current content, for comparison with the output of sha256sum. */
 static void format_digest(const char *path, char text[static 24])
 {
-    struct tc_buf whole = {0};
-    char piece[8192];
+    TC_AUTO(tc_buf) whole = {0};
     uint8_t digest[32];
-    FILE *file = fopen(path, "rbe");
     snprintf(text, 24, "unreadable");
-    for (size_t n; file && (n = fread(piece, 1, sizeof piece, file)) > 0;)
-        tc_buf_bytes(&whole, piece, n);
-    if (file && !ferror(file) && !whole.failed) {
-        tc_digest_sha256((struct tc_slice){(const uint8_t *)tc_buf_get(&whole), whole.len}, digest);
-        snprintf(text, 24, "sha256 %02x%02x%02x%02x%02x%02x…", digest[0], digest[1], digest[2], digest[3], digest[4],
-                 digest[5]);
-    }
-    if (file)
-        fclose(file);
-    tc_buf_free(&whole);
+    if (tc_out_read(*path == '/' ? "" : ".", path, TC_BUF_MAX, &whole, NULL) < 0)
+        return;
+    tc_digest_sha256((struct tc_slice){(const uint8_t *)tc_buf_get(&whole), whole.len}, digest);
+    snprintf(text, 24, "sha256 %02x%02x%02x%02x%02x%02x…", digest[0], digest[1], digest[2], digest[3], digest[4],
+             digest[5]);
 }
 
 /* Reports the new script in observations.jsonl and keeps a line for the report, because the run can no longer be

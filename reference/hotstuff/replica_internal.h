@@ -94,8 +94,7 @@ struct hotstuff {
     uint64_t proposed_view;
     uint64_t crowd_view; /* view of the last proposals, and how many different ones arrived */
     uint32_t crowd;
-    uint32_t sent_type; /* the leader's last message in `sent_view`, for retransmission */
-    uint64_t sent_view;
+    uint64_t sent_view; /* that of the leader's last message, which is kept for retransmission */
     uint8_t *sent;
     size_t sent_len;
 

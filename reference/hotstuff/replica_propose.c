@@ -14,7 +14,6 @@ static void broadcast_and_store(struct hotstuff *r, uint32_t type, struct tc_sli
     free(r->sent);
     r->sent = kept;
     r->sent_len = frame.len;
-    r->sent_type = type;
     r->sent_view = r->base.view;
     tc_replica_broadcast(&r->base, frame);
 }

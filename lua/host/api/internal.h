@@ -85,7 +85,7 @@ struct tc_script {
 
     /* positions on the Lua stack; 0: none */
     int at_handler[TC_CALL_COUNT]; /* 0: none */
-    int at_attack, at_context, at_args, at_borrowed, at_timers, at_live;
+    int at_attack, at_context, at_args, at_borrowed;
 
     /* the current call; NULL between calls */
     const struct tc_call *call;

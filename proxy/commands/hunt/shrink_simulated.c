@@ -132,14 +132,6 @@ static int test_choices(void *self, bool *left_out, uint32_t count)
     return status;
 }
 
-static uint32_t count_replicas(const struct tc_nodeset *set)
-{
-    uint32_t count = 0;
-    for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++)
-        count += tc_nodeset_has(set, node);
-    return count;
-}
-
 static enum tc_hunt_cause find_cause(const struct tc_tape *tape, const bool *left_out,
                                      const struct tc_nodeset *signed_for, uint32_t f)
 {
@@ -147,7 +139,7 @@ static enum tc_hunt_cause find_cause(const struct tc_tape *tape, const bool *lef
     for (uint32_t i = 0; i < tape->item_count; i++)
         if (tape->items[i].decision > 0 && !left_out[tape->items[i].decision - 1])
             forges |= tc_tape_forges(&tape->items[i]);
-    if (count_replicas(signed_for) > f)
+    if (tc_nodeset_count_replicas(signed_for) > f)
         return TC_HUNT_OUTSIDE;
     if (tc_nodeset_count(signed_for) > 0)
         return TC_HUNT_TRAITOR;

@@ -4,33 +4,19 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct tc_slice drop_bytes(struct tc_slice text, size_t len)
-{
-    return (struct tc_slice){text.data + len, text.len - len};
-}
-
-static struct tc_slice trim(struct tc_slice text)
-{
-    while (text.len > 0 && text.data[0] <= ' ')
-        text = drop_bytes(text, 1);
-    while (text.len > 0 && text.data[text.len - 1] <= ' ')
-        text.len--;
-    return text;
-}
-
 bool tc_cometbft_address_read(struct tc_slice text, const char *host, char *out, size_t size)
 {
-    text = trim(text);
+    text = tc_slice_trim(text);
     const uint8_t *scheme = text.len ? memmem(text.data, text.len, "://", 3) : NULL;
     if (scheme && !tc_slice_is((struct tc_slice){text.data, (size_t)(scheme - text.data)}, "tcp"))
         return false;
     if (scheme)
-        text = drop_bytes(text, sizeof "tcp://" - 1);
+        text = tc_slice_after(text, sizeof "tcp://" - 1);
     const uint8_t *colon = text.len ? memrchr(text.data, ':', text.len) : NULL;
     if (!colon || colon + 1 == text.data + text.len)
         return false;
     const struct tc_slice named = {text.data, (size_t)(colon - text.data)};
-    const struct tc_slice port = drop_bytes(text, named.len);
+    const struct tc_slice port = tc_slice_after(text, named.len);
     const bool is_any = tc_slice_is(named, "") || tc_slice_is(named, "0.0.0.0") || tc_slice_is(named, "[::]");
     const int len = snprintf(out, size, "%.*s%.*s", is_any ? (int)strlen(host) : (int)named.len,
                              is_any ? host : (const char *)named.data, (int)port.len, (const char *)port.data);
@@ -42,7 +28,7 @@ bool tc_cometbft_address_find(struct tc_slice list, const char *id, char *out, s
     while (list.len > 0) {
         const uint8_t *comma = memchr(list.data, ',', list.len);
         const struct tc_slice entry = {list.data, comma ? (size_t)(comma - list.data) : list.len};
-        const struct tc_slice peer = trim(entry);
+        const struct tc_slice peer = tc_slice_trim(entry);
         const uint8_t *at = peer.len ? memchr(peer.data, '@', peer.len) : NULL;
         if (at) {
             const size_t before = (size_t)(at - peer.data);
@@ -50,9 +36,9 @@ bool tc_cometbft_address_find(struct tc_slice list, const char *id, char *out, s
             const size_t begin = slash ? (size_t)(slash + 1 - peer.data) : 0;
             if (!id ||
                 (before - begin == strlen(id) && strncasecmp((const char *)peer.data + begin, id, before - begin) == 0))
-                return tc_cometbft_address_read(drop_bytes(peer, before + 1), "", out, size);
+                return tc_cometbft_address_read(tc_slice_after(peer, before + 1), "", out, size);
         }
-        list = drop_bytes(list, entry.len + (comma != NULL));
+        list = tc_slice_after(list, entry.len + (comma != NULL));
     }
     return false;
 }

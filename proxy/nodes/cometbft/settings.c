@@ -91,20 +91,6 @@ static bool is_blank(uint8_t byte)
     return byte == ' ' || byte == '\t' || byte == '\r';
 }
 
-static struct tc_slice drop_bytes(struct tc_slice text, size_t len)
-{
-    return (struct tc_slice){text.data + len, text.len - len};
-}
-
-static struct tc_slice trim(struct tc_slice text)
-{
-    while (text.len > 0 && is_blank(text.data[0]))
-        text = drop_bytes(text, 1);
-    while (text.len > 0 && is_blank(text.data[text.len - 1]))
-        text.len--;
-    return text;
-}
-
 static bool has_prefix(struct tc_slice text, const char *with)
 {
     const size_t len = strlen(with);
@@ -147,7 +133,7 @@ static bool read_unit(struct tc_slice *text, uint64_t *unit_ns)
         if (!has_prefix(*text, units[i].name))
             continue;
         const size_t len = strlen(units[i].name);
-        *text = drop_bytes(*text, len);
+        *text = tc_slice_after(*text, len);
         *unit_ns = units[i].ns;
         return true;
     }
@@ -161,7 +147,7 @@ static size_t read_digits(struct tc_slice *text, uint64_t *value)
     *value = 0;
     for (; count < text->len && text->data[count] >= '0' && text->data[count] <= '9'; count++)
         *value = *value > DAY_NS ? *value : *value * 10 + (text->data[count] - '0');
-    *text = drop_bytes(*text, count);
+    *text = tc_slice_after(*text, count);
     return count;
 }
 
@@ -171,13 +157,13 @@ static bool read_duration_part(struct tc_slice *text, uint64_t *ns)
     uint64_t whole, unit_ns, fraction = 0, scale = 1;
     size_t digits = read_digits(text, &whole);
     if (has_prefix(*text, ".")) {
-        *text = drop_bytes(*text, 1);
+        *text = tc_slice_after(*text, 1);
         for (; text->len > 0 && text->data[0] >= '0' && text->data[0] <= '9'; digits++) {
             if (scale < 1000000) { /* further digits are ignored */
                 fraction = fraction * 10 + (text->data[0] - '0');
                 scale *= 10;
             }
-            *text = drop_bytes(*text, 1);
+            *text = tc_slice_after(*text, 1);
         }
     }
     if (digits == 0 || !read_unit(text, &unit_ns))
@@ -192,7 +178,7 @@ bool tc_cometbft_duration(struct tc_slice text, uint64_t *ns)
     struct tc_slice digits = text;
     *ns = 0;
     if (has_prefix(text, "+"))
-        text = digits = drop_bytes(text, 1);
+        text = digits = tc_slice_after(text, 1);
     if (read_digits(&digits, ns) > 0 && digits.len == 0) { /* nanoseconds without a unit */
         *ns = *ns > DAY_NS ? DAY_NS : *ns;
         return true;
@@ -231,7 +217,7 @@ static uint64_t read_port(struct tc_slice text)
     size_t at = text.len;
     while (at > 0 && text.data[at - 1] != ':')
         at--;
-    struct tc_slice digits = drop_bytes(text, at);
+    struct tc_slice digits = tc_slice_after(text, at);
     return at > 0 && read_digits(&digits, &port) > 0 && digits.len == 0 && port <= 65535 ? port : 0;
 }
 
@@ -283,7 +269,7 @@ static void advance(struct reader *r, size_t len)
 {
     for (; len > 0 && r->rest.len > 0; len--) {
         r->line += r->rest.data[0] == '\n';
-        r->rest = drop_bytes(r->rest, 1);
+        r->rest = tc_slice_after(r->rest, 1);
     }
 }
 
@@ -305,7 +291,7 @@ static struct tc_slice take_until(struct reader *r, const char *ends)
     const struct tc_slice begin = r->rest;
     while (r->rest.len > 0 && !is_at_any(r, ends))
         advance(r, 1);
-    return trim((struct tc_slice){begin.data, begin.len - r->rest.len});
+    return tc_slice_trim((struct tc_slice){begin.data, begin.len - r->rest.len});
 }
 
 /* Skips what stands between values: blanks, line breaks, commas and comments. False: the text has ended. */
@@ -376,7 +362,7 @@ static int read_scalar(struct reader *r, const char *name)
                                            "a text of at most 16 KiB without escapes"};
     const struct reader before = *r;
     struct tc_slice text = is_at_any(r, "\"'") ? take_string(r) : take_until(r, ",]}#\n");
-    const struct tc_slice written = trim((struct tc_slice){before.rest.data, before.rest.len - r->rest.len});
+    const struct tc_slice written = tc_slice_trim((struct tc_slice){before.rest.data, before.rest.len - r->rest.len});
     const struct key *key = find_key(name);
     if (!key)
         return 0;
@@ -447,7 +433,7 @@ static struct tc_slice take_text(struct tc_slice *row)
     const uint8_t *end = row->len ? memchr(row->data, '\0', row->len) : NULL;
     const struct tc_slice text = {row->data, end ? (size_t)(end - row->data) : row->len};
     if (row->len > 0)
-        *row = drop_bytes(*row, text.len + (end != NULL));
+        *row = tc_slice_after(*row, text.len + (end != NULL));
     return text;
 }
 
@@ -458,7 +444,7 @@ static bool take_variable_part(struct tc_slice *text, const char *name)
     for (; name[i]; i++)
         if (i == text->len || text->data[i] != (strchr(".-", name[i]) ? '_' : toupper((uint8_t)name[i])))
             return false;
-    *text = drop_bytes(*text, i);
+    *text = tc_slice_after(*text, i);
     return true;
 }
 

@@ -32,12 +32,12 @@ static const uint8_t *take(struct tc_layout_decoder *r, size_t size)
     return at;
 }
 
-static uint64_t read_fixed(struct tc_layout_decoder *r, size_t size)
+static uint64_t read_fixed(struct tc_layout_decoder *r, size_t size, bool is_big_endian)
 {
     const uint8_t *bytes = take(r, size);
     uint64_t value = 0;
     for (size_t i = 0; bytes && i < size; i++)
-        value |= (uint64_t)bytes[i] << (8 * (r->encoding->big_endian ? size - 1 - i : i));
+        value |= (uint64_t)bytes[i] << (8 * (is_big_endian ? size - 1 - i : i));
     return value;
 }
 
@@ -63,15 +63,6 @@ static uint64_t read_uleb128(struct tc_layout_decoder *r)
     return require(r, 0, false);
 }
 
-static uint64_t read_little(struct tc_layout_decoder *r, size_t size)
-{
-    const uint8_t *bytes = take(r, size);
-    uint64_t value = 0;
-    for (size_t i = 0; bytes && i < size; i++)
-        value |= (uint64_t)bytes[i] << (8 * i);
-    return value;
-}
-
 static uint64_t read_compact(struct tc_layout_decoder *r)
 {
     const uint8_t *first = take(r, 1);
@@ -80,11 +71,11 @@ static uint64_t read_compact(struct tc_layout_decoder *r)
     const unsigned mode = *first & 3;
     if (mode == 3) {
         const size_t size = (*first >> 2) + 4u;
-        const uint64_t value = size <= 8 ? read_little(r, size) : require(r, 0, false);
+        const uint64_t value = size <= 8 ? read_fixed(r, size, false) : require(r, 0, false);
         return require(r, value, value >= UINT64_C(1) << 30 && value >> (8 * (size - 1)) > 0);
     }
     r->at--;
-    const uint64_t value = read_little(r, (size_t)1 << mode) >> 2;
+    const uint64_t value = read_fixed(r, (size_t)1 << mode, false) >> 2;
     return require(r, value, mode == 0 || value >= UINT64_C(1) << (mode == 1 ? 6 : 14));
 }
 
@@ -98,7 +89,7 @@ static uint64_t read_varint(struct tc_layout_decoder *r)
     if (*first > 253)
         return require(r, 0, false);
     const size_t size = (size_t)2 << (*first - 251);
-    const uint64_t value = read_fixed(r, size);
+    const uint64_t value = read_fixed(r, size, r->encoding->big_endian);
     return require(r, value, size == 2 ? value > 250 : value >> (4 * size) > 0);
 }
 
@@ -112,7 +103,7 @@ static uint64_t read_number(struct tc_layout_decoder *r, uint8_t number)
     case TC_LAYOUT_VARINT:
         return read_varint(r);
     default:
-        return read_fixed(r, number);
+        return read_fixed(r, number, r->encoding->big_endian);
     }
 }
 
@@ -190,11 +181,12 @@ static bool read_single(struct tc_layout_decoder *r, const struct tc_layout *lay
     switch (layout->kind) {
     case TC_LAYOUT_INTEGER:
     case TC_LAYOUT_FLOAT:
-        value = layout->kind == TC_LAYOUT_FLOAT ? read_fixed(r, layout->size) : read_integer(r, layout);
+        value = layout->kind == TC_LAYOUT_FLOAT ? read_fixed(r, layout->size, r->encoding->big_endian)
+                                                : read_integer(r, layout);
         store_bits(value, layout->size, into);
         break;
     case TC_LAYOUT_BOOL:
-        value = read_fixed(r, 1);
+        value = read_fixed(r, 1, false);
         *(protobuf_c_boolean *)into = value == 1;
         require(r, value, value <= 1);
         break;
