@@ -13,7 +13,7 @@
 
 void tc_csv_add_text(struct tc_buf *out, const char *text)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, text);
     const char *clean = tc_buf_get(&line);
     const bool is_formula = *clean && strchr(FORMULA_STARTS, *clean);
@@ -27,7 +27,6 @@ void tc_csv_add_text(struct tc_buf *out, const char *text)
     }
     tc_buf_add(out, is_quoted ? "\"" : "");
     out->failed |= line.failed;
-    tc_buf_free(&line);
 }
 
 void tc_csv_add_number(struct tc_buf *out, double value)
@@ -152,10 +151,9 @@ int tc_csv_number(const struct tc_csv *csv, int index, const char *column, doubl
     *value = strtod(text, &end);
     if (fits && !*end && fabs(*value) <= 1e15)
         return 0;
-    struct tc_buf shown = {0};
+    TC_AUTO(tc_buf) shown = {0};
     tc_buf_escape(&shown, TC_ESCAPE_TERMINAL, text);
     tc_error_set(err, TC_EMALFORMED, "%s:%" PRIu64 ": %s: expected a number, found '%s'", csv->name, csv->line, column,
                  tc_buf_get(&shown));
-    tc_buf_free(&shown);
     return TC_EMALFORMED;
 }

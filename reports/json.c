@@ -13,10 +13,9 @@
 
 static json_t *describe_size(const char *text, size_t len)
 {
-    struct tc_buf clean = {0};
+    TC_AUTO(tc_buf) clean = {0};
     tc_buf_escape_bytes(&clean, TC_ESCAPE_UTF8, text, len);
     json_t *string = clean.failed ? NULL : json_stringn(tc_buf_get(&clean), clean.len);
-    tc_buf_free(&clean);
     return string;
 }
 
@@ -111,7 +110,7 @@ bool tc_json_has(const json_t *object, const char *name)
 
 const char *tc_json_node_list(const json_t *nodes, char *buffer, size_t size)
 {
-    struct tc_buf list = {0};
+    TC_AUTO(tc_buf) list = {0};
     size_t count = json_array_size(nodes);
     for (size_t i = 0; i < count; i++) {
         char name[8];
@@ -124,7 +123,6 @@ const char *tc_json_node_list(const json_t *nodes, char *buffer, size_t size)
         tc_buf_add(&list, name);
     }
     snprintf(buffer, size, "%s", count ? tc_buf_get(&list) : "none");
-    tc_buf_free(&list);
     return buffer;
 }
 
@@ -182,16 +180,14 @@ bool tc_json_beyond(const json_t *result)
 
 static int save_as(const char *dir, const char *name, const json_t *value, size_t flags, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     char *dump = value ? json_dumps(value, flags | JSON_PRESERVE_ORDER) : NULL;
     if (!dump)
         return tc_error_set(err, TC_EMEMORY, "%s/%s: no memory for it", dir, name);
     tc_buf_add(&text, dump);
     tc_buf_add(&text, "\n");
     free(dump);
-    const int rc = tc_out_file(dir, name, &text, err);
-    tc_buf_free(&text);
-    return rc;
+    return tc_out_file(dir, name, &text, err);
 }
 
 int tc_json_save(const char *dir, const char *name, const json_t *value, struct tc_error *err)
@@ -233,7 +229,7 @@ json_t *tc_json_parse(struct tc_slice text, json_error_t *why)
 
 json_t *tc_json_load(const char *dir, const char *name, size_t bytes_max, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     char path[640];
     json_error_t where = {0};
     int rc = tc_out_read(dir, name, bytes_max, &text, err);
@@ -242,7 +238,6 @@ json_t *tc_json_load(const char *dir, const char *name, size_t bytes_max, struct
     if (rc == 0)
         rc = tc_clean(path, &clean, err);
     json_t *value = rc == 0 ? tc_json_parse(clean, &where) : NULL;
-    tc_buf_free(&text);
     if (rc < 0 || json_is_object(value))
         return value;
     tc_error_set(err, TC_EMALFORMED, "%s: line %d: expected a JSON object: %s", path, value ? 1 : where.line,

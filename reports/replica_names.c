@@ -128,23 +128,21 @@ void tc_names_store(json_t *result, const json_t *names)
 
 static void list_if_changed(json_t *result, const char *text)
 {
-    struct tc_buf named = {0};
+    TC_AUTO(tc_buf) named = {0};
     tc_names_apply(result, text, &named);
     if (strcmp(tc_buf_get(&named), text) != 0) {
         if (!tc_json_has(result, TC_VERBATIM_KEY))
             tc_json_set(result, TC_VERBATIM_KEY, json_array());
         json_array_append_new(json_object_get(result, TC_VERBATIM_KEY), tc_json_text(text));
     }
-    tc_buf_free(&named);
 }
 
 void tc_names_keep_verbatim(json_t *result, const char *text)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, text); /* as a summary has it */
     list_if_changed(result, text);
     list_if_changed(result, tc_buf_get(&line));
-    tc_buf_free(&line);
 }
 
 const char *tc_names_node(const json_t *names, uint32_t node, char buffer[static 8])
@@ -286,13 +284,12 @@ static const char *match_pattern(const json_t *names, const char *pattern, const
 static const char *match_form(const json_t *names, const char *text, const char *at, struct tc_buf *out)
 {
     for (const struct form *form = forms; form < forms + sizeof forms / sizeof *forms; form++) {
-        struct tc_buf named = {0};
+        TC_AUTO(tc_buf) named = {0};
         const char *end = match_pattern(names, form->pattern, at, &named);
         const bool is_match = end && (!form->context || strstr(text, form->context));
         if (is_match)
             tc_buf_add(out, tc_buf_get(&named));
         out->failed |= named.failed;
-        tc_buf_free(&named);
         if (is_match)
             return end;
     }
@@ -359,11 +356,10 @@ void tc_names_apply(const json_t *names, const char *text, struct tc_buf *out)
 
 void tc_names_apply_list(const json_t *names, const char *text, struct tc_buf *out)
 {
-    struct tc_buf named = {0};
+    TC_AUTO(tc_buf) named = {0};
     const char *end = tc_names_are_valid(names) ? match_list(tc_names_list(names), text, &named) : NULL;
     tc_buf_format(out, "%s%s", end ? tc_buf_get(&named) : "", end ? end : text);
     out->failed |= named.failed;
-    tc_buf_free(&named);
 }
 
 void tc_names_set_current(json_t *names)
@@ -379,7 +375,7 @@ const json_t *tc_names_current(void)
 
 void tc_names_print(FILE *stream, const char *format, ...)
 {
-    struct tc_buf text = {0}, named = {0};
+    TC_AUTO(tc_buf) text = {0}, named = {0};
     va_list args;
     va_start(args, format);
     tc_buf_vformat(&text, format, args);
@@ -391,6 +387,4 @@ void tc_names_print(FILE *stream, const char *format, ...)
     else
         (void)fputs(tc_buf_get(&named), stream);
     va_end(args);
-    tc_buf_free(&text);
-    tc_buf_free(&named);
 }

@@ -143,7 +143,7 @@ static json_t *recover_headline(const json_t *result)
     const char *sentence = tc_json_string(result, "sentence");
     const char *oracle = skip_phrase(sentence, "VIOLATED ");
     const char *rest = skip_phrase(sentence, tc_json_string(result, "verdict"));
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (oracle) {
         const size_t len = strcspn(oracle, ",:");
         tc_buf_bytes(&text, oracle, len);
@@ -155,7 +155,6 @@ static json_t *recover_headline(const json_t *result)
         tc_buf_add(&text, sentence);
     }
     json_t *headline = copy_before(tc_buf_get(&text), tc_json_has(result, "first") ? ": " : "\n");
-    tc_buf_free(&text);
     return headline;
 }
 

@@ -125,13 +125,12 @@ static bool write_text(struct stream *s, const char *bytes, size_t len)
 static ssize_t take_printed(void *self, const char *bytes, size_t len)
 {
     struct stream *s = self;
-    struct tc_buf clean = {0};
+    TC_AUTO(tc_buf) clean = {0};
     erase_progress();
     if (s->painted)
         return write_text(s, bytes, len) ? (ssize_t)len : 0;
     escape_text(s, bytes, len, &clean);
     const bool done = !clean.failed && write_text(s, tc_buf_get(&clean), clean.len);
-    tc_buf_free(&clean);
     return done ? (ssize_t)len : 0;
 }
 
@@ -194,7 +193,7 @@ static size_t measure_columns(const char *text, size_t columns)
 void tc_screen_progress(const char *line)
 {
     struct winsize size;
-    struct tc_buf clean = {0};
+    TC_AUTO(tc_buf) clean = {0};
     const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
     fflush(stdout);
     erase_progress();
@@ -202,5 +201,4 @@ void tc_screen_progress(const char *line)
     (void)write_screen(&out, tc_buf_get(&clean),
                        measure_columns(tc_buf_get(&clean), known ? size.ws_col - 1u : SIZE_MAX));
     progress_shown = clean.len > 0;
-    tc_buf_free(&clean);
 }

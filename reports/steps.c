@@ -84,9 +84,8 @@ static json_t *copy_object(const json_t *object, const struct member *members)
 static json_t *import_table(const char *text, const struct member *members)
 {
     json_error_t ignored;
-    json_t *table = tc_json_parse((struct tc_slice){(const uint8_t *)text, strlen(text)}, &ignored);
+    json_auto_t *table = tc_json_parse((struct tc_slice){(const uint8_t *)text, strlen(text)}, &ignored);
     json_t *copy = copy_object(table, members);
-    json_decref(table);
     return copy;
 }
 

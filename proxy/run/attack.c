@@ -277,7 +277,7 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
         return;
     const struct tc_recorder_seen seen = tc_recorder_seen(run->recorder);
     struct tc_decisions_end *end = &run->attack.end;
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     *end = (struct tc_decisions_end){.decisions = seen.decisions,
                                      .observations = seen.observations,
                                      .exit_code = exit_code,
@@ -296,5 +296,4 @@ void tc_run_decisions_end(struct tc_run *run, const struct tc_verdict_summary *s
     end->hash = tc_recorder_seen(run->recorder).hash;
     tc_decisions_end_line(&line, end);
     tc_recorder_end_decisions(run->recorder, tc_buf_get(&line));
-    tc_buf_free(&line);
 }

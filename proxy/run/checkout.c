@@ -122,11 +122,9 @@ static bool find_outside(const char *line, char out[static PATH_MAX])
  * path into the run's own checkout is relative in the line that repeats the run. */
 static bool find_as_typed(const struct tc_checkout *c, char out[static PATH_MAX])
 {
-    json_t *result = tc_result_read(c->folder, &(struct tc_error){0});
+    json_auto_t *result = tc_result_read(c->folder, &(struct tc_error){0});
     const char *repeat = json_string_value(json_array_get(json_object_get(result, "repeat"), 0));
-    const bool is_found = find_outside(repeat, out) && find_outside(tc_json_string(result, "command"), out);
-    json_decref(result);
-    return is_found;
+    return find_outside(repeat, out) && find_outside(tc_json_string(result, "command"), out);
 }
 
 static int find_cluster(struct tc_checkout *c, const char *recorded, const char *chosen, struct tc_error *err)

@@ -16,27 +16,24 @@
 static bool is_distrusted(const char *dir)
 {
     struct tc_error err = {0};
-    json_t *result = tc_result_read(dir, &err);
+    json_auto_t *result = tc_result_read(dir, &err);
     bool is_found = false;
     const json_t *claims = json_object_get(result, "claims");
     for (size_t i = 0; i < json_array_size(claims); i++) {
         const json_t *claim = json_array_get(claims, i);
         is_found |= tc_json_is(claim, "cause", "not-faithful");
     }
-    json_decref(result);
     return is_found;
 }
 
 void tc_run_print_line(const char *label, const char *text)
 {
-    struct tc_buf line = {0}, named = {0};
+    TC_AUTO(tc_buf) line = {0}, named = {0};
     tc_names_apply(tc_names_current(), text, &named);
     tc_buf_add(&line, label);
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, tc_buf_get(&named));
     tc_buf_add(&line, "\n");
     tc_screen_painted(tc_buf_get(&line));
-    tc_buf_free(&line);
-    tc_buf_free(&named);
 }
 
 /* `latest` names the run that gave the exit code. */

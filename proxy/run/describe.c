@@ -153,7 +153,7 @@ static void add_cluster(struct tc_buf *t, struct tc_run *run)
 static int write_copy(const char *dir, const char *name, struct tc_slice bytes, struct tc_error *err)
 {
     char folder[PATH_MAX];
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (name[0] == '/' || name[0] == '~' || strstr(name, "..") ||
         snprintf(folder, sizeof folder, "%s/protocol/%s", dir, name) >= (int)sizeof folder)
         return 0;
@@ -163,18 +163,16 @@ static int write_copy(const char *dir, const char *name, struct tc_slice bytes, 
     int result = tc_files_make_path(folder, err);
     if (result == 0)
         result = tc_out_file(folder, slash + 1, &text, err);
-    tc_buf_free(&text);
     return result;
 }
 
 /* Keeps the protocol file and its schemas, so that the directory can be judged on another machine. */
 static int copy_protocol(const char *dir, const struct tc_protocol_files *files, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     int result = tc_out_read("", files->path + 1, TC_BUF_MAX, &text, err);
     if (result == 0)
         result = write_copy(dir, strrchr(files->path, '/') + 1, (struct tc_slice){(uint8_t *)text.data, text.len}, err);
-    tc_buf_free(&text);
     for (uint32_t i = 0; result == 0 && i < files->schema_count; i++)
         result = write_copy(dir, files->schemas[i].name, files->schemas[i].text, err);
     return result;
@@ -194,13 +192,12 @@ static int write_long_keys(const struct tc_run *run, struct tc_error *err)
 
 int tc_run_describe_cluster(struct tc_run *run, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_add(&text, "-- The cluster of this run, as it was on the wire. To judge the run's capture again:\n"
                       "--\n"
                       "--   turncoat check trace.pcap\n");
     add_cluster(&text, run);
     int result = tc_out_file(run->dir, "cluster.lua", &text, err);
-    tc_buf_free(&text);
     if (result == 0)
         result = write_long_keys(run, err);
     const struct tc_protocol_files *files = &run->session.protocol->files;

@@ -71,10 +71,9 @@ static void make_command(const struct tc_snapshot_process *p, enum tc_runtime ru
 
 static void print_line(const char *label, const char *text)
 {
-    struct tc_buf safe = {0};
+    TC_AUTO(tc_buf) safe = {0};
     tc_buf_escape(&safe, TC_ESCAPE_TERMINAL, text);
     printf("    %-9s%s\n", label, tc_buf_get(&safe));
-    tc_buf_free(&safe);
 }
 
 static void print_command(const char *const *words)
@@ -230,12 +229,11 @@ void tc_dump_finding(const char *kind, const struct tc_run_request *request, con
     struct tc_error err = {0};
     if (!kind || result->exit_code == tc_error_exit(TC_EINTERRUPTED))
         return;
-    json_t *json = tc_result_read(result->dir, &err);
+    json_auto_t *json = tc_result_read(result->dir, &err);
     if (json && (!json_is_object(json_object_get(json, "first")) || !result->end.virtual_record)) {
         printf("dumped    nothing, since the run has no finding in virtual time\n");
     } else if (!json || dump_result(kind, request, result, json, &err) < 0) {
         (void)tc_error_wrap(&err, "--dump");
         tc_failure_print(err.text);
     }
-    json_decref(json);
 }

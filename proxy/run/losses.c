@@ -61,9 +61,8 @@ static json_t *select_file(const json_t *lost, size_t count, const char *file)
 
 static size_t count_entries(const json_t *lost, size_t count, const char *file)
 {
-    json_t *selected = select_file(lost, count, file);
+    json_auto_t *selected = select_file(lost, count, file);
     const size_t found = json_array_size(selected);
-    json_decref(selected);
     return found;
 }
 

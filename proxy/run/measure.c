@@ -73,7 +73,7 @@ int tc_measure_parse_condition(const struct tc_metrics *metrics, const char *tex
 static void print_value(const struct tc_sweep_entry *entry, const struct tc_measure_spec *measure, double value,
                         bool met, bool is_bound)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (isnan(value))
         tc_buf_add(&text, "no data");
     else if (entry->key == TC_SWEEP_HOLDS)
@@ -83,7 +83,6 @@ static void print_value(const struct tc_sweep_entry *entry, const struct tc_meas
     printf("%-9s %s: %s%s\n", entry->key == TC_SWEEP_HOLDS ? "holds" : "measure",
            entry->key == TC_SWEEP_HOLDS ? entry->text : measure->label, tc_buf_get(&text),
            is_bound ? " (" TC_JSON_PROCESSOR_BOUND ")" : "");
-    tc_buf_free(&text);
 }
 
 int tc_measures_report(const struct tc_metrics *metrics, const struct tc_sweep_spec *sweep, const char *dir,

@@ -55,14 +55,13 @@ static void warn_of_missing(const char *listing)
         return;
     tc_warp_list_missing(listing, out);
     fclose(out);
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_escape(&text, TC_ESCAPE_TERMINAL, names);
     if (names[0])
         fprintf(stderr,
                 "turncoat: the nodes lack these variables, since their values may be secret and were not recorded. If "
                 "the nodes read one, set it as it was:%s\n",
                 tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 int tc_repeat_load_environment(const char *path, struct tc_run_request *request, struct tc_error *err)

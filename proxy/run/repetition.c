@@ -158,7 +158,7 @@ static uint32_t add_changed_files(const struct tc_repetition *r, struct tc_buf *
 static void add_virtual_cause(const struct tc_repetition *r, struct tc_buf *out)
 {
     const struct tc_virtual *then = r->then->virtual_record, *now = r->now->virtual_record;
-    struct tc_buf events = {0};
+    TC_AUTO(tc_buf) events = {0};
     tc_virtual_describe_events(then->event_count ? then : now, &events);
     /* Every run of such a machine has this event, so another environment is the likelier cause. */
     const bool is_routine =
@@ -175,7 +175,6 @@ static void add_virtual_cause(const struct tc_repetition *r, struct tc_buf *out)
     else
         tc_buf_add(out, "what is not recorded: a library of the system, another build of turncoat, the times of files, "
                         "or what a program reads in /proc");
-    tc_buf_free(&events);
 }
 
 static void add_verdicts(const struct tc_repetition *r, struct tc_buf *out)
@@ -210,11 +209,10 @@ enum tc_repetition_outcome tc_repetition_explain(const struct tc_repetition *r, 
     const struct tc_decisions_end *then = r->then, *now = r->now;
     const bool is_identical = then->virtual_record->wire == now->virtual_record->wire && then->hash == now->hash &&
                               strcmp(then->verdict, now->verdict) == 0;
-    struct tc_buf files = {0};
+    TC_AUTO(tc_buf) files = {0};
     const bool is_other_build = add_changed_files(r, &files) > 0;
     if (is_other_build)
         tc_buf_format(out, "replayed  the same faults on another build: %s\n", tc_buf_get(&files));
-    tc_buf_free(&files);
     if (is_identical) {
         tc_buf_format(out,
                       "repeated  identical: wire %016" PRIx64 ", %" PRIu64 " observations, %" PRIu64

@@ -188,7 +188,7 @@ static void describe_case(struct tc_run *run, struct tc_buf *out)
 /* In a world without attacks, the traitors are not known. */
 static int open_suspects(struct tc_run *run, struct tc_error *err)
 {
-    struct tc_buf name = {0};
+    TC_AUTO(tc_buf) name = {0};
     describe_case(run, &name);
     run->suspects = tc_suspects_new(run->session.protocol, &run->session.env);
     run->labels = tc_labels_new(&(struct tc_labels_config){
@@ -197,7 +197,6 @@ static int open_suspects(struct tc_run *run, struct tc_error *err)
         .attack = tc_run_attack_name(run),
         .seed = run->request->seed,
         .traitors = run->request->world->can_attack ? &run->session.ledger->traitors : NULL});
-    tc_buf_free(&name);
     return run->suspects && run->labels ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for the detector of suspects");
 }
 
@@ -247,12 +246,10 @@ static void close_run(struct tc_run *run)
 /* A gate can list such a case as not tested, but the exit code does not tell it from a mistake in a file. */
 static void mark_unfit(const char *dir, const struct tc_error *why)
 {
-    struct tc_buf gate = {0}, text = {0};
+    TC_AUTO(tc_buf) gate = {0}, text = {0};
     tc_buf_add(&text, why->text);
     if (dir && tc_html_read_gate(dir, &gate))
         (void)tc_out_file(dir, TC_HTML_UNFIT_FILE, &text, NULL);
-    tc_buf_free(&gate);
-    tc_buf_free(&text);
 }
 
 /* Whether the run ended at an action that its files do not provide for. A key that is named but missing is a mistake.

@@ -169,10 +169,9 @@ static void show_traitors(struct tc_run *run)
     if (tc_run_is_quiet(run) || !is_news || !run->session.ledger->frozen)
         return;
     run->display.traitors_shown = count;
-    json_t *traitors = tc_json_nodes(&run->session.ledger->traitors);
+    json_auto_t *traitors = tc_json_nodes(&run->session.ledger->traitors);
     char list[TC_NODES_MAX * 8];
     tc_names_print(stdout, "traitors  %s\n", tc_json_node_list(traitors, list, sizeof list));
-    json_decref(traitors);
     fflush(stdout);
 }
 
@@ -230,13 +229,12 @@ void tc_run_show_observation(struct tc_run *run, const struct tc_observation *ob
         is_shown_with_verdict(observation))
         return;
     const bool is_of_script = observation->note.kind == TC_NOTE_SCRIPT || observation->note.kind == TC_NOTE_TABLE;
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_names_apply(is_of_script && tc_run_has_user_script(run) ? NULL : tc_names_current(), observation->text, &text);
     if (run->request->verbose)
         show_note(tc_buf_get(&text));
     else
         snprintf(run->display.last_note, sizeof run->display.last_note, "%s", tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 void tc_run_show_progress(struct tc_run *run, uint64_t now_ns)

@@ -127,25 +127,22 @@ static void add_unsigned_types(const struct tc_signature_totals *totals, struct 
 
 static void print_note(const struct tc_buf *text)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, tc_buf_get(text));
     if (line.len > 0)
         printf("note      %s\n", tc_buf_get(&line));
-    tc_buf_free(&line);
 }
 
 void tc_run_signatures_show(const struct tc_run *run)
 {
     const struct tc_signature_totals *totals = get_totals(run);
-    struct tc_buf model = {0}, gaps = {0};
+    TC_AUTO(tc_buf) model = {0}, gaps = {0};
     if (!totals)
         return;
     add_scheme(totals->scheme, &model);
     add_gaps(run, totals, &gaps);
     print_note(&model);
     print_note(&gaps);
-    tc_buf_free(&model);
-    tc_buf_free(&gaps);
 }
 
 void tc_run_signatures_report(const struct tc_run *run, struct tc_run_info *info)

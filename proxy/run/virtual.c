@@ -98,12 +98,10 @@ static uint64_t get_real_ns(const struct tc_run *run)
 static const char *format_record(const char *before, void (*describe)(const struct tc_virtual *, struct tc_buf *),
                                  char text[static CAVEAT_MAX])
 {
-    struct tc_buf raw = {0}, safe = {0};
+    TC_AUTO(tc_buf) raw = {0}, safe = {0};
     describe(tc_warp_record(), &raw);
     tc_buf_escape(&safe, TC_ESCAPE_TERMINAL, tc_buf_get(&raw));
     snprintf(text, CAVEAT_MAX, "%s%s", before, tc_buf_get(&safe));
-    tc_buf_free(&raw);
-    tc_buf_free(&safe);
     return text;
 }
 

@@ -286,7 +286,7 @@ int tc_node_config_parse(const char *name, const char *text, struct tc_node_conf
     json_error_t why;
     struct reader r = {name, text, err};
     memset(out, 0, sizeof *out);
-    json_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &why);
+    json_auto_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &why);
     if (!root)
         return tc_error_set(err, TC_EUSAGE, "%s, line %d: expected JSON, found: %s", name, why.line, why.text);
     int rc = json_is_object(root) ? read_keys(&r, root, out) : refuse(&r, "protocol", 0, "an object", root);
@@ -296,7 +296,6 @@ int tc_node_config_parse(const char *name, const char *text, struct tc_node_conf
     }
     if (rc == 0)
         rc = read_nodes(&r, root, out);
-    json_decref(root);
     return rc;
 }
 

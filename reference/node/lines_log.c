@@ -231,7 +231,7 @@ static int read_line(struct tc_slice line, int depth, struct tc_log_line *out, c
         return 0;
     }
     line = tc_log_object(line);
-    json_t *object = json_loadb((const char *)line.data, line.len, JSON_DISABLE_EOF_CHECK, &why);
+    json_auto_t *object = json_loadb((const char *)line.data, line.len, JSON_DISABLE_EOF_CHECK, &why);
     if (!object)
         return tc_error_set(err, TC_EMALFORMED, "not a JSON line: %s", why.text);
     const char *message = get_first_string(object, messages), *inner = get_first_string(object, wraps);
@@ -240,7 +240,6 @@ static int read_line(struct tc_slice line, int depth, struct tc_log_line *out, c
         rc = read_line((struct tc_slice){(const uint8_t *)inner, strlen(inner)}, depth + 1, out, fields, count, err);
     else
         read_object(object, message ? message : "", out, fields, count);
-    json_decref(object);
     return rc;
 }
 

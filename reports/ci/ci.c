@@ -83,11 +83,10 @@ static void copy_details(json_t *item, const json_t *result)
 {
     const json_t *first = json_object_get(result, "first"),
                  *repeat = json_array_get(json_object_get(result, "repeat"), 0);
-    struct tc_buf time = {0};
+    TC_AUTO(tc_buf) time = {0};
     if (tc_json_ns(result, "duration_ns") != TC_NEVER_NS)
         tc_buf_duration(&time, tc_json_ns(result, "duration_ns"));
     tc_json_set_text(item, "time", tc_buf_get(&time));
-    tc_buf_free(&time);
     tc_json_set_text(item, "finding", json_is_object(first) ? tc_json_string(first, "oracle") : find_metric(result));
     tc_json_set_text(item, "text", tc_json_string(first, "text")); /* without the name of the oracle */
     tc_json_set_text(item, "because", tc_json_string(first, "because"));
@@ -111,7 +110,7 @@ static void list_hunt(const char *dir, struct tc_found_list *list)
 /* The case of a hunt stands for the run of its gravest finding. */
 static void add_findings(struct tc_ci *ci, json_t *item, const json_t *result, const char *dir)
 {
-    struct tc_found_list own = {0};
+    TC_AUTO(tc_found_list) own = {0};
     if (tc_json_has(result, "hunt"))
         list_hunt(dir, &own);
     else
@@ -130,7 +129,6 @@ static void add_findings(struct tc_ci *ci, json_t *item, const json_t *result, c
         tc_found_add(&ci->findings, &own.items[i]);
     }
     tc_found_sort(&ci->findings);
-    tc_found_list_free(&own);
 }
 
 void tc_ci_add_run(struct tc_ci *ci, const char *dir)
@@ -174,28 +172,26 @@ static void append_summary(const struct tc_buf *text)
 /* A section that the log shows collapsed. The control sequences are those that GitLab's log reads. */
 static void print_section(const char *name, const char *title, const char *text)
 {
-    struct tc_buf out = {0};
+    TC_AUTO(tc_buf) out = {0};
     const long long now = (long long)time(NULL);
     tc_buf_format(&out, "\033[0Ksection_start:%lld:%s[collapsed=true]\r\033[0K%s\n%s", now, name, title, text);
     tc_buf_format(&out, "\033[0Ksection_end:%lld:%s\r\033[0K\n", now, name);
     tc_screen_painted(tc_buf_get(&out));
-    tc_buf_free(&out);
 }
 
 static void print_messages(const struct tc_ci *ci)
 {
     const json_t *worst = tc_ci_worst(ci);
-    struct tc_buf messages = {0};
+    TC_AUTO(tc_buf) messages = {0};
     if (tc_ci_weight(worst) == TC_CI_FAILED)
         tc_report_sequence(tc_json_string(worst, "dir"), &messages);
     if (messages.len > 0)
         print_section("turncoat_messages", "The messages of the first violation", tc_buf_get(&messages));
-    tc_buf_free(&messages);
 }
 
 void tc_ci_write(struct tc_ci *ci, const char *command, const char *name)
 {
-    struct tc_buf annotations = {0}, summary = {0};
+    TC_AUTO(tc_buf) annotations = {0}, summary = {0};
     if (ci->cases && tc_ci_system() == TC_CI_GITHUB) {
         tc_ci_annotations(ci, &annotations);
         tc_screen_commands(tc_buf_get(&annotations));
@@ -204,8 +200,6 @@ void tc_ci_write(struct tc_ci *ci, const char *command, const char *name)
     } else if (ci->cases) {
         print_messages(ci);
     }
-    tc_buf_free(&annotations);
-    tc_buf_free(&summary);
     tc_found_list_free(&ci->findings);
     json_decref(ci->cases);
     json_decref(ci->remarks);
@@ -221,14 +215,12 @@ void tc_ci_show_run(const char *command, const char *name, const char *dir)
 
 void tc_ci_error(const char *text)
 {
-    struct tc_buf out = {0}, file = {0};
+    TC_AUTO(tc_buf) out = {0}, file = {0};
     const size_t len = strcspn(text, ":"); /* errors in files begin with FILE:LINE: */
     const unsigned line = text[len] ? (unsigned)strtoul(text + len + 1, NULL, 10) : 0;
     if (tc_ci_system() != TC_CI_GITHUB)
         return;
     tc_buf_bytes(&file, text, line > 0 ? len : 0);
     tc_ci_annotate(&out, TC_CI_FAILED, "turncoat", tc_buf_get(&file), line, text);
-    tc_buf_free(&file);
     tc_screen_commands(tc_buf_get(&out));
-    tc_buf_free(&out);
 }

@@ -13,13 +13,12 @@ static enum tc_ci_weight choose_weight(enum tc_gate_verdict verdict)
 /* The real time of all runs of a case. */
 static void set_time(json_t *item, const struct tc_gate_result *gate, uint32_t at)
 {
-    struct tc_buf time = {0};
+    TC_AUTO(tc_buf) time = {0};
     double seconds = 0;
     for (uint32_t i = 0; i < gate->run_count; i++)
         seconds += gate->runs[i].at == at ? gate->runs[i].seconds : 0;
     tc_buf_duration(&time, (uint64_t)(seconds * 1e9));
     tc_json_set_text(item, "time", tc_buf_get(&time));
-    tc_buf_free(&time);
 }
 
 /* The open and broken claims of each case, what was not tested, the other remarks, and the notes. */
@@ -40,10 +39,9 @@ static json_t *list_remarks(const struct tc_gate_result *gate)
         }
     }
     for (size_t i = 0; i < json_array_size(gate->untested); i++) {
-        struct tc_buf text = {0};
+        TC_AUTO(tc_buf) text = {0};
         tc_untested_add_sentence(json_array_get(gate->untested, i), &text);
         tc_gate_remark(&all, TC_GATE_GAP, NULL, "%s", tc_buf_get(&text));
-        tc_buf_free(&text);
     }
     json_array_extend(all, groups);
     json_decref(groups);
@@ -123,10 +121,9 @@ static void show_cases(const struct tc_gate_result *gate, const struct tc_summar
 
 void tc_ci_show_gate(const struct tc_gate_result *gate)
 {
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     tc_gate_summarise(gate, &summary);
     show_cases(gate, &summary, false);
-    tc_summary_free(&summary);
 }
 
 void tc_ci_show_questions(const struct tc_gate_result *questions, const struct tc_summary *summary)

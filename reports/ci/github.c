@@ -20,14 +20,13 @@ struct group {
 /* In a property, the characters that end it are escaped, too. */
 static void add_escaped(struct tc_buf *out, const char *text, bool is_property)
 {
-    struct tc_buf clean = {0};
+    TC_AUTO(tc_buf) clean = {0};
     tc_buf_escape(&clean, TC_ESCAPE_UTF8, text);
     for (const char *at = tc_buf_get(&clean); *at; at++)
         if (*at == '%' || *at == '\r' || *at == '\n' || (is_property && (*at == ':' || *at == ',')))
             tc_buf_format(out, "%%%02X", (unsigned char)*at);
         else
             tc_buf_bytes(out, at, 1);
-    tc_buf_free(&clean);
 }
 
 /* The path of a file in the repository, as annotations name it; "" for others, such as scenarios of the library. */
@@ -62,7 +61,7 @@ static void add_group(struct tc_buf *out, const struct group *g)
 {
     static const char *const members[] = {"changed", "intended", "repeat", "dir"};
     static const char *const labels[] = {"what changed: ", "if intended: ", "repeat: ", "results: "};
-    struct tc_buf title = {0}, text = {0};
+    TC_AUTO(tc_buf) title = {0}, text = {0};
     const char *finding = tc_json_string(g->first, "finding"), *said = tc_json_string(g->first, "text");
     const char *verdict = tc_summary_translate(tc_json_string(g->first, "verdict"));
     tc_buf_format(&title, "%s%s%s in %s", verdict, *finding ? ": " : "", finding, tc_buf_get(&g->names));
@@ -78,8 +77,6 @@ static void add_group(struct tc_buf *out, const struct group *g)
     }
     tc_ci_annotate(out, g->weight, tc_buf_get(&title), tc_json_string(g->first, "file"),
                    (unsigned)tc_json_integer(g->first, "line"), tc_buf_get(&text));
-    tc_buf_free(&title);
-    tc_buf_free(&text);
 }
 
 static bool is_same(const json_t *a, const json_t *b)
@@ -135,7 +132,7 @@ static void add_finding(struct tc_buf *out, const struct tc_ci *ci, const struct
     const enum tc_ci_weight weight = found->state == TC_FOUND_INCONCLUSIVE ? TC_CI_UNSURE : TC_CI_FAILED;
     const json_t *item = found->state == TC_FOUND_NEW ? find_case(ci, found) : NULL;
     const char *file = found->state == TC_FOUND_NEW ? tc_json_string(item, "file") : tc_buf_get(&found->file);
-    struct tc_buf title = {0}, text = {0};
+    TC_AUTO(tc_buf) title = {0}, text = {0};
     if (found->name.len > 0)
         tc_buf_format(&title, "%s finding: %s", tc_found_state_name(found->state), tc_buf_get(&found->name));
     else
@@ -144,8 +141,6 @@ static void add_finding(struct tc_buf *out, const struct tc_ci *ci, const struct
     if (found->directory.len > 0)
         tc_buf_format(&text, "\nresults: %s", tc_buf_get(&found->directory));
     tc_ci_annotate(out, weight, tc_buf_get(&title), file, (unsigned)tc_json_integer(item, "line"), tc_buf_get(&text));
-    tc_buf_free(&title);
-    tc_buf_free(&text);
 }
 
 /* If there are too many annotations, the last one names the remaining findings, and counts the remaining cases. */
@@ -153,7 +148,7 @@ void tc_ci_annotations(const struct tc_ci *ci, struct tc_buf *out)
 {
     const struct tc_found_list *list = &ci->findings;
     struct group groups[TC_CI_ANNOTATIONS_MAX] = {0};
-    struct tc_buf rest = {0};
+    TC_AUTO(tc_buf) rest = {0};
     size_t count = 0, failing = 0;
     unsigned lost = collect_groups(ci, TC_CI_FAILED, groups, &count);
     lost += collect_groups(ci, TC_CI_UNSURE, groups, &count);
@@ -180,5 +175,4 @@ void tc_ci_annotations(const struct tc_ci *ci, struct tc_buf *out)
     if (rest.len > 0)
         tc_ci_annotate(out, failing > room ? TC_CI_FAILED : groups[room - failing].weight, "turncoat", "", 0,
                        tc_buf_get(&rest));
-    tc_buf_free(&rest);
 }

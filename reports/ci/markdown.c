@@ -76,7 +76,7 @@ static void add_remarks(struct tc_doc *root, const json_t *remarks)
 static void summarise_item(const struct tc_ci *ci, const json_t *item, struct tc_summary *summary)
 {
     struct tc_error ignored = {0};
-    json_t *result = *tc_json_string(item, "dir") ? tc_result_read(tc_json_string(item, "dir"), &ignored) : NULL;
+    json_auto_t *result = *tc_json_string(item, "dir") ? tc_result_read(tc_json_string(item, "dir"), &ignored) : NULL;
     if (tc_json_has(result, "claims") || json_is_object(json_object_get(result, "first")))
         tc_summary_of_run(summary, result);
     else
@@ -88,7 +88,6 @@ static void summarise_item(const struct tc_ci *ci, const json_t *item, struct tc
     const struct tc_found *gravest = tc_summary_lead(summary);
     if (gravest && !tc_json_beyond(result))
         tc_summary_adopt(summary, gravest);
-    json_decref(result);
 }
 
 static void add_worst(struct tc_doc *root, const json_t *item, const struct tc_summary *summary)
@@ -97,9 +96,8 @@ static void add_worst(struct tc_doc *root, const json_t *item, const struct tc_s
     struct tc_doc *section = tc_doc_section(root, NULL, tc_buf_get(&summary->headline));
     tc_summary_details(section, summary);
     if (*dir && tc_ci_weight(item) != TC_CI_PASSED) {
-        json_t *told = tc_story_load(dir, tc_json_string(item, "finding"));
+        json_auto_t *told = tc_story_load(dir, tc_json_string(item, "finding"));
         tc_page_story(tc_doc_add(section, TC_DOC_LISTING, NULL), told, false);
-        json_decref(told);
         tc_report_sequence(dir, tc_doc_buf(tc_doc_add(section, TC_DOC_LISTING, NULL)));
     }
     struct tc_doc *pairs = tc_doc_pairs(section, 0);
@@ -115,7 +113,7 @@ void tc_ci_markdown(const struct tc_ci *ci, const char *command, const char *nam
     const char *verdict = ci->verdict ? ci->verdict : tc_json_string(worst, "verdict");
     const struct tc_headline headline = {.status = tc_summary_translate(verdict)};
     struct tc_document document;
-    struct tc_summary own = {0};
+    TC_AUTO(tc_summary) own = {0};
     struct tc_doc *root = tc_doc_begin(&document, NULL);
     tc_doc_format(tc_doc_title(tc_doc_headline(root, &headline)), "turncoat %s %s", command, name);
     if (!ci->summary)
@@ -125,6 +123,5 @@ void tc_ci_markdown(const struct tc_ci *ci, const char *command, const char *nam
     if (json_array_size(ci->remarks) > 0)
         add_remarks(ci->summary ? tc_doc_add(root, TC_DOC_FOLD, "All remarks") : root, ci->remarks);
     tc_doc_markdown(&document, out);
-    tc_summary_free(&own);
     tc_doc_free(&document);
 }

@@ -94,7 +94,7 @@ static struct tc_doc *add_builds(struct tc_doc *parent, const struct tc_comparis
     pairs->indent = 0;
     for (int side = 0; side < 2; side++) {
         const struct tc_runs *runs = side == 0 ? c->a : c->b;
-        struct tc_buf count = {0};
+        TC_AUTO(tc_buf) count = {0};
         tc_buf_format(&count, "%zu run%s", runs->count, runs->count == 1 ? "" : "s");
         if (runs->left_out > 0)
             tc_buf_format(&count, ", %zu left out", runs->left_out);
@@ -102,7 +102,6 @@ static struct tc_doc *add_builds(struct tc_doc *parent, const struct tc_comparis
         tc_doc_styled(tc_doc_title(pair), TC_DOC_STRONG, side == 0 ? "a" : "b", side == 0 ? "A" : "B");
         tc_doc_format(tc_doc_only(pair, TC_TERMINAL), "  (%s)", tc_buf_get(&count));
         link_runs(tc_doc_addf(tc_doc_only(pair, TC_PAGE), TC_DOC_SMALL, " %s:", tc_buf_get(&count)), runs, dir);
-        tc_buf_free(&count);
     }
     return pairs;
 }
@@ -195,7 +194,7 @@ void tc_compare_terminal(const struct tc_comparison *comparison, bool color, str
 
 int tc_compare_page(const struct tc_comparison *comparison, const char *dir, struct tc_error *err)
 {
-    json_t *plots = json_array();
+    json_auto_t *plots = json_array();
     int status = tc_compare_plots(comparison, dir, plots, err);
     if (status == 0) {
         struct tc_document document;
@@ -203,6 +202,5 @@ int tc_compare_page(const struct tc_comparison *comparison, const char *dir, str
         status = tc_doc_save(&document, TC_PAGE, dir, err);
         tc_doc_free(&document);
     }
-    json_decref(plots);
     return status;
 }

@@ -31,7 +31,7 @@ static void add_value(struct tc_buf *out, const char *name, const json_t *value)
 static bool is_equal(const json_t *a, const json_t *b, const char *name, const char *said,
                      char why[static TC_MISMATCH_MAX])
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (json_equal((json_t *)a, (json_t *)b) || (is_empty(a) && is_empty(b)))
         return true;
     tc_buf_format(&text, "%s: ", said);
@@ -39,7 +39,6 @@ static bool is_equal(const json_t *a, const json_t *b, const char *name, const c
     tc_buf_add(&text, " and ");
     add_value(&text, name, b);
     snprintf(why, TC_MISMATCH_MAX, "%s", tc_buf_get(&text));
-    tc_buf_free(&text);
     return false;
 }
 

@@ -66,23 +66,20 @@ static struct tc_slice find_attack_part(const struct tc_buf *table)
 /* Collects the latencies of all runs of one build in a table with a part for each. */
 static int write_distribution(const struct tc_runs *runs, char side, const char *dir, struct tc_error *err)
 {
-    struct tc_buf all = {0};
+    TC_AUTO(tc_buf) all = {0};
     char name[64];
     for (size_t i = 0; i < runs->count && i < SHOWN_MAX; i++) {
-        struct tc_buf table = {0};
+        TC_AUTO(tc_buf) table = {0};
         if (tc_out_read(runs->dirs[i], "plots/latency_cdf.tsv", TABLE_MAX, &table, NULL) == 0) {
             const struct tc_slice part = find_attack_part(&table);
             tc_buf_add(&all, part.len > 0 && all.len > 0 ? "\n\n\n" : "");
             if (part.len > 0)
                 tc_buf_bytes(&all, (const char *)part.data, part.len);
         }
-        tc_buf_free(&table);
     }
     snprintf(name, sizeof name, "plots/%c-latency_cdf.tsv", side);
-    int status = all.len > 0 ? tc_out_file(dir, name, &all, err)
-                             : tc_error_set(err, TC_ENOT_FOUND, "the runs have no table of latencies");
-    tc_buf_free(&all);
-    return status;
+    return all.len > 0 ? tc_out_file(dir, name, &all, err)
+                       : tc_error_set(err, TC_ENOT_FOUND, "the runs have no table of latencies");
 }
 
 static void plot_distribution(const struct tc_comparison *c, const char *dir, json_t *made)
@@ -99,20 +96,19 @@ static void plot_distribution(const struct tc_comparison *c, const char *dir, js
 
 static int copy_table(const struct tc_runs *runs, char side, const char *table, const char *dir, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     char from[64], to[64];
     snprintf(from, sizeof from, "plots/%s.tsv", table);
     snprintf(to, sizeof to, "plots/%c-%s.tsv", side, table);
     int status = tc_out_read(runs->dirs[tc_runs_middle(runs)], from, TABLE_MAX, &text, err);
     if (status == 0)
         status = tc_out_file(dir, to, &text, err);
-    tc_buf_free(&text);
     return status;
 }
 
 static void plot_timeline(const struct timeline *plot, const char *dir, char side, struct tc_error *err)
 {
-    struct tc_buf script = {0};
+    TC_AUTO(tc_buf) script = {0};
     char name[32];
     static const char *const columns[] = {"low", "top"};
     tc_buf_format(&script, "set output '%c-%s.svg'\n", side, plot->name);
@@ -129,7 +125,6 @@ static void plot_timeline(const struct timeline *plot, const char *dir, char sid
     snprintf(name, sizeof name, "%c-%s", side, plot->name);
     if (!script.failed)
         tc_plot_script(dir, name, 560, 300, tc_buf_get(&script), err);
-    tc_buf_free(&script);
 }
 
 int tc_compare_plots(const struct tc_comparison *c, const char *dir, json_t *made, struct tc_error *err)

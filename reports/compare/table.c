@@ -16,14 +16,12 @@ static void add_runs(const struct tc_comparison *c, const struct tc_runs *runs, 
 
 int tc_compare_table(const struct tc_comparison *c, const char *dir, struct tc_error *err)
 {
-    struct tc_buf out = {0};
+    TC_AUTO(tc_buf) out = {0};
     tc_buf_add(&out, "build");
     for (size_t k = 0; k < c->count; k++)
         tc_buf_format(&out, "\t%s%s%s", c->gauges[k]->title, *c->gauges[k]->unit ? " in " : "", c->gauges[k]->unit);
     tc_buf_add(&out, "\tdirectory\n");
     add_runs(c, c->a, 'A', &out);
     add_runs(c, c->b, 'B', &out);
-    const int status = tc_out_file(dir, "runs.tsv", &out, err);
-    tc_buf_free(&out);
-    return status;
+    return tc_out_file(dir, "runs.tsv", &out, err);
 }

@@ -69,14 +69,13 @@ static bool has_output(const struct tc_doc *node)
 /* A quoted log line must not name a file to attach. */
 static void write_without_attachments(const struct tc_doc *output, struct tc_buf *out)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_doc_plain_escaped(output, &text);
     const char *rest = tc_buf_get(&text);
     for (const char *mark; (mark = strstr(rest, "[[ATTACHMENT|")); rest = mark + 1)
         tc_buf_format(out, "%.*s[ ", (int)(mark - rest), rest);
     tc_buf_add(out, rest);
     out->failed |= text.failed;
-    tc_buf_free(&text);
 }
 
 /* Jenkins and GitLab find attachments in the output, each on a line of its own. */
@@ -208,7 +207,7 @@ static bool write_file(const char *path, const char *text, bool append)
 
 int tc_doc_junit_file(const struct tc_document *document, const char *path, bool append, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     struct stat file;
     int status = 0;
     append = append && stat(path, &file) == 0 && S_ISREG(file.st_mode) && file.st_size > 0;
@@ -221,6 +220,5 @@ int tc_doc_junit_file(const struct tc_document *document, const char *path, bool
         status = tc_error_set(err, TC_EMEMORY, "cannot write %s: no memory", path);
     else if (!write_file(path, tc_buf_get(&text), append))
         status = tc_error_set(err, TC_EIO, "cannot write %s: %s", path, errno ? strerror(errno) : "it was cut short");
-    tc_buf_free(&text);
     return status;
 }

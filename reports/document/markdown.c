@@ -33,7 +33,7 @@ static bool is_markup(const char *at, const struct tc_buf *out)
 
 static void write_text(const char *text, struct tc_buf *out)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, text);
     const char *at = tc_buf_get(&line);
     if (is_line_start(out, "- "))
@@ -43,20 +43,18 @@ static void write_text(const char *text, struct tc_buf *out)
         tc_buf_bytes(out, at, 1);
     }
     out->failed |= line.failed;
-    tc_buf_free(&line);
 }
 
 /* Backslashes escape nothing between backticks, so code that could end them, or a cell, is written as text. */
 static void write_code(const struct tc_doc *code, struct tc_buf *out)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_doc_plain(code, &text);
     if (strpbrk(tc_buf_get(&text), "`|<[\n"))
         write_text(tc_buf_get(&text), out);
     else
         tc_buf_format(out, "`%s`", tc_buf_get(&text));
     out->failed |= text.failed;
-    tc_buf_free(&text);
 }
 
 static void write_words(const struct tc_doc *node, struct tc_buf *out)
@@ -99,7 +97,7 @@ static void write_line(const char *before, const struct tc_doc *node, struct tc_
 /* The fence is longer than any run of backticks in the text, which therefore cannot end it. */
 static void write_fenced(const struct tc_doc *node, struct tc_buf *out)
 {
-    struct tc_buf text = {0}, fence = {0};
+    TC_AUTO(tc_buf) text = {0}, fence = {0};
     size_t len = FENCE_MIN, run = 0;
     tc_doc_plain(node, &text);
     if (text.len > 0 && text.data[text.len - 1] != '\n')
@@ -113,8 +111,6 @@ static void write_fenced(const struct tc_doc *node, struct tc_buf *out)
         tc_buf_add(&fence, "`");
     tc_buf_format(out, "\n%stext\n%s%s\n", tc_buf_get(&fence), tc_buf_get(&text), tc_buf_get(&fence));
     out->failed |= text.failed || fence.failed;
-    tc_buf_free(&text);
-    tc_buf_free(&fence);
 }
 
 static void write_row(const struct tc_doc *row, bool is_blank, struct tc_buf *out)

@@ -142,13 +142,12 @@ static void write_pair(struct terminal *t, const struct tc_doc *pair)
 /* The characters in the first line of a cell. */
 static size_t measure_cell(struct terminal *t, const struct tc_doc *cell)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     size_t width = 0;
     tc_doc_plain(cell, &text);
     for (const char *at = tc_buf_get(&text); *at && *at != '\n'; at++)
         width += !is_continuation(*at);
     t->out->failed |= text.failed;
-    tc_buf_free(&text);
     return width;
 }
 
@@ -251,11 +250,10 @@ void tc_doc_plain(const struct tc_doc *node, struct tc_buf *out)
 
 void tc_doc_plain_escaped(const struct tc_doc *node, struct tc_buf *out)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_doc_plain(node, &text);
     tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_buf_get(&text));
     out->failed |= text.failed;
-    tc_buf_free(&text);
 }
 
 void tc_doc_terminal(const struct tc_document *document, bool color, struct tc_buf *out)

@@ -35,7 +35,7 @@ bool tc_known_has(const char *id)
 
 int tc_known_read(const char *path, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     const bool is_absolute = *path == '/';
     const int status = tc_out_read(is_absolute ? "" : ".", path + is_absolute, FILE_BYTES_MAX, &text, err);
     for (char *rest = text.data; status == 0 && rest;) {
@@ -43,6 +43,5 @@ int tc_known_read(const char *path, struct tc_error *err)
         if (*id)
             tc_known_add(id);
     }
-    tc_buf_free(&text);
     return status;
 }

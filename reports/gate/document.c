@@ -47,7 +47,7 @@ static struct tc_doc *begin_line(struct tc_doc *parent, enum tc_gate_verdict ver
 /* Returns a link to OUT/NAME/TIME-SEED as seen from OUT/gate-NAME/TIME-SEED, or `parent` if the run has no page. */
 static struct tc_doc *link_run(struct tc_doc *parent, const struct tc_gate_run *run)
 {
-    struct tc_buf path = {0};
+    TC_AUTO(tc_buf) path = {0};
     const char *start = run->dir ? strrchr(run->dir, '/') : NULL;
     if (!start)
         return parent;
@@ -55,7 +55,6 @@ static struct tc_doc *link_run(struct tc_doc *parent, const struct tc_gate_run *
         start--;
     tc_buf_format(&path, "../../%s/report.html", start);
     struct tc_doc *link = tc_doc_link(parent, tc_buf_get(&path), NULL);
-    tc_buf_free(&path);
     return link;
 }
 
@@ -66,16 +65,14 @@ static void add_head(struct tc_doc *root, const struct tc_gate_result *r)
     tc_doc_link(mast, "../../index.html", "all runs");
     tc_doc_add(mast, TC_DOC_TIME, r->started);
 
-    struct tc_buf detail = {0};
+    TC_AUTO(tc_buf) detail = {0};
     tc_buf_format(&detail, "exit %d, after ", tc_gate_exit_code(r));
     tc_buf_duration(&detail, (uint64_t)(r->seconds * 1e9));
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     tc_gate_summarise(r, &summary);
     tc_buf_free(&summary.repeat); /* the section of the worst case has it */
     tc_untested_add_head(root, &summary, tc_buf_get(&detail),
                          json_array_size(r->untested) > 0 ? "untested" : "remarks");
-    tc_summary_free(&summary);
-    tc_buf_free(&detail);
 }
 
 /* A page leaves out what the story of the run says, and what its head says about the worst case. */
@@ -150,14 +147,13 @@ static void add_case(struct tc_doc *root, const struct tc_gate_result *r, uint32
     tc_doc_text(begin_line(section, c->verdict), c->name);
     if (!run)
         return;
-    json_t *story = NULL;
+    json_auto_t *story = NULL;
     if ((formats & TC_PAGE) && run->dir && run->finding && tc_gate_fails(run->verdict))
         story = tc_story_load(run->dir, run->finding);
     tc_page_story(tc_doc_only(section, TC_PAGE), story, false);
     struct tc_doc *pairs = tc_doc_pairs(section, LABEL_WIDTH);
     pairs->indent = 4;
     add_finding(pairs, run, tc_gate_decisive(r, tc_gate_nth(r, 0)), story != NULL);
-    json_decref(story);
     add_claims(pairs, c);
     add_files(pairs, run);
     tc_doc_repeat(section, pairs, "repeat", run->repeat);
@@ -325,7 +321,7 @@ static void add_closing(struct tc_doc *root, const struct tc_gate_result *r)
 static void describe_gate(struct tc_document *document, const struct tc_gate_result *r)
 {
     struct tc_doc *root = tc_doc_begin(document, "gate ");
-    json_t *remarks = tc_gate_group_remarks(r);
+    json_auto_t *remarks = tc_gate_group_remarks(r);
     tc_doc_text(tc_doc_title(root), r->name);
     tc_doc_style(root, style);
     add_head(root, r);
@@ -338,19 +334,17 @@ static void describe_gate(struct tc_document *document, const struct tc_gate_res
     add_closing(root, r);
     tc_gate_add_tests(root, r);
     tc_page_footer(root, TC_VERSION, (const char *[]){"result.json", "junit.xml", NULL});
-    json_decref(remarks);
 }
 
 void tc_gate_terminal_summary(const struct tc_gate_result *result, bool color, struct tc_buf *out)
 {
     struct tc_document document;
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     struct tc_doc *root = tc_doc_begin(&document, NULL);
     tc_gate_summarise(result, &summary);
     tc_summary_terminal(root, &summary, SUMMARY_LINES);
     add_closing(root, result);
     tc_doc_terminal(&document, color, out);
-    tc_summary_free(&summary);
     tc_doc_free(&document);
 }
 

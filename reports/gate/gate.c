@@ -225,14 +225,12 @@ const struct tc_gate_run *tc_gate_decisive(const struct tc_gate_result *r, uint3
 
 int tc_gate_write(const struct tc_gate_result *r, const char *junit, struct tc_error *err)
 {
-    struct tc_buf text = {0};
-    json_t *result = tc_gate_json(r);
+    TC_AUTO(tc_buf) text = {0};
+    json_auto_t *result = tc_gate_json(r);
     int status = tc_json_save(r->dir, "result.json", result, err);
-    json_decref(result);
     tc_gate_junit(r, &text);
     if (status == 0)
         status = tc_out_file(r->dir, "junit.xml", &text, err);
     const int named = junit ? tc_files_replace(junit, tc_buf_get(&text), text.len, status < 0 ? NULL : err) : 0;
-    tc_buf_free(&text);
     return status < 0 ? status : named;
 }

@@ -59,7 +59,7 @@ static bool has_waived_finding(const struct tc_gate_result *r, const struct tc_g
 static void add_cases_with(const struct tc_gate_result *r, enum tc_gate_verdict verdict, const char *before,
                            struct tc_buf *out)
 {
-    json_t *names = json_object();
+    json_auto_t *names = json_object();
     for (uint32_t i = 0; i < r->case_count; i++)
         if (r->cases[i].verdict == verdict && !r->cases[i].is_finding &&
             (verdict != TC_GATE_PASSED || !has_waived_finding(r, &r->cases[i])))
@@ -69,7 +69,6 @@ static void add_cases_with(const struct tc_gate_result *r, enum tc_gate_verdict 
         add_case_names(names, out);
         tc_buf_add(out, ".");
     }
-    json_decref(names);
 }
 
 /* ---- failures that are no listed findings ---- */
@@ -129,7 +128,7 @@ static json_t *group_cases(const struct tc_gate_result *r)
     json_t *groups = json_object();
     for (uint32_t nth = 0; nth < r->case_count; nth++) {
         const uint32_t at = tc_gate_nth(r, nth);
-        struct tc_buf key = {0};
+        TC_AUTO(tc_buf) key = {0};
         const struct tc_gate_run *run = find_unlisted(r, at);
         if (!run)
             continue;
@@ -137,7 +136,6 @@ static json_t *group_cases(const struct tc_gate_result *r)
         if (!json_object_get(groups, tc_buf_get(&key)))
             json_object_set_new_nocheck(groups, tc_buf_get(&key), json_pack("{si s{}}", "first", (int)at, "names"));
         note_name(json_object_get(json_object_get(groups, tc_buf_get(&key)), "names"), r->cases[at].name);
-        tc_buf_free(&key);
     }
     return groups;
 }
@@ -205,7 +203,7 @@ static void add_entries_of(const struct tc_gate_run *run, const struct tc_buf *t
 /* The headline counts the findings, unless none of them was seen and something else fails the gate. */
 static void add_failures(struct tc_summary *s, const struct tc_gate_result *r)
 {
-    json_t *groups = group_cases(r);
+    json_auto_t *groups = group_cases(r);
     s->is_count = tc_found_gravest(&s->findings) || json_object_size(groups) == 0;
     if (s->is_count)
         tc_found_count(&s->findings, &s->headline);
@@ -227,7 +225,6 @@ static void add_failures(struct tc_summary *s, const struct tc_gate_result *r)
     const struct tc_gate_run *worst = tc_gate_decisive(r, tc_gate_nth(r, 0));
     if (worst && worst->summary.outcome == s->outcome)
         add_entries_of(worst, &worst->summary.also, &s->also);
-    json_decref(groups);
 }
 
 /* ---- a pass, and what any verdict leaves out ---- */
@@ -310,7 +307,7 @@ static void add_named_gaps(struct tc_summary *s, const struct tc_gate_result *r)
 
 static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, const struct caveat *caveat)
 {
-    json_t *names = json_object();
+    json_auto_t *names = json_object();
     for (uint32_t at = 0; at < r->case_count; at++)
         for (size_t i = 0; i < json_array_size(r->cases[at].remarks); i++) {
             const json_t *remark = json_array_get(r->cases[at].remarks, i);
@@ -323,13 +320,12 @@ static void add_caveat(struct tc_summary *s, const struct tc_gate_result *r, con
         (caveat->has_names ? add_names : add_case_names)(names, out);
         tc_buf_add(out, caveat->after);
     }
-    json_decref(names);
 }
 
 /* The notes of runs are long, and most are the same in every case. A case is left out if its notes are shown. */
 static void add_noted_cases(struct tc_summary *s, const struct tc_gate_result *r)
 {
-    json_t *names = json_object();
+    json_auto_t *names = json_object();
     for (const struct tc_gate_run *run = r->runs; run && run < r->runs + r->run_count; run++) {
         const char *notes = tc_buf_get(&run->summary.notes);
         const bool is_shown = strstr(tc_buf_get(&s->notes), notes) || strstr(tc_buf_get(&s->notices), notes);
@@ -341,7 +337,6 @@ static void add_noted_cases(struct tc_summary *s, const struct tc_gate_result *r
         add_case_names(names, &s->notes);
         tc_buf_add(&s->notes, ".");
     }
-    json_decref(names);
 }
 
 /* Copies the remarks of a kind that `out` does not have yet. */

@@ -75,7 +75,7 @@ static void add_failure(struct tc_doc *test, const struct tc_gate_result *r, uin
     const enum tc_gate_verdict verdict = r->cases[at].verdict;
     const struct tc_gate_run *first = tc_gate_decisive(r, at);
     const bool is_failure = verdict == TC_GATE_VIOLATED || verdict == TC_GATE_THRESHOLD;
-    struct tc_buf message = {0};
+    TC_AUTO(tc_buf) message = {0};
     unsigned shown = 0;
     if (first && first->finding)
         tc_buf_add(&message, first->finding);
@@ -85,7 +85,6 @@ static void add_failure(struct tc_doc *test, const struct tc_gate_result *r, uin
         tc_buf_add(&message, tc_gate_verdict_name(verdict));
     tc_doc_outcome(test, is_failure ? TC_CASE_FAILED : TC_CASE_ERROR, tc_gate_verdict_name(verdict),
                    tc_buf_get(&message));
-    tc_buf_free(&message);
     tc_found_show_tests(test, &r->findings, r->cases[at].name);
     for (uint32_t i = 0; i < r->run_count && shown < RUNS_SHOWN; i++) {
         if (!is_failed_run(&r->runs[i], at))
@@ -131,9 +130,8 @@ void tc_gate_add_tests(struct tc_doc *root, const struct tc_gate_result *result)
     for (uint32_t i = 0; i < result->note_count; i++)
         tc_doc_case_line(output, "note: ", result->notes[i]);
     for (size_t i = 0; i < json_array_size(result->untested); i++) {
-        struct tc_buf text = {0};
+        TC_AUTO(tc_buf) text = {0};
         tc_untested_add_sentence(json_array_get(result->untested, i), &text);
         tc_doc_case_line(output, TC_GATE_GAP ": ", tc_buf_get(&text));
-        tc_buf_free(&text);
     }
 }

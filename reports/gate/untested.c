@@ -35,7 +35,7 @@ void tc_untested_add_section(struct tc_doc *root, const json_t *untested)
     struct tc_doc *pairs = tc_doc_pairs(tc_doc_only(section, TC_TERMINAL), LABEL_WIDTH);
     for (size_t i = 0; i < json_array_size(untested); i++) {
         const json_t *gap = json_array_get(untested, i);
-        struct tc_buf place = {0};
+        TC_AUTO(tc_buf) place = {0};
         add_place(gap, &place);
         struct tc_doc *row = tc_doc_row(table);
         tc_doc_cell(row, tc_json_string(gap, "bugs"));
@@ -44,7 +44,6 @@ void tc_untested_add_section(struct tc_doc *root, const json_t *untested)
         struct tc_doc *pair = tc_doc_pair(pairs, TC_GATE_GAP, NULL);
         tc_doc_text(tc_doc_line(pair, 0), tc_json_string(gap, "bugs"));
         tc_doc_format(tc_doc_line(pair, 0), "  add to %s:  %s", tc_buf_get(&place), tc_json_string(gap, "line"));
-        tc_buf_free(&place);
     }
 }
 

@@ -22,11 +22,10 @@ static bool is_member(DIR *dir, const char *name)
 
 static int copy_member(const char *from, const char *to, const char *name, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     int status = tc_out_read(from, name, FILE_BYTES_MAX, &text, err);
     if (status == 0)
         status = tc_out_replace(to, name, &text, err);
-    tc_buf_free(&text);
     return status;
 }
 

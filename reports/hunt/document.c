@@ -290,7 +290,7 @@ static void add_brief(struct tc_doc *root, const struct tc_hunt_result *r, const
 /* A document that is not `whole` has only the summary for a terminal. */
 static void describe_hunt(struct tc_document *document, const struct tc_hunt_result *r, const char *dir, bool whole)
 {
-    json_t *names = tc_hunt_names(r);
+    json_auto_t *names = tc_hunt_names(r);
     struct tc_summary summary = {.names = names};
     struct tc_doc *root = tc_doc_begin(document, "hunt ");
     tc_doc_text(tc_doc_title(root), r->name);
@@ -306,7 +306,6 @@ static void describe_hunt(struct tc_document *document, const struct tc_hunt_res
     tc_doc_name_replicas(root, names);
     add_last_line(root, r, dir);
     tc_summary_free(&summary);
-    json_decref(names);
 }
 
 int tc_hunt_report(const char *dir, const struct tc_hunt_result *result, struct tc_error *err)

@@ -22,9 +22,8 @@ static const char *find_property(const struct tc_hunt_group *g)
 /* Takes over the reference to `finding`. */
 static void describe_finding(const struct tc_hunt_result *r, json_t *finding, struct tc_found *found)
 {
-    json_t *named = json_pack("{s:o*}", TC_NAMES_KEY, tc_hunt_names(r));
+    json_auto_t *named = json_pack("{s:o*}", TC_NAMES_KEY, tc_hunt_names(r));
     tc_found_describe(named, finding, found);
-    json_decref(named);
     json_decref(finding);
 }
 
@@ -46,8 +45,8 @@ static void describe_group(const struct tc_hunt_result *r, const struct tc_hunt_
 static void prefer_stored_run(const char *dir, struct tc_found *found)
 {
     struct tc_error ignored = {0};
-    struct tc_found_list stored = {0};
-    json_t *result = tc_result_read(dir, &ignored);
+    TC_AUTO(tc_found_list) stored = {0};
+    json_auto_t *result = tc_result_read(dir, &ignored);
     if (result) /* the finding counts, even if an error or an interrupt ended that run */
         tc_json_set(result, "exit", json_integer(1));
     tc_found_of_run(result, dir, &stored);
@@ -60,8 +59,6 @@ static void prefer_stored_run(const char *dir, struct tc_found *found)
     } else if (result) {
         tc_buf_add(&found->directory, dir);
     }
-    tc_found_list_free(&stored);
-    json_decref(result);
 }
 
 static void add_group(const struct tc_hunt_result *r, const struct tc_hunt_group *g, const char *dir,

@@ -259,8 +259,6 @@ static json_t *result_json(const struct tc_hunt_result *r)
 
 int tc_hunt_write(const char *dir, const struct tc_hunt_result *result, struct tc_error *err)
 {
-    json_t *json = result_json(result);
-    const int status = tc_json_save(dir, "result.json", json, err);
-    json_decref(json);
-    return status;
+    json_auto_t *json = result_json(result);
+    return tc_json_save(dir, "result.json", json, err);
 }

@@ -246,10 +246,8 @@ static void read_hunt(const json_t *o, struct tc_hunt_result *r)
 bool tc_hunt_is(const char *dir)
 {
     struct tc_error err = {0};
-    json_t *json = tc_json_load(dir, "result.json", RESULT_BYTES_MAX, &err);
-    const bool is = tc_json_has(json, "hunt");
-    json_decref(json);
-    return is;
+    json_auto_t *json = tc_json_load(dir, "result.json", RESULT_BYTES_MAX, &err);
+    return tc_json_has(json, "hunt");
 }
 
 static bool has_long_faults(const json_t *groups)
@@ -262,7 +260,7 @@ static bool has_long_faults(const json_t *groups)
 
 int tc_hunt_read(const char *dir, struct tc_hunt_result *out, struct tc_error *err)
 {
-    json_t *json = tc_result_read(dir, err);
+    json_auto_t *json = tc_result_read(dir, err);
     if (!json)
         return err->code;
     int status = 0;
@@ -278,6 +276,5 @@ int tc_hunt_read(const char *dir, struct tc_hunt_result *out, struct tc_error *e
                               "%s/result.json: expected \"jobs\", \"shard\", \"shards\" and "
                               "\"strategies\" of a hunt",
                               dir);
-    json_decref(json);
     return status;
 }

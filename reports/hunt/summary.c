@@ -19,7 +19,7 @@ const struct tc_hunt_group *tc_hunt_group_of(const struct tc_hunt_result *r, con
 static void add_cause(struct tc_buf *out, const struct tc_hunt_group *g)
 {
     char list[256];
-    json_t *traitors = tc_json_nodes(&g->traitors);
+    json_auto_t *traitors = tc_json_nodes(&g->traitors);
     if (g->is_unprovoked || g->kept == 0) {
         tc_buf_add(out, "This also happens without any fault.");
     } else {
@@ -33,7 +33,6 @@ static void add_cause(struct tc_buf *out, const struct tc_hunt_group *g)
                           json_array_size(traitors) == 1 ? "" : "s");
         tc_buf_add(out, g->cause == TC_HUNT_OUTSIDE ? ". That is more traitors than the protocol tolerates." : ".");
     }
-    json_decref(traitors);
     if (g->confirmed < g->confirmed_of)
         tc_buf_format(out, " It recurred in only %u of %u repetitions.", g->confirmed, g->confirmed_of);
     if (g->live < g->live_of)

@@ -39,7 +39,7 @@ static const char *choose_verdict(const json_t *result)
 /* The first line of a text, cut between two characters. */
 static void set_text(json_t *entry, const char *name, const char *text)
 {
-    struct tc_buf cut = {0};
+    TC_AUTO(tc_buf) cut = {0};
     size_t len = strcspn(text, "\n");
     const bool is_long = len > TC_INDEX_TEXT_MAX;
     if (is_long)
@@ -50,12 +50,11 @@ static void set_text(json_t *entry, const char *name, const char *text)
     tc_buf_add(&cut, is_long ? "…" : "");
     if (len > 0)
         tc_json_set(entry, name, tc_json_text(tc_buf_get(&cut)));
-    tc_buf_free(&cut);
 }
 
 static void set_args(json_t *entry, const json_t *result)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     const json_t *args = json_object_get(result, "args");
     for (size_t i = 0; i < json_array_size(args); i++) {
         const json_t *arg = json_array_get(args, i);
@@ -67,27 +66,25 @@ static void set_args(json_t *entry, const json_t *result)
         tc_buf_add(&text, is_long ? "…" : "");
     }
     set_text(entry, "args", tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 /* What decided the verdict of a run: the finding, else the judge's sentence. */
 static void set_run_text(json_t *entry, const json_t *result)
 {
     const json_t *first = json_object_get(result, "first");
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (json_is_object(first))
         tc_buf_format(&text, "%s%s: %s", tc_json_true(result, "as_expected") ? "as expected, " : "",
                       tc_json_string(first, "oracle"), tc_json_string(first, "text"));
     else if (!tc_json_is(result, "verdict", "holds"))
         tc_buf_add(&text, tc_json_string(result, "sentence"));
     set_text(entry, "text", tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 static void set_hunt_text(json_t *entry, const json_t *result)
 {
     const json_t *found = json_object_get(result, "violations"), *first = json_array_get(found, 0);
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_count(&text, (uint64_t)tc_json_integer(json_object_get(result, "total"), "runs"));
     tc_buf_add(&text, " runs");
     if (first)
@@ -97,15 +94,14 @@ static void set_hunt_text(json_t *entry, const json_t *result)
     else if (*tc_json_string(result, "why"))
         tc_buf_format(&text, ": %s", tc_json_string(result, "why"));
     set_text(entry, "text", tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 /* "16 cases, 2 did not pass: slow-leader, …", or the count of the findings if they explain the verdict. */
 static void set_gate_text(json_t *entry, const json_t *result)
 {
     const json_t *item, *cases = json_object_get(result, "cases");
-    struct tc_buf text = {0}, names = {0};
-    struct tc_found_list list = {0};
+    TC_AUTO(tc_buf) text = {0}, names = {0};
+    TC_AUTO(tc_found_list) list = {0};
     size_t i, failed = 0;
     tc_found_read(json_object_get(result, "findings"), &list);
     tc_json_set(entry, "findings", json_integer(list.count));
@@ -126,10 +122,7 @@ static void set_gate_text(json_t *entry, const json_t *result)
         tc_buf_add(&text, ", ");
         tc_found_count(&list, &text);
     }
-    tc_found_list_free(&list);
     set_text(entry, "text", tc_buf_get(&text));
-    tc_buf_free(&text);
-    tc_buf_free(&names);
 }
 
 /* The attack's phase is the one that every run of a scenario has, also without an attack. */

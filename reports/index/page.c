@@ -78,10 +78,9 @@ static enum tc_tone choose_tone(const json_t *entry, const json_t *gate)
 
 static void add_link(struct tc_doc *parent, const json_t *entry)
 {
-    struct tc_buf path = {0};
+    TC_AUTO(tc_buf) path = {0};
     tc_buf_format(&path, "./%s/%s", tc_json_string(entry, "path"), tc_json_string(entry, "page"));
     tc_doc_link(parent, tc_buf_get(&path), tc_json_string(entry, "name"));
-    tc_buf_free(&path);
 }
 
 /* The findings are read from the gate's result, since the list of runs would grow by those of every earlier gate. */
@@ -98,16 +97,13 @@ static void add_gate(struct tc_doc *root, const char *out_dir, const json_t *ent
     tc_doc_format(tc_doc_title(box), ": %s", tc_json_string(entry, "text"));
     if (tc_json_integer(entry, "findings") == 0)
         return;
-    struct tc_buf dir = {0};
+    TC_AUTO(tc_buf) dir = {0};
     struct tc_error ignored = {0};
-    struct tc_found_list list = {0};
+    TC_AUTO(tc_found_list) list = {0};
     tc_buf_format(&dir, "%s/%s", out_dir, tc_json_string(entry, "path"));
-    json_t *result = tc_result_read(tc_buf_get(&dir), &ignored);
+    json_auto_t *result = tc_result_read(tc_buf_get(&dir), &ignored);
     tc_found_read(json_object_get(result, "findings"), &list);
     tc_found_show(box, &list, &(struct tc_found_view){.has_states = true, .is_brief = true});
-    tc_found_list_free(&list);
-    json_decref(result);
-    tc_buf_free(&dir);
 }
 
 /* Adds the latest gate of each suite, and returns all gates by their path. Released by the caller. */
@@ -237,7 +233,7 @@ static void add_run(struct tc_doc *table, const json_t *entry, const json_t *gat
 /* A gate begins before its runs, but its row stands above theirs. */
 static void add_rows(struct tc_doc *table, const json_t *list, json_t *gates)
 {
-    json_t *waiting = json_copy(gates);
+    json_auto_t *waiting = json_copy(gates);
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_t *entry = json_array_get(list, i);
         const char *gate = tc_json_string(entry, is_gate(entry) ? "path" : "gate");
@@ -247,7 +243,6 @@ static void add_rows(struct tc_doc *table, const json_t *list, json_t *gates)
         if (!is_gate(entry))
             add_run(table, entry, json_object_get(gates, gate));
     }
-    json_decref(waiting);
 }
 
 static void add_table(struct tc_doc *root, const struct tc_index_runs *runs, json_t *gates)
@@ -281,10 +276,9 @@ static void write_page(const char *out_dir, const struct tc_index_runs *runs, st
     tc_doc_style(root, tc_index_style);
     tc_doc_script(root, tc_index_script);
     tc_doc_add(mast, TC_DOC_SPAN, "all runs");
-    json_t *gates = add_gates(root, out_dir, runs->list);
+    json_auto_t *gates = add_gates(root, out_dir, runs->list);
     add_head(root, runs, gates);
     add_table(root, runs, gates);
-    json_decref(gates);
     if (tc_index_trends(root, runs))
         tc_doc_anchor(mast, "trends", "trends");
     tc_doc_add(root, TC_DOC_FOOTER, "Made by turncoat " TC_VERSION ". Every run brings this page up to date.");
@@ -295,7 +289,7 @@ static void write_page(const char *out_dir, const struct tc_index_runs *runs, st
 int tc_index_update(const char *out_dir, struct tc_error *err)
 {
     struct tc_index_runs runs;
-    struct tc_buf page = {0};
+    TC_AUTO(tc_buf) page = {0};
     /* --out may name the directory of a web site */
     int status = tc_files_check(out_dir, "index.html", "<title>" TITLE " · turncoat</title>", err);
     if (status < 0)
@@ -305,7 +299,6 @@ int tc_index_update(const char *out_dir, struct tc_error *err)
         write_page(out_dir, &runs, &page);
         status = tc_out_replace(out_dir, "index.html", &page, err);
     }
-    tc_buf_free(&page);
     tc_index_runs_free(&runs);
     return status;
 }

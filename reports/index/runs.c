@@ -114,10 +114,9 @@ static json_t *make_entry(const char *dir, const struct tc_index_found *found, c
         tc_json_set(entry, "name", json_sprintf("%.*s", (int)strcspn(found->path, "/"), found->path));
     tc_json_set(entry, "path", tc_json_text(found->path));
     tc_json_set(entry, "page", tc_json_text(choose_page(dir)));
-    struct tc_buf gate = {0};
+    TC_AUTO(tc_buf) gate = {0};
     if (tc_html_read_gate(dir, &gate))
         tc_json_set(entry, "gate", tc_json_text(tc_buf_get(&gate)));
-    tc_buf_free(&gate);
     tc_json_set(entry, "time", tc_json_text(found->time));
     tc_json_set(entry, "bytes", tc_json_count((uint64_t)file->st_size));
     tc_json_set(entry, "changed_ns", tc_json_count(changed_ns(file)));
@@ -168,7 +167,7 @@ static void add_run(const char *out_dir, const struct tc_index_found *found, con
 static int write_list(int fd, const char *path, const struct known *known, const struct tc_index_runs *runs,
                       const struct tc_buf *fresh, size_t fresh_count, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     const json_t *entry;
     size_t i;
     const bool append = known->usable && known->lines + fresh_count == json_array_size(runs->list);
@@ -184,7 +183,6 @@ static int write_list(int fd, const char *path, const struct known *known, const
     if (status == 0 && ((!append && ftruncate(fd, 0) != 0) || lseek(fd, 0, SEEK_END) < 0 ||
                         write(fd, tc_buf_get(&text), text.len) != (ssize_t)text.len))
         status = tc_error_set(err, TC_EIO, "%s: cannot be written: %s", path, strerror(errno ? errno : ENOSPC));
-    tc_buf_free(&text);
     return status;
 }
 
@@ -193,7 +191,7 @@ int tc_index_runs_read(const char *out_dir, struct tc_index_runs *runs, struct t
     char path[640];
     struct tc_index_scan scan = {0};
     struct known known = {0};
-    struct tc_buf fresh = {0};
+    TC_AUTO(tc_buf) fresh = {0};
     size_t fresh_count = 0;
     snprintf(path, sizeof path, "%s/" LIST, out_dir);
     *runs = (struct tc_index_runs){.list = json_array(), ._lock = open_list(path, err)};
@@ -211,7 +209,6 @@ int tc_index_runs_read(const char *out_dir, struct tc_index_runs *runs, struct t
     }
     if (status == 0)
         status = write_list(runs->_lock, path, &known, runs, &fresh, fresh_count, err);
-    tc_buf_free(&fresh);
     tc_index_scan_free(&scan);
     json_decref(known.entries);
     return status;

@@ -105,7 +105,7 @@ static void add_value(struct tc_buf *out, double value, const char *unit)
 /* The curve from the oldest run to the newest. Runs that failed are dots. */
 static void add_curve(struct tc_buf *out, const struct point *points, size_t count)
 {
-    struct tc_buf dots = {0};
+    TC_AUTO(tc_buf) dots = {0};
     double top = 0;
     bool begun = false;
     for (size_t i = 0; i < count; i++)
@@ -127,7 +127,6 @@ static void add_curve(struct tc_buf *out, const struct point *points, size_t cou
     tc_buf_add(out, "\"/>");
     tc_buf_add(out, tc_buf_get(&dots));
     tc_buf_add(out, "</svg>");
-    tc_buf_free(&dots);
 }
 
 static void add_curve_cell(struct tc_doc *row, const struct point *points, size_t count, const char *unit)

@@ -34,7 +34,7 @@ void tc_page_status(struct tc_doc *parent, enum tc_tone tone, const char *status
 
 void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const json_t *result)
 {
-    struct tc_buf named = {0};
+    TC_AUTO(tc_buf) named = {0};
     /* Whether a number stands for a replica can depend on an earlier clause. */
     tc_names_apply(tc_names_of(result), tc_json_string(json_object_get(result, "first"), "because"), &named);
     const char *text = tc_buf_get(&named);
@@ -48,7 +48,6 @@ void tc_page_clauses(struct tc_doc *parent, enum tc_doc_kind kind, const json_t 
     tc_doc_add(parent, kind, text);
     if (tc_names_of(result))
         tc_doc_name_replicas(parent, NULL);
-    tc_buf_free(&named);
 }
 
 struct tc_doc *tc_page_table(struct tc_doc *parent, const char *const *names, size_t count, size_t first_number)
@@ -76,7 +75,7 @@ void tc_page_cell_rate(struct tc_doc *row, const json_t *object, const char *nam
 
 void tc_page_plot(struct tc_doc *parent, const char *dir, const json_t *made)
 {
-    struct tc_buf svg = {0};
+    TC_AUTO(tc_buf) svg = {0};
     struct tc_error err = {0};
     const char *file = tc_json_string(made, "svg"), *error = tc_json_string(made, "error");
     if (*file && tc_out_read(dir, file, PLOT_MAX, &svg, &err) < 0)
@@ -88,7 +87,6 @@ void tc_page_plot(struct tc_doc *parent, const char *dir, const json_t *made)
         tc_doc_addf(figure, TC_DOC_PARAGRAPH, "No picture: %s. The table is in plots/.", error)->class = "note";
     else
         tc_doc_image(figure, tc_json_string(made, "title"), &svg);
-    tc_buf_free(&svg);
 }
 
 void tc_page_footer(struct tc_doc *root, const char *version, const char *const *files)

@@ -228,7 +228,7 @@ static json_t *json_of(const struct tc_cost_table *table)
 
 int tc_cost_write(const struct tc_cost_table *table, const char *dir, struct tc_error *err)
 {
-    struct tc_buf tsv = {0}, plot = {0}, script = {0};
+    TC_AUTO(tc_buf) tsv = {0}, plot = {0}, script = {0};
     char plots[600];
     add_table(table, false, &tsv);
     add_table(table, true, &plot);
@@ -240,14 +240,10 @@ int tc_cost_write(const struct tc_cost_table *table, const char *dir, struct tc_
     if (rc == 0)
         rc = tc_out_file(plots, "cost.tsv", &plot, err);
     if (rc == 0) {
-        json_t *result = json_of(table);
+        json_auto_t *result = json_of(table);
         rc = tc_json_save(dir, "result.json", result, err);
-        json_decref(result);
     }
     if (rc == 0)
         rc = tc_plot_script(dir, "cost", 1140, 420, tc_buf_get(&script), err);
-    tc_buf_free(&tsv);
-    tc_buf_free(&plot);
-    tc_buf_free(&script);
     return rc;
 }

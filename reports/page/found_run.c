@@ -52,7 +52,7 @@ static void count_traitors(const json_t *finding, struct tc_found *found)
 void tc_found_describe(const json_t *result, const json_t *finding, struct tc_found *found)
 {
     const char *oracle = tc_json_string(finding, "oracle");
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     tc_summary_of_cause(&summary, result, finding);
     found->harm = tc_found_harm(finding);
     count_traitors(finding, found);
@@ -64,7 +64,6 @@ void tc_found_describe(const json_t *result, const json_t *finding, struct tc_fo
     tc_names_apply(tc_names_of(result), tc_buf_get(&summary.happened), &found->happened);
     tc_buf_add(&found->check, tc_buf_get(&summary.check));
     tc_buf_add(&found->last_words, tc_json_string(finding, "last_words"));
-    tc_summary_free(&summary);
 }
 
 /* Names the point of a walking attack: the one that a further run has confirmed, or else the last before the finding.

@@ -16,10 +16,9 @@
 
 void tc_found_copy(const struct tc_found_list *from, struct tc_found_list *to)
 {
-    json_t *findings = tc_found_write(from);
+    json_auto_t *findings = tc_found_write(from);
     tc_found_read(findings, to);
     to->is_incomplete |= from->is_incomplete || !findings;
-    json_decref(findings);
 }
 
 const struct tc_found *tc_found_gravest(const struct tc_found_list *list)
@@ -186,24 +185,22 @@ static struct tc_doc *add_facts(struct tc_doc *parent, const struct tc_found *fo
 {
     struct tc_doc *pairs = tc_doc_pairs(parent, TC_SUMMARY_LABEL_WIDTH);
     for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
-        struct tc_buf text = {0};
+        TC_AUTO(tc_buf) text = {0};
         const char *label = read_fact(found, fact, &text);
         if ((chosen & BIT(fact)) && text.len > 0)
             add_fact(pairs, label, facts[fact].kind, tc_buf_get(&text), margin);
-        tc_buf_free(&text);
     }
     return pairs;
 }
 
 void tc_found_show_first(struct tc_doc *parent, const struct tc_found *found)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     struct tc_doc *pairs = add_facts(parent, found, BIT(LAST_WORDS) | BIT(LOGGED), 0);
     const char *label = read_fact(found, SEQUEL, &text);
     if (text.len > 0)
         add_traitors(found, &text);
     add_fact(pairs, label, TC_DOC_TEXT, tc_buf_get(&text), pairs->indent);
-    tc_buf_free(&text);
 }
 
 /* ---- plain text ---- */
@@ -317,7 +314,7 @@ static void add_terminal_row(const struct rows *rows, uint32_t at)
     const struct tc_found *found = &rows->list->items[at];
     const size_t margin = rows->state_width + rows->harm_width + 4;
     struct tc_doc *line = begin_line(rows, found->state, tc_harm_name(found->harm));
-    struct tc_buf text = {0}, standing = {0};
+    TC_AUTO(tc_buf) text = {0}, standing = {0};
     if (rows->view->is_first_told && shares_first_run(rows, found))
         tc_buf_format(&text, "%s.", get_headline(found));
     else
@@ -332,14 +329,12 @@ static void add_terminal_row(const struct rows *rows, uint32_t at)
     pairs->indent = 0;
     if (rows->view->has_states && found->state < TC_FOUND_INCONCLUSIVE && shares_first_run(rows, found))
         tc_doc_pair(pairs, facts[REPEAT].label, "as for the first finding");
-    tc_buf_free(&text);
-    tc_buf_free(&standing);
 }
 
 /* Links to the page of the finding's run, if there is one below OUT. */
 static void add_run_link(struct tc_doc *pairs, const struct tc_found *found, const char *page_dir)
 {
-    struct tc_buf page = {0}, path = {0};
+    TC_AUTO(tc_buf) page = {0}, path = {0};
     size_t len = strlen(page_dir); /* becomes that of "OUT/" */
     for (unsigned slashes = 0; len > 0; len--)
         if (page_dir[len - 1] == '/' && ++slashes == 2)
@@ -349,8 +344,6 @@ static void add_run_link(struct tc_doc *pairs, const struct tc_found *found, con
         tc_buf_format(&path, "../../%s", tc_buf_get(&page) + len);
         tc_doc_link(tc_doc_pair(pairs, "Run", NULL), tc_buf_get(&path), tc_buf_get(&found->directory));
     }
-    tc_buf_free(&page);
-    tc_buf_free(&path);
 }
 
 static void add_page_row(const struct rows *rows, uint32_t at)

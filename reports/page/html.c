@@ -62,14 +62,13 @@ static void add_repeat_lines(struct tc_doc *verdict, const json_t *result)
 static struct tc_doc *add_headline(struct tc_doc *root, const json_t *result, const struct tc_summary *summary)
 {
     const uint64_t duration_ns = tc_json_ns(result, "duration_ns");
-    struct tc_buf detail = {0};
+    TC_AUTO(tc_buf) detail = {0};
     tc_buf_format(&detail, "exit %lld", (long long)tc_json_integer(result, "exit"));
     if (duration_ns != TC_NEVER_NS) {
         tc_buf_add(&detail, ", after ");
         tc_buf_duration(&detail, duration_ns);
     }
     struct tc_doc *headline = tc_summary_headline(root, summary, tc_buf_get(&detail));
-    tc_buf_free(&detail);
     return headline;
 }
 
@@ -161,13 +160,12 @@ void tc_html_write(const char *dir, const json_t *result, const json_t *plots, c
 {
     struct tc_document document;
     struct tc_doc *root = tc_doc_begin(&document, tc_json_string(result, "name"));
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     tc_summary_of_run(&summary, result);
     tc_doc_format(tc_doc_title(root), ": %s", tc_summary_word(summary.outcome));
     root->has_contents = true;
     add_masthead(root, dir, result);
     add_verdict(root, result, &summary);
-    tc_summary_free(&summary);
     if (json_array_size(tc_steps_list(result)) > 0)
         tc_page_steps(tc_doc_section(root, "steps", "Steps"), result, false);
     if (sequence)

@@ -106,10 +106,9 @@ void tc_page_phases(struct tc_doc *section, const json_t *result)
     for (size_t k = 0; k < sizeof speeds / sizeof *speeds; k++)
         add_number_column(table, speeds[k].name, speeds[k].label);
     if (changes) {
-        struct tc_buf name = {0};
+        TC_AUTO(tc_buf) name = {0};
         tc_words_add(&name, tc_words_protocol(result), "View changes");
         add_number_column(table, tc_buf_get(&name), NULL);
-        tc_buf_free(&name);
     }
     if (operations)
         add_number_column(table, operation_speed.name, operation_speed.label);

@@ -14,13 +14,11 @@
 
 int tc_html_mark_gate(const char *dir, const char *gate_dir, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     const char *last = strrchr(gate_dir, '/');
     const char *slash = last ? memrchr(gate_dir, '/', (size_t)(last - gate_dir)) : NULL;
     tc_buf_format(&text, "%s\n", slash ? slash + 1 : gate_dir);
-    const int status = tc_out_file(dir, TC_HTML_GATE_FILE, &text, err);
-    tc_buf_free(&text);
-    return status;
+    return tc_out_file(dir, TC_HTML_GATE_FILE, &text, err);
 }
 
 bool tc_html_read_gate(const char *dir, struct tc_buf *gate)
@@ -35,13 +33,12 @@ bool tc_html_read_gate(const char *dir, struct tc_buf *gate)
 /* Adds a link that leads `up` directories upwards, and then along `path`. */
 static void link_upwards(struct tc_doc *parent, uint32_t up, const char *path, const char *file, const char *text)
 {
-    struct tc_buf target = {0};
+    TC_AUTO(tc_buf) target = {0};
     tc_buf_add(&target, up == 0 ? "./" : "");
     for (uint32_t i = 0; i < up; i++)
         tc_buf_add(&target, "../");
     tc_buf_format(&target, "%s%s", path, file);
     tc_doc_link(parent, tc_buf_get(&target), text);
-    tc_buf_free(&target);
 }
 
 bool tc_page_link(struct tc_doc *parent, const char *dir, const char *file, const char *text)
@@ -78,9 +75,8 @@ void tc_page_link_owners(struct tc_doc *mast, const char *dir)
         owner = fnmatch(owners[i][0], parent + 1, 0) == 0 ? owners[i][1] : owner;
     if (depth > 0)
         link_upwards(mast, depth, "", "report.html", owner);
-    struct tc_buf gate = {0};
+    TC_AUTO(tc_buf) gate = {0};
     if (tc_html_read_gate(path, &gate))
         link_upwards(mast, depth + 2, gate.data, "/report.html", "its gate");
-    tc_buf_free(&gate);
     link_upwards(mast, depth + 2, "", "index.html", "all runs");
 }

@@ -63,10 +63,9 @@ static void add_oracle_case(struct junit *j, const json_t *oracle)
         const char *text = tc_json_string(finding, "text");
         add_failure(j, TC_CASE_FAILED, "violated", *text ? text : *reason ? reason : "violated", finding);
     } else if (strcmp(status, "not judged") == 0 || strcmp(status, "inconclusive") == 0) {
-        struct tc_buf why = {0};
+        TC_AUTO(tc_buf) why = {0};
         tc_buf_format(&why, "%s%s%s", status, *reason ? ": " : "", reason);
         add_skipped(j, tc_buf_get(&why));
-        tc_buf_free(&why);
     }
 }
 
@@ -75,7 +74,7 @@ static void add_claim_case(struct junit *j, const json_t *claim)
 {
     const char *word = tc_claim_word(claim);
     const int64_t exit_code = tc_json_integer(j->result, "exit");
-    struct tc_buf name = {0}, message = {0};
+    TC_AUTO(tc_buf) name = {0}, message = {0};
     tc_buf_format(&name, "claim %s", tc_json_string(claim, "name"));
     tc_buf_format(&message, "%s: %s", word, tc_json_string(claim, "text"));
     open_case(j, tc_buf_get(&name), 0);
@@ -84,13 +83,11 @@ static void add_claim_case(struct junit *j, const json_t *claim)
     } else if (strcmp(word, "shown") != 0 && strcmp(word, "broken") != 0) {
         add_skipped(j, tc_buf_get(&message));
     }
-    tc_buf_free(&name);
-    tc_buf_free(&message);
 }
 
 static void add_threshold_case(struct junit *j, const json_t *threshold)
 {
-    struct tc_buf name = {0}, message = {0};
+    TC_AUTO(tc_buf) name = {0}, message = {0};
     tc_buf_format(&name, "threshold %s %s", tc_json_string(threshold, "metric"),
                   tc_json_string(threshold, "condition"));
     open_case(j, tc_buf_get(&name), 0);
@@ -102,8 +99,6 @@ static void add_threshold_case(struct junit *j, const json_t *threshold)
         tc_page_add_measured(threshold, &message);
         add_failure(j, TC_CASE_FAILED, "threshold", tc_buf_get(&message), NULL);
     }
-    tc_buf_free(&name);
-    tc_buf_free(&message);
 }
 
 /* The run as a whole: an error, or an outcome that no single oracle shows (no fault took effect, or an expected breach
@@ -119,14 +114,13 @@ static void add_outcome_case(struct junit *j, double seconds)
     } else if (exit_code == 3) {
         add_skipped(j, *sentence ? sentence : "inconclusive");
     } else if (exit_code != 0) {
-        struct tc_buf message = {0};
+        TC_AUTO(tc_buf) message = {0};
         const json_t *first = json_object_get(r, "first");
         tc_buf_add(&message, *sentence ? sentence : verdict);
         if (strcmp(verdict, "violated") == 0 && json_is_object(first))
             tc_buf_format(&message, " (the run as a whole: the same violation is listed as the case %s)",
                           tc_json_string(first, "oracle"));
         add_failure(j, TC_CASE_FAILED, tc_json_beyond(r) ? "beyond f" : verdict, tc_buf_get(&message), first);
-        tc_buf_free(&message);
     }
 }
 
@@ -188,21 +182,17 @@ static int add_suite(json_t *result, const char *dir, const char *path, uint64_t
 
 int tc_report_junit(const char *dir, const char *path, uint64_t earlier, struct tc_error *err)
 {
-    json_t *result = tc_result_read(dir, err);
+    json_auto_t *result = tc_result_read(dir, err);
     if (!result)
         return tc_error_wrap(err, "cannot write %s", path);
-    const int status = add_suite(result, dir, path, earlier, err);
-    json_decref(result);
-    return status;
+    return add_suite(result, dir, path, earlier, err);
 }
 
 int tc_report_junit_error(const char *name, const char *why, const char *path, uint64_t earlier, struct tc_error *err)
 {
-    json_t *result = json_object();
+    json_auto_t *result = json_object();
     tc_json_set(result, "name", tc_json_text(name));
     tc_json_set(result, "verdict", tc_json_text("error"));
     tc_json_set(result, "sentence", tc_json_text(why));
-    const int status = add_suite(result, "", path, earlier, err);
-    json_decref(result);
-    return status;
+    return add_suite(result, "", path, earlier, err);
 }

@@ -162,7 +162,7 @@ static void mark_recoveries(struct tc_buf *gp, const json_t *result)
 static int write_script(const char *dir, const struct plot *plot, const json_t *result, const char *table,
                         struct tc_error *err)
 {
-    struct tc_buf gp = {0};
+    TC_AUTO(tc_buf) gp = {0};
     char name[64];
     tc_buf_format(&gp, prelude, plot->width, 300);
     tc_buf_format(&gp, "set output '%s.svg'\nblocks = %u\n", plot->name, count_blocks(table));
@@ -181,9 +181,7 @@ static int write_script(const char *dir, const struct plot *plot, const json_t *
         tc_buf_format(&gp, "set ylabel '%s'\n", tc_view_word(tc_words_protocol(result)));
     tc_buf_add(&gp, plot->script);
     snprintf(name, sizeof name, "plots/%s.gp", plot->name);
-    int rc = tc_out_file(dir, name, &gp, err);
-    tc_buf_free(&gp);
-    return rc;
+    return tc_out_file(dir, name, &gp, err);
 }
 
 /* Waits for the child at most GNUPLOT_TIMEOUT_MS; a child that does not end is killed. 0, or an error in words. */
@@ -242,13 +240,12 @@ static int run_gnuplot(const char *dir, const char *const *names, size_t count, 
 
 int tc_plot_script(const char *dir, const char *name, int width, int height, const char *script, struct tc_error *err)
 {
-    struct tc_buf gp = {0};
+    TC_AUTO(tc_buf) gp = {0};
     char path[64];
     tc_buf_format(&gp, prelude, width, height);
     tc_buf_add(&gp, script);
     snprintf(path, sizeof path, "plots/%s.gp", name);
     int rc = tc_out_file(dir, path, &gp, err);
-    tc_buf_free(&gp);
     return rc == 0 ? run_gnuplot(dir, &name, 1, err) : rc;
 }
 
@@ -318,9 +315,8 @@ void tc_plots_make(const char *dir, const json_t *result, json_t *made)
     }
     const bool usable = draw_plots(dir, names, entries, count);
     if (access(log, F_OK) == 0 && usable) {
-        struct tc_buf sent = {0};
+        TC_AUTO(tc_buf) sent = {0};
         if (tc_out_read(dir, "plots/gnuplot.log", TABLE_MAX, &sent, NULL) == 0 && sent.len == 0)
             unlink(log);
-        tc_buf_free(&sent);
     }
 }

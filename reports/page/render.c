@@ -77,7 +77,7 @@ static const char *read_messages(const char *dir, struct tc_buf *text, struct tc
  * caller releases *lanes. NULL if out of memory. */
 static struct tc_sequence *read_sequence(const char *dir, const json_t *result, json_t **lanes, struct tc_error *first)
 {
-    struct tc_buf messages = {0};
+    TC_AUTO(tc_buf) messages = {0};
     struct tc_error err = {0};
     const char *table = read_messages(dir, &messages, &err);
     if (!table && err.code != TC_ENOT_FOUND)
@@ -89,7 +89,6 @@ static struct tc_sequence *read_sequence(const char *dir, const json_t *result, 
     if (!*lanes)
         *lanes = tc_lanes_rebuild(dir);
     struct tc_sequence *s = tc_sequence_new(result, *lanes, table ? table : "");
-    tc_buf_free(&messages);
     return s;
 }
 
@@ -135,7 +134,7 @@ int tc_render(const char *dir, json_t *result, struct tc_error *err)
 {
     struct tc_buf junit = {0}, html = {0};
     struct tc_error first = {0};
-    json_t *plots = json_array();
+    json_auto_t *plots = json_array();
     tc_junit_write(result, dir, &junit);
     write_rendered(dir, "junit.xml", &junit, &first);
     if (!tc_json_true(result, "pruned")) { /* a gate keeps little of the runs that pass */
@@ -145,7 +144,6 @@ int tc_render(const char *dir, json_t *result, struct tc_error *err)
     if (html.len == 0)
         tc_html_write(dir, result, plots, NULL, &html);
     write_rendered(dir, "report.html", &html, &first);
-    json_decref(plots);
     if (err && first.code != 0)
         *err = first;
     return first.code;
@@ -162,7 +160,7 @@ int tc_report_write(struct tc_recorder *recorder, const struct tc_report_input *
 
 int tc_report_render(const char *dir, struct tc_error *err)
 {
-    json_t *result = tc_result_read(dir, err);
+    json_auto_t *result = tc_result_read(dir, err);
     if (!result)
         return err->code;
     int rc = 0;
@@ -174,6 +172,5 @@ int tc_report_render(const char *dir, struct tc_error *err)
         rc = tc_files_make_path(plots, err);
     if (rc == 0)
         rc = tc_render(dir, result, err);
-    json_decref(result);
     return rc;
 }

@@ -290,11 +290,10 @@ struct tc_sequence *tc_sequence_new(const json_t *result, json_t *lanes, const c
 
 void tc_sequence_add_text(const struct tc_sequence *s, enum tc_escape escape, const char *text, struct tc_buf *out)
 {
-    struct tc_buf named = {0};
+    TC_AUTO(tc_buf) named = {0};
     tc_names_apply(s->names, text, &named);
     tc_buf_escape(out, escape, tc_buf_get(&named));
     out->failed |= named.failed;
-    tc_buf_free(&named);
 }
 
 unsigned tc_sequence_name_width(const struct tc_sequence *s)

@@ -13,7 +13,7 @@
 /* Writes {"a":1,"b":{"c":2}} with a line for each field. Whatever else the text is, it stays text. */
 static void add_fields(const char *fields, struct tc_buf *out)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     const size_t len = strnlen(fields, FIELDS_MAX);
     int depth = 0;
     for (size_t at = 0, step; at < len; at += step) {
@@ -43,7 +43,6 @@ static void add_fields(const char *fields, struct tc_buf *out)
         line += end + (line[end] != '\0');
     }
     tc_buf_add(out, len > 0 && fields[len - 1] == '}' ? "</pre>" : " …</pre>");
-    tc_buf_free(&text);
 }
 
 /* "view 0, sequence 41, digest 9c41…", and a link to all messages of that sequence number. */
@@ -152,7 +151,7 @@ static void add_message(const struct tc_sequence *s, const struct tc_sequence_it
 
 static void add_event(const struct tc_sequence *s, const struct tc_run_event *event, struct tc_buf *out)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     tc_sequence_add_text(s, TC_ESCAPE_TERMINAL, event->text, &line);
     add_seconds(out, event->end_ns > event->begin_ns ? "<p>From " : "<p>At ", event->begin_ns);
     if (event->end_ns > event->begin_ns)
@@ -160,7 +159,6 @@ static void add_event(const struct tc_sequence *s, const struct tc_run_event *ev
     tc_buf_add(out, ": ");
     tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_buf_get(&line));
     tc_buf_add(out, "</p>");
-    tc_buf_free(&line);
 }
 
 void tc_sequence_html_row(const struct tc_sequence *s, const struct tc_sequence_item *item, struct tc_buf *out)

@@ -351,7 +351,7 @@ void tc_sequence_add_style(struct tc_buf *out)
 void tc_sequence_svg(const struct tc_sequence *s, struct tc_buf *out)
 {
     const uint32_t height = (s->chosen_count + 1) * TC_SEQUENCE_ROW_HEIGHT + 12;
-    struct tc_buf caption = {0};
+    TC_AUTO(tc_buf) caption = {0};
     if (!tc_sequence_has_messages(s))
         return;
     tc_sequence_caption(s, &caption);
@@ -360,7 +360,6 @@ void tc_sequence_svg(const struct tc_sequence *s, struct tc_buf *out)
                   FILE_WIDTH, height);
     tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_buf_get(&caption));
     tc_buf_add(out, "</title>");
-    tc_buf_free(&caption);
     tc_sequence_add_style(out);
     tc_sequence_draw_head(s, out);
     for (uint32_t lane = 0; lane < s->lane_count; lane++) {

@@ -224,10 +224,9 @@ static void add_uncut(struct tc_doc *parent, const struct tc_summary *summary, c
         return;
     struct tc_doc *pairs = tc_doc_pairs(parent, TC_SUMMARY_LABEL_WIDTH);
     for (const char *at = read_text(parent, &summary->notices); *at; at = skip_entry(at)) {
-        struct tc_buf entry = {0};
+        TC_AUTO(tc_buf) entry = {0};
         tc_buf_bytes(&entry, at, strcspn(at, "\n"));
         tc_doc_wrap(tc_doc_pair(pairs, "note", NULL), read_text(parent, &entry), TEXT_COLUMNS);
-        tc_buf_free(&entry);
     }
 }
 

@@ -100,7 +100,7 @@ void tc_summary_of_finding(struct tc_summary *summary, const json_t *finding)
 static void add_traitors(struct tc_summary *summary, const json_t *result)
 {
     const json_t *traitors = json_object_get(result, "traitors");
-    struct tc_buf named = {0};
+    TC_AUTO(tc_buf) named = {0};
     char nodes[NODES_BYTES];
     /* The map of reactions makes all replicas traitors, only to have their keys. */
     const size_t replicas = (size_t)tc_json_integer(json_object_get(result, "cluster"), "replicas");
@@ -109,16 +109,14 @@ static void add_traitors(struct tc_summary *summary, const json_t *result)
     tc_names_apply(tc_names_of(result), tc_json_node_list(traitors, nodes, sizeof nodes), &named);
     add_sentence(&summary->happened, "the %s %s", json_array_size(traitors) == 1 ? "traitor was" : "traitors were",
                  tc_buf_get(&named));
-    tc_buf_free(&named);
 }
 
 /* Like add_traitors, it applies the names at once. */
 static void add_named_sentence(struct tc_buf *out, const json_t *result, const char *clause)
 {
-    struct tc_buf named = {0};
+    TC_AUTO(tc_buf) named = {0};
     tc_names_apply(tc_names_of(result), clause, &named);
     add_sentence(out, "%s", tc_buf_get(&named));
-    tc_buf_free(&named);
 }
 
 /* What had happened to the replicas' disks and programs before the finding. */
@@ -166,10 +164,9 @@ static void add_other_failures(struct tc_buf *out, const json_t *result, const j
 /* With more than f faulty replicas, a finding is no reason to look at the code. */
 static void describe_beyond(struct tc_summary *summary, const json_t *result)
 {
-    struct tc_buf blame = {0};
+    TC_AUTO(tc_buf) blame = {0};
     tc_json_blame(result, &blame);
     add_sentence(&summary->happened, "the run had %s", tc_buf_get(&blame));
-    tc_buf_free(&blame);
     tc_buf_free(&summary->means);
     tc_buf_free(&summary->check);
     add_sentence(&summary->means, "the faults exceeded what the protocol tolerates, so this finding shows no bug");
@@ -367,12 +364,11 @@ static void add_pass_headline(struct tc_buf *out, const json_t *result)
 static void add_only_disk_change(struct tc_buf *out, const json_t *result)
 {
     const json_t *changes = json_object_get(result, "disk");
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (json_array_size(changes) != 1)
         return;
     tc_disk_describe(json_array_get(changes, 0), &text);
     add_sentence(out, "%s", tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 static void add_refusals(struct tc_buf *out, const json_t *result)

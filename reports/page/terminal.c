@@ -167,10 +167,9 @@ void tc_terminal_write(const json_t *result, const char *report_path, bool color
         add_lists(root, result);
         tc_doc_name_replicas(root, tc_names_of(result));
     } else {
-        struct tc_summary summary = {0};
+        TC_AUTO(tc_summary) summary = {0};
         tc_summary_of_run(&summary, result);
         tc_summary_terminal(root, &summary, TC_SUMMARY_LINES);
-        tc_summary_free(&summary);
     }
     add_last_line(root, result, report_path);
     tc_doc_terminal(&document, color, out);

@@ -17,12 +17,11 @@ static bool is_file_present(const char *path)
 char *tc_report_terminal(const struct tc_report_input *input, const char *report_path, bool color, bool verbose)
 {
     struct tc_buf out = {0};
-    json_t *built = NULL;
+    json_auto_t *built = NULL;
     const json_t *result = input->recorder ? input->recorder->result : NULL;
     if (!result)
         result = built = tc_result_build(NULL, input);
     tc_terminal_write(result, is_file_present(report_path) ? report_path : "", color, verbose, &out);
-    json_decref(built);
     if (!out.failed)
         return out.data;
     tc_buf_free(&out);
@@ -31,10 +30,9 @@ char *tc_report_terminal(const struct tc_report_input *input, const char *report
 
 void tc_report_print_steps(const struct tc_recorder *recorder, bool color)
 {
-    struct tc_buf out = {0};
+    TC_AUTO(tc_buf) out = {0};
     tc_terminal_write_steps(recorder ? recorder->result : NULL, color, &out);
     (void)fputs(tc_buf_get(&out), stdout);
-    tc_buf_free(&out);
 }
 
 static void add_progress_faults(struct tc_buf *t, const struct tc_engine_stats *stats)
@@ -68,7 +66,7 @@ static void add_progress_place(struct tc_buf *t, const struct tc_metrics_now *no
 const char *tc_report_progress(const struct tc_metrics_now *now, const struct tc_engine_stats *stats,
                                uint64_t violations, uint64_t now_ns, char *buffer, size_t size)
 {
-    struct tc_buf t = {0};
+    TC_AUTO(tc_buf) t = {0};
     const bool passive = now->phase == TC_RUN_ENDED;
     uint64_t in_phase = now_ns > now->phase_begin_ns ? now_ns - now->phase_begin_ns : 0;
     tc_buf_format(&t, "%-6s %5.1f s  ", passive ? "" : tc_run_phase_name(now->phase), (double)in_phase / 1e9);
@@ -94,6 +92,5 @@ const char *tc_report_progress(const struct tc_metrics_now *now, const struct tc
     else
         tc_buf_format(&t, "%llu %s", (unsigned long long)violations, violations == 1 ? "violation" : "violations");
     snprintf(buffer, size, "%s", tc_buf_get(&t));
-    tc_buf_free(&t);
     return buffer;
 }

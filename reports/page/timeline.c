@@ -99,10 +99,9 @@ static void add_store(const struct tc_sequence *s, const struct tc_timeline_log 
 /* Adds a text of turncoat's own in the protocol's words, which a protocol's file may have chosen. */
 static void add_words(const struct tc_sequence *s, const char *text, struct tc_buf *out)
 {
-    struct tc_buf words = {0};
+    TC_AUTO(tc_buf) words = {0};
     tc_words_add(&words, s->protocol, text);
     tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_buf_get(&words));
-    tc_buf_free(&words);
 }
 
 /* The script shows them. */
@@ -149,11 +148,10 @@ static void add_event_list(struct tc_doc *section, const struct tc_sequence *s)
 
 static void add_diagram(const struct tc_sequence *s, struct tc_buf *out)
 {
-    struct tc_buf caption = {0};
+    TC_AUTO(tc_buf) caption = {0};
     tc_sequence_caption(s, &caption);
     tc_buf_add(out, "<div class=\"diagram\"><p class=\"caption\" role=\"status\">");
     tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_buf_get(&caption));
-    tc_buf_free(&caption);
     tc_buf_format(out, "</p>\n<div class=\"sq\" style=\"--lanes:%u\"><svg class=\"head\">", s->lane_count);
     tc_sequence_draw_head(s, out);
     tc_buf_add(out, "</svg><button name=\"earlier\" hidden>Earlier</button><div class=\"rows\">\n");

@@ -205,10 +205,9 @@ static void add_events(struct lanes *l, int bottom)
         else if (event->kind != TC_EVENT_FINDING)
             add_state(l, event);
         if (event->kind == TC_EVENT_CUT) {
-            struct tc_buf label = {0};
+            TC_AUTO(tc_buf) label = {0};
             tc_names_apply_list(l->s->names, event->brief, &label);
             add_labelled(l, "links", from_ns, to_ns, l->top - HEAD, HEAD - 3, tc_buf_get(&label), event->text);
-            tc_buf_free(&label);
         }
     }
     for (const struct tc_run_event *event = events->items; event < events->items + events->count; event++)
@@ -322,14 +321,13 @@ static void add_legend(struct lanes *l)
     };
     tc_buf_add(l->out, "<p class=\"legend\">");
     for (size_t i = 0; i < sizeof entries / sizeof *entries; i++) {
-        struct tc_buf words = {0};
+        TC_AUTO(tc_buf) words = {0};
         if (!entries[i].is_drawn)
             continue;
         tc_words_add(&words, l->s->protocol, entries[i].words);
         tc_buf_format(l->out, "<span><i class=\"%s\"></i>", entries[i].class);
         tc_buf_escape(l->out, TC_ESCAPE_MARKUP, tc_buf_get(&words));
         tc_buf_add(l->out, "</span> ");
-        tc_buf_free(&words);
     }
     if (l->has_column[EXECUTED]) {
         tc_buf_add(l->out, "<span>right: last ");

@@ -119,7 +119,7 @@ static void choose_pieces(const struct tc_sequence *s, struct piece *pieces, siz
 static void add_line(const char *line, size_t len, uint64_t time_ns, bool is_timed, struct tc_buf *out)
 {
     char plain[LINE_MAX_LEN];
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     size_t kept = 0, at = 0;
     for (; at < len && kept < sizeof plain; at++) {
         size_t end = at + 2;
@@ -136,7 +136,6 @@ static void add_line(const char *line, size_t len, uint64_t time_ns, bool is_tim
         tc_buf_format(out, "<time>%.3f</time> ", (double)time_ns / 1e9);
     tc_buf_escape(out, TC_ESCAPE_MARKUP, tc_buf_get(&text));
     tc_buf_add(out, at < len ? " <em>[cut]</em></li>\n" : "</li>\n");
-    tc_buf_free(&text);
 }
 
 static void add_omission(uint64_t bytes, uint64_t time_ns, struct tc_buf *out)

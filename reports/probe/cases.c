@@ -38,7 +38,7 @@ static enum tc_gate_verdict choose_verdict(enum tc_answer answer)
 
 static void set_evidence(const json_t *item, struct tc_gate_run *run)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     const json_t *line;
     size_t i;
     json_array_foreach(json_object_get(item, "evidence"), i, line)
@@ -46,7 +46,6 @@ static void set_evidence(const json_t *item, struct tc_gate_run *run)
         tc_buf_format(&text, "%s%s", i > 0 ? "; " : "", json_is_string(line) ? json_string_value(line) : "");
     }
     tc_gate_set_text(&run->evidence, tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 /* Adds a case with one run, and returns that. The caller fills in the name. NULL: out of memory. */
@@ -67,12 +66,11 @@ static struct tc_gate_run *begin_case(struct cases *c, const json_t *result)
 static void set_source(const char *dir, const json_t *item, struct tc_gate_run *run)
 {
     char path[TC_SUBPATH_MAX];
-    struct tc_buf id = {0};
+    TC_AUTO(tc_buf) id = {0};
     if (run->verdict != TC_GATE_VIOLATED)
         return;
     tc_probe_add_id(item, &id);
     tc_gate_set_text(&run->id, tc_buf_get(&id));
-    tc_buf_free(&id);
     snprintf(path, sizeof path, "%s/%s", dir, tc_json_string(item, "run"));
     tc_gate_set_text(&run->dir, tc_json_has(item, "run") ? path : NULL);
 }
@@ -84,7 +82,7 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     const bool has_rule = *tc_json_string(item, "rule");
     const uint32_t at = c->gate.case_count;
     struct tc_gate_run *run = begin_case(c, result);
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (!run)
         return false;
     if (is_question)
@@ -98,7 +96,6 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
     if (tc_json_has(item, "violation"))
         tc_buf_format(&text, "%s%s", is_question ? "; " : "", tc_json_string(item, "violation"));
     tc_gate_set_text(&run->text, tc_buf_get(&text));
-    tc_buf_free(&text);
     tc_gate_set_text(&run->finding, tc_json_string(item, is_question ? "answer" : "oracle"));
     tc_gate_set_text(&run->because, tc_json_string(item, "because"));
     tc_gate_set_text(&run->repeat, tc_json_string(item, "repeat"));
@@ -110,7 +107,7 @@ static bool add_case(struct cases *c, const json_t *result, const char *dir, con
 void tc_reactions_describe_run(const json_t *result, const json_t *item, struct tc_gate_run *run)
 {
     const json_t *map = tc_reactions_of(result);
-    struct tc_summary s = {0};
+    TC_AUTO(tc_summary) s = {0};
     tc_reactions_explain(result, item, &s);
     tc_buf_format(&s.headline, ".%s%s", s.happened.len > 0 ? " " : "", tc_buf_get(&s.happened));
     tc_gate_set_text(&run->text, tc_buf_get(&s.headline));
@@ -121,7 +118,6 @@ void tc_reactions_describe_run(const json_t *result, const json_t *item, struct 
         tc_gate_set_text(&run->map, tc_json_string(map, "file"));
         run->map_line = (uint32_t)tc_json_integer(item, "line");
     }
-    tc_summary_free(&s);
 }
 
 /* Adds a case for a cell or a finding of the map. False: out of memory. */
@@ -131,12 +127,11 @@ static bool add_map_item(struct cases *c, const json_t *result, const char *dir,
                                                     [TC_SUMMARY_FAILED] = TC_GATE_VIOLATED,
                                                     [TC_SUMMARY_INCONCLUSIVE] = TC_GATE_INCONCLUSIVE};
     struct tc_gate_run *run = begin_case(c, result);
-    struct tc_buf name = {0};
+    TC_AUTO(tc_buf) name = {0};
     if (!run)
         return false;
     tc_reactions_add_name(item, &name);
     snprintf(c->names[run->at], CASE_NAME_MAX, "reactions/%s", tc_buf_get(&name));
-    tc_buf_free(&name);
     run->verdict = verdicts[tc_reactions_judge(result, item)];
     tc_reactions_explain(result, item, &run->summary);
     tc_reactions_describe_run(result, item, run);
@@ -246,10 +241,9 @@ bool tc_probe_add_tests(struct tc_doc *root, const json_t *result, const char *d
 void tc_probe_show_ci(const json_t *result, const char *dir)
 {
     struct cases c;
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     tc_probe_summarise(result, &summary);
     if (make_cases(result, dir, &c))
         tc_ci_show_questions(&c.gate, &summary);
-    tc_summary_free(&summary);
     free_cases(&c);
 }

@@ -54,12 +54,11 @@ static bool add_head(struct tc_doc *root, const json_t *result, const char *dir)
     tc_doc_add(mast, TC_DOC_TIME, tc_json_string(result, "started"));
 
     snprintf(detail, sizeof detail, "exit %d, after %.1f s", code, tc_json_number(result, "seconds"));
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     const bool has_worst = tc_probe_summarise(result, &summary);
     const bool has_gaps = json_array_size(json_object_get(result, "untested")) > 0;
     const char *listing = has_only_map(result) ? "map" : "questions";
     tc_untested_add_head(root, &summary, detail, has_gaps ? "untested" : listing);
-    tc_summary_free(&summary);
     return has_worst;
 }
 
@@ -103,7 +102,7 @@ static void add_evidence(struct tc_doc *pair, const json_t *question)
 /* Only the runs of findings have a page. */
 static void add_run(struct tc_doc *pairs, const char *run, bool is_finding, const char *dir)
 {
-    struct tc_buf path = {0};
+    TC_AUTO(tc_buf) path = {0};
     if (!is_finding || !*run) {
         tc_doc_pair_as(pairs, NULL, "Run", run);
         return;
@@ -112,7 +111,6 @@ static void add_run(struct tc_doc *pairs, const char *run, bool is_finding, cons
     tc_doc_link(tc_doc_pair_as(pairs, NULL, "Run", NULL), tc_buf_get(&path),
                 "its report, with the messages as a diagram");
     tc_doc_format(tc_doc_pair_as(pairs, "report:", NULL, NULL), "%s/%s/report.html", dir, run);
-    tc_buf_free(&path);
 }
 
 static const char *explain_reason(const json_t *question)
@@ -149,7 +147,7 @@ static void add_details(struct tc_doc *terminal, const json_t *item, enum tc_ans
 /* The section of a page about the same. `is_in_head`: the head of the page explains this item. */
 static void add_finding(struct tc_doc *root, const json_t *result, const json_t *item, bool is_in_head, const char *dir)
 {
-    struct tc_summary s = {0};
+    TC_AUTO(tc_summary) s = {0};
     tc_probe_explain(result, item, &s);
     const bool has_failed = s.outcome == TC_SUMMARY_FAILED;
     struct tc_doc *section = tc_doc_section(root, NULL, is_in_head ? "Details" : tc_buf_get(&s.headline));
@@ -168,7 +166,6 @@ static void add_finding(struct tc_doc *root, const json_t *result, const json_t 
         tc_doc_pair(pairs, "Oracle", tc_json_string(item, "violation"));
     tc_doc_pair(pairs, "Because", tc_json_string(item, "because"));
     add_run(pairs, tc_json_string(item, "run"), has_failed, dir);
-    tc_summary_free(&s);
 }
 
 /* Begins a terminal's line with the answer, in capitals if it is a bad one. */
@@ -216,14 +213,13 @@ static size_t add_line(struct tc_doc *section, const json_t *questions, size_t a
 {
     const json_t *question = json_array_get(questions, at);
     const size_t alike = count_alike(questions, at);
-    struct tc_buf place = {0};
+    TC_AUTO(tc_buf) place = {0};
     struct tc_doc *line = begin_line(section, tc_answer_of(question));
     struct tc_doc *text = tc_doc_add(line, TC_DOC_SPAN, tc_json_string(question, "text"));
     text->width = width;
     tc_probe_add_place(question, &place);
     if (place.len > 0 && tc_answer_of(question) != TC_ANSWER_REFUSED)
         tc_doc_format(line, "   %s", tc_buf_get(&place));
-    tc_buf_free(&place);
     if (alike < FOLDED_MIN)
         return 1;
     tc_doc_format(text, ", and %zu more", alike - 1);
@@ -329,13 +325,12 @@ static void describe_probe(struct tc_document *document, const json_t *result, c
 void tc_probe_terminal_summary(const json_t *result, bool color, struct tc_buf *out)
 {
     struct tc_document document;
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     struct tc_doc *root = tc_doc_begin(&document, NULL);
     tc_probe_summarise(result, &summary);
     tc_summary_terminal(root, &summary, SUMMARY_LINES);
     add_closing(root, result);
     tc_doc_terminal(&document, color, out);
-    tc_summary_free(&summary);
     tc_doc_free(&document);
 }
 

@@ -75,7 +75,7 @@ static void add_whole_id(const json_t *item, struct tc_buf *out)
 
 void tc_probe_add_id(const json_t *item, struct tc_buf *out)
 {
-    struct tc_buf whole = {0};
+    TC_AUTO(tc_buf) whole = {0};
     add_whole_id(item, &whole);
     for (size_t i = 0; i < whole.len; i++)
         if ((unsigned char)whole.data[i] < ' ')
@@ -89,27 +89,21 @@ void tc_probe_add_id(const json_t *item, struct tc_buf *out)
             len--;
         tc_buf_format(out, "%.*s %08x", len, whole.data, (unsigned)digest);
     }
-    tc_buf_free(&whole);
 }
 
 bool tc_probe_has_same_id(const json_t *item, const json_t *other)
 {
-    struct tc_buf id = {0}, other_id = {0};
+    TC_AUTO(tc_buf) id = {0}, other_id = {0};
     tc_probe_add_id(item, &id);
     tc_probe_add_id(other, &other_id);
-    const bool is_same = strcmp(tc_buf_get(&id), tc_buf_get(&other_id)) == 0;
-    tc_buf_free(&id);
-    tc_buf_free(&other_id);
-    return is_same;
+    return strcmp(tc_buf_get(&id), tc_buf_get(&other_id)) == 0;
 }
 
 bool tc_probe_is_known(const json_t *item)
 {
-    struct tc_buf id = {0};
+    TC_AUTO(tc_buf) id = {0};
     tc_probe_add_id(item, &id);
-    const bool is_known = tc_known_has(tc_buf_get(&id));
-    tc_buf_free(&id);
-    return is_known;
+    return tc_known_has(tc_buf_get(&id));
 }
 
 /* ---- the list ---- */
@@ -132,7 +126,7 @@ static enum tc_harm choose_harm(const json_t *item)
 
 static void add_explanation(const json_t *result, const json_t *item, struct tc_found *found)
 {
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     tc_probe_explain(result, item, &summary);
     if (tc_json_true(item, "unconfirmed"))
         tc_buf_add(&summary.happened, " The probe ended before a second run could confirm this.");
@@ -142,7 +136,6 @@ static void add_explanation(const json_t *result, const json_t *item, struct tc_
     tc_buf_add(&found->check, tc_buf_get(tc_reactions_is_cell(item) ? &summary.means : &summary.check));
     if (summary.intended.len > 0)
         tc_buf_format(&found->check, " To accept the change, run: %s", tc_buf_get(&summary.intended));
-    tc_summary_free(&summary);
 }
 
 static const char *get_waiver_name(const json_t *item)
@@ -186,12 +179,11 @@ static void add_question(const json_t *result, const char *dir, json_t *question
     add_item(result, dir, question, list);
     if (is_crashed_question(question) || !tc_probe_is_grave(question))
         return;
-    json_t *violation = json_copy(question);
+    json_auto_t *violation = json_copy(question);
     json_object_set(violation, "during", json_object_get(question, "text"));
     json_object_del(violation, "answer");
     json_object_del(violation, "name");
     add_item(result, dir, violation, list);
-    json_decref(violation);
 }
 
 void tc_found_of_probe(const json_t *result, const char *dir, struct tc_found_list *list)

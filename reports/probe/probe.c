@@ -150,7 +150,7 @@ void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
         [TC_REASON_DESCRIPTION] = "the protocol file or cluster file",
         [TC_REASON_REPLICA] = "the replica",
     };
-    struct tc_buf place = {0};
+    TC_AUTO(tc_buf) place = {0};
     tc_probe_add_place(question, &place);
     const enum tc_reason reason = tc_reason_of(question);
     if (reason < TC_REASONS)
@@ -158,5 +158,4 @@ void tc_probe_add_sentence(const json_t *question, struct tc_buf *out)
     if (*tc_json_string(question, "variant"))
         tc_buf_format(&place, "%sfits %s", place.len > 0 ? "; " : "", tc_json_string(question, "variant"));
     tc_buf_format(out, place.len > 0 ? "%s (%s)" : "%s%s", tc_json_string(question, "text"), tc_buf_get(&place));
-    tc_buf_free(&place);
 }

@@ -80,7 +80,7 @@ static void draw_cell(struct tc_doc *box, const json_t *result, const json_t *ce
     const struct mark *mark = find_mark(cell);
     const bool is_changed = tc_cell_status_of(cell) == TC_CELL_CHANGED;
     struct tc_doc *span = tc_doc_styled(box, TC_DOC_SPAN, mark->class, NULL);
-    struct tc_buf title = {0};
+    TC_AUTO(tc_buf) title = {0};
     tc_buf_format(&title, "%s: ", tc_json_string(cell, "variant"));
     add_answers(cell, &title);
     tc_doc_attribute(span, "title", tc_buf_get(&title));
@@ -93,7 +93,6 @@ static void draw_cell(struct tc_doc *box, const json_t *result, const json_t *ce
     }
     if (tc_cell_status_of(cell) == TC_CELL_NEW && is_compared(result))
         tc_doc_attribute(span, "data-new", "true");
-    tc_buf_free(&title);
 }
 
 /* `types` has the names of the table's columns. */
@@ -229,40 +228,37 @@ static struct tc_doc *add_scene(struct tc_doc *section, const json_t *result, co
 static void add_scenes(struct tc_doc *section, const json_t *result)
 {
     const json_t *cells = tc_reactions_cells(result);
-    json_t *drawn = json_array();
+    json_auto_t *drawn = json_array();
     for (size_t i = 0; i < json_array_size(cells) && json_array_size(drawn) < CELLS_DRAWN_MAX; i++)
         if (json_array_size(cells) <= CELLS_DRAWN_MAX || tc_cell_status_of(json_array_get(cells, i)) != TC_CELL_SAME)
             json_array_append(drawn, json_array_get(cells, i));
     if (json_array_size(drawn) < json_array_size(cells))
         tc_doc_styled(section, TC_DOC_PARAGRAPH, "note",
                       "The map is too large to be shown whole. result.json has all cells.");
-    json_t *scenes = group_cells(section, drawn, "scene");
+    json_auto_t *scenes = group_cells(section, drawn, "scene");
     for (void *at = json_object_iter(scenes); at; at = json_object_iter_next(scenes, at)) {
         struct tc_doc *fold = add_scene(section, result, json_object_iter_key(at), json_object_iter_value(at));
         if (at == json_object_iter(scenes) && tc_reactions_count_cells(result, TC_CELL_CHANGED) == 0)
             fold->is_open = true;
     }
-    json_decref(scenes);
-    json_decref(drawn);
 }
 
 /* ---- differences and findings ---- */
 
 static void add_file(struct tc_doc *pair, const char *dir, const char *path, const char *suffix, const char *text)
 {
-    struct tc_buf link = {0};
+    TC_AUTO(tc_buf) link = {0};
     if (!*path)
         return;
     tc_buf_format(&link, "./%s%s", path, suffix);
     tc_doc_link(tc_doc_only(pair, TC_PAGE), tc_buf_get(&link), text);
     tc_doc_format(tc_doc_only(pair, TC_TERMINAL), "%s/%s%s", dir, path, suffix);
-    tc_buf_free(&link);
 }
 
 /* A line with details below it on a terminal, and a fold on a page. */
 static void add_item(struct tc_doc *section, const json_t *result, const json_t *item, const char *dir)
 {
-    struct tc_summary s = {0};
+    TC_AUTO(tc_summary) s = {0};
     tc_reactions_explain(result, item, &s);
     const bool is_finding = tc_reactions_is_finding(item), has_failed = s.outcome == TC_SUMMARY_FAILED;
     const enum tc_tone tone = has_failed ? TC_TONE_BAD : TC_TONE_WARN;
@@ -283,7 +279,6 @@ static void add_item(struct tc_doc *section, const json_t *result, const json_t 
     add_file(tc_doc_pair_as(pairs, "attack:", "Attack", NULL), dir, tc_json_string(item, "attack"), "",
              "the script that repeats this");
     tc_doc_repeat(fold, pairs, "repeat:", tc_json_string(item, "repeat"));
-    tc_summary_free(&s);
 }
 
 void tc_reactions_add_changes(struct tc_doc *root, const json_t *result, const char *dir)
@@ -292,7 +287,7 @@ void tc_reactions_add_changes(struct tc_doc *root, const json_t *result, const c
     if (changes + json_array_size(tc_reactions_findings(result)) == 0)
         return;
     struct tc_doc *section = tc_doc_section(root, "changes", "Changes and findings");
-    json_t *items = json_array();
+    json_auto_t *items = json_array();
     size_t shown = 0;
     tc_doc_add(tc_doc_only(section, TC_TERMINAL), TC_DOC_HEADING, "changes and findings");
     tc_reactions_list(result, TC_SUMMARY_FAILED, items);
@@ -304,7 +299,6 @@ void tc_reactions_add_changes(struct tc_doc *root, const json_t *result, const c
     }
     if (changes > CHANGES_SHOWN)
         tc_doc_addf(section, TC_DOC_PARAGRAPH, "The map in the report marks all %zu changes.", changes);
-    json_decref(items);
 }
 
 /* The terminal's lines for the cells that were not compared. The variants of a field share a line. */
@@ -337,12 +331,11 @@ static void add_notes(struct tc_doc *terminal, const json_t *result)
 {
     struct tc_doc *pairs = tc_doc_pairs(terminal, WORD_COLUMNS - 1);
     struct tc_buf *notes = tc_doc_buf(tc_doc_add(tc_doc_pair(pairs, "note", NULL), TC_DOC_LISTING, NULL));
-    struct tc_summary summary = {0};
+    TC_AUTO(tc_summary) summary = {0};
     tc_reactions_add_reminder(result, notes);
     tc_reactions_add_notes(result, notes);
     tc_probe_summarise(result, &summary);
     tc_doc_add(tc_doc_pair(pairs, "if intended", NULL), TC_DOC_COMMAND, tc_buf_get(&summary.intended));
-    tc_summary_free(&summary);
 }
 
 void tc_reactions_add_map(struct tc_doc *root, const json_t *result)

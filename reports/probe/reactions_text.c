@@ -83,7 +83,7 @@ void tc_reactions_add_name(const json_t *item, struct tc_buf *out)
 /* The message as a noun phrase of one line, since a line end would begin a new entry of a summary. */
 static void add_message(const json_t *item, struct tc_buf *out)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (*tc_json_string(item, "text"))
         tc_buf_add(&text, tc_json_string(item, "text"));
     else if (tc_cell_is_of_type(item))
@@ -92,7 +92,6 @@ static void add_message(const json_t *item, struct tc_buf *out)
         tc_buf_format(&text, "the message \"%s\" with the variant %s of \"%s\"", tc_json_string(item, "type"),
                       tc_json_string(item, "variant"), tc_json_string(item, "field"));
     tc_buf_escape(out, TC_ESCAPE_TSV, tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 static void add_count_change(const json_t *cell, const char *message, struct tc_buf *out)
@@ -134,7 +133,7 @@ static void add_answer_change(const json_t *cell, const char *message, struct tc
     const char *answer = tc_json_string(cell, "answer"), *before = tc_json_string(cell, "before");
     const char *occasion = find_occasion(cell);
     const struct verb *now = find_verb(answer), *earlier = find_verb(before);
-    struct tc_buf steps = {0}, steps_before = {0};
+    TC_AUTO(tc_buf) steps = {0}, steps_before = {0};
     if (strcmp(answer, "accepted") == 0 && strcmp(before, "blocks") == 0)
         earlier = find_verb("refused"); /* the kind of refusal does not matter here */
     tc_probe_add_replica(cell, out);
@@ -151,8 +150,6 @@ static void add_answer_change(const json_t *cell, const char *message, struct tc
         tc_buf_format(out, ". It %s before", earlier->past);
     else
         tc_buf_format(out, ". It reacted with %s before", list_steps(before, &steps_before));
-    tc_buf_free(&steps);
-    tc_buf_free(&steps_before);
 }
 
 static struct tc_buf *begin_sentence(struct tc_buf *out)
@@ -255,7 +252,7 @@ static void explain_finding(const json_t *result, const json_t *finding, const c
 
 void tc_reactions_explain(const json_t *result, const json_t *item, struct tc_summary *s)
 {
-    struct tc_buf message = {0};
+    TC_AUTO(tc_buf) message = {0};
     add_message(item, &message);
     s->outcome = tc_reactions_judge(result, item);
     if (tc_reactions_is_finding(item))
@@ -264,7 +261,6 @@ void tc_reactions_explain(const json_t *result, const json_t *item, struct tc_su
         explain_open(result, item, tc_buf_get(&message), s);
     else
         explain_change(result, item, tc_buf_get(&message), s);
-    tc_buf_free(&message);
 }
 
 /* ---- the whole map ---- */
@@ -344,7 +340,7 @@ static json_t *list_fields(const json_t *cells, enum tc_cell_status status)
     json_t *names = json_object();
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
-        struct tc_buf name = {0};
+        TC_AUTO(tc_buf) name = {0};
         if (tc_cell_status_of(cell) != status || tc_json_is(cell, "type", "-"))
             continue;
         if (status == TC_CELL_SKIPPED && !tc_json_true(cell, "stricter"))
@@ -353,7 +349,6 @@ static json_t *list_fields(const json_t *cells, enum tc_cell_status status)
         if (!tc_cell_is_of_type(cell))
             tc_buf_format(&name, ".%s", tc_json_string(cell, "field"));
         json_object_set_new(names, tc_buf_get(&name), json_null());
-        tc_buf_free(&name);
     }
     return names;
 }

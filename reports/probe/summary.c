@@ -126,10 +126,9 @@ static void explain_violation(const json_t *item, struct tc_summary *s)
 {
     const char *violation = tc_json_string(item, "violation");
     const size_t prefix = strlen(tc_json_string(item, "oracle")) + strlen(": ");
-    json_t *finding = json_deep_copy(item);
+    json_auto_t *finding = json_deep_copy(item);
     tc_json_set(finding, "text", tc_json_text(strlen(violation) > prefix ? violation + prefix : violation));
     tc_summary_of_finding(s, finding);
-    json_decref(finding);
     if (tc_json_true(item, "unprovoked"))
         tc_buf_add(&s->happened, " This happened in normal operation, without an invalid message.");
     else
@@ -170,13 +169,11 @@ void tc_probe_explain(const json_t *result, const json_t *item, struct tc_summar
 
 void tc_probe_add_headline(const json_t *result, const json_t *item, struct tc_buf *out)
 {
-    struct tc_summary summary = {0};
-    struct tc_buf named = {0};
+    TC_AUTO(tc_summary) summary = {0};
+    TC_AUTO(tc_buf) named = {0};
     tc_probe_explain(result, item, &summary);
     tc_names_apply(tc_names_of(result), tc_buf_get(&summary.headline), &named);
     tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&named));
-    tc_buf_free(&named);
-    tc_summary_free(&summary);
 }
 
 /* ---- the whole result ---- */
@@ -206,7 +203,7 @@ static void add_further(const json_t *result, const json_t *items, struct tc_sum
     for (size_t i = 1; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
         const char *detail = tc_json_string(item, "detail");
-        struct tc_summary other = {0};
+        TC_AUTO(tc_summary) other = {0};
         tc_probe_explain(result, item, &other);
         if (other.outcome != s->outcome || strcmp(detail, cause) == 0 || shown++ >= FURTHER_SHOWN)
             counted += other.outcome == s->outcome;
@@ -214,7 +211,6 @@ static void add_further(const json_t *result, const json_t *items, struct tc_sum
             tc_buf_add(tc_summary_entry(&s->also), tc_buf_get(&other.headline));
         else
             tc_buf_format(tc_summary_entry(&s->also), "%s: %s", tc_json_string(item, "name"), detail);
-        tc_summary_free(&other);
     }
     if (counted > 0)
         tc_buf_format(tc_summary_entry(&s->also), "%zu more%s", counted, shown == 0 ? ", for the same reason" : "");
@@ -283,12 +279,11 @@ static const json_t *find_item(const json_t *items, const struct tc_found *found
     const json_t *match = NULL;
     for (size_t i = 0; !match && i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
-        struct tc_buf id = {0};
+        TC_AUTO(tc_buf) id = {0};
         tc_probe_add_id(item, &id);
         if (strcmp(tc_buf_get(&id), tc_buf_get(&found->id)) == 0 &&
             tc_json_is(item, "repeat", tc_buf_get(&found->repeat)))
             match = item;
-        tc_buf_free(&id);
     }
     return match;
 }
@@ -298,7 +293,7 @@ static const json_t *add_gravest(const json_t *result, const json_t *items, cons
                                  struct tc_summary *s)
 {
     const json_t *item = find_item(items, found), *first = json_array_get(items, 0);
-    struct tc_summary change = {0};
+    TC_AUTO(tc_summary) change = {0};
     if (item)
         tc_probe_explain(result, item, s);
     tc_summary_adopt(s, found);
@@ -308,13 +303,12 @@ static const json_t *add_gravest(const json_t *result, const json_t *items, cons
         tc_buf_format(&s->changed, "%s. %s", tc_buf_get(&change.headline), tc_buf_get(&change.changed));
         tc_buf_add(&s->intended, tc_buf_get(&change.intended));
     }
-    tc_summary_free(&change);
     return item;
 }
 
 bool tc_probe_summarise(const json_t *result, struct tc_summary *s)
 {
-    json_t *items = tc_probe_list_worst(result);
+    json_auto_t *items = tc_probe_list_worst(result);
     const json_t *worst = json_array_get(items, 0);
     bool has_worst = worst && !*tc_json_string(result, "error");
     s->outcome = tc_summary_outcome(tc_json_integer(result, "exit"));
@@ -331,6 +325,5 @@ bool tc_probe_summarise(const json_t *result, struct tc_summary *s)
         add_plain_verdict(result, s);
     }
     add_caveats(result, s);
-    json_decref(items);
     return has_worst;
 }

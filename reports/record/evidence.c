@@ -96,12 +96,11 @@ static json_t *with_frames(json_t *finding, const struct tc_finding *f)
     json_t *items = json_object_get(full, "evidence");
     for (size_t i = 0; i < json_array_size(items); i++) {
         struct tc_slice frame = f->evidence[i].frame;
-        struct tc_buf hex = {0};
+        TC_AUTO(tc_buf) hex = {0};
         if (frame.len > HEX_MAX)
             frame.len = HEX_MAX;
         tc_buf_hex(&hex, frame);
         json_object_set_new(json_array_get(items, i), "frame", json_string(tc_buf_get(&hex)));
-        tc_buf_free(&hex);
     }
     return full;
 }
@@ -146,13 +145,12 @@ static int save_evidence(struct tc_recorder *r, const char *name, json_t *findin
                          bool decisive)
 {
     struct tc_error err = {0};
-    json_t *full = with_frames(finding, f);
+    json_auto_t *full = with_frames(finding, f);
     if (decisive || tc_out_has_room(r->dir, name, PAGE_ROOM))
         tc_json_save(r->dir, name, full, &err);
     else
         tc_error_set(&err, TC_EIO, "%s/%s: not written, because the disk is nearly full", r->dir, name);
     tc_recorder_note_error(r, &err);
-    json_decref(full);
     return err.code;
 }
 

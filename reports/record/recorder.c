@@ -260,9 +260,8 @@ static void write_before(struct tc_recorder *r)
 /* The lanes get the decision's line, because only that has the groups of a partition. */
 static void add_action(struct tc_recorder *r)
 {
-    json_t *line = json_loadb(tc_buf_get(&r->line), r->line.len, 0, NULL);
+    json_auto_t *line = json_loadb(tc_buf_get(&r->line), r->line.len, 0, NULL);
     tc_lanes_add_action(r->lanes, line);
-    json_decref(line);
 }
 
 void tc_recorder_decide(struct tc_recorder *r, const struct tc_decision *d)

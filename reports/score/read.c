@@ -260,13 +260,12 @@ int tc_scores_parse(struct tc_scores *s, const char *name, struct tc_slice text,
 
 static int read_file(struct tc_scores *s, const char *path, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     int status = tc_out_read(*path == '/' ? "" : ".", path + (*path == '/'), TC_BUF_MAX, &text, err);
     if (status == TC_ELIMIT)
         status = tc_error_set(err, TC_EUSAGE, "%s: larger than 64 MiB; divide its runs among several files", path);
     if (status == 0)
         status = tc_scores_parse(s, path, (struct tc_slice){(const uint8_t *)tc_buf_get(&text), text.len}, err);
-    tc_buf_free(&text);
     return status;
 }
 

@@ -186,13 +186,12 @@ static void add_clause(struct tc_buf *text, const json_t *entry)
 
 static void add_points(struct tc_buf *text, const json_t *result)
 {
-    json_t *selected = tc_disk_select(result);
+    json_auto_t *selected = tc_disk_select(result);
     for (size_t i = 0; i < json_array_size(selected); i++) {
         json_t *entry = json_array_get(selected, i);
         if (is_point(entry))
             add_clause(text, entry);
     }
-    json_decref(selected);
 }
 
 /* Names the newest change of data, and a lost entry of a directory if there is one. */
@@ -217,7 +216,7 @@ void tc_disk_explain(json_t *result)
 {
     json_t *first = json_object_get(result, "first"), *list = tc_disk_select_changes(result);
     const json_t *needed = json_object_get(first, "needs");
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     add_points(&text, result);
     const bool is_point_enough = needed && json_array_size(needed) == 0 && text.len > 0;
     if (json_array_size(list) > 0 && !is_point_enough)
@@ -227,6 +226,5 @@ void tc_disk_explain(json_t *result)
                                                       : "; the finding also appears if that crash loses nothing");
     if (text.len > 0 && json_is_object(first))
         tc_json_set(first, "disk", tc_json_text(tc_buf_get(&text)));
-    tc_buf_free(&text);
     json_decref(list);
 }

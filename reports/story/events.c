@@ -373,7 +373,7 @@ static int add_sources(struct tc_run_events *events, const json_t *result, const
 {
     const json_t *omitted = json_object_get(lanes, "omitted"), *phases = json_object_get(result, "phases");
     const json_t *recorded = json_object_get(lanes, "events");
-    json_t *list = json_array();
+    json_auto_t *list = json_array();
     for (size_t i = 0; i < json_array_size(phases) && i < TC_RUN_PHASE_COUNT; i++)
         if (*tc_json_string(result, "attack"))
             list_source(list, tc_json_string(json_array_get(phases, i), "name"),
@@ -398,7 +398,6 @@ static int add_sources(struct tc_run_events *events, const json_t *result, const
     end_states(events, ~0u, TC_NODE_NONE, events->end_ns);
     const int rc = sources ? 0 : TC_EMEMORY;
     free(sources);
-    json_decref(list);
     return rc;
 }
 

@@ -156,14 +156,12 @@ static void add_faults(json_t *story, const char *dir, const json_t *result, uin
 
 static void add_files(json_t *story, const json_t *result)
 {
-    json_t *entries = tc_disk_select(result);
+    json_auto_t *entries = tc_disk_select(result);
     for (size_t i = 0; i < json_array_size(entries) && i < FILES_MAX; i++) {
-        struct tc_buf text = {0};
+        TC_AUTO(tc_buf) text = {0};
         tc_disk_describe(json_array_get(entries, i), &text);
         add_line(story, "fault", tc_json_ns(json_array_get(entries, i), "time_ns"), tc_buf_get(&text));
-        tc_buf_free(&text);
     }
-    json_decref(entries);
 }
 
 /* What the replica that went wrong had sent before, from the evidence: the last messages before the finding. */
@@ -231,14 +229,13 @@ static void add_thresholds(json_t *story, const json_t *result)
     const json_t *thresholds = json_object_get(result, "thresholds");
     for (size_t i = 0; i < json_array_size(thresholds); i++) {
         const json_t *threshold = json_array_get(thresholds, i);
-        struct tc_buf text = {0};
+        TC_AUTO(tc_buf) text = {0};
         if (!tc_json_is_missed(threshold))
             continue;
         tc_buf_format(&text, "%s %s expected, %s ", tc_json_string(threshold, "metric"),
                       tc_json_string(threshold, "condition"), tc_json_threshold_verb(threshold));
         tc_json_threshold_value(threshold, &text);
         add_line(story, "missed", TC_NEVER_NS, tc_buf_get(&text));
-        tc_buf_free(&text);
     }
 }
 

@@ -139,14 +139,13 @@ static void add_run(struct tc_doc *fold, const json_t *run, const char *unit)
 /* The spread stands below the median on a page, and in a column of its own on a terminal. */
 static void add_measure(struct tc_doc *row, const json_t *point, const json_t *measure)
 {
-    struct tc_buf spread = {0};
+    TC_AUTO(tc_buf) spread = {0};
     struct tc_doc *median = tc_doc_cell(row, NULL);
     struct tc_doc *beside = tc_doc_cell(row, NULL);
     tc_sweep_add_measure(point, measure, tc_doc_buf(median), &spread);
     tc_doc_add(median, TC_DOC_SMALL, tc_buf_get(&spread))->formats = TC_PAGE;
     if (spread.len > 0)
         tc_doc_format(beside, "(%s)", tc_buf_get(&spread));
-    tc_buf_free(&spread);
 }
 
 static void add_point(struct tc_doc *table, const json_t *result, const json_t *point)
@@ -206,7 +205,7 @@ static void add_table(struct tc_doc *parent, const json_t *result)
 /* The notes and the legend stand above the table on a page, and below it on a terminal. */
 static void add_points(struct tc_doc *root, const json_t *result)
 {
-    struct tc_buf notes = {0}, legend = {0};
+    TC_AUTO(tc_buf) notes = {0}, legend = {0};
     tc_sweep_add_notes(result, &notes);
     tc_sweep_add_legend(result, &legend);
     if (notes.len > 0)
@@ -217,8 +216,6 @@ static void add_points(struct tc_doc *root, const json_t *result)
     add_table(tc_doc_styled(section, TC_DOC_GROUP, "wide", NULL), result);
     add_notes(tc_doc_only(section, TC_TERMINAL), NULL, tc_buf_get(&legend));
     add_notes(tc_doc_only(section, TC_TERMINAL), "note", tc_buf_get(&notes));
-    tc_buf_free(&notes);
-    tc_buf_free(&legend);
 }
 
 static void add_failure(struct tc_doc *terminal, const json_t *result, const json_t *point, const char *dir)
@@ -264,10 +261,9 @@ static void add_test(struct tc_doc *suite, const json_t *result, const json_t *p
     const json_t *run = tc_sweep_worst_run(point);
     const char *verdict = tc_json_string(point, "verdict");
     const bool fails = tc_json_true(point, "fails"), is_missing = strcmp(verdict, TC_SWEEP_NOT_RUN) == 0;
-    struct tc_buf name = {0};
+    TC_AUTO(tc_buf) name = {0};
     tc_sweep_add_point(result, point, &name);
     struct tc_doc *test = tc_doc_case(suite, &(struct tc_case){.name = tc_buf_get(&name)});
-    tc_buf_free(&name);
     if (is_missing || (fails && strcmp(verdict, "error") == 0))
         tc_doc_outcome(test, TC_CASE_ERROR, NULL, verdict);
     else if (fails)
@@ -308,16 +304,14 @@ void tc_sweep_terminal(const json_t *result, const char *dir, bool has_table, bo
 int tc_sweep_render(const json_t *result, const char *dir, const char *junit, struct tc_error *err)
 {
     struct tc_document document;
-    struct tc_buf table = {0};
+    TC_AUTO(tc_buf) table = {0};
     tc_sweep_add_table(result, &table);
     int status = tc_out_file(dir, "sweep.tsv", &table, err);
-    tc_buf_free(&table);
     if (status < 0)
         return status;
-    json_t *plots = json_array();
+    json_auto_t *plots = json_array();
     tc_sweep_plot(result, dir, plots);
     describe_sweep(&document, result, dir, plots, true);
-    json_decref(plots);
     status = tc_doc_save_all(&document, dir, junit, err);
     tc_doc_free(&document);
     return status;

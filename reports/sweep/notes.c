@@ -13,19 +13,17 @@ static void append_note(json_t *run, enum tc_note_kind kind, const char *key, co
 
 static void keep_waiver(const json_t *claim, json_t *run)
 {
-    struct tc_buf key = {0}, text = {0};
+    TC_AUTO(tc_buf) key = {0}, text = {0};
     tc_buf_format(&key, "waived/%s", tc_json_string(claim, "name"));
     tc_buf_format(&text, "%s is broken, but waived", tc_json_string(claim, "name"));
     append_note(run, TC_NOTE_PLAIN, tc_buf_get(&key), tc_buf_get(&text));
-    tc_buf_free(&key);
-    tc_buf_free(&text);
 }
 
 /* Models that differ only in their figures have one key, since a sweep may vary those. */
 static void keep_signature_model(const json_t *signatures, json_t *run)
 {
     json_t *scheme = json_object_get(signatures, "scheme");
-    struct tc_buf key = {0}, text = {0};
+    TC_AUTO(tc_buf) key = {0}, text = {0};
     const json_t *value;
     const char *name;
     tc_buf_add(&key, tc_note_kind_name(TC_NOTE_SIGNATURE_MODEL));
@@ -38,8 +36,6 @@ static void keep_signature_model(const json_t *signatures, json_t *run)
     }
     tc_buf_format(&text, "%s. Source: %s", tc_json_string(signatures, "summary"), tc_json_string(scheme, "source"));
     append_note(run, TC_NOTE_SIGNATURE_MODEL, tc_buf_get(&key), tc_buf_get(&text));
-    tc_buf_free(&key);
-    tc_buf_free(&text);
 }
 
 /* The text at this index of a run's list; "" if there is none. */
@@ -108,7 +104,7 @@ static bool count_note(json_t *notes, const json_t *run, size_t index, size_t po
 void tc_sweep_add_notes(const json_t *result, struct tc_buf *out)
 {
     const json_t *points = json_object_get(result, "points"), *point, *run, *note;
-    json_t *notes = json_object();
+    json_auto_t *notes = json_object();
     size_t i, k, m, runs = 0;
     bool has_more = false;
     const char *key;
@@ -125,7 +121,7 @@ void tc_sweep_add_notes(const json_t *result, struct tc_buf *out)
     }
     json_object_foreach(notes, key, note)
     {
-        struct tc_buf line = {0};
+        TC_AUTO(tc_buf) line = {0};
         tc_buf_add(&line, tc_json_string(note, "text"));
         if ((size_t)tc_json_integer(note, "runs") < runs && tc_json_integer(note, "kind") != TC_NOTE_SIGNATURE_MODEL) {
             tc_buf_format(&line, " (%d of %zu runs, first with ", (int)tc_json_integer(note, "runs"), runs);
@@ -134,8 +130,6 @@ void tc_sweep_add_notes(const json_t *result, struct tc_buf *out)
         }
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, tc_buf_get(&line));
         tc_buf_add(out, "\n");
-        tc_buf_free(&line);
     }
     tc_buf_add(out, has_more ? "result.json has more notes\n" : "");
-    json_decref(notes);
 }

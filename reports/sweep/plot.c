@@ -38,13 +38,12 @@ struct picture {
 /* Adds a string of gnuplot. Users' texts lose all that could end it or be expanded in it. */
 static void add_quoted(struct tc_buf *out, const char *text)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, text);
     tc_buf_add(out, "'");
     for (const char *at = tc_buf_get(&line); *at; at++)
         tc_buf_bytes(out, strchr("'\"`\\@%#;", *at) ? "_" : at, 1);
     tc_buf_add(out, "'");
-    tc_buf_free(&line);
 }
 
 static const json_t *get_value(const json_t *point, const char *name)
@@ -121,7 +120,7 @@ static void add_value_tics(const struct axis *axis, struct tc_buf *out)
     tc_buf_add(out, "set xtics (");
     json_array_foreach(values, i, value)
     {
-        struct tc_buf text = {0};
+        TC_AUTO(tc_buf) text = {0};
         const double place = axis->has_names ? (double)i : json_number_value(value) * axis->scale;
         if (axis->has_names)
             tc_sweep_add_value(value, "", &text);
@@ -130,7 +129,6 @@ static void add_value_tics(const struct axis *axis, struct tc_buf *out)
         tc_buf_add(out, i ? ", " : "");
         add_quoted(out, tc_buf_get(&text));
         tc_buf_format(out, " %.12g", place);
-        tc_buf_free(&text);
     }
     tc_buf_format(out, ")%s\n", axis->has_names && json_array_size(values) > 4 ? " rotate by 30 right" : "");
 }
@@ -152,7 +150,7 @@ static void add_axis(const struct axis *axis, char letter, struct tc_buf *out)
     const char *unit = axis->scale > 1 ? "ms" : tc_json_string(axis->about, "unit");
     const double span = axis->most - axis->least, margin = span > 0 ? span / 16 : fmax(fabs(axis->most) / 16, 0.5);
     const double room = axis->is_measure && letter == 'x' ? 2 : 1; /* for the label of the last point */
-    struct tc_buf label = {0};
+    TC_AUTO(tc_buf) label = {0};
     if (axis->is_measure && !*tc_json_string(axis->about, "statistic"))
         tc_buf_format(&label, "%s %s", axis->name, tc_json_string(axis->about, "metric"));
     else
@@ -161,7 +159,6 @@ static void add_axis(const struct axis *axis, char letter, struct tc_buf *out)
         tc_buf_format(&label, " (%s)", unit);
     tc_buf_format(out, "set format %c '%%.7g'\nset %clabel ", letter, letter);
     add_quoted(out, tc_buf_get(&label));
-    tc_buf_free(&label);
     if (axis->is_log)
         tc_buf_format(out, "\nset logscale %c\nset %crange [%.12g:%.12g]\n", letter, letter, axis->least / 1.3,
                       axis->most * 1.3 * room);
@@ -230,7 +227,7 @@ static void add_label(struct picture *p, const json_t *point, double x, double y
     const char *along = tc_json_string(p->plot, "along");
     const json_t *variable = tc_json_find(json_object_get(p->result, "variables"), "name", along);
     const double across = get_share(&p->x, x), up = get_share(&p->y, y);
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     for (size_t i = 0; i < p->label_count; i++)
         if (i + 1 == LABELS_MAX || (fabs(p->labelled[i][0] - across) < 0.08 && fabs(p->labelled[i][1] - up) < 0.05))
             return;
@@ -240,7 +237,6 @@ static void add_label(struct picture *p, const json_t *point, double x, double y
     tc_buf_add(&p->labels, "set label ");
     add_quoted(&p->labels, tc_buf_get(&text));
     tc_buf_format(&p->labels, " at %.9g,%.9g offset 0.6,0.5 font ',11' textcolor lt %zu front\n", x, y, colour);
-    tc_buf_free(&text);
 }
 
 /* A row: x, y and their ranges. An unknown value interrupts the line. False if it is unknown. */
@@ -306,7 +302,7 @@ static int draw_picture(struct picture *p, const char *dir, const char *name, st
     static const char *const marks[] = {"pt 2 ps 2 lw 2.5 lc rgb '#b3261e' title 'violated'",
                                         "pt 6 ps 2 lw 1.5 lc rgb '#8f5b00' title 'other verdict'",
                                         "pt 4 ps 2.3 lw 1 lc rgb '#69727c' title 'processor-bound'"};
-    struct tc_buf command = {0};
+    TC_AUTO(tc_buf) command = {0};
     size_t entries = p->line_count > 1 ? p->line_count : 0, longest = strlen("processor-bound");
     for (size_t line = 0; line < p->line_count; line++) {
         const size_t len = add_line(p, line, &command);
@@ -330,14 +326,13 @@ static int draw_picture(struct picture *p, const char *dir, const char *name, st
         "%sset output '%s.svg'\nset lmargin 11\nset tmargin at screen %.4f\nset pointsize 0.7\nset errorbars 0.6\n"
         "set key at screen 0.02,0.995 left top vertical maxrows %zu samplen 2.5 font ',12'\nplot%s\n",
         tc_buf_get(&p->labels), name, 335.0 / height, rows ? rows : 1, tc_buf_get(&command) + 1);
-    tc_buf_free(&command);
     return tc_plot_script(dir, name, 520, height, tc_buf_get(&p->script), err);
 }
 
 static void add_caption(const struct picture *p, json_t *made)
 {
     const struct axis *const axes[] = {&p->y, &p->x};
-    struct tc_buf title = {0}, about = {0};
+    TC_AUTO(tc_buf) title = {0}, about = {0};
     tc_buf_format(&title, "%s against %s", p->y.name, p->x.name);
     if (p->panel) {
         const char *by = tc_json_string(p->plot, "by");
@@ -359,8 +354,6 @@ static void add_caption(const struct picture *p, json_t *made)
         tc_buf_format(&about, "Only the first %d lines are drawn; 'by' in a plot makes panels.", LINES_MAX);
     tc_json_set(made, "title", tc_json_text(tc_buf_get(&title)));
     tc_json_set(made, "about", tc_json_text(tc_buf_get(&about)));
-    tc_buf_free(&title);
-    tc_buf_free(&about);
 }
 
 static void add_picture(const json_t *result, const json_t *plot, const json_t *panel, const char *dir, json_t *list)

@@ -18,7 +18,7 @@ static void add_field(const json_t *value, struct tc_buf *out)
 static void add_row(const json_t *result, const json_t *point, const json_t *run, struct tc_buf *out)
 {
     const json_t *item;
-    struct tc_buf bound = {0};
+    TC_AUTO(tc_buf) bound = {0};
     size_t i;
     json_array_foreach(json_object_get(result, "variables"), i, item)
     {
@@ -39,12 +39,10 @@ static void add_row(const json_t *result, const json_t *point, const json_t *run
         if (tc_json_true(found, "processor_bound"))
             tc_buf_format(&bound, "%s%s", bound.len ? ", " : "", tc_json_string(item, "label"));
     }
-    json_t *last = tc_json_text(run ? tc_buf_get(&bound) : "processor_bound");
+    json_auto_t *last = tc_json_text(run ? tc_buf_get(&bound) : "processor_bound");
     add_field(last, out);
     if (!out->failed)
         out->data[out->len - 1] = '\n';
-    json_decref(last);
-    tc_buf_free(&bound);
 }
 
 void tc_sweep_add_table(const json_t *result, struct tc_buf *out)

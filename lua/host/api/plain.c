@@ -177,11 +177,9 @@ bool tc_lua_push_json(lua_State *L, const char *text)
 
 bool tc_json_has_key(const char *text, const char *key, const char *inner)
 {
-    json_t *object = text ? json_loads(text, 0, NULL) : NULL;
+    json_auto_t *object = text ? json_loads(text, 0, NULL) : NULL;
     const json_t *member = json_object_get(object, key);
-    const bool has_key = (inner ? json_object_get(member, inner) : member) != NULL;
-    json_decref(object);
-    return has_key;
+    return (inner ? json_object_get(member, inner) : member) != NULL;
 }
 
 /* ---- settings ---- */

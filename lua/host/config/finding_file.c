@@ -294,12 +294,10 @@ static int run_facts(struct tc_sandbox *box, const struct tc_source *source, str
 bool tc_finding_file_is(const char *path)
 {
     struct stat status;
-    struct tc_source source = {0};
+    TC_AUTO(tc_source) source = {0};
     if (stat(path, &status) != 0 || !S_ISREG(status.st_mode))
         return false;
-    const bool is_finding = tc_source_read(path, &source, NULL) == 0 && begins_with_facts(&source);
-    tc_source_free(&source);
-    return is_finding;
+    return tc_source_read(path, &source, NULL) == 0 && begins_with_facts(&source);
 }
 
 int tc_finding_file_load(const char *lua_dir, const char *path, struct tc_finding_file *out, struct tc_error *err)

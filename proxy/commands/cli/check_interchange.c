@@ -123,7 +123,7 @@ int tc_command_check_interchange(const struct tc_arguments *arguments, struct tc
 {
     static struct tc_interchange_result result;
     static struct files files;
-    struct tc_interchange history = {0};
+    TC_AUTO(tc_interchange) history = {0};
     int rc = refuse_options(arguments, err);
     for (size_t i = 0; rc == 0 && i < arguments->operand_count; i++)
         rc = list_files(&files, arguments->operands[i], err);
@@ -133,7 +133,6 @@ int tc_command_check_interchange(const struct tc_arguments *arguments, struct tc
         rc = tc_interchange_judge(&history, &result, err);
     if (rc == 0)
         rc = report_result(arguments, &history, &result, err);
-    tc_interchange_free(&history);
     while (files.count > 0)
         free(files.paths[--files.count]);
     return rc != 0 ? rc : result.exit_code;

@@ -10,7 +10,7 @@
 static int report_comparison(const struct tc_arguments *a, const struct tc_comparison *comparison, struct tc_error *err)
 {
     char name[TC_NAME_MAX], dir[600];
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_out_safe_name(tc_json_string(comparison->a->first, "name"), name, sizeof name);
     snprintf(dir, sizeof dir, "%.400s/compare-%s", tc_arguments_text(a, TC_OPTION_OUT, "out"), name);
     int status = tc_files_claim(dir, err);
@@ -25,7 +25,6 @@ static int report_comparison(const struct tc_arguments *a, const struct tc_compa
         tc_buf_add(&text, "/report.html\n");
     }
     tc_screen_painted(tc_buf_get(&text));
-    tc_buf_free(&text);
     return status;
 }
 

@@ -118,7 +118,7 @@ static void print_next_step(const struct tc_discovered_cluster *cluster, const c
 static int learn_protocol(const struct tc_arguments *a, const struct tc_discovered_cluster *cluster, const char *folder,
                           const char *name, struct tc_error *err)
 {
-    json_t *root = json_pack("{s:s s:s s:[] s:[]}", "folder", folder, "name", name, "logs", "pids");
+    json_auto_t *root = json_pack("{s:s s:s s:[] s:[]}", "folder", folder, "name", name, "logs", "pids");
     for (size_t i = 0; i < cluster->replica_count; i++) {
         const struct tc_discovered_replica *replica = &cluster->replicas[i];
         json_t *log = json_string(cluster->has_relays ? "" : replica->program.log);
@@ -130,7 +130,6 @@ static int learn_protocol(const struct tc_arguments *a, const struct tc_discover
     const struct tc_init_request request = {
         .lua_dir = tc_command_lua_dir(a), .module = "watch", .options = options, .jobs = 1, .running = cluster};
     const int result = options ? tc_init_run(&request, err) : 1;
-    json_decref(root);
     free(options);
     return result;
 }
@@ -162,7 +161,7 @@ static int write_cluster(const struct tc_arguments *a, struct tc_discovered_clus
 {
     const char *path = a->values[TC_OPTION_WRITE], *given = a->values[TC_OPTION_PROTOCOL];
     char parent[PATH_MAX], folder[PATH_MAX], name[PATH_MAX];
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     const char *slash = strrchr(path, '/');
     snprintf(parent, sizeof parent, "%.*s", slash ? (int)(slash - path) + 1 : 1, slash ? path : ".");
     if (!realpath(parent, folder))
@@ -180,7 +179,6 @@ static int write_cluster(const struct tc_arguments *a, struct tc_discovered_clus
     tc_discovered_describe(cluster, folder, learning == 0 ? name : NULL, !given, &text);
     const int result = text.failed ? tc_error_set(err, TC_EMEMORY, "no memory for the cluster file")
                                    : tc_files_create(path, 0644, tc_buf_get(&text), text.len, err);
-    tc_buf_free(&text);
     if (result == 0)
         print_next_step(cluster, path, is_known || learning == 0);
     return result;
@@ -236,12 +234,11 @@ static int show_target(const struct tc_arguments *a, struct target *target, stru
 int tc_command_discover(const struct tc_arguments *a, struct tc_error *err)
 {
     static struct target target; /* large */
-    struct tc_discovered found = {0};
+    TC_AUTO(tc_discovered) found = {0};
     if (tc_arguments_has(a, TC_OPTION_CLEAN))
         return clean(err);
     int result = read_operands(a, &target, err);
     if (result == 0)
         result = show_target(a, &target, &found, err);
-    tc_discovered_free(&found);
     return result;
 }

@@ -195,7 +195,7 @@ static void print_gate_head(const struct parts *p)
 /* Prints the result, and writes its files. */
 static int report_gate(const struct tc_arguments *a, const struct tc_gate_result *r, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     struct tc_error unwritten = {0};
     int status = tc_gate_write(r, a->values[TC_OPTION_JUNIT], err);
     const int page = tc_gate_page(r, status < 0 ? &unwritten : err);
@@ -205,7 +205,6 @@ static int report_gate(const struct tc_arguments *a, const struct tc_gate_result
     else
         tc_gate_terminal_summary(r, tc_command_has_color(a), &text);
     tc_screen_painted(tc_buf_get(&text));
-    tc_buf_free(&text);
     if (page == 0)
         printf("report    %s/report.html\n", r->dir);
     tc_run_index(tc_arguments_text(a, TC_OPTION_OUT, "out"));

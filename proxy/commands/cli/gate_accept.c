@@ -89,7 +89,7 @@ static bool is_chosen(const struct acceptance *job, const struct tc_found *found
 static int check_names(const struct acceptance *job, struct tc_error *err)
 {
     char asked[TC_OPTION_ASKED_MAX];
-    struct tc_buf offered = {0};
+    TC_AUTO(tc_buf) offered = {0};
     int status = 0;
     for (uint32_t i = 0; i < job->list.count; i++)
         if (is_offered(&job->list.items[i]))
@@ -101,7 +101,6 @@ static int check_names(const struct acceptance *job, struct tc_error *err)
             status = tc_error_set(err, TC_EUSAGE, "--accept: %s has no new or fixed finding '%s'. It has these: %s",
                                   job->gate_dir, name, offered.len > 0 ? offered.data : "none");
     }
-    tc_buf_free(&offered);
     return status;
 }
 
@@ -175,7 +174,7 @@ static bool is_omission_chosen(const struct acceptance *job, const json_t *omiss
 static int accept_omissions(const struct acceptance *job, struct tc_buf *out, struct tc_error *err)
 {
     json_t *lines = json_object();
-    struct tc_buf said = {0};
+    TC_AUTO(tc_buf) said = {0};
     for (size_t i = 0; i < json_array_size(job->omissions); i++) {
         const json_t *omission = json_array_get(job->omissions, i);
         const char *name = tc_json_string(omission, "name"), *reason = tc_json_string(omission, "reason");
@@ -202,7 +201,6 @@ static int accept_omissions(const struct acceptance *job, struct tc_buf *out, st
         tc_buf_format(out, "%s%s names these as untested, so the gate can pass without them.\n", tc_buf_get(&said),
                       job->suite->path);
     json_decref(lines);
-    tc_buf_free(&said);
     return status;
 }
 
@@ -227,7 +225,7 @@ static void add_left_out(const struct tc_found *found, struct tc_buf *out)
 
 static int accept_chosen(const struct acceptance *job, struct tc_error *err)
 {
-    struct tc_buf out = {0};
+    TC_AUTO(tc_buf) out = {0};
     uint32_t accepted = 0, fixed = 0;
     int status = 0;
     for (uint32_t i = 0; status == 0 && i < job->list.count; i++) {
@@ -251,7 +249,6 @@ static int accept_chosen(const struct acceptance *job, struct tc_error *err)
         tc_buf_add(&out, "Warning: the findings and the map of reactions show a hole, and how to attack it, to all who "
                          "can read the repository.\n");
     tc_screen_painted(tc_buf_get(&out));
-    tc_buf_free(&out);
     return lines < 0 ? lines : 0;
 }
 

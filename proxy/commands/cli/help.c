@@ -230,7 +230,7 @@ static bool is_other_than_protocol(const char *path)
     static const char *const starts[] = {"return scenario", "return suite",   "return attack",   "return schedule",
                                          "return probe",    "return cluster", "return reference"};
     struct tc_error ignored = {0};
-    struct tc_source source = {0};
+    TC_AUTO(tc_source) source = {0};
     bool is_other = false;
     if (tc_source_read(path, &source, &ignored) == 0) {
         for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
@@ -238,7 +238,6 @@ static bool is_other_than_protocol(const char *path)
             is_other |= at && (at == source.text || at[-1] == '\n');
         }
     }
-    tc_source_free(&source);
     return is_other;
 }
 
@@ -257,13 +256,12 @@ static void print_oracle_bugs(const char *oracle)
 {
     const struct tc_bug_row *bugs[TC_BUGS_MAX];
     const size_t count = tc_bug_list(bugs);
-    struct tc_buf names = {0};
+    TC_AUTO(tc_buf) names = {0};
     for (size_t i = 0; i < count; i++)
         if (strcmp(bugs[i]->caught_by, oracle) == 0)
             tc_buf_format(&names, "%s ", bugs[i]->name);
     if (names.len > 0)
         print_labelled("try --bug", tc_buf_get(&names));
-    tc_buf_free(&names);
 }
 
 /* The advice for findings with this oracle, rule or cause, and for an open claim of this name. */

@@ -105,16 +105,14 @@ static void print_fit(void *self, const struct tc_script_info *info)
 
 static void print_gaps(const struct tc_protocol *protocol)
 {
-    json_t *gaps = tc_gate_list_gaps(protocol, NULL);
+    json_auto_t *gaps = tc_gate_list_gaps(protocol, NULL);
     for (size_t i = 0; i < json_array_size(gaps); i++) {
         const json_t *gap = json_array_get(gaps, i);
-        struct tc_buf text = {0};
+        TC_AUTO(tc_buf) text = {0};
         tc_untested_add_sentence(gap, &text);
         printf("%s%s\n            Not tested: %s\n", i > 0 ? "          " : "\nmissing   ", tc_json_string(gap, "name"),
                tc_buf_get(&text));
-        tc_buf_free(&text);
     }
-    json_decref(gaps);
 }
 
 static void print_uses(const char *lua_dir, const struct tc_protocol *protocol)

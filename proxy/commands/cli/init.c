@@ -51,7 +51,7 @@ static int write_options(const struct tc_arguments *a, uint64_t n, char **option
     tc_shell_add(quoted, sizeof quoted, out);
     if (tc_new_suite_text(tc_command_lua_dir(a), path, "cluster.lua", "ci", &suite, err) != 0)
         return err->code;
-    json_t *root = json_pack(
+    json_auto_t *root = json_pack(
         "{s:[] s:s s:s s:s s:s* s:s* s:s* s:s* s:s* s:i s:b s:b s:f}", "files", "out", out, "quoted_out", quoted,
         "suite", suite, "world", world ? world->name : NULL, "no_virtual_time", why.code ? why.text : NULL, "start",
         tc_arguments_text(a, TC_OPTION_START, NULL), "load", tc_arguments_text(a, TC_OPTION_LOAD, NULL), "address",
@@ -61,7 +61,6 @@ static int write_options(const struct tc_arguments *a, uint64_t n, char **option
     for (size_t i = 0; is_complete && i < a->operand_count; i++)
         is_complete = json_array_append_new(json_object_get(root, "files"), json_string(a->operands[i])) == 0;
     *options = is_complete ? json_dumps(root, 0) : NULL;
-    json_decref(root);
     free(suite);
     return *options ? 0 : tc_error_set(err, TC_EUSAGE, "expected paths and commands in UTF-8");
 }

@@ -197,7 +197,7 @@ static json_t *begin_result(const struct tc_arguments *a, const struct parts *p,
     char started[32];
     struct tm utc;
     const time_t now = time(NULL);
-    struct tc_buf subject = {0};
+    TC_AUTO(tc_buf) subject = {0};
     json_t *result = json_object();
     strftime(started, sizeof started, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
     describe_subject(p, &subject);
@@ -217,10 +217,8 @@ static json_t *begin_result(const struct tc_arguments *a, const struct parts *p,
     tc_json_set(result, "untested",
                 tc_gate_list_gaps(tc_protocol_find(p->scenario.cluster.protocol), &p->scenario.cluster));
     tc_json_set(result, "format", json_integer(tc_format_number(TC_FORMAT_PROBE)));
-    json_t *names = tc_cluster_names(&p->scenario.cluster);
+    json_auto_t *names = tc_cluster_names(&p->scenario.cluster);
     tc_names_store(result, names);
-    json_decref(names);
-    tc_buf_free(&subject);
     return result;
 }
 
@@ -242,7 +240,7 @@ static int make_probe_dir(const struct tc_arguments *a, struct parts *p, const c
 static int report_probes(const struct tc_arguments *a, const struct parts *p, json_t *result, int ended,
                          struct tc_error *err)
 {
-    struct tc_buf table = {0};
+    TC_AUTO(tc_buf) table = {0};
     const int code = tc_probe_judge(result, ended);
     const bool has_answers =
         tc_probe_count(result, TC_ANSWER_NOT_ASKED) + tc_probe_count(result, TC_ANSWER_SKIPPED) < p->plan.item_count ||
@@ -258,7 +256,6 @@ static int report_probes(const struct tc_arguments *a, const struct parts *p, js
         tc_failure_print(tc_json_string(result, "error"));
     else
         tc_screen_painted(tc_buf_get(&table));
-    tc_buf_free(&table);
     if (status == 0 && (code <= 3 || has_answers))
         printf("report    %s/report.html\n", p->dir);
     if (!tc_arguments_has(a, TC_OPTION_RUN_DIR)) { /* else a gate shows it */
@@ -280,7 +277,7 @@ static int ask_questions(const struct tc_arguments *a, struct parts *p, struct t
         status = make_probe_dir(a, p, name, err);
     if (status < 0)
         return status;
-    json_t *result = begin_result(a, p, name);
+    json_auto_t *result = begin_result(a, p, name);
     if (!tc_arguments_has(a, TC_OPTION_QUIET)) {
         printf("cluster   %s\n", tc_json_string(result, "subject"));
         tc_cluster_print_names(&p->scenario.cluster);
@@ -307,7 +304,6 @@ static int ask_questions(const struct tc_arguments *a, struct parts *p, struct t
     tc_probe_remove_run(p->dir, TC_GATE_FOUND_FILE);
     tc_json_set(result, "seconds", json_real((double)(tc_loop_clock_ns() - began_ns) / 1e9));
     status = report_probes(a, p, result, ended, err);
-    json_decref(result);
     return status;
 }
 

@@ -167,7 +167,7 @@ int tc_probe_map_write(const struct tc_arguments *a, const struct tc_probe_map *
     const bool is_provisional = count_findings(result, &unknown) > 0;
     const bool is_first = !map->base && tc_arguments_has(a, TC_OPTION_BASELINE) && unknown == 0;
     json_t *reactions = json_object_get(result, "reactions");
-    json_t *cells = tc_map_list_kept(json_object_get(reactions, "cells"));
+    json_auto_t *cells = tc_map_list_kept(json_object_get(reactions, "cells"));
     int status = 0;
     /* A map without a variant would pass every later build. */
     if (map->file[0] && has_variants(cells) && (is_first || tc_arguments_has(a, TC_OPTION_UPDATE))) {
@@ -176,6 +176,5 @@ int tc_probe_map_write(const struct tc_arguments *a, const struct tc_probe_map *
         status = tc_map_write(map->file, spec->protocol, spec->cluster.n, cells, err);
         tc_json_set(reactions, "written", json_boolean(status == 0));
     }
-    json_decref(cells);
     return status;
 }

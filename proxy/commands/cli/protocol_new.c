@@ -124,7 +124,7 @@ static int print_file(const char *name, const struct tc_schema_search *search, c
 {
     const size_t size = tc_proto_skeleton(schema, NULL, 0) + 1;
     char *rows = malloc(size);
-    struct tc_buf head = {0};
+    TC_AUTO(tc_buf) head = {0};
     if (!rows)
         return tc_error_set(err, TC_EMEMORY, "no memory for the entries");
     tc_proto_skeleton(schema, rows, size);
@@ -137,7 +137,6 @@ static int print_file(const char *name, const struct tc_schema_search *search, c
         "  -- end),\n"
         "}\n",
         tc_buf_get(&head), rows);
-    tc_buf_free(&head);
     free(rows);
     return 0;
 }

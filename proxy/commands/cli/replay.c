@@ -40,7 +40,7 @@ static const char *find_recording(const char *operand)
 static int read_recording(const struct tc_arguments *a, const char *path, struct tc_decisions *out,
                           struct tc_error *err)
 {
-    struct tc_buf then = {0};
+    TC_AUTO(tc_buf) then = {0};
     int status = tc_decisions_read(path, out, err);
     if (status < 0)
         return access(path, F_OK) != 0 ? tc_gate_explain_pruned(path, status, err) : status;
@@ -50,7 +50,6 @@ static int read_recording(const struct tc_arguments *a, const char *path, struct
         printf("checkout  %s, in place of the recorded %s\n", checkout.now, tc_buf_get(&then));
     else if (status == 0 && checkout.then[0] && !tc_arguments_has(a, TC_OPTION_QUIET))
         printf("checkout  %s, as recorded\n", tc_buf_get(&then));
-    tc_buf_free(&then);
     return status;
 }
 
@@ -204,7 +203,7 @@ static int compare_simulated(const char *path, const struct tc_repetition *r, in
 {
     const struct tc_decisions_end *then = r->then, *now = r->now;
     const int observations = tc_repetition_compare_observations(r);
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (then->hash == now->hash && strcmp(then->verdict, now->verdict) == 0 && observations != 0) {
         printf("repeated  to the byte: %" PRIu64 " faults, hash %016" PRIx64 "%s, %s%s%s as recorded\n", now->decisions,
                now->hash, observations == 1 ? ", observations.jsonl equal" : "", now->verdict, *now->oracle ? " " : "",
@@ -219,7 +218,6 @@ static int compare_simulated(const char *path, const struct tc_repetition *r, in
                             observations == 0 ? "; observations.jsonl differs" : "", changed);
     tc_repetition_explain_difference(r, &text);
     printf("%s", tc_buf_get(&text));
-    tc_buf_free(&text);
     return judge_difference(r, exit_code);
 }
 
@@ -236,12 +234,11 @@ static int compare_runs(const char *path, const struct tc_decisions *recorded, c
                                              .is_attack_changed = *changed != '\0',
                                              .earlier_version = is_earlier ? h->version : NULL,
                                              .has_moved = tc_checkout_has_moved(&checkout)};
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (!recorded->end.virtual_record || !result->end.virtual_record)
         return compare_simulated(path, &repetition, result->exit_code, changed, err);
     const bool differs = tc_repetition_explain(&repetition, &text) == TC_REPETITION_DIFFERENT;
     printf("%s", tc_buf_get(&text));
-    tc_buf_free(&text);
     return differs ? judge_difference(&repetition, result->exit_code) : result->exit_code;
 }
 

@@ -131,12 +131,11 @@ int tc_command_open_result(const char *dir, struct tc_error *err)
 
 static int render_run(const char *dir, struct tc_error *err)
 {
-    json_t *result = tc_result_read(dir, err);
+    json_auto_t *result = tc_result_read(dir, err);
     const int status = !result                      ? err->code
                        : tc_probe_is_result(result) ? tc_probe_render(result, dir, NULL, err)
                        : tc_sweep_is_result(result) ? tc_sweep_render(result, dir, NULL, err)
                                                     : tc_report_render(dir, err);
-    json_decref(result);
     if (status == 0)
         printf("report %s/report.html\n", dir);
     return status;

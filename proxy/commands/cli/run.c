@@ -451,9 +451,8 @@ static int repeat_runs(struct tc_run_request *request, uint64_t times, const cha
 /* Whether it is the directory of a hunt or a gate, whose runs would stay behind in that of a new run. */
 static bool holds_other_runs(const char *dir)
 {
-    json_t *result = tc_result_read(dir, &(struct tc_error){0});
+    json_auto_t *result = tc_result_read(dir, &(struct tc_error){0});
     const bool is_gate = tc_json_has(result, "gate");
-    json_decref(result);
     return is_gate || tc_hunt_is(dir);
 }
 

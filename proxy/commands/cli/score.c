@@ -123,7 +123,7 @@ static int explain_failure(const struct call *call, int status, struct tc_error 
 static int ask_command(const char *command, uint64_t budget_ns, struct tc_score_run *run, struct tc_error *err)
 {
     struct call call = {.pipes = {{.fd = -1}, {.fd = -1}}};
-    struct tc_buf input = {0};
+    TC_AUTO(tc_buf) input = {0};
     int status, ended;
     tc_score_run_input(run, &input);
     if (input.failed || !start_call(command, &input, &call))
@@ -138,7 +138,6 @@ static int ask_command(const char *command, uint64_t budget_ns, struct tc_score_
         tc_files_close(call.pipes[i].fd);
         tc_buf_free(&call.texts[i]);
     }
-    tc_buf_free(&input);
     return status < 0 ? tc_error_wrap(err, "--detector, on run %.40s of '%.120s'", run->seed, run->name) : 0;
 }
 
@@ -161,7 +160,7 @@ static int run_command(const char *command, uint64_t budget_ns, struct tc_scores
 
 static int report_scores(const char *dir, struct tc_scores *scores, struct tc_error *err)
 {
-    struct tc_buf terminal = {0}, csv = {0};
+    TC_AUTO(tc_buf) terminal = {0}, csv = {0};
     int status = tc_scores_write(scores, &terminal, &csv, err);
     tc_screen_painted(tc_buf_get(&terminal));
     if (status == 0)
@@ -172,8 +171,6 @@ static int report_scores(const char *dir, struct tc_scores *scores, struct tc_er
         status = tc_out_replace(dir, "scores.csv", &csv, err);
     if (status == 0)
         printf("scores   %s/scores.csv; 'turncoat help recall' explains them\n", dir);
-    tc_buf_free(&terminal);
-    tc_buf_free(&csv);
     return status;
 }
 

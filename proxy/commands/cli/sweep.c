@@ -309,7 +309,7 @@ static json_t *begin_result(const struct tc_arguments *a, const struct tc_run_re
 
 static void print_head(const json_t *result, const struct tc_run_request *run, const struct tc_sweep_request *request)
 {
-    struct tc_buf question = {0};
+    TC_AUTO(tc_buf) question = {0};
     printf("sweep     %s: %s\n", run->scenario->name, run->scenario->summary);
     printf("replicas  %s\n", tc_json_string(result, "replicas_text"));
     tc_sweep_add_question(result, &question);
@@ -319,7 +319,6 @@ static void print_head(const json_t *result, const struct tc_run_request *run, c
            plan.point_count == 1 ? "" : "s", plan.seeds, plan.seeds == 1 ? "" : "s", request->first_seed,
            run->world->label, request->jobs);
     fflush(stdout);
-    tc_buf_free(&question);
 }
 
 /* `ended` is the result of tc_sweep_run, with its text in `why`. Returns the exit code. */
@@ -327,7 +326,7 @@ static int report_sweep(const struct tc_run_request *run, json_t *result, const 
                         const struct tc_error *why)
 {
     struct tc_error err = {0};
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_json_set(result, "error", tc_json_text(ended < 0 ? why->text : ""));
     const int code = tc_sweep_judge(result, tc_error_exit(ended));
     int status = tc_json_save(dir, "result.json", result, &err);
@@ -335,7 +334,6 @@ static int report_sweep(const struct tc_run_request *run, json_t *result, const 
         status = tc_sweep_render(result, dir, run->junit_path, &err);
     tc_sweep_terminal(result, dir, !run->quiet, run->color, &text);
     tc_screen_painted(tc_buf_get(&text));
-    tc_buf_free(&text);
     fflush(stdout);
     if (ended < 0)
         fprintf(stderr, "turncoat: %s\n", why->text);
@@ -371,7 +369,7 @@ int tc_command_sweep(const struct tc_arguments *given, struct tc_error *err)
         (status = choose_jobs(a, &run, &request.jobs, err)) < 0)
         return status;
     add_words(a, &run, &request);
-    json_t *result = begin_result(a, &run, request.first_seed);
+    json_auto_t *result = begin_result(a, &run, request.first_seed);
     status = result ? tc_sweep_describe(&scenario.sweep, scenario.path, &plan, result, err)
                     : tc_error_set(err, TC_EMEMORY, "no memory for a sweep");
     if (status == 0)
@@ -383,6 +381,5 @@ int tc_command_sweep(const struct tc_arguments *given, struct tc_error *err)
         print_head(result, &run, &request);
     if (status == 0)
         status = report_sweep(&run, result, dir, tc_sweep_run(&request, result, err), err);
-    json_decref(result);
     return status;
 }

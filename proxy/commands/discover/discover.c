@@ -268,8 +268,8 @@ static int fill_found(const struct tc_survey *survey, const struct tc_services *
 
 int tc_discover(const struct tc_locations *locations, struct tc_discovered *found, struct tc_error *err)
 {
-    struct tc_survey survey = {0};
-    struct tc_services services = {0};
+    TC_AUTO(tc_survey) survey = {0};
+    TC_AUTO(tc_services) services = {0};
     *found = (struct tc_discovered){0};
     int result = locations ? tc_services_read_locations(locations, found, &services, err)
                            : tc_survey_update(&survey, NULL, 0, err);
@@ -279,8 +279,6 @@ int tc_discover(const struct tc_locations *locations, struct tc_discovered *foun
         tc_services_group(&services);
         result = fill_found(&survey, &services, found, err);
     }
-    tc_services_free(&services);
-    tc_survey_free(&survey);
     return result;
 }
 

@@ -58,13 +58,12 @@ static int choose_runs(struct tc_gate_request *request, uint64_t runs, struct tc
 /* A mistake in the baseline ends the gate before its first run. */
 static int check_baseline(const struct tc_gate_request *request, struct tc_error *err)
 {
-    struct tc_archive archive = {0};
+    TC_AUTO(tc_archive) archive = {0};
     if (tc_gate_is_same_file(request->baseline, request->out_dir))
         return tc_error_set(err, TC_EUSAGE,
                             "--baseline %s: this gate writes its runs there, too; choose another directory with --out",
                             request->baseline);
     const int status = tc_archive_read(&archive, request->baseline, err);
-    tc_archive_free(&archive);
     return status < 0 ? tc_error_wrap(err, "--baseline") : 0;
 }
 

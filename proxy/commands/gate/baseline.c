@@ -49,12 +49,11 @@ static struct tc_runs *find_stored(struct baseline *b, const json_t *result, cha
 
 static int report_case(struct baseline *b, uint32_t at, const struct tc_comparison *c, struct tc_error *err)
 {
-    struct tc_buf bound = {0};
+    TC_AUTO(tc_buf) bound = {0};
     tc_compare_list_bound(c, &bound);
     if (bound.len > 0)
         tc_gate_remark(&b->result->cases[at].remarks, TC_GATE_UNCOMPARED, "speed", "with the baseline: %s",
                        tc_buf_get(&bound));
-    tc_buf_free(&bound);
     b->compared++;
     for (size_t i = 0; i < c->count; i++) {
         if (!c->list[i].is_worse)

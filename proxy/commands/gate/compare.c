@@ -77,7 +77,7 @@ int tc_gate_report_comparison(const struct tc_gate_request *request, struct tc_g
                               const struct tc_comparison *c, const char *finding, struct tc_error *err)
 {
     char name[TC_NAME_MAX], dir[TC_RUN_PATH_MAX];
-    struct tc_buf worse = {0}, sum = {0};
+    TC_AUTO(tc_buf) worse = {0}, sum = {0};
     const char *time = strrchr(result->dir, '/');
     tc_out_safe_name(result->cases[at].name, name, sizeof name);
     if (snprintf(dir, sizeof dir, "%s/compare-%s%s", request->out_dir, name, time ? time : "") >= (int)sizeof dir)
@@ -93,8 +93,6 @@ int tc_gate_report_comparison(const struct tc_gate_request *request, struct tc_g
         status = tc_gate_add_finding(result, at, TC_GATE_INCONCLUSIVE, finding, tc_buf_get(&sum), dir, err);
     else if (status == 0)
         tc_gate_note(result, "%s: %s %s/report.html", result->cases[at].name, tc_buf_get(&sum), dir);
-    tc_buf_free(&worse);
-    tc_buf_free(&sum);
     return status;
 }
 

@@ -36,16 +36,14 @@ static int insert_text(const struct tc_source *source, size_t at, const char *ad
 int tc_gate_mark_fixed(const struct tc_finding_file *file, struct tc_error *err)
 {
     char line[64];
-    struct tc_source source = {0};
-    struct tc_buf old = {0};
+    TC_AUTO(tc_source) source = {0};
+    TC_AUTO(tc_buf) old = {0};
     int status = tc_source_read(file->path, &source, err);
     snprintf(line, sizeof line, "\n  fixed   = \"%s\",", tc_gate_get_today());
     if (status == 0 && (source.len < file->script_at || source.text[file->facts_at - 1] != '{'))
         status = tc_error_set(err, TC_EUSAGE, "%s has changed since it was read", file->path);
     if (status == 0)
         status = insert_text(&source, file->facts_at, line, &old, err);
-    tc_source_free(&source);
-    tc_buf_free(&old);
     return status;
 }
 
@@ -75,8 +73,8 @@ static bool has_taken(const char *lua_dir, const struct tc_suite *old, const jso
 
 int tc_gate_add_untested(const char *lua_dir, const struct tc_suite *suite, json_t *lines, struct tc_error *err)
 {
-    struct tc_source source = {0};
-    struct tc_buf text = {0}, old = {0};
+    TC_AUTO(tc_source) source = {0};
+    TC_AUTO(tc_buf) text = {0}, old = {0};
     const json_t *reason;
     const char *name;
     (void)tc_source_read(suite->path, &source, err); /* a directory has no tokens, and so no place */
@@ -101,8 +99,5 @@ int tc_gate_add_untested(const char *lua_dir, const struct tc_suite *suite, json
             err, TC_EUSAGE, "%s has no plain table for these lines. Write them into `untested` of a suite's file:\n%s",
             suite->path, tc_buf_get(&text));
     }
-    tc_source_free(&source);
-    tc_buf_free(&text);
-    tc_buf_free(&old);
     return status;
 }

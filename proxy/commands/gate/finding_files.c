@@ -80,11 +80,10 @@ uint32_t tc_tracked_sum_scripts(const struct tc_tracked *tracked)
     for (size_t i = 0; i < tracked->file.command.count; i++) {
         const char *word = tc_shell_word(&tracked->file.command, i), *suffix = strrchr(word, '.');
         const bool is_own = strcmp(word, tracked->script) == 0 || strcmp(word, tracked->file.path) == 0;
-        struct tc_source source = {0};
+        TC_AUTO(tc_source) source = {0};
         if (!is_own && suffix && strcmp(suffix, ".lua") == 0 && tc_source_read(word, &source, NULL) == 0)
             for (const struct tc_token *token = source.tokens; token < source.tokens + source.token_count; token++)
                 sum = crc32(sum, (const unsigned char *)source.text + token->start, token->len);
-        tc_source_free(&source);
     }
     return (uint32_t)sum;
 }
@@ -181,8 +180,8 @@ static int save_text(const char *path, struct tc_buf *text, struct tc_error *err
 int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir, struct tc_error *err)
 {
     char path[TC_PATH_MAX];
-    struct tc_buf text = {0};
-    struct tc_source script = {0};
+    TC_AUTO(tc_buf) text = {0};
+    TC_AUTO(tc_source) script = {0};
     memcpy(path, tracked->file.path, sizeof path);
     const char *dir = dirname(path);
     int status = tc_files_make_path(dir, err);
@@ -196,8 +195,6 @@ int tc_tracked_write(const struct tc_tracked *tracked, const char *committed_dir
         add_rest(&text, &script, tracked->script_at);
         status = save_text(tracked->file.path, &text, err);
     }
-    tc_source_free(&script);
-    tc_buf_free(&text);
     return status;
 }
 

@@ -181,7 +181,7 @@ int tc_gate_track(const struct tc_gate_request *request, const struct tc_finding
 int tc_gate_write_known(const struct tc_gate_request *request, const struct tc_gate_result *result, const char *dir,
                         struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     for (uint32_t i = 0; i < request->findings->count && !request->findings->is_single; i++)
         if (tc_tracked_get_state(request->findings->items[i]) == TC_FOUND_KNOWN)
             tc_buf_format(&text, "%s\n", request->findings->items[i]->file.cause);
@@ -190,9 +190,7 @@ int tc_gate_write_known(const struct tc_gate_request *request, const struct tc_g
         if (found->is_short && tc_found_fails(found))
             tc_buf_format(&text, "%s\n", tc_buf_get(&found->id));
     }
-    const int status = tc_out_file(dir, TC_GATE_KNOWN_FILE, &text, err);
-    tc_buf_free(&text);
-    return status;
+    return tc_out_file(dir, TC_GATE_KNOWN_FILE, &text, err);
 }
 
 /* ---- new findings ---- */

@@ -136,7 +136,7 @@ static int vary_run(struct gate *g, uint32_t at, struct tc_error *err)
 /* Prints each finding once, and at once. The gate may take minutes until its summary. */
 static void show_finding(const struct gate *g, const char *headline)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     tc_buf_escape(&line, TC_ESCAPE_TERMINAL, headline);
     if (!g->request->quiet && !json_object_get(g->shown, tc_buf_get(&line))) {
         json_object_set_new_nocheck(g->shown, tc_buf_get(&line), json_true());
@@ -144,7 +144,6 @@ static void show_finding(const struct gate *g, const char *headline)
         printf("found     %s\n", tc_buf_get(&line));
         (void)fflush(stdout);
     }
-    tc_buf_free(&line);
 }
 
 /* Those that the list has from this place on. */
@@ -166,13 +165,12 @@ static const struct tc_gate_run *find_probe(const struct gate *g)
 static void show_probe_findings(const struct gate *g)
 {
     const struct tc_gate_run *run = find_probe(g);
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (run && tc_out_read(run->dir, TC_GATE_FOUND_FILE, FOUND_BYTES_MAX, &text, NULL) == 0)
         for (char *line = text.data, *end; line && (end = strchr(line, '\n')); line = end + 1) {
             *end = '\0';
             show_finding(g, line);
         }
-    tc_buf_free(&text);
 }
 
 static bool is_unreachable(const struct tc_gate_run *run)

@@ -27,7 +27,7 @@ static void describe_replicas(const struct tc_hunt_result *r, struct tc_gate_cas
 static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_group *g, struct tc_gate_run *run)
 {
     char line[TC_SHELL_LINE_MAX];
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_format(&text, "%s%s%s%s: ", g->oracle, g->rule[0] ? " (" : "", g->rule, g->rule[0] ? ")" : "");
     if (run->verdict == TC_GATE_VIOLATED) {
         tc_buf_format(&text, "%s; ", g->text);
@@ -47,7 +47,6 @@ static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_g
         tc_buf_format(&text, "; attack %s/%s/attack.lua", run->dir, g->dir);
     }
     tc_gate_remark(&run->remarks, TC_GATE_BROKEN, NULL, "%s", tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 static void judge_rest(const struct tc_hunt_result *r, struct tc_gate_run *run)
@@ -61,7 +60,7 @@ bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *wh
 {
     static struct tc_hunt_result r;
     struct tc_error ignored = {0};
-    struct tc_buf effort = {0};
+    TC_AUTO(tc_buf) effort = {0};
     if (tc_hunt_read(run->dir, &r, &ignored) < 0)
         return false;
     describe_replicas(&r, what);
@@ -72,7 +71,6 @@ bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *wh
     tc_hunt_add_effort(&r, &effort);
     tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "seed 0x%08llx: %s", (unsigned long long)run->seed,
                    tc_buf_get(&effort));
-    tc_buf_free(&effort);
     tc_hunt_notes(&r, add_note, run);
     if (run->verdict == TC_GATE_VIOLATED)
         return true;

@@ -59,7 +59,7 @@ static bool is_conformance_test(const struct tc_gate_request *request, const str
 void tc_gate_check_fit(const struct tc_gate_request *request, const char *dir, struct tc_gate_case *c,
                        struct tc_gate_run *run)
 {
-    struct tc_buf refusal = {0};
+    TC_AUTO(tc_buf) refusal = {0};
     const char *inapplicable = find_inapplicable(run, request->cases[run->at].entry->require);
     const bool was_ignored = run->verdict == TC_GATE_INCONCLUSIVE && run->can_repeat && c->may_need_sign &&
                              run->attempt == request->suite->repeats;
@@ -76,7 +76,6 @@ void tc_gate_check_fit(const struct tc_gate_request *request, const char *dir, s
     else
         return;
     run->verdict = TC_GATE_UNTESTED;
-    tc_buf_free(&refusal);
 }
 
 /* ---- the end of the gate ---- */

@@ -106,14 +106,13 @@ static void describe_breach(const struct findings *f, struct tc_gate_run *run)
 
 static void describe_threshold(const struct findings *f, struct tc_gate_run *run)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_format(&text, "%s expected, %s ", tc_json_string(f->threshold, "condition"),
                   tc_json_threshold_verb(f->threshold));
     tc_json_threshold_value(f->threshold, &text);
     run->verdict = TC_GATE_THRESHOLD;
     tc_gate_set_text(&run->finding, tc_json_string(f->threshold, "metric"));
     tc_gate_set_text(&run->text, tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 const json_t *tc_gate_find_open_claim(const json_t *result)
@@ -129,23 +128,21 @@ const json_t *tc_gate_find_open_claim(const json_t *result)
 
 static void describe_quarantined(const struct tc_quarantine_entry *entry, struct tc_gate_run *run)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_format(&text, "in quarantine until %s, owner %s%s%s", entry->expires, entry->owner,
                   entry->reason[0] ? ": " : "", entry->reason);
     run->verdict = TC_GATE_QUARANTINED;
     tc_gate_set_text(&run->finding, entry->finding);
     tc_gate_set_text(&run->text, tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 static void describe_known(const struct tc_found *found, struct tc_gate_run *run)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_format(&text, "the known finding %s: %s", tc_buf_get(&found->file), tc_buf_get(&found->headline));
     run->verdict = TC_GATE_KNOWN;
     tc_gate_set_text(&run->finding, tc_buf_get(&found->oracle));
     tc_gate_set_text(&run->text, tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 enum tc_gate_verdict tc_gate_verdict_of_exit(int exit_code)
@@ -234,18 +231,17 @@ static void read_script(const json_t *result, struct tc_gate_run *run)
 static void read_events(const json_t *result, struct tc_gate_run *run)
 {
     static struct tc_virtual record;
-    struct tc_buf events = {0};
+    TC_AUTO(tc_buf) events = {0};
     tc_virtual_read(json_object_get(result, "virtual"), &record);
     tc_virtual_describe_events(&record, &events);
     if (record.event_count > 0)
         tc_gate_remark(&run->remarks, TC_GATE_UNSTEADY, NULL, "seed 0x%08llx: %s", (unsigned long long)run->seed,
                        tc_buf_get(&events));
-    tc_buf_free(&events);
 }
 
 static void count_oracles(const json_t *result, struct tc_gate_run *run)
 {
-    struct tc_buf names = {0};
+    TC_AUTO(tc_buf) names = {0};
     const json_t *oracles = json_object_get(result, "oracles");
     for (size_t i = 0; i < json_array_size(oracles); i++) {
         const json_t *oracle = json_array_get(oracles, i);
@@ -257,7 +253,6 @@ static void count_oracles(const json_t *result, struct tc_gate_run *run)
             run->judged++;
     }
     tc_gate_set_text(&run->unjudged, tc_buf_get(&names));
-    tc_buf_free(&names);
 }
 
 /* What limits a pass. The gate's summary shows the names of these remarks. */
@@ -378,7 +373,7 @@ static void read_run(struct findings *f, struct tc_gate_case *what, struct tc_ga
 
 static void read_probe(const struct findings *f, struct tc_gate_result *result, struct tc_gate_run *run)
 {
-    json_t *rest = f->excused && run->exit_code == 1 ? tc_probe_without_findings(f->result) : NULL;
+    json_auto_t *rest = f->excused && run->exit_code == 1 ? tc_probe_without_findings(f->result) : NULL;
     const json_t *json = rest ? rest : f->result;
     result->questions += (uint32_t)json_array_size(json_object_get(f->result, "questions"));
     result->questions_skipped += (uint32_t)tc_probe_count(f->result, TC_ANSWER_SKIPPED);
@@ -388,7 +383,6 @@ static void read_probe(const struct findings *f, struct tc_gate_result *result, 
     judge_exit(tc_json_string(json, run->exit_code > 3 && *tc_json_string(json, "error") ? "error" : "sentence"), run);
     if (run->exit_code == 77)
         run->verdict = TC_GATE_SKIPPED;
-    json_decref(rest);
 }
 
 /* A finding that fails outweighs an error or an interrupt. One that is excused only qualifies a pass. */

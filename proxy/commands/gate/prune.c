@@ -34,13 +34,12 @@ static const char *const kept[] = {"result.json",
 /* Marks the result first, so that files are never missing without an explanation. */
 static int prune_run(const char *dir, struct tc_error *err)
 {
-    json_t *result = tc_result_read(dir, err);
+    json_auto_t *result = tc_result_read(dir, err);
     if (!result)
         return err->code;
     tc_json_add_note(result, TC_NOTE_PRUNED, NOTE);
     tc_json_set(result, "pruned", json_true());
     const int status = tc_json_save(dir, "result.json", result, err);
-    json_decref(result);
     if (status < 0)
         return status;
     (void)tc_files_remove(dir, kept);
@@ -77,13 +76,12 @@ int tc_gate_explain_pruned(const char *path, int status, struct tc_error *err)
     struct tc_error ignored = {0};
     const char *slash = strrchr(path, '/');
     snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
-    json_t *result = tc_result_read(dir, &ignored);
+    json_auto_t *result = tc_result_read(dir, &ignored);
     const char *repeat = json_string_value(json_array_get(json_object_get(result, "repeat"), 0));
     if (tc_json_true(result, "pruned"))
         status = tc_error_set(err, TC_ENOT_FOUND,
                               "%s: a gate deleted this file, because the run passed (--keep-files keeps it); this "
                               "command makes the run again, with all files: %s",
                               path, repeat ? repeat : "turncoat run");
-    json_decref(result);
     return status;
 }

@@ -13,7 +13,7 @@
 static void add_question(const json_t *question, struct tc_gate_run *run)
 {
     const enum tc_answer answer = tc_answer_of(question);
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_probe_add_sentence(question, &text);
     if (answer >= TC_ANSWER_INCONCLUSIVE && json_array_size(run->remarks) < REMARKS_MAX)
         tc_gate_remark(&run->remarks, tc_answer_is_finding(answer) ? TC_GATE_BROKEN : TC_GATE_OPEN,
@@ -21,12 +21,11 @@ static void add_question(const json_t *question, struct tc_gate_run *run)
     else if (tc_json_true(question, "waived"))
         tc_gate_remark(&run->remarks, TC_GATE_WAIVED, tc_json_string(question, "name"), "question %s",
                        tc_json_string(question, "name"));
-    tc_buf_free(&text);
 }
 
 static void add_skipped(const json_t *questions, struct tc_gate_run *run)
 {
-    struct tc_buf names = {0};
+    TC_AUTO(tc_buf) names = {0};
     for (size_t i = 0; i < json_array_size(questions); i++) {
         const json_t *question = json_array_get(questions, i);
         if (tc_answer_of(question) == TC_ANSWER_SKIPPED && !tc_json_true(question, "waived"))
@@ -35,7 +34,6 @@ static void add_skipped(const json_t *questions, struct tc_gate_run *run)
     if (names.len > 0)
         tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "skipped, as the probe's page explains: %s",
                        tc_buf_get(&names));
-    tc_buf_free(&names);
 }
 
 /* Whether the question is open for want of a line that the result names. A line that is wrong is no such gap. */
@@ -69,16 +67,14 @@ static void summarise_questions(const json_t *result, struct tc_gate_run *run)
 static const json_t *add_map_items(const json_t *result, enum tc_summary_outcome outcome, const char *kind,
                                    struct tc_gate_run *run)
 {
-    json_t *items = json_array();
+    json_auto_t *items = json_array();
     tc_reactions_list(result, outcome, items);
     for (size_t i = 0; i < json_array_size(items) && i < REMARKS_MAX / 2; i++) {
-        struct tc_summary summary = {0};
+        TC_AUTO(tc_summary) summary = {0};
         tc_reactions_explain(result, json_array_get(items, i), &summary);
         tc_gate_remark(&run->remarks, kind, NULL, "%s", tc_buf_get(&summary.headline));
-        tc_summary_free(&summary);
     }
     const json_t *first = json_array_get(items, 0); /* the result keeps it alive */
-    json_decref(items);
     return first;
 }
 

@@ -331,8 +331,8 @@ static bool keep_unlisted(const struct round *round, const struct trial *trial, 
 static void read_trial(const struct round *round, const struct trial *trial)
 {
     struct tc_error ignored = {0}; /* the last line says why there is no result */
-    struct tc_found_list list = {0};
-    json_t *json = tc_result_read(trial->dir, &ignored);
+    TC_AUTO(tc_found_list) list = {0};
+    json_auto_t *json = tc_result_read(trial->dir, &ignored);
     if (json)
         tc_gate_read_findings(json, trial->dir, &list);
     tc_found_sort(&list);
@@ -346,8 +346,6 @@ static void read_trial(const struct round *round, const struct trial *trial)
     if (trial->build == TC_BUILD_OWN && is_kept)
         memcpy(trial->tracked->dir, trial->dir, sizeof trial->dir);
     trial->maker->is_kept |= is_kept;
-    tc_found_list_free(&list);
-    json_decref(json);
 }
 
 /* Returns the number of trials that came to their end. */

@@ -82,7 +82,7 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
     tc_gaps_each(protocol, &scenario->cluster, add_gap, result->untested);
     if (what->is_hunt || c->need[0])
         return;
-    json_t *gaps = tc_gate_list_gaps(protocol, &scenario->cluster);
+    json_auto_t *gaps = tc_gate_list_gaps(protocol, &scenario->cluster);
     const struct tc_script_info *attack =
         describe_attack(request->library, what->attack ? what->attack : scenario->attack);
     const char *need = find_need(request, what, protocol, attack, gaps);
@@ -92,5 +92,4 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
     }
     c->may_need_sign =
         attack && tc_actions_traits(attack->prepared) & TC_NEEDS_KEYS && tc_untested_has(gaps, TC_GAP_SIGN);
-    json_decref(gaps);
 }

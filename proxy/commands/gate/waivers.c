@@ -71,7 +71,7 @@ static void note_unused(const struct tc_gate_request *request, struct tc_gate_re
 {
     const struct tc_suite *suite = request->suite;
     char list[TC_CLAIM_NAMES_MAX], place[TC_PATH_MAX + 16];
-    struct tc_buf names = {0};
+    TC_AUTO(tc_buf) names = {0};
     snprintf(list, sizeof list, "%s", waive);
     for (char *rest = list; rest && *rest;) {
         const char *name = strsep(&rest, ",");
@@ -84,7 +84,6 @@ static void note_unused(const struct tc_gate_request *request, struct tc_gate_re
     if (names.len > 0)
         tc_gate_note(result, "%s: not used: no run needed to waive %s. A waiver that stays can hide the next bug.",
                      place, tc_buf_get(&names));
-    tc_buf_free(&names);
 }
 
 /* The names that each pattern of `skip` left out in the runs of a case, as keys. Released by the caller. */
@@ -109,7 +108,7 @@ static json_t *unite_skipped(const struct tc_gate_result *result, uint32_t at)
 static void note_skipped(struct tc_gate_result *result, uint32_t at)
 {
     struct tc_gate_case *c = &result->cases[at];
-    json_t *patterns = unite_skipped(result, at);
+    json_auto_t *patterns = unite_skipped(result, at);
     for (void *item = json_object_iter(patterns); item; item = json_object_iter_next(patterns, item)) {
         const char *pattern = json_object_iter_key(item);
         json_t *names = json_object_iter_value(item);
@@ -121,7 +120,6 @@ static void note_skipped(struct tc_gate_result *result, uint32_t at)
         else if (!tc_gate_fails(c->verdict))
             tc_gate_note(result, "%s: not used: skip \"%s\" matched nothing.", c->scenario, pattern);
     }
-    json_decref(patterns);
 }
 
 void tc_gate_note_waivers(const struct tc_gate_request *request, struct tc_gate_result *result)

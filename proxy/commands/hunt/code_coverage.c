@@ -238,7 +238,7 @@ static bool read_program(struct reading *r)
 
 static void write_list(struct tc_hunt_code *code, const struct tc_buf *lists)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     struct tc_error err = {0};
     tc_hunt_add_unread(code, &text);
     tc_buf_add(&text, text.len > 0 ? "\n\n" : "");
@@ -247,12 +247,11 @@ static void write_list(struct tc_hunt_code *code, const struct tc_buf *lists)
     code->has_list = tc_out_file(hunt_dir, TC_HUNT_UNREACHED, &text, &err) == 0;
     if (!code->has_list)
         fprintf(stderr, "turncoat: %s\n", err.text);
-    tc_buf_free(&text);
 }
 
 void tc_code_coverage_finish(struct tc_hunt_result *result)
 {
-    struct tc_buf lists = {0};
+    TC_AUTO(tc_buf) lists = {0};
     if (!counters)
         return;
     struct tc_hunt_code code = {.starts = counters->starts, .is_partial = is_resumed};
@@ -276,7 +275,6 @@ void tc_code_coverage_finish(struct tc_hunt_result *result)
         write_list(&code, &lists);
     if (code.program_count > 0)
         result->code = code;
-    tc_buf_free(&lists);
     (void)rmdir(counters->dir);
     tc_counters_close();
     counters = NULL;

@@ -71,9 +71,9 @@ static void read_states(struct tc_corpus *corpus, const char *text)
 static int read_entry(struct tc_corpus *corpus, struct tc_schedule_reader *reader, const char *name,
                       struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     struct tc_error why = {0};
-    json_t *faults = NULL;
+    json_auto_t *faults = NULL;
     int status = tc_out_read(corpus->dir, name, FILE_MAX, &text, &why);
     const char *format = strstr(tc_buf_get(&text), FORMAT_HEAD);
     if (status == 0 && format)
@@ -83,8 +83,6 @@ static int read_entry(struct tc_corpus *corpus, struct tc_schedule_reader *reade
     read_states(corpus, tc_buf_get(&text));
     if (tc_schedule_count(faults) > 0)
         add_entry(corpus, faults, 0);
-    json_decref(faults);
-    tc_buf_free(&text);
     if (status == 0)
         return 0;
     return tc_error_set(err, TC_EUSAGE, "%s/%s cannot be read as a schedule of the corpus; mend or delete it: %s",
@@ -136,7 +134,7 @@ int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, json_t
                   struct tc_error *err)
 {
     const uint64_t known = corpus->state_count;
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     char name[32];
     int status = 0;
     tc_buf_format(&text, FORMAT_HEAD "%d\n" STATES_HEAD, tc_format_number(TC_FORMAT_CORPUS));
@@ -153,7 +151,6 @@ int tc_corpus_add(struct tc_corpus *corpus, const struct tc_reach *reach, json_t
         snprintf(name, sizeof name, "%016" PRIx64 ".lua", tc_random_mix_text(0, tc_buf_get(&text)));
         status = tc_out_replace(corpus->dir, name, &text, err);
     }
-    tc_buf_free(&text);
     return status;
 }
 

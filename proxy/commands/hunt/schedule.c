@@ -203,7 +203,7 @@ static int check_size(size_t len, size_t size, uint32_t count, const char *forma
 
 int tc_schedule_check(const json_t *faults, struct tc_error *err)
 {
-    struct tc_buf lines = {0};
+    TC_AUTO(tc_buf) lines = {0};
     const uint32_t count = tc_schedule_count(faults);
     if (!faults || (json_is_object(faults) && json_object_size(faults) == 0))
         return 0;
@@ -224,7 +224,6 @@ int tc_schedule_check(const json_t *faults, struct tc_error *err)
     int status = check_size(lines.len, TC_HUNT_FAULTS_SIZE, count, "Lua", err);
     if (lines.failed)
         status = tc_error_set(err, TC_EMEMORY, "no memory for a schedule");
-    tc_buf_free(&lines);
     if (status == 0)
         status = check_size(json_dumpb(faults, NULL, 0, JSON_COMPACT), TC_PACKED_SIZE, count, "JSON", err);
     return status;

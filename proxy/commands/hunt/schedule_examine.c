@@ -156,7 +156,7 @@ static void write_attack(struct tc_examiner *examiner, uint32_t at)
 
 static void describe_group(struct tc_hunt_group *g, const struct tc_finding_run *run)
 {
-    struct tc_buf lines = {0};
+    TC_AUTO(tc_buf) lines = {0};
     tc_schedule_write_lines(run->faults, "", &lines);
     assert(lines.len < sizeof g->faults);
     tc_findings_describe(g, &run->finding);
@@ -164,12 +164,11 @@ static void describe_group(struct tc_hunt_group *g, const struct tc_finding_run 
     snprintf(g->faults, sizeof g->faults, "%s", tc_buf_get(&lines));
     g->shrunk_in = run->index;
     g->seeded_by = run->seeded_by;
-    tc_buf_free(&lines);
 }
 
 static void print_found(const struct tc_examiner *examiner, const struct tc_hunt_group *g)
 {
-    struct tc_buf line = {0};
+    TC_AUTO(tc_buf) line = {0};
     if (examiner->hunt->request->run->quiet)
         return;
     tc_buf_format(&line, "%s     %s%s", g->is_known ? "known" : "found", g->oracle, g->rule[0] ? " (" : "");
@@ -178,7 +177,6 @@ static void print_found(const struct tc_examiner *examiner, const struct tc_hunt
     printf("%s%s in run %" PRIu64 ", after %.1f s\n", tc_buf_get(&line), g->rule[0] ? ")" : "", g->all.index,
            g->all.seconds);
     (void)fflush(stdout);
-    tc_buf_free(&line);
 }
 
 static void keep_run(struct tc_examination *e, const struct tc_finding_run *run)
@@ -416,9 +414,8 @@ void tc_examiner_take(struct tc_examiner *examiner, const struct tc_schedule_job
     if (is_cut && !is_usable) {
         e->must_store |= job->kind == TC_JOB_STORE;
     } else if (job->kind == TC_JOB_SHRINK) {
-        json_t *faults = job->is_repeated ? tc_packed_get(&job->faults) : NULL;
+        json_auto_t *faults = job->is_repeated ? tc_packed_get(&job->faults) : NULL;
         take_shrunk(examiner, job, faults);
-        json_decref(faults);
     } else if (job->kind == TC_JOB_STORE) {
         g->stored = job->outcome.is_finished;
         e->duration_ns = job->outcome.duration_ns;

@@ -311,29 +311,24 @@ int tc_schedule_read(struct tc_schedule_reader *reader, const struct tc_buf *tex
 
 int tc_schedule_read_lines(struct tc_schedule_reader *reader, const char *lines, json_t **out, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_format(&text, "return { %s\n}", lines);
-    const int status = tc_schedule_read(reader, &text, out, err);
-    tc_buf_free(&text);
-    return status;
+    return tc_schedule_read(reader, &text, out, err);
 }
 
 void tc_schedule_read_setup(const char *lua_dir, const char *path, struct tc_schedule_setup *out)
 {
     struct tc_schedule_reader *reader = NULL;
-    struct tc_source source = {0};
+    TC_AUTO(tc_source) source = {0};
     struct tc_error ignored = {0}; /* the run reports the mistakes of its attack */
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     struct stat status;
-    json_t *faults = NULL;
+    json_auto_t *faults = NULL;
     if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && tc_source_read(path, &source, &ignored) == 0 &&
         source.text)
         tc_buf_bytes(&text, source.text, source.len);
     if (strstr(tc_buf_get(&text), "schedule") && tc_schedule_reader_open(lua_dir, &reader, &ignored) == 0)
         (void)tc_schedule_read(reader, &text, &faults, &ignored);
     tc_schedule_get_setup(faults, out);
-    json_decref(faults);
     tc_schedule_reader_free(reader);
-    tc_buf_free(&text);
-    tc_source_free(&source);
 }

@@ -138,11 +138,10 @@ void tc_job_run_faults(struct tc_job_work *w, const json_t *faults, const json_t
 {
     struct tc_schedule_file file = plan_file(w, faults);
     struct tc_run_request run;
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     file.draw = draw;
     tc_schedule_write(&file, &text);
     const int status = tc_out_file(w->dir, "attack.lua", &text, &w->job->error);
-    tc_buf_free(&text);
     w->job->outcome.is_finished = false;
     if (status < 0 || request_run(w, w->dir, &file, &run) < 0)
         return;
@@ -168,12 +167,11 @@ static json_t *make_draw(const struct tc_job_work *w)
 
 static void draw_run(struct tc_job_work *w)
 {
-    json_t *draw = make_draw(w);
+    json_auto_t *draw = make_draw(w);
     if (draw)
         tc_job_run_faults(w, w->faults, draw, get_seed(w));
     else
         tc_error_set(&w->job->error, TC_EMEMORY, "no memory for a job");
-    json_decref(draw);
 }
 
 const struct tc_outcome_finding *tc_job_find_again(struct tc_schedule_job *job)
@@ -249,14 +247,13 @@ static int write_attack(struct tc_job_work *w, bool is_named, struct tc_run_requ
     struct tc_schedule_file file = plan_stored_file(w, is_named);
     json_t *signed_types = list_signed_types(w);
     file.signed_types = signed_types;
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     add_comment(&text, job->finding.text);
     tc_schedule_write(&file, &text);
     json_decref(signed_types);
     int status = tc_files_mark(job->dir, &job->error);
     if (status == 0 && has_schedules(w->request))
         status = tc_out_file(job->dir, "attack.lua", &text, &job->error);
-    tc_buf_free(&text);
     if (status == 0)
         status = request_run(w, job->dir, &file, run);
     if (status == 0) {

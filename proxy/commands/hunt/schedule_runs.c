@@ -108,15 +108,12 @@ static int pack_runs(const struct tc_search *s, struct tc_schedule_job *job, str
 
 static int pack_pairs(const struct tc_search *s, struct tc_schedule_job *job, struct tc_error *err)
 {
-    json_t *pairs = json_array();
+    json_auto_t *pairs = json_array();
     int failed = !pairs;
     for (uint32_t pair = 0; pair < TC_SEARCH_PAIRS_MAX; pair++)
         if (s->pairs[pair] > 0 && s->pairs[pair] - 1 + s->queue.window <= job->index)
             failed |= json_array_append_new(pairs, json_integer(pair));
-    const int status =
-        failed ? tc_error_set(err, TC_EMEMORY, "no memory for a job") : tc_packed_set(&job->pairs, pairs, err);
-    json_decref(pairs);
-    return status;
+    return failed ? tc_error_set(err, TC_EMEMORY, "no memory for a job") : tc_packed_set(&job->pairs, pairs, err);
 }
 
 /* The runs of a strategy that can do nothing end at once. */
@@ -315,10 +312,9 @@ static void add_slowdown(struct tc_hunt_result *r, const json_t *faults, double 
     struct tc_hunt_slow row = {.round = 1, .times = times};
     if (tc_schedule_count(faults) != 1 || times < SLOW_MIN)
         return;
-    struct tc_buf action = {0};
+    TC_AUTO(tc_buf) action = {0};
     tc_schedule_write_value(json_array_get(faults, 0), &action);
     tc_search_abridge(row.action, sizeof row.action, tc_buf_get(&action));
-    tc_buf_free(&action);
     if (r->slow_count == TC_HUNT_SLOW_MAX && r->slowest[r->slow_count - 1].times < times)
         r->slow_count--;
     tc_hunt_slow_add(r, &row);
@@ -344,7 +340,7 @@ static void count_run(struct tc_search *s, uint64_t index, const struct tc_searc
         tc_search_abridge(r->unconfirmed, sizeof r->unconfirmed, outcome->doubt);
     if ((!*doubt && outcome->is_finished) || sum.violated || r->failed_runs++ > 0)
         return;
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_format(&text, "run %" PRIu64 " (seed 0x%012" PRIx64 "): %.*s", index, tc_hunt_seed(s->request->seed, index),
                   (int)strcspn(doubt, "\n"), doubt);
     for (uint32_t i = 0; i < tc_schedule_count(faults); i++) {
@@ -352,7 +348,6 @@ static void count_run(struct tc_search *s, uint64_t index, const struct tc_searc
         tc_schedule_write_value(json_array_get(faults, i), &text);
     }
     tc_search_abridge(r->failure, sizeof r->failure, tc_buf_get(&text));
-    tc_buf_free(&text);
 }
 
 static void count_pairs(struct tc_search *s, uint64_t index, const json_t *pairs)

@@ -254,9 +254,8 @@ void tc_job_shrink(struct tc_job_work *w)
     job->is_repeated = repeat_finding(w);
     if (!job->is_repeated)
         return;
-    json_t *whole = json_incref(w->faults);
+    json_auto_t *whole = json_incref(w->faults);
     reduce_faults(w);
     if (w->missed_seed && 2 * job->others <= job->others_of && job->is_minimal && !json_equal(whole, w->faults))
         reduce_with_two_seeds(w, whole);
-    json_decref(whole);
 }

@@ -209,9 +209,8 @@ static int scan_data(struct reader *r)
     if (take(r, ']'))
         return 0;
     do {
-        json_t *value = parse_value(r);
+        json_auto_t *value = parse_value(r);
         const int rc = value ? read_entry(r, value, place) : TC_EUSAGE;
-        json_decref(value);
         if (rc != 0)
             return tc_error_wrap(r->err, "data[%u]", place);
         place++;

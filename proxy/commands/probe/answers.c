@@ -104,12 +104,11 @@ static void read_line(struct reading *r, const char *line)
     const char *name = strstr(line, "\"e\":\"");
     for (size_t i = 0; name && i < sizeof kinds / sizeof *kinds; i++) {
         const char *rest = skip_prefix(name + strlen("\"e\":\""), tc_observation_name(kinds[i].kind));
-        json_t *observation = rest && *rest == '"' ? json_loads(line, 0, NULL) : NULL;
+        json_auto_t *observation = rest && *rest == '"' ? json_loads(line, 0, NULL) : NULL;
         if (observation && kinds[i].verb)
             read_end(r, observation, kinds[i].verb);
         else if (observation)
             read_note(r, observation);
-        json_decref(observation);
     }
 }
 
@@ -142,7 +141,7 @@ static void set_traitors(json_t *to, const json_t *nodes)
 
 void tc_probe_set_violation(json_t *to, const json_t *finding)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_format(&text, "%s: %s", tc_json_string(finding, "oracle"), tc_json_string(finding, "text"));
     tc_json_set(to, "violation", tc_json_text(tc_buf_get(&text)));
     tc_json_set(to, "rule", tc_json_text(""));
@@ -150,7 +149,6 @@ void tc_probe_set_violation(json_t *to, const json_t *finding)
         if (*tc_json_string(finding, copied_keys[i]) || json_is_array(json_object_get(finding, copied_keys[i])))
             json_object_set(to, copied_keys[i], json_object_get(finding, copied_keys[i]));
     set_traitors(to, json_object_get(finding, "signed_for"));
-    tc_buf_free(&text);
 }
 
 json_t *tc_probe_take_violation(json_t *answer)
@@ -219,14 +217,13 @@ static bool is_consequence(const struct reading *r, const json_t *finding)
 
 static void add_other(const struct reading *r, const json_t *finding, uint32_t begun, json_t *others)
 {
-    json_t *other = json_object();
+    json_auto_t *other = json_object();
     tc_probe_set_violation(other, finding);
     tc_json_set(other, "begun", json_integer(begun));
     tc_json_set(other, "unprovoked", json_boolean(begun == 0 || tc_json_true(finding, "unprovoked")));
     json_object_set(other, "waived", json_object_get(finding, "waived"));
     if (!tc_probe_has_violation(others, other) && !is_consequence(r, finding))
         json_array_append(others, other);
-    json_decref(other);
 }
 
 /* A crash explains why a replica is stuck. Otherwise the earliest finding explains the most. */
@@ -365,7 +362,7 @@ void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MA
 void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out)
 {
     struct tc_error unread = {0};
-    json_t *result = tc_result_read(dir, &unread);
+    json_auto_t *result = tc_result_read(dir, &unread);
     struct reading r = {.result = result};
     const bool has_failed = !result || exit_code > 3 || *tc_json_string(result, "error");
     const char *error = choose_error(result, printed, unread.text);
@@ -390,7 +387,6 @@ void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, 
     }
     if (r.count == 0)
         snprintf(out->error, sizeof out->error, "%s", *error ? error : "a run ended before its first question");
-    json_decref(result);
 }
 
 void tc_probe_outcome_free(struct tc_probe_outcome *outcome)

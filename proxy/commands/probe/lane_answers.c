@@ -35,7 +35,7 @@ static void tell_gate(const char *dir, const char *headline)
 
 void tc_probe_show_found(const struct tc_probe_request *request, const json_t *result, const json_t *item)
 {
-    struct tc_buf headline = {0};
+    TC_AUTO(tc_buf) headline = {0};
     tc_probe_add_headline(result, item, &headline);
     if (request->shows_findings) {
         tc_screen_progress("");
@@ -44,7 +44,6 @@ void tc_probe_show_found(const struct tc_probe_request *request, const json_t *r
     } else if (tc_known_path() && !tc_probe_is_known(item)) {
         tell_gate(request->dir, tc_buf_get(&headline));
     }
-    tc_buf_free(&headline);
 }
 
 json_t *tc_lanes_describe_item(const struct tc_probe_plan *plan, const struct tc_probe_item *item, json_t *answer)
@@ -59,18 +58,15 @@ json_t *tc_lanes_describe_item(const struct tc_probe_plan *plan, const struct tc
 
 static bool is_known(const struct tc_asking *a, const struct tc_probe_item *item, json_t *answer)
 {
-    json_t *question = tc_lanes_describe_item(a->plan, item, answer);
-    const bool is_listed = tc_probe_is_known(question);
-    json_decref(question);
-    return is_listed;
+    json_auto_t *question = tc_lanes_describe_item(a->plan, item, answer);
+    return tc_probe_is_known(question);
 }
 
 static void show_answer(const struct tc_asking *a, const struct tc_probe_item *item)
 {
-    json_t *question = tc_lanes_describe_item(a->plan, item, item->answer);
+    json_auto_t *question = tc_lanes_describe_item(a->plan, item, item->answer);
     if (tc_answer_is_finding(tc_answer_of(question)))
         tc_probe_show_found(a->request, a->result, question);
-    json_decref(question);
 }
 
 /* Adds an oracle's finding to the lane, and prints it unless a lane has the same. */
@@ -124,7 +120,7 @@ static bool is_hopeless(const struct tc_probe_plan *plan, const struct tc_lane *
 static void detach_violation(const struct tc_asking *a, struct tc_lane *lane, uint32_t nth, json_t *answer)
 {
     static const char *const shared[] = {"traitors", "run", "repeat", "minimal"};
-    json_t *finding = tc_probe_take_violation(answer);
+    json_auto_t *finding = tc_probe_take_violation(answer);
     if (tc_json_has(finding, "violation")) {
         set_origin(a, lane, nth + 1, finding);
         for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
@@ -133,7 +129,6 @@ static void detach_violation(const struct tc_asking *a, struct tc_lane *lane, ui
         tc_json_set(finding, "during", tc_json_text(a->plan->items[lane->asked[nth]].question.text));
         add_finding(a, lane, finding);
     }
-    json_decref(finding);
 }
 
 /* Chooses between a failure after other questions and the answer of the question alone. A fork or crash of the other
@@ -230,14 +225,13 @@ static bool confirm_answer(json_t *answer, const json_t *control)
 
 void tc_lanes_take_control(struct tc_asking *a, struct tc_lane *lane, const struct tc_probe_outcome *outcome)
 {
-    json_t *answer = lane->unconfirmed;
+    json_auto_t *answer = lane->unconfirmed;
     lane->unconfirmed = NULL;
     if (!outcome)
         tc_json_set(answer, "unconfirmed", json_true());
     else if (!confirm_answer(answer, json_array_get(outcome->answers, lane->unconfirmed_nth)))
         detach_violation(a, lane, lane->unconfirmed_nth, answer);
     take_answer(a, lane, lane->unconfirmed_nth, answer);
-    json_decref(answer);
 }
 
 void tc_lanes_take_outcome(struct tc_asking *a, struct tc_lane *lane, const struct tc_probe_outcome *outcome)

@@ -81,14 +81,13 @@ void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *r
         if (!tc_json_is(old, "scene", track->scene) || !is_in_part(old, request->part) ||
             (request->updates && is_void && tc_json_is(old, "variant", "count")))
             continue;
-        struct tc_buf key = {0};
+        TC_AUTO(tc_buf) key = {0};
         add_key(old, &key);
         json_t *cell = tc_map_cell(track, tc_json_string(old, "type"), tc_buf_get(&key));
         json_object_set(cell, "before", json_object_get(old, "answer"));
         json_object_set(cell, "line", json_object_get(old, "line"));
         if (is_void)
             settle_as(cell, "same", tc_json_string(old, "answer"));
-        tc_buf_free(&key);
     }
 }
 
@@ -167,13 +166,12 @@ void tc_map_plan_stage(struct tc_map_track *track)
 
 json_t *tc_map_plan_cell(const json_t *cell)
 {
-    struct tc_buf key = {0};
+    TC_AUTO(tc_buf) key = {0};
     json_t *job = make_job(tc_json_string(cell, "type"), true, true);
     add_key(cell, &key);
     json_object_set(json_object_get(job, "expected"), tc_buf_get(&key), json_object_get(cell, "answer"));
     json_object_set(job, "recorded", json_object_get(cell, "before"));
     json_object_set(job, "memory", json_object_get(cell, "memory"));
-    tc_buf_free(&key);
     return job;
 }
 
@@ -188,10 +186,9 @@ static void take_report(json_t *cell, json_t *report)
 
 json_t *tc_map_get_report(const struct tc_map_track *track, const json_t *item)
 {
-    struct tc_buf key = {0};
+    TC_AUTO(tc_buf) key = {0};
     add_key(item, &key);
     json_t *report = json_object_get(json_object_get(track->reports, tc_json_string(item, "type")), tc_buf_get(&key));
-    tc_buf_free(&key);
     return report;
 }
 
@@ -327,10 +324,9 @@ static bool is_conclusive(const struct tc_map_request *request, const json_t *ce
 
 static json_t *get_part_cell(struct tc_map_track *track, const json_t *part)
 {
-    struct tc_buf key = {0};
+    TC_AUTO(tc_buf) key = {0};
     add_key(part, &key);
     json_t *cell = tc_map_cell(track, tc_json_string(part, "type"), tc_buf_get(&key));
-    tc_buf_free(&key);
     return cell;
 }
 
@@ -395,12 +391,11 @@ json_t *tc_map_list_kept(const json_t *cells)
     json_t *kept = json_array();
     for (size_t i = 0; i < json_array_size(cells); i++) {
         json_t *cell = json_array_get(cells, i);
-        json_t *copy = json_copy(cell);
+        json_auto_t *copy = json_copy(cell);
         if (tc_json_is(cell, "status", "open") || tc_json_is(cell, "status", "skipped"))
             json_object_set(copy, "answer", json_object_get(cell, "before"));
         if (tc_json_has(copy, "answer"))
             json_array_append(kept, copy);
-        json_decref(copy);
     }
     return kept;
 }

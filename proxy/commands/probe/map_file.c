@@ -135,10 +135,9 @@ static int unescape(const struct reader *r, const char *name, char *text)
     *to = '\0';
     if (strlen(text) > TC_MAP_TEXT_MAX)
         return refuse(r, RESTORE, "the %s is longer than %u bytes", name, TC_MAP_TEXT_MAX);
-    json_t *valid = json_string(text);
+    json_auto_t *valid = json_string(text);
     if (!valid)
         return refuse(r, RESTORE, "the %s is not in UTF-8", name);
-    json_decref(valid);
     return 0;
 }
 
@@ -166,12 +165,10 @@ static int read_header(struct reader *r, char **columns, size_t count)
 
 static int refuse_word(const struct reader *r, const char *what, const char *const *words, const char *found)
 {
-    struct tc_buf list = {0};
+    TC_AUTO(tc_buf) list = {0};
     for (size_t i = 0; words[i]; i++)
         tc_buf_format(&list, "%s%s", i ? ", " : "", words[i]);
-    const int rc = refuse(r, RESTORE, "expected %s (%s), found \"%.60s\"", what, tc_buf_get(&list), found);
-    tc_buf_free(&list);
-    return rc;
+    return refuse(r, RESTORE, "expected %s (%s), found \"%.60s\"", what, tc_buf_get(&list), found);
 }
 
 static int check_answer(const struct reader *r, const char *field, const char *variant, const char *answer)
@@ -231,7 +228,7 @@ static int read_cells(struct reader *r, char **columns, size_t count)
     if (find_word(scenes, columns[SCENE]) < 0)
         return refuse_word(r, "a scene", scenes, columns[SCENE]);
     int rc = 0;
-    json_t *shared = json_pack("{s:I}", "line", (json_int_t)r->line);
+    json_auto_t *shared = json_pack("{s:I}", "line", (json_int_t)r->line);
     for (int i = SCENE; rc == 0 && i <= ANSWER; i++) {
         rc = unescape(r, column_names[i], columns[i]);
         if (rc == 0 && json_object_set_new(shared, column_names[i], json_string(columns[i])) != 0)
@@ -242,7 +239,6 @@ static int read_cells(struct reader *r, char **columns, size_t count)
         if (variant[0])
             rc = add_cell(r, shared, variant);
     }
-    json_decref(shared);
     return rc;
 }
 
@@ -327,7 +323,7 @@ static int parse_map(struct reader *r, const struct tc_buf *file)
 int tc_map_read(const char *path, const char *protocol, uint32_t n, json_t **cells, struct tc_error *err)
 {
     struct reader reader = {.path = path, .protocol = protocol, .n = n, .err = err};
-    struct tc_buf file = {0};
+    TC_AUTO(tc_buf) file = {0};
     struct tc_error why = {0};
     char dir[PATH_BYTES_MAX];
     const char *name;
@@ -340,7 +336,6 @@ int tc_map_read(const char *path, const char *protocol, uint32_t n, json_t **cel
         rc = tc_error_set(err, TC_EUSAGE, "%s. Check that the path names a map", why.text);
     else
         tc_error_set(err, rc, "%s", why.text);
-    tc_buf_free(&file);
     *cells = reader.cells;
     return rc;
 }
@@ -440,7 +435,7 @@ int tc_map_write(const char *path, const char *protocol, uint32_t n, const json_
     int rc = split_path(path, dir, &name, err);
     if (rc < 0)
         return rc;
-    struct tc_buf file = {0};
+    TC_AUTO(tc_buf) file = {0};
     const bool is_provisional = tc_json_true(json_array_get(cells, 0), "provisional");
     tc_buf_format(&file, "%s%s" MAGIC "\t%d\t", preamble, is_provisional ? PROVISIONAL "\n" : "",
                   tc_format_number(TC_FORMAT_REACTIONS));
@@ -458,6 +453,5 @@ int tc_map_write(const char *path, const char *protocol, uint32_t n, const json_
     else
         rc = tc_out_replace(dir, name, &file, err);
     json_decref(reader.cells);
-    tc_buf_free(&file);
     return rc;
 }

@@ -61,7 +61,7 @@ bool tc_map_has_part(const json_t *cells, const json_t *part)
 {
     /* A pair of variants is asked only while its first one is accepted. */
     const char *variant = tc_json_string(part, "variant");
-    struct tc_buf first = {0};
+    TC_AUTO(tc_buf) first = {0};
     bool has_answer = !tc_json_has(part, "variant");
     tc_buf_bytes(&first, variant, strcspn(variant, "&"));
     for (size_t i = 0; i < json_array_size(cells); i++) {
@@ -70,7 +70,6 @@ bool tc_map_has_part(const json_t *cells, const json_t *part)
             (tc_json_is(cell, "variant", variant) || tc_json_is(cell, "variant", tc_buf_get(&first))))
             has_answer |= tc_json_has(cell, "answer") && !tc_json_is(cell, "answer", "varies");
     }
-    tc_buf_free(&first);
     return has_answer;
 }
 
@@ -86,7 +85,7 @@ static void add_part(const json_t *item, size_t words, struct tc_buf *out)
 void tc_map_set_repeat(const struct tc_map_request *request, json_t *item, bool is_alone)
 {
     char line[TC_SHELL_LINE_MAX], path[PATH_MAX];
-    struct tc_buf part = {0};
+    TC_AUTO(tc_buf) part = {0};
     add_part(item, is_alone ? CELL_WORDS : PLACE_WORDS, &part);
     tc_shell_line(line, sizeof line, "probe", TC_MAP_NAME);
     tc_shell_option(line, sizeof line, "ask", tc_buf_get(&part));
@@ -97,5 +96,4 @@ void tc_map_set_repeat(const struct tc_map_request *request, json_t *item, bool 
     tc_repeat_name_environment(path, line, sizeof line);
     tc_json_set(item, "repeat", tc_json_text(line));
     tc_json_set(item, "minimal", json_boolean(is_alone));
-    tc_buf_free(&part);
 }

@@ -63,7 +63,7 @@ static void add_lua_value(json_t *value, int indent, struct tc_buf *out)
 /* Writes DIR/NAME, where NAME begins with a folder, and releases the plan. */
 static int write_plan(const char *dir, const char *name, json_t *plan, struct tc_error *err)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     char folder[TC_SUBPATH_MAX];
     snprintf(folder, sizeof folder, "%s/%.*s", dir, (int)strcspn(name, "/"), name);
     tc_buf_add(&text, "-- Stalls a cluster in a scene, and gives one replica variants of a message.\n"
@@ -74,7 +74,6 @@ static int write_plan(const char *dir, const char *name, json_t *plan, struct tc
         plan ? tc_files_make_path(folder, err) : tc_error_set(err, TC_EMEMORY, "no memory for the plan of a run");
     if (status == 0)
         status = tc_out_file(dir, name, &text, err);
-    tc_buf_free(&text);
     json_decref(plan);
     return status;
 }
@@ -140,7 +139,7 @@ static void make_command(const struct tc_map_request *request, const struct tc_m
 /* A file name that tells the cell, and stays the same from one command to the next. */
 static void name_attack(const json_t *item, char name[static TC_PATH_MAX])
 {
-    struct tc_buf whole = {0};
+    TC_AUTO(tc_buf) whole = {0};
     uint8_t hash[crypto_hash_sha256_BYTES];
     char safe[TC_NAME_MAX];
     tc_buf_format(&whole, "%s-%s-%s-%s", tc_json_string(item, "scene"), tc_json_string(item, "type"),
@@ -148,7 +147,6 @@ static void name_attack(const json_t *item, char name[static TC_PATH_MAX])
     crypto_hash_sha256(hash, (const uint8_t *)tc_buf_get(&whole), whole.len);
     tc_out_safe_name(tc_buf_get(&whole), safe, sizeof safe);
     snprintf(name, TC_PATH_MAX, "attacks/%s-%02x%02x%02x%02x.lua", safe, hash[0], hash[1], hash[2], hash[3]);
-    tc_buf_free(&whole);
 }
 
 int tc_map_write_attack(const struct tc_map_request *request, const struct tc_map_track *track, json_t *item,
@@ -262,10 +260,9 @@ struct tc_map_progress tc_map_read_run(const struct tc_map_request *request, str
     if (!file)
         return progress;
     while (getline(&line, &size, file) > 0) {
-        json_t *note = strstr(line, "\"name\":\"map.") ? json_loads(line, 0, NULL) : NULL;
+        json_auto_t *note = strstr(line, "\"name\":\"map.") ? json_loads(line, 0, NULL) : NULL;
         if (note && tc_json_is(note, "e", "note"))
             read_note(track, dir, note, &progress);
-        json_decref(note);
     }
     free(line);
     (void)fclose(file);

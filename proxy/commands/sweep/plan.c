@@ -221,12 +221,11 @@ static int add_plot(const struct tc_sweep_entry *entry, const struct tc_sweep_pl
         return 0;
     const char *wrong = !is_label(plan, y) ? y : !is_label(plan, x) && !is_variable(plan, x) ? x : NULL;
     if (wrong) {
-        struct tc_buf known = {0};
+        TC_AUTO(tc_buf) known = {0};
         for (uint32_t i = 0; i < plan->measure_count; i++)
             tc_buf_format(&known, "%s%s", i ? ", " : "", plan->measures[i].label);
         tc_error_set(err, TC_EUSAGE, "'%s' is no measure%s; the measures are: %s", wrong,
                      wrong == x ? " and no variable" : "", tc_buf_get(&known));
-        tc_buf_free(&known);
         return TC_EUSAGE;
     }
     if (by && (!is_variable(plan, by) || strcmp(by, x) == 0))

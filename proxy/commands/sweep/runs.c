@@ -122,7 +122,7 @@ static json_t *read_run(struct sweep *s, const struct tc_jobs_end *end, json_t *
     const bool is_judged = code <= 3, is_sought = plan->bisection.name[0] && plan->condition_count == 0;
     snprintf(dir, sizeof dir, "%s/runs/%u", s->request->dir, task->number);
     json_t *result = tc_result_read(dir, &ignored), *entry = result ? tc_index_entry(result) : NULL;
-    json_t *file = is_judged ? tc_json_load(dir, TC_MEASURES_FILE, MEASURES_MAX, &ignored) : NULL;
+    json_auto_t *file = is_judged ? tc_json_load(dir, TC_MEASURES_FILE, MEASURES_MAX, &ignored) : NULL;
     json_t *measures = json_object();
     for (uint32_t i = 0; i < plan->measure_count; i++)
         json_object_set(measures, plan->measures[i].label, json_array_get(json_object_get(file, "measures"), i));
@@ -140,7 +140,6 @@ static json_t *read_run(struct sweep *s, const struct tc_jobs_end *end, json_t *
         (void)tc_files_remove(dir, NULL);
     else
         keep_or_remove(s, task, dir, result != NULL, run);
-    json_decref(file);
     json_decref(entry);
     json_decref(result);
     return run;

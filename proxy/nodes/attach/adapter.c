@@ -302,7 +302,7 @@ static int greet(struct tc_adapter_process *a, uint32_t replicas)
     a->banner_left = 0;
     if (rc != 0)
         return rc;
-    json_t *answer = json_loadb((const char *)a->line.data, a->line.len, 0, NULL);
+    json_auto_t *answer = json_loadb((const char *)a->line.data, a->line.len, 0, NULL);
     if (!answer || json_string_length(json_object_get(answer, "error")) > 0)
         rc = refuse_output(a, "a JSON object without \"error\"");
     a->has_handshakes = json_is_true(json_object_get(answer, "handshakes"));
@@ -310,7 +310,6 @@ static int greet(struct tc_adapter_process *a, uint32_t replicas)
     const char *preset = json_string_value(json_object_get(answer, "preset"));
     if (form && strcmp(form, "standard") == 0)
         snprintf(a->preset, sizeof a->preset, "%s", preset && preset[0] ? preset : "none");
-    json_decref(answer);
     return rc;
 }
 

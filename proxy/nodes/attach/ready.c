@@ -136,7 +136,7 @@ bool tc_run_lab_is_listening(int pid, uint16_t port)
 /* Appends the ports on which the replica does listen. In its network turncoat listens, too, in place of its peers. */
 static void describe_ports(uint16_t node, char text[static 200])
 {
-    struct tc_processes own = {0};
+    TC_AUTO(tc_processes) own = {0};
     struct ports ports;
     size_t len = strlen(text);
     const char *before = " but on";
@@ -150,7 +150,6 @@ static void describe_ports(uint16_t node, char text[static 200])
             before = ",";
         }
     }
-    tc_processes_free(&own);
 }
 
 /* Replicas that have both UDP and TCP may open the UDP socket first, so that one counts only after a while. */
@@ -181,7 +180,7 @@ pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node)
 {
     pid_t group[GROUP_MAX];
     size_t count = 0, sockets[GROUP_MAX] = {0}, most = 0;
-    struct tc_processes processes = {0};
+    TC_AUTO(tc_processes) processes = {0};
     DIR *all = nodes->lab && nodes->live && watches[node].pid ? opendir("/proc") : NULL;
     for (const struct dirent *entry; all && count < GROUP_MAX && (entry = readdir(all));) {
         group[count] = (pid_t)strtol(entry->d_name, NULL, 10);
@@ -194,7 +193,6 @@ pid_t tc_run_lab_process(const struct tc_run_nodes *nodes, uint16_t node)
         if (++sockets[processes.holders[i].process] > sockets[most])
             most = processes.holders[i].process;
     const pid_t pid = sockets[most] > 0 ? processes.list[most].pid : 0;
-    tc_processes_free(&processes);
     return pid;
 }
 

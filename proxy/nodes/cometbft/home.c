@@ -204,11 +204,10 @@ int tc_cometbft_key_parse(struct tc_slice text, uint8_t key[static 64])
 static struct tc_signer_key read_public_key(struct tc_slice text)
 {
     static const char *const key[] = {"pub_key", NULL}, *const address[] = {"address", NULL};
-    json_t *tree = tc_rpc_parts(text, (const char *const *const[]){key, address, NULL});
+    json_auto_t *tree = tc_rpc_parts(text, (const char *const *const[]){key, address, NULL});
     if (!tree)
         tree = tc_rpc_parts(text, (const char *const *const[]){key, NULL});
     const struct tc_signer_key found = tc_rpc_signer(tree);
-    json_decref(tree);
     return found;
 }
 

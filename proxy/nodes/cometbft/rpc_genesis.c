@@ -75,12 +75,11 @@ static struct members read_members(const struct tc_protocol_env *env, struct tc_
     static const char *const *const places[] = {own, nested, stakes};
     struct members m = {.env = env};
     for (size_t i = 0; i < sizeof places / sizeof *places && m.sum == 0 && m.strangers == 0; i++) {
-        json_t *tree = tc_rpc_parts(text, (const char *const *const[]){places[i], NULL});
+        json_auto_t *tree = tc_rpc_parts(text, (const char *const *const[]){places[i], NULL});
         const json_t *list = tree;
         for (size_t k = 0; places[i][k]; k++)
             list = json_object_get(list, places[i][k]);
         (places[i] == stakes ? read_stakes : read_validators)(&m, list);
-        json_decref(tree);
     }
     return m;
 }
@@ -106,8 +105,7 @@ uint32_t tc_cometbft_genesis_strangers(const struct tc_protocol_env *env, struct
 bool tc_cometbft_genesis_chain(struct tc_slice text, char id[static TC_NAME_MAX])
 {
     static const char *const path[] = {"chain_id", NULL};
-    json_t *tree = tc_rpc_parts(text, (const char *const *const[]){path, NULL});
+    json_auto_t *tree = tc_rpc_parts(text, (const char *const *const[]){path, NULL});
     tc_rpc_copy(tree, path[0], id, TC_NAME_MAX);
-    json_decref(tree);
     return id[0] != '\0';
 }

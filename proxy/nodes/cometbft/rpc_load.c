@@ -131,12 +131,9 @@ static bool read_response(const struct tc_errand *errand, struct tc_slice body, 
 {
     if (errand->kind == TC_ERRAND_QUERY) /* an error is an answer too, since a node need not have an index */
         return body.len > 0 && body.data[0] == '{';
-    json_t *answer = can_parse(body) ? json_loadb((const char *)body.data, body.len, 0, NULL) : NULL;
-    const bool is_valid = errand->kind == TC_ERRAND_MEMPOOL
-                              ? read_mempool(errand->node, json_object_get(answer, "result"), tell, self)
-                              : read_receipt(errand, answer, tell, self);
-    json_decref(answer);
-    return is_valid;
+    json_auto_t *answer = can_parse(body) ? json_loadb((const char *)body.data, body.len, 0, NULL) : NULL;
+    return errand->kind == TC_ERRAND_MEMPOOL ? read_mempool(errand->node, json_object_get(answer, "result"), tell, self)
+                                             : read_receipt(errand, answer, tell, self);
 }
 
 const struct tc_load_class tc_cometbft_load = {.write = write_request, .read = read_response};

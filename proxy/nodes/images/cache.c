@@ -181,11 +181,10 @@ int tc_image_cache_get(const struct tc_image_source *source, char root[static PA
     if (status < 0)
         return status;
     snprintf(path, sizeof path, "%s/%s/config.json", cache.path, link);
-    json_t *config = json_load_file(path, 0, NULL);
+    json_auto_t *config = json_load_file(path, 0, NULL);
     snprintf(path, sizeof path, "%s/%s/root", cache.path, link);
     if (!config || !realpath(path, root))
         status = tc_error_set(err, TC_EIO, "the cache is damaged: remove %s", cache.path);
     *settings = json_incref(json_object_get(config, "config"));
-    json_decref(config);
     return status;
 }

@@ -199,7 +199,7 @@ static void read_arg(struct parser *p, const char *text)
 static void read_env(struct parser *p, const char *text)
 {
     const bool has_pairs = text[strcspn(text, BLANKS "=")] == '=';
-    json_t *words = split_words(p, text, has_pairs ? BLANKS : "");
+    json_auto_t *words = split_words(p, text, has_pairs ? BLANKS : "");
     for (size_t i = 0; i < json_array_size(words) && !p->mistake; i++) {
         const char *word = get_word(words, i);
         const size_t len = strcspn(word, BLANKS "=");
@@ -209,22 +209,19 @@ static void read_env(struct parser *p, const char *text)
             json_object_setn_new(get_member(p, "Variables"), word, len,
                                  json_string_nocheck(has_pairs ? word + len + 1 : skip_word(word)));
     }
-    json_decref(words);
 }
 
 static void read_workdir(struct parser *p, const char *text)
 {
-    json_t *words = split_words(p, text, "");
+    json_auto_t *words = split_words(p, text, "");
     json_object_set_new(p->stage, "WorkingDir", make_absolute(p, get_word(words, 0)));
-    json_decref(words);
 }
 
 static void read_volume(struct parser *p, const char *text)
 {
-    json_t *words = split_words(p, text, BLANKS);
+    json_auto_t *words = split_words(p, text, BLANKS);
     for (size_t i = 0; i < json_array_size(words); i++)
         json_object_set_new(get_member(p, "Volumes"), get_word(words, i), json_object());
-    json_decref(words);
 }
 
 /* What comes from another stage, a URL or the Dockerfile itself is left out. */
@@ -233,7 +230,7 @@ static void read_copy(struct parser *p, const char *text)
     for (; strncmp(text, "--", 2) == 0; text = skip_word(text))
         if (strncmp(text, "--from=", 7) == 0)
             return;
-    json_t *words = split_words(p, text, BLANKS);
+    json_auto_t *words = split_words(p, text, BLANKS);
     const size_t count = json_array_size(words);
     if (count < 2 && !p->mistake)
         p->mistake = "expected a source and a destination";
@@ -241,7 +238,6 @@ static void read_copy(struct parser *p, const char *text)
         if (!strstr(get_word(words, i), "://") && strncmp(get_word(words, i), "<<", 2) != 0)
             json_array_append_new(get_member(p, "Copies"), json_pack("[Oo]", json_array_get(words, i),
                                                                      make_absolute(p, get_word(words, count - 1))));
-    json_decref(words);
 }
 
 static void set_command(struct parser *p, const char *member, const char *text)

@@ -118,7 +118,7 @@ static int set_environment(struct tc_start_spec *start, const json_t *settings, 
     char home[TC_PATH_MAX];
     if (container->root && tc_images_find_user(container->root, container->user, &identity, home, err) < 0)
         return TC_EUSAGE;
-    json_t *variables =
+    json_auto_t *variables =
         container->root ? json_pack("{ss so}", "PATH", DEFAULT_PATH, "HOME", json_string_nocheck(home)) : json_object();
     for (size_t i = 0; i < json_array_size(list); i++)
         set_variable(variables, tc_image_text(json_array_get(list, i)));
@@ -128,7 +128,6 @@ static int set_environment(struct tc_start_spec *start, const json_t *settings, 
         extend_path(variables);
     for (void *at = json_object_iter(variables); at; at = json_object_iter_next(variables, at))
         add_joined(&row, json_object_iter_key(at), "=", tc_image_text(json_object_iter_value(at)));
-    json_decref(variables);
     return keep_row(&row, "the environment", &start->environment, &start->environment_count, err);
 }
 

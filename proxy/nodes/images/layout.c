@@ -170,7 +170,7 @@ static const json_t *choose_entry(const json_t *list, const char *tag, struct tc
 
 static int read_oci(int folder_fd, const char *tag, struct tc_image_layout *out, struct tc_error *err)
 {
-    json_t *file = NULL;
+    json_auto_t *file = NULL;
     int status = load_json(folder_fd, "index.json", &file, out->id, err);
     for (int depth = 0; status == 0 && depth < INDEXES_MAX && !json_object_get(file, "config"); depth++) {
         const json_t *entry = choose_entry(json_object_get(file, "manifests"), depth == 0 ? tag : "", err);
@@ -187,19 +187,17 @@ static int read_oci(int folder_fd, const char *tag, struct tc_image_layout *out,
         else
             status = TC_EUSAGE;
     }
-    json_decref(file);
     return status;
 }
 
 static int read_saved(int folder_fd, const char *tag, struct tc_image_layout *out, struct tc_error *err)
 {
-    json_t *file = NULL;
+    json_auto_t *file = NULL;
     const json_t *entry =
         load_json(folder_fd, "manifest.json", &file, out->id, err) == 0 ? choose_entry(file, tag, err) : NULL;
     const char *config = tc_image_text(json_object_get(entry, "Config"));
     const int status = entry ? load_json(folder_fd, config, &out->config, out->id, err) : TC_EUSAGE;
     out->layers = json_incref(json_object_get(entry, "Layers"));
-    json_decref(file);
     return status;
 }
 

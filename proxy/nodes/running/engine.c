@@ -104,7 +104,7 @@ static int ask_container(const struct tc_location *location, json_t **answer, st
 bool tc_way_find_container(const char *filter, struct tc_location *location)
 {
     struct tc_locations *locations = calloc(1, sizeof *locations);
-    json_t *answer = NULL;
+    json_auto_t *answer = NULL;
     const bool is_found = locations &&
                           list_anywhere((const char *const[]){"--filter", filter, NULL}, locations, NULL) == 0 &&
                           locations->count > 0 && ask_container(locations->list, &answer, NULL) == 0;
@@ -114,7 +114,6 @@ bool tc_way_find_container(const char *filter, struct tc_location *location)
         *location = locations->list[0];
         (void)snprintf(location->group, sizeof location->group, "%s", project ? project : "");
     }
-    json_decref(answer);
     free(locations);
     return is_found;
 }

@@ -60,14 +60,11 @@ json_t *tc_cluster_names(const struct tc_cluster_spec *spec)
 
 void tc_cluster_print_names(const struct tc_cluster_spec *spec)
 {
-    struct tc_buf list = {0}, legend = {0};
-    json_t *names = tc_cluster_names(spec);
+    TC_AUTO(tc_buf) list = {0}, legend = {0};
+    json_auto_t *names = tc_cluster_names(spec);
     for (size_t i = 0; names && i < tc_cluster_voters(&spec->cluster); i++)
         tc_buf_format(&list, "%s %s", i > 0 ? "," : ":", json_string_value(json_array_get(names, i)));
     tc_names_legend(names, &legend);
     if (names && !(spec->base_notes && strstr(spec->base_notes, tc_buf_get(&list))))
         printf("replicas  %s\n", tc_buf_get(&legend));
-    tc_buf_free(&list);
-    tc_buf_free(&legend);
-    json_decref(names);
 }

@@ -71,13 +71,12 @@ static struct tc_monitor_budget *spend_budget(struct tc_monitor *m, const char *
 static char *format_event(const struct tc_monitor *m, const char *event, const struct tc_monitor_budget *b,
                           json_t *body)
 {
-    json_t *o = json_object();
+    json_auto_t *o = json_object();
     tc_json_set(o, "event", tc_json_text(event));
     tc_json_set(o, "run", tc_json_text(m->dir));
     tc_json_set(o, "skipped", tc_json_count(b->skipped));
     char *line = json_object_update(o, body) == 0 ? json_dumps(o, JSON_COMPACT) : NULL;
     json_decref(body);
-    json_decref(o);
     return line;
 }
 

@@ -14,14 +14,13 @@
 
 static void add_label_value(struct tc_buf *out, const char *value)
 {
-    struct tc_buf valid = {0};
+    TC_AUTO(tc_buf) valid = {0};
     tc_buf_escape(&valid, TC_ESCAPE_TERMINAL, value); /* valid UTF-8 in one line */
     for (const char *at = tc_buf_get(&valid); *at; at++) {
         if (*at == '\\' || *at == '"')
             tc_buf_add(out, "\\");
         tc_buf_bytes(out, at, 1);
     }
-    tc_buf_free(&valid);
 }
 
 /* Adds a sample's line up to its value. `bound` is the label `le`, or NULL. */
@@ -128,7 +127,7 @@ static enum MHD_Result handle_request(void *self, struct MHD_Connection *connect
                                       const char *method, const char *version, const char *upload, size_t *upload_size,
                                       void **request)
 {
-    struct tc_buf text = {0};
+    TC_AUTO(tc_buf) text = {0};
     if (strcmp(method, MHD_HTTP_METHOD_GET) != 0 && strcmp(method, MHD_HTTP_METHOD_HEAD) != 0)
         return respond(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "expected GET /metrics\n");
     if (strcmp(url, "/metrics") != 0)
@@ -136,7 +135,6 @@ static enum MHD_Result handle_request(void *self, struct MHD_Connection *connect
     const enum MHD_Result result = format_present(self, &text)
                                        ? respond(connection, MHD_HTTP_OK, tc_buf_get(&text))
                                        : respond(connection, MHD_HTTP_SERVICE_UNAVAILABLE, "try again\n");
-    tc_buf_free(&text);
     return result;
 }
 

@@ -114,12 +114,11 @@ void tc_decisions_header_line(struct tc_buf *out, const struct tc_decisions_head
 
 static void add_virtual(struct tc_buf *out, const struct tc_virtual *record)
 {
-    json_t *object = tc_virtual_json(record);
+    json_auto_t *object = tc_virtual_json(record);
     char *text = json_dumps(object, JSON_COMPACT);
     out->failed |= !text;
     tc_buf_format(out, ",\"virtual\":%s", text ? text : "");
     free(text);
-    json_decref(object);
 }
 
 void tc_decisions_end_line(struct tc_buf *out, const struct tc_decisions_end *end)

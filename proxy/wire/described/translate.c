@@ -53,14 +53,13 @@ int tc_parts_translate_back(struct tc_described *p, const struct tc_parts *parts
 static int convert_payload(const struct tc_compression *format, bool compresses, struct tc_arena *arena,
                            struct tc_slice *bytes)
 {
-    struct tc_bytes out = {0};
+    TC_AUTO(tc_bytes) out = {0};
     int rc = compresses ? tc_compress(format, *bytes, &out) : tc_decompress(format, *bytes, TC_LARGE_FRAME_MAX, &out);
     const struct tc_slice copy = tc_arena_copy(arena, tc_bytes_slice(&out));
     if (rc == TC_EMEMORY || copy.len < out.len)
         rc = TC_ELIMIT;
     if (rc == 0)
         *bytes = copy;
-    tc_bytes_free(&out);
     return rc;
 }
 

@@ -326,12 +326,11 @@ static int rewrite_message(struct tc_slice head, const struct tc_slice *path, ui
 int tc_http1_rewrite(struct tc_slice head, const struct tc_slice *path, uint16_t status, struct tc_slice body,
                      enum tc_coding coding, struct tc_bytes *out)
 {
-    struct tc_bytes packed = {0};
+    TC_AUTO(tc_bytes) packed = {0};
     if (coding == TC_CODING_NONE)
         return rewrite_message(head, path, status, body, out);
     const int failed =
         tc_coding_deflate(coding, body, &packed) || rewrite_message(head, path, status, tc_bytes_slice(&packed), out);
-    tc_bytes_free(&packed);
     return failed ? TC_EMEMORY : 0;
 }
 

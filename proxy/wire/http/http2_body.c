@@ -20,7 +20,7 @@ static int hand_out(struct tc_transport *t, struct tc_http2_call *call, unsigned
     struct tc_flow *flow = &call->flows[side];
     struct tc_flow_message message = {.flags = flags};
     struct tc_http_call frame = make_frame(call, side);
-    struct tc_bytes inflated = {0};
+    TC_AUTO(tc_bytes) inflated = {0};
     const bool is_kept = frame.stream < TC_CALL_OWN; /* until its verdict */
     enum tc_coding coding = !call->is_grpc || (flags & 1) ? flow->body.coding : TC_CODING_NONE;
     int status = tc_coding_inflate(&coding, body, &inflated);
@@ -33,7 +33,6 @@ static int hand_out(struct tc_transport *t, struct tc_http2_call *call, unsigned
         status = tc_bytes_append(&message.packed, body);
     if (status == 0 && is_kept)
         status = tc_flow_keep(flow, message, frame.body);
-    tc_bytes_free(&inflated);
     return status;
 }
 

@@ -103,11 +103,10 @@ static int pass_interim(struct tc_transport *t, struct tc_http2_call *call)
 /* The target sees a request that is collected only when it is complete, so it cannot ask for the body. */
 static int send_continue(struct tc_transport *t, struct tc_http2_call *call)
 {
-    struct tc_headers head = {0};
+    TC_AUTO(tc_headers) head = {0};
     int status = tc_headers_add_text(&head, ":status", "100");
     if (status == 0)
         status = tc_http2_send_interim(t, call, &head);
-    tc_headers_free(&head);
     call->is_continued = true;
     return status;
 }

@@ -175,14 +175,13 @@ static bool names_secret(const char *path)
 static void list_field(void *self, const char *path, struct tc_slice value)
 {
     struct listing *l = self;
-    struct tc_bundle bundle = {0};
+    TC_AUTO(tc_bundle) bundle = {0};
     const bool is_named = value.len > 4 && names_secret(path); /* shorter ones are switches and bytes of lists */
     if (!*path || (!is_named && value.len < KEY_MIN) || l->examined++ >= EXAMINED_MAX)
         return;
     if (is_named || memmem(value.data, value.len, "-----BEGIN ", 11) ||
         tc_bundle_read(value, NULL, false, &bundle, NULL) == 0)
         l->each(l->self, path);
-    tc_bundle_free(&bundle);
 }
 
 void tc_key_fields_each(const uint8_t *text, size_t size, void (*each)(void *self, const char *field), void *self)

@@ -99,7 +99,7 @@ bool tc_gossipsub_append_ihave(struct tc_gossipsub *g, unsigned from, const stru
     struct prefixes receiver;
     write_prefixes(tc_libp2p_write_peer(tc_layer_identity(&g->base, !from), peer), &receiver);
 
-    struct tc_bytes kept = {0};
+    TC_AUTO(tc_bytes) kept = {0};
     struct tc_libp2p_field field;
     bool has_room = true, has_id = false;
     for (struct tc_slice rest = ihave->value; has_room && tc_libp2p_take_field(&rest, &field);) {
@@ -110,6 +110,5 @@ bool tc_gossipsub_append_ihave(struct tc_gossipsub *g, unsigned from, const stru
     }
     if (has_room && has_id)
         has_room = tc_libp2p_append_field(out, ihave->number, tc_bytes_slice(&kept));
-    tc_bytes_free(&kept);
     return has_room;
 }

@@ -144,7 +144,7 @@ static int write_message(struct tc_gossipsub *g, unsigned side, uint32_t stream,
 {
     const struct tc_identity *identity = tc_layer_identity(&g->base, !side);
     uint8_t head[TC_LIBP2P_HEAD_MAX], key[TC_LIBP2P_KEY_MAX], signature[TC_LIBP2P_SIGNATURE_MAX];
-    struct tc_bytes out = {0};
+    TC_AUTO(tc_bytes) out = {0};
     bool has_room = tc_bytes_append(&out, SIGNED_PREFIX) == 0;
     message.fields[TC_PUBSUB_KEY] = tc_libp2p_write_key(identity, key);
     for (unsigned field = TC_PUBSUB_ORIGIN; has_room && field < TC_PUBSUB_FIELDS; field++) {
@@ -157,9 +157,7 @@ static int write_message(struct tc_gossipsub *g, unsigned side, uint32_t stream,
     struct tc_slice body = tc_bytes_slice(&out);
     tc_libp2p_take(&body, SIGNED_PREFIX.len);
     const struct tc_slice parts[] = {tc_libp2p_write_head(TC_RPC_PUBLISH, body.len, head), body};
-    const int status = has_room ? tc_yamux_send_record(g->base.lower, side, stream, parts, 2) : TC_EMEMORY;
-    tc_bytes_free(&out);
-    return status;
+    return has_room ? tc_yamux_send_record(g->base.lower, side, stream, parts, 2) : TC_EMEMORY;
 }
 
 /* The fields that the nodes expect: those of the original, else of the latest message, else the usual ones. */

@@ -69,14 +69,12 @@ static int send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *
     if (!needs_other_id(l, !side, piece->payload))
         return tc_mconnection_forward(&m->ends[!side], piece->payload, get_data_max(l, side), &m->out[side]);
     char id[TC_IDENTITY_ID_SIZE];
-    struct tc_bytes renamed = {0};
+    TC_AUTO(tc_bytes) renamed = {0};
     if (tc_bytes_append(&renamed, piece->payload))
         return TC_EMEMORY;
     tc_link_write_id(l->link, tc_layer_identity(l, !side), id);
     replace_node_id(&renamed, id);
-    const int status = tc_mconnection_send(tc_bytes_slice(&renamed), &m->out[side]);
-    tc_bytes_free(&renamed);
-    return status;
+    return tc_mconnection_send(tc_bytes_slice(&renamed), &m->out[side]);
 }
 
 static int send_packets(struct mconnection_layer *m, unsigned side)

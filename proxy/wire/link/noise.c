@@ -118,7 +118,7 @@ static int forward_payload(struct noise *n, unsigned side, struct tc_slice paylo
     const struct tc_identity *identity = tc_layer_identity(&n->base, side);
     uint8_t key[TC_LIBP2P_KEY_MAX], signature[TC_LIBP2P_SIGNATURE_MAX], proof[PROOF_SIZE];
     const struct tc_slice text = write_proof(n->sessions[!side].own[TC_NOISE_STATIC], proof);
-    struct tc_bytes out = {0};
+    TC_AUTO(tc_bytes) out = {0};
     struct tc_libp2p_field field;
     bool has_room = tc_libp2p_append_field(&out, PAYLOAD_KEY, tc_libp2p_write_key(identity, key)) &&
                     tc_libp2p_append_field(&out, PAYLOAD_SIGNATURE, tc_libp2p_sign(identity, text, signature));
@@ -126,9 +126,7 @@ static int forward_payload(struct noise *n, unsigned side, struct tc_slice paylo
         if (field.number != PAYLOAD_KEY && field.number != PAYLOAD_SIGNATURE &&
             !(field.number == PAYLOAD_EXTENSIONS && n->omits_extensions))
             has_room = tc_bytes_append(&out, field.whole) == 0;
-    const int status = has_room ? write_message(n, !side, tc_bytes_slice(&out)) : TC_EMEMORY;
-    tc_bytes_free(&out);
-    return status;
+    return has_room ? write_message(n, !side, tc_bytes_slice(&out)) : TC_EMEMORY;
 }
 
 static int receive_message(struct noise *n, unsigned side, struct tc_slice message)

@@ -76,13 +76,12 @@ static int set_power(const struct tc_cluster_spec *spec, uint32_t node, const js
 
 int tc_cometbft_write_powers(const struct tc_cluster_spec *spec, const char *path, struct tc_error *err)
 {
-    json_t *genesis = read_json(spec, 0, tc_cometbft_rpc.first_members_file);
+    json_auto_t *genesis = read_json(spec, 0, tc_cometbft_rpc.first_members_file);
     const json_t *validators = json_object_get(genesis, "validators");
     int status = check_homes(spec, validators, err);
     for (uint32_t node = 0; status == 0 && path && node < spec->cluster.n; node++)
         status = set_power(spec, node, validators, err);
     if (status == 0 && path && json_dump_file(genesis, path, JSON_INDENT(2)) < 0)
         status = tc_error_set(err, TC_EIO, "cannot write %s", path);
-    json_decref(genesis);
     return status;
 }
