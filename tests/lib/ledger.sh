@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sets up the tutorial's ledger in the working directory. Source it at the top of the repository.
 ledger_files=$PWD/reference/manual/example
 
@@ -23,6 +24,7 @@ for end, key in (("key", k), ("pub", k.verify_key)): open(f"keys/node{sys.argv[1
 mend_ledger() { patch -s -p1 <"$ledger_files/fix.patch"; }
 
 # Entries with all that the attacks on a view need. The last line is `second`.
+# shellcheck disable=SC2034 # for the steps that source this file
 ledger_views='leader = function(view, n) return view % n end, rules = pbft { proposal_votes = false },
   says = { pre_prepare = propose(slot), prepare = vote("prepare", slot), commit = vote("commit", slot), status = other(signed),
     view_change = view_change { view = "view", signer = "node" }, new_view = new_view { view = "view", signer = "node" },

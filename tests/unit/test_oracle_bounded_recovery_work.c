@@ -99,7 +99,7 @@ static void a_client_that_repeats_a_decided_request_leaves_progress_open(void **
             if (how >= AMONG_OTHERS)
                 send_request(&c, 0, other);
             for (uint16_t node = 0; how >= AMONG_OTHERS && node < 4; node++)
-                bench_execute(&c.b, node, 0, c.height + 1 + step, how == DECIDED_ANEW ? 'a' : other);
+                bench_execute(&c.b, node, 0, c.height + 1 + step, (char)(how == DECIDED_ANEW ? 'a' : other));
             bench_wait(&c.b, STEP);
             if (how == ALONE && step == 5)
                 assert_true(chain_needs_time(&c, TC_RUN_AFTER, 0));
