@@ -335,7 +335,10 @@ end
 function Walk:take_outcome(stage, outcome)
   local cell, survey = stage.cell, self.survey
   self.has_lied = self.has_lied or stage.lie_count > 0
-  if outcome == "done" and stage.is_too_early then return self.trail:set_passed(cell.name, false) end
+  if outcome == "done" and stage.is_too_early then
+    self.trail:set_passed(cell.name, false)
+    return
+  end
   if survey and outcome == "done" and not self:judge_refusal(cell, survey) then return end
   if cell.state.is_alone and outcome == "done" and not cell.is_mirrored then
     cell.is_mirrored, self.refused[cell.name] = true, nil
