@@ -17,8 +17,10 @@ local FACT_MAX = 128 -- digests in one fact
 
 ---@param r models.Replica
 ---@param graph models.Graph
+---@return models.Intake
 local function make_intake(r, graph)
   local waiting, counts, children = {}, {}, {}
+  ---@class models.Intake
   local intake = {
     waiting = waiting, -- digest → a unit with missing parents
     counts = counts, -- creator → how many of them
