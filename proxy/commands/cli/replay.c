@@ -79,6 +79,16 @@ static int restore_options(const struct tc_decisions_header *h, const char *path
     return 0;
 }
 
+/* The header goes into the new recording, and a stored one may have secret values of --set. Call it once the scenario
+ * is loaded. */
+static void withhold_secrets(struct tc_decisions_header *h)
+{
+    char shown[TC_OVERRIDE_TEXT_MAX];
+    for (uint32_t i = 0; i < h->option_count; i++)
+        if (strncmp(h->options[i], "set=", 4) == 0 && tc_overrides_show(h->options[i] + 4, shown) == shown)
+            snprintf(h->options[i], sizeof h->options[i], "set=%s", shown);
+}
+
 /* The library given to this command; else the one given to the recorded run, if it still exists; else the default. */
 static const char *choose_library(const struct tc_arguments *a, const struct tc_arguments *then)
 {
@@ -136,7 +146,7 @@ static int restore_environment(const struct tc_virtual *recorded, struct tc_run_
 /* Restores the scenario of a decisions file, and a request that repeats the run. `a` belongs to the command that reads
  * the file. TC_EUSAGE: recorded with another protocol; errors of tc_scenario_load,
  * tc_command_apply and tc_command_request. */
-static int restore_request(const struct tc_arguments *a, const char *path, const struct tc_decisions *decisions,
+static int restore_request(const struct tc_arguments *a, const char *path, struct tc_decisions *decisions,
                            struct tc_scenario *scenario, struct tc_run_request *request,
                            char changed[static CHANGED_MAX], struct tc_error *err)
 {
@@ -162,6 +172,7 @@ static int restore_request(const struct tc_arguments *a, const char *path, const
         status = tc_command_request(a, scenario, request, err);
     if (status < 0)
         return status;
+    withhold_secrets(&decisions->header);
     request->lua_dir = lua_dir;
     if (!tc_arguments_has(a, TC_OPTION_WORLD))
         request->world = tc_world_of(h->world);
