@@ -167,6 +167,7 @@ enum tc_cluster_network {
 struct tc_cluster_node {
     uint16_t id;
     bool is_follower;             /* it does not vote */
+    bool is_expendable;           /* on a running cluster, turncoat may sign what gets it punished */
     char address[TC_ADDRESS_MAX]; /* host:port of the node's own listener; "" = turncoat chooses, or its home says it */
     /* host:port of the proxy's listener for the node (per-destination mode); "" = turncoat chooses */
     char listen[TC_ADDRESS_MAX];

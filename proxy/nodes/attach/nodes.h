@@ -5,6 +5,7 @@
 
 #include "proxy/base/worlds.h"
 #include "proxy/nodes/start/launch.h"
+#include "proxy/nodes/topology/topology.h"
 #include "proxy/run/session/session.h"
 #include "proxy/worlds/live/live.h"
 
@@ -30,6 +31,7 @@ struct tc_run_nodes {
     struct tc_supervisor *supervisor;
     const struct tc_machines *machines; /* NULL unless the world has_machines */
     uint64_t processor_ns;              /* processor time of its processes, once it has stopped; 0: not known */
+    struct tc_topology *map;            /* with `intercept`: the cluster before the first change; else NULL */
     bool is_running;                    /* the cluster runs already, and its relays were started */
     struct tc_adapter_process *adapter; /* NULL: none runs */
     struct tc_run_query *query;         /* files for calls that ask for decisions; NULL: none are made */
