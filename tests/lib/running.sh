@@ -48,10 +48,10 @@ start_client() {
 # ---- machines ----
 
 # start_on_machines SYSTEM [COUNT]: a loop on each machine starts its replica again, and adds the output to /srv/log. The
-# number of its process group is in /srv/group.
+# number of its process group is in /srv/group. CometBFT starts from the last node to the first, so that a seed is there for the others.
 start_on_machines() {
   local i command peers=10.7.0.1:7000,10.7.0.2:7000,10.7.0.3:7000,10.7.0.4:7000
-  for i in $(seq "${2:-4}"); do
+  for i in $(seq "${2:-4}" -1 1); do
     if [ "$1" = cometbft ]; then
       tar -C "net/node$((i - 1))" -cf - . | ssh "m$i" tar -C /srv -xf -
       command="$cometbft start --home /srv"
@@ -61,6 +61,7 @@ start_on_machines() {
     fi
     # shellcheck disable=SC2029 # the command is made here
     ssh "m$i" "cd /srv; while :; do $command >>log 2>&1; sleep 0.5; done >/dev/null 2>&1 </dev/null & echo \$\$ >group"
+    [ "$1" != cometbft ] || ssh "m$i" "timeout 60 sh -c 'until grep -qs \"Started node\" /srv/log; do sleep 0.1; done'"
   done
   [ "$1" = cometbft ] || start_client $peers
   location=ssh://$(seq -s , -f m%g "${2:-4}")
