@@ -28,6 +28,7 @@ struct tc_running_job {
     struct tc_socket_end address;
     struct tc_contact *contact; /* TC_JOB_CHECK gets the one that has ended, and frees it */
     struct tc_instance instance;
+    struct tc_ending ending; /* of TC_JOB_CHECK */
     uint64_t network;
     struct tc_error error; /* TC_JOB_CHECK: the relay was lost */
 };

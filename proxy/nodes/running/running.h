@@ -11,13 +11,6 @@
 #include "contact.h"
 #include "lua/host/config/scenario.h"
 
-/* Why a process has ended. */
-enum tc_exit_cause {
-    TC_EXIT_ASKED,   /* turncoat has ended it */
-    TC_EXIT_STOPPED, /* its operator has: by SIGTERM or the like, or by removing its container. Or it exited with 0 */
-    TC_EXIT_CRASHED
-};
-
 /* What happens during a run. These are only called from the loop, and never from a function of this header. */
 struct tc_running_sink {
     void *self;

@@ -242,7 +242,7 @@ static void take_job(struct tc_running_replica *replica)
         replica->is_lost = true;
         REPORT(lost, replica->node, job->error.text);
     } else if (kind == TC_JOB_CHECK) {
-        record_exit(replica, job->instance.status, strcmp(job->instance.id, replica->instance.id) != 0);
+        record_exit(replica, job->ending.status, job->ending.ender == TC_ENDER_OPERATOR);
     }
 }
 

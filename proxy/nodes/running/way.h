@@ -3,6 +3,7 @@
 #ifndef TC_RUNNING_WAY_H
 #define TC_RUNNING_WAY_H
 
+#include "exit.h"
 #include "lua/host/config/location.h"
 #include "tool.h"
 
