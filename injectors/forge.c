@@ -2,11 +2,15 @@
 
 #include <string.h>
 
-#include "proxy/base/nodeset.h"
 #include "proxy/base/random.h"
 
 #define CORRUPT_KEEP      8
 #define CORRUPT_BYTES_MAX 4
+
+static uint32_t get_kind_bit(const struct tc_message *m)
+{
+    return m->statement_count > 0 ? 1u << m->statements[0].kind : TC_LEDGER_ANY_KIND;
+}
 
 int tc_forge_sign(const struct tc_protocol *protocol, const struct tc_protocol_env *env, struct tc_ledger *ledger,
                   const struct tc_message *message, uint16_t node, struct tc_arena *arena, struct tc_message *out,
@@ -16,15 +20,18 @@ int tc_forge_sign(const struct tc_protocol *protocol, const struct tc_protocol_e
         return tc_error_set(err, TC_EREFUSED, "no keys are held here: nothing can be signed");
     /* Checked before signing and recorded afterwards: the Byzantine set must contain exactly the nodes for which a
      * signature exists. */
-    if (!ledger->frozen || !tc_nodeset_has(&ledger->traitors, node))
-        return tc_error_set(
-            err, TC_EREFUSED,
-            "node %u is no traitor: nothing may be signed in its name. Name it in `traitors`, or call c:betray", node);
-    int rc = protocol->sign(protocol, env, message, node, arena, out);
+    int rc = tc_ledger_permit(ledger, node, get_kind_bit(message), err);
+    if (rc)
+        return rc;
+    rc = protocol->sign(protocol, env, message, node, arena, out);
     if (rc)
         return tc_error_set(err, rc, "cannot sign a %s as node %u: %s", message->type ? message->type : "message", node,
                             tc_error_text(rc));
-    return tc_ledger_sign(ledger, node, err);
+    /* A change of its fields may have given the message another kind. */
+    rc = tc_ledger_permit(ledger, node, get_kind_bit(out), err);
+    if (rc == 0)
+        tc_ledger_record(ledger, node);
+    return rc;
 }
 
 int tc_forge_corrupt(uint64_t hash, struct tc_slice frame, struct tc_arena *arena, struct tc_slice *out)

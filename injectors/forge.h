@@ -6,9 +6,9 @@
 #include "proxy/protocol/protocol.h"
 
 /* Signs `message` as `node` (protocol->sign). The ledger allows this only for traitors and records it, which adds the
- * node to the Byzantine set. The new message is allocated in `arena`. TC_EREFUSED if node is not a traitor (or there is
- * no ledger); TC_EKEY if its key is missing; TC_ELIMIT if the arena is full; other errors as protocol->sign. After an
- * error nothing is recorded. */
+ * node to the Byzantine set. The new message is allocated in `arena`. TC_EREFUSED if there is no ledger; errors of
+ * tc_ledger_permit; TC_EKEY if its key is missing; TC_ELIMIT if the arena is full; other errors as protocol->sign.
+ * After an error nothing is recorded. */
 int tc_forge_sign(const struct tc_protocol *protocol, const struct tc_protocol_env *env, struct tc_ledger *ledger,
                   const struct tc_message *message, uint16_t node, struct tc_arena *arena, struct tc_message *out,
                   struct tc_error *err);

@@ -2,6 +2,9 @@
 
 #include "proxy/base/nodeset.h"
 
+#include <assert.h>
+#include <stdio.h>
+
 int tc_ledger_freeze(struct tc_ledger *ledger, const struct tc_nodeset *traitors, struct tc_error *err)
 {
     if (ledger->frozen) {
@@ -61,10 +64,59 @@ int tc_ledger_extend(struct tc_ledger *ledger, const struct tc_protocol_env *env
     return rc;
 }
 
+bool tc_ledger_spares(const struct tc_ledger *ledger, uint32_t node, uint32_t kinds)
+{
+    return (ledger->punished_kinds & kinds) != 0 && node < TC_CLIENT_FIRST &&
+           !tc_nodeset_has(&ledger->expendable, node);
+}
+
+int tc_ledger_ask_consent(const struct tc_ledger *ledger, const struct tc_nodeset *replicas, struct tc_error *err)
+{
+    char test[TC_ERROR_TEXT_MAX / 2] = "";
+    uint32_t first = TC_NODE_NONE;
+    size_t len = 0;
+    assert(ledger->cluster_path && !tc_nodeset_empty(replicas));
+    for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++) {
+        if (first == TC_NODE_NONE && tc_nodeset_has(replicas, node))
+            first = node;
+        if (len < sizeof test && (tc_nodeset_has(replicas, node) || tc_nodeset_has(&ledger->expendable, node)))
+            len += (size_t)snprintf(test + len, sizeof test - len, "%sid == %u", len > 0 ? " or " : "", node);
+    }
+    return tc_error_set(err, TC_EUNSUPPORTED,
+                        "the attack signs what can get replica %u punished, and that cannot be undone. turncoat has "
+                        "signed nothing of the kind for it. If it may lose its stake or its seat, write this line into "
+                        "the cluster of %s%s:\n  expendable = function(id) return %s end,",
+                        first, ledger->cluster_path,
+                        tc_nodeset_empty(&ledger->expendable) ? "" : ", in place of the present `expendable`", test);
+}
+
+static bool is_traitor(const struct tc_ledger *ledger, uint32_t node)
+{
+    return ledger->frozen && tc_nodeset_has(&ledger->traitors, node);
+}
+
+int tc_ledger_permit(struct tc_ledger *ledger, uint32_t node, uint32_t kinds, struct tc_error *err)
+{
+    if (!is_traitor(ledger, node))
+        return tc_error_set(
+            err, TC_EREFUSED,
+            "node %u is no traitor: nothing may be signed in its name. Name it in `traitors`, or call c:betray", node);
+    if (!tc_ledger_spares(ledger, node, kinds))
+        return 0;
+    tc_nodeset_add(&ledger->refused, node);
+    return tc_ledger_ask_consent(ledger, &ledger->refused, err);
+}
+
+void tc_ledger_record(struct tc_ledger *ledger, uint32_t node)
+{
+    if (is_traitor(ledger, node))
+        tc_nodeset_add(&ledger->signed_for, node);
+}
+
 int tc_ledger_sign(struct tc_ledger *ledger, uint32_t node, struct tc_error *err)
 {
-    if (!ledger->frozen || !tc_nodeset_has(&ledger->traitors, node))
-        return tc_error_set(err, TC_EREFUSED, "node %u is no traitor: nothing may be signed in its name", node);
-    tc_nodeset_add(&ledger->signed_for, node);
-    return 0;
+    const int rc = tc_ledger_permit(ledger, node, TC_LEDGER_ANY_KIND, err);
+    if (rc == 0)
+        tc_ledger_record(ledger, node);
+    return rc;
 }

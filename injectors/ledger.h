@@ -13,7 +13,25 @@ struct tc_ledger {
     uint32_t traitors_max;        /* number of traitors that the scenario allows */
     bool beyond_meant; /* the scenario deliberately exceeds the number of faults that the cluster tolerates */
     bool frozen;
+    /* A running cluster punishes its validators for messages of these kinds: a bit set of enum tc_kind. turncoat signs
+     * them only for the expendable replicas. 0: nothing is punished. */
+    uint32_t punished_kinds;
+    struct tc_nodeset expendable;
+    const char *cluster_path;  /* the file that names them; borrowed, and not NULL with punished_kinds */
+    struct tc_nodeset refused; /* the others for which such a signature was asked. The engine then ends the run */
 };
+
+#define TC_LEDGER_ANY_KIND UINT32_MAX
+
+/* Whether the replica must be spared a signature on a message of one of these kinds. */
+bool tc_ledger_spares(const struct tc_ledger *ledger, uint32_t node, uint32_t kinds);
+
+/* Returns TC_EUNSUPPORTED, and says which line of the cluster file makes these replicas expendable too. */
+int tc_ledger_ask_consent(const struct tc_ledger *ledger, const struct tc_nodeset *replicas, struct tc_error *err);
+
+/* Every signature in a node's name needs this permission. TC_EREFUSED if it is not a traitor. TC_EUNSUPPORTED if it
+ * must be spared a message of these kinds, which adds it to `refused`. */
+int tc_ledger_permit(struct tc_ledger *ledger, uint32_t node, uint32_t kinds, struct tc_error *err);
 
 /* Sets the traitors, once. TC_EREFUSED if more than traitors_max of them are replicas (clients do not count), or if
  * another set was frozen before. */
@@ -27,7 +45,10 @@ int tc_ledger_weigh(const struct tc_ledger *ledger, const struct tc_protocol_env
 int tc_ledger_extend(struct tc_ledger *ledger, const struct tc_protocol_env *env, const struct tc_nodeset *added,
                      struct tc_error *err);
 
-/* Records a signature for `node`. TC_EREFUSED if it is not a traitor. */
+/* Permits and records a signature for `node` on a statement of any kind. Errors as tc_ledger_permit. */
 int tc_ledger_sign(struct tc_ledger *ledger, uint32_t node, struct tc_error *err);
+
+/* Records that a traitor has lied, with a signature that was permitted or without one. Other nodes are ignored. */
+void tc_ledger_record(struct tc_ledger *ledger, uint32_t node);
 
 #endif

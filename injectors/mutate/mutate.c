@@ -67,9 +67,8 @@ int tc_mutate_seal(const struct tc_mutator *mutator, const struct tc_message *ch
     if (rc)
         return rc;
     /* Only its link vouches for an unsigned message, so the change is the sender's lie. */
-    if (row && !row->is_signed && mutator->protocol->trusts_links && ledger &&
-        tc_nodeset_has(&ledger->traitors, changed->from))
-        (void)tc_ledger_sign(mutator->ledger, changed->from, &err);
+    if (row && !row->is_signed && mutator->protocol->trusts_links && ledger)
+        tc_ledger_record(mutator->ledger, changed->from);
     *out = (struct tc_message){.from = changed->from, .to = changed->to, .conn = changed->conn, .touched = true};
     return mutator->protocol->decode(mutator->protocol, frame, arena, out);
 }

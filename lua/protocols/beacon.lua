@@ -423,6 +423,7 @@ return protocol "beacon" {
   encode = encode_body,
   says = says,
   decides = "always",
+  punishes = true,
   loss = "retransmitted",
   decided = log(
     "^beacon finalized 0x(%x+) epoch (%d+)",

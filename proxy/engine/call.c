@@ -217,7 +217,10 @@ static bool call_handler(struct tc_engine *e, const struct tc_call *call)
     reset_plan(e);
     e->stats.script_calls++;
     int rc = e->handler->call(e->handler->self, call, e->plan, &e->error);
-    if (rc >= 0 && call->kind == TC_CALL_BEGIN)
+    const struct tc_ledger *ledger = e->config.ledger;
+    if (ledger && !tc_nodeset_empty(&ledger->refused)) /* also if the handler has ignored the refusal */
+        rc = tc_ledger_ask_consent(ledger, &ledger->refused, &e->error);
+    else if (rc >= 0 && call->kind == TC_CALL_BEGIN)
         rc = fix_traitors(e);
     else if (rc >= 0 && !tc_nodeset_empty(&e->plan->traitors))
         rc = add_traitors(e);

@@ -237,12 +237,11 @@ static int check_lie(struct tc_edit *e, struct tc_slice frame, const struct tc_m
 /* Pushes the results. The sender is in the Byzantine set from now on, also if nothing was signed. */
 static int close_lie(lua_State *L, struct tc_edit *e, const struct tc_message *before, int rc)
 {
-    struct tc_error err = {0};
     if (rc == 0 && tc_slices_equal(e->m.frame, before->frame))
         rc = tc_edit_refuse(e, "the message would stay as it is");
     if (rc != 0)
         return tc_lua_refuse(L, rc == TC_EUNSUPPORTED && e->why ? e->why : "the message's fields cannot hold that");
-    (void)tc_ledger_sign(tc_script_of(L)->ledger, before->from, &err); /* open_lie has checked the node */
+    tc_ledger_record(tc_script_of(L)->ledger, before->from);
     tc_lua_push_copy(L, &e->m);
     return 1;
 }
@@ -255,6 +254,7 @@ static void sign_and_list_keys(lua_State *L, struct tc_edit *e, const struct tc_
     tc_nodeset_add(&own.signed_for, before->from);
     sign_again(L, &own, e, before);
     tc_nodeset_union(&ledger->signed_for, &own.signed_for);
+    ledger->refused = own.refused;
     const bool has_keys = lua_getfield(L, 3, "keys") == LUA_TTABLE;
     for (uint32_t node = 0; has_keys && node < TC_REPLICAS_MAX; node++) {
         if (!tc_nodeset_has(&own.signed_for, node))

@@ -52,6 +52,7 @@ struct tc_script_info {
      * prepared for all of `prepared`, which includes them. See also tc_script_set_host. */
     uint64_t actions, prepared;
     uint64_t guessed;                /* those of `actions` that only the text suggests */
+    uint32_t signed_kinds;           /* bit set of enum tc_kind: what it signs, by `punishable` or by its text */
     uint64_t phase_ns[TC_RUN_ENDED]; /* of `phases`; TC_NEVER_NS: not given */
     uint64_t pace_ns;                /* of `pace`; 0: not given */
     bool is_brief;                   /* of `brief` */
@@ -94,6 +95,16 @@ bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_
 /* Whether the action is one of info->actions, and whether one of them has one of these traits. */
 bool tc_script_does(const struct tc_script_info *info, unsigned action);
 bool tc_script_needs(const struct tc_script_info *info, uint32_t traits);
+
+/* Whom the attack would name as traitors if it began now. */
+struct tc_script_forecast {
+    struct tc_nodeset traitors;
+    bool is_certain; /* false: the choice depends on the state of the cluster, such as its leader */
+};
+
+/* Asks the attack's `traitors` before a run. It changes the script's state, so free the script afterwards. TC_ESCRIPT:
+ * that function fails. */
+int tc_script_forecast(struct tc_script *script, struct tc_script_forecast *out, struct tc_error *err);
 
 /* The run in which a script acts. */
 struct tc_script_host {

@@ -141,11 +141,44 @@ static int read_late(lua_State *L)
     return 0;
 }
 
+/* The kinds of messages that the attack signs, as far as its text shows. */
+static uint32_t guess_signed_kinds(const struct tc_script *script)
+{
+    const struct tc_source *source = &script->source;
+    if (tc_source_calls(source, "forge") || tc_source_calls(source, "equivocate"))
+        return TC_SCRIPT_KINDS_ALL;
+    if (!is_suggested(source, TC_USE_SIGN) && !is_suggested(source, TC_USE_FLOOD))
+        return 0;
+    return script->info.kinds ? script->info.kinds : TC_SCRIPT_KINDS_ALL;
+}
+
+/* punishable = true, or punishable = function(a) return a.lie end */
+static int read_punishable(lua_State *L)
+{
+    struct tc_script *script = lua_touserdata(L, 1);
+    lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
+    if (lua_getfield(L, -1, "punishable") == LUA_TFUNCTION) {
+        lua_getfield(L, LUA_REGISTRYINDEX, "tc.args");
+        lua_call(L, 1, 1);
+    }
+    if (lua_isnil(L, -1))
+        script->info.signed_kinds = guess_signed_kinds(script);
+    else if (lua_isboolean(L, -1))
+        script->info.signed_kinds = lua_toboolean(L, -1) ? TC_SCRIPT_KINDS_ALL : 0;
+    else
+        return luaL_error(L, "%s:%d: punishable: expected true or false, found %s", script->source.chunk,
+                          (int)tc_source_line(&script->source, "punishable", script->box.declared_line),
+                          tc_lua_found(L, -1));
+    return 0;
+}
+
 int tc_script_find_actions(struct tc_script *script, struct tc_error *err)
 {
     int result = tc_sandbox_protect(&script->box, read_declared, script, err);
     if (result == 0)
         result = tc_sandbox_protect(&script->box, read_late, script, err);
+    if (result == 0)
+        result = tc_sandbox_protect(&script->box, read_punishable, script, err);
     if (result == 0)
         guess_actions(script);
     return result;

@@ -131,6 +131,18 @@ static void read_rules(struct tc_reader *r, struct tc_protocol_file *file, int t
     lua_settop(r->L, table + 1);
 }
 
+/* Without the key, a protocol punishes if one of its messages reports lies. */
+static void read_punishes(struct tc_reader *r, struct tc_description *d, int table)
+{
+    const int type = lua_getfield(r->L, table, "punishes");
+    if (type != LUA_TNIL && type != LUA_TBOOLEAN)
+        tc_read_mistake(r, "punishes", "true or false", lua_gettop(r->L));
+    d->punishes = lua_toboolean(r->L, -1);
+    for (uint32_t i = 0; type == LUA_TNIL && !r->code && i < d->says_count; i++)
+        d->punishes |= strcasestr(d->says[i].key, "evidence") || strcasestr(d->says[i].key, "slash");
+    lua_pop(r->L, 1);
+}
+
 static void read_replicas(struct tc_reader *r, struct tc_protocol_file *file, int table)
 {
     char name[TC_NAME_MAX];
@@ -200,6 +212,7 @@ static int read_protocol(lua_State *L)
     tc_protocol_rules(r, file, 1);
     tc_protocol_members(r, file, 1);
     tc_protocol_history(r, file, 1);
+    read_punishes(r, &file->description, 1);
     read_replicas(r, file, 1);
     tc_protocol_check_types(r, &file->description);
     return 0;

@@ -3,12 +3,19 @@
 
 #include <string.h>
 
+static bool read_flag(struct tc_reader *r, int table, const char *path, const char *key, const char *expected)
+{
+    if (lua_getfield(r->L, table, key) != LUA_TNIL && !lua_isboolean(r->L, -1))
+        tc_read_mistake(r, path, expected, -1);
+    const bool is_set = lua_toboolean(r->L, -1);
+    lua_pop(r->L, 1);
+    return is_set;
+}
+
 void tc_votes_read(struct tc_reader *r, int table, const char *path, struct tc_cluster_node *node)
 {
-    if (lua_getfield(r->L, table, "follower") != LUA_TNIL && !lua_isboolean(r->L, -1))
-        tc_read_mistake(r, path, "true or false for follower", -1);
-    node->is_follower = lua_toboolean(r->L, -1);
-    lua_pop(r->L, 1);
+    node->is_follower = read_flag(r, table, path, "follower", "true or false for follower");
+    node->is_expendable = read_flag(r, table, path, "expendable", "true or false for expendable");
 }
 
 void tc_followers_count(struct tc_reader *r, struct tc_cluster_spec *spec)

@@ -287,6 +287,7 @@ static void add_stated_capabilities(struct tc_protocol *base, const struct tc_de
     base->has_lasting_views = d->rules && d->rules->enter.premise && !d->has_rounds;
     base->gossips = d->gossips;
     base->backs_off = d->backs_off;
+    base->punishes = d->punishes;
     base->views_restart = d->has_rounds;
     base->first_round = d->has_rounds ? (uint8_t)d->first_round : 0;
     base->only_complains = d->rules && d->rules->complains;

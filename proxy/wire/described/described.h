@@ -361,6 +361,7 @@ struct tc_description {
     bool gossips;                             /* replicas relay each other's messages */
     bool may_prefer_udp, authenticates_links; /* as in struct tc_protocol */
     bool backs_off;                           /* view timers have no limit */
+    bool punishes;                            /* as in struct tc_protocol */
     bool is_standard;                         /* the adapter speaks the standard form */
     bool is_sparse;                           /* sequence numbers have gaps */
     bool reports_samples;                     /* sparse = "samples" */
