@@ -4,23 +4,7 @@
 #define TC_RUNNING_EXIT_H
 
 #include "proxy/base/types.h"
-
-/* What had begun to end a process, according to its engine or service manager. */
-enum tc_ender {
-    TC_ENDER_UNKNOWN = 0, /* the record is lost, incomplete or may not be read */
-    TC_ENDER_NONE,        /* nothing: the record is whole and has no request, or the process has no manager */
-    TC_ENDER_OPERATOR,    /* a stop, kill, restart, removal, rollout or drain */
-    TC_ENDER_PROBE,       /* a failed liveness or startup probe */
-    TC_ENDER_WATCHDOG,    /* the process did not report to its service manager in time */
-    TC_ENDER_LIMIT,       /* the OOM killer, or an eviction for its own use of memory or disk */
-    TC_ENDER_EVICTION,    /* a shortage on its machine, a preemption, or the machine's shutdown */
-    TC_ENDER_COUNT
-};
-
-struct tc_ending {
-    int status; /* an exit code, minus a signal, or TC_STATUS_UNKNOWN */
-    enum tc_ender ender;
-};
+#include "proxy/relay/mux/ending.h"
 
 struct tc_exit_facts {
     struct tc_ending ending;
