@@ -11,8 +11,8 @@ struct tc_contact {
     struct tc_mux mux;
     struct tc_tool tool;
     struct tc_relay_network network;
-    pid_t pid;               /* of the replica, as the relay sees it; 0: it has no process */
-    enum tc_service service; /* of its last process */
+    pid_t pid;                  /* of the replica, as the relay sees it; 0: it has no process */
+    enum tc_unit_state service; /* of its last process */
     /* Gets the frames that no function below awaits. NULL: they are discarded. */
     void (*handle)(void *self, const struct tc_mux_frame *frame);
     void *self;

@@ -20,15 +20,15 @@ struct tc_ending {
 };
 
 /* Whether the replica is a service of systemd, and what keeps its unit from being stopped and started. */
-enum tc_service {
-    TC_SERVICE_NONE = 0,
-    TC_SERVICE_READY,
-    TC_SERVICE_UNREAD,    /* systemctl did not describe the unit */
-    TC_SERVICE_FORBIDDEN, /* the relay is not root, or the unit refuses a manual start or stop */
-    TC_SERVICE_TRANSIENT, /* the unit vanishes when it stops */
-    TC_SERVICE_CHANGED,   /* its files have changed since they were loaded */
-    TC_SERVICE_NEEDED,    /* other units would stop with it */
-    TC_SERVICE_COUNT
+enum tc_unit_state {
+    TC_UNIT_NONE = 0,
+    TC_UNIT_READY,
+    TC_UNIT_UNREAD,    /* systemctl did not describe the unit */
+    TC_UNIT_FORBIDDEN, /* the relay is not root, or the unit refuses a manual start or stop */
+    TC_UNIT_TRANSIENT, /* the unit vanishes when it stops */
+    TC_UNIT_CHANGED,   /* its files have changed since they were loaded */
+    TC_UNIT_NEEDED,    /* other units would stop with it */
+    TC_UNIT_COUNT
 };
 
 /* A relay adds this to a followed file's bytes where the file was truncated, and lines may be missing. */
