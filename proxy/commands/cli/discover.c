@@ -42,8 +42,7 @@ static int follow_published_port(struct target *target, struct tc_discovered *fo
 {
     char text[TC_PATH_MAX];
     struct tc_location location;
-    snprintf(text, sizeof text, "publish=%u", target->port);
-    if (!tc_way_find_container(text, &location))
+    if (!tc_way_find_publisher(target->port, &location))
         return 0;
     if (location.group[0]) {
         snprintf(text, sizeof text, "compose://%s", location.group);

@@ -6,14 +6,25 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define ANSWER_NS (TC_TOOL_WAIT_MS * UINT64_C(1000000))
-#define END_NS    UINT64_C(3000000000) /* for a relay to restore the network */
-#define END_MS    2000                 /* for its tool to follow */
-#define GLANCE_MS 100
+#define ANSWER_NS  (TC_TOOL_WAIT_MS * UINT64_C(1000000))
+#define END_NS     UINT64_C(3000000000) /* for a relay to restore the network */
+#define END_MS     2000                 /* for its tool to follow */
+#define GLANCE_MS  100
+#define STARTS_MAX 8 /* at once: by default, sshd drops logins while ten are in progress */
+#define TRIES_MAX  5
+#define RETRY_MS   250 /* before the second try, and twice as long before each further one */
+
+/* The remote relays that are being started. An engine may be behind ssh too. */
+static struct {
+    pthread_mutex_t lock;
+    pthread_cond_t has_room;
+    int count;
+} starts = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, 0};
 
 static void handle_frame(void *self, const struct tc_mux_frame *frame)
 {
@@ -93,14 +104,45 @@ static int start_remote(const struct tc_location *location, struct tc_instance *
     return status < 0 ? status : open_contact(&tool, false, out, err);
 }
 
+static int start_in_turn(const struct tc_location *location, struct tc_instance *instance, struct tc_contact **out,
+                         struct tc_error *err)
+{
+    pthread_mutex_lock(&starts.lock);
+    while (starts.count == STARTS_MAX)
+        pthread_cond_wait(&starts.has_room, &starts.lock);
+    starts.count++;
+    pthread_mutex_unlock(&starts.lock);
+    const int status = start_remote(location, instance, out, err);
+    pthread_mutex_lock(&starts.lock);
+    starts.count--;
+    pthread_cond_signal(&starts.has_room);
+    pthread_mutex_unlock(&starts.lock);
+    return status;
+}
+
+/* True if an sshd has closed the connection before the login. A jump host that cannot reach the machine does the same,
+ * but says "open failed". */
+static bool is_dropped(const char *error)
+{
+    const bool is_closed = strstr(error, "_exchange_identification: ") || strstr(error, "Connection closed by ") ||
+                           strstr(error, "Connection reset by ");
+    return is_closed && !strstr(error, "open failed");
+}
+
 int tc_contact_start(const struct tc_location *location, struct tc_instance *instance, struct tc_contact **out,
                      struct tc_error *err)
 {
     char text[TC_PATH_MAX];
     *out = NULL;
-    int status = start_remote(location, instance, out, err);
-    if (status == TC_EUNREACHABLE && instance->has_relay) /* that container may just have ended */
-        status = start_remote(location, instance, out, err);
+    int status = start_in_turn(location, instance, out, err);
+    for (int tries = 1; status == TC_EUNREACHABLE && tries < TRIES_MAX; tries++) {
+        const bool may_have_idled = tries == 1 && instance->has_relay; /* so that its container has just ended */
+        if (!may_have_idled && !is_dropped(err->text))
+            break;
+        (void)poll(NULL, 0, RETRY_MS << (tries - 1));
+        *err = (struct tc_error){0};
+        status = start_in_turn(location, instance, out, err);
+    }
     if (status == 0)
         return 0;
     (void)tc_way_advise(tc_way_of(location->way), err);

@@ -1,5 +1,6 @@
 /* The way of Docker and Podman. The relay runs in a container of its own, which shares the network and the processes of
  * the replica's. Its image contains nothing else, and stays in the engine. */
+#include "events.h"
 #include "programs.h"
 #include "proxy/base/random.h"
 #include "way.h"
@@ -8,15 +9,16 @@
 #include <archive_entry.h>
 #include <inttypes.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define LABEL       "com.docker.compose."
 #define FILTER_SIZE (TC_LOCATION_PART_MAX + 64)
 #define TAR_EXTRA   32768 /* bytes of an archive beside its file */
+#define EVENT_SIZE  65536 /* bytes of one event, which repeats the container's labels */
+#define EVENTS_MAX  1024
+#define EVENT_MS    10000 /* for the next event, before the end counts as lost */
 
 static struct tc_words begin_command(const struct tc_location *location)
 {
@@ -30,51 +32,72 @@ static struct tc_words begin_command(const struct tc_location *location)
 
 /* ---- finding containers ---- */
 
-/* Adds a location for each name that the engine lists. */
-static int list_containers(const struct tc_location *engine, const char *const *options, struct tc_locations *locations,
+/* `ports` is a column of `ps`, such as "0.0.0.0:7001-7002->7001-7002/tcp, [::]:80->8080/tcp, 9090/tcp". */
+static bool is_published(const char *ports, uint16_t port)
+{
+    for (const char *at = strchr(ports, ':'); at; at = strchr(at + 1, ':')) {
+        char *end;
+        const unsigned long first = strtoul(at + 1, &end, 10);
+        const unsigned long last = end[0] == '-' && end[1] != '>' ? strtoul(end + 1, &end, 10) : first;
+        const bool is_tcp = strncmp(end, "->", 2) == 0 && strncmp(end + strcspn(end, "/"), "/tcp", 4) == 0;
+        if (is_tcp && first <= port && port <= last)
+            return true;
+    }
+    return false;
+}
+
+/* Which containers are wanted. Podman has no filter for ports. */
+struct search {
+    struct tc_words options; /* of `ps` */
+    uint16_t port;           /* that they publish; 0: any or none */
+};
+
+static int list_containers(enum tc_way way, const struct search *search, struct tc_locations *locations,
                            struct tc_error *err)
 {
-    struct tc_words words = begin_command(engine);
-    char *names = NULL, *rest = NULL, text[TC_PATH_MAX];
+    struct tc_words words = begin_command(&(struct tc_location){.way = way});
+    char *lines = NULL, *rest = NULL, text[TC_PATH_MAX];
     struct tc_location location;
-    TC_WORDS_ADD(&words, "ps", "--format", "{{.Names}}");
-    tc_words_append(&words, options);
-    int status = tc_tool_run(&words, (struct tc_slice){0}, &names, err);
-    for (char *name = names ? strtok_r(names, "\n", &rest) : NULL; status == 0 && name;
-         name = strtok_r(NULL, "\n", &rest)) {
-        (void)snprintf(text, sizeof text, "%s://%.*s", words.list[0], (int)strcspn(name, ","), name);
+    TC_WORDS_ADD(&words, "ps", "--format", "{{.Names}} {{.Ports}}");
+    tc_words_append(&words, search->options.list);
+    int status = tc_tool_run(&words, (struct tc_slice){0}, &lines, err);
+    for (char *line = lines ? strtok_r(lines, "\n", &rest) : NULL; status == 0 && line;
+         line = strtok_r(NULL, "\n", &rest)) {
+        if (search->port && !is_published(line, search->port))
+            continue;
+        (void)snprintf(text, sizeof text, "%s://%.*s", words.list[0], (int)strcspn(line, ", "), line);
         status = tc_location_parse(text, false, &location, err);
         status = status < 0 ? status : tc_locations_add(locations, &location, err);
     }
-    free(names);
+    free(lines);
     return status;
 }
 
 /* Asks Docker, and then Podman. The error is Docker's, unless it has answered. */
-static int list_anywhere(const char *const *options, struct tc_locations *locations, struct tc_error *err)
+static int list_anywhere(const struct search *search, struct tc_locations *locations, struct tc_error *err)
 {
     const size_t before = locations->count;
-    const int status = list_containers(&(struct tc_location){.way = TC_WAY_DOCKER}, options, locations, err);
+    const int status = list_containers(TC_WAY_DOCKER, search, locations, err);
     if (locations->count > before)
         return status;
-    return list_containers(&(struct tc_location){.way = TC_WAY_PODMAN}, options, locations, NULL) == 0 ? 0 : status;
+    return list_containers(TC_WAY_PODMAN, search, locations, NULL) == 0 ? 0 : status;
 }
 
 static int list_locations(const struct tc_location *group, struct tc_locations *locations, struct tc_error *err)
 {
     char project[FILTER_SIZE], service[FILTER_SIZE], number[FILTER_SIZE];
-    struct tc_words options = {0};
+    struct search search = {0};
     if (group->way != TC_WAY_COMPOSE)
         return tc_locations_add(locations, group, err);
     (void)snprintf(project, sizeof project, "label=" LABEL "project=%s", group->group);
     (void)snprintf(service, sizeof service, "label=" LABEL "service=%s", group->name);
     (void)snprintf(number, sizeof number, "label=" LABEL "container-number=%s", group->number);
-    TC_WORDS_ADD(&options, "--filter", project);
+    TC_WORDS_ADD(&search.options, "--filter", project);
     if (group->name[0])
-        TC_WORDS_ADD(&options, "--filter", service);
+        TC_WORDS_ADD(&search.options, "--filter", service);
     if (group->number[0])
-        TC_WORDS_ADD(&options, "--filter", number);
-    return list_anywhere(options.list, locations, err);
+        TC_WORDS_ADD(&search.options, "--filter", number);
+    return list_anywhere(&search, locations, err);
 }
 
 int tc_way_resolve_service(struct tc_location *location, struct tc_error *err)
@@ -101,13 +124,12 @@ static int ask_container(const struct tc_location *location, json_t **answer, st
     return tc_tool_ask(&words, answer, err);
 }
 
-bool tc_way_find_container(const char *filter, struct tc_location *location)
+static bool find_first(const struct search *search, struct tc_location *location)
 {
     struct tc_locations *locations = calloc(1, sizeof *locations);
     json_auto_t *answer = NULL;
-    const bool is_found = locations &&
-                          list_anywhere((const char *const[]){"--filter", filter, NULL}, locations, NULL) == 0 &&
-                          locations->count > 0 && ask_container(locations->list, &answer, NULL) == 0;
+    const bool is_found = locations && list_anywhere(search, locations, NULL) == 0 && locations->count > 0 &&
+                          ask_container(locations->list, &answer, NULL) == 0;
     if (is_found) {
         const json_t *labels = tc_tool_member(json_array_get(answer, 0), "Config.Labels");
         const char *project = json_string_value(json_object_get(labels, LABEL "project"));
@@ -116,6 +138,18 @@ bool tc_way_find_container(const char *filter, struct tc_location *location)
     }
     free(locations);
     return is_found;
+}
+
+bool tc_way_find_container(const char *filter, struct tc_location *location)
+{
+    struct search search = {0};
+    TC_WORDS_ADD(&search.options, "--filter", filter);
+    return find_first(&search, location);
+}
+
+bool tc_way_find_publisher(uint16_t port, struct tc_location *location)
+{
+    return port != 0 && find_first(&(struct search){.port = port}, location);
 }
 
 static int inspect_container(const struct tc_location *location, struct tc_instance *instance, struct tc_error *err)
@@ -134,8 +168,7 @@ static int inspect_container(const struct tc_location *location, struct tc_insta
     (void)snprintf(instance->id, sizeof instance->id, "%s", tc_tool_text(container, "Id"));
     (void)snprintf(instance->started, sizeof instance->started, "%s",
                    is_running ? tc_tool_text(state, "StartedAt") : "");
-    const json_t *code = json_object_get(state, "ExitCode");
-    instance->status = is_running || !code ? TC_STATUS_UNKNOWN : tc_way_status(json_integer_value(code));
+    (void)snprintf(instance->pod, sizeof instance->pod, "%s", tc_tool_text(container, "Pod"));
     if (json_is_true(tc_tool_member(container, "HostConfig.AutoRemove")))
         instance->obstacle = "its container was started with --rm, so it could not be started again";
     json_decref(answer);
@@ -204,7 +237,8 @@ static int provide_image(const struct tc_location *location, char tag[static TC_
     return status;
 }
 
-/* The engine must not log the relay's output, which contains keys. */
+/* The engine must not log the relay's output, which contains keys. Podman lets a container share the namespaces of a
+ * pod's member only from within that pod, whose restart policy it would inherit. */
 static int start_relay(const struct tc_location *location, const struct tc_instance *instance, struct tc_tool *tool,
                        struct tc_error *err)
 {
@@ -214,33 +248,47 @@ static int start_relay(const struct tc_location *location, const struct tc_insta
     (void)snprintf(shared, sizeof shared, "container:%s", location->name);
     TC_WORDS_ADD(&words, "run", "--rm", "--interactive", "--pull=never", "--log-driver=none", "--read-only",
                  "--network", shared, "--pid", shared, "--cap-drop=ALL", "--cap-add=NET_ADMIN", "--cap-add=NET_RAW",
-                 "--cap-add=SYS_PTRACE", "--cap-add=DAC_OVERRIDE", "--cap-add=KILL", "--security-opt=label=disable",
-                 tag, "/turncoat-relay");
+                 "--cap-add=SYS_PTRACE", "--cap-add=DAC_OVERRIDE", "--cap-add=KILL", "--security-opt=label=disable");
+    if (instance->pod[0])
+        TC_WORDS_ADD(&words, "--pod", instance->pod, "--restart=no");
+    TC_WORDS_ADD(&words, tag, "/turncoat-relay");
     return status < 0 ? status : tc_tool_start(&words, NULL, tool, err);
 }
 
 /* ---- the replica ---- */
 
-/* A container that runs again has lost its exit code, but Docker's events have it. They also show that the operator has
- * asked for the exit, which then counts as one by SIGTERM. */
-static void explain_exit(const struct tc_location *location, const struct tc_instance *before, struct tc_instance *now)
+/* The engine prints the events that it still has, and then waits for more. A limit by --until would compare this
+ * machine's clock with the engine's. */
+static void read_events(const struct tc_location *location, const struct tc_instance *before,
+                        struct tc_container_events *events)
 {
-    char filter[FILTER_SIZE], until[32], *events = NULL;
-    struct timespec time;
+    char filter[FILTER_SIZE], line[EVENT_SIZE];
     struct tc_words words = begin_command(location);
+    struct tc_tool tool;
     (void)snprintf(filter, sizeof filter, "container=%s", before->id);
-    (void)clock_gettime(CLOCK_REALTIME, &time); /* Docker would round "0s" down to a whole second */
-    (void)snprintf(until, sizeof until, "%lld.%09ld", (long long)time.tv_sec, time.tv_nsec);
-    TC_WORDS_ADD(&words, "events", "--since", before->started, "--until", until, "--filter", filter, "--format",
-                 "{{.Action}}:{{index .Actor.Attributes \"signal\"}}{{index .Actor.Attributes \"exitCode\"}};");
-    if (location->way != TC_WAY_DOCKER || tc_tool_run(&words, (struct tc_slice){0}, &events, NULL) < 0)
+    TC_WORDS_ADD(&words, "events", "--since", before->started, "--format", "{{json .}}", "--filter", filter,
+                 "--filter=event=die", "--filter=event=died", "--filter=event=kill", "--filter=event=stop",
+                 "--filter=event=restart");
+    if (tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, &tool, NULL) < 0)
         return;
-    const char *exit = strstr(events, "die:");
-    if (strstr(events, "kill:15;") || strstr(events, "kill:9;") || strstr(events, "stop:"))
-        now->status = -SIGTERM;
-    else if (exit)
-        now->status = tc_way_status(strtoll(exit + strlen("die:"), NULL, 10));
-    free(events);
+    for (int count = 0; count < EVENTS_MAX && !events->has_ended; count++) {
+        if (!tc_tool_await_output(&tool, EVENT_MS) || !tc_tool_read_line(&tool, line, sizeof line))
+            break;
+        json_auto_t *event = json_loads(line, 0, NULL);
+        tc_container_events_add(events, event);
+    }
+    (void)tc_tool_end(&tool, 0);
+}
+
+static struct tc_ending explain_exit(const struct tc_location *location, const struct tc_instance *before)
+{
+    struct tc_container_events events = {0};
+    json_auto_t *answer = NULL;
+    read_events(location, before, &events);
+    (void)ask_container(location, &answer, NULL);
+    const json_t *container = json_array_get(answer, 0);
+    const bool is_same = strcmp(tc_tool_text(container, "Id"), before->id) == 0;
+    return tc_container_events_explain(&events, is_same ? json_object_get(container, "State") : NULL);
 }
 
 static int act_on_container(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,

@@ -147,8 +147,7 @@ static void check_container(const struct tc_running_replica *replica, struct tc_
     while (engine && engine->inspect(&replica->location, &job->instance, NULL) == 0) {
         if (strcmp(job->instance.started, replica->instance.started) != 0) {
             job->error = (struct tc_error){0};
-            if (engine->explain_exit)
-                engine->explain_exit(&replica->location, &replica->instance, &job->instance);
+            job->ending = engine->explain_exit(&replica->location, &replica->instance);
             return;
         }
         if (tc_loop_clock_ns() >= until_ns)
@@ -183,6 +182,7 @@ void tc_running_begin_job(struct tc_running_replica *replica, enum tc_running_jo
     job->address = replica->address;
     job->known_network = replica->contact ? replica->network : 0;
     job->instance = (struct tc_instance){0};
+    job->ending = (struct tc_ending){TC_STATUS_UNKNOWN, TC_ENDER_UNKNOWN};
     job->error = (struct tc_error){0};
     atomic_store(&job->is_done, false);
     (void)sigfillset(&all);

@@ -1,20 +1,20 @@
 /* The way of Kubernetes. The relay runs in an ephemeral container of the replica's pod. A pod keeps the entry of each
  * such container for good, so one container serves all runs until it has been idle for two minutes. */
-#include "way.h"
+#include "pods.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define RELAY_PREFIX "turncoat-"
-#define SHELL_IMAGE  "busybox:1.37" /* for a replica whose own image has no shell */
-#define LOOK_MS      300            /* between two looks at a container that starts */
-#define LOOKS_MAX    200
-#define OPTION_SIZE  (TC_LOCATION_PART_MAX + 32)
+#define SHELL_IMAGE "busybox:1.37" /* for a replica whose own image has no shell */
+#define LOOK_MS     300            /* between two looks at a container that starts */
+#define LOOKS_MAX   200
+#define OPTION_SIZE (TC_LOCATION_PART_MAX + 32)
 
 static const char idle_script[] = "idle=0; while [ $idle -lt 60 ]; do sleep 2; idle=$((idle + 1)); "
                                   "grep -qsx turncoat-relay /proc/[0-9]*/comm && idle=0; done";
@@ -31,65 +31,34 @@ static struct tc_words begin_command(const struct tc_location *location)
     return words;
 }
 
-static void copy_text(char *to, size_t size, const char *text)
-{
-    (void)snprintf(to, size, "%s", text[0] == '-' ? "" : text);
-}
+/* ---- reading ---- */
 
-/* ---- reading pods ---- */
-
-/* The entry of a list that has this name; NULL: none. */
-static const json_t *find_named(const json_t *object, const char *list, const char *name)
+/* Sets *items, which the caller releases, to an array of the objects of this kind, or to NULL with an error. `option`
+ * and its value select them, unless that is "". */
+static int list_objects(const struct tc_location *location, const char *kind, const char *option, const char *value,
+                        json_t **items, struct tc_error *err)
 {
-    const json_t *entries = tc_tool_member(object, list);
-    for (size_t i = 0; i < json_array_size(entries); i++)
-        if (strcmp(tc_tool_text(json_array_get(entries, i), "name"), name) == 0)
-            return json_array_get(entries, i);
-    return NULL;
-}
-
-static bool is_serving(const json_t *pod)
-{
-    return !tc_tool_member(pod, "metadata.deletionTimestamp") &&
-           strcmp(tc_tool_text(pod, "status.phase"), "Running") == 0;
-}
-
-static const char *get_owner_kind(const json_t *pod)
-{
-    return tc_tool_text(json_array_get(tc_tool_member(pod, "metadata.ownerReferences"), 0), "kind");
-}
-
-/* A star stands for the HASH-RANDOM of a Deployment's pod, so "val-*" does not fit the pods of "val-b". */
-static bool has_name(const char *name, const char *pattern)
-{
-    const size_t len = strcspn(pattern, "*");
-    if (!pattern[len] || strncmp(name, pattern, len) != 0)
-        return strcmp(name, pattern) == 0;
-    return strchr(name + len, '-') && strchr(name + len, '-') == strrchr(name + len, '-');
+    struct tc_words words = begin_command(location);
+    json_auto_t *answer = NULL;
+    TC_WORDS_ADD(&words, "get", kind, "--output=json", "--request-timeout=10s", value[0] ? option : NULL, value);
+    const int status = tc_tool_ask(&words, &answer, err);
+    *items = json_incref(json_object_get(answer, "items"));
+    return status;
 }
 
 /* Sets *pod, which the caller releases, to NULL if no such pod runs. */
 static int find_pod(const struct tc_location *location, json_t **pod, struct tc_error *err)
 {
-    char selector[OPTION_SIZE];
-    struct tc_words words = begin_command(location);
-    const size_t len = strcspn(location->name, "*");
-    json_t *answer;
+    char selector[OPTION_SIZE] = "";
+    json_auto_t *items = NULL;
     size_t count = 0;
-    (void)snprintf(selector, sizeof selector, "metadata.name=%s", location->name);
-    TC_WORDS_ADD(&words, "get", "pods", "--output=json", "--request-timeout=10s");
-    if (!location->name[len])
-        TC_WORDS_ADD(&words, "--field-selector", selector);
-    const int status = tc_tool_ask(&words, &answer, err);
-    const json_t *items = json_object_get(answer, "items");
+    if (!strchr(location->name, '*'))
+        (void)snprintf(selector, sizeof selector, "metadata.name=%s", location->name);
+    const int status = list_objects(location, "pods", "--field-selector", selector, &items, err);
     *pod = NULL;
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        json_t *item = json_array_get(items, i);
-        const char *name = tc_tool_text(item, "metadata.name");
-        if (is_serving(item) && has_name(name, location->name) && count++ == 0)
-            *pod = json_incref(item);
-    }
-    json_decref(answer);
+    for (size_t i = 0; i < json_array_size(items); i++)
+        if (tc_pod_serves_as(json_array_get(items, i), location->name) && count++ == 0)
+            *pod = json_incref(json_array_get(items, i));
     if (count <= 1)
         return status;
     json_decref(*pod);
@@ -97,132 +66,44 @@ static int find_pod(const struct tc_location *location, json_t **pod, struct tc_
     return tc_error_set(err, TC_EUSAGE, "expected one pod with the name %s, found %zu", location->name, count);
 }
 
-/* A deleted pod loses all files that are not on a volume that outlasts it. */
-static const char *find_obstacle(const json_t *pod, const json_t *container, bool is_pattern)
-{
-    const json_t *mounts = json_object_get(container, "volumeMounts");
-    if (!is_pattern && strcmp(get_owner_kind(pod), "StatefulSet") != 0)
-        return "its pod belongs to no StatefulSet, so it would not come back under its name";
-    for (size_t i = 0; i < json_array_size(mounts); i++) {
-        const json_t *mount = json_array_get(mounts, i);
-        const json_t *volume = find_named(pod, "spec.volumes", tc_tool_text(mount, "name"));
-        const bool lasts = json_object_get(volume, "persistentVolumeClaim") || json_object_get(volume, "hostPath");
-        if (lasts && !json_is_true(json_object_get(mount, "readOnly")))
-            return NULL;
-    }
-    return "its container has no persistent volume, so a new pod would start without its data";
-}
-
-static void find_relay(const json_t *pod, struct tc_instance *instance)
-{
-    const json_t *all = tc_tool_member(pod, "spec.ephemeralContainers");
-    (void)snprintf(instance->relay, sizeof instance->relay, RELAY_PREFIX "%.40s-%zu", instance->container,
-                   json_array_size(all) + 1);
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const char *name = tc_tool_text(json_array_get(all, i), "name");
-        if (strncmp(name, RELAY_PREFIX, strlen(RELAY_PREFIX)) == 0 &&
-            strcmp(tc_tool_text(json_array_get(all, i), "targetContainerName"), instance->container) == 0 &&
-            tc_tool_member(find_named(pod, "status.ephemeralContainerStatuses", name), "state.running")) {
-            copy_text(instance->relay, sizeof instance->relay, name);
-            instance->has_relay = true;
-        }
-    }
-}
-
-static int read_instance(const struct tc_location *location, const json_t *pod, struct tc_instance *instance,
-                         struct tc_error *err)
-{
-    const json_t *container = location->container[0] ? find_named(pod, "spec.containers", location->container)
-                                                     : json_array_get(tc_tool_member(pod, "spec.containers"), 0);
-    if (!container)
-        return tc_error_set(err, TC_EUSAGE, "the pod %s has no container %s", location->name, location->container);
-    copy_text(instance->name, sizeof instance->name, tc_tool_text(pod, "metadata.name"));
-    copy_text(instance->id, sizeof instance->id, tc_tool_text(pod, "metadata.uid"));
-    copy_text(instance->container, sizeof instance->container, tc_tool_text(container, "name"));
-    copy_text(instance->image, sizeof instance->image, tc_tool_text(container, "image"));
-    const json_t *status = find_named(pod, "status.containerStatuses", instance->container);
-    const json_t *code = tc_tool_member(status, "state.terminated.exitCode");
-    if (tc_tool_member(status, "state.running"))
-        copy_text(instance->started, sizeof instance->started, tc_tool_text(status, "containerID"));
-    code = code ? code : tc_tool_member(status, "lastState.terminated.exitCode");
-    instance->status = code ? tc_way_status(json_integer_value(code)) : TC_STATUS_UNKNOWN;
-    instance->obstacle = find_obstacle(pod, container, strchr(location->name, '*'));
-    find_relay(pod, instance);
-    return 0;
-}
-
 static int inspect_pod(const struct tc_location *location, struct tc_instance *instance, struct tc_error *err)
 {
-    json_t *pod;
+    json_auto_t *pod = NULL;
     *instance = (struct tc_instance){0};
-    int status = find_pod(location, &pod, err);
-    if (pod)
-        status = read_instance(location, pod, instance, err);
-    json_decref(pod);
-    return status;
+    const int status = find_pod(location, &pod, err);
+    return pod ? tc_pod_read(pod, location, instance, err) : status;
 }
 
-/* ---- workloads ---- */
-
-/* Only a StatefulSet gives a new pod the old name. The pods of a Deployment are NAME-HASH-RANDOM. */
-static int add_pod(const struct tc_location *group, const json_t *pod, bool is_single, struct tc_locations *locations,
-                   struct tc_error *err)
+/* An operator's resource may own pods without having a selector. */
+static int select_pods(const struct tc_location *group, json_t *object, json_t **pods, struct tc_error *err)
 {
-    const json_t *containers = tc_tool_member(pod, "spec.containers");
-    const size_t hash_len = strlen(tc_tool_text(pod, "metadata.labels.pod-template-hash"));
-    const size_t stem_len = strlen(tc_tool_text(pod, "metadata.generateName"));
-    struct tc_location location = *group;
-    int status = 0;
-    (void)snprintf(location.kind, sizeof location.kind, "pod");
-    copy_text(location.name, sizeof location.name, tc_tool_text(pod, "metadata.name"));
-    if (is_single && hash_len > 0 && stem_len > hash_len + 1 && stem_len < strlen(location.name))
-        memcpy(location.name + stem_len - hash_len - 1, "*", sizeof "*");
-    for (size_t i = 0; status == 0 && is_serving(pod) && i < json_array_size(containers); i++) {
-        copy_text(location.container, sizeof location.container, tc_tool_text(json_array_get(containers, i), "name"));
-        if (!group->container[0] || strcmp(group->container, location.container) == 0)
-            status = tc_locations_add(locations, &location, err);
+    const char *kind = tc_tool_text(object, "kind");
+    if (strcmp(kind, "Pod") == 0) {
+        *pods = json_pack("[O]", object);
+        return 0;
     }
+    char *selector = tc_pods_write_selector(object);
+    int status;
+    if (!selector)
+        status = tc_error_set(err, TC_EMEMORY, "no memory for a selector");
+    else if (!selector[0] && strcmp(kind, "Service") == 0)
+        status = tc_error_set(err, TC_EUSAGE, "expected a Service that selects pods, found one without a selector");
+    else
+        status = list_objects(group, "pods", "--selector", selector, pods, err);
+    free(selector);
     return status;
-}
-
-/* Writes "a=b,c=d". False: the object selects no pods by labels, or by too many. */
-static bool write_selector(const json_t *object, char *text, size_t size)
-{
-    json_t *labels = tc_tool_member(object, "spec.selector.matchLabels"), *value;
-    const char *key;
-    size_t len = 0;
-    labels = labels ? labels : tc_tool_member(object, "spec.selector");
-    json_object_foreach(labels, key, value)
-    {
-        if (len >= size || !json_is_string(value))
-            return false;
-        len += (size_t)snprintf(text + len, size - len, "%s%s=%s", len ? "," : "--selector=", key,
-                                json_string_value(value));
-    }
-    return len > 0 && len < size;
 }
 
 static int list_pods(const struct tc_location *group, struct tc_locations *locations, struct tc_error *err)
 {
-    char selector[4096];
-    struct tc_words object_words = begin_command(group), pod_words = begin_command(group);
-    json_t *object, *pods = NULL;
-    TC_WORDS_ADD(&object_words, "get", group->kind, group->name, "--output=json", "--request-timeout=10s");
-    TC_WORDS_ADD(&pod_words, "get", "pods", selector, "--output=json", "--request-timeout=10s");
-    int status = tc_tool_ask(&object_words, &object, err);
-    if (status == 0 && strcmp(tc_tool_text(object, "kind"), "Pod") == 0)
-        status = add_pod(group, object, false, locations, err);
-    else if (status == 0 && write_selector(object, selector, sizeof selector))
-        status = tc_tool_ask(&pod_words, &pods, err);
-    else if (status == 0)
-        status = tc_error_set(err, TC_EUSAGE, "expected a pod, or an object that selects pods by labels, found %s/%s",
-                              group->kind, group->name);
-    const json_t *items = json_object_get(pods, "items");
-    for (size_t i = 0; status == 0 && i < json_array_size(items); i++)
-        status = add_pod(group, json_array_get(items, i), json_array_size(items) == 1, locations, err);
-    json_decref(pods);
-    json_decref(object);
-    return status;
+    struct tc_words words = begin_command(group);
+    json_auto_t *object = NULL;
+    json_auto_t *pods = NULL;
+    TC_WORDS_ADD(&words, "get", group->kind, group->name, "--output=json", "--request-timeout=10s");
+    int status = tc_tool_ask(&words, &object, err);
+    if (status == 0)
+        status = select_pods(group, object, &pods, err);
+    return status < 0 ? status : tc_pods_add(object, pods, group, locations, err);
 }
 
 /* ---- the relay ---- */
@@ -244,7 +125,7 @@ static int check_container(const struct tc_location *location, const struct tc_i
     json_t *pod;
     int status = find_pod(location, &pod, err);
     const json_t *state =
-        json_object_get(find_named(pod, "status.ephemeralContainerStatuses", instance->relay), "state");
+        json_object_get(tc_pod_find_named(pod, "status.ephemeralContainerStatuses", instance->relay), "state");
     const char *reason = tc_tool_text(state, "waiting.reason");
     if (status == 0 && strcmp(tc_tool_text(pod, "metadata.uid"), instance->id) != 0)
         status = tc_error_set(err, TC_ENOT_FOUND, "its pod has just ended");
@@ -262,8 +143,8 @@ static int check_container(const struct tc_location *location, const struct tc_i
 }
 
 /* kubectl reads the container's rights only from a file, and cannot open a socket as /dev/stdin. */
-static int request_container(const struct tc_location *location, const struct tc_instance *instance,
-                             struct tc_error *err)
+static int request_by_debug(const struct tc_location *location, const struct tc_instance *instance, const char *image,
+                            struct tc_error *err)
 {
     const char *folder = getenv("TMPDIR");
     char profile[TC_PATH_MAX];
@@ -275,12 +156,65 @@ static int request_container(const struct tc_location *location, const struct tc
     const bool is_written = write(fd, relay_rights, strlen(relay_rights)) == (ssize_t)strlen(relay_rights);
     close(fd);
     TC_WORDS_ADD(&words, "debug", instance->name, "--quiet", "--container", instance->relay, "--target",
-                 instance->container, "--image", choose_image(location, instance), "--image-pull-policy=IfNotPresent",
-                 "--profile=general", "--custom", profile, "--", "sh", "-c", idle_script);
+                 instance->container, "--image", image, "--image-pull-policy=IfNotPresent", "--profile=general",
+                 "--custom", profile, "--", "sh", "-c", idle_script);
     const int status = is_written ? tc_tool_run(&words, (struct tc_slice){0}, NULL, err)
                                   : tc_error_set(err, TC_EIO, "cannot write %s", profile);
     (void)unlink(profile);
     return status;
+}
+
+/* Returns the text of the pod with one more container, which the caller frees; NULL: there is no memory. Without a
+ * resourceVersion, the kubelet's changes of the pod's status cause no conflict. */
+static char *write_extended_pod(json_t *pod, const struct tc_instance *instance, const char *image)
+{
+    json_t *spec = json_object_get(pod, "spec");
+    json_auto_t *rights = json_loads(relay_rights, 0, NULL);
+    json_auto_t *container =
+        json_pack("{s:s s:s s:s s:s s:[sss]}", "name", instance->relay, "targetContainerName", instance->container,
+                  "image", image, "imagePullPolicy", "IfNotPresent", "command", "sh", "-c", idle_script);
+    if (!json_object_get(spec, "ephemeralContainers"))
+        (void)json_object_set_new(spec, "ephemeralContainers", json_array());
+    (void)json_object_del(json_object_get(pod, "metadata"), "resourceVersion");
+    const bool is_added = json_object_update(container, rights) == 0 &&
+                          json_array_append(json_object_get(spec, "ephemeralContainers"), container) == 0;
+    return is_added ? json_dumps(pod, JSON_COMPACT) : NULL;
+}
+
+/* This replaces the pod's whole list of such containers, so one thread at a time does it. */
+static int request_by_update(const struct tc_location *location, const struct tc_instance *instance, const char *image,
+                             struct tc_error *err)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    char path[3 * TC_LOCATION_PART_MAX];
+    struct tc_words words = begin_command(location);
+    json_auto_t *pod = NULL;
+    (void)snprintf(path, sizeof path, "/api/v1/namespaces/%s/pods/%s/ephemeralcontainers", location->group,
+                   instance->name);
+    TC_WORDS_ADD(&words, "replace", "--raw", path, "--filename", "-");
+    pthread_mutex_lock(&lock);
+    int status = find_pod(location, &pod, err);
+    char *text = pod ? write_extended_pod(pod, instance, image) : NULL;
+    if (text)
+        status = tc_tool_run(&words, (struct tc_slice){(const uint8_t *)text, strlen(text)}, NULL, err);
+    else if (status == 0)
+        status = pod ? tc_error_set(err, TC_EMEMORY, "no memory for a pod")
+                     : tc_error_set(err, TC_ENOT_FOUND, "its pod has just ended");
+    pthread_mutex_unlock(&lock);
+    free(text);
+    return status;
+}
+
+/* `debug` needs only the right to patch, but has --custom only from kubectl 1.31 on. */
+static int request_container(const struct tc_location *location, const struct tc_instance *instance,
+                             struct tc_error *err)
+{
+    struct tc_error why = {0};
+    const char *image = choose_image(location, instance);
+    if (request_by_debug(location, instance, image, &why) == 0)
+        return 0;
+    return strstr(why.text, "unknown flag") ? request_by_update(location, instance, image, err)
+                                            : tc_error_set(err, why.code, "%s", why.text);
 }
 
 static int add_container(const struct tc_location *location, const struct tc_instance *instance, struct tc_error *err)
@@ -307,6 +241,23 @@ static int start_relay(const struct tc_location *location, const struct tc_insta
 
 /* ---- the replica ---- */
 
+/* A pod that has failed or is being deleted still tells, and its events outlast it. */
+static struct tc_ending explain_exit(const struct tc_location *location, const struct tc_instance *before)
+{
+    char by_name[OPTION_SIZE], by_pod[OPTION_SIZE];
+    json_auto_t *pods = NULL;
+    json_auto_t *events = NULL;
+    const json_t *pod = NULL;
+    (void)snprintf(by_name, sizeof by_name, "metadata.name=%s", before->name);
+    (void)snprintf(by_pod, sizeof by_pod, "involvedObject.uid=%s", before->id);
+    (void)list_objects(location, "pods", "--field-selector", by_name, &pods, NULL);
+    (void)list_objects(location, "events", "--field-selector", by_pod, &events, NULL);
+    for (size_t i = 0; i < json_array_size(pods); i++)
+        if (strcmp(tc_tool_text(json_array_get(pods, i), "metadata.uid"), before->id) == 0)
+            pod = json_array_get(pods, i);
+    return tc_pod_explain_exit(pod, events, before);
+}
+
 /* Without --force the new pod starts only after the old one has ended, so that never two have the replica's key. */
 static int delete_pod(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,
                       struct tc_error *err)
@@ -326,13 +277,16 @@ static int follow_output(const struct tc_location *location, const struct tc_ins
 }
 
 const struct tc_way_class tc_way_kubernetes = {
-    .rights = "turncoat needs get and list on pods, get on pods/log, create on pods/exec, and patch on "
-              "pods/ephemeralcontainers. Kills need delete on pods, and 'turncoat discover' needs get on the workload. "
-              "The namespace must allow a container with NET_ADMIN, as the Pod Security level privileged does",
+    .rights =
+        "turncoat needs get and list on pods, list on events, get on pods/log, create on pods/exec, and patch and "
+        "update on pods/ephemeralcontainers. Kills need delete on pods, and 'turncoat discover' needs get on the "
+        "workload or Service. "
+        "The namespace must allow a container with NET_ADMIN, as the Pod Security level privileged does",
     .touches = "an ephemeral container with a relay joins the pod. Its entry stays there, and a kill deletes the pod",
     .list = list_pods,
     .start_relay = start_relay,
     .inspect = inspect_pod,
+    .explain_exit = explain_exit,
     .act = delete_pod,
     .follow = follow_output,
     .kills_gently = true,

@@ -121,9 +121,14 @@ bool tc_tool_write(const struct tc_tool *tool, struct tc_slice bytes)
     return bytes.len == 0;
 }
 
+bool tc_tool_await_output(const struct tc_tool *tool, int wait_ms)
+{
+    return await_events(tool->fd, POLLIN, wait_ms);
+}
+
 static ssize_t read_output(const struct tc_tool *tool, char *bytes, size_t size)
 {
-    return await_events(tool->fd, POLLIN, TC_TOOL_WAIT_MS) ? read(tool->fd, bytes, size) : -1;
+    return tc_tool_await_output(tool, TC_TOOL_WAIT_MS) ? read(tool->fd, bytes, size) : -1;
 }
 
 bool tc_tool_read_line(const struct tc_tool *tool, char *line, size_t size)

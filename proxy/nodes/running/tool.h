@@ -43,6 +43,8 @@ int tc_tool_start(const struct tc_words *words, const struct tc_tool_options *op
 bool tc_tool_write(const struct tc_tool *tool, struct tc_slice bytes);
 /* Reads one line, and nothing beyond it. A longer one is cut. False as above. */
 bool tc_tool_read_line(const struct tc_tool *tool, char *line, size_t size);
+/* True if it has printed something or has ended, at the latest after this time. */
+bool tc_tool_await_output(const struct tc_tool *tool, int wait_ms);
 
 bool tc_tool_is_running(const struct tc_tool *tool);
 /* Closes its input, and kills it if it does not end in time. True: it has exited with 0. Safe on a zeroed one. */

@@ -61,11 +61,29 @@ int tc_way_upload(const struct tc_words *words, struct tc_tool *tool, struct tc_
     return tc_tool_fail(tool, err);
 }
 
+/* A user's configuration is for interactive logins. These options override what would replace the command, take its
+ * input or output, open ports, let the user's own sessions depend on this one, or hide errors. */
+static const char *const ssh_options[] = {
+    "BatchMode=yes",
+    "ConnectTimeout=20",
+    "ServerAliveInterval=5",
+    "RemoteCommand=none",
+    "SessionType=default",
+    "StdinNull=no",
+    "ForkAfterAuthentication=no",
+    "PermitLocalCommand=no",
+    "ClearAllForwardings=yes",
+    "ControlMaster=no",
+    "LogLevel=ERROR",
+};
+
 static int start_over_ssh(const struct tc_location *location, const struct tc_instance *instance, struct tc_tool *tool,
                           struct tc_error *err)
 {
     struct tc_words words = {0};
-    TC_WORDS_ADD(&words, "ssh", "-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=5");
+    TC_WORDS_ADD(&words, "ssh", "-T");
+    for (size_t i = 0; i < sizeof ssh_options / sizeof *ssh_options; i++)
+        TC_WORDS_ADD(&words, "-o", ssh_options[i]);
     if (location->number[0])
         TC_WORDS_ADD(&words, "-p", location->number);
     TC_WORDS_ADD(&words, "--", location->name, "sh -c '" TC_WAY_SCRIPT "'");

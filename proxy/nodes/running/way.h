@@ -18,7 +18,8 @@ struct tc_instance {
     bool has_relay;       /* the former */
     char id[128];         /* of the container or pod; it is kept by a restart, and changes if that is made anew */
     char started[128];    /* differs after each start; "": it does not run */
-    int status;           /* of its last exit, as for TC_MUX_EXITED */
+    char started_at[32];  /* in a pod: the time of that start, as Kubernetes writes it */
+    char pod[128];        /* the id of its pod in Podman; "": it is in none */
     const char *obstacle; /* why it must not be killed; NULL: it may. Static */
 };
 
@@ -36,8 +37,8 @@ struct tc_way_class {
                        struct tc_error *err);
     /* The rest is NULL without an engine. `inspect` succeeds with a zeroed instance if there is no such container. */
     int (*inspect)(const struct tc_location *location, struct tc_instance *instance, struct tc_error *err);
-    /* Corrects the `status` of `now` for the exit that ended `before`. NULL: `inspect` tells all that is known. */
-    void (*explain_exit)(const struct tc_location *location, const struct tc_instance *before, struct tc_instance *now);
+    /* How the container that ran as `before` has ended. It may run again, or be gone. */
+    struct tc_ending (*explain_exit)(const struct tc_location *location, const struct tc_instance *before);
     /* TC_STOP, TC_KILL, or TC_RESTART to start a container that has ended. */
     int (*act)(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,
                struct tc_error *err);
@@ -81,8 +82,10 @@ int tc_way_upload(const struct tc_words *words, struct tc_tool *tool, struct tc_
  */
 int tc_way_resolve_service(struct tc_location *location, struct tc_error *err);
 
-/* The location of the first container on this machine that passes a filter of 'docker ps', such as "publish=7001". Its
+/* The location of the first container on this machine that passes a filter of 'docker ps', such as "id=3f2a". Its
  * group is the Compose project, or "". False: no engine knows one. */
 bool tc_way_find_container(const char *filter, struct tc_location *location);
+/* The same for the container that publishes this TCP port. */
+bool tc_way_find_publisher(uint16_t port, struct tc_location *location);
 
 #endif
