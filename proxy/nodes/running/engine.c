@@ -308,6 +308,21 @@ static int follow_output(const struct tc_location *location, const struct tc_ins
     return tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, tool, err);
 }
 
+/* Podman would put a time before each piece of a line. */
+static int follow_log(const struct tc_location *location, const struct tc_instance *instance, const char *since,
+                      struct tc_tool *tool, struct tc_error *err)
+{
+    const bool has_times = location->way != TC_WAY_PODMAN;
+    struct tc_words words = begin_command(location);
+    TC_WORDS_ADD(&words, "logs", "--follow", has_times ? "--timestamps" : NULL);
+    if (since)
+        TC_WORDS_ADD(&words, "--since", since[0] ? since : instance->started);
+    else
+        TC_WORDS_ADD(&words, "--tail", has_times ? "1" : "0");
+    TC_WORDS_ADD(&words, location->name);
+    return tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, tool, err);
+}
+
 const struct tc_way_class tc_way_engine = {
     .rights = "turncoat needs access to the engine, as a member of the group docker has it. The engine must allow a "
               "container with NET_ADMIN, NET_RAW, SYS_PTRACE, DAC_OVERRIDE and KILL",
@@ -318,4 +333,5 @@ const struct tc_way_class tc_way_engine = {
     .explain_exit = explain_exit,
     .act = act_on_container,
     .follow = follow_output,
+    .follow_log = follow_log,
 };

@@ -276,6 +276,18 @@ static int follow_output(const struct tc_location *location, const struct tc_ins
     return tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, tool, err);
 }
 
+static int follow_log(const struct tc_location *location, const struct tc_instance *instance, const char *since,
+                      struct tc_tool *tool, struct tc_error *err)
+{
+    char option[OPTION_SIZE] = "--tail=1";
+    struct tc_words words = begin_command(location);
+    if (since)
+        (void)snprintf(option, sizeof option, "--since-time=%s", since);
+    TC_WORDS_ADD(&words, "logs", "--follow", "--timestamps", instance->name, "--container", instance->container,
+                 since && !since[0] ? NULL : option);
+    return tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, tool, err);
+}
+
 const struct tc_way_class tc_way_kubernetes = {
     .rights =
         "turncoat needs get and list on pods, list on events, get on pods/log, create on pods/exec, and patch and "
@@ -289,5 +301,6 @@ const struct tc_way_class tc_way_kubernetes = {
     .explain_exit = explain_exit,
     .act = delete_pod,
     .follow = follow_output,
+    .follow_log = follow_log,
     .kills_gently = true,
 };
