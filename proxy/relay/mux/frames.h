@@ -7,6 +7,7 @@
 #ifndef TC_MUX_FRAMES_H
 #define TC_MUX_FRAMES_H
 
+#include "ending.h"
 #include "proxy/base/types.h"
 #include "proxy/nodes/sockets/sockets.h"
 
@@ -82,7 +83,7 @@ enum tc_mux_sender { TC_FROM_TURNCOAT = 1, TC_FROM_RELAY = 2, TC_FROM_BOTH = 3 }
     X(READ, TC_FROM_TURNCOAT, sizeof(struct tc_relay_reading) + 1, sizeof(struct tc_relay_reading) + 4096)             \
     X(ANSWER, TC_FROM_RELAY, 0, TC_MUX_PAYLOAD_MAX)                                                                    \
     /* FOUND answers FIND, and follows EXITED once the replica has a new process. Its `id` is the pid. The `value` of  \
-     * EXITED is an exit code, minus a signal, or TC_STATUS_UNKNOWN. */                                                \
+     * EXITED is an exit code, minus a signal, or TC_STATUS_UNKNOWN, and its `id` is a tc_ender. */                    \
     X(FIND, TC_FROM_TURNCOAT, sizeof(struct tc_relay_search), sizeof(struct tc_relay_search))                          \
     X(FOUND, TC_FROM_RELAY, 0, 0)                                                                                      \
     X(EXITED, TC_FROM_RELAY, 0, 0)                                                                                     \
@@ -107,7 +108,9 @@ enum tc_mux_sender { TC_FROM_TURNCOAT = 1, TC_FROM_RELAY = 2, TC_FROM_BOTH = 3 }
     X(DIALLED, TC_FROM_RELAY, 0, 0)                                                                                    \
     /* Asks whose the local port `value` is. The answer repeats `id`, and has a tc_relay_owner. */                     \
     X(ASK_OWNER, TC_FROM_TURNCOAT, 0, 0)                                                                               \
-    X(OWNER, TC_FROM_RELAY, 0, 0)
+    X(OWNER, TC_FROM_RELAY, 0, 0)                                                                                      \
+    /* Precedes FOUND. `value` is the tc_service of that process. */                                                   \
+    X(SERVICE, TC_FROM_RELAY, 0, 0)
 
 enum tc_mux_kind {
 #define TC_MUX_KIND(name, ...) TC_MUX_##name,
