@@ -126,9 +126,12 @@ bool tc_engine_resynchronise(struct tc_engine *e, struct tc_lane *lane, struct t
 
 uint16_t tc_engine_guess_dialler(const struct tc_lane *lane, const struct tc_message *m)
 {
-    if (!m->decoded || m->statement_count == 0 || m->sender >= TC_NODES_MAX || m->sender == lane->to)
-        return TC_NODE_NONE;
-    if (m->statements[0].kind == TC_KIND_REQUEST && !lane->replied) /* a replica may relay a client's request */
-        return TC_NODE_NONE;
-    return m->sender;
+    const bool has_statement = m->decoded && m->statement_count > 0;
+    const bool has_sender = has_statement && m->sender < TC_NODES_MAX && m->sender != lane->to;
+    /* A replica may relay a client's request, and a client may run on a replica's machine. */
+    if (has_statement && m->statements[0].kind == TC_KIND_REQUEST)
+        return has_sender && lane->replied ? m->sender : TC_NODE_NONE;
+    if (has_sender)
+        return m->sender;
+    return m->decoded && !lane->replied ? lane->host : TC_NODE_NONE;
 }

@@ -89,6 +89,7 @@ struct tc_event {
     bool is_endless; /* NODE_EXIT: the world ended the node in an endless loop */
     bool is_crash;   /* TC_EV_NODE_EXIT with nodes_untold: neither turncoat nor an operator has ended the process */
     bool is_own;     /* ACCEPTED: for TC_ACT_OPEN */
+    bool has_host;   /* ACCEPTED: the dialler has the IP address of the replica `node`, but may be a client there */
     bool reset, ok, ours;
     size_t queued_bytes;
     uint64_t token;

@@ -43,6 +43,7 @@ struct tc_pool {
 /* One direction of a pair. Index 0 carries near→far, 1 far→near: lanes[conn & 1] is what arrives on `conn`. */
 struct tc_lane {
     uint16_t from, to;   /* TC_NODE_NONE until the hello is received */
+    uint16_t host;       /* capture: the replica with the IP address of its unknown source; else TC_NODE_NONE */
     uint8_t shows;       /* capture: TC_SHOWS_…; 0: live */
     bool lost;           /* capture: bytes are missing; input is skipped until a frame begins */
     uint64_t seen_ns;    /* capture: time of its last bytes */
@@ -504,8 +505,7 @@ void tc_engine_observe_captured(struct tc_engine *e, struct tc_lane *lane, struc
 void tc_engine_gap(struct tc_engine *e, uint32_t conn, const char *why);
 /* After a gap: if a frame begins with these bytes, parsing resumes there. False: skip them. */
 bool tc_engine_resynchronise(struct tc_engine *e, struct tc_lane *lane, struct tc_slice bytes);
-/* Identifies the connecting node by a message, for a capture that begins within the connection; TC_NODE_NONE:
- * unknown. */
+/* Identifies the connecting node by a message that is no hello, or else by its IP address; TC_NODE_NONE: unknown. */
 uint16_t tc_engine_guess_dialler(const struct tc_lane *lane, const struct tc_message *m);
 /* The connecting node was identified: reports a gap that waited for it. */
 void tc_engine_report_gap(struct tc_engine *e, struct tc_lane *lane);

@@ -237,6 +237,8 @@ void tc_engine_accepted(struct tc_engine *e, const struct tc_event *event)
     *pair = (struct tc_pair){.open = true, .generation = event->generation, .from = event->from, .to = event->to};
     pair->lanes[0] = (struct tc_lane){.from = event->from, .to = event->to, .raw = raw};
     pair->lanes[1] = (struct tc_lane){.from = event->to, .to = event->from, .raw = raw};
+    pair->lanes[0].host = event->has_host ? event->node : TC_NODE_NONE;
+    pair->lanes[1].host = TC_NODE_NONE;
     tc_engine_set_capture_point(pair, event->capture_point);
     pair->carriage = event->carriage;
     if (event->is_own)

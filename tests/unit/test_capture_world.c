@@ -161,6 +161,40 @@ static void a_stream_without_its_start_is_identified_by_its_messages(void **stat
     finish(&s, "link_up 1 2\nspliced 1 2\nsaidheard 1>2 V104\n");
 }
 
+/* The first message to replica 2, which has the address 10.0.0.2. The signer "2" is the receiver, and so names no
+ * dialler. */
+static void the_address_names_a_dialler_whose_message_does_not(void **state)
+{
+    static const struct {
+        uint32_t source;
+        const char *message, *wanted;
+    } cases[] = {
+        {0x0a000001, "P203", "link_up 1 2\nsaidheard 1>2 P203\n"},
+        {0x0a000001, "V303", "link_up 3 2\nsaidheard 3>2 V303\n"},
+        {0x0a000001, "Q203", "link_up 128 2\nsaidheard 128>2 Q203\n"}, /* a client on that replica's machine */
+        {0x0a000002, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"}, /* the receiver's own address */
+        {0x0a000003, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"}, /* that of two replicas */
+        {0x0a000009, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"},
+        {LOOPBACK, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct capture_fixture s;
+        begin(&s);
+        s.f.protocol.has_unnamed_clients = true;
+        tc_capture_map_ipv4(0x0a000003, s.places[0].ip);
+        tc_capture_map_ipv4(0x0a000001, s.places[2].ip);
+        tc_capture_map_ipv4(0x0a000002, s.places[4].ip);
+        tc_capture_map_ipv4(0x0a000003, s.places[6].ip);
+        struct tc_capture_segment first = make_segment(&s, 0, 7002);
+        tc_capture_map_ipv4(cases[i].source, first.client.ip);
+        tc_capture_map_ipv4(0x0a000002, first.server.ip);
+        first.begins = true;
+        pass_segment(&s, &first);
+        bytes(&s, 0, 7002, true, false, cases[i].message);
+        finish(&s, cases[i].wanted);
+    }
+}
+
 static void foreign_streams_are_skipped_and_missing_links_are_reported(void **state)
 {
     struct capture_fixture s;
@@ -298,6 +332,7 @@ int main(void)
         cmocka_unit_test(the_near_side_shows_sent_and_the_far_side_delivered_messages),
         cmocka_unit_test(after_a_gap_the_next_frame_is_found),
         cmocka_unit_test(a_stream_without_its_start_is_identified_by_its_messages),
+        cmocka_unit_test(the_address_names_a_dialler_whose_message_does_not),
         cmocka_unit_test(foreign_streams_are_skipped_and_missing_links_are_reported),
         cmocka_unit_test(the_near_side_alone_shows_no_deliveries),
         cmocka_unit_test(a_slot_is_used_again),

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define DECIDE_NS UINT64_C(1000000000) /* after this time without a connection to a proxy the capture contains none */
+#define LOCALHOST UINT32_C(0x7f000001)
 
 /* A stream of the capture. Its slot is the engine's pair number. */
 enum state {
@@ -29,6 +30,7 @@ struct stream {
     bool middle;
     const struct tc_capture_place *place;
     uint16_t from;                  /* connecting node; TC_NODE_NONE: identified by the first frame */
+    uint16_t host;                  /* the replica with the dialler's IP address; TC_NODE_NONE: none, or several */
     bool has_begun;                 /* there were bytes */
     struct tc_capture_calls *calls; /* if the stream is HTTP */
 };
@@ -144,6 +146,8 @@ static int open_pair(struct tc_capture_world *world, uint32_t slot)
                                 .conn = TC_CONN_NEAR(slot),
                                 .from = s->from,
                                 .to = s->place->to,
+                                .node = s->host,
+                                .has_host = s->host != TC_NODE_NONE && point != TC_CAPTURE_FAR,
                                 .capture_point = point};
     s->state = OPEN;
     world->counts.streams++;
@@ -192,6 +196,27 @@ static uint16_t find_dialler(const struct tc_capture_world *world, const struct 
     return to->from;
 }
 
+/* The only replica that listens at the dialler's IP address. Linux dials every loopback address from 127.0.0.1, so that
+ * one names no replica. */
+static uint16_t find_host(const struct tc_capture_world *world, const struct tc_capture_place *to,
+                          const struct tc_capture_end *client)
+{
+    uint8_t localhost[TC_CAPTURE_IP_SIZE];
+    uint16_t found = TC_NODE_NONE;
+    tc_capture_map_ipv4(LOCALHOST, localhost);
+    if (memcmp(client->ip, localhost, sizeof localhost) == 0)
+        return TC_NODE_NONE;
+    for (size_t i = 0; i < world->config.place_count; i++) {
+        const struct tc_capture_place *own = &world->config.places[i];
+        if (own->is_proxy || memcmp(own->ip, client->ip, sizeof own->ip) != 0)
+            continue;
+        if (own->to == to->to || (found != TC_NODE_NONE && found != own->to))
+            return TC_NODE_NONE;
+        found = own->to;
+    }
+    return found;
+}
+
 static int begin_stream(struct tc_capture_world *world, const struct tc_capture_segment *segment)
 {
     struct stream *s = &world->streams[segment->slot];
@@ -207,7 +232,9 @@ static int begin_stream(struct tc_capture_world *world, const struct tc_capture_
         world->counts.foreign_streams++;
         return 0;
     }
-    s->from = find_dialler(world, s->place, s->swapped ? &segment->server : &segment->client);
+    const struct tc_capture_end *dialler = s->swapped ? &segment->server : &segment->client;
+    s->from = find_dialler(world, s->place, dialler);
+    s->host = find_host(world, s->place, dialler);
     return open_when_decided(world, segment->slot);
 }
 
