@@ -68,9 +68,8 @@ struct tc_rpc_class {
     void (*unanswered)(struct tc_rpc *rpc);
     const struct tc_rpc_identity *(*identity)(const struct tc_rpc *rpc); /* updated by `answer`; valid until destroy */
     const struct tc_rpc_left_out *(*left_out)(const struct tc_rpc *rpc); /* NULL: this class does not count */
-    /* The file below a node's home directory that lists the first validators, for chains that cannot be queried. Fills
+    /* Reads the first validators from the text of a genesis file, for chains that cannot be queried. Fills
      * `powers` by replica; 0: not a validator. False: the file lacks them. */
-    const char *first_members_file;
     bool (*first_members)(const struct tc_protocol_env *env, struct tc_slice text,
                           uint64_t powers[static TC_REPLICAS_MAX]);
     void (*destroy)(struct tc_rpc *rpc); /* safe on NULL */

@@ -129,6 +129,22 @@ static void a_list_of_peers_may_have_several_lines(void **state)
     assert_int_equal(parse("[p2p]\nseeds = [\"c@h:3\"]\n", &settings, NULL), TC_EUSAGE);
 }
 
+static void files_and_peers_have_settings(void **state)
+{
+    char text[400];
+    struct tc_settings s = parsed("");
+    assert_true(!s.is_seed && s.refuses_duplicate_ip && s.has_strict_book && s.outbound_max == 10);
+    assert_string_equal(s.files.link_key, "config/node_key.json");
+    s = parsed("priv_validator_state_file = '/state'\ngenesis_file = ''\n[p2p]\nseed_mode = true\nallow_duplicate_ip = "
+               "true\naddr_book_strict = false\nmax_num_outbound_peers = 0\naddr_book_file = 'book'\n");
+    assert_true(s.is_seed && !s.refuses_duplicate_ip && !s.has_strict_book && s.outbound_max == 0);
+    assert_string_equal(s.files.signing_state, "/state");
+    assert_string_equal(s.files.genesis, "config/genesis.json");
+    assert_string_equal(s.files.address_book, "book");
+    snprintf(text, sizeof text, "node_key_file = '%0256d'", 0);
+    assert_int_equal(parse(text, &s, NULL), TC_EUSAGE);
+}
+
 /* One setting for both kinds of votes. */
 static void version_two_has_other_names(void **state)
 {
@@ -212,6 +228,7 @@ int main(void)
         cmocka_unit_test(an_interval_of_empty_blocks_limits_idle_time),
         cmocka_unit_test(files_saved_by_editors_and_tools_are_read),
         cmocka_unit_test(a_list_of_peers_may_have_several_lines),
+        cmocka_unit_test(files_and_peers_have_settings),
         cmocka_unit_test(version_two_has_other_names),
         cmocka_unit_test(durations_have_the_syntax_of_go),
         cmocka_unit_test(a_wrong_value_is_an_error_with_its_line),

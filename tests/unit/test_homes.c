@@ -373,13 +373,60 @@ static void a_home_says_where_its_key_is(void **state)
     assert_true(read_settings("start = 'signer & exec node start --priv_validator_laddr unix://s'").signs_remotely);
     assert_true(read_settings("start = 'CMT_PRIV_VALIDATOR_LADDR=tcp://h:1 node start'").signs_remotely);
     write_config(0, "priv_validator_key_file = \"keys/own.json\"\n");
-    assert_string_equal(read_settings("start = 'node start'").signing_file, "keys/own.json");
+    assert_string_equal(read_settings("start = 'node start'").files.signing_key, "keys/own.json");
     is_refused(open_directory("net"), "node0/keys/own.json: No such file");
     write_config(0, "priv_validator_laddr = \"tcp://127.0.0.1:26659\"\n");
     snprintf(path, sizeof path, "%s/net/node0/config/priv_validator_key.json", directory);
     assert_int_equal(unlink(path), 0);
     assert_false(read_settings("start = 'node start --priv_validator_laddr='").signs_remotely);
     is_refused(open_directory("net"), "starts both the signer and the node");
+}
+
+static void move_file(const char *from, const char *to)
+{
+    char old[256], new[256];
+    snprintf(old, sizeof old, "%s/%s", directory, from);
+    snprintf(new, sizeof new, "%s/%s", directory, to);
+    assert_int_equal(rename(old, new), 0);
+}
+
+static void a_home_says_where_its_other_files_are(void **state)
+{
+    char path[256];
+    setenv("TURNCOAT_COMETBFT", "/bin/true", 1);
+    move_file("net/node0/config/genesis.json", "first.json");
+    move_file("net/node0/config/node_key.json", "net/node0/id.json");
+    write_text("net/node0/config/node_key.json", "not used");
+    write_config(0, "genesis_file = '%s/first.json'\nnode_key_file = 'id.json'\ndb_dir = 'db'\n", directory);
+    assert_int_equal(open_directory("net"), 0);
+    assert_string_equal(spec.cluster.id, "a-chain");
+    assert_string_equal(spec.nodes[0].address, "node0:26656"); /* the others dial the id of id.json there */
+    write_text("net/node0/db/blockstore.db/LOCK", "");
+    snprintf(path, sizeof path, "%s/net/node0/db/blockstore.db/LOCK", directory);
+    const int fd = open(path, O_RDWR | O_CLOEXEC);
+    assert_false(tc_home_is_running(&spec, 0));
+    assert_int_equal(flock(fd, LOCK_EX), 0);
+    assert_true(tc_home_is_running(&spec, 0));
+    close(fd);
+}
+
+static void an_absolute_path_leads_through_the_mounts(void **state)
+{
+    static const struct tc_mount_spec mounts[] = {{.target = "/home", .source = "net/node0"},
+                                                  {.target = "/home/keys", .source = "/secrets"},
+                                                  {.target = "/home/data", .volume = "data"}};
+    static const char *const cases[][2] = {{"id.json", "project/net/node0/id.json"},
+                                           {"/home/config/id.json", "project/net/node0/config/id.json"},
+                                           {"/home/keys/id.json", "/secrets/id.json"},
+                                           {"/home/data/state", "/home/data/state"},
+                                           {"/homely/id.json", "/homely/id.json"}};
+    char path[TC_HOME_PATH_MAX];
+    strcpy(spec.path, "project/cluster.lua");
+    spec.nodes[0].start.container = (struct tc_container_spec){.mounts = mounts, .mount_count = 3};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        tc_home_find_file(&spec, 0, "net/node0", cases[i][0], path);
+        assert_string_equal(path, cases[i][1]);
+    }
 }
 
 static void other_directories_are_refused(void **state)
@@ -419,6 +466,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(two_homes_with_one_key_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(a_directory_of_homes_is_a_cluster, setup, teardown),
         cmocka_unit_test_setup_teardown(a_home_says_where_its_key_is, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_home_says_where_its_other_files_are, setup, teardown),
+        cmocka_unit_test(an_absolute_path_leads_through_the_mounts),
         cmocka_unit_test_setup_teardown(other_directories_are_refused, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

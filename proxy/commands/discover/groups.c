@@ -45,6 +45,12 @@ static bool is_alike(const struct tc_service *one, const struct tc_service *othe
     return strcmp(one->file, other->file) == 0 && strcmp(one->command, other->command) == 0;
 }
 
+/* The nodes of one chain may run different releases or paths of a program. */
+static bool has_same_cluster(const struct tc_program *one, const struct tc_program *other)
+{
+    return one->protocol[0] && strcmp(one->protocol, other->protocol) == 0 && strcmp(one->id, other->id) == 0;
+}
+
 static void join_connected(struct tc_services *services)
 {
     for (size_t i = 0; i < services->dial_count; i++) {
@@ -52,7 +58,7 @@ static void join_connected(struct tc_services *services)
         if (dial->from_service == TC_SERVICE_NONE)
             continue;
         const struct tc_service *from = &services->list[dial->from_service], *to = &services->list[dial->to];
-        if (is_alike(from, to))
+        if (is_alike(from, to) || has_same_cluster(&from->program, &to->program))
             join_groups(services, dial->from_service, dial->to);
     }
 }
@@ -62,7 +68,7 @@ static void join_connected(struct tc_services *services)
 static bool belongs_to(struct tc_services *services, uint32_t a, uint32_t b)
 {
     const struct tc_program *one = &services->list[a].program, *other = &services->list[b].program;
-    if (!one->protocol[0] || strcmp(one->protocol, other->protocol) != 0 || strcmp(one->id, other->id) != 0)
+    if (!has_same_cluster(one, other))
         return false;
     const uint32_t first = find_first(services, b);
     for (uint32_t i = 0; i < services->count && one->number >= 0; i++)
@@ -104,6 +110,20 @@ static void join_containers(struct tc_services *services)
         }
 }
 
+/* A replica whose files cannot be read speaks the protocol of those with which it is connected. */
+static void share_protocol(struct tc_services *services, struct tc_service *service)
+{
+    struct tc_program *own = &service->program;
+    for (size_t i = 0; !own->protocol[0] && i < services->count; i++) {
+        const struct tc_program *other = &services->list[i].program;
+        if (services->list[i].group != service->group || !other->protocol[0])
+            continue;
+        memcpy(own->protocol, other->protocol, sizeof own->protocol);
+        memcpy(own->id, other->id, sizeof own->id);
+        own->f = other->f;
+    }
+}
+
 void tc_services_group(struct tc_services *services)
 {
     for (size_t i = 0; i < services->count; i++)
@@ -113,4 +133,6 @@ void tc_services_group(struct tc_services *services)
     join_containers(services);
     for (uint32_t i = 0; i < services->count; i++)
         services->list[i].group = find_first(services, i);
+    for (size_t i = 0; i < services->count; i++)
+        share_protocol(services, &services->list[i]);
 }

@@ -119,7 +119,7 @@ void tc_recognise(const struct tc_inspected *process, const char *at, const char
     bool is_known = recognise_reference(process, arguments, len, program);
     for (size_t i = 0; !is_known && tc_registry_at(i); i++) {
         const struct tc_homes_class *homes = tc_driver_of(tc_registry_at(i)->protocol)->homes;
-        is_known = homes && homes->recognise(process, arguments, len, program);
+        is_known = homes && homes->recognise(process, program);
     }
     if (at)
         snprintf(program->at, sizeof program->at, "%s", at);

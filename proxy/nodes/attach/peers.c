@@ -23,12 +23,12 @@ static int read_key(const struct tc_run_nodes *nodes, uint16_t node, const char 
     return len < 0 ? tc_error_set(err, TC_EKEY, "%s: cannot read the key: %s", path, strerror(errno)) : (int)len;
 }
 
-static int read_link_key(struct tc_run_nodes *nodes, uint16_t node, const char *home, uint8_t text[static KEY_FILE_MAX],
+static int read_link_key(struct tc_run_nodes *nodes, uint16_t node, uint8_t text[static KEY_FILE_MAX],
                          struct tc_error *err)
 {
     char path[TC_RUN_HOME_PATH_MAX];
     const struct tc_identity_class *class = nodes->driver->identities;
-    snprintf(path, sizeof path, "%s/%s", home, class->link_file);
+    tc_run_link_file(nodes, node, path);
     const int len = read_key(nodes, node, path, text, err);
     tc_run_key_check_mode(nodes, node, path);
     if (len >= 0 && class->parse((struct tc_slice){text, (size_t)len}, nodes->peer_keys[node].secret) < 0)
@@ -65,10 +65,10 @@ static int read_signing_key(struct tc_run_nodes *nodes, uint16_t node, uint8_t t
 }
 
 /* Reads both keys of a node from its home directory. No message contains what a file holds. */
-static int read_home(struct tc_run_nodes *nodes, uint16_t node, const char *home, struct tc_error *err)
+static int read_home(struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
     uint8_t text[KEY_FILE_MAX];
-    int rc = read_link_key(nodes, node, home, text, err);
+    int rc = read_link_key(nodes, node, text, err);
     if (rc == 0)
         rc = read_signing_key(nodes, node, text, err);
     explicit_bzero(text, sizeof text);
@@ -79,7 +79,7 @@ static int read_home(struct tc_run_nodes *nodes, uint16_t node, const char *home
 static int check_unique(const struct tc_run_nodes *nodes, uint16_t node, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
-    const struct tc_identity_class *class = nodes->driver->identities;
+    const struct tc_node_files *files = tc_run_files(node);
     for (uint16_t other = 0; other < node; other++) {
         if (!spec->nodes[other].home[0])
             continue;
@@ -91,7 +91,7 @@ static int check_unique(const struct tc_run_nodes *nodes, uint16_t node, struct 
             return tc_error_set(
                 err, TC_EUSAGE,
                 "%s: home of replica %u (%s): expected keys of its own, found the %s of replica %u's home (%s)",
-                spec->path, node, spec->nodes[node].home, link ? class->link_file : class->signing_file, other,
+                spec->path, node, spec->nodes[node].home, link ? files->link_key : files->signing_key, other,
                 spec->nodes[other].home);
     }
     return 0;
@@ -163,9 +163,7 @@ int tc_run_peers_open(struct tc_run_nodes *nodes, struct tc_error *err)
         if (known) {
             memcpy(identity->secret, known, sizeof identity->secret);
         } else if (spec->nodes[node].home[0]) {
-            char home[TC_PATH_MAX];
-            tc_run_resolve_path(spec->path, spec->nodes[node].home, home);
-            rc = read_home(nodes, node, home, err);
+            rc = read_home(nodes, node, err);
             if (rc == 0)
                 rc = check_unique(nodes, node, err);
         } else {

@@ -4,7 +4,6 @@
 #include "lab.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/nodeset.h"
-#include "proxy/nodes/driver/homes.h"
 #include "proxy/nodes/running/running.h"
 
 #include <errno.h>
@@ -16,12 +15,17 @@
 
 #define GENESIS_SIZE_MAX ((size_t)16 << 20) /* may include the application's initial state */
 
-static struct tc_settings settings[TC_REPLICAS_MAX]; /* of each node; zeroed if they are not known */
+static struct tc_settings settings[TC_REPLICAS_MAX]; /* of each node; only `files` if they are not known */
 static struct tc_nodeset confirmed;                  /* nodes with the settings of their process */
 
 uint32_t tc_run_packet_bytes(uint16_t node)
 {
     return node < TC_REPLICAS_MAX ? settings[node].packet_bytes_max : 0;
+}
+
+const struct tc_node_files *tc_run_files(uint16_t node)
+{
+    return &settings[node].files;
 }
 
 bool tc_run_finds_peers(uint16_t node)
@@ -32,9 +36,8 @@ bool tc_run_finds_peers(uint16_t node)
 static void build_path(const struct tc_run_nodes *nodes, uint16_t node, const char *file,
                        char path[static TC_RUN_HOME_PATH_MAX])
 {
-    char home[TC_PATH_MAX];
-    tc_run_resolve_path(nodes->scenario->cluster.path, nodes->scenario->cluster.nodes[node].home, home);
-    snprintf(path, TC_RUN_HOME_PATH_MAX, "%s%s%s", *file == '/' ? "" : home, *file == '/' ? "" : "/", file);
+    const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
+    tc_home_find_file(spec, node, spec->nodes[node].home, file, path);
 }
 
 const char *tc_run_home_file(const struct tc_run_nodes *nodes, uint16_t node, const char *path)
@@ -44,8 +47,12 @@ const char *tc_run_home_file(const struct tc_run_nodes *nodes, uint16_t node, co
 
 void tc_run_signing_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX])
 {
-    const char *file = settings[node].signing_file;
-    build_path(nodes, node, *file ? file : nodes->driver->identities->signing_file, path);
+    build_path(nodes, node, settings[node].files.signing_key, path);
+}
+
+void tc_run_link_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX])
+{
+    build_path(nodes, node, settings[node].files.link_key, path);
 }
 
 bool tc_run_signs_remotely(const struct tc_run_nodes *nodes, uint16_t node)
@@ -112,6 +119,8 @@ int tc_run_settings(struct tc_run_nodes *nodes, struct tc_error *err)
         return 0;
     struct tc_settings all;
     int rc = class->parse((struct tc_slice){0}, &all, err);
+    for (uint16_t node = 0; node < TC_REPLICAS_MAX; node++)
+        settings[node].files = all.files;
     if (spec->start)
         class->started(cluster->view_timeout_ns, &all);
     else if (rc == 0)
@@ -145,7 +154,7 @@ bool tc_run_may_idle(const struct tc_run_nodes *nodes)
 static struct tc_slice read_genesis(const struct tc_run_nodes *nodes, uint16_t node, uint8_t *text)
 {
     char path[TC_RUN_HOME_PATH_MAX];
-    build_path(nodes, node, nodes->driver->rpc->first_members_file, path);
+    build_path(nodes, node, settings[node].files.genesis, path);
     const ssize_t len = nodes->scenario->cluster.nodes[node].home[0]
                             ? tc_files_read(tc_run_home_file(nodes, node, path), text, GENESIS_SIZE_MAX)
                             : 0;

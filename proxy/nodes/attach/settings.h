@@ -3,6 +3,7 @@
 #define TC_ATTACH_SETTINGS_H
 
 #include "nodes.h"
+#include "proxy/nodes/driver/homes.h"
 
 /* Reads timers, packet size and idling into session->cluster; values of the cluster file take precedence. A node's
  * settings are those of its process, or else of its home and its command: call it again once processes are known.
@@ -14,6 +15,9 @@ bool tc_run_may_idle(const struct tc_run_nodes *nodes);
 
 /* Largest payload of a packet that this node accepts; 0: unknown. */
 uint32_t tc_run_packet_bytes(uint16_t node);
+
+/* The files of a node, as its settings name them. */
+const struct tc_node_files *tc_run_files(uint16_t node);
 
 /* True if this node connects to addresses that its peers send (pex). */
 bool tc_run_finds_peers(uint16_t node);
@@ -30,7 +34,10 @@ bool tc_run_first_stranger(const struct tc_run_nodes *nodes, struct tc_signer_ke
  * the option. */
 bool tc_run_signs_remotely(const struct tc_run_nodes *nodes, uint16_t node);
 
-#define TC_RUN_HOME_PATH_MAX (TC_PATH_MAX + 257)
+#define TC_RUN_HOME_PATH_MAX TC_HOME_PATH_MAX
+
+/* The path of the file with the key by which a node's peers know it. */
+void tc_run_link_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX]);
 
 /* The path of the file with the key with which a node signs, unless it signs remotely. */
 void tc_run_signing_file(const struct tc_run_nodes *nodes, uint16_t node, char path[static TC_RUN_HOME_PATH_MAX]);

@@ -233,8 +233,6 @@ static int add_secret(struct tc_keyring *keys, uint32_t node, struct tc_slice te
 }
 
 const struct tc_identity_class tc_cometbft_identities = {
-    .link_file = "config/node_key.json",
-    .signing_file = "config/priv_validator_key.json",
     .expected = "a JSON file with an Ed25519 \"priv_key\", as 'cometbft init' writes it",
     .parse = tc_cometbft_key_parse,
     .make = make_key,

@@ -4,8 +4,7 @@
 
 #include "proxy/protocol/identity.h"
 
-/* The file with what a validator has signed last, and its text before the first vote. */
-#define TC_COMETBFT_STATE_FILE  "data/priv_validator_state.json"
+/* The text of the file with what a validator has signed last, before its first vote. */
 #define TC_COMETBFT_FRESH_STATE "{\"height\": \"0\", \"round\": 0, \"step\": 0}\n"
 
 /* A validator with its two keys, each in libsodium's format: seed, then public key. */
@@ -49,7 +48,7 @@ int tc_cometbft_config(const struct tc_cometbft_place *place, char *out, size_t 
 /* Reads the 64-byte secret key (Base64) of a node_key.json or priv_validator_key.json. TC_EKEY: it has no such key. */
 int tc_cometbft_key_parse(struct tc_slice text, uint8_t key[static 64]);
 
-/* config/node_key.json and config/priv_validator_key.json. */
+/* The keys in node_key.json and priv_validator_key.json. */
 extern const struct tc_identity_class tc_cometbft_identities;
 
 #endif

@@ -200,7 +200,6 @@ const struct tc_rpc_class tc_cometbft_rpc = {
     .unanswered = handle_no_answer,
     .identity = get_identity,
     .left_out = get_left_out,
-    .first_members_file = "config/genesis.json",
     .first_members = tc_rpc_first_members,
     .destroy = destroy,
 };

@@ -17,16 +17,26 @@
         (const uint8_t *)(text), sizeof(text) - 1                                                                      \
     }
 
-enum kind { DURATION = 0, SWITCH, SIZE, TEXT };
+enum kind { DURATION = 0, SWITCH, SIZE, TEXT, PATH, COUNT };
 
 /* Values of the keys. A round has three timeouts; v2 has one key for both kinds of votes. */
 struct values {
     uint64_t propose, prevote, precommit, vote, commit, interval;
     uint64_t propose_delta, prevote_delta, precommit_delta, vote_delta;
-    uint64_t empty_blocks, pex, packet;
+    uint64_t empty_blocks, pex, seed_mode, duplicate_ip, strict_book, outbound, packet;
+    struct tc_node_files files;
     struct tc_cometbft_places *places;
-    uint32_t in_file; /* bit i: the file has keys[i] */
+    uint64_t in_file; /* bit i: the file has keys[i] */
     size_t decoded;   /* bytes of places->decoded that are used */
+};
+
+const struct tc_node_files tc_cometbft_files = {
+    .link_key = "config/node_key.json",
+    .signing_key = "config/priv_validator_key.json",
+    .signing_state = "data/priv_validator_state.json",
+    .genesis = "config/genesis.json",
+    .address_book = "config/addrbook.json",
+    .data = "data",
 };
 
 static const struct values defaults = {
@@ -39,6 +49,8 @@ static const struct values defaults = {
     .precommit_delta = SECOND_NS / 2,
     .empty_blocks = true,
     .pex = true,
+    .strict_book = true,
+    .outbound = 10,
     .packet = 1024,
 };
 
@@ -69,20 +81,31 @@ static const struct key {
     KEY("consensus.create_empty_blocks", SWITCH, empty_blocks, true),
     KEY("consensus.create_empty_blocks_interval", DURATION, interval, true),
     KEY("p2p.pex", SWITCH, pex, true),
+    KEY("p2p.seed_mode", SWITCH, seed_mode, true),
+    KEY("p2p.allow_duplicate_ip", SWITCH, duplicate_ip, false),
+    KEY("p2p.addr_book_strict", SWITCH, strict_book, false),
+    KEY("p2p.max_num_outbound_peers", COUNT, outbound, false),
+    KEY("p2p.addr_book_file", PATH, files.address_book, false),
+    KEY("node_key_file", PATH, files.link_key, false),
+    KEY("priv_validator_key_file", PATH, files.signing_key, false),
+    KEY("priv_validator_state_file", PATH, files.signing_state, false),
+    KEY("genesis_file", PATH, files.genesis, false),
+    KEY("db_dir", PATH, files.data, true),
     KEY("p2p.max_packet_msg_payload_size", SIZE, packet, false),
     PLACE("p2p.laddr", listen, true),
-    PLACE("p2p.external_address", external, false),
+    PLACE("p2p.external_address", external, true),
     PLACE("p2p.persistent_peers", persistent_peers, true),
     PLACE("p2p.seeds", seeds, true),
+    PLACE("p2p.private_peer_ids", private_peers, true),
     PLACE("rpc.laddr", rpc, true),
     PLACE("proxy_app", application, true),
     PLACE("priv_validator_laddr", signer, true),
-    PLACE("priv_validator_key_file", signing_file, false),
     PLACE("moniker", moniker, true),
     PLACE("version", version, false),
 };
 
 #define KEY_COUNT (sizeof keys / sizeof *keys)
+_Static_assert(KEY_COUNT <= 64, "struct values has one bit for each key");
 
 /* ---- text ---- */
 
@@ -221,6 +244,16 @@ static uint64_t read_port(struct tc_slice text)
     return at > 0 && read_digits(&digits, &port) > 0 && digits.len == 0 && port <= 65535 ? port : 0;
 }
 
+/* An empty text leaves the default. False: the text is too long. */
+static bool set_path(char path[static TC_SETTINGS_PATH_MAX], struct tc_slice text)
+{
+    if (text.len > 0 && text.len < TC_SETTINGS_PATH_MAX) {
+        memcpy(path, text.data, text.len);
+        path[text.len] = '\0';
+    }
+    return text.len < TC_SETTINGS_PATH_MAX;
+}
+
 /* False: the node would reject the value; the setting stays as it was. */
 static bool set_value(struct values *values, const struct key *key, struct tc_slice text)
 {
@@ -239,9 +272,15 @@ static bool set_value(struct values *values, const struct key *key, struct tc_sl
     case SIZE:
         is_valid = read_integer(text, &value) && value > 0 && value <= UINT32_MAX;
         break;
+    case COUNT:
+        is_valid = read_integer(text, &value);
+        value = value < UINT32_MAX ? value : UINT32_MAX;
+        break;
     case TEXT:
         memcpy((char *)values->places + key->offset, &text, sizeof text);
         return true;
+    case PATH:
+        return set_path((char *)values + key->offset, text);
     }
     if (is_valid)
         memcpy((char *)values + key->offset, &value, sizeof value);
@@ -358,15 +397,19 @@ static bool join_lines(struct values *values, struct tc_slice *text)
 
 static int read_scalar(struct reader *r, const char *name)
 {
-    static const char *const expected[] = {"a duration like \"1m30s\"", "true or false", "a number of bytes",
-                                           "a text of at most 16 KiB without escapes"};
+    static const char *const expected[] = {"a duration like \"1m30s\"",
+                                           "true or false",
+                                           "a number of bytes",
+                                           "a text of at most 16 KiB without escapes",
+                                           "a path of at most 255 bytes without escapes",
+                                           "a number of peers"};
     const struct reader before = *r;
     struct tc_slice text = is_at_any(r, "\"'") ? take_string(r) : take_until(r, ",]}#\n");
     const struct tc_slice written = tc_slice_trim((struct tc_slice){before.rest.data, before.rest.len - r->rest.len});
     const struct key *key = find_key(name);
     if (!key)
         return 0;
-    r->values->in_file |= 1u << (key - keys);
+    r->values->in_file |= UINT64_C(1) << (key - keys);
     const bool has_escapes = has_prefix(written, "\"") && text.len > 0 && memchr(text.data, '\\', text.len);
     if ((!has_escapes || join_lines(r->values, &text)) && set_value(r->values, key, text))
         return 0;
@@ -469,7 +512,7 @@ static void read_environment(const struct tc_cometbft_start *start, struct value
 {
     for (size_t i = 0; i < KEY_COUNT; i++) {
         const struct tc_slice text = find_variable(start, &keys[i]);
-        if (text.len > 0 && (keys[i].is_flag || (values->in_file & 1u << i)))
+        if (text.len > 0 && (keys[i].is_flag || (values->in_file & UINT64_C(1) << i)))
             (void)set_value(values, &keys[i], text);
     }
 }
@@ -503,10 +546,15 @@ static struct tc_settings make_settings(const struct values *v)
         .decision_wait_ns = v->commit + v->interval, /* empty blocks are made only after the interval */
         .waits_for_work = !v->empty_blocks && v->interval == 0,
         .finds_peers = v->pex,
+        .is_seed = v->seed_mode,
+        .refuses_duplicate_ip = !v->duplicate_ip,
+        .has_strict_book = v->strict_book,
+        .outbound_max = (uint32_t)v->outbound,
         .packet_bytes_max = (uint32_t)v->packet,
         .peer_port = (uint16_t)read_port(v->places->listen),
         .rpc_port = (uint16_t)read_port(v->places->rpc),
         .signs_remotely = v->places->signer.len > 0,
+        .files = v->files,
     };
 }
 
@@ -517,6 +565,7 @@ static struct values make_defaults(struct tc_cometbft_places *places)
                                           .rpc = LITERAL("tcp://127.0.0.1:26657"),
                                           .application = LITERAL(TC_COMETBFT_APPLICATION)};
     values.places = places;
+    values.files = tc_cometbft_files;
     return values;
 }
 
@@ -532,11 +581,6 @@ int tc_cometbft_config_parse(struct tc_slice text, const struct tc_cometbft_star
         read_flags(start->arguments, &values);
     }
     *settings = make_settings(&values);
-    if (places->signing_file.len >= sizeof settings->signing_file)
-        return tc_error_set(err, TC_EUSAGE, "priv_validator_key_file: expected at most %zu bytes, found %zu",
-                            sizeof settings->signing_file - 1, places->signing_file.len);
-    if (places->signing_file.len > 0)
-        memcpy(settings->signing_file, places->signing_file.data, places->signing_file.len);
     return 0;
 }
 
@@ -555,6 +599,8 @@ static void make_own_settings(uint64_t view_timeout_ns, struct tc_settings *sett
     values.prevote = values.precommit = view_timeout_ns * 3 / 10;
     values.commit = view_timeout_ns / 5;
     values.pex = false;
+    values.duplicate_ip = true;
+    values.strict_book = false;
     *settings = make_settings(&values);
 }
 

@@ -6,6 +6,9 @@
 
 extern const struct tc_settings_class tc_cometbft_settings;
 
+/* Where a node has its files unless its settings say otherwise. */
+extern const struct tc_node_files tc_cometbft_files;
+
 #define TC_COMETBFT_APPLICATION "tcp://127.0.0.1:26658" /* proxy_app, unless it is set */
 
 /* Where a node and its application are. The texts point into what was parsed, into `decoded`, or to the node's
@@ -13,9 +16,10 @@ extern const struct tc_settings_class tc_cometbft_settings;
 struct tc_cometbft_places {
     struct tc_slice listen, external;        /* [p2p] laddr, external_address */
     struct tc_slice persistent_peers, seeds; /* id@host:port,… */
+    struct tc_slice private_peers;           /* private_peer_ids: id,… */
     struct tc_slice rpc;                     /* [rpc] laddr */
     struct tc_slice application;             /* proxy_app */
-    struct tc_slice signer, signing_file;    /* priv_validator_laddr, priv_validator_key_file */
+    struct tc_slice signer;                  /* priv_validator_laddr */
     struct tc_slice moniker;                 /* the name that its operator gave it */
     struct tc_slice version;                 /* of the program that wrote the file */
     uint8_t decoded[16384];                  /* strings of the file whose lines had to be joined */

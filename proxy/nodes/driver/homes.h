@@ -14,6 +14,8 @@ struct tc_trust {
     const char *server; /* host:port or URL of another node's RPC */
 };
 
+struct tc_mapping;
+
 struct tc_homes_class {
     /* Fills in what the cluster file leaves out: the cluster's id, and address and rpc of each node. Each node has an
      * address or a home. TC_EUSAGE with file and reason: a file is missing or wrong; TC_EMEMORY. */
@@ -22,12 +24,11 @@ struct tc_homes_class {
      * run already or the run `intercepts`. TC_EUSAGE: the homes are no cluster (spec->cluster.n is 0 if there is none
      * of this protocol); TC_EUNREACHABLE: the nodes' program is not installed. */
     int (*read_directory)(const char *path, bool intercepts, struct tc_cluster_spec *spec, struct tc_error *err);
-    /* Fills in `program` if the process has such a home; else returns false. `arguments`: `len` bytes, as in
-     * /proc/PID/cmdline. */
-    bool (*recognise)(const struct tc_inspected *process, const char *arguments, size_t len,
-                      struct tc_program *program);
+    /* Fills in `program` if the process has such a home; else returns false. */
+    bool (*recognise)(const struct tc_inspected *process, struct tc_program *program);
     /* The settings that a node will get from its home, its command and its environment. 1; 0: it has neither a readable
-     * home nor a command; TC_EUSAGE with file and reason; TC_EMEMORY. */
+     * home nor a command; TC_EUSAGE with file and reason; TC_EMEMORY. Without 1, only `files` is set, to the defaults.
+     */
     int (*settings)(const struct tc_cluster_spec *spec, uint32_t node, struct tc_settings *settings,
                     struct tc_error *err);
     /* The settings that a running node got. False, with `settings` unchanged: the process is none, or may not be read.
@@ -40,8 +41,17 @@ struct tc_homes_class {
     /* Copies the chain's genesis file to `path`, with the voting powers of `spec`. Without a path, it only checks that
      * the nodes would take other powers from there. TC_EUSAGE with the reason; TC_EIO, TC_EMEMORY. */
     int (*write_powers)(const struct tc_cluster_spec *spec, const char *path, struct tc_error *err);
-    /* The file below its home without which a node does not start after a wipe, and its text for a new node. */
-    const char *fresh_file, *fresh_text;
+    /* Adds to the map of a running cluster what its nodes' RPC and files say (proxy/nodes/mapping/mapping.h). */
+    int (*read_map)(struct tc_mapping *mapping, struct tc_error *err);
+    /* The text of the signing state of a new node. Without that file, a node does not start after a wipe. */
+    const char *fresh_text;
 };
+
+#define TC_HOME_PATH_MAX (2 * TC_PATH_MAX + TC_SETTINGS_PATH_MAX)
+
+/* Writes the path, from the working directory, of a file that the settings of a node name. `home` is written as in the
+ * cluster file. An absolute path that leads into a mount of the node's container becomes that of the mount's source. */
+void tc_home_find_file(const struct tc_cluster_spec *spec, uint32_t node, const char *home, const char *file,
+                       char path[static TC_HOME_PATH_MAX]);
 
 #endif

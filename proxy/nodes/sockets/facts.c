@@ -120,6 +120,22 @@ static int open_path(pid_t pid, const char *path)
     return fd;
 }
 
+/* Names an open file, and closes it. */
+static ssize_t find_target(int fd, char *out, size_t size)
+{
+    char path[PROC_PATH_SIZE];
+    if (fd < 0)
+        return -errno;
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    const ssize_t len = readlink(path, out, size);
+    const int reason = len < 0 ? errno : ENAMETOOLONG;
+    close(fd);
+    if (len < 0 || (size_t)len == size)
+        return -reason;
+    out[len] = '\0';
+    return len + 1;
+}
+
 ssize_t tc_process_fact(pid_t pid, const struct tc_process_question *question, char *out, size_t size)
 {
     switch (question->fact) {
@@ -143,6 +159,8 @@ ssize_t tc_process_fact(pid_t pid, const struct tc_process_question *question, c
         return read_file(open_path(pid, question->path), question->offset, out, size);
     case TC_PROCESS_FOLDER:
         return list_folder(open_path(pid, question->path), false, out, size);
+    case TC_PROCESS_TARGET:
+        return find_target(open_path(pid, question->path), out, size);
     default:
         return -EINVAL;
     }

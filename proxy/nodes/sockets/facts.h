@@ -19,6 +19,7 @@ enum tc_process_fact {
     TC_PROCESS_GROUPS,      /* the text of /proc/PID/cgroup */
     TC_PROCESS_FILE,        /* the bytes of the regular file at `path`, from `offset` on */
     TC_PROCESS_FOLDER,      /* a row of the names in the directory at `path`; those of directories end with a slash */
+    TC_PROCESS_TARGET,      /* the path to which `path` leads through all links, as TC_PROCESS_OPEN_FILES writes it */
     TC_PROCESS_FACTS
 };
 

@@ -199,7 +199,7 @@ static void list_home_file(const struct tc_commands *c, uint16_t node, enum tc_p
 {
     char named[2 * TC_PATH_MAX], *at = list->paths[list->count];
     snprintf(named, sizeof named, "%s/%s", c->spec->nodes[node].home, name);
-    tc_commands_inner_path(c, node, named, at);
+    tc_commands_inner_path(c, node, name[0] == '/' ? name : named, at);
     list->items[list->count++] = (struct tc_process_mount){kind, at, by, NULL};
 }
 
@@ -211,10 +211,14 @@ static void list_home_files(const struct tc_commands *c, uint16_t node, const st
     const struct tc_driver *driver = protocol ? tc_driver_of(protocol) : NULL;
     if (node >= TC_REPLICAS_MAX || !c->spec->nodes[node].home[0] || !driver || !driver->homes)
         return;
-    if (view->wiped[0] && tc_nodeset_has(&c->joiners, node))
-        list_home_file(c, node, TC_MOUNT_DEFAULT, driver->homes->fresh_file, driver->homes->fresh_text, list);
+    struct tc_settings settings;
+    const bool is_joiner = view->wiped[0] && tc_nodeset_has(&c->joiners, node);
+    if (is_joiner || c->genesis[0])
+        (void)driver->homes->settings(c->spec, node, &settings, NULL);
+    if (is_joiner)
+        list_home_file(c, node, TC_MOUNT_DEFAULT, settings.files.signing_state, driver->homes->fresh_text, list);
     if (c->genesis[0])
-        list_home_file(c, node, TC_MOUNT_CONTENT, driver->rpc->first_members_file, c->genesis, list);
+        list_home_file(c, node, TC_MOUNT_CONTENT, settings.files.genesis, c->genesis, list);
     if (c->settings[node][0])
         list_home_file(c, node, TC_MOUNT_CONTENT, driver->settings->file, c->settings[node], list);
 }

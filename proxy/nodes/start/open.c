@@ -30,13 +30,10 @@ bool tc_cluster_has_locations(const struct tc_cluster_spec *spec)
 static int recognise_replica(struct tc_cluster_spec *spec, const struct tc_homes_class *homes, uint16_t id,
                              struct tc_error *err)
 {
-    static char arguments[TC_COMMAND_MAX];
     struct tc_cluster_node *node = &spec->nodes[id];
     struct tc_program program = {0};
     struct tc_inspected process;
-    if (!tc_running_inspect(id, &process) ||
-        !homes->recognise(&process, arguments,
-                          tc_inspected_text(&process, TC_PROCESS_ARGUMENTS, arguments, sizeof arguments), &program))
+    if (!tc_running_inspect(id, &process) || !homes->recognise(&process, &program))
         return 0;
     if (spec->id_given && strcmp(spec->cluster.id, program.id) != 0)
         return tc_error_set(

@@ -2,8 +2,6 @@
 
 #include "homes.h"
 #include "launch.h"
-#include "proxy/nodes/cometbft/home.h"
-#include "proxy/nodes/cometbft/rpc.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -160,13 +158,15 @@ static int check_files(const struct tc_cluster_spec *spec, uint32_t node, struct
     struct tc_settings settings = {0};
     if (tc_cometbft_homes_settings(spec, node, &settings, err) < 0)
         return err->code;
-    const char *signing_file = settings.signing_file[0] ? settings.signing_file : tc_cometbft_identities.signing_file;
-    const char *const names[] = {tc_cometbft_identities.link_file, tc_cometbft_rpc.first_members_file,
-                                 settings.signs_remotely || signing_file[0] == '/' ? NULL : signing_file};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (names[i] && !has_file(spec, spec->nodes[node].home, names[i]))
-            return tc_error_set(err, TC_EUSAGE, "%s%s/%s: %s", spec->path, spec->nodes[node].home, names[i],
-                                strerror(errno));
+    const struct tc_node_files *files = &settings.files;
+    const bool needs_key = !settings.signs_remotely && files->signing_key[0] != '/';
+    const char *const names[] = {files->link_key, files->genesis, needs_key ? files->signing_key : NULL};
+    for (size_t i = 0; i < sizeof names / sizeof *names && names[i]; i++) {
+        char path[TC_HOME_PATH_MAX];
+        tc_home_find_file(spec, node, spec->nodes[node].home, names[i], path);
+        if (access(path, F_OK) != 0)
+            return tc_error_set(err, TC_EUSAGE, "%s: %s", path, strerror(errno));
+    }
     return 0;
 }
 

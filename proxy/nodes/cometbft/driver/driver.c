@@ -25,7 +25,6 @@ static const struct tc_homes_class homes = {
     .process_settings = tc_cometbft_process_settings,
     .write_settings = tc_cometbft_write_settings,
     .write_powers = tc_cometbft_write_powers,
-    .fresh_file = TC_COMETBFT_STATE_FILE,
     .fresh_text = TC_COMETBFT_FRESH_STATE,
 };
 

@@ -24,8 +24,12 @@
 
 /* ---- files ---- */
 
-void tc_home_locate(const struct tc_cluster_spec *spec, const char *named, struct tc_home *home)
+void tc_home_locate(const struct tc_cluster_spec *spec, uint32_t node, const char *named, struct tc_home *home)
 {
+    home->spec = spec;
+    home->named = named;
+    home->node = node;
+    home->settings.files = tc_cometbft_files;
     const char *slash = strrchr(spec->path, '/');
     snprintf(home->path, sizeof home->path, "%.*s%s", named[0] != '/' && slash ? (int)(slash + 1 - spec->path) : 0,
              spec->path, named);
@@ -33,23 +37,23 @@ void tc_home_locate(const struct tc_cluster_spec *spec, const char *named, struc
 
 static void locate_node(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home)
 {
-    home->node = &spec->nodes[node];
-    tc_home_locate(spec, home->node->home, home);
+    tc_home_locate(spec, node, spec->nodes[node].home, home);
 }
 
-/* The home may be among the files of a running replica. */
-static const char *find_here(const struct tc_home *home, const char *path)
+/* Writes the path of a file, and returns the one by which it is opened: it may be among those of a running replica. */
+static const char *find_file(const struct tc_home *home, const char *name, char path[static TC_HOME_PATH_MAX])
 {
-    return home->node ? tc_running_map(home->node->id, home->node->home, path) : path;
+    const struct tc_cluster_node *node = &home->spec->nodes[home->node];
+    tc_home_find_file(home->spec, home->node, home->named, name, path);
+    return home->named == node->home ? tc_running_map(node->id, node->home, path) : path;
 }
 
 /* Maps a file, as a genesis file may be large. TC_EUSAGE: it is no file, or cannot be read. */
 static int map_file(const struct tc_home *home, const char *name, struct tc_slice *text, struct tc_error *err)
 {
-    char path[sizeof home->path + 64];
+    char path[TC_HOME_PATH_MAX];
     struct stat st = {0};
-    snprintf(path, sizeof path, "%s/%s", home->path, name);
-    const int fd = open(find_here(home, path), O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not block */
+    const int fd = open(find_file(home, name, path), O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not block */
     const bool is_file = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0;
     void *at = is_file ? mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
     const int reason = errno;
@@ -62,6 +66,13 @@ static int map_file(const struct tc_home *home, const char *name, struct tc_slic
     return 0;
 }
 
+static int reject_file(const struct tc_home *home, const char *name, const char *expected, struct tc_error *err)
+{
+    char path[TC_HOME_PATH_MAX];
+    tc_home_find_file(home->spec, home->node, home->named, name, path);
+    return tc_error_set(err, TC_EUSAGE, "%s: expected %s", path, expected);
+}
+
 static void unmap_file(struct tc_slice *text)
 {
     if (text->len > 0)
@@ -71,11 +82,12 @@ static void unmap_file(struct tc_slice *text)
 
 bool tc_home_is_running(const struct tc_cluster_spec *spec, uint32_t node)
 {
-    struct tc_home home = {0};
-    char path[sizeof home.path + 64];
+    struct tc_settings settings;
+    char name[TC_SETTINGS_PATH_MAX + 32], path[TC_HOME_PATH_MAX];
     struct flock other = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
-    locate_node(spec, node, &home);
-    snprintf(path, sizeof path, "%s/data/blockstore.db/LOCK", home.path);
+    (void)tc_cometbft_homes_settings(spec, node, &settings, NULL);
+    snprintf(name, sizeof name, "%s/blockstore.db/LOCK", settings.files.data);
+    tc_home_find_file(spec, node, spec->nodes[node].home, name, path);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return false;
@@ -90,13 +102,13 @@ static int read_id(struct tc_home *home, struct tc_error *err)
     const struct tc_identity_class *class = &tc_cometbft_identities;
     struct tc_slice text;
     uint8_t key[64];
-    int status = map_file(home, class->link_file, &text, err);
+    int status = map_file(home, home->settings.files.link_key, &text, err);
     if (status < 0)
         return status;
     if (class->parse(text, key) == 0)
         class->id(key + 32, home->id);
     else
-        status = tc_error_set(err, TC_EUSAGE, "%s/%s: expected %s", home->path, class->link_file, class->expected);
+        status = reject_file(home, home->settings.files.link_key, class->expected, err);
     explicit_bzero(key, sizeof key);
     unmap_file(&text);
     return status;
@@ -116,38 +128,39 @@ int tc_home_parse(struct tc_slice config, const struct tc_invocation *invocation
 }
 
 /* Parses home->config, which may be empty. */
-static int parse_home(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
+static int parse_home(struct tc_home *home, struct tc_error *err)
 {
+    const struct tc_cluster_spec *spec = home->spec;
+    const uint32_t node = home->node;
     struct tc_inspected process = {.pid = (pid_t)spec->nodes[node].pid};
     const bool is_running = process.pid || tc_running_inspect((uint16_t)node, &process);
-    char path[sizeof home->path + 64];
+    char path[TC_HOME_PATH_MAX];
     home->invocation = calloc(1, sizeof *home->invocation);
     if (!home->invocation)
         return tc_error_set(err, TC_EMEMORY, "no memory for the command of a node");
     if (!(is_running && tc_invocation_of_process(&process, home->invocation)) && spec->commands)
         tc_invocation_of_command(&spec->nodes[node].start, home->invocation);
-    snprintf(path, sizeof path, "%s/%s", home->path, TC_COMETBFT_CHAIN_FILE);
-    if (tc_home_parse(home->config, home->invocation, access(find_here(home, path), F_OK) == 0, &home->settings,
-                      &home->places, err) < 0)
+    const bool is_chain = access(find_file(home, TC_COMETBFT_CHAIN_FILE, path), F_OK) == 0;
+    if (tc_home_parse(home->config, home->invocation, is_chain, &home->settings, &home->places, err) < 0)
         return tc_error_wrap(err, "%s/%s", home->path, tc_cometbft_settings.file);
     return 0;
 }
 
-static int read_config(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
+static int read_config(struct tc_home *home, struct tc_error *err)
 {
     const int status = map_file(home, tc_cometbft_settings.file, &home->config, err);
-    return status < 0 ? status : parse_home(spec, node, home, err);
+    return status < 0 ? status : parse_home(home, err);
 }
 
 int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
 {
     locate_node(spec, node, home);
-    return read_config(spec, node, home, err);
+    return read_config(home, err);
 }
 
-int tc_home_identify(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err)
+int tc_home_identify(struct tc_home *home, struct tc_error *err)
 {
-    const int status = read_config(spec, node, home, err);
+    const int status = read_config(home, err);
     return status < 0 ? status : read_id(home, err);
 }
 
@@ -166,9 +179,10 @@ int tc_cometbft_homes_settings(const struct tc_cluster_spec *spec, uint32_t node
     locate_node(spec, node, &home);
     const bool has_file =
         spec->nodes[node].home[0] && map_file(&home, tc_cometbft_settings.file, &home.config, NULL) == 0;
+    *settings = home.settings;
     if (!has_file && !spec->commands)
         return 0;
-    const int status = parse_home(spec, node, &home, err);
+    const int status = parse_home(&home, err);
     if (status == 0)
         *settings = home.settings;
     if (!has_file) /* unknown */
@@ -274,18 +288,18 @@ static void complete_rpc(const struct tc_cluster_spec *spec, const struct tc_hom
 /* All nodes of a chain have the same genesis file, so the first home's is read. */
 static int complete_chain(struct tc_cluster_spec *spec, const struct tc_home *homes, struct tc_error *err)
 {
-    const char *name = tc_cometbft_rpc.first_members_file;
     struct tc_slice text;
     uint32_t node = 0;
     while (node < spec->cluster.n && !homes[node].path[0])
         node++;
     if (node == spec->cluster.n)
         return 0;
+    const char *name = homes[node].settings.files.genesis;
     int status = map_file(&homes[node], name, &text, err);
     if (status < 0)
         return status;
     if (!tc_cometbft_genesis_chain(text, spec->cluster.id))
-        status = tc_error_set(err, TC_EUSAGE, "%s/%s: expected a genesis file with a chain_id", homes[node].path, name);
+        status = reject_file(&homes[node], name, "a genesis file with a chain_id", err);
     unmap_file(&text);
     return status;
 }
@@ -300,14 +314,14 @@ static int read_homes(const struct tc_cluster_spec *spec, struct tc_home *homes,
             continue;
         struct tc_error why = {0};
         locate_node(spec, i, &homes[i]);
-        if (tc_home_identify(spec, i, &homes[i], &why) < 0 && needed) {
+        if (tc_home_identify(&homes[i], &why) < 0 && needed) {
             *err = why;
             return why.code;
         }
         for (uint32_t other = 0; needed && other < i; other++)
             if (strcmp(homes[i].id, homes[other].id) == 0)
                 return tc_error_set(err, TC_EUSAGE, "%s/%s: expected a key of its own, found that of %s", homes[i].path,
-                                    tc_cometbft_identities.link_file, homes[other].path);
+                                    homes[i].settings.files.link_key, homes[other].path);
     }
     return 0;
 }

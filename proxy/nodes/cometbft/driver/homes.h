@@ -11,11 +11,13 @@
 
 /* One node's home. */
 struct tc_home {
-    char path[2 * TC_PATH_MAX];         /* from the working directory */
-    const struct tc_cluster_node *node; /* whose `home` it is; NULL: it is not known to be that of any */
-    char id[TC_IDENTITY_ID_SIZE];       /* as its peers know it; "": not read */
-    struct tc_slice config;             /* config.toml; empty: not read */
-    struct tc_cometbft_places places;   /* parts of it, or of the invocation */
+    char path[2 * TC_PATH_MAX]; /* from the working directory */
+    const struct tc_cluster_spec *spec;
+    const char *named;                /* its path as the cluster file would write it; borrowed */
+    uint32_t node;                    /* whose home it is or may be */
+    char id[TC_IDENTITY_ID_SIZE];     /* as its peers know it; "": not read */
+    struct tc_slice config;           /* config.toml; empty: not read */
+    struct tc_cometbft_places places; /* parts of it, or of the invocation */
     struct tc_settings settings;
     struct tc_invocation *invocation; /* owned */
 };
@@ -25,11 +27,11 @@ struct tc_home {
 int tc_home_open(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err);
 void tc_home_close(struct tc_home *home);
 
-/* Sets home->path from a path that is relative to the cluster file. */
-void tc_home_locate(const struct tc_cluster_spec *spec, const char *named, struct tc_home *home);
+/* Makes `home` the directory `named`, which is relative to the cluster file, with the default files. */
+void tc_home_locate(const struct tc_cluster_spec *spec, uint32_t node, const char *named, struct tc_home *home);
 
-/* As tc_home_open, but for the home at home->path, and also reads its id. */
-int tc_home_identify(const struct tc_cluster_spec *spec, uint32_t node, struct tc_home *home, struct tc_error *err);
+/* As tc_home_open, but for a located home, and also reads its id. */
+int tc_home_identify(struct tc_home *home, struct tc_error *err);
 
 /* The address by which the node `from` dials `to`. False: it does not. */
 bool tc_home_find_peer(const struct tc_home *from, const struct tc_home *to, char address[static TC_ADDRESS_MAX]);

@@ -44,6 +44,11 @@ static const char *find_variable(const struct tc_row *row, const char *name, siz
     return value;
 }
 
+const char *tc_invocation_variable(const struct tc_invocation *invocation, const char *name)
+{
+    return find_variable(&invocation->environment, name, strlen(name));
+}
+
 static bool is_assignment(const char *text)
 {
     const size_t len = strspn(text, NAME_BYTES);

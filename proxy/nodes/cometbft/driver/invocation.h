@@ -28,4 +28,7 @@ void tc_invocation_of_command(const struct tc_start_spec *start, struct tc_invoc
 /* Reads them from a process. False: it has ended, or may not be read. */
 bool tc_invocation_of_process(const struct tc_inspected *process, struct tc_invocation *out);
 
+/* The value of a variable, which `invocation` owns. NULL: it is not set. */
+const char *tc_invocation_variable(const struct tc_invocation *invocation, const char *name);
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "proxy/base/net/listen.h"
 #include "proxy/nodes/cometbft/home.h"
+#include "proxy/nodes/cometbft/settings.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -258,12 +259,13 @@ static int write_keys(const struct tc_launched *net, uint32_t i, char *text, str
 {
     static const char fresh[] = TC_COMETBFT_FRESH_STATE;
     const struct tc_cometbft_node *node = &net->nodes[i];
-    int rc = write_text(net, i, "config/priv_validator_key.json", 0600, text,
+    int rc = write_text(net, i, tc_cometbft_files.signing_key, 0600, text,
                         tc_cometbft_validator_key(node, text, FILE_SIZE), err);
     if (rc == 0)
-        rc = write_text(net, i, "config/node_key.json", 0600, text, tc_cometbft_node_key(node, text, FILE_SIZE), err);
+        rc = write_text(net, i, tc_cometbft_files.link_key, 0600, text, tc_cometbft_node_key(node, text, FILE_SIZE),
+                        err);
     explicit_bzero(text, FILE_SIZE);
-    return rc ? rc : write_text(net, i, TC_COMETBFT_STATE_FILE, 0600, fresh, (int)sizeof fresh - 1, err);
+    return rc ? rc : write_text(net, i, tc_cometbft_files.signing_state, 0600, fresh, (int)sizeof fresh - 1, err);
 }
 
 static int write_home(const struct tc_launched *net, uint32_t i, const char *peers, char *text, struct tc_error *err)
@@ -280,8 +282,8 @@ static int write_home(const struct tc_launched *net, uint32_t i, const char *pee
     if (rc == 0)
         rc = write_keys(net, i, text, err);
     if (rc == 0)
-        rc = write_text(net, i, "config/genesis.json", 0644, text, tc_cometbft_genesis(&description, text, FILE_SIZE),
-                        err);
+        rc = write_text(net, i, tc_cometbft_files.genesis, 0644, text,
+                        tc_cometbft_genesis(&description, text, FILE_SIZE), err);
     return rc ? rc
               : write_text(net, i, "config/config.toml", 0644, text, tc_cometbft_config(&place, text, FILE_SIZE), err);
 }

@@ -4,7 +4,6 @@
 
 #include "homes.h"
 #include "proxy/base/nodeset.h"
-#include "proxy/nodes/cometbft/rpc.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -49,7 +48,7 @@ static bool has_path(const struct tc_row *row, const char *path)
 /* NULL: the directory is no complete home. */
 static struct candidate *add_candidate(struct search *s, const char *name)
 {
-    char genesis[3 * TC_PATH_MAX];
+    char genesis[TC_HOME_PATH_MAX];
     struct tc_error ignored = {0};
     for (size_t i = 0; i < s->count; i++)
         if (strcmp(s->candidates[i].name, name) == 0)
@@ -59,9 +58,10 @@ static struct candidate *add_candidate(struct search *s, const char *name)
     struct candidate *added = &s->candidates[s->count];
     *added = (struct candidate){0};
     snprintf(added->name, sizeof added->name, "%s", name);
-    tc_home_locate(s->spec, name, &added->home);
-    snprintf(genesis, sizeof genesis, "%s/%s", added->home.path, tc_cometbft_rpc.first_members_file);
-    if (access(genesis, R_OK) != 0 || tc_home_identify(s->spec, s->node, &added->home, &ignored) < 0) {
+    tc_home_locate(s->spec, s->node, added->name, &added->home);
+    const int status = tc_home_identify(&added->home, &ignored);
+    tc_home_find_file(s->spec, s->node, name, added->home.settings.files.genesis, genesis);
+    if (status < 0 || access(genesis, R_OK) != 0) {
         tc_home_close(&added->home);
         return NULL;
     }
@@ -88,7 +88,7 @@ static void search_folder(struct search *s, const char *name, int depth)
     }
     struct tc_home folder = {0};
     struct dirent **entries = NULL;
-    tc_home_locate(s->spec, name, &folder);
+    tc_home_locate(s->spec, s->node, name, &folder);
     const int count = depth < DEPTH_MAX ? scandir(folder.path, &entries, may_be_folder, versionsort) : 0;
     for (int i = 0; i < count; i++) {
         const int len = snprintf(path, sizeof path, "%s/%s", name, entries[i]->d_name);

@@ -1,6 +1,5 @@
 /* Writes a chain's genesis.json with other voting powers. */
 #include "homes.h"
-#include "proxy/nodes/cometbft/rpc.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -8,19 +7,23 @@
 #include <sys/stat.h>
 
 #define FILE_SIZE_MAX ((off_t)16 << 20)
-#define KEY_FILE      "config/priv_validator_key.json"
-#define STATE_FILE    "data/state.db" /* with it, a node ignores the validators of genesis.json */
 
 struct file {
-    char path[3 * TC_PATH_MAX];
+    char path[TC_HOME_PATH_MAX];
     struct stat status;
 };
 
+/* Settings that cannot be read leave the defaults; the start of the node reports them. */
+static struct tc_node_files list_files(const struct tc_cluster_spec *spec, uint32_t node)
+{
+    struct tc_settings settings;
+    (void)tc_cometbft_homes_settings(spec, node, &settings, NULL);
+    return settings.files;
+}
+
 static bool find_file(const struct tc_cluster_spec *spec, uint32_t node, const char *name, struct file *out)
 {
-    struct tc_home home = {0};
-    tc_home_locate(spec, spec->nodes[node].home, &home);
-    snprintf(out->path, sizeof out->path, "%s/%s", home.path, name);
+    tc_home_find_file(spec, node, spec->nodes[node].home, name, out->path);
     return spec->nodes[node].home[0] && stat(out->path, &out->status) == 0;
 }
 
@@ -36,7 +39,7 @@ static json_t *read_json(const struct tc_cluster_spec *spec, uint32_t node, cons
 /* The entry with the node's key; NULL: there is none. */
 static json_t *find_validator(const struct tc_cluster_spec *spec, uint32_t node, const json_t *validators)
 {
-    json_t *key = read_json(spec, node, KEY_FILE), *found = NULL;
+    json_t *key = read_json(spec, node, list_files(spec, node).signing_key), *found = NULL;
     for (size_t i = 0; i < json_array_size(validators); i++)
         if (json_equal(json_object_get(json_array_get(validators, i), "pub_key"), json_object_get(key, "pub_key")))
             found = json_array_get(validators, i);
@@ -49,11 +52,14 @@ static int check_homes(const struct tc_cluster_spec *spec, const json_t *validat
     size_t found = 0;
     for (uint32_t node = 0; node < spec->cluster.n; node++) {
         struct file file = {0};
-        if (!find_file(spec, node, tc_cometbft_rpc.first_members_file, &file))
+        const struct tc_node_files files = list_files(spec, node);
+        char state[TC_SETTINGS_PATH_MAX + 16]; /* with it, a node ignores the validators of genesis.json */
+        snprintf(state, sizeof state, "%s/state.db", files.data);
+        if (!find_file(spec, node, files.genesis, &file))
             return tc_error_set(err, TC_EUSAGE, "replica %u has no home with a genesis.json", node);
         if (find_file(spec, node, TC_COMETBFT_CHAIN_FILE, &file))
             return tc_error_set(err, TC_EUSAGE, "those of a Cosmos SDK chain follow from its stakes");
-        if (find_file(spec, node, STATE_FILE, &file))
+        if (find_file(spec, node, state, &file))
             return tc_error_set(err, TC_EUSAGE, "the home of replica %u has the state of an earlier start", node);
         found += find_validator(spec, node, validators) != NULL;
     }
@@ -76,7 +82,7 @@ static int set_power(const struct tc_cluster_spec *spec, uint32_t node, const js
 
 int tc_cometbft_write_powers(const struct tc_cluster_spec *spec, const char *path, struct tc_error *err)
 {
-    json_auto_t *genesis = read_json(spec, 0, tc_cometbft_rpc.first_members_file);
+    json_auto_t *genesis = read_json(spec, 0, list_files(spec, 0).genesis);
     const json_t *validators = json_object_get(genesis, "validators");
     int status = check_homes(spec, validators, err);
     for (uint32_t node = 0; status == 0 && path && node < spec->cluster.n; node++)
