@@ -29,6 +29,10 @@ static struct {
 static void handle_frame(void *self, const struct tc_mux_frame *frame)
 {
     struct tc_contact *contact = self;
+    if (frame->kind == TC_MUX_SERVICE) {
+        contact->service = (uint32_t)frame->value < TC_UNIT_COUNT ? (enum tc_unit_state)frame->value : TC_UNIT_UNREAD;
+        return;
+    }
     if (frame->kind == TC_MUX_EXITED || frame->kind == TC_MUX_FOUND)
         contact->pid =
             frame->kind == TC_MUX_FOUND && frame->value == 0 && frame->id <= INT32_MAX ? (pid_t)frame->id : 0;

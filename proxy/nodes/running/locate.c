@@ -16,13 +16,23 @@ static struct {
     uint64_t read_ns; /* 0: never */
 } shared = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
+/* A name may go on with a version, a processor's features, or the mark of a replaced file, as in "socat1",
+ * "pasta.avx2" and "dockerd (deleted)". */
 bool tc_is_forwarder(const char *path)
 {
-    static const char *const names[] = {"docker-proxy", "rootlessport", "ssh", "kubectl", "socat"};
-    const char *slash = strrchr(path, '/');
-    for (size_t i = 0; slash && i < sizeof names / sizeof *names; i++)
-        if (strcmp(slash + 1, names[i]) == 0)
+    static const char *const names[] = {
+        /* Engines, and what publishes ports for them. Some only reserve a port, and the kernel forwards it. */
+        "dockerd", "docker-proxy", "rootlesskit", "rootlesskit-docker-proxy", "vpnkit", "podman", "conmon",
+        "rootlessport", "slirp4netns", "pasta", "passt", "gvproxy", "containerd", "nerdctl", "crio", "kubelet",
+        "kube-proxy", "k3s",
+        /* Tunnels. */
+        "kubectl", "oc", "ssh", "sshd", "sshd-session", "socat", "systemd-socket-proxyd", "rinetd", "stunnel"};
+    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const size_t len = strlen(names[i]);
+        if (strncmp(name, names[i], len) == 0 && (!name[len] || strchr("0123456789. ", name[len])))
             return true;
+    }
     return false;
 }
 

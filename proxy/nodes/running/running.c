@@ -168,11 +168,29 @@ static bool has_start(const struct tc_running_replica *replica)
            (replica->location.way == TC_WAY_SSH || !tc_running_has_own_network(replica->node));
 }
 
+/* A replica has a process of its own. One that holds the ports of several serves them, whatever its name is. In
+ * containers, equal pids mean nothing. */
+static bool shares_process(const struct tc_running_replica *replica)
+{
+    const struct tc_contact *own = replica->contact;
+    if (!own || !own->pid || tc_running_engine(replica))
+        return false;
+    for (uint16_t node = 0; node < tc_running->count; node++) {
+        const struct tc_contact *other = tc_running_contact(node);
+        if (other && other != own && other->pid == own->pid && strcmp(other->network.name, own->network.name) == 0)
+            return true;
+    }
+    return false;
+}
+
 const char *tc_running_obstacle(uint16_t node, enum tc_verb verb)
 {
     const struct tc_running_replica *replica = tc_running_get(node);
     if (!replica || replica->location.way == TC_WAY_ELSEWHERE)
         return "turncoat has no access to it";
+    if (shares_process(replica))
+        return "the process on its port also holds that of another replica, so it may only forward them. Name the "
+               "replica's own by `at` or `pid`";
     if (verb == TC_PAUSE || verb == TC_RESUME)
         return NULL;
     if (verb != TC_STOP && verb != TC_KILL && verb != TC_RESTART)
