@@ -2,11 +2,11 @@
  * once for one pair of votes (CometBFT's DuplicateVoteEvidence; Tendermint's maverick tests check the same).
  *
  * An accusation is two votes of one signer and slot under different values, embedded in a statement that names a block.
- * It is on the chain once a correct replica executes that block. It is read from the blocks on the links and, where
- * replicas are asked by RPC, from their answers. Both signatures are verified when the accusation is seen, so a decided
- * block with an accusation that has a bad signature is a breach by the replicas that decided it. An accusation that
- * comes from an RPC answer and could not be compared with the block may be invented by the answering replica: it is
- * listed if its signatures are valid, and is never a breach.
+ * It is on the chain once a correct replica or a witness executes that block. It is read from the blocks on the links
+ * and, where replicas are asked by RPC, from their answers. Both signatures are verified when the accusation is seen,
+ * so a decided block with an accusation that has a bad signature is a breach by the replicas that decided it. An
+ * accusation that comes from an RPC answer and could not be compared with the block may be invented by the answering
+ * replica: it is listed if its signatures are valid, and is never a breach.
  *
  * A Byzantine replica without an accusation is no breach: evidence is due only if one correct replica received both
  * votes in time, which cannot be observed from outside. The result lists the accusations, so that a test can compare
@@ -204,7 +204,7 @@ static void observe_block_message(struct tc_oracle *o, const struct tc_observati
 static void observe_reported_evidence(struct tc_oracle *o, const struct tc_observation *observation)
 {
     const struct tc_message *m = observation->accused.message;
-    if (!m || m->statement_count < 3 || !tc_oracle_judges(o->env, observation->node) ||
+    if (!m || m->statement_count < 3 || !tc_oracle_believes(o->env, observation->node) ||
         !is_two_votes(&m->statements[1], &m->statements[2]) || observation->accused.block.state != TC_VALUE_BYTES)
         return;
     record_accusation(o, observation, &observation->accused.block, &m->statements[1], &m->statements[2]);
@@ -212,7 +212,7 @@ static void observe_reported_evidence(struct tc_oracle *o, const struct tc_obser
 
 static void observe_block_execution(struct tc_oracle *o, const struct tc_observation *observation)
 {
-    if (!tc_oracle_judges(o->env, observation->node) || observation->executed.value.state != TC_VALUE_BYTES)
+    if (!tc_oracle_believes(o->env, observation->node) || observation->executed.value.state != TC_VALUE_BYTES)
         return;
     const struct tc_value *block = &observation->executed.value;
     for (uint32_t i = 0; i < o->count; i++)

@@ -487,6 +487,13 @@ static void describe_shown(const struct tc_oracle *o, bool has_excuses, struct t
                votes = o->fronts[VOTING].step_ns > 0 && o->env->links_complete;
     tc_text_add(t, "no correct replica fell behind in %s%s%s%s", decides ? "deciding" : "",
                 decides && votes ? " or " : "", votes ? "voting" : "", has_excuses ? " without an excuse" : "");
+    struct tc_nodeset unseen = {0};
+    for (uint32_t node = 0; !tc_nodeset_empty(&o->env->witnesses) && node < count_replicas(o); node++)
+        if (!o->replicas[node].tracks[DECIDING].has_stepped && tc_oracle_binds(o->env, node))
+            tc_nodeset_add(&unseen, node);
+    if (!tc_nodeset_empty(&unseen))
+        tc_text_add(t, "; not tested for %" PRIu32 " of %" PRIu32 ", whose decisions cannot be read",
+                    tc_nodeset_count(&unseen), count_replicas(o));
     tc_progress_describe_joined(o, t);
 }
 

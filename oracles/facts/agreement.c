@@ -1,12 +1,16 @@
 /* Agreement: no two replicas outside the Byzantine set execute different values at one sequence number. Values are
  * compared, not views. Tentative executions are not compared. Executions may come in any order.
  *
- * It holds only if the comparisons connect the replicas (overlap.h), and if the values can tell decisions apart. */
+ * It holds only if the comparisons connect the replicas (overlap.h), and if the values can tell decisions apart.
+ *
+ * Where validators are out of sight, the decisions of witnesses are compared with the signed commits (commits.h). If no
+ * two replicas report theirs, it holds as far as these commits show. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "agreement.h"
+#include "commits.h"
 #include "derived.h"
 #include "executions.h"
 #include "overlap.h"
@@ -26,6 +30,7 @@ struct tc_oracle {
     bool has_varied;                  /* another one was compared since */
     uint64_t requests[DIFFERENT_MIN]; /* keys of the first different requests */
     uint32_t request_count;
+    struct tc_commits commits;
 };
 
 static void record_compared(struct tc_oracle *o, uint16_t node, const struct tc_value *value)
@@ -104,6 +109,7 @@ static void agreement_observe(struct tc_oracle *o, const struct tc_observation *
         record_request(o, observation->message.message);
         return;
     }
+    tc_commits_compare(&o->commits, o->env, observation);
     const struct tc_execution_report *report = tc_executions_current(o->env->executions);
     if (!report)
         return;
@@ -222,6 +228,14 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);
     if (describe_valueless(o, &t) || (counts.shared > 0 && describe_split(o, &t))) {
         result->status = TC_INCONCLUSIVE;
+        return;
+    }
+    if (counts.shared == 0 && o->commits.confirmed > 0) {
+        result->compared = o->commits.confirmed;
+        (void)snprintf(result->unit, sizeof result->unit, "decisions with signed commits");
+        tc_text_add(
+            &t, "%s decisions have the value that a quorum has signed; what the other replicas decided is not known",
+            tc_say_number(o->commits.confirmed).text);
         return;
     }
     if (counts.shared == 0) {

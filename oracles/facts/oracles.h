@@ -53,8 +53,14 @@ static inline bool tc_oracle_judges(const struct tc_oracle_env *env, uint32_t no
     return tc_group_counts(env->protocol_env.cluster, node) && !tc_nodeset_has(&env->faults->signed_for, node);
 }
 
-/* The same for duties that a replica has also after it has lost its disk: to run, to catch up, and to execute what the
- * others do. */
+/* Whether what the replica reports of its blocks is true: it is judged, or a witness. */
+static inline bool tc_oracle_believes(const struct tc_oracle_env *env, uint32_t node)
+{
+    return tc_oracle_judges(env, node) || tc_nodeset_has(&env->witnesses, node);
+}
+
+/* The same as tc_oracle_judges for duties that a replica has also after it has lost its disk: to run, to catch up, and
+ * to execute what the others do. */
 static inline bool tc_oracle_binds(const struct tc_oracle_env *env, uint32_t node)
 {
     return tc_oracle_judges(env, node) ||

@@ -107,6 +107,11 @@ void tc_judge_executions_unread(struct tc_judge *judge);
  * all links are then not judged, and their findings are withdrawn. Call before tc_judge_finish; `why` is copied. */
 void tc_judge_links_hidden(struct tc_judge *judge, const char *why);
 
+/* Names replicas that stand in for validators out of sight. Their processes are correct, even if turncoat signs in
+ * their names. Their decisions are compared with the signed votes, and the evidence in their blocks counts. Only for
+ * protocols in which a quorum of the last votes decides. */
+void tc_judge_set_witnesses(struct tc_judge *judge, const struct tc_nodeset *witnesses);
+
 /* Records how many processes ran before the run, and are watched for their exit. */
 void tc_judge_set_watched(struct tc_judge *judge, uint32_t count);
 
