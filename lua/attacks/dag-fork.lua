@@ -6,7 +6,7 @@ return attack "dag-fork" {
   needs    = { "family dag" },
   kinds    = { "propose" },
   args     = {
-    by      = { -1, "the first traitor (-1: chosen by the seed)", min = -1 },
+    by      = { -1, "the first traitor (-1: chosen by the seed)", min = -1, replica = true },
     forkers = { 1, "the number of traitors. They are consecutive replicas", min = 1 },
     share   = { 1/3, "the share of the other replicas that get the second unit", min = 0, max = 1 },
     rounds  = { 1, "the number of rounds in which each traitor signs two units", min = 1, max = 1000 },

@@ -6,7 +6,7 @@ return attack "departed-key" {
   kinds    = "all",
   needs    = { "family leaders" },
   args     = {
-    by    = { 0, "the traitor, which must be a replica that leaves the cluster during the attack", min = 0 },
+    by    = { 0, "the traitor, which must be a replica that leaves the cluster during the attack", min = 0, replica = true },
     lasts = { 100, "how long the halves are separated, in view timeouts", min = 1 },
   },
   traitors = function(_, a) return { a.by } end,

@@ -27,7 +27,7 @@ return attack "lone-request" {
   kinds = "all",
   args = {
     forwards = { false, "your backups promise to get each request served, even if its client never repeats it" },
-    restart = { -1, "a replica that restarts before the first request, or -1 for none", min = -1 },
+    restart = { -1, "a replica that restarts before the first request, or -1 for none", min = -1, replica = true },
   },
   processes = function() return {} end,
   expect = { safety = true, liveness = true },

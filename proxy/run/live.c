@@ -13,6 +13,7 @@
 #include "proxy/nodes/diagnose/links.h"
 #include "proxy/nodes/images/images.h"
 #include "proxy/nodes/running/running.h"
+#include "proxy/nodes/topology/sight.h"
 #include "proxy/worlds/live/upgrade.h"
 
 #include "proxy/base/nodeset.h"
@@ -184,10 +185,10 @@ static uint32_t count_voters(const struct tc_run *run)
         return 0;
     for (uint16_t node = 0; node < run->session.cluster.n; node++)
         total += run->session.cluster.powers[node];
-    for (uint32_t node = 0; node < tc_cluster_voters(&run->session.cluster); node++) /* full nodes never vote */
-        count += tc_keyring_public(run->session.keys, node) != NULL &&
-                 !tc_engine_is_late(run->session.engine, (uint16_t)node) &&
-                 (total == 0 || run->session.cluster.powers[node] > 0);
+    for (uint16_t node = 0; node < tc_cluster_voters(&run->session.cluster); node++) /* full nodes never vote */
+        count += tc_keyring_public(run->session.keys, node) != NULL && !tc_engine_is_late(run->session.engine, node) &&
+                 (total == 0 || run->session.cluster.powers[node] > 0) &&
+                 (!run->nodes.map || tc_topology_is_heard(run->nodes.map, node));
     return count;
 }
 
@@ -372,8 +373,7 @@ static uint64_t get_now_ns(const struct tc_run *run)
 static void poll_nodes(struct tc_run *run, uint64_t now_ns)
 {
     tc_run_direct_report(&run->checks);
-    tc_run_intercept_turn(now_ns, tc_run_intercept_is_halfway() && run->checks.links &&
-                                      tc_run_links_are_up(&run->checks, TC_HALF_FIRST));
+    tc_run_intercept_turn(now_ns, false);
 }
 
 static void abort_live(void *self, const struct tc_error *err)

@@ -1,6 +1,7 @@
 /* One run from scenario to verdict. Components are opened in the order in which data passes through them, and closed in
  * reverse. */
 #include "internal.h"
+#include "layout.h"
 #include "lua/host/config/overrides.h"
 #include "outcome.h"
 #include "proxy/base/files/files.h"
@@ -46,7 +47,8 @@ static int check_rpc(const struct tc_run *run, struct tc_error *err)
 static int open_cluster(void *self, struct tc_session *session, struct tc_error *err)
 {
     struct tc_run *run = self;
-    return run->world->open_cluster(run, err);
+    const int result = run->world->open_cluster(run, err);
+    return result == 0 ? tc_run_layout_open(run, err) : result;
 }
 
 static void set_engine(void *self, struct tc_engine_config *config)
@@ -213,6 +215,8 @@ static int open_run(struct tc_run *run, struct tc_error *err)
         result = start_adapter(run, err);
     if (result == 0)
         result = tc_session_begin(&run->session, err);
+    if (result == 0)
+        tc_run_layout_tell_judge(run);
     if (result == 0)
         result = tc_run_usage_open(run, err);
     if (result == 0)

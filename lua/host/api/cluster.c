@@ -9,19 +9,30 @@
 
 #include <math.h>
 
-/* c:peers(replica): the replicas with which it has had a connection; all others where none is known. */
+/* c:peers(replica): the replicas with which it has a link on the map, or has had a connection; all others where none is
+ * known. */
 static int context_peers(lua_State *L)
 {
-    const struct tc_script *script = tc_script_running(L);
+    struct tc_script *script = tc_script_running(L);
     const uint16_t node = tc_lua_node(L, 2);
-    struct tc_nodeset others = {0}, linked = {0};
+    struct tc_nodeset others = {0}, linked = node < TC_REPLICAS_MAX ? script->layout->peers[node] : others;
+    script->has_read_state |= tc_nodeset_empty(&linked);
     for (uint32_t peer = 0; peer < script->env.cluster->n; peer++) {
-        if (peer != node)
-            tc_nodeset_add(&others, peer);
+        if (peer == node || tc_nodeset_has(&script->layout->seeds, peer))
+            continue;
+        tc_nodeset_add(&others, peer);
         if (script->call->linked && tc_links_has(script->call->linked, node, peer))
             tc_nodeset_add(&linked, peer);
     }
     tc_lua_push_nodes(L, tc_nodeset_empty(&linked) ? &others : &linked);
+    return 1;
+}
+
+/* c:is_hub(replica) */
+static int context_is_hub(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    lua_pushboolean(L, tc_nodeset_has(&script->layout->hubs, tc_lua_node(L, 2)));
     return 1;
 }
 
@@ -317,6 +328,7 @@ static int context_outage(lua_State *L)
 void tc_api_cluster_methods(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"peers", context_peers},
+                                       {"is_hub", context_is_hub},
                                        {"partition", context_partition},
                                        {"sever", context_sever},
                                        {"heal", context_heal},

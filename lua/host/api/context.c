@@ -4,6 +4,7 @@
 #include "groups.h"
 #include "internal.h"
 #include "steps.h"
+#include "traitors.h"
 
 #include "plain.h"
 #include "proxy/base/names.h"
@@ -175,6 +176,7 @@ static uint64_t find_sequence(const struct tc_call *call)
 static uint64_t find_view(lua_State *L, const struct tc_call *call)
 {
     const struct tc_tested_slot *origin = tc_steps_find_origin(L);
+    tc_script_of(L)->has_read_state = true;
     if (!origin)
         return call->view;
     const bool is_ahead = call->leaders && call->leaders->latest.sequence < origin->sequence;
@@ -276,35 +278,20 @@ static int context_unsent(lua_State *L)
     return 2;
 }
 
-/* Whether the replica votes, and the cluster tolerates it as Byzantine. */
-static bool can_be_traitor(const struct tc_power_set *set, uint32_t node)
-{
-    return set->of[node] > 0 && 3 * set->of[node] < set->total;
-}
-
-/* c:traitor(node): that replica or, where votes have weights and it has no power or too much, or no key for an attack
- * that signs, the next suitable one. A replica that is elsewhere is never suitable. */
+/* c:traitor(node): that replica. If it is elsewhere, or if votes have weights, the most suitable one from there on. */
 static int context_traitor(lua_State *L)
 {
     struct tc_script *script = tc_script_running(L);
-    const uint32_t n = script->env.cluster->n;
+    const uint32_t n = script->env.cluster->n, voters = tc_cluster_voters(script->env.cluster);
     const uint16_t wanted = tc_lua_node(L, 2);
-    const struct tc_powers *powers = script->env.powers;
-    const struct tc_power_set *set = powers && wanted < n ? tc_powers_at(powers, TC_SEQUENCE_LATEST) : NULL;
-    const bool needs_key = tc_script_needs(&script->info, TC_NEEDS_KEYS);
-    const uint32_t voters = tc_cluster_voters(script->env.cluster);
-    lua_pushinteger(L, wanted >= voters && wanted < n ? voters - 1 : wanted);
-    const bool must_choose = set || (wanted < n && tc_nodeset_has(&script->elsewhere, wanted));
-    for (uint32_t i = 0; must_choose && i < n; i++) {
-        const uint32_t node = (wanted + i) % n;
-        const bool lacks_key =
-            !script->protocol->signs_without_keys && script->env.keys && !tc_keyring_has_secret(script->env.keys, node);
-        if (tc_nodeset_has(&script->elsewhere, node) || (set && !can_be_traitor(set, node)) || (needs_key && lacks_key))
-            continue;
-        script->has_keyless_traitor |= lacks_key;
-        lua_pushinteger(L, node);
-        break;
-    }
+    const bool has_weights = script->env.powers && tc_powers_at(script->env.powers, TC_SEQUENCE_LATEST);
+    const struct tc_nodeset in_reach = tc_traitors_list_in_reach(script);
+    const bool must_choose = wanted < n && (has_weights || !tc_nodeset_has(&in_reach, wanted));
+    const uint16_t chosen = must_choose ? tc_traitors_choose(script, &in_reach, wanted) : TC_NODE_NONE;
+    if (chosen != TC_NODE_NONE)
+        lua_pushinteger(L, chosen);
+    else
+        lua_pushinteger(L, wanted >= voters && wanted < n ? voters - 1 : wanted);
     return 1;
 }
 
@@ -410,6 +397,7 @@ static void push_context_field(lua_State *L, struct tc_script *script, enum fiel
     case F_START_TIME:
     case F_LATENCY:
     case F_RECOVERY_BOUND:
+        script->has_read_state = true;
         lua_pushnumber(L, (lua_Number)get_time_ns(script, field) / 1e9);
         break;
     case F_STATE:

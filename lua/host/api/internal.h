@@ -2,6 +2,7 @@
 #ifndef TC_SCRIPT_INTERNAL_H
 #define TC_SCRIPT_INTERNAL_H
 
+#include "layout.h"
 #include "lua/host/sandbox/mistake.h"
 #include "lua/host/sandbox/sandbox.h"
 #include "proxy/base/arena.h"
@@ -137,7 +138,8 @@ struct tc_script {
     bool is_of_library;               /* its file is in lua_dir */
     bool has_protocol_failed;         /* in the current call, a function or the adapter of a described protocol did */
     bool has_guessed_view;            /* the current call has read c.view, which nothing shows */
-    struct tc_nodeset elsewhere;      /* as in struct tc_script_config */
+    bool has_read_state;              /* a call has read the cluster's view or the time */
+    const struct tc_layout *layout;   /* as in struct tc_script_config, but never NULL in an attack */
     const char *const *organisations; /* as in struct tc_script_config */
     const char *traitors_of;
     struct tc_script_checked checks[TC_CHECKS_MAX];

@@ -216,8 +216,10 @@ static int context_betray(lua_State *L)
     tc_nodeset_add(&added, node);
     if (organisation[0] && script->organisations && strcmp(script->organisations[node], organisation) != 0)
         tc_error_set(&err, TC_EREFUSED, "replica %u is not of the organisation %s", node, organisation);
-    else if (tc_nodeset_has(&script->elsewhere, node))
+    else if (tc_nodeset_has(&script->layout->elsewhere, node))
         tc_error_set(&err, TC_EREFUSED, "replica %u is elsewhere", node);
+    else if (script->ledger && tc_ledger_spares(script->ledger, node, script->info.signed_kinds))
+        tc_error_set(&err, TC_EREFUSED, "replica %u is not expendable", node);
     else if (script->ledger)
         tc_ledger_extend(script->ledger, &script->env, &added, &err);
     if (err.code)

@@ -134,6 +134,7 @@ bool tc_script_has_tag(const struct tc_script_info *info, const char *tag)
 
 static int load_script(const struct tc_script_config *config, struct tc_script *script, struct tc_error *err)
 {
+    static const struct tc_layout unknown_layout;
     script->protocol = config->protocol;
     script->env = config->env;
     script->info.is_loss_final = config->env.cluster && config->env.cluster->loses_for_good;
@@ -141,7 +142,7 @@ static int load_script(const struct tc_script_config *config, struct tc_script *
     script->seed = config->seed;
     script->is_simulated = config->is_simulated;
     script->organisations = config->organisations;
-    script->elsewhere = config->elsewhere;
+    script->layout = config->layout ? config->layout : &unknown_layout;
     script->traitors_of = config->traitors_of;
     script->is_of_library = is_in_library(config);
     int rc = copy_chunk(config->lua_dir, script->info.lua_dir, sizeof script->info.lua_dir, err);

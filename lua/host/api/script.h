@@ -58,6 +58,8 @@ struct tc_script_info {
     bool is_brief;                   /* of `brief` */
 };
 
+struct tc_layout;
+
 struct tc_script_config {
     const char *path;    /* file to load */
     const char *lua_dir; /* folder of prelude.lua and the library */
@@ -68,7 +70,7 @@ struct tc_script_config {
     const char *const *args; /* "name=value" */
     size_t arg_count;
     const char *const *organisations; /* of each replica, "" for none; must outlive the script. NULL: not known */
-    struct tc_nodeset elsewhere;      /* replicas that cannot be traitors, because turncoat has no access to them */
+    const struct tc_layout *layout;   /* must outlive the script, too. NULL: nothing is known */
     const char *traitors_of;          /* likewise: the organisation from which traitors are taken; NULL or "": any */
     bool is_simulated;                /* there are no processes; this matters to a script that gets no host */
     uint64_t steps_max;               /* instructions for each call; 0 = 10 million */

@@ -5,6 +5,7 @@
 #include "internal.h"
 #include "sites.h"
 #include "steps.h"
+#include "traitors.h"
 
 #include "proxy/base/names.h"
 #include "proxy/base/nodeset.h"
@@ -188,33 +189,46 @@ static void ask_traitors(lua_State *L, int context, int args, struct tc_nodeset 
     lua_pop(L, 2);
 }
 
-/* The replicas from which traitors may be taken. */
-static struct tc_nodeset list_candidates(lua_State *L, const struct tc_script *script)
+/* Keeps the traitors to the replicas in reach, and to the organisation that the user has named. */
+static void keep_to_candidates(lua_State *L, struct tc_script *script, struct tc_nodeset *named)
 {
     const bool has_organisation = script->traitors_of && script->traitors_of[0];
-    struct tc_nodeset members = has_organisation ? tc_lua_organisation(L, script->traitors_of) : (struct tc_nodeset){0};
-    for (uint32_t node = 0; node < script->env.cluster->n; node++)
-        if (tc_nodeset_has(&script->elsewhere, node))
-            tc_nodeset_remove(&members, node);
-        else if (!has_organisation)
-            tc_nodeset_add(&members, node);
-    return members;
+    if (!has_organisation && tc_nodeset_empty(&script->layout->elsewhere))
+        return;
+    const struct tc_nodeset members =
+        has_organisation ? tc_lua_organisation(L, script->traitors_of) : tc_traitors_list_in_reach(script);
+    const struct tc_nodeset candidates = tc_nodeset_without(&members, &script->layout->elsewhere);
+    tc_traitors_replace(script, &candidates, named);
 }
 
-/* Puts members in place of the named replicas that are none, as far as there are some. */
-static void keep_to_members(struct tc_nodeset members, struct tc_nodeset *named)
+/* Arguments: the set to fill, context, args. */
+static int forecast_traitors(lua_State *L)
 {
-    const struct tc_nodeset wanted = *named;
-    uint32_t next = 0;
-    for (uint32_t node = 0; node < TC_REPLICAS_MAX; node++) {
-        if (!tc_nodeset_has(&wanted, node) || tc_nodeset_has(&members, node))
-            continue;
-        tc_nodeset_remove(named, node);
-        while (next < TC_REPLICAS_MAX && (!tc_nodeset_has(&members, next) || tc_nodeset_has(named, next)))
-            next++;
-        if (next < TC_REPLICAS_MAX)
-            tc_nodeset_add(named, next);
-    }
+    struct tc_nodeset *named = lua_touserdata(L, 1);
+    ask_traitors(L, 2, 3, named);
+    keep_to_candidates(L, tc_script_of(L), named);
+    return 0;
+}
+
+int tc_script_forecast(struct tc_script *script, struct tc_script_forecast *out, struct tc_error *err)
+{
+    static struct tc_plan plan; /* large, and never read */
+    const struct tc_call call = {.kind = TC_CALL_BEGIN};
+    lua_State *L = script->box.L;
+    memset(&plan, 0, sizeof plan);
+    script->call = &call;
+    script->plan = &plan;
+    script->has_read_state = false;
+    tc_sandbox_arm(&script->box);
+    lua_pushcfunction(L, forecast_traitors);
+    lua_pushlightuserdata(L, &out->traitors);
+    lua_pushvalue(L, script->at_context);
+    lua_pushvalue(L, script->at_args);
+    const int rc = tc_sandbox_call(&script->box, 3, 0, err);
+    out->is_certain = !script->has_read_state;
+    script->call = NULL;
+    script->plan = NULL;
+    return rc;
 }
 
 /* Names the traitors and fixes them, because on_start may sign for them already. A script that is loaded during an
@@ -229,8 +243,7 @@ static void begin_attack(lua_State *L, struct tc_script *script, int context, in
         named = script->ledger->traitors;
     else
         ask_traitors(L, context, args, &named);
-    if ((script->traitors_of && script->traitors_of[0]) || !tc_nodeset_empty(&script->elsewhere))
-        keep_to_members(list_candidates(L, script), &named);
+    keep_to_candidates(L, script, &named);
     script->traitors = named;
     script->plan->traitors = named;
     struct tc_error err = {0};

@@ -3,6 +3,7 @@
 #include "internal.h"
 
 #include "proxy/base/names.h"
+#include "proxy/base/nodeset.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -465,6 +466,55 @@ static int check_range(struct setting *job, lua_State *L, const char *name, cons
     return 0;
 }
 
+/* Whether the argument's default, which is on top, is a replica's number: by its name, or by `replica = true`. */
+static bool is_replica_argument(lua_State *L, const char *name)
+{
+    static const char *const names[] = {"traitor", "victim", "replica", "peer"};
+    const int top = lua_gettop(L);
+    lua_getfield(L, LUA_REGISTRYINDEX, "tc.attack");
+    bool is_replica = lua_getfield(L, -1, "args") == LUA_TTABLE && lua_getfield(L, -1, name) == LUA_TTABLE &&
+                      lua_getfield(L, -1, "replica") == LUA_TBOOLEAN && lua_toboolean(L, -1);
+    lua_settop(L, top);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        is_replica |= strcmp(name, names[i]) == 0;
+    return is_replica && lua_isinteger(L, top);
+}
+
+/* Pushes the value of an argument whose default is on top. A script that is loaded without a cluster, only to be
+ * checked, keeps its default in place of a replica's name. */
+static int push_value(const struct setting *job, lua_State *L, const char *name, const char *text)
+{
+    const struct tc_script *script = job->script;
+    const struct tc_layout *layout = script->layout;
+    const bool is_replica = is_replica_argument(L, name);
+    const int given = lua_gettop(L);
+    const char *expected;
+    uint16_t node;
+    if (push_typed(L, given, text, &expected))
+        return 0;
+    if (!is_replica || (script->env.cluster && !layout->find_replica))
+        return tc_error_set(job->err, TC_EUSAGE, "%s: argument '%s': expected %s, found \"%s\"", script->source.chunk,
+                            name, expected, text);
+    if (!layout->find_replica)
+        lua_pushvalue(L, given);
+    else if (layout->find_replica(layout->self, text, &node, job->err) == 0)
+        lua_pushinteger(L, node);
+    else
+        return tc_error_wrap(job->err, "%s: argument '%s'", script->source.chunk, name);
+    return 0;
+}
+
+/* Whether the value on top names a traitor to which turncoat has access. */
+static int check_traitor(const struct setting *job, lua_State *L, const char *name)
+{
+    const lua_Integer node = strcmp(name, "traitor") == 0 && lua_isinteger(L, -1) ? lua_tointeger(L, -1) : -1;
+    if (node < 0 || node >= TC_REPLICAS_MAX || !tc_nodeset_has(&job->script->layout->elsewhere, (uint32_t)node))
+        return 0;
+    return tc_error_set(job->err, TC_EUSAGE,
+                        "%s: argument 'traitor': expected a replica in reach, found replica %d, which is elsewhere",
+                        job->script->source.chunk, (int)node);
+}
+
 static int set_argument(lua_State *L)
 {
     struct setting *job = lua_touserdata(L, 1);
@@ -480,13 +530,7 @@ static int set_argument(lua_State *L)
         unknown_argument(job->script, name, job->err);
         return 0;
     }
-    const char *expected;
-    if (!push_typed(L, lua_gettop(L), equals + 1, &expected)) {
-        tc_error_set(job->err, TC_EUSAGE, "%s: argument '%s': expected %s, found \"%s\"", job->script->source.chunk,
-                     name, expected, equals + 1);
-        return 0;
-    }
-    if (check_range(job, L, name, equals + 1))
+    if (push_value(job, L, name, equals + 1) || check_range(job, L, name, equals + 1) || check_traitor(job, L, name))
         return 0;
     lua_setfield(L, 2, name);
     for (uint32_t i = 0; i < job->script->info.arg_count; i++) {

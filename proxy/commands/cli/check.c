@@ -4,6 +4,7 @@
 #include "reports/ci/ci.h"
 
 #include "proxy/base/nodeset.h"
+#include "proxy/nodes/start/names.h"
 #include "proxy/nodes/start/open.h"
 #include "proxy/worlds/capture/live.h"
 
@@ -12,25 +13,39 @@
 #include <string.h>
 #include <unistd.h>
 
-static int read_traitors(const struct tc_arguments *a, uint32_t n, struct tc_check *check, struct tc_error *err)
+/* Reads "3", "c1" or a replica's name. */
+static int read_traitor(const struct tc_cluster_spec *spec, const char *word, uint16_t *node, struct tc_error *err)
+{
+    const bool is_client = *word == 'c';
+    const char *digits = word + is_client;
+    if (!*digits || digits[strspn(digits, "0123456789")])
+        return tc_cluster_find_replica(spec, NULL, word, node, err);
+    const unsigned long id = strtoul(digits, NULL, 10);
+    if (id >= (is_client ? TC_NODES_MAX - TC_CLIENT_FIRST : spec->cluster.n))
+        return tc_error_set(err, TC_EUSAGE, "found '%s'", word);
+    *node = (uint16_t)(is_client ? TC_CLIENT_FIRST + id : id);
+    return 0;
+}
+
+static int read_traitors(const struct tc_arguments *a, const struct tc_cluster_spec *spec, struct tc_check *check,
+                         struct tc_error *err)
 {
     const char *text = a->values[TC_OPTION_TRAITORS];
     check->traitors_known = text != NULL;
     if (!text || strcmp(text, "none") == 0)
         return 0;
     for (const char *at = text;; at++) {
-        bool client = *at == 'c';
-        char *end;
-        unsigned long id = at[client] >= '0' && at[client] <= '9' ? strtoul(at + client, &end, 10) : TC_NODES_MAX;
-        id += client ? TC_CLIENT_FIRST : 0;
-        if (id >= TC_NODES_MAX || (!client && id >= n) || (*end && *end != ','))
-            return tc_error_set(err, TC_EUSAGE,
-                                "--traitors expects replicas below %u and clients, e.g. 0,3,c1, or none; found '%s'", n,
-                                text);
-        tc_nodeset_add(&check->traitors, (uint32_t)id);
-        if (!*end)
+        char word[TC_ADDRESS_MAX];
+        uint16_t node = 0;
+        const size_t len = strcspn(at, ",");
+        (void)snprintf(word, sizeof word, "%.*s", (int)len, at);
+        if (read_traitor(spec, word, &node, err) < 0)
+            return tc_error_wrap(err, "--traitors expects replicas below %u and clients, e.g. 0,3,c1, or none",
+                                 spec->cluster.n);
+        tc_nodeset_add(&check->traitors, node);
+        at += len;
+        if (!*at)
             return 0;
-        at = end;
     }
 }
 
@@ -92,7 +107,7 @@ static int judge_capture(const struct tc_arguments *a, struct tc_check *check, s
     if (result == 0)
         result = tc_command_apply_claims(a, &scenario, err);
     if (result == 0)
-        result = read_traitors(a, scenario.cluster.cluster.n, check, err);
+        result = read_traitors(a, &scenario.cluster, check, err);
     if (result == 0)
         result = tc_command_request(a, &scenario, &request, err);
     if (result < 0)

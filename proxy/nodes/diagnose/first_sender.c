@@ -34,6 +34,12 @@ static bool register_vote(struct tc_run_first_sender *first, const struct tc_sta
     return newer && s->sequence > first->begun;
 }
 
+/* Its votes may reach turncoat first over links that it does not see. */
+static bool is_out_of_sight(const struct tc_run_checks *checks, uint16_t node)
+{
+    return tc_is_elsewhere(&checks->scenario->cluster.nodes[node]);
+}
+
 uint16_t tc_run_first_sender(struct tc_run_checks *checks, const struct tc_message *m)
 {
     const struct tc_statement *s = m->statements;
@@ -41,7 +47,7 @@ uint16_t tc_run_first_sender(struct tc_run_checks *checks, const struct tc_messa
         !s->has_sequence)
         return TC_NODE_NONE;
     struct tc_run_first_sender *first = &checks->first_senders[s->signer];
-    if (!register_vote(first, s))
+    if (!register_vote(first, s) || is_out_of_sight(checks, s->signer))
         return TC_NODE_NONE;
     if (m->from == s->signer)
         first->own = true;
@@ -84,7 +90,8 @@ uint16_t tc_run_first_sender_unlisted(struct tc_run_checks *checks, const struct
 static bool is_unconfirmed(const struct tc_run_checks *checks, uint16_t node)
 {
     return checks->first_senders[node].begun > 0 && !checks->first_senders[node].own &&
-           !checks->scenario->cluster.nodes[node].rpc[0] && !tc_nodeset_has(&checks->session->ledger->traitors, node);
+           !is_out_of_sight(checks, node) && !checks->scenario->cluster.nodes[node].rpc[0] &&
+           !tc_nodeset_has(&checks->session->ledger->traitors, node);
 }
 
 /* The replica that may sign with the unlisted key: it was the only first sender of these votes, and sent none with its

@@ -35,9 +35,19 @@ static bool is_grpc(const struct tc_run_nodes *nodes)
     return is_called(nodes) && !nodes->driver->rpc->posts_json;
 }
 
+/* The RPC of a replica that is elsewhere has not answered while the map was read. Its decisions are then unknown from
+ * the start, and not lost in the run. */
+static bool is_closed(const struct tc_run_nodes *nodes, uint16_t node)
+{
+    const struct tc_topology *map = nodes->map;
+    return map && map->has_validator_set && !map->nodes[node].is_in_reach && !map->nodes[node].has_rpc;
+}
+
 static const char *find_address(void *self, uint16_t node)
 {
     const struct tc_run_nodes *nodes = self;
+    if (is_closed(nodes, node))
+        return "";
     if (is_grpc(nodes) && !nodes->scenario->cluster.nodes[node].rpc[0])
         return tc_run_node_address(self, node);
     if (tc_run_lab_is_separate(nodes->lab))

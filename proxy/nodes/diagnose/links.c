@@ -5,6 +5,7 @@
 #include "network.h"
 #include "proxy/nodes/attach/keys.h"
 #include "proxy/nodes/attach/lab.h"
+#include "proxy/nodes/topology/sight.h"
 #include "signers.h"
 
 #include "proxy/base/nodeset.h"
@@ -35,7 +36,8 @@ struct link {
 struct tc_run_links {
     uint32_t n;
     struct end *ends;
-    struct link *links; /* [a * n + b], a < b */
+    struct link *links;     /* [a * n + b], a < b */
+    struct tc_links mapped; /* those of the map that turncoat is to read */
     bool has_unknown_signers;
     bool was_attacked; /* an attack that begins again has waited for all replicas */
     struct tc_run_network network;
@@ -44,6 +46,13 @@ struct tc_run_links {
 struct tc_run_network *tc_run_network(const struct tc_run_checks *checks)
 {
     return &checks->links->network;
+}
+
+static void add_mapped(struct tc_run_links *links, const struct tc_topology *map)
+{
+    for (uint32_t i = 0; map && i < map->link_count; i++)
+        if (tc_topology_is_read(map, &map->links[i]))
+            tc_links_add(&links->mapped, map->links[i].ends[0], map->links[i].ends[1]);
 }
 
 int tc_run_links_open(struct tc_run_checks *checks, struct tc_error *err)
@@ -56,6 +65,7 @@ int tc_run_links_open(struct tc_run_checks *checks, struct tc_error *err)
         checks->links->n = checks->session->cluster.n;
         checks->links->ends = calloc(n, sizeof *checks->links->ends);
         checks->links->links = calloc(n * n, sizeof *checks->links->links);
+        add_mapped(checks->links, checks->nodes->map);
     }
     if (checks->links && checks->links->ends && checks->links->links)
         return 0;
@@ -207,17 +217,24 @@ static bool handle_broken(struct tc_run_checks *checks, const struct tc_observat
     return true;
 }
 
-/* In a laboratory only some of the links may be wanted, as between sentries: those to the peers that a node's home
- * lists. */
+/* True if the link is to come through turncoat. Without a map, any two replicas may have one. */
+static bool is_expected(const struct tc_run_checks *checks, uint16_t a, uint16_t b)
+{
+    const struct tc_topology *map = checks->nodes->map;
+    return !map || tc_links_has(&checks->links->mapped, a, b);
+}
+
+/* True if the run waits for the link. In a laboratory, those are the links to the peers that a node's home lists. */
 static bool is_wanted(const struct tc_run_checks *checks, uint16_t a, uint16_t b)
 {
     const struct tc_cluster_node *one = &checks->scenario->cluster.nodes[a],
                                  *other = &checks->scenario->cluster.nodes[b];
-    if (tc_engine_is_late(checks->session->engine, a) || tc_engine_is_late(checks->session->engine, b) ||
-        !tc_run_can_intercept(&checks->scenario->cluster, a, b))
+    if (tc_engine_is_late(checks->session->engine, a) || tc_engine_is_late(checks->session->engine, b))
         return false;
-    return !tc_run_is_unknown(checks->nodes) || !one->peers_known || !other->peers_known ||
-           tc_nodeset_has(&one->peers, b) || tc_nodeset_has(&other->peers, a);
+    if (!tc_run_has_commands(checks->nodes))
+        return is_expected(checks, a, b);
+    return !one->peers_known || !other->peers_known || tc_nodeset_has(&one->peers, b) ||
+           tc_nodeset_has(&other->peers, a);
 }
 
 /* Explains why a link is not up. */
@@ -249,7 +266,7 @@ static void check_hidden(const struct tc_run_checks *checks)
          at++) {
         const uint32_t a = at / links->n, b = at % links->n;
         if (a >= b || links->links[at].was_up || links->links[at].reported ||
-            !tc_run_can_intercept(&checks->scenario->cluster, (uint16_t)a, (uint16_t)b))
+            !is_expected(checks, (uint16_t)a, (uint16_t)b))
             continue;
         snprintf(why, sizeof why, "no connection between replicas %u and %u came through the proxy", a, b);
         tc_judge_links_hidden(checks->session->judge, why);
@@ -352,18 +369,6 @@ bool tc_run_links_missing(struct tc_run_checks *checks, uint32_t *at, char text[
         return true;
     }
     return false;
-}
-
-bool tc_run_links_are_up(const struct tc_run_checks *checks, enum tc_half pairs)
-{
-    const struct tc_run_links *links = checks->links;
-    for (uint32_t at = 0; at < links->n * links->n; at++) {
-        const uint16_t a = (uint16_t)(at / links->n), b = (uint16_t)(at % links->n);
-        if (a < b && (tc_half_of(a, b, links->n) & pairs) && !links->links[at].up && !links->links[at].reported &&
-            is_wanted(checks, a, b))
-            return false;
-    }
-    return true;
 }
 
 bool tc_run_links_known(void *checks)

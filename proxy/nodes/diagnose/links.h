@@ -3,10 +3,7 @@
 #define TC_DIAGNOSE_LINKS_H
 
 #include "checks.h"
-#include "proxy/nodes/attach/intercept.h"
 
-/* True if these links are up, as far as they will be. Only for protocols with encrypted links. */
-bool tc_run_links_are_up(const struct tc_run_checks *checks, enum tc_half pairs);
 /* Does nothing if the protocol has no encrypted links. TC_EMEMORY. */
 int tc_run_links_open(struct tc_run_checks *checks, struct tc_error *err);
 /* Returns true if `text` is a line to print. Call before the judge gets the observation: if a link has not come up when

@@ -2,6 +2,8 @@
  * valid name for each of them. */
 #include "names.h"
 
+#include "proxy/base/nodeset.h"
+
 #include <libgen.h>
 #include <string.h>
 
@@ -56,6 +58,53 @@ json_t *tc_cluster_names(const struct tc_cluster_spec *spec)
         json_decref(names);
     }
     return NULL;
+}
+
+static bool has_name(const struct tc_cluster_node *node, const char *name)
+{
+    char buffer[TC_PATH_MAX];
+    struct tc_location location = {0};
+    const char *host = read_source(node, HOST, buffer);
+    const bool is_numeric = host[strspn(host, "0123456789.")] == '\0';
+    bool has = tc_location_parse(node->at, false, &location, &(struct tc_error){0}) == 0 &&
+               strcmp(strchr(location.name, '@') ? strchr(location.name, '@') + 1 : location.name, name) == 0;
+    for (enum source source = CONTAINER; source <= HOST; source++)
+        has |= (source != HOST_LABEL || !is_numeric) && strcmp(read_source(node, source, buffer), name) == 0;
+    return has;
+}
+
+static int refuse_name(const struct tc_cluster_spec *spec, const json_t *names, const char *name,
+                       const struct tc_nodeset *found, struct tc_error *err)
+{
+    TC_AUTO(tc_buf) list = {0};
+    const bool is_unknown = tc_nodeset_empty(found);
+    for (uint32_t i = 0; i < spec->cluster.n; i++) {
+        if (!is_unknown && !tc_nodeset_has(found, i))
+            continue;
+        tc_buf_format(&list, "%s%u", list.len > 0 ? ", " : "", i);
+        if (names)
+            tc_buf_format(&list, " = %s", json_string_value(json_array_get(names, i)));
+    }
+    return tc_error_set(err, TC_EUSAGE, "expected the number or name of one replica, found \"%.64s\", which %s: %s",
+                        name, is_unknown ? "is none of these" : "fits several", tc_buf_get(&list));
+}
+
+int tc_cluster_find_replica(const struct tc_cluster_spec *spec, const char *const *monikers, const char *name,
+                            uint16_t *node, struct tc_error *err)
+{
+    json_auto_t *names = tc_cluster_names(spec);
+    struct tc_nodeset found = {0};
+    for (uint16_t i = 0; *name && i < spec->cluster.n; i++) {
+        if (names && strcmp(json_string_value(json_array_get(names, i)), name) == 0) {
+            *node = i;
+            return 0;
+        }
+        if (has_name(&spec->nodes[i], name) || (monikers && strcmp(monikers[i], name) == 0)) {
+            *node = i;
+            tc_nodeset_add(&found, i);
+        }
+    }
+    return tc_nodeset_count(&found) == 1 ? 0 : refuse_name(spec, names, name, &found, err);
 }
 
 void tc_cluster_print_names(const struct tc_cluster_spec *spec)

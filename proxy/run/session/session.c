@@ -155,12 +155,8 @@ int tc_session_script(struct tc_session *s, struct tc_script **out, struct tc_er
     const char *args[TC_SCRIPT_ARGS_MAX];
     for (uint32_t i = 0; i < scenario->arg_count; i++)
         args[i] = scenario->args[i];
-    struct tc_nodeset elsewhere = {0};
-    for (uint32_t i = 0; i < s->cluster.n; i++) {
+    for (uint32_t i = 0; i < s->cluster.n; i++)
         s->organisations[i] = scenario->cluster.nodes[i].organisation;
-        if (tc_is_elsewhere(&scenario->cluster.nodes[i]))
-            tc_nodeset_add(&elsewhere, i);
-    }
     const struct tc_script_config config = {.path = s->attack_path,
                                             .lua_dir = s->config.lua_dir,
                                             .protocol = s->protocol,
@@ -168,7 +164,7 @@ int tc_session_script(struct tc_session *s, struct tc_script **out, struct tc_er
                                             .ledger = s->ledger,
                                             .seed = s->config.seed,
                                             .organisations = s->organisations,
-                                            .elsewhere = elsewhere,
+                                            .layout = s->layout,
                                             .traitors_of = scenario->traitors_of,
                                             .is_simulated = s->config.is_simulated,
                                             .args = args,

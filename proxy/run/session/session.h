@@ -67,6 +67,7 @@ struct tc_session {
     struct tc_powers *powers;                   /* NULL: every replica has one vote */
     char attack_path[TC_PATH_MAX];              /* the script's file; "": no script */
     const char *organisations[TC_REPLICAS_MAX]; /* for the script; they point into the scenario */
+    const struct tc_layout *layout;             /* for the script; the hook `keys` may set it. Borrowed */
     struct tc_ledger own_ledger, *ledger;
     struct tc_script *script;
     struct tc_adversary *adversary;
