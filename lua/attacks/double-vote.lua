@@ -26,13 +26,15 @@ return attack "double-vote" {
     c.state.victim = a.victim >= 0 and a.victim or peer_of(c, a.traitor)
     c.state.done, c.state.next = 0, a.since
     c.state.height, c.state.offered = 0, 0
+    c.state.is_sole_source = c:is_hub(a.traitor) or #c:peers(c.state.victim) == 1
     premise_open(c, "replica %d sent replica %d no suitable vote. Its peers are %s (choose one with --arg victim=…)",
       a.traitor, c.state.victim, table.concat(c:peers(a.traitor), ", "))
   end,
 
   -- The peer must receive both votes before it leaves the height. Until the second vote is sent, the traitor relays no
   -- precommit; precommits of others that would let the peer leave come late, and so does the true vote relayed by others (a
-  -- peer that has it does not ask the traitor for it). After the second vote, all come late.
+  -- peer that has it does not ask the traitor for it). After the second vote, all come late. A peer that may hear of the
+  -- others only through the traitor gets their precommits, or it would fall behind for good.
   on_message = function(c, m, a)
     local s = c.state
     if m.to ~= s.victim then return end
@@ -42,7 +44,7 @@ return attack "double-vote" {
     local due = s.done < a.times and (second or m.sequence >= s.next)
     if m.phase == "precommit" then
       if m.sequence > s.height then s.height, s.offered, s.leaves = m.sequence, 0, nil end
-      if own and due and not doubled then return drop("the lie comes first") end
+      if own and due and not doubled and not s.is_sole_source then return drop("the lie comes first") end
       if not own and m.sequence == s.lied then return delay(a.grace, "the peer sees both first") end
       if not own and due and m.sequence == s.height and (doubled or s.offered > c.quorum - 3) then
         s.leaves = s.leaves or c.now + a.grace

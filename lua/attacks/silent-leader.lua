@@ -53,20 +53,52 @@ local function has_missed_turn(c, proposer, view)
   return is_in_turn and before and view > before and c:is_traitor(c:leader(view - 1))
 end
 
+---Whether the message is its signer's own, or a copy that stands for it because the two have no link.
+---@param c table the context
+---@param m table a message
+---@return boolean
+local function shows_author(c, m)
+  if is_own(m) then return true end
+  return c.gossips and m:has("signer") and not c:is_traitor(m.signer) and not c:is_connected(m.signer, m.to)
+end
+
+---@param c table the context
+---@param m table a proposal or a new view
+local function note_proposal(c, m)
+  local s = c.state
+  if s.is_apart[m.signer] then return end
+  local view, sequence = m:has("view") and m.view or 0, m:has("sequence") and m.sequence or nil
+  if c:is_traitor(m.signer) then
+    has_led(c, "led, and its proposal was withheld")
+    s.view, s.sequence = view, math.max(sequence or 0, s.sequence or 0)
+  elseif s.led and (view > s.view or (sequence or 0) > s.sequence) then
+    is_replaced(c, ("replica %d took over"):format(m.signer))
+  elseif has_missed_turn(c, m.signer, view) then
+    is_replaced(c, ("its view %d had no proposal, and replica %d took over"):format(view - 1, m.signer))
+  else
+    s.proposes = true
+    goes_on(c, view == s.view)
+  end
+end
+
 return attack "silent-leader" {
   summary  = "The current leader stops sending messages. The other replicas must replace it.",
   source   = "Castro & Liskov, Practical Byzantine Fault Tolerance, OSDI'99, section 4.4 (view changes)",
   tags     = { "liveness", "silence" },
   kinds    = "all",
-  args     = { replies = { true, "also drop the leader's replies to clients" } },
+  args     = {
+    replies = { true, "also drop the leader's replies to clients" },
+    traitor = { -1, "the replica that is silent when it leads (-1: the leader, or the next that can be a traitor)", min = -1 },
+  },
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  first decision after one view change; the silent leader is one of f",
 
-  traitors = function(c) return { c:traitor(c:leader(c.view)) } end,
+  traitors = function(c, a) return { a.traitor >= 0 and a.traitor or c:traitor(c:leader(c.view)) } end,
 
   on_start = function(c)
     c.state.view, c.state.since, c.state.is_apart = c.view, c.now, {}
     c.state.began = c.now
+    c.state.relays = c.gossips and c.traitors[1] ~= nil and c:is_hub(c.traitors[1])
     for _, id in ipairs(c.replicas) do c.state.is_apart[id] = true end -- other groups go on anyway
     for _, id in ipairs(c.groups[1]) do c.state.is_apart[id] = nil end
     premise_open(c, "no sign that replica %d led: turncoat saw no proposal from it, no new view and no temporary "
@@ -77,21 +109,11 @@ return attack "silent-leader" {
   on_message = function(c, m, a)
     local s = c.state
     if m.from >= c.n and m.to < c.n then note_client(c, m) end
-    if not s.replaced and not s.is_apart[m.from] and (m.kind == "propose" or m.kind == "new_view") and is_own(m) then
-      local view, sequence = m:has("view") and m.view or 0, m:has("sequence") and m.sequence or nil
-      if c:is_traitor(m.from) then
-        has_led(c, "led, and its proposal was withheld")
-        s.view, s.sequence = view, math.max(sequence or 0, s.sequence or 0)
-      elseif s.led and (view > s.view or (sequence or 0) > s.sequence) then
-        is_replaced(c, ("replica %d took over"):format(m.from))
-      elseif has_missed_turn(c, m.from, view) then
-        is_replaced(c, ("its view %d had no proposal, and replica %d took over"):format(view - 1, m.from))
-      else
-        s.proposes = true
-        goes_on(c, view == s.view)
-      end
+    if not s.replaced and (m.kind == "propose" or m.kind == "new_view") and shows_author(c, m) then
+      note_proposal(c, m)
     end
     if not c:is_traitor(m.from) then return end
+    if s.relays and not is_own(m) then return end -- a hub withholds only what it has signed, or it would silence others
     if m.kind == "reply" and not a.replies then return end
     return drop("the leader is silent")
   end,
