@@ -57,8 +57,7 @@ static bool parse_command(struct tc_slice bytes, struct command *command)
            take_texts(&rest, head.variable_count, command->variables);
 }
 
-/* Gives a child no input, and `output` for all that it prints. */
-static bool set_streams(int output)
+bool tc_relay_set_streams(int output)
 {
     sigset_t none;
     const int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -91,7 +90,8 @@ static void execute_replica(const struct tc_relay_replica *replica, const struct
         return;
     if (output < 0)
         output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    if (output < 0 || !set_streams(output) || chdir(command->directory[0] ? command->directory : replica->directory))
+    if (output < 0 || !tc_relay_set_streams(output) ||
+        chdir(command->directory[0] ? command->directory : replica->directory))
         return;
     const pid_t pid = fork();
     if (pid > 0)
@@ -127,36 +127,48 @@ int tc_relay_start(const struct tc_relay_replica *replica, struct tc_slice bytes
 
 /* ---- its log ---- */
 
-/* True if the path names another file than `fd` by now. */
+/* True if the path names another file than `fd` by now, and the writer has moved there. Until then it may add to the
+ * old one. */
 static bool is_replaced(int fd, int next_fd)
 {
     struct stat old, now;
-    return fstat(next_fd, &now) == 0 && S_ISREG(now.st_mode) &&
+    return fstat(next_fd, &now) == 0 && S_ISREG(now.st_mode) && now.st_size > 0 &&
            (fstat(fd, &old) < 0 || old.st_ino != now.st_ino || old.st_dev != now.st_dev);
+}
+
+static void write_output(const char *bytes, size_t len)
+{
+    if (write(STDOUT_FILENO, bytes, len) != (ssize_t)len)
+        _exit(0);
+}
+
+static void copy_rest(int fd)
+{
+    static char bytes[TC_MUX_CHUNK_MAX];
+    for (ssize_t got; (got = read(fd, bytes, sizeof bytes)) > 0;)
+        write_output(bytes, (size_t)got);
 }
 
 /* Copies what is added to the file to the standard output, also after the file was rotated or truncated. */
 static _Noreturn void follow_file(int root_fd, const char *path)
 {
-    static char bytes[TC_MUX_CHUNK_MAX];
     struct pollfd closed = {.fd = STDOUT_FILENO};
     struct stat status;
     int fd = tc_process_open_file(root_fd, path);
     (void)lseek(fd, 0, SEEK_END);
-    for (;;) {
-        const ssize_t got = read(fd, bytes, sizeof bytes);
-        if (got > 0 ? write(STDOUT_FILENO, bytes, (size_t)got) != got : poll(&closed, 1, LOG_MS) > 0)
-            _exit(0);
-        if (got > 0 || fstat(fd, &status) < 0 || status.st_size > lseek(fd, 0, SEEK_CUR))
-            continue;
-        if (status.st_size < lseek(fd, 0, SEEK_CUR))
-            (void)lseek(fd, 0, SEEK_SET);
+    while (poll(&closed, 1, LOG_MS) <= 0) {
         const int next_fd = tc_process_open_file(root_fd, path);
         const bool moves = is_replaced(fd, next_fd);
+        if (fstat(fd, &status) == 0 && status.st_size < lseek(fd, 0, SEEK_CUR)) {
+            write_output(TC_RELAY_TRUNCATED, strlen(TC_RELAY_TRUNCATED));
+            (void)lseek(fd, 0, SEEK_SET);
+        }
+        copy_rest(fd);
         if (next_fd >= 0)
             close(moves ? fd : next_fd);
         fd = moves ? next_fd : fd;
     }
+    _exit(0);
 }
 
 static _Noreturn void read_log(const struct tc_relay *relay, const struct tc_mux_frame *frame, int output)
@@ -164,7 +176,7 @@ static _Noreturn void read_log(const struct tc_relay *relay, const struct tc_mux
     static struct command command;
     char path[PATH_MAX];
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (!set_streams(output))
+    if (!tc_relay_set_streams(output))
         _exit(1);
     tc_relay_close_from(STDERR_FILENO + 1);
     if (frame->kind == TC_MUX_FOLLOW_FILE) {

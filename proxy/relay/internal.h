@@ -5,6 +5,7 @@
 
 #include "proxy/base/net/listen.h"
 #include "proxy/nodes/sockets/survey.h"
+#include "proxy/relay/mux/ending.h"
 #include "proxy/relay/mux/mux.h"
 
 #include <limits.h>
@@ -34,6 +35,17 @@ struct tc_relay_rules {
     size_t source_count;
 };
 
+#define TC_RELAY_UNIT_SIZE 256
+
+struct tc_relay_service {
+    enum tc_unit_state state; /* the rest is valid unless this is TC_UNIT_NONE */
+    pid_t pid;
+    bool has_watchdog;
+    char unit[TC_RELAY_UNIT_SIZE];
+    char invocation[64]; /* differs after each start of the unit */
+    long restarts;       /* that systemd had made by itself until then */
+};
+
 struct tc_relay_replica {
     struct tc_relay_search search; /* its port is 0 until turncoat has sent it */
     struct tc_socket_end listener;
@@ -43,6 +55,7 @@ struct tc_relay_replica {
     /* Of its last process: */
     char program[PATH_MAX], directory[PATH_MAX];
     struct tc_process_user user;
+    struct tc_relay_service service;
     pid_t holder;  /* the child that keeps it paused; 0: none */
     int holder_fd; /* valid with `holder`, which ends when this is closed */
 };
@@ -105,6 +118,19 @@ int tc_relay_find_process(struct tc_relay *relay);
 enum tc_relay_owner tc_relay_find_owner(struct tc_relay *relay, uint16_t port);
 int tc_relay_act(struct tc_relay *relay, enum tc_verb verb, struct tc_slice command);
 
+/* ---- service.c. A call of systemctl blocks for at most two seconds; EIO: it has failed ---- */
+
+void tc_relay_find_service(pid_t pid, struct tc_relay_service *service);
+struct tc_ending tc_relay_explain_exit(const struct tc_relay_service *service); /* call it as the process ends */
+/* These only queue the job. */
+int tc_relay_stop_service(const struct tc_relay_service *service);
+int tc_relay_start_service(const struct tc_relay_service *service);
+/* The parsers behind them. `groups` is the text of /proc/PID/cgroup; false: it names no service of the system.
+ * `answer` is a line end and the output of 'systemctl show'. */
+bool tc_relay_parse_unit(const char *groups, char unit[static TC_RELAY_UNIT_SIZE]);
+enum tc_unit_state tc_relay_parse_state(const char *answer);
+struct tc_ending tc_relay_parse_ending(const struct tc_relay_service *service, const char *answer);
+
 /* ---- pause.c ---- */
 
 /* Returns once the process stands still. ETIMEDOUT: it does not, and was resumed. */
@@ -119,5 +145,7 @@ int tc_relay_start(const struct tc_relay_replica *replica, struct tc_slice bytes
 void tc_relay_follow(struct tc_relay *relay, const struct tc_mux_frame *frame);
 /* For a forked child: closes all descriptors from this one on. */
 void tc_relay_close_from(int first);
+/* For a forked child: gives it no input, `output` for all that it prints, and the default for each signal. */
+bool tc_relay_set_streams(int output);
 
 #endif

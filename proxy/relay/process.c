@@ -62,12 +62,14 @@ static void handle_exit(void *self, uint32_t events)
     struct tc_relay *relay = self;
     struct tc_relay_replica *replica = &relay->replica;
     const int status = read_status(replica);
-    const int known = WIFSIGNALED(status) ? -WTERMSIG(status) : WEXITSTATUS(status);
     tc_relay_resume(replica);
+    struct tc_ending ending = tc_relay_explain_exit(&replica->service);
+    if (status >= 0)
+        ending.status = WIFSIGNALED(status) ? -WTERMSIG(status) : WEXITSTATUS(status);
     tc_loop_remove(relay->loop, &replica->watch);
     close(replica->pid_fd);
     replica->pid = 0;
-    tc_mux_tell(&relay->mux, TC_MUX_EXITED, 0, status < 0 ? TC_STATUS_UNKNOWN : known);
+    tc_mux_tell(&relay->mux, TC_MUX_EXITED, ending.ender, ending.status);
 }
 
 /* ---- finding it ---- */
@@ -157,6 +159,8 @@ int tc_relay_find_process(struct tc_relay *relay)
     read_program(pid, replica->program);
     replica->pid = pid;
     replica->pid_fd = fd;
+    tc_relay_find_service(pid, &replica->service);
+    tc_mux_tell(&relay->mux, TC_MUX_SERVICE, 0, replica->service.state);
     return 0;
 }
 
@@ -178,20 +182,34 @@ enum tc_relay_owner tc_relay_find_owner(struct tc_relay *relay, uint16_t port)
     return owner;
 }
 
+/* The order to stop the unit keeps systemd from starting it again. It also sends SIGTERM, which a replica that is to be
+ * killed must not handle. */
+static int end_service(struct tc_relay_replica *replica, enum tc_verb verb)
+{
+    if (verb == TC_KILL)
+        (void)tc_relay_pause(replica);
+    const int reason = tc_relay_stop_service(&replica->service);
+    return reason == 0 && verb == TC_KILL ? send_signal(replica->pid_fd, SIGKILL) : reason;
+}
+
 int tc_relay_act(struct tc_relay *relay, enum tc_verb verb, struct tc_slice command)
 {
     struct tc_relay_replica *replica = &relay->replica;
+    const bool is_service = replica->service.state == TC_UNIT_READY;
     int reason = 0;
+    if (verb == TC_RESTART && (replica->pid || !replica->program[0]))
+        return EBUSY;
     if (verb == TC_RESTART)
-        return replica->pid || !replica->program[0] ? EBUSY : tc_relay_start(replica, command);
+        return is_service ? tc_relay_start_service(&replica->service) : tc_relay_start(replica, command);
     if (!replica->pid)
         return ESRCH;
     if (verb == TC_PAUSE)
         return tc_relay_pause(replica);
-    if (verb == TC_STOP || verb == TC_KILL)
-        reason = send_signal(replica->pid_fd, verb == TC_STOP ? SIGTERM : SIGKILL);
-    else if (verb != TC_RESUME)
+    if (verb != TC_STOP && verb != TC_KILL && verb != TC_RESUME)
         return EINVAL;
+    if (verb != TC_RESUME)
+        reason =
+            is_service ? end_service(replica, verb) : send_signal(replica->pid_fd, verb == TC_STOP ? SIGTERM : SIGKILL);
     tc_relay_resume(replica); /* a paused process cannot handle SIGTERM, and a traced one cannot end */
     return reason;
 }
