@@ -6,6 +6,7 @@
 #include "proxy/base/names.h"
 #include "proxy/base/notes.h"
 #include "proxy/nodes/running/running.h"
+#include "proxy/worlds/live/output.h"
 #include "rpc.h"
 #include "settings.h"
 #include "sides.h"
@@ -28,27 +29,51 @@ static void report_process(void *self, uint16_t node, bool is_new_relay)
     tc_live_report_process(nodes->live, node);
 }
 
-static void report_exit(void *self, uint16_t node, int status, enum tc_exit_cause cause)
+/* Each exit ends an incarnation, whoever has caused it. */
+static void report_exit(void *self, uint16_t node, struct tc_exit_facts facts)
 {
     const struct tc_run_nodes *nodes = self;
-    char text[96];
+    char text[TC_ERROR_TEXT_MAX];
     const struct tc_observation note = {
         .kind = TC_OBS_NOTE, .note.kind = TC_NOTE_NODE, .node = node, .peer = TC_NODE_NONE, .text = text};
-    (void)snprintf(text, sizeof text, "the process of replica %u ended, and turncoat did not end it", node);
-    /* Exit code 0 may be the replica's own decision, or its answer to an operator's signal. */
-    if (cause == TC_EXIT_STOPPED && status == 0 && tc_live_has_begun(nodes->live) && nodes->session->judge)
-        tc_judge_leave_open(nodes->session->judge, "run", text);
-    /* Until the run begins, the operator of replicas that dial turncoat may configure and restart them. */
-    if (cause == TC_EXIT_STOPPED || (cause == TC_EXIT_CRASHED && !nodes->intercept && !tc_live_has_begun(nodes->live)))
+    facts.is_set_up = nodes->intercept || tc_live_has_begun(nodes->live);
+    const struct tc_exit_verdict verdict = tc_exit_judge(&facts);
+    (void)snprintf(text, sizeof text, "the process of replica %u ended, and turncoat did not end it: %s", node,
+                   verdict.why);
+    if (verdict.why[0])
         tc_live_tell_fact(nodes->live, &note);
-    else
-        tc_live_report_exit(nodes->live, node, status, cause == TC_EXIT_CRASHED);
+    if (verdict.cause == TC_EXIT_UNKNOWN && nodes->session->judge)
+        tc_judge_leave_open(nodes->session->judge, "run", text);
+    tc_live_report_exit(nodes->live, node, facts.ending.status, verdict.cause == TC_EXIT_CRASHED);
 }
 
-static void add_output(void *self, uint16_t node, int fd)
+static void pass_output(void *self, uint16_t node, enum tc_output_event event, struct tc_slice text)
 {
     const struct tc_run_nodes *nodes = self;
-    tc_live_add_output(nodes->live, node, fd);
+    if (event == TC_OUTPUT_BEGIN)
+        tc_live_begin_output(nodes->live, node);
+    else if (event == TC_OUTPUT_TEXT)
+        tc_live_feed_output(nodes->live, node, text);
+    else if (event == TC_OUTPUT_PAUSE)
+        tc_live_pause_output(nodes->live, node);
+    else
+        tc_live_skip_output(nodes->live, node);
+}
+
+/* The replica may decide or halt unseen, so missing progress accuses nobody, and the run cannot pass. */
+static void report_unobserved(void *self, uint16_t node, const char *why)
+{
+    const struct tc_run_nodes *nodes = self;
+    char text[TC_ERROR_TEXT_MAX];
+    const struct tc_observation note = {
+        .kind = TC_OBS_NOTE, .note.kind = TC_NOTE_NODE, .node = node, .peer = TC_NODE_NONE, .text = text};
+    (void)snprintf(text, sizeof text, "replica %u was not observed to the end: %s", node, why);
+    tc_live_tell_fact(nodes->live, &note);
+    if (!nodes->session->judge)
+        return;
+    tc_judge_executions_partial(nodes->session->judge);
+    tc_judge_excuse(nodes->session->judge, text);
+    tc_judge_unsure(nodes->session->judge, text);
 }
 
 static void report_failure(void *self, uint16_t node, enum tc_verb verb, const char *why)
@@ -89,8 +114,15 @@ static void pass_frame(void *self, uint16_t node, const struct tc_mux_frame *fra
 
 static int watch_replicas(void *self, struct tc_loop *loop, struct tc_error *err)
 {
-    const struct tc_running_sink sink = {self,           report_process, report_exit, add_output,
-                                         report_failure, forget_relay,   report_loss, pass_frame};
+    const struct tc_running_sink sink = {.self = self,
+                                         .found = report_process,
+                                         .exited = report_exit,
+                                         .output = pass_output,
+                                         .unobserved = report_unobserved,
+                                         .failed = report_failure,
+                                         .detached = forget_relay,
+                                         .lost = report_loss,
+                                         .frame = pass_frame};
     const struct tc_run_nodes *nodes = self;
     uint32_t watched = 0;
     for (uint16_t node = 0; node < nodes->session->cluster.n; node++)

@@ -18,22 +18,25 @@ static bool is_fault(const struct tc_exit_facts *facts)
            (number == SIGABRT && !facts->was_paused);
 }
 
-static struct tc_exit_verdict judge_status(int status)
+static struct tc_exit_verdict judge_status(const struct tc_exit_facts *facts)
 {
+    const int status = facts->ending.status;
     if (status == TC_STATUS_UNKNOWN)
         return (struct tc_exit_verdict){TC_EXIT_UNKNOWN, "its exit code could not be read"};
     if (status == 0)
         return (struct tc_exit_verdict){TC_EXIT_UNKNOWN, "it exited with code 0, by itself or at a signal"};
-    if (is_stop_signal(-status) || is_stop_signal(status - SIGNALLED))
-        return (struct tc_exit_verdict){TC_EXIT_STOPPED, "it was stopped by a signal"};
-    return (struct tc_exit_verdict){TC_EXIT_CRASHED, ""};
+    if (!is_stop_signal(-status) && !is_stop_signal(status - SIGNALLED))
+        return (struct tc_exit_verdict){TC_EXIT_CRASHED, ""};
+    if (facts->may_be_probed)
+        return (struct tc_exit_verdict){TC_EXIT_UNKNOWN, "its operator or a failed liveness probe stopped it"};
+    return (struct tc_exit_verdict){TC_EXIT_STOPPED, "it was stopped by a signal"};
 }
 
 static struct tc_exit_verdict judge_ending(const struct tc_exit_facts *facts)
 {
     switch (facts->ending.ender) {
     case TC_ENDER_NONE:
-        return judge_status(facts->ending.status);
+        return judge_status(facts);
     case TC_ENDER_OPERATOR:
         return (struct tc_exit_verdict){TC_EXIT_STOPPED, "its operator stopped it"};
     case TC_ENDER_LIMIT:

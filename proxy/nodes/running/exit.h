@@ -8,9 +8,10 @@
 
 struct tc_exit_facts {
     struct tc_ending ending;
-    bool is_asked;   /* turncoat had ordered its end */
-    bool was_paused; /* by turncoat, at any time */
-    bool is_set_up;  /* false: the run still waits for the operator to configure and restart the replicas */
+    bool is_asked;      /* turncoat had ordered its end */
+    bool was_paused;    /* by turncoat, at any time */
+    bool may_be_probed; /* it ran in a pod, and only its relay has told of the end */
+    bool is_set_up;     /* false: the run still waits for the operator to configure and restart the replicas */
 };
 
 enum tc_exit_cause {

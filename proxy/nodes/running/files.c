@@ -126,6 +126,36 @@ static const char *place_path(const struct tc_running_replica *replica, const ch
     return path;
 }
 
+/* The directory of a container is not this machine's. */
+static bool has_start(const struct tc_running_replica *replica)
+{
+    const struct tc_start_spec *start = &replica->given->start;
+    return start->argument_count > 0 && !tc_start_has_image(start) && start->container.entrypoint.count == 0 &&
+           (replica->location.way == TC_WAY_SSH || !tc_running_has_own_network(replica->node));
+}
+
+const char *tc_running_start_obstacle(const struct tc_running_replica *replica)
+{
+    static const char *const of_units[TC_UNIT_COUNT] = {
+        [TC_UNIT_UNREAD] = "systemctl does not describe its unit",
+        [TC_UNIT_FORBIDDEN] = "its unit may not be stopped and started by hand, or only by root",
+        [TC_UNIT_TRANSIENT] = "its unit is transient, so it would be gone after a stop",
+        [TC_UNIT_CHANGED] = "the files of its unit have changed: run 'systemctl daemon-reload'",
+        [TC_UNIT_NEEDED] = "other units would stop with its unit, and not start again",
+    };
+    const struct tc_cluster_node *given = replica->given;
+    char log[2 * TC_PATH_MAX];
+    if (replica->contact && replica->contact->service != TC_UNIT_NONE)
+        return of_units[replica->contact->service];
+    if (!has_start(replica))
+        return "the cluster file gives no `start` by which to start it again";
+    if (given->log_command.count > 0)
+        return "its `log` is a command, which would miss the output after a restart by `start`: name a file as `log`";
+    if (given->log[0] && !place_path(replica, given->log, log)[0])
+        return "its `log` is a file of this machine, which would miss the output after a restart by `start`";
+    return NULL;
+}
+
 void tc_running_send_start(struct tc_running_replica *replica)
 {
     char directory[2 * TC_PATH_MAX], log[2 * TC_PATH_MAX];
@@ -141,7 +171,7 @@ void tc_running_send_start(struct tc_running_replica *replica)
 
 /* ---- the log ---- */
 
-static bool has_relayed_log(const struct tc_running_replica *replica)
+bool tc_running_has_relayed_log(const struct tc_running_replica *replica)
 {
     const struct tc_cluster_node *given = replica->given;
     return given->log_command.count > 0 || is_inside(replica, given->log, given->log);
@@ -150,14 +180,16 @@ static bool has_relayed_log(const struct tc_running_replica *replica)
 bool tc_running_has_output(uint16_t node)
 {
     const struct tc_running_replica *replica = tc_running_get(node);
-    return replica && (has_relayed_log(replica) || (!replica->given->log[0] && tc_running_engine(replica)));
+    return replica && (tc_running_has_relayed_log(replica) || (!replica->given->log[0] && tc_running_engine(replica)));
 }
 
-static int check_file(const struct tc_running_replica *replica, struct tc_error *err)
+int tc_running_check_log(const struct tc_running_replica *replica, struct tc_error *err)
 {
     struct tc_inspected process;
     const char *path = replica->given->log;
     char byte;
+    if (!is_inside(replica, path, path))
+        return 0;
     if (tc_is_pattern(path))
         return tc_error_set(err, TC_EUSAGE, "expected the name of one file of the replica, found the pattern %s", path);
     const ssize_t got =
@@ -169,8 +201,7 @@ static int check_file(const struct tc_running_replica *replica, struct tc_error 
                                    strerror((int)-got));
 }
 
-/* Returns the descriptor from which the log is read. */
-static int follow_by_relay(const struct tc_running_replica *replica, struct tc_error *err)
+int tc_running_follow_by_relay(const struct tc_running_replica *replica, struct tc_error *err)
 {
     const struct tc_cluster_node *given = replica->given;
     struct tc_mux *mux = &replica->contact->mux;
@@ -187,29 +218,4 @@ static int follow_by_relay(const struct tc_running_replica *replica, struct tc_e
     if (stream)
         tc_mux_pump(stream);
     return pair[1];
-}
-
-static int follow_by_engine(struct tc_running_replica *replica, bool from_start, struct tc_error *err)
-{
-    (void)tc_tool_end(&replica->log, 0);
-    const int status =
-        tc_running_engine(replica)->follow(&replica->location, &replica->instance, from_start, &replica->log, err);
-    const int fd = status < 0 ? status : replica->log.fd;
-    replica->log.fd = -1;
-    return fd;
-}
-
-int tc_running_follow_log(struct tc_running_replica *replica, bool is_first, struct tc_error *err)
-{
-    const bool is_relayed = has_relayed_log(replica);
-    const bool has_ended = replica->is_new_relay || (!is_relayed && !tc_tool_is_running(&replica->log));
-    if (!tc_running_has_output(replica->node) || !has_ended || !tc_running->sink.output)
-        return 0;
-    if (is_first && is_relayed && replica->given->log_command.count == 0 && check_file(replica, err) < 0)
-        return TC_EUSAGE;
-    const int fd =
-        is_relayed ? follow_by_relay(replica, err) : follow_by_engine(replica, replica->is_new_relay && !is_first, err);
-    if (fd >= 0)
-        tc_running->sink.output(tc_running->sink.self, replica->node, fd);
-    return fd < 0 ? fd : 0;
 }

@@ -44,14 +44,14 @@ struct tc_running_replica {
     uint64_t network; /* on this machine: the number of its network namespace */
     struct tc_error missing;
     struct tc_running_job job;
-    struct tc_tool log; /* the engine's command that prints its output */
+    struct tc_tool log;            /* the engine's command that prints its output */
+    struct tc_running_log *output; /* log.c; NULL: none is followed */
 
-    bool is_up;        /* the sink believes that it has a process */
-    bool is_new_relay; /* no process was reported with this contact yet */
-    bool is_lost;      /* for good */
-    bool has_exit;     /* its process has ended, which is reported at `exit_ns` */
-    int exit_status;
-    bool is_removed; /* with its container */
+    bool is_up;                /* the sink believes that it has a process */
+    bool is_new_relay;         /* no process was reported with this contact yet */
+    bool is_lost;              /* for good */
+    bool has_exit;             /* its process has ended, which is reported at `exit_ns` */
+    struct tc_exit_facts exit; /* of the present process, as far as they are known */
     uint64_t exit_ns;
     /* TC_STOP, TC_KILL or TC_RESTART; TC_FORWARD: none. The first was ordered for the present process. */
     enum tc_verb asked, for_engine, for_next_process;
@@ -70,12 +70,18 @@ struct tc_running {
     struct tc_running_sink sink;
     struct tc_loop_watch timer_watch;
     uint64_t ping_ns;
+    uint64_t end_ns; /* when the run ended; 0: it goes on */
+    bool is_closing;
     uint16_t count;
     struct tc_running_replica replicas[];
 };
 
 /* NULL: no cluster is open. */
 extern struct tc_running *tc_running;
+
+/* The sink is not called once the run has ended. */
+#define TC_RUNNING_REPORT(event, ...)                                                                                  \
+    (tc_running->sink.event ? tc_running->sink.event(tc_running->sink.self, __VA_ARGS__) : (void)0)
 
 /* NULL: there is no such replica. */
 static inline struct tc_running_replica *tc_running_get(uint16_t node)
@@ -106,10 +112,28 @@ void tc_running_unwatch(void);
 
 /* ---- files.c ---- */
 
-/* Follows the replica's log, unless that is a file of this machine or is followed already. TC_EUSAGE, TC_EIO. */
-int tc_running_follow_log(struct tc_running_replica *replica, bool is_first, struct tc_error *err);
+/* Why a replica without an engine could not be started again as it was; NULL: it could. Static. */
+const char *tc_running_start_obstacle(const struct tc_running_replica *replica);
 /* Sends the command that starts the replica to its relay. */
 void tc_running_send_start(struct tc_running_replica *replica);
 void tc_running_free_copies(void);
+/* True if its log is a command, or one of its own files. */
+bool tc_running_has_relayed_log(const struct tc_running_replica *replica);
+/* TC_EUSAGE: the log is one of its own files, which cannot be read. */
+int tc_running_check_log(const struct tc_running_replica *replica, struct tc_error *err);
+/* Returns the descriptor from which such a log is read from now on, or TC_EIO. */
+int tc_running_follow_by_relay(const struct tc_running_replica *replica, struct tc_error *err);
+
+/* ---- log.c ---- */
+
+/* Follows the log of a replica with a new relay, unless it is a file of this machine. TC_EUSAGE, TC_EIO, TC_EMEMORY. */
+int tc_running_follow_log(struct tc_running_replica *replica, bool is_first, struct tc_error *err);
+/* Replaces a stream that has ended or is silent, or reports that the replica is unobserved. */
+void tc_running_advance_log(struct tc_running_replica *replica);
+/* Passes on what has arrived, also an unfinished line. */
+void tc_running_drain_log(struct tc_running_replica *replica);
+/* True until it is known whether lines are missing. */
+bool tc_running_is_log_in_doubt(const struct tc_running_replica *replica);
+void tc_running_free_log(struct tc_running_replica *replica);
 
 #endif

@@ -4,20 +4,30 @@
  *   running.c   opens and closes the cluster, and answers questions about it
  *   jobs.c      does in threads what blocks: it starts relays, and calls the engines
  *   watch.c     follows each replica during a run, and acts on it
- *   files.c     reads a replica's files and its log */
+ *   exit.c      judges why a replica's process has ended
+ *   files.c     reads a replica's files, and sends commands to its relay
+ *   log.c       follows a replica's log, which reader.c splits into lines */
 #ifndef TC_RUNNING_H
 #define TC_RUNNING_H
 
 #include "contact.h"
 #include "lua/host/config/scenario.h"
 
+enum tc_output_event {
+    TC_OUTPUT_BEGIN, /* of the log, or of that of a new container */
+    TC_OUTPUT_TEXT,
+    TC_OUTPUT_PAUSE, /* no more text can be read for now */
+    TC_OUTPUT_GAP    /* the log's file was truncated */
+};
+
 /* What happens during a run. These are only called from the loop, and never from a function of this header. */
 struct tc_running_sink {
     void *self;
     /* The replica has a new process. With `is_new_relay`, that may have run for a moment without a relay. */
     void (*found)(void *self, uint16_t node, bool is_new_relay);
-    void (*exited)(void *self, uint16_t node, int status, enum tc_exit_cause cause); /* status: see TC_MUX_EXITED */
-    void (*output)(void *self, uint16_t node, int fd); /* the sink reads the replica's log there, and closes it */
+    void (*exited)(void *self, uint16_t node, struct tc_exit_facts facts); /* the sink corrects `is_set_up` */
+    void (*output)(void *self, uint16_t node, enum tc_output_event event, struct tc_slice text); /* borrowed */
+    void (*unobserved)(void *self, uint16_t node, const char *why); /* no more of its log will come */
     void (*failed)(void *self, uint16_t node, enum tc_verb verb, const char *why);
     void (*detached)(void *self, uint16_t node);              /* its contact is about to be freed */
     void (*lost)(void *self, uint16_t node, const char *why); /* its relay has ended, but not with the replica */
@@ -64,8 +74,15 @@ int tc_running_watch(struct tc_loop *loop, const struct tc_running_sink *sink, s
  * TC_ENOT_FOUND: the replica has no process; TC_EUNSUPPORTED with the obstacle. */
 int tc_running_act(uint16_t node, enum tc_verb verb, struct tc_error *err);
 
-/* True while an exit or a loss is not yet reported. */
+/* Call it once the run has ended. True while an exit or a loss is not yet reported, or a log is in doubt. */
 bool tc_running_is_busy(void);
+
+/* Ends the reports to the sink, resumes what turncoat has paused, and orders the start of what it has stopped or
+ * killed. It blocks for at most 30 s. Safe if nothing is watched, and a second time. */
+void tc_running_revive(void);
+
+/* After that, and until the close: serves the relays once without blocking, and gives new containers theirs. */
+void tc_running_turn(void);
 
 /* ---- files.c ---- */
 

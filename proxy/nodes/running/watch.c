@@ -11,52 +11,58 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#define TICK_MS     25
-#define PING_NS     UINT64_C(500000000)
-#define SILENCE_NS  (TC_RELAY_LEASE_NS - 2 * PING_NS) /* after which a relay may soon restore its network */
-#define LAST_LOG_NS UINT64_C(300000000)               /* for the last lines of a crashed replica to arrive */
-#define RETRY_NS    UINT64_C(200000000)               /* between two tries to attach, and */
-#define QUICK_TRIES 100                               /* after so many, ten times as long */
-#define START_NS    UINT64_C(60000000000)             /* for a restarted replica to listen */
-#define REVIVE_NS   UINT64_C(30000000000)             /* at the end, for killed replicas to be started */
-
-/* The sink is not called once the run has ended. */
-#define REPORT(event, ...)                                                                                             \
-    (tc_running->sink.event ? tc_running->sink.event(tc_running->sink.self, __VA_ARGS__) : (void)0)
+#define TICK_MS      25
+#define PING_NS      UINT64_C(500000000)
+#define SILENCE_NS   (TC_RELAY_LEASE_NS - 2 * PING_NS) /* after which a relay may soon restore its network */
+#define LAST_LOG_NS  UINT64_C(300000000)               /* for the last lines of a crashed replica to arrive */
+#define CONTAINER_NS UINT64_C(1000000000)              /* for a container to end with its replica */
+#define RETRY_NS     UINT64_C(200000000)               /* between two tries to attach, and */
+#define QUICK_TRIES  100                               /* after so many, ten times as long */
+#define START_NS     UINT64_C(60000000000)             /* for a restarted replica to listen */
+#define REVIVE_NS    UINT64_C(30000000000)             /* at the end, for killed replicas to be started */
 
 /* ---- the process ---- */
 
-static void record_exit(struct tc_running_replica *replica, int status, bool is_removed)
+/* The report waits for the end of the container, whose engine knows more, and for the last words of a crash. Otherwise
+ * it must precede the lines of the next process. */
+static uint64_t find_exit_delay_ns(const struct tc_running_replica *replica)
 {
-    if (!replica->is_up || replica->has_exit)
-        return;
-    const bool awaits_log = replica->asked == TC_FORWARD && tc_running_has_output(replica->node);
-    replica->has_exit = true;
-    replica->exit_status = is_removed ? TC_STATUS_UNKNOWN : status;
-    replica->is_removed = is_removed;
-    replica->exit_ns = tc_loop_clock_ns() + (awaits_log ? LAST_LOG_NS : 0);
+    if (replica->asked != TC_FORWARD)
+        return 0;
+    if (tc_running_engine(replica))
+        return replica->contact ? CONTAINER_NS : LAST_LOG_NS;
+    const bool is_crash = tc_exit_judge(&replica->exit).cause == TC_EXIT_CRASHED;
+    return is_crash && tc_running_has_output(replica->node) ? LAST_LOG_NS : 0;
 }
 
-static enum tc_exit_cause find_cause(const struct tc_running_replica *replica)
+/* An engine may report the exit after the relay has. Its status is that of the container's first process, which need
+ * not be the replica's. */
+static void record_exit(struct tc_running_replica *replica, struct tc_ending ending, bool is_of_engine)
 {
-    const int status = replica->exit_status;
-    if (replica->asked != TC_FORWARD)
-        return TC_EXIT_ASKED;
-    return replica->is_removed || status == 0 || status == -SIGTERM || status == -SIGINT || status == -SIGHUP
-               ? TC_EXIT_STOPPED
-               : TC_EXIT_CRASHED;
+    if (!replica->is_up)
+        return;
+    if (replica->has_exit && replica->exit.ending.status != TC_STATUS_UNKNOWN)
+        ending.status = replica->exit.ending.status;
+    replica->has_exit = replica->exit.is_set_up = true;
+    replica->exit.ending = ending;
+    replica->exit.may_be_probed = !is_of_engine && replica->location.way == TC_WAY_KUBERNETES;
+    replica->exit_ns = tc_loop_clock_ns() + find_exit_delay_ns(replica);
 }
 
 static void report_exit(struct tc_running_replica *replica)
 {
-    const enum tc_exit_cause cause = find_cause(replica);
-    const int signal_number = replica->asked == TC_STOP ? SIGTERM : SIGKILL;
-    replica->is_killed = cause == TC_EXIT_ASKED && (replica->asked != TC_STOP || tc_running_engine(replica));
+    tc_running_drain_log(replica);
+    struct tc_exit_facts facts = replica->exit;
+    facts.is_asked = replica->asked != TC_FORWARD;
+    if (facts.is_asked)
+        facts.ending.status = replica->asked == TC_STOP ? -SIGTERM : -SIGKILL;
+    replica->is_killed = facts.is_asked;
     replica->wants_start = replica->asked == TC_RESTART;
     replica->is_up = replica->has_exit = false;
+    replica->exit = (struct tc_exit_facts){0};
     replica->asked = replica->for_engine = TC_FORWARD;
     replica->tries = 0;
-    REPORT(exited, replica->node, cause == TC_EXIT_ASKED ? -signal_number : replica->exit_status, cause);
+    TC_RUNNING_REPORT(exited, replica->node, facts);
 }
 
 static void report_process(struct tc_running_replica *replica)
@@ -65,11 +71,11 @@ static void report_process(struct tc_running_replica *replica)
     const bool is_new_relay = replica->is_new_relay;
     const enum tc_verb waiting = replica->for_next_process;
     if (tc_running_follow_log(replica, false, &err) < 0)
-        REPORT(failed, replica->node, TC_RESTART, err.text);
+        TC_RUNNING_REPORT(unobserved, replica->node, err.text);
     replica->is_up = true;
     replica->is_new_relay = replica->is_killed = replica->is_starting = replica->wants_start = false;
     replica->for_next_process = TC_FORWARD;
-    REPORT(found, replica->node, is_new_relay);
+    TC_RUNNING_REPORT(found, replica->node, is_new_relay);
     if (waiting != TC_FORWARD)
         (void)tc_running_act(replica->node, waiting, NULL);
 }
@@ -103,6 +109,7 @@ int tc_running_act(uint16_t node, enum tc_verb verb, struct tc_error *err)
     const bool is_pause = verb == TC_PAUSE || verb == TC_RESUME;
     if (obstacle)
         return tc_error_set(err, TC_EUNSUPPORTED, "%s", obstacle);
+    replica->exit.was_paused |= replica->is_up && verb == TC_PAUSE;
     if (replica->is_up && is_pause && replica->asked == TC_FORWARD)
         tell_relay(replica, verb);
     else if (replica->is_up && !is_pause)
@@ -136,7 +143,7 @@ static void report_failure(struct tc_running_replica *replica, enum tc_verb verb
         replica->asked = TC_FORWARD;
         tell_relay(replica, TC_RESUME);
     }
-    REPORT(failed, replica->node, verb, why);
+    TC_RUNNING_REPORT(failed, replica->node, verb, why);
 }
 
 /* ---- relays ---- */
@@ -156,7 +163,8 @@ static void handle_frame(void *self, const struct tc_mux_frame *frame)
     struct tc_running_replica *replica = self;
     if (frame->kind == TC_MUX_EXITED) {
         const bool is_valid = frame->value > -NSIG && frame->value < TC_STATUS_UNKNOWN;
-        record_exit(replica, is_valid ? frame->value : TC_STATUS_UNKNOWN, false);
+        const enum tc_ender ender = frame->id < TC_ENDER_COUNT ? (enum tc_ender)frame->id : TC_ENDER_UNKNOWN;
+        record_exit(replica, (struct tc_ending){is_valid ? frame->value : TC_STATUS_UNKNOWN, ender}, false);
     } else if (frame->kind == TC_MUX_FOUND && replica->contact->pid) {
         if (replica->has_exit)
             report_exit(replica);
@@ -165,7 +173,7 @@ static void handle_frame(void *self, const struct tc_mux_frame *frame)
     } else if (frame->kind == TC_MUX_ACTED) {
         handle_result(replica, frame);
     } else if (tc_running->sink.frame) {
-        REPORT(frame, replica->node, frame);
+        TC_RUNNING_REPORT(frame, replica->node, frame);
     } else if (frame->fd >= 0) {
         close(frame->fd);
     }
@@ -192,7 +200,7 @@ static int watch_contact(struct tc_running_replica *replica)
 static struct tc_contact *detach_contact(struct tc_running_replica *replica)
 {
     struct tc_contact *contact = replica->contact;
-    REPORT(detached, replica->node);
+    TC_RUNNING_REPORT(detached, replica->node);
     tc_loop_remove(tc_running->loop, &replica->watch);
     replica->contact = NULL;
     return contact;
@@ -240,9 +248,9 @@ static void take_job(struct tc_running_replica *replica)
         report_failure(replica, job->verb, job->error.text);
     } else if (kind == TC_JOB_CHECK && job->error.code) {
         replica->is_lost = true;
-        REPORT(lost, replica->node, job->error.text);
+        TC_RUNNING_REPORT(lost, replica->node, job->error.text);
     } else if (kind == TC_JOB_CHECK) {
-        record_exit(replica, job->ending.status, job->ending.ender == TC_ENDER_OPERATOR);
+        record_exit(replica, job->ending, true);
     }
 }
 
@@ -250,16 +258,24 @@ static void take_job(struct tc_running_replica *replica)
 static bool needs_search(const struct tc_running_replica *replica)
 {
     const bool may_move = !tc_way_is_remote(replica->location.way);
-    return tc_running->sink.found && !replica->is_up && replica->location.way != TC_WAY_ELSEWHERE &&
+    return !tc_running->is_closing && !replica->is_up && replica->location.way != TC_WAY_ELSEWHERE &&
            (!replica->contact || may_move) && tc_loop_clock_ns() >= replica->retry_ns;
+}
+
+/* True from the end of its relay until the engine has said why. */
+static bool is_checked(const struct tc_running_replica *replica)
+{
+    return replica->job.kind == TC_JOB_CHECK || (replica->contact && replica->contact->mux.reason);
 }
 
 static void advance_replica(struct tc_running_replica *replica)
 {
     if (replica->job.kind != TC_JOB_NONE && atomic_load(&replica->job.is_done))
         take_job(replica);
-    if (replica->has_exit && tc_loop_clock_ns() >= replica->exit_ns)
+    if (replica->has_exit && tc_loop_clock_ns() >= replica->exit_ns &&
+        (replica->asked != TC_FORWARD || !is_checked(replica)))
         report_exit(replica);
+    tc_running_advance_log(replica);
     if (replica->wants_start)
         start_process(replica);
     if (replica->is_starting && tc_loop_clock_ns() > replica->start_ns + START_NS)
@@ -336,14 +352,15 @@ int tc_running_watch(struct tc_loop *loop, const struct tc_running_sink *sink, s
 /* True while the replica is on its way down. */
 static bool is_ending(const struct tc_running_replica *replica)
 {
-    const bool is_checked = replica->job.kind == TC_JOB_CHECK || (replica->contact && replica->contact->mux.reason);
-    return !replica->is_lost && (replica->has_exit || is_checked);
+    return !replica->is_lost && (replica->has_exit || is_checked(replica));
 }
 
 bool tc_running_is_busy(void)
 {
+    if (tc_running && !tc_running->end_ns)
+        tc_running->end_ns = tc_loop_clock_ns();
     for (uint16_t node = 0; tc_running && node < tc_running->count; node++)
-        if (is_ending(&tc_running->replicas[node]))
+        if (is_ending(&tc_running->replicas[node]) || tc_running_is_log_in_doubt(&tc_running->replicas[node]))
             return true;
     return false;
 }
@@ -354,26 +371,47 @@ static bool revive_replica(struct tc_running_replica *replica)
     const bool can_start = !tc_running_obstacle(replica->node, TC_RESTART);
     replica->for_next_process = TC_FORWARD;
     replica->wants_start |= replica->is_killed && can_start;
-    if (replica->contact)
-        (void)tc_loop_turn(replica->contact->loop, 0);
-    const bool is_dying = replica->asked != TC_FORWARD && can_start && !replica->is_lost &&
-                          (replica->asked != TC_STOP || tc_running_engine(replica));
+    const bool is_dying = replica->asked != TC_FORWARD && can_start && !replica->is_lost;
     return is_dying || replica->wants_start || replica->for_engine != TC_FORWARD || replica->job.kind == TC_JOB_ACT;
 }
 
-void tc_running_unwatch(void)
+void tc_running_turn(void)
 {
-    const uint64_t until_ns = tc_loop_clock_ns() + REVIVE_NS;
-    if (!tc_running->loop)
+    if (!tc_running || !tc_running->loop)
+        return;
+    for (uint16_t node = 0; node < tc_running->count; node++)
+        if (tc_running->replicas[node].contact)
+            (void)tc_loop_turn(tc_running->replicas[node].contact->loop, 0);
+    advance_all();
+}
+
+void tc_running_revive(void)
+{
+    if (!tc_running || !tc_running->loop)
         return;
     tc_running->sink = (struct tc_running_sink){0};
+    const uint64_t until_ns = tc_loop_clock_ns() + REVIVE_NS;
+    for (uint16_t node = 0; node < tc_running->count; node++) {
+        struct tc_running_replica *replica = &tc_running->replicas[node];
+        tc_running_free_log(replica);
+        if (replica->exit.was_paused && replica->asked == TC_FORWARD)
+            tell_relay(replica, TC_RESUME);
+    }
     for (bool is_left = true; is_left && tc_loop_clock_ns() < until_ns;) {
         is_left = false;
         for (uint16_t node = 0; node < tc_running->count; node++)
             is_left |= revive_replica(&tc_running->replicas[node]);
-        advance_all();
+        tc_running_turn();
         (void)poll(NULL, 0, is_left ? TICK_MS : 0);
     }
+}
+
+void tc_running_unwatch(void)
+{
+    if (!tc_running->loop)
+        return;
+    tc_running->is_closing = true;
+    tc_running_revive();
     for (uint16_t node = 0; node < tc_running->count; node++)
         tc_loop_remove(tc_running->loop, &tc_running->replicas[node].watch);
     const int timer_fd = tc_running->timer_watch.fd;

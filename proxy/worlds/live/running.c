@@ -1,6 +1,7 @@
 /* Replicas that turncoat did not start: their exits, their output, and the connections that their relays carry. */
-#include "internal.h"
+#include "output.h"
 #include "proxy/base/nodeset.h"
+#include "source.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -16,12 +17,49 @@ bool tc_live_has_begun(const struct tc_live *live)
     return live->phase_begun;
 }
 
-/* ---- processes ---- */
+/* ---- output ---- */
 
-void tc_live_add_output(struct tc_live *live, uint16_t node, int fd)
+/* NULL: the replica has none, or the run has failed. */
+static struct tc_live_stream *find_output(const struct tc_live *live, uint16_t node)
 {
-    tc_live_source_add(live, node, 0, fd);
+    struct tc_live_source *source = live->status ? NULL : live->sources;
+    while (source && (source->node != node || source->path || source->ended))
+        source = source->next;
+    return tc_live_stream_of(source);
 }
+
+void tc_live_begin_output(struct tc_live *live, uint16_t node)
+{
+    struct tc_live_stream *earlier = find_output(live, node);
+    if (earlier)
+        earlier->source.ended = true;
+    tc_live_source_add(live, node, 0, -1);
+}
+
+void tc_live_feed_output(struct tc_live *live, uint16_t node, struct tc_slice bytes)
+{
+    struct tc_live_stream *stream = find_output(live, node);
+    if (stream)
+        tc_live_stream_feed(stream, bytes);
+}
+
+void tc_live_pause_output(struct tc_live *live, uint16_t node)
+{
+    struct tc_live_stream *stream = find_output(live, node);
+    if (stream)
+        tc_live_stream_pause(stream);
+}
+
+void tc_live_skip_output(struct tc_live *live, uint16_t node)
+{
+    struct tc_live_stream *stream = find_output(live, node);
+    if (!stream)
+        return;
+    stream->source.line_len = stream->told_len = 0;
+    stream->has_unread = true;
+}
+
+/* ---- processes ---- */
 
 void tc_live_report_exit(struct tc_live *live, uint16_t node, int status, bool is_crash)
 {

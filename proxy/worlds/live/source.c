@@ -2,6 +2,7 @@
  * split into lines and parsed, and the observations are sent to the engine. Pipes are always drained, because a full
  * pipe would block the node. */
 #include "source.h"
+#include "proxy/base/files/files.h"
 #include "proxy/base/nodeset.h"
 
 #include "repeats.h"
@@ -394,7 +395,7 @@ void tc_live_source_add(struct tc_live *live, uint16_t node, uint32_t incarnatio
 {
     struct tc_live_stream *stream = create_source(live, node);
     if (!stream) {
-        close(fd);
+        tc_files_close(fd);
         tc_live_fail(live, TC_EMEMORY, NULL);
         return;
     }
@@ -403,7 +404,8 @@ void tc_live_source_add(struct tc_live *live, uint16_t node, uint32_t incarnatio
         log->incarnation = incarnation;
     stream->source.incarnation = incarnation;
     stream->source.fd = fd;
-    tc_live_stream_watch(stream);
+    if (fd >= 0) /* else its bytes are fed to it */
+        tc_live_stream_watch(stream);
 }
 
 /* Its files may be among those of another replica's log with the same pattern. */
