@@ -35,8 +35,9 @@
 ---  limit is for each command, and the second for all of them
 ---@field trace fun(path: string): string?, string? the segments of a run's capture, for recording.read_sides; or nil
 ---  and the reason
----@field watch fun(seconds: number): string?, string? the same from the network, of the cluster that 'turncoat
----  discover' found
+---@field watch fun(seconds: number): string?, string?, string[]? the same from the network, of the cluster that
+---  'turncoat discover' found. The third result has what each replica's container has printed meanwhile, or ""
+---@field set_key fun(id: integer, file: string, is_secret: boolean) names a key for that cluster's file
 ---
 ---@field protocols fun(): string[] the names of those in C whose links are not encrypted
 ---@field reader fun(protocol: string, schemas: string?): Schema?, string? makes the next five functions read with a

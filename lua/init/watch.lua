@@ -7,14 +7,23 @@ local SECONDS, EXIT_NOT_LEARNED = 3, 3
 
 local function record(logs)
   local sizes = lists.map(logs, function(log) return select(3, host.stat(log)) or 0 end)
-  local segments, why = host.watch(SECONDS)
-  if not segments then return nil, why end
+  local segments, why, outputs = host.watch(SECONDS)
+  if not segments or not outputs then return nil, why end
   local lines = {}
   for i, log in ipairs(logs) do
     local is_file = select(2, host.stat(log)) == "file" -- reading a pipe would take its lines from their reader
-    lines[i] = recording.read_lines(is_file and host.read(log, nil, sizes[i]) or "", i - 1, {})
+    lines[i] = recording.read_lines(is_file and host.read(log, nil, sizes[i]) or outputs[i], i - 1, {})
   end
   return { name = "calm", sides = recording.read_sides(segments, 0), lines = lists.join(lines), report = {} }
+end
+
+-- Hands the keys that verify the replicas' signatures to the cluster file.
+local function set_keys(model, folder)
+  for id, key in pairs(model.signing and model.keys or {}) do
+    host.set_key(id, project.relate(folder, key.name), key.is_secret)
+  end
+  local section = select(2, writer.write_cluster({}, model, folder))[1]
+  if section.label == "keys" then writer.print_summary { section } end
 end
 
 ---@param options { folder: string, name: string, logs: string[], pids: integer[] } the file to write; the replicas,
@@ -46,12 +55,11 @@ return function(options)
   if model.schema and model.schema.text then
     model.schema.files, model.schema.text = { host.create(options.folder, schema, model.schema.text) }, nil
   end
-  local described, keys =
-    sections.list(model, options.folder), select(2, writer.write_cluster({}, model, options.folder))[1]
+  local described = sections.list(model, options.folder)
   local text = writer.write_protocol(described)
   host.create(options.folder, options.name, text)
   writer.locate(described, options.name, text)
   writer.print_summary(described)
-  if keys.label == "keys" then writer.print_line("keys", "add to the cluster file: " .. keys.entries[1]) end
+  set_keys(model, options.folder)
   return 0
 end

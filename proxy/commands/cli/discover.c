@@ -112,9 +112,10 @@ static void print_next_step(const struct tc_discovered_cluster *cluster, const c
                word);
 }
 
-/* Writes the protocol file `name` from the cluster's traffic. 0; more if that tells too little; errors of tc_init_run.
+/* Writes the protocol file `name` from the cluster's traffic, and sets the keys that fit its signatures. 0; more if
+ * that tells too little; errors of tc_init_run.
  */
-static int learn_protocol(const struct tc_arguments *a, const struct tc_discovered_cluster *cluster, const char *folder,
+static int learn_protocol(const struct tc_arguments *a, struct tc_discovered_cluster *cluster, const char *folder,
                           const char *name, struct tc_error *err)
 {
     json_auto_t *root = json_pack("{s:s s:s s:[] s:[]}", "folder", folder, "name", name, "logs", "pids");

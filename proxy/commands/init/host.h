@@ -5,6 +5,7 @@
 
 #include "init.h"
 #include "lua/host/config/protocol_read.h"
+#include "proxy/commands/discover/output.h"
 #include "proxy/commands/jobs/pool.h"
 #include "proxy/nodes/attach/adapter.h"
 
@@ -35,6 +36,7 @@ struct tc_init_host {
     char directory[PATH_MAX];     /* temporary */
     struct tc_error failure;      /* the reason of tc_init_fail */
     struct tc_init_reader reader;
+    struct tc_discovered_output outputs[TC_REPLICAS_MAX]; /* of the replicas that host.watch captures */
     double deadline_s; /* the processor time at which host.within stops its function; HUGE_VAL: never */
     bool is_overdue;   /* that time has come */
     int exit_code;

@@ -183,6 +183,8 @@ static void close_host(struct tc_init_host *host)
     tc_arena_free(&host->messages);
     tc_arena_free(&host->scratch);
     tc_bytes_free(&host->buffer);
+    for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
+        tc_bytes_free(&host->outputs[i].text);
     free(host->scenario);
     if (host->directory[0] && !host->request->keeps_runs)
         (void)tc_files_remove(host->directory, NULL);

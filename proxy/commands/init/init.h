@@ -9,12 +9,12 @@
 /* All texts are borrowed. */
 struct tc_init_request {
     const char *lua_dir;
-    const char *program; /* this program, which makes the runs */
-    const char *module;  /* the file of lua/init, without ".lua", that returns the function to call */
-    const char *options; /* a JSON object, which is that function's argument */
-    uint32_t jobs;       /* runs at a time; at least 1 */
-    bool keeps_runs;     /* the temporary directory is not removed */
-    const struct tc_discovered_cluster *running; /* the cluster that host.watch captures; NULL: none */
+    const char *program;                   /* this program, which makes the runs */
+    const char *module;                    /* the file of lua/init, without ".lua", that returns the function to call */
+    const char *options;                   /* a JSON object, which is that function's argument */
+    uint32_t jobs;                         /* runs at a time; at least 1 */
+    bool keeps_runs;                       /* the temporary directory is not removed */
+    struct tc_discovered_cluster *running; /* which host.watch captures, and host.set_key completes; NULL: none */
 };
 
 /* Calls the module, which prints its results, and returns its exit code. TC_EUSAGE: a mistake in the user's files;

@@ -8,6 +8,7 @@
 #include "proxy/worlds/capture/live.h"
 #include "proxy/worlds/capture/write.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -41,6 +42,7 @@ struct collector {
     struct tc_bytes *result, frames;
     const struct tc_discovered_cluster *running; /* NULL: the capture is a run's trace */
     struct tc_survey survey;                     /* only with `running` */
+    struct tc_discovered_output *outputs;        /* the same; of each replica */
 };
 
 static bool is_same_host(const struct tc_socket_end *end, const struct tc_capture_end *other)
@@ -166,8 +168,15 @@ static int capture_links(struct collector *c, double duration_s, struct tc_error
         return err->code;
     struct tc_capture_reader *reader = tc_capture_reader_new(take_segment, c, &c->counts);
     rc = reader ? 0 : TC_EMEMORY;
-    for (const double end_s = read_clock_s() + duration_s; rc == 0 && read_clock_s() < end_s;)
+    for (size_t i = 0; i < c->running->replica_count; i++)
+        tc_discovered_output_follow(&c->outputs[i], &c->running->replicas[i]);
+    for (const double end_s = read_clock_s() + duration_s; rc == 0 && read_clock_s() < end_s;) {
         rc = tc_capture_live_turn(live, reader, TURN_MS, err);
+        for (size_t i = 0; i < c->running->replica_count; i++)
+            tc_discovered_output_read(&c->outputs[i]);
+    }
+    for (size_t i = 0; i < c->running->replica_count; i++)
+        tc_discovered_output_end(&c->outputs[i]);
     if (reader)
         tc_capture_reader_free(reader);
     tc_capture_live_close(live);
@@ -185,6 +194,7 @@ static int collect_segments(lua_State *L, const char *path, double duration_s)
     host->buffer.len = 0;
     c->result = &host->buffer;
     c->running = path ? NULL : host->request->running;
+    c->outputs = host->outputs;
     const int rc = path ? tc_capture_read(path, take_segment, c, &c->counts, &err) : capture_links(c, duration_s, &err);
     for (size_t i = 0; i < TC_CAPTURE_SLOTS_MAX; i++)
         tc_capture_calls_free(c->streams[i].calls);
@@ -201,7 +211,27 @@ static int read_trace(lua_State *L)
 
 static int watch_cluster(lua_State *L)
 {
-    return collect_segments(L, NULL, luaL_checknumber(L, 1));
+    struct tc_init_host *host = tc_init_host_of(L);
+    if (collect_segments(L, NULL, luaL_checknumber(L, 1)) != 1)
+        return 2;
+    lua_pushnil(L);
+    lua_newtable(L);
+    for (size_t i = 0; i < host->request->running->replica_count; i++) {
+        lua_pushlstring(L, (const char *)host->outputs[i].text.data, host->outputs[i].text.len);
+        lua_rawseti(L, -2, (lua_Integer)i + 1);
+    }
+    return 3;
 }
 
-const luaL_Reg tc_init_streams[] = {{"trace", read_trace}, {"watch", watch_cluster}, {NULL, NULL}};
+static int set_key(lua_State *L)
+{
+    struct tc_discovered_cluster *cluster = tc_init_host_of(L)->request->running;
+    const lua_Integer id = luaL_checkinteger(L, 1);
+    luaL_argcheck(L, cluster && id >= 0 && (size_t)id < cluster->replica_count, 1, "expected a replica");
+    struct tc_program *program = &cluster->replicas[id].program;
+    (void)snprintf(lua_toboolean(L, 3) ? program->key : program->public_key, TC_PATH_MAX, "%s", luaL_checkstring(L, 2));
+    return 0;
+}
+
+const luaL_Reg tc_init_streams[] = {
+    {"trace", read_trace}, {"watch", watch_cluster}, {"set_key", set_key}, {NULL, NULL}};

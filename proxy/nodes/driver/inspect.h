@@ -11,14 +11,16 @@
 
 /* What is known of a process. */
 struct tc_program {
-    char protocol[TC_NAME_MAX]; /* "": not recognised, and of the rest only log and at may be known */
-    char id[TC_NAME_MAX];       /* of its cluster */
-    uint32_t f;                 /* 0: not known */
-    int32_t number;             /* its own id; -1: not known */
-    uint16_t peer_port;         /* on which it listens for its peers; 0: not known */
-    uint16_t rpc_port;          /* 0: none, or not known */
-    char key[TC_PATH_MAX], home[TC_PATH_MAX], log[TC_PATH_MAX]; /* absolute; "": not known */
-    char unit[TC_NAME_MAX]; /* the service of systemd whose journal gets its output; "": none */
+    char protocol[TC_NAME_MAX];               /* "": not recognised, and of the rest only log and at may be known */
+    char id[TC_NAME_MAX];                     /* of its cluster */
+    uint32_t f;                               /* 0: not known */
+    int32_t number;                           /* its own id; -1: not known */
+    uint16_t peer_port;                       /* on which it listens for its peers; 0: not known */
+    uint16_t rpc_port;                        /* 0: none, or not known */
+    char home[TC_PATH_MAX], log[TC_PATH_MAX]; /* absolute; "": not known */
+    char key[TC_PATH_MAX],
+        public_key[TC_PATH_MAX]; /* files; a relative path begins at the cluster file; "": not known */
+    char unit[TC_NAME_MAX];      /* the service of systemd whose journal gets its output; "": none */
     char
         at[TC_PATH_MAX]; /* for its cluster file, whose paths are then its own; "": it sees the files of this machine */
 };
