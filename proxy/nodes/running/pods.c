@@ -170,12 +170,19 @@ static enum tc_ender find_eviction(const json_t *pod, const json_t *events, cons
     return find_event(events, "Preempted", before) ? TC_ENDER_EVICTION : TC_ENDER_NONE;
 }
 
-/* A controller may delete a pod because it has crashed. deletionTimestamp is the end of the grace period. */
+/* A probe may fail, and a controller may delete a pod, because the container has crashed. */
+static bool has_ended_before(const json_t *end, double time_s)
+{
+    const double end_s = read_time(tc_tool_text(end, "finishedAt"));
+    return end_s > 0 && end_s < time_s;
+}
+
+/* deletionTimestamp is the end of the grace period. */
 static enum tc_ender explain_deletion(const json_t *pod, const json_t *end)
 {
     const double grace_s = json_number_value(tc_tool_member(pod, "metadata.deletionGracePeriodSeconds"));
     const double asked_s = read_time(tc_tool_text(pod, "metadata.deletionTimestamp")) - grace_s;
-    return end && read_time(tc_tool_text(end, "finishedAt")) < asked_s ? TC_ENDER_UNKNOWN : TC_ENDER_OPERATOR;
+    return has_ended_before(end, asked_s) ? TC_ENDER_UNKNOWN : TC_ENDER_OPERATOR;
 }
 
 /* The kubelet drops events if a pod has many. So with a probe, an end that fits a request may have followed one. */
@@ -194,8 +201,8 @@ static enum tc_ender find_ender(const json_t *pod, const json_t *events, const s
         return TC_ENDER_LIMIT;
     if (eviction != TC_ENDER_NONE)
         return eviction;
-    if (kill) /* as in "Container node failed liveness probe, will be restarted" */
-        return strstr(tc_tool_text(kill, "message"), " probe, ") ? TC_ENDER_PROBE : TC_ENDER_OPERATOR;
+    if (kill && !has_ended_before(end, read_time(tc_tool_text(kill, "lastTimestamp"))))
+        return strstr(tc_tool_text(kill, "message"), " probe, will be restarted") ? TC_ENDER_PROBE : TC_ENDER_OPERATOR;
     if (tc_tool_member(pod, "metadata.deletionTimestamp"))
         return explain_deletion(pod, end);
     if (!pod || has_text(end, "reason", "Unknown") || has_text(end, "reason", "ContainerStatusUnknown"))
