@@ -86,6 +86,8 @@ static void test_missing_events_prove_nothing(void **state)
     check_ending("exited", explain_events("[]", "{\"Running\": false, \"ExitCode\": 1}"), 1, TC_ENDER_UNKNOWN);
     check_ending("a stop without an event", explain_events(killed, "{}"), -SIGKILL, TC_ENDER_UNKNOWN);
     check_ending("out of memory", explain_events(killed, "{\"OOMKilled\": true}"), -SIGKILL, TC_ENDER_LIMIT);
+    check_ending("stopped at some time", explain_events("[{\"Status\": \"died\"}]", "{\"StoppedByUser\": true}"), 0,
+                 TC_ENDER_UNKNOWN);
     check_ending("an old SIGTERM", explain_events(ignored, ""), 2, TC_ENDER_UNKNOWN);
 }
 

@@ -299,15 +299,6 @@ static int act_on_container(const struct tc_location *location, const struct tc_
     return tc_tool_run(&words, (struct tc_slice){0}, NULL, err);
 }
 
-static int follow_output(const struct tc_location *location, const struct tc_instance *instance, bool from_start,
-                         struct tc_tool *tool, struct tc_error *err)
-{
-    struct tc_words words = begin_command(location);
-    TC_WORDS_ADD(&words, "logs", "--follow", from_start ? "--since" : "--tail", from_start ? instance->started : "0",
-                 location->name);
-    return tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, tool, err);
-}
-
 /* Podman would put a time before each piece of a line. */
 static int follow_log(const struct tc_location *location, const struct tc_instance *instance, const char *since,
                       struct tc_tool *tool, struct tc_error *err)
@@ -332,6 +323,5 @@ const struct tc_way_class tc_way_engine = {
     .inspect = inspect_container,
     .explain_exit = explain_exit,
     .act = act_on_container,
-    .follow = follow_output,
     .follow_log = follow_log,
 };

@@ -83,5 +83,7 @@ struct tc_ending tc_container_events_explain(const struct tc_container_events *e
     if (ending.status == -SIGKILL && ending.ender != TC_ENDER_OPERATOR &&
         json_is_true(json_object_get(state, "OOMKilled")))
         ending.ender = TC_ENDER_LIMIT;
+    if (ending.ender == TC_ENDER_NONE && json_is_true(json_object_get(state, "StoppedByUser")))
+        ending.ender = TC_ENDER_UNKNOWN; /* newer Podman: a stop came before the end, or after it */
     return ending;
 }

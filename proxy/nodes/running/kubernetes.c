@@ -267,15 +267,6 @@ static int delete_pod(const struct tc_location *location, const struct tc_instan
     return verb == TC_RESTART ? 0 : tc_tool_run(&words, (struct tc_slice){0}, NULL, err);
 }
 
-static int follow_output(const struct tc_location *location, const struct tc_instance *instance, bool from_start,
-                         struct tc_tool *tool, struct tc_error *err)
-{
-    struct tc_words words = begin_command(location);
-    TC_WORDS_ADD(&words, "logs", "--follow", instance->name, "--container", instance->container,
-                 from_start ? NULL : "--tail=0");
-    return tc_tool_start(&words, &(struct tc_tool_options){.is_log = true}, tool, err);
-}
-
 static int follow_log(const struct tc_location *location, const struct tc_instance *instance, const char *since,
                       struct tc_tool *tool, struct tc_error *err)
 {
@@ -300,7 +291,6 @@ const struct tc_way_class tc_way_kubernetes = {
     .inspect = inspect_pod,
     .explain_exit = explain_exit,
     .act = delete_pod,
-    .follow = follow_output,
     .follow_log = follow_log,
     .kills_gently = true,
 };

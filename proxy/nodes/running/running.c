@@ -160,14 +160,6 @@ bool tc_running_has_own_network(uint16_t node)
            (stat("/proc/self/ns/net", &own) == 0 && own.st_ino != replica->network);
 }
 
-/* The directory of a container is not this machine's. */
-static bool has_start(const struct tc_running_replica *replica)
-{
-    const struct tc_start_spec *start = &replica->given->start;
-    return start->argument_count > 0 && !tc_start_has_image(start) && start->container.entrypoint.count == 0 &&
-           (replica->location.way == TC_WAY_SSH || !tc_running_has_own_network(replica->node));
-}
-
 /* A replica has a process of its own. One that holds the ports of several serves them, whatever its name is. In
  * containers, equal pids mean nothing. */
 static bool shares_process(const struct tc_running_replica *replica)
@@ -197,5 +189,5 @@ const char *tc_running_obstacle(uint16_t node, enum tc_verb verb)
         return "turncoat did not start it";
     if (tc_running_engine(replica))
         return replica->instance.obstacle;
-    return has_start(replica) ? NULL : "the cluster file gives no `start` by which to start it again";
+    return tc_running_start_obstacle(replica);
 }

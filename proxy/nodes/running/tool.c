@@ -154,11 +154,6 @@ static bool await_exit(pid_t pid, int wait_ms)
     return has_ended;
 }
 
-bool tc_tool_is_running(const struct tc_tool *tool)
-{
-    return tool->pid && !await_exit(tool->pid, 0);
-}
-
 static void close_input(const struct tc_tool *tool)
 {
     if (tool->fd >= 0)
@@ -202,9 +197,9 @@ static int explain_failure(const struct tc_tool *tool, struct tc_error *err)
     const bool is_denied = strcasestr(words, "forbidden") || strcasestr(words, "permission denied") ||
                            strstr(words, "Unauthorized") || strstr(words, "sudo");
     return tc_error_set(err, is_denied ? TC_EPERMISSION : TC_EUNREACHABLE, "%s: %s", tool->name,
-                        *words                     ? words
-                        : tc_tool_is_running(tool) ? "it does not answer"
-                                                   : "it has ended without a reason");
+                        *words                      ? words
+                        : !await_exit(tool->pid, 0) ? "it does not answer"
+                                                    : "it has ended without a reason");
 }
 
 int tc_tool_fail(struct tc_tool *tool, struct tc_error *err)

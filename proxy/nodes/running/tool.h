@@ -46,7 +46,6 @@ bool tc_tool_read_line(const struct tc_tool *tool, char *line, size_t size);
 /* True if it has printed something or has ended, at the latest after this time. */
 bool tc_tool_await_output(const struct tc_tool *tool, int wait_ms);
 
-bool tc_tool_is_running(const struct tc_tool *tool);
 /* Closes its input, and kills it if it does not end in time. True: it has exited with 0. Safe on a zeroed one. */
 bool tc_tool_end(struct tc_tool *tool, int wait_ms);
 /* Ends a tool that has failed, and returns an error with its last words. TC_EPERMISSION if these name a missing right,

@@ -42,9 +42,6 @@ struct tc_way_class {
     /* TC_STOP, TC_KILL, or TC_RESTART to start a container that has ended. */
     int (*act)(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,
                struct tc_error *err);
-    /* Follows its output from now on, or else from its start. Call it in the main thread. */
-    int (*follow)(const struct tc_location *location, const struct tc_instance *instance, bool from_start,
-                  struct tc_tool *tool, struct tc_error *err);
     /* Follows its output. `since` is a time of the engine in RFC 3339; "": this start of the container; NULL: its last
      * line. Each line begins with the engine's time and a space, except under Podman, where NULL means from now on.
      * Call it in the main thread. */
