@@ -68,7 +68,8 @@ static void report_accusation(struct tc_oracle *o, const struct accusation *a, u
 {
     struct tc_finding f;
     tc_finding_begin(&f, &tc_oracle_evidence, time_ns, flaw->cause);
-    tc_nodeset_add(&f.suspects, node);
+    if (tc_oracle_judges(o->env, node)) /* the judge would drop a finding against a witness that is a traitor */
+        tc_nodeset_add(&f.suspects, node);
     f.has_sequence = true;
     f.sequence = a->height;
     snprintf(f.text, sizeof f.text,

@@ -33,6 +33,7 @@ struct world {
     const char *protocol;                                         /* NULL: pbft */
     struct tc_powers *powers;                                     /* NULL: all votes weigh the same */
     uint16_t (*leader)(const struct tc_cluster *, uint64_t view); /* NULL: the protocol's */
+    const struct tc_layout *layout;                               /* NULL: nothing is known */
     uint64_t steps_max;
     size_t memory_max;
     const char *args[8];
@@ -100,6 +101,7 @@ static inline int world_load(struct world *w, const char *path)
                                       .env = world_env(w),
                                       .ledger = &w->ledger,
                                       .seed = w->seed,
+                                      .layout = w->layout,
                                       .args = w->args,
                                       .arg_count = w->arg_count,
                                       .steps_max = w->steps_max,

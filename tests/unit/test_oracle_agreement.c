@@ -312,6 +312,32 @@ static void one_value_for_different_decisions_shows_nothing(void **state)
     }
 }
 
+/* The traitor 0 executes 'a', after so many others have signed `value`. */
+static enum tc_status judge_witness(bool is_witness, uint16_t signers, char value, bool is_forged)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    bench_traitor(&b, 0);
+    tc_judge_set_witnesses(b.judge, &(struct tc_nodeset){{is_witness}});
+    b.is_relayed = true;
+    for (uint16_t signer = 1; signer <= signers; signer++) {
+        const struct toy s = {
+            .type = TOY_COMMIT, .sequence = 41, .value = value, .signer = signer, .forged = is_forged && signer == 2};
+        bench_message(&b, 1, 0, &s, 1);
+    }
+    bench_execute(&b, 0, 0, 41, 'a');
+    return bench_verdict(&b, NAME);
+}
+
+static void a_witness_is_compared_with_the_signed_commits(void **state)
+{
+    assert_int_equal(judge_witness(true, 3, 'a', false), TC_HOLDS);
+    assert_int_equal(judge_witness(true, 3, 'b', false), TC_VIOLATED);
+    assert_int_equal(judge_witness(true, 3, 'b', true), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(true, 2, 'a', false), TC_INCONCLUSIVE);
+    assert_int_equal(judge_witness(false, 3, 'a', false), TC_INCONCLUSIVE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -330,6 +356,7 @@ int main(void)
         cmocka_unit_test(sparse_decisions_must_overlap),
         cmocka_unit_test(halves_with_different_ranges_show_nothing),
         cmocka_unit_test(one_value_for_different_decisions_shows_nothing),
+        cmocka_unit_test(a_witness_is_compared_with_the_signed_commits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -248,6 +248,24 @@ static void a_protocol_without_evidence_is_not_mentioned(void **state)
     }
 }
 
+static enum tc_status judge_traitors_block(bool is_witness, bool is_forged)
+{
+    struct bench b;
+    bench_open(&b, 4, 1, NAME);
+    bench_traitor(&b, 3);
+    tc_judge_set_witnesses(b.judge, &(struct tc_nodeset){{is_witness ? 1U << 3 : 0}});
+    send_accusation(&b, 'b', is_forged ? 2 : 3, 'x', 'y', is_forged);
+    bench_execute(&b, 3, 0, 8, 'b');
+    return bench_verdict(&b, NAME);
+}
+
+static void the_blocks_of_a_traitor_count_if_it_is_a_witness(void **state)
+{
+    assert_int_equal(judge_traitors_block(false, false), TC_NOT_JUDGED);
+    assert_int_equal(judge_traitors_block(true, false), TC_HOLDS);
+    assert_int_equal(judge_traitors_block(true, true), TC_VIOLATED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -263,6 +281,7 @@ int main(void)
         cmocka_unit_test(unverifiable_accusations_are_not_judged),
         cmocka_unit_test(accusations_beyond_the_limit_are_inconclusive),
         cmocka_unit_test(a_protocol_without_evidence_is_not_mentioned),
+        cmocka_unit_test(the_blocks_of_a_traitor_count_if_it_is_a_witness),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -177,6 +177,28 @@ static void a_text_of_the_user_stays(void **state)
     json_decref(result);
 }
 
+static void a_replica_is_found_by_any_of_its_names(void **state)
+{
+    static struct tc_cluster_spec spec = {.cluster.n = 2};
+    static const char *const monikers[] = {"alpha", "bravo"};
+    static const char *const second[] = {"yours", "val-2", "bravo", "m2", "10.0.0.2"};
+    struct tc_error err = {0};
+    uint16_t node = 0;
+    SET_BOTH(spec, name, "mine", "yours");
+    SET_BOTH(spec, container, "yours", "val-2"); /* the name that turncoat shows counts first */
+    SET_BOTH(spec, moniker, "node", "node");
+    SET_BOTH(spec, at, "ssh://m1", "ssh://root@m2:2222");
+    SET_BOTH(spec, address, "10.0.0.1:7000", "10.0.0.2:7000");
+    for (size_t i = 0; i < sizeof second / sizeof *second; i++, node = 0) {
+        assert_int_equal(tc_cluster_find_replica(&spec, monikers, second[i], &node, &err), 0);
+        assert_int_equal(node, 1);
+    }
+    assert_int_equal(tc_cluster_find_replica(&spec, NULL, "node", &node, &err), TC_EUSAGE);
+    assert_non_null(strstr(err.text, "fits several: 0 = mine, 1 = yours"));
+    assert_int_equal(tc_cluster_find_replica(&spec, NULL, "", &node, &err), TC_EUSAGE);
+    assert_non_null(strstr(err.text, "none of these: 0 = mine, 1 = yours"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -186,6 +208,7 @@ int main(void)
         cmocka_unit_test(unsafe_or_ambiguous_names_are_ignored),
         cmocka_unit_test(parts_of_a_document_keep_their_own_names),
         cmocka_unit_test(the_first_source_that_tells_replicas_apart_is_used),
+        cmocka_unit_test(a_replica_is_found_by_any_of_its_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -159,6 +159,16 @@ static void a_missing_validator_is_no_error(void **state)
     assert_false(is_unsure(&w, "key"));
 }
 
+static void votes_of_a_replica_elsewhere_may_come_from_others_first(void **state)
+{
+    struct world w;
+    open_world(&w);
+    (void)snprintf(w.scenario.cluster.nodes[1].at, sizeof w.scenario.cluster.nodes[1].at, "elsewhere");
+    for (uint64_t height = 10; height < 20; height++)
+        assert_int_equal(send_vote(&w, 1, 0, height), TC_NODE_NONE);
+    assert_false(is_unsure(&w, "keys"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +178,7 @@ int main(void)
         cmocka_unit_test(too_few_votes_are_inconclusive),
         cmocka_unit_test(a_wrong_key_is_found_by_its_votes),
         cmocka_unit_test(a_missing_validator_is_no_error),
+        cmocka_unit_test(votes_of_a_replica_elsewhere_may_come_from_others_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -329,6 +329,35 @@ static void validators_that_start_with_the_attack_are_not_behind(void **state)
     }
 }
 
+/* The map has a star around replica 0, of whose links so many come up. Returns whether all links are seen. */
+static bool run_star(uint16_t up)
+{
+    static struct tc_topology map = {.replica_count = 4,
+                                     .node_count = 4,
+                                     .link_count = 3,
+                                     .nodes = {{.is_in_reach = true}},
+                                     .links = {{.ends = {1, 0}}, {.ends = {2, 0}}, {.ends = {3, 0}}}};
+    struct world w;
+    char text[TC_RUN_LINK_TEXT_MAX];
+    open_world(&w, false);
+    tc_run_links_close(&w.run.checks);
+    w.run.nodes.map = &map;
+    assert_int_equal(tc_run_links_open(&w.run.checks, &(struct tc_error){0}), 0);
+    for (uint16_t leaf = 1; leaf <= up; leaf++)
+        happen(&w, TC_OBS_LINK_UP, leaf, 0);
+    assert_int_equal(tc_run_links_known(&w.run.checks), up == 3);
+    phase(&w, TC_RUN_DURING);
+    const bool is_complete = !tc_judge_partial(w.bench.judge, text);
+    close_world(&w);
+    return is_complete;
+}
+
+static void only_the_links_of_the_map_must_come_up(void **state)
+{
+    assert_true(run_star(3));
+    assert_false(run_star(2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +371,7 @@ int main(void)
         cmocka_unit_test(a_bypassing_connection_is_inconclusive),
         cmocka_unit_test(a_validator_that_is_behind_is_inconclusive),
         cmocka_unit_test(validators_that_start_with_the_attack_are_not_behind),
+        cmocka_unit_test(only_the_links_of_the_map_must_come_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
