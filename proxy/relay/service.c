@@ -68,17 +68,23 @@ static long get_number(const char *answer, const char *name)
 
 /* ---- finding the unit ---- */
 
-bool tc_relay_parse_unit(const char *groups, char unit[static TC_RELAY_UNIT_SIZE])
+/* `line` may be NULL. */
+static bool parse_group(const char *line, char unit[static TC_RELAY_UNIT_SIZE])
 {
-    const char *path = strstr(groups, ":name=systemd:/");
-    path = path ? path : strncmp(groups, "0::/", 4) == 0 ? groups : strstr(groups, "\n0::/");
-    path = path ? strchr(path, '/') : NULL;
+    const char *path = line ? strchr(line, '/') : NULL;
     const char *end = path ? path + strcspn(path, "\n") : NULL;
     const char *suffix = path ? memmem(path, (size_t)(end - path), SUFFIX, strlen(SUFFIX)) : NULL;
     if (!suffix || suffix + strlen(SUFFIX) != end) /* a group within a service, such as a user's unit, is not its own */
         return false;
     const char *name = (const char *)memrchr(path, '/', (size_t)(end - path)) + 1;
     return snprintf(unit, TC_RELAY_UNIT_SIZE, "%.*s", (int)(end - name), name) < TC_RELAY_UNIT_SIZE;
+}
+
+/* systemd uses the unified hierarchy, or a named one of its own. */
+bool tc_relay_parse_unit(const char *groups, char unit[static TC_RELAY_UNIT_SIZE])
+{
+    return parse_group(strncmp(groups, "0::/", 4) == 0 ? groups : strstr(groups, "\n0::/"), unit) ||
+           parse_group(strstr(groups, ":name=systemd:/"), unit);
 }
 
 /* 0: it has ended. */

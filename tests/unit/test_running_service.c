@@ -16,7 +16,7 @@ static void the_control_group_names_the_unit(void **state)
         {"0::/system.slice/node.service\n", "node.service"},
         {"0::/system.slice/system-node.slice/node@2.service\n", "node@2.service"},
         {"4:memory:/\n1:name=systemd:/chain.slice/node.service\n0::/\n", "node.service"},
-        {"4:memory:/system.slice/other.service\n0::/system.slice/node.service", "node.service"},
+        {"4:memory:/other.service\n1:name=systemd:/\n0::/system.slice/node.service", "node.service"},
         {"0::/user.slice/user-7.slice/user@7.service/app.slice/node.service\n", NULL},
         {"0::/system.slice/pod.service/libpod-payload-12\n", NULL},
         {"0::/user.slice/user-7.slice/session-3.scope\n", NULL},
