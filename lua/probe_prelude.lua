@@ -36,6 +36,7 @@ local shared = {
   "kinds",
   "protocols",
   "needs",
+  "punishable",
   "on_start",
   "on_message",
   "on_hear",
@@ -306,6 +307,7 @@ return function(name, probe, where)
     },
     expect = { safety = true },
     processes = function() return {} end,
+    punishable = true,
     run = function(c, a) ask_questions(where, probe, c, a) end,
   }
   local known = { questions = true, ask = true }

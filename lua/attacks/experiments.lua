@@ -36,8 +36,38 @@ local function is_named(words, cell)
   return false
 end
 
+---@class experiments.Args
+---@field cover string
+---@field state string
+---@field only string
+---@field without string
+---@field double_votes boolean
+---@field point string
+---@field done string
+
+---@param a experiments.Args
+---@param cell experiment.Rows
+---@return boolean
+local function is_selected(a, cell)
+  if a.state ~= "" and not is_named(a.state, { state = cell.state }) or is_named(a.without, cell) then return false end
+  return a.only == "" or not (cell.lie or cell.incident) or is_named(a.only, cell)
+end
+
+---@param a experiments.Args
+---@return boolean
+local function selects_lies(a)
+  for _, state in ipairs(states.list) do
+    for _, lie in ipairs(lies) do
+      for _, moment in ipairs(moments) do
+        if is_selected(a, { state = state, lie = lie, moment = moment }) then return true end
+      end
+    end
+  end
+  return false
+end
+
 ---@param c turncoat.Context
----@param a { cover: string, state: string, only: string, without: string, point: string, done: string }
+---@param a experiments.Args
 local function run(c, a)
   if a.cover ~= "pairs" and a.cover ~= "all" then error(("cover: expected pairs or all, found '%s'"):format(a.cover), 0) end
   check_words("state", a.state, states.list)
@@ -49,12 +79,6 @@ local function run(c, a)
     c:finish()
     return
   end
-  ---@param cell experiment.Rows
-  ---@return boolean
-  local function selects(cell)
-    if a.state ~= "" and not is_named(a.state, { state = cell.state }) or is_named(a.without, cell) then return false end
-    return a.only == "" or not (cell.lie or cell.incident) or is_named(a.only, cell)
-  end
   premise_open(
     c,
     "no state came about in which a step could be disturbed. %s",
@@ -62,7 +86,12 @@ local function run(c, a)
         and "The experiments that `state`, `only` and `without` select may not apply to this protocol or size"
       or "Experiments need proposals and `decided`"
   )
-  local walk = Walk.new(c, c.state.trail, { is_whole = a.cover == "all", selects = selects, has_traitor = true })
+  local walk = Walk.new(c, c.state.trail, {
+    is_whole = a.cover == "all",
+    selects = function(cell) return is_selected(a, cell) end,
+    has_traitor = true,
+    votes_once = not a.double_votes,
+  })
   c.state.walk = walk
   walk:run()
   c:finish()
@@ -94,8 +123,10 @@ return attack "experiments" {
     state = { "", "the only states to stage, such as lost, with commas between them" },
     only = { "", "the only disturbances or moments, or the beginnings of their names, in the same form; or none" },
     without = { "", "the states, disturbances or moments to leave out, in the same form" },
+    double_votes = { true, "the traitor may sign a second vote. Say false if the application cannot bear that" },
   },
   expect = { safety = true, liveness = true },
+  punishable = selects_lies,
   phases = { before = 1, during = 0.1, after = 0.5 },
   brief = true,
   verdict = "violated  bounded-recovery  no decision for 5.2 s after a block whose time is far ahead",

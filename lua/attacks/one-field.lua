@@ -118,6 +118,7 @@ return attack "one-field" {
     type = { "", "the only type of message to change" },
   },
   expect = { safety = true },
+  punishable = true,
   verdict = "holds  agreement  the receiver of the changed messages decided what the others did",
 
   on_start = function(c, a)

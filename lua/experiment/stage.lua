@@ -35,6 +35,7 @@ local steps, traffic = require "experiment.steps", require "probes.lib.traffic"
 ---@field timer_count integer that are pending
 ---@field variant_counts table<string, integer> by type: how many variants were sent
 ---@field has_rare_changes? boolean its lies also use the rare rows of changes.lua
+---@field votes_once? boolean no lie is a vote with the traitor's signature
 ---@field has_restarted? boolean for the moments with a restart
 ---@field is_too_early? boolean the restarted replica may have slept through the lies
 ---@field private sleeper? { node: turncoat.Node, told_at: number } it was restarted, and has not answered the lies
@@ -235,6 +236,7 @@ function Stage:tell_lies(m)
   if m.to == self.traitor or cell.lie.source == (is_own and "others" or "own") then return nil end
   if cell.lie.kinds and not cell.lie.kinds[m.kind] or m.size > Stage.SOURCE_BYTES_MAX then return nil end
   if not is_own and cell.moment.replaces or self.c:is_answer(m) and not cell.moment.replaces then return nil end
+  if self.votes_once and m.kind == "vote" and cell.lie.source == "own" then return nil end
   local lies = {}
   self.source_count = self.source_count + 1
   for _, source in ipairs(self:list_sources(m)) do
@@ -254,7 +256,7 @@ function Stage:taint_vote(m)
     return
   end
   local is_own = m.kind == "vote" and m.from == self.traitor and messages.get_author(m) == m.from
-  if is_own and not self.c:is_answer(m) then self:send(cell.lie.taint(self, m), m.to) end
+  if is_own and not self.votes_once and not self.c:is_answer(m) then self:send(cell.lie.taint(self, m), m.to) end
 end
 
 ---@param proposal turncoat.Message that of the slot

@@ -20,6 +20,7 @@ local shape, states, steps = require "probes.lib.shape", require "experiment.sta
 ---@field is_whole? boolean each cell is tried, and not only each pair of rows
 ---@field selects fun(cell: experiment.Rows): any which cells belong to this walk
 ---@field has_traitor? boolean without one, there are no lies
+---@field votes_once? boolean the traitor signs no vote but its genuine one
 
 ---@class experiment.Walk
 ---@field private c turncoat.Context
@@ -66,6 +67,12 @@ function Walk.find_obstacle(c)
   return #c.groups > 1 and "the replicas form several groups" or nil
 end
 
+---@param cell experiment.Cell
+---@return boolean?
+local function needs_second_vote(cell)
+  return cell.state.needs_traitor or cell.lie and cell.lie.source == "own" and cell.step.kind == "vote"
+end
+
 ---@private
 ---@param cell experiment.Cell
 ---@return boolean
@@ -73,6 +80,7 @@ function Walk:is_possible(cell)
   local restarts = cell.incident and cell.incident.restarts or cell.moment and cell.moment.restarts
   if (restarts or cell.state.restarts) and not self.c:can "restart" then return false end
   if cell.state.is_alone and not states.has_stable_leader(self.c) then return false end
+  if self.options.votes_once and needs_second_vote(cell) then return false end
   return self.traitor ~= nil or not cell.lie and cell.source ~= "own" and not cell.state.needs_traitor
 end
 
@@ -155,6 +163,7 @@ function Walk:begin_stage(slot, proposal)
     if state and stage and stage:prepare_rival(proposal) then
       self.stage, self.offered = stage, nil
       self.stage.has_rare_changes = self.options.is_whole
+      self.stage.votes_once = self.options.votes_once
       self.survey = not cell.step and { steps = {}, refusals = Refusals.new(state) } or nil
       self.latest = cell ~= FILLER and cell or self.latest
       self.trail:begin(c, cell.name)

@@ -23,7 +23,7 @@ local REASONS = {
   roles = "it needs proposals and votes in `says`",
   second = "it needs `second` in the protocol file",
   rules = "it needs `rules` in the protocol file",
-  punishes = "CometBFT's example application kvstore punishes each double vote, so use noop",
+  double_votes = "CometBFT's example application kvstore halts over repeated double votes, so use noop",
   spare = "it needs at least four replicas",
   requests = "it needs `load` in the cluster file, and a `request` in `says`",
   view_change = "it needs a view change in the protocol file",
@@ -70,6 +70,7 @@ function EXPERIMENTS.entry(has, kind)
   without = lists.keys(lists.set(without))
   local args = { kind.is_nightly and 'cover = "all"' or nil }
   if without[1] then table.insert(args, "without = " .. code.quote(table.concat(without, ","))) end
+  if not has.double_votes then table.insert(args, "double_votes = false") end
   return write_entry("experiments", args)
 end
 
@@ -127,8 +128,8 @@ local LATER_CASES = {
   { "reorder-and-duplicate", "roles", is_nightly = true },
   { "perturb-node", "spare", tests = "crashes" },
   { "crash-restart", "spare", "disk", is_nightly = true },
-  { "twins", "decisions", "punishes", tests = "twins" },
-  { "one-field", "fields", "changes", "keys", tests = "changed fields", stands_in = true },
+  { "twins", "decisions", "double_votes", tests = "twins" },
+  { "one-field", "fields", "changes", "keys", "double_votes", tests = "changed fields", stands_in = true },
   "",
   "-- Incidents of operation. 'turncoat help operations' explains them.",
   { "lost-fsync", "disk", "virtual", "roles", "changes", "keys", "second", is_nightly = true },
@@ -142,7 +143,7 @@ local LATER_CASES = {
   { "long-outage", "decisions", "virtual", is_nightly = true },
   { "request-burst", "requests", is_nightly = true },
   { "lone-request", "requests", "roles", "decisions", "view_change", is_nightly = true, better = LONE_RESTART },
-  { "flood", "roles", is_nightly = true },
+  { "flood", "roles", "double_votes", is_nightly = true },
   { "wrong-time", "time", "virtual", is_nightly = true },
   { "side-service", "sides", "decisions", is_nightly = true, entry = SIDE_SERVICE },
   { "new-address", "names", "decisions", "spare", is_nightly = true },
@@ -150,7 +151,7 @@ local LATER_CASES = {
   "-- The probe sends invalid messages. The hunt tries random faults, and `runs` is the number of its tries.",
   "-- When the probe first passes, it records the replicas' reactions in the file `map`. Commit that file.",
   { "probe", "roles", "rules", "changes", better = PROBE_WITH_MAP },
-  { "hunt", "decisions", "fields", entry = '{ "hunt", SETTINGS }', stands_in = true },
+  { "hunt", "decisions", "fields", "double_votes", entry = '{ "hunt", SETTINGS }', stands_in = true },
 }
 
 ---@class SuiteKind
@@ -192,6 +193,17 @@ suite.NIGHTLY = {
   },
 }
 
+---Whether CometBFT's nodes run its example application: by their command, or else by their configuration.
+---@param found Project
+---@return boolean
+local function runs_kvstore(found)
+  local command = table.concat(found.cluster[1].command, " ")
+  if command:find "proxy.app" then return command:find "kvstore" ~= nil end
+  local config = lists.find(found.files, function(file) return file.path:find "config/config%.toml$" end)
+  local text = config and host.read(config.path) or ""
+  return command:find "kvstore" ~= nil or text:find '\nproxy_app%s*=%s*"[%w_]*kvstore"' ~= nil
+end
+
 local function list_abilities(setup, model)
   local report, stated, cluster = model.report or {}, setup.facts.values, model.project.cluster
   local kinds = model.is_judged and report.kinds or {}
@@ -226,7 +238,7 @@ local function list_abilities(setup, model)
     whole_node = model.stock and model.stock.is_whole_node,
     roles = kinds.propose,
     spare = model.n >= 4,
-    punishes = not (model.stock and table.concat(cluster[1].command):find("kvstore")),
+    double_votes = not (model.stock and runs_kvstore(model.project)),
     second = model.stock or model.second or stated.second,
     rules = report.has_rules,
     view_change = setup.is_leader_replaced ~= false or report.changes_views or model.has_rounds,
