@@ -6,9 +6,11 @@
 #include "proxy/worlds/live/side.h"
 #include "twins.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 struct tc_run_lab {
     struct tc_lab *lab; /* NULL: the replicas are in this machine's network */
@@ -154,6 +156,37 @@ static int find_logs(struct tc_run_nodes *nodes, struct tc_error *err)
     return status;
 }
 
+static bool is_in_use(const char *address)
+{
+    struct tc_endpoint endpoint;
+    const int yes = 1;
+    if (tc_endpoint_parse(address, &endpoint, NULL) < 0)
+        return false;
+    const int fd = socket(endpoint.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    const bool is_used = bind(fd, (struct sockaddr *)&endpoint.address, endpoint.length) < 0 && errno == EADDRINUSE;
+    close(fd);
+    return is_used;
+}
+
+/* The cluster of this file may run already. In this machine's network, the setup and the load would then reach it. A
+ * `stop` command reaches the machine's processes and services from any network. */
+static int check_not_running(const struct tc_cluster_spec *spec, struct tc_error *err)
+{
+    for (uint32_t node = 0; node < spec->cluster.n; node++) {
+        const struct tc_cluster_node *given = &spec->nodes[node];
+        const bool can_reach = spec->network == TC_NETWORK_HOST || (given->start.stop && given->start.stop[0]);
+        if (can_reach && is_in_use(given->address))
+            return tc_error_set(err, TC_EUSAGE,
+                                "%s: a process listens at %s, the address of replica %u, and a second cluster could "
+                                "disturb it. To test the cluster that runs already, add --intercept. Otherwise stop it",
+                                spec->path, given->address, node);
+    }
+    return 0;
+}
+
 int tc_run_lab_open(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     const struct tc_cluster_spec *spec = &nodes->scenario->cluster;
@@ -162,7 +195,9 @@ int tc_run_lab_open(struct tc_run_nodes *nodes, struct tc_error *err)
         return tc_error_set(err, TC_EMEMORY, "no memory for a laboratory");
     nodes->lab = lab;
     lab->n = spec->cluster.n;
-    int status = tc_commands_prepare(spec, &lab->commands, err);
+    int status = check_not_running(spec, err);
+    if (status == 0)
+        status = tc_commands_prepare(spec, &lab->commands, err);
     if (status == 0)
         status = find_logs(nodes, err);
     return status < 0 || spec->network == TC_NETWORK_HOST ? status : open_separate(lab, spec, err);

@@ -134,6 +134,9 @@ static int watch_replicas(void *self, struct tc_loop *loop, struct tc_error *err
 
 static int act_on_replica(void *self, uint16_t node, enum tc_verb verb, struct tc_error *err)
 {
+    const struct tc_run_nodes *nodes = self;
+    if (!nodes->intercept) /* a script is refused earlier, but a replay is not */
+        return tc_error_set(err, TC_EUNSUPPORTED, "turncoat touches a running replica only with --intercept");
     return tc_running_act(node, verb, err);
 }
 
@@ -171,8 +174,6 @@ static uint16_t find_missing(const struct tc_run_nodes *nodes)
 static const char *find_start_obstacle(const struct tc_run_nodes *nodes, unsigned action)
 {
     const char *why = tc_action_has(action, TC_NEEDS_OWN_START) ? "turncoat did not start it" : NULL;
-    if (!why && tc_action_has(action, TC_NEEDS_COMMAND) && !nodes->intercept)
-        why = "turncoat starts it again only with --intercept";
     for (uint16_t node = 0; !why && tc_action_has(action, TC_NEEDS_REACH) && node < nodes->session->cluster.n; node++)
         why = tc_running_obstacle(node, (enum tc_verb)action);
     return why;
@@ -184,6 +185,11 @@ static int check_attack(const struct tc_run_nodes *nodes, struct tc_error *err)
     const struct tc_script_info *info = nodes->session->script ? tc_script_info(nodes->session->script) : NULL;
     const bool needs = info && tc_script_needs(info, TC_ON_REPLICA);
     const uint64_t until_ns = tc_loop_clock_ns() + AWAIT_NS;
+    if (needs && !nodes->intercept)
+        return tc_error_set(err, TC_EUNSUPPORTED,
+                            "attack '%s' acts on the replicas' processes, but those of %s run already, and turncoat "
+                            "touches them only with --intercept",
+                            info->name, tc_run_cluster_path(nodes));
     for (enum tc_verb verb = 0; needs && verb < TC_VERB_COUNT; verb++)
         if (tc_script_does(info, verb) && find_start_obstacle(nodes, verb))
             return tc_error_set(err, TC_EUNSUPPORTED,
@@ -242,6 +248,8 @@ static const char *find_obstacle(const struct tc_run_nodes *nodes, unsigned acti
         why = tc_run_move_obstacle(nodes);
     if (why || !nodes->is_running)
         return why;
+    if (tc_action_has(action, TC_NEEDS_REACH) && !nodes->intercept)
+        return "the replicas run already, and turncoat touches their processes only with --intercept";
     if (find_start_obstacle(nodes, action))
         return "the replicas run already, and turncoat did not start them";
     if (tc_action_has(action, TC_NEEDS_REACH) && find_missing(nodes) < nodes->session->cluster.n)

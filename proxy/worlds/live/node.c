@@ -92,19 +92,6 @@ static void join_node(struct tc_live *live, uint16_t node, enum tc_how how)
         tc_live_fail(live, tc_error_wrap(&err, "replica %u cannot join", node), &err);
 }
 
-/* A run whose links bypass turncoat can have no verdict, so it ends before it harms a replica of the user's. */
-static int act_on_running(struct tc_live *live, uint16_t node, enum tc_verb verb, struct tc_error *err)
-{
-    const struct tc_live_running *running = &live->config.running;
-    if (running->dial || verb == TC_RESUME || (!live->is_bypassed && tc_nodeset_has(&live->linked, node)))
-        return running->act(running->self, node, verb, err);
-    tc_error_set(err, TC_EUNREACHABLE,
-                 "turncoat does not %s replica %u, because the links of the cluster bypass it: add --intercept",
-                 tc_verb_name(verb), node);
-    tc_live_fail(live, err->code, err);
-    return err->code;
-}
-
 void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, const struct tc_op *op)
 {
     struct tc_error err = {0};
@@ -127,7 +114,7 @@ void tc_live_node_act(struct tc_live *live, uint16_t node, enum tc_verb verb, co
     else if (live->config.supervisor)
         result = tc_supervisor_act(live->config.supervisor, node, verb, &err);
     else if (live->config.running.act)
-        result = act_on_running(live, node, verb, &err);
+        result = live->config.running.act(live->config.running.self, node, verb, &err);
     else
         result = tc_error_set(&err, TC_ENOT_FOUND, "its process is not ours");
     if (result)
