@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 int tc_ledger_freeze(struct tc_ledger *ledger, const struct tc_nodeset *traitors, struct tc_error *err)
 {
@@ -82,11 +83,14 @@ int tc_ledger_ask_consent(const struct tc_ledger *ledger, const struct tc_nodese
         if (len < sizeof test && (tc_nodeset_has(replicas, node) || tc_nodeset_has(&ledger->expendable, node)))
             len += (size_t)snprintf(test + len, sizeof test - len, "%sid == %u", len > 0 ? " or " : "", node);
     }
+    const char *ending = strrchr(ledger->cluster_path, '.'); /* a directory of homes, or a Compose file, has no room */
+    const char *file = ending && strcmp(ending, ".lua") == 0
+                           ? ledger->cluster_path
+                           : "a cluster file, such as that of 'turncoat discover --write FILE'";
     return tc_error_set(err, TC_EUNSUPPORTED,
-                        "the attack signs what can get replica %u punished, and that cannot be undone. turncoat has "
-                        "signed nothing of the kind for it. If it may lose its stake or its seat, write this line into "
-                        "the cluster of %s%s:\n  expendable = function(id) return %s end,",
-                        first, ledger->cluster_path,
+                        "the attack signs what can get replica %u punished for good. If that may happen, write this "
+                        "line into %s%s:\n  expendable = function(id) return %s end,",
+                        first, file,
                         tc_nodeset_empty(&ledger->expendable) ? "" : ", in place of the present `expendable`", test);
 }
 

@@ -82,6 +82,39 @@ static void test_forging_records_signers_only(void **state)
     assert_true(tc_nodeset_equal(&ledger.signed_for, &one));
 }
 
+/* As a script does that changes the field with the type. */
+static int sign_as_vote(const struct tc_protocol *self, const struct tc_protocol_env *env, const struct tc_message *m,
+                        uint16_t node, struct tc_arena *arena, struct tc_message *out)
+{
+    static struct tc_statement vote = {.kind = TC_KIND_VOTE};
+    *out = (struct tc_message){.statements = &vote, .statement_count = 1};
+    return 0;
+}
+
+static void test_only_expendable_replicas_get_punished(void **state)
+{
+    const struct tc_protocol protocol = {.sign = fake_sign}, changing = {.sign = sign_as_vote};
+    const struct tc_protocol_env env = {0};
+    const struct tc_nodeset both = make_set((uint32_t[]){1, 2}, 2), one = make_set((uint32_t[]){1}, 1);
+    struct tc_error err = {0};
+    struct tc_ledger ledger = {
+        .traitors_max = 2, .punished_kinds = 1u << TC_KIND_VOTE, .expendable = one, .cluster_path = "c.lua"};
+    struct tc_statement statement = {.kind = TC_KIND_VOTE};
+    struct tc_message m = {.statements = &statement, .statement_count = 1}, out;
+    assert_int_equal(tc_ledger_freeze(&ledger, &both, &err), 0);
+    assert_int_equal(tc_forge_sign(&protocol, &env, &ledger, &m, 1, NULL, &out, &err), 0);
+    assert_true(tc_nodeset_empty(&ledger.refused));
+    sign_calls = 0;
+    assert_int_equal(tc_forge_sign(&protocol, &env, &ledger, &m, 2, NULL, &out, &err), TC_EUNSUPPORTED);
+    assert_int_equal(sign_calls, 0);
+    assert_true(tc_nodeset_has(&ledger.refused, 2));
+    assert_int_equal(tc_ledger_sign(&ledger, 2, &err), TC_EUNSUPPORTED); /* a statement inside another one */
+    statement.kind = TC_KIND_PROPOSE;
+    assert_int_equal(tc_forge_sign(&changing, &env, &ledger, &m, 2, NULL, &out, &err), TC_EUNSUPPORTED);
+    assert_true(tc_nodeset_equal(&ledger.signed_for, &one));
+    assert_int_equal(tc_forge_sign(&protocol, &env, &ledger, &m, 2, NULL, &out, &err), 0);
+}
+
 static void test_corruption_is_deterministic(void **state)
 {
     struct tc_arena arena;
@@ -118,6 +151,7 @@ int main(void)
         cmocka_unit_test(test_the_traitors_cannot_change),
         cmocka_unit_test(test_only_traitors_can_be_signed_for),
         cmocka_unit_test(test_forging_records_signers_only),
+        cmocka_unit_test(test_only_expendable_replicas_get_punished),
         cmocka_unit_test(test_corruption_is_deterministic),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
