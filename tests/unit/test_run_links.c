@@ -329,33 +329,52 @@ static void validators_that_start_with_the_attack_are_not_behind(void **state)
     }
 }
 
-/* The map has a star around replica 0, of whose links so many come up. Returns whether all links are seen. */
-static bool run_star(uint16_t up)
+/* The map has a star around replica 0, of whose links so many come up. */
+static void open_star(struct world *w, uint16_t up)
 {
-    static struct tc_topology map = {.replica_count = 4,
-                                     .node_count = 4,
-                                     .link_count = 3,
-                                     .nodes = {{.is_in_reach = true}},
-                                     .links = {{.ends = {1, 0}}, {.ends = {2, 0}}, {.ends = {3, 0}}}};
-    struct world w;
-    char text[TC_RUN_LINK_TEXT_MAX];
-    open_world(&w, false);
-    tc_run_links_close(&w.run.checks);
-    w.run.nodes.map = &map;
-    assert_int_equal(tc_run_links_open(&w.run.checks, &(struct tc_error){0}), 0);
+    static struct tc_topology map = {.replica_count = 4, .node_count = 4, .link_count = 3};
+    open_world(w, false);
+    for (uint16_t node = 0; node < 4; node++) {
+        map.nodes[node] = (struct tc_topology_node){.power = 1, .is_in_reach = true, .has_all_links = true};
+        map.links[node] = (struct tc_topology_link){.ends = {node + 1, 0}};
+    }
+    tc_run_links_close(&w->run.checks);
+    w->run.nodes.map = &map;
+    assert_int_equal(tc_run_links_open(&w->run.checks, &(struct tc_error){0}), 0);
     for (uint16_t leaf = 1; leaf <= up; leaf++)
-        happen(&w, TC_OBS_LINK_UP, leaf, 0);
-    assert_int_equal(tc_run_links_known(&w.run.checks), up == 3);
-    phase(&w, TC_RUN_DURING);
-    const bool is_complete = !tc_judge_partial(w.bench.judge, text);
-    close_world(&w);
-    return is_complete;
+        happen(w, TC_OBS_LINK_UP, leaf, 0);
 }
 
 static void only_the_links_of_the_map_must_come_up(void **state)
 {
-    assert_true(run_star(3));
-    assert_false(run_star(2));
+    struct world w;
+    char text[TC_RUN_LINK_TEXT_MAX];
+    for (uint16_t up = 2; up <= 3; up++) {
+        open_star(&w, up);
+        assert_int_equal(tc_run_links_known(&w.run.checks), up == 3);
+        phase(&w, TC_RUN_DURING);
+        assert_int_equal(tc_judge_partial(w.bench.judge, text) == NULL, up == 3);
+        close_world(&w);
+    }
+}
+
+static void a_halt_accuses_no_replica_if_the_hub_is_down(void **state)
+{
+    struct world w;
+    char text[TC_RUN_LINK_TEXT_MAX];
+    for (uint16_t down = 0; down <= 1; down++) {
+        open_star(&w, 3);
+        bench_request(&w.bench, 128, 1, true);
+        phase(&w, TC_RUN_DURING);
+        bench_down(&w.bench, down);
+        tc_run_links_observe(&w.run.checks, &(struct tc_observation){.kind = TC_OBS_FAULTS, .faults = w.bench.faults},
+                             text);
+        w.bench.now_ns += UINT64_C(100000000000);
+        phase(&w, TC_RUN_ENDED);
+        tc_run_links_end(&w.run.checks);
+        assert_int_equal(bench_finish(&w.bench, "bounded-recovery")->status, down == 0 ? TC_INCONCLUSIVE : TC_VIOLATED);
+        close_world(&w);
+    }
 }
 
 int main(void)
@@ -372,6 +391,7 @@ int main(void)
         cmocka_unit_test(a_validator_that_is_behind_is_inconclusive),
         cmocka_unit_test(validators_that_start_with_the_attack_are_not_behind),
         cmocka_unit_test(only_the_links_of_the_map_must_come_up),
+        cmocka_unit_test(a_halt_accuses_no_replica_if_the_hub_is_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

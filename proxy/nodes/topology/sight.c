@@ -1,5 +1,7 @@
 #include "sight.h"
 
+#include "proxy/base/nodeset.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -35,7 +37,7 @@ bool tc_topology_is_heard(const struct tc_topology *map, uint16_t node)
     return false;
 }
 
-/* ---- cut vertices ---- */
+/* ---- cuts ---- */
 
 /* Disjoint sets of nodes. */
 struct components {
@@ -55,8 +57,14 @@ static void join_nodes(struct components *c, uint16_t a, uint16_t b)
     c->parents[root] = find_root(c, b);
 }
 
-/* The groups of connected validators other than `node`, with its links or without them. */
-static uint32_t count_groups(const struct tc_topology *map, uint16_t node, bool has_its_links)
+static bool has_replica(const struct tc_topology *map, const struct tc_nodeset *set, uint16_t node)
+{
+    return node < map->replica_count && tc_nodeset_has(set, node);
+}
+
+/* The groups of connected validators outside `cut`, if the nodes of `removed` had no links. */
+static uint32_t count_groups(const struct tc_topology *map, const struct tc_nodeset *cut,
+                             const struct tc_nodeset *removed)
 {
     struct components c;
     bool is_counted[OUTSIDE + 1] = {0};
@@ -64,13 +72,14 @@ static uint32_t count_groups(const struct tc_topology *map, uint16_t node, bool 
     for (uint16_t i = 0; i <= OUTSIDE; i++)
         c.parents[i] = i;
     for (uint16_t i = 0; i < map->node_count; i++)
-        if (!map->nodes[i].has_all_links && (has_its_links || i != node))
+        if (!map->nodes[i].has_all_links && !has_replica(map, removed, i))
             join_nodes(&c, i, OUTSIDE);
     for (const struct tc_topology_link *link = map->links; link < map->links + map->link_count; link++)
-        if (!has_seed(map, link) && (has_its_links || !has_end(link, node)))
+        if (!has_seed(map, link) && !has_replica(map, removed, link->ends[0]) &&
+            !has_replica(map, removed, link->ends[1]))
             join_nodes(&c, link->ends[0], link->ends[1]);
     for (uint16_t i = 0; i < map->node_count; i++) {
-        if (i == node || map->nodes[i].power == 0)
+        if (has_replica(map, cut, i) || map->nodes[i].power == 0)
             continue;
         const uint16_t root = find_root(&c, i);
         count += !is_counted[root];
@@ -79,18 +88,20 @@ static uint32_t count_groups(const struct tc_topology *map, uint16_t node, bool 
     return count;
 }
 
-bool tc_topology_is_cut_vertex(const struct tc_topology *map, uint16_t node)
+bool tc_topology_is_cut(const struct tc_topology *map, const struct tc_nodeset *replicas)
 {
-    assert(node < map->node_count);
-    return count_groups(map, node, false) > count_groups(map, node, true);
+    return count_groups(map, replicas, replicas) > count_groups(map, replicas, &(struct tc_nodeset){0});
 }
 
 bool tc_topology_is_hub(const struct tc_topology *map, uint16_t node)
 {
+    struct tc_nodeset alone = {0};
     bool has_other_link = false;
+    assert(node < map->replica_count);
+    tc_nodeset_add(&alone, node);
     for (const struct tc_topology_link *link = map->links; link < map->links + map->link_count; link++)
         has_other_link |= tc_topology_is_read(map, link) && !has_end(link, node);
-    return (!has_other_link && tc_topology_is_heard(map, node)) || tc_topology_is_cut_vertex(map, node);
+    return (!has_other_link && tc_topology_is_heard(map, node)) || tc_topology_is_cut(map, &alone);
 }
 
 uint32_t tc_topology_count_bearable(const struct tc_topology *map)
