@@ -14,7 +14,7 @@ return attack "crash-restart" {
     s.round = 0
     local function strike(c, a)
       s.round = s.round + 1
-      local victim = c:random("victim " .. s.round, c.n) - 1
+      local victim = c:victim(c:random("victim " .. s.round, c.n) - 1)
       c:kill(victim)
       c:after(a.down * (0.5 + c:random("down " .. s.round)), function(c, a)
         c:restart(victim)

@@ -22,7 +22,7 @@ return attack "few-votes" {
     local backups = c:backups(c.view)
     s.old = c.view
     s.phase = phase_word(c, a.what)
-    s.victim = a.victim >= 0 and a.victim or backups[#backups]
+    s.victim = a.victim >= 0 and a.victim or c:victim(backups[#backups])
     if a.what == "view_change" and a.victim < 0 then s.victim = c:leader(c.view + 1) end
     -- A quorum less one, less its own vote; of prepares, less the proposal too, which counts as the leader's.
     s.allowed = c.quorum - 2 - (s.phase == "prepare" and 1 or 0)

@@ -15,7 +15,7 @@ return attack "late-delivery" {
   on_start = function(c, a)
     local s = c.state
     local backups = c:backups(c.view)
-    s.victim = a.victim >= 0 and a.victim or backups[#backups]
+    s.victim = a.victim >= 0 and a.victim or c:victim(backups[#backups])
     s.step = has_votes(c) and "vote" or "propose" -- the kind of message which shows that the others go on
     premise_open(c, "the other replicas made no progress while messages to replica %d were held back", s.victim)
     local function again(c, a)

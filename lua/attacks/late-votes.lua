@@ -10,7 +10,9 @@ return attack "late-votes" {
   },
   traitors = function(c, a)
     local list = {}
-    for id in pairs(c:split(c.replicas, math.min(a.traitors, c.f) / #c.replicas, "traitors")) do list[#list + 1] = id end
+    for id in pairs(c:split(c.replicas, math.min(a.traitors, c.f) / #c.replicas, "traitors")) do
+      list[#list + 1] = c:traitor(id)
+    end
     return list
   end,
   expect   = { safety = true, liveness = true },

@@ -14,7 +14,7 @@ return attack "slow-replica" {
 
   on_start = function(c, a)
     local backups = c:backups(c.view)
-    c.state.victim = a.victim >= 0 and a.victim or backups[#backups]
+    c.state.victim = a.victim >= 0 and a.victim or c:victim(backups[#backups])
   end,
 
   on_message = function(c, m, a)

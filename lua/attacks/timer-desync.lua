@@ -12,7 +12,7 @@ return attack "timer-desync" {
       .. "(0: never)", min = 0, max = 60, timers = 1.4 },
     every = { 2.0, "seconds between two silences of a correct leader", min = 0.1, max = 3600, timers = 4 },
   },
-  traitors = function(c) return { c:backups(c.view)[1] } end,
+  traitors = function(c) return { c:traitor(c:backups(c.view)[1]) } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  bounded recovery  replicas entered views up to 0.35 s apart, and met again within one view timer",
 

@@ -8,7 +8,7 @@ return attack "withheld-votes" {
     share = { 0.5, "the share of the decisions whose votes are delayed, 0 to 1", min = 0, max = 1 },
     never = { false, "drop the traitor's own votes instead of delaying them" },
   },
-  traitors = function(c) return { c:backups(c.view)[1] } end,
+  traitors = function(c) return { c:traitor(c:backups(c.view)[1]) } end,
   expect   = { safety = true, liveness = true },
   verdict  = "holds  agreement  quorums formed 0.25 s late in half of the views",
 

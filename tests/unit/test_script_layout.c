@@ -74,11 +74,16 @@ static void a_forecast_is_uncertain_if_it_follows_the_leader(void **state)
     world_free(w);
 }
 
-static void the_default_victim_is_a_neighbour(void **state)
+static void the_default_victim_is_a_neighbour_or_in_reach(void **state)
 {
     struct world *w = make_star();
     expect_traitor(w, "peer_of(c, 1)", 0);
     expect_traitor(w, "peer_of(c, 0)", 1);
+    expect_traitor(w, "c:victim(0)", 1);
+    expect_traitor(w, "c:victim(3)", 3);
+    w->cluster.follower_count = 1;
+    layout.elsewhere = (struct tc_nodeset){{1U << 1 | 1U << 2 | 1U << 3}};
+    expect_traitor(w, "c:victim(3) == 0 and 4 or 0", 4);
     world_free(w);
 }
 
@@ -150,7 +155,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_default_traitor_is_the_most_suitable),
         cmocka_unit_test(a_forecast_is_uncertain_if_it_follows_the_leader),
-        cmocka_unit_test(the_default_victim_is_a_neighbour),
+        cmocka_unit_test(the_default_victim_is_a_neighbour_or_in_reach),
         cmocka_unit_test(only_arguments_for_replicas_take_names),
         cmocka_unit_test(a_hub_passes_on_the_votes_of_others),
     };

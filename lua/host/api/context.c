@@ -295,6 +295,14 @@ static int context_traitor(lua_State *L)
     return 1;
 }
 
+/* c:victim(replica) */
+static int context_victim(lua_State *L)
+{
+    const struct tc_script *script = tc_script_running(L);
+    lua_pushinteger(L, tc_traitors_choose_victim(script, current_traitors(script), tc_lua_node(L, 2)));
+    return 1;
+}
+
 struct tc_nodeset tc_lua_organisation(lua_State *L, const char *name)
 {
     const struct tc_script *script = tc_script_running(L);
@@ -497,6 +505,7 @@ void tc_api_context_open(lua_State *L)
                                        {"unsent", context_unsent},
                                        {"is_traitor", context_is_traitor},
                                        {"traitor", context_traitor},
+                                       {"victim", context_victim},
                                        {"organisation", context_organisation},
                                        {NULL, NULL}};
     const int env = lua_gettop(L);

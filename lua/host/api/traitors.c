@@ -71,6 +71,24 @@ void tc_traitors_replace(struct tc_script *script, const struct tc_nodeset *cand
     }
 }
 
+uint16_t tc_traitors_choose_victim(const struct tc_script *script, const struct tc_nodeset *traitors, uint16_t wanted)
+{
+    const struct tc_layout *layout = script->layout;
+    const uint32_t voters = tc_cluster_voters(script->env.cluster);
+    uint16_t hub = TC_NODE_NONE;
+    if (!tc_nodeset_has(&layout->elsewhere, wanted) && !tc_nodeset_has(&layout->hubs, wanted))
+        return wanted;
+    for (uint32_t i = 0; i < voters; i++) {
+        const uint16_t node = (uint16_t)((wanted + i) % voters);
+        if (tc_nodeset_has(&layout->elsewhere, node) || tc_nodeset_has(traitors, node))
+            continue;
+        if (!tc_nodeset_has(&layout->hubs, node))
+            return node;
+        hub = hub == TC_NODE_NONE ? node : hub;
+    }
+    return hub == TC_NODE_NONE ? wanted : hub;
+}
+
 struct tc_nodeset tc_traitors_list_in_reach(const struct tc_script *script)
 {
     struct tc_nodeset all = {0};

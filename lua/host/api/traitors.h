@@ -1,4 +1,4 @@
-/* Chooses traitors that suit the cluster, where an attack asks for one that does not. */
+/* Chooses traitors and victims that suit the cluster, where an attack asks for one that does not. */
 #ifndef TC_API_TRAITORS_H
 #define TC_API_TRAITORS_H
 
@@ -10,6 +10,10 @@ uint16_t tc_traitors_choose(struct tc_script *script, const struct tc_nodeset *c
 
 /* Puts candidates in place of the named replicas that are none, as far as there are some. */
 void tc_traitors_replace(struct tc_script *script, const struct tc_nodeset *candidates, struct tc_nodeset *named);
+
+/* `wanted`, unless it is elsewhere or a hub. Then the next voting replica in reach that is no traitor, if possible no
+ * hub. */
+uint16_t tc_traitors_choose_victim(const struct tc_script *script, const struct tc_nodeset *traitors, uint16_t wanted);
 
 /* The replicas to which turncoat has access. */
 struct tc_nodeset tc_traitors_list_in_reach(const struct tc_script *script);
