@@ -4,6 +4,7 @@
 #include "proxy/nodes/attach/join.h"
 #include "proxy/nodes/attach/keys.h"
 #include "proxy/nodes/attach/lab.h"
+#include "proxy/nodes/attach/map.h"
 #include "proxy/nodes/attach/processes.h"
 #include "proxy/nodes/attach/settings.h"
 #include "proxy/nodes/attach/setup.h"
@@ -48,7 +49,9 @@ static int open_processes(struct tc_run *run, struct tc_error *err)
             result = tc_supervisor_scratch(run->nodes.supervisor, tc_run_lab_scratch(run->nodes.lab), err);
         return result == 0 && has_commands ? tc_run_setup(&run->nodes, err) : result;
     }
-    return result == 0 ? tc_run_processes_open(&run->nodes, err) : result;
+    if (result == 0)
+        result = tc_run_processes_open(&run->nodes, err);
+    return result == 0 ? tc_run_map_open(&run->nodes, err) : result;
 }
 
 static int open_cluster(struct tc_run *run, struct tc_error *err)

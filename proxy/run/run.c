@@ -245,6 +245,7 @@ static void close_run(struct tc_run *run)
     tc_session_close(&run->session);
     tc_adapter_stop(run->nodes.adapter);
     free(run->nodes.listeners);
+    free(run->nodes.map);
 }
 
 /* A gate can list such a case as not tested, but the exit code does not tell it from a mistake in a file. */

@@ -142,11 +142,12 @@ static void test_a_mesh_is_a_cluster_and_its_dialler_a_client(void **state)
     const struct tc_discovered_cluster *cluster = find_cluster(&found, members[0].pid);
     assert_non_null(cluster);
     assert_int_equal(cluster->replica_count, 4);
+    assert_int_equal(cluster->map->node_count, 4);
+    assert_int_equal(cluster->map->link_count, 6);
     assert_int_equal(cluster->client_count, 1);
     assert_int_equal(cluster->clients[0].pid, members[4].pid);
     for (int i = 0; i < 4; i++) {
         const struct tc_discovered_replica *replica = &cluster->replicas[i];
-        assert_int_equal(replica->peers, 3);
         for (int k = 0; k < 4; k++)
             assert_true(replica->process.pid != members[k].pid || replica->process.address.port == members[k].port);
     }

@@ -243,11 +243,7 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     struct tc_cluster_node *node = &spec->nodes[id];
     node->id = (uint16_t)id;
     tc_read_string(r, table, path, "home", node->home, sizeof node->home);
-    if (!read_address(r, table, path, "address", node->address) && !node->home[0] && !spec->start && !r->code)
-        tc_read_fail(r, path,
-                     "replicas[%u].address: expected host:port of replica %llu (as in address = "
-                     "\"127.0.0.1:7000\"), found nothing",
-                     place, (unsigned long long)id);
+    const bool has_address = read_address(r, table, path, "address", node->address);
     read_address(r, table, path, "listen", node->listen);
     read_link_ports(r, table, path, node);
     tc_read_string(r, table, path, "key", node->key, sizeof node->key);
@@ -255,6 +251,12 @@ static void read_replica(struct tc_reader *r, struct tc_cluster_spec *spec, uint
     tc_read_string(r, table, path, "key_password", node->key_password, sizeof node->key_password);
     read_own_public_key(r, table, path, spec->protocol, node);
     tc_location_read(r, table, path, node);
+    const bool is_key_alone = tc_is_elsewhere(node) && node->public_key[0];
+    if (!has_address && !is_key_alone && !node->home[0] && !spec->start && !r->code)
+        tc_read_fail(r, path,
+                     "replicas[%u].address: expected host:port of replica %llu (as in address = "
+                     "\"127.0.0.1:7000\"), found nothing",
+                     place, (unsigned long long)id);
     read_rpc(r, table, path, node);
     node->address_line = find_key_line(r, path, "address");
     node->listen_line = find_key_line(r, path, "listen");

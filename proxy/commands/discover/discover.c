@@ -3,8 +3,7 @@
  *  - A process that only connects to replicas is a client.
  *  - Replicas of a known protocol are found even if they are not connected, for example while they wait for
  *    turncoat.
- *  - If each machine has one replica, the local replica's connections name the others. Nodes with public addresses
- *    are left out.
+ *  - One node of a known protocol is a cluster. Its map names the others (map.c).
  *  - The sources are the kernel's tables, /proc and the container runtime. */
 #include "discover.h"
 
@@ -88,14 +87,6 @@ static const struct tc_socket_end *choose_end(const struct group *group, uint32_
 
 static const struct tc_socket_end localhost = {.ip = {[10] = 0xff, [11] = 0xff, 127, 0, 0, 1}};
 
-static bool has_remotes(const struct group *group, uint32_t service)
-{
-    for (size_t i = 0; i < group->services->remote_count; i++)
-        if (group->services->remotes[i].service == service)
-            return true;
-    return false;
-}
-
 /* An address at which a listener on every address is reached: the one that was dialled; else that of its container, or
  * of this machine if other machines connect to it; else the loopback. */
 static struct tc_socket_end find_address(const struct group *group, uint32_t service, const struct tc_socket_end *end)
@@ -107,7 +98,7 @@ static struct tc_socket_end find_address(const struct group *group, uint32_t ser
         return *end;
     if (s->location && s->location->contact->network.address_count > 0)
         memcpy(address.ip, s->location->contact->network.addresses[0], sizeof address.ip);
-    else if (!s->location && (s->space > 0 || has_remotes(group, service)) && tc_process_address(s->process.pid, ip))
+    else if (!s->location && (s->space > 0 || s->has_distant_peer) && tc_process_address(s->process.pid, ip))
         memcpy(address.ip, ip, sizeof ip);
     for (size_t i = 0; i < group->services->dial_count; i++)
         if (group->services->dials[i].to == service && group->services->dials[i].at.port == end->port)
@@ -131,19 +122,12 @@ static struct tc_discovered_process describe_process(pid_t pid, const char *argu
     return process;
 }
 
-static uint32_t count_peers(const struct group *group, uint32_t service)
+static bool is_connected(const struct group *group)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < group->services->count; i++) {
-        bool connected = false;
-        for (size_t k = 0; is_member(group, i) && !connected && k < group->services->dial_count; k++) {
-            const struct tc_dial *dial = &group->services->dials[k];
-            connected =
-                (dial->from_service == i && dial->to == service) || (dial->from_service == service && dial->to == i);
-        }
-        count += connected;
-    }
-    return count;
+    for (size_t i = 0; i < group->services->dial_count; i++)
+        if (is_member(group, group->services->dials[i].from_service) && is_member(group, group->services->dials[i].to))
+            return true;
+    return false;
 }
 
 static struct tc_discovered_replica describe_replica(const struct group *group, uint32_t service)
@@ -153,7 +137,7 @@ static struct tc_discovered_replica describe_replica(const struct group *group, 
                                             .program = s->program,
                                             .inspected = s->process,
                                             .is_apart = s->space > 0,
-                                            .peers = count_peers(group, service)};
+                                            .contact = s->location ? s->location->contact : NULL};
     replica.process.address = find_address(group, service, choose_end(group, service));
     replica.process.addresses = s->end_count;
     for (uint32_t i = 0; i < s->end_count; i++)
@@ -186,57 +170,20 @@ static void add_clients(const struct group *group, struct tc_discovered_cluster 
     }
 }
 
-/* Adds the replicas on other machines. What they share with those here is their cluster. */
-static void add_remotes(const struct group *group, struct tc_discovered_cluster *cluster)
-{
-    const struct tc_program *shared = &group->services->list[group->first].program;
-    for (size_t i = 0; i < group->services->remote_count; i++) {
-        const struct tc_remote *remote = &group->services->remotes[i];
-        size_t at = 0;
-        if (!is_member(group, remote->service) || cluster->replica_count == TC_REPLICAS_MAX)
-            continue;
-        while (at < cluster->replica_count &&
-               tc_socket_end_compare(&cluster->replicas[at].process.address, &remote->address) != 0)
-            at++;
-        if (at < cluster->replica_count) {
-            cluster->replicas[at].is_guess &= remote->is_guess;
-            continue;
-        }
-        struct tc_discovered_replica *replica = &cluster->replicas[cluster->replica_count++];
-        *replica = (struct tc_discovered_replica){.process.address = remote->address,
-                                                  .program = {.f = shared->f, .number = -1},
-                                                  .is_guess = remote->is_guess};
-        memcpy(replica->program.protocol, shared->protocol, sizeof shared->protocol);
-        memcpy(replica->program.id, shared->id, sizeof shared->id);
-        replica->rpc = remote->address;
-        replica->rpc.port = shared->rpc_port;
-        cluster->remote_count++;
-    }
-}
-
-static uint32_t count_remotes(const struct group *group)
-{
-    uint32_t count = 0;
-    for (size_t i = 0; i < group->services->remote_count; i++)
-        count += is_member(group, group->services->remotes[i].service);
-    return count;
-}
-
 static int add_cluster(const struct group *group, uint32_t members, struct tc_discovered *found, struct tc_error *err)
 {
     struct tc_discovered_cluster *cluster = &found->clusters[found->cluster_count++];
-    cluster->replicas = calloc(members + count_remotes(group), sizeof *cluster->replicas);
+    cluster->replicas = calloc(TC_REPLICAS_MAX, sizeof *cluster->replicas);
     cluster->clients = calloc(group->services->dial_count + 1, sizeof *cluster->clients);
     if (!cluster->replicas || !cluster->clients)
         return tc_error_set(err, TC_EMEMORY, "no memory for a cluster of %u replicas", members);
     for (uint32_t i = 0; i < group->services->count; i++)
         if (is_member(group, i))
             cluster->replicas[cluster->replica_count++] = describe_replica(group, i);
-    add_remotes(group, cluster);
+    cluster->is_connected = is_connected(group);
     cluster->has_relays = group->services->list[group->first].location != NULL;
-    tc_discovered_number(cluster);
     add_clients(group, cluster);
-    return 0;
+    return tc_discovered_map(cluster, err);
 }
 
 static int fill_found(const struct tc_survey *survey, const struct tc_services *services, struct tc_discovered *found,
@@ -253,8 +200,7 @@ static int fill_found(const struct tc_survey *survey, const struct tc_services *
         const struct tc_service *s = &services->list[i];
         const struct group group = {services, s->group};
         const uint32_t members = count_members(&group);
-        const uint32_t all = members + count_remotes(&group); /* two members may know the same remote replica */
-        if (all < REPLICAS_MIN || members > TC_REPLICAS_MAX) {
+        if ((members < REPLICAS_MIN && !s->program.protocol[0]) || members > TC_REPLICAS_MAX) {
             struct tc_discovered_process *other = &found->others[found->other_count++];
             *other = describe_process(s->process.pid, s->arguments, s->arguments_len);
             other->address = s->ends[0];
@@ -287,6 +233,7 @@ void tc_discovered_free(struct tc_discovered *found)
     for (size_t i = 0; i < found->cluster_count; i++) {
         free(found->clusters[i].replicas);
         free(found->clusters[i].clients);
+        free(found->clusters[i].map);
     }
     for (size_t i = 0; i < found->location_count; i++)
         tc_contact_dismiss(found->locations[i].contact);

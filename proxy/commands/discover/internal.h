@@ -30,8 +30,9 @@ struct tc_service {
     char arguments[2048]; /* as in /proc/PID/cmdline */
     size_t arguments_len;
     struct tc_program program;
-    char command[32]; /* the first argument, if several processes of this executable have it: "start"; else "" */
-    uint32_t group;   /* index of the first service of its group */
+    char command[32];      /* the first argument, if several processes of this executable have it: "start"; else "" */
+    bool has_distant_peer; /* a recognised node of this machine has a link that leaves the machine */
+    uint32_t group;        /* index of the first service of its group */
 };
 
 /* Connections from one process to one service. */
@@ -42,20 +43,11 @@ struct tc_dial {
     struct tc_socket_end at; /* the service's end of it */
 };
 
-/* A replica on another machine, seen by a connection of a service whose protocol is known. */
-struct tc_remote {
-    uint32_t service; /* index */
-    struct tc_socket_end address;
-    bool is_guess; /* it dialled: its own port is taken to be the service's */
-};
-
 struct tc_services {
     struct tc_service *list;
     size_t count;
     struct tc_dial *dials; /* each pair of process and address once */
     size_t dial_count;
-    struct tc_remote *remotes; /* each pair of service and address once */
-    size_t remote_count;
     size_t hidden; /* listeners of unknown processes */
 };
 
@@ -70,12 +62,14 @@ void tc_services_add_listener(struct tc_services *services, const struct tc_disc
                               pid_t pid, const struct tc_socket_end *end);
 /* Ignores a connection to a port on which the service `to` does not listen. */
 void tc_services_add_dial(struct tc_services *services, const struct tc_dial *dial);
-/* Adds the other end of a connection that leads out of sight, if it is a replica. */
-void tc_services_add_remote(struct tc_services *services, uint32_t index, const struct tc_relay_ends *ends);
 
 /* locations.c: the same through relays, which `found` keeps. */
 int tc_services_read_locations(const struct tc_locations *locations, struct tc_discovered *found,
                                struct tc_services *services, struct tc_error *err);
+
+/* map.c: reads the map of a cluster that has only its replicas in reach so far, and adds the others. `replicas` must
+ * have room for TC_REPLICAS_MAX. Errors as of tc_discover. */
+int tc_discovered_map(struct tc_discovered_cluster *cluster, struct tc_error *err);
 
 /* numbers.c: gives each replica its number, and sorts them by it. */
 void tc_discovered_number(struct tc_discovered_cluster *cluster);

@@ -137,21 +137,11 @@ static int compare_peers(const void *a, const void *b)
     return tc_socket_end_compare(&one->ends.destination, &other->ends.destination);
 }
 
-static bool is_surveyed(const struct tc_discovered *found, const struct tc_socket_end *address)
-{
-    for (size_t i = 0; i < found->location_count; i++)
-        if (tc_contact_has_address(found->locations[i].contact, address->ip))
-            return true;
-    return false;
-}
-
-/* A Service changes the address that was dialled, but not the dialler's. So the accepting end is found by its peer.
- * False: there is none. */
-static bool add_dials(const struct end *own, const struct end *all, size_t count, struct tc_services *services)
+/* A Service changes the address that was dialled, but not the dialler's. So the accepting end is found by its peer. */
+static void add_dials(const struct end *own, const struct end *all, size_t count, struct tc_services *services)
 {
     const struct end wanted = {.ends.destination = own->ends.source};
     const struct end *other = bsearch(&wanted, all, count, sizeof *all, compare_peers);
-    bool is_found = false;
     while (other && other > all && compare_peers(other - 1, &wanted) == 0)
         other--;
     for (; other && other < all + count && compare_peers(other, &wanted) == 0; other++) {
@@ -160,9 +150,7 @@ static bool add_dials(const struct end *own, const struct end *all, size_t count
             continue;
         const pid_t pid = services->list[own->service].process.pid;
         tc_services_add_dial(services, &(struct tc_dial){pid, own->service, other->service, other->ends.source});
-        is_found = true;
     }
-    return is_found;
 }
 
 static int read_connections(const struct tc_discovered *found, size_t sockets, struct tc_services *services,
@@ -181,8 +169,7 @@ static int read_connections(const struct tc_discovered *found, size_t sockets, s
         }
     qsort(all, count, sizeof *all, compare_peers);
     for (const struct end *end = all; end < all + count; end++)
-        if (!add_dials(end, all, count, services) && !is_surveyed(found, &end->ends.destination))
-            tc_services_add_remote(services, end->service, &end->ends);
+        add_dials(end, all, count, services);
     free(all);
     return 0;
 }

@@ -90,7 +90,8 @@ static void guess_numbers(struct tc_discovered_cluster *cluster)
 static int compare_addresses(const void *a, const void *b)
 {
     const struct tc_discovered_replica *one = a, *other = b;
-    return tc_socket_end_compare(&one->process.address, &other->process.address);
+    const int order = tc_socket_end_compare(&one->process.address, &other->process.address);
+    return order ? order : one->node - other->node;
 }
 
 static int compare_numbers(const void *a, const void *b)

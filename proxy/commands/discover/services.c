@@ -73,38 +73,7 @@ void tc_services_add_dial(struct tc_services *services, const struct tc_dial *di
     services->dials[services->dial_count++] = *dial;
 }
 
-/* Peers with public addresses are other people's, which must not stand in a file for attacks. */
-static bool is_private(const struct tc_socket_end *end)
-{
-    const uint8_t *ip = end->ip;
-    if (!tc_socket_end_is_ipv4(end))
-        return (ip[0] & 0xfe) == 0xfc || (ip[0] == 0xfe && (ip[1] & 0xc0) == 0x80); /* fc00::/7, fe80::/10 */
-    ip += 12;
-    return ip[0] == 10 || (ip[0] == 172 && (ip[1] & 0xf0) == 16) || (ip[0] == 192 && ip[1] == 168) ||
-           (ip[0] == 100 && (ip[1] & 0xc0) == 64); /* 10/8, 172.16/12, 192.168/16, 100.64/10 */
-}
-
-/* On links that only peers use, all that dial are replicas; elsewhere clients dial the same port. */
-void tc_services_add_remote(struct tc_services *services, uint32_t index, const struct tc_relay_ends *ends)
-{
-    const struct tc_program *program = &services->list[index].program;
-    const struct tc_protocol *protocol = program->protocol[0] ? tc_protocol_find(program->protocol) : NULL;
-    const bool accepted = ends->source.port == program->peer_port;
-    struct tc_remote remote = {index, ends->destination, accepted};
-    if (!protocol || !program->peer_port || !is_private(&ends->destination) ||
-        (accepted ? !protocol->transport : ends->destination.port != program->peer_port))
-        return;
-    remote.address.port = program->peer_port;
-    for (size_t i = 0; i < services->remote_count; i++)
-        if (services->remotes[i].service == index &&
-            tc_socket_end_compare(&services->remotes[i].address, &remote.address) == 0) {
-            services->remotes[i].is_guess &= accepted;
-            return;
-        }
-    services->remotes[services->remote_count++] = remote;
-}
-
-/* Adds the connection if this is its dialling end, or if its other end is on another machine. */
+/* Adds the connection if this is its dialling end. */
 static void read_connection(const struct tc_survey *survey, size_t space, const struct tc_socket *connection,
                             struct tc_services *services)
 {
@@ -113,8 +82,9 @@ static void read_connection(const struct tc_survey *survey, size_t space, const 
     const struct tc_socket *end = from ? tc_survey_other_end(survey, connection, &at) : NULL;
     const struct tc_process *to = end ? tc_survey_owner(survey, end->inode) : NULL;
     const uint32_t own = from ? tc_services_find(services, NULL, from->pid) : TC_SERVICE_NONE;
-    if (own != TC_SERVICE_NONE && !end)
-        tc_services_add_remote(services, own, &(struct tc_relay_ends){connection->local, connection->peer});
+    const uint16_t port = own != TC_SERVICE_NONE ? services->list[own].program.peer_port : 0;
+    if (port && !end && !tc_socket_end_is_loopback(&connection->peer))
+        services->list[own].has_distant_peer |= connection->local.port == port || connection->peer.port == port;
     if (to && to != from)
         tc_services_add_dial(services,
                              &(struct tc_dial){from->pid, own, tc_services_find(services, NULL, to->pid), end->local});
@@ -125,8 +95,7 @@ int tc_services_reserve(struct tc_services *services, size_t listeners, size_t c
     listeners = listeners < TC_SERVICES_MAX ? listeners : TC_SERVICES_MAX;
     services->list = calloc(listeners + 1, sizeof *services->list);
     services->dials = calloc(connections + 1, sizeof *services->dials);
-    services->remotes = calloc(connections + 1, sizeof *services->remotes);
-    if (!services->list || !services->dials || !services->remotes)
+    if (!services->list || !services->dials)
         return tc_error_set(err, TC_EMEMORY, "no memory for %zu listeners", listeners);
     return 0;
 }
@@ -158,6 +127,5 @@ void tc_services_free(struct tc_services *services)
 {
     free(services->list);
     free(services->dials);
-    free(services->remotes);
     *services = (struct tc_services){0};
 }

@@ -1,4 +1,5 @@
 #include "home.h"
+#include "network.h"
 
 #include "proxy/wire/link/secret.h"
 #include "rpc_parts.h"
@@ -201,7 +202,7 @@ int tc_cometbft_key_parse(struct tc_slice text, uint8_t key[static 64])
 
 /* ---- identities ---- */
 
-static struct tc_signer_key read_public_key(struct tc_slice text)
+struct tc_signer_key tc_cometbft_public_key(struct tc_slice text)
 {
     static const char *const key[] = {"pub_key", NULL}, *const address[] = {"address", NULL};
     json_auto_t *tree = tc_rpc_parts(text, (const char *const *const[]){key, address, NULL});
@@ -214,7 +215,7 @@ static struct tc_signer_key read_public_key(struct tc_slice text)
 static int add_secret(struct tc_keyring *keys, uint32_t node, struct tc_slice text, struct tc_error *err)
 {
     uint8_t secret[64];
-    const struct tc_signer_key key = read_public_key(text);
+    const struct tc_signer_key key = tc_cometbft_public_key(text);
     const bool is_secp256k1 = key.len == TC_COMETBFT_SECP256K1_SIZE;
     int rc;
     if (key.len == TC_KEY_ADDRESS_SIZE)

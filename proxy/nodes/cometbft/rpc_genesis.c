@@ -1,5 +1,6 @@
 /* Reads the id and the first validators of a chain from genesis.json. That of a Cosmos SDK chain has the transactions
  * that create them. */
+#include "network.h"
 #include "rpc_internal.h"
 
 #include <string.h>
@@ -10,11 +11,27 @@
 /* What one of the file's lists of validators says. */
 struct members {
     const struct tc_protocol_env *env;
+    struct tc_cometbft_validators *set; /* if given, it gets all validators, and `env` is NULL */
     uint64_t powers[TC_REPLICAS_MAX];
     uint64_t sum;                  /* of `powers`; above TC_POWER_MAX if that is exceeded */
     uint32_t strangers;            /* validators that have no replica's key */
     struct tc_signer_key stranger; /* the last of them */
 };
+
+static void clear_members(struct members *m)
+{
+    *m = (struct members){.env = m->env, .set = m->set};
+    if (m->set)
+        m->set->height = m->set->total = m->set->count = 0;
+}
+
+static void list_member(struct tc_cometbft_validators *set, const struct tc_signer_key *key, uint64_t power)
+{
+    if (power == 0 || set->total++ >= TC_COMETBFT_VALIDATORS_MAX)
+        return;
+    set->list[set->count].key = *key;
+    set->list[set->count++].power = power;
+}
 
 static void add_member(struct members *m, const json_t *validator, uint64_t power)
 {
@@ -22,19 +39,22 @@ static void add_member(struct members *m, const json_t *validator, uint64_t powe
     const struct tc_signer_key key = tc_rpc_signer(validator);
     if (!tc_cometbft_key_name(&key, name) || m->sum > TC_POWER_MAX)
         return;
-    const uint16_t node = tc_keyring_find(m->env->keys, m->env->cluster->n, name);
-    if (node == TC_NODE_NONE) {
+    const uint16_t node = m->set ? TC_NODE_NONE : tc_keyring_find(m->env->keys, m->env->cluster->n, name);
+    if (m->set) {
+        list_member(m->set, &key, power);
+    } else if (node == TC_NODE_NONE) {
         m->strangers++;
         m->stranger = key;
         return;
+    } else {
+        m->powers[node] = power;
     }
-    m->powers[node] = power;
     m->sum = power > TC_POWER_MAX ? power : m->sum + power;
 }
 
 static void read_validators(struct members *m, const json_t *list)
 {
-    *m = (struct members){.env = m->env};
+    clear_members(m);
     for (size_t i = 0; i < json_array_size(list); i++)
         add_member(m, json_array_get(list, i), tc_rpc_number(json_array_get(list, i), "power"));
 }
@@ -57,7 +77,7 @@ static void read_stakes(struct members *m, const json_t *list)
 {
     m->sum = UINT64_MAX;
     for (size_t dropped = REDUCTION_DIGITS; m->sum > TC_POWER_MAX && dropped <= DROPPED_DIGITS; dropped++) {
-        *m = (struct members){.env = m->env};
+        clear_members(m);
         for (size_t i = 0; i < json_array_size(list); i++) {
             const json_t *messages = json_object_get(json_object_get(json_array_get(list, i), "body"), "messages");
             for (size_t k = 0; k < json_array_size(messages); k++)
@@ -67,13 +87,14 @@ static void read_stakes(struct members *m, const json_t *list)
 }
 
 /* Reads the first list that has validators. */
-static struct members read_members(const struct tc_protocol_env *env, struct tc_slice text)
+static struct members read_members(const struct tc_protocol_env *env, struct tc_cometbft_validators *set,
+                                   struct tc_slice text)
 {
     static const char *const own[] = {"validators", NULL}; /* CometBFT, and Cosmos SDK before v0.50 */
     static const char *const nested[] = {"consensus", "validators", NULL};
     static const char *const stakes[] = {"app_state", "genutil", "gen_txs", NULL};
     static const char *const *const places[] = {own, nested, stakes};
-    struct members m = {.env = env};
+    struct members m = {.env = env, .set = set};
     for (size_t i = 0; i < sizeof places / sizeof *places && m.sum == 0 && m.strangers == 0; i++) {
         json_auto_t *tree = tc_rpc_parts(text, (const char *const *const[]){places[i], NULL});
         const json_t *list = tree;
@@ -87,7 +108,7 @@ static struct members read_members(const struct tc_protocol_env *env, struct tc_
 bool tc_rpc_first_members(const struct tc_protocol_env *env, struct tc_slice text,
                           uint64_t powers[static TC_REPLICAS_MAX])
 {
-    const struct members m = read_members(env, text);
+    const struct members m = read_members(env, NULL, text);
     const bool is_valid = m.sum > 0 && m.sum <= TC_POWER_MAX;
     for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
         powers[i] = is_valid ? m.powers[i] : 0;
@@ -97,9 +118,15 @@ bool tc_rpc_first_members(const struct tc_protocol_env *env, struct tc_slice tex
 uint32_t tc_cometbft_genesis_strangers(const struct tc_protocol_env *env, struct tc_slice text,
                                        struct tc_signer_key *key)
 {
-    const struct members m = read_members(env, text);
+    const struct members m = read_members(env, NULL, text);
     *key = m.stranger;
     return m.strangers;
+}
+
+bool tc_cometbft_genesis_validators(struct tc_slice text, struct tc_cometbft_validators *set)
+{
+    const struct members m = read_members(NULL, set, text);
+    return m.sum > 0 && m.sum <= TC_POWER_MAX && set->count == set->total;
 }
 
 bool tc_cometbft_genesis_chain(struct tc_slice text, char id[static TC_NAME_MAX])

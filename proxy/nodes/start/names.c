@@ -3,11 +3,10 @@
 #include "names.h"
 
 #include "proxy/base/nodeset.h"
+#include "proxy/nodes/topology/naming.h"
 
 #include <libgen.h>
 #include <string.h>
-
-#define ID_DIGITS_MIN 12 /* of a container's id or a random moniker, which tell a reader less than a number does */
 
 enum source { CONTAINER, MONIKER, HOME, HOME_PARENT, HOSTNAME, HOST_LABEL, HOST, NUMBER };
 
@@ -35,12 +34,6 @@ static const char *read_source(const struct tc_cluster_node *node, enum source s
     }
 }
 
-static bool is_meaningless(const char *name)
-{
-    const size_t digits = strspn(name, "0123456789abcdefABCDEF");
-    return (digits >= ID_DIGITS_MIN && !name[digits]) || strcmp(name, "localhost") == 0;
-}
-
 json_t *tc_cluster_names(const struct tc_cluster_spec *spec)
 {
     char buffer[TC_PATH_MAX];
@@ -50,7 +43,7 @@ json_t *tc_cluster_names(const struct tc_cluster_spec *spec)
         for (uint32_t i = 0; i < spec->cluster.n; i++) {
             const char *own = spec->nodes[i].name, *found = read_source(&spec->nodes[i], source, buffer);
             has_own |= *own != '\0';
-            if (*own || !is_meaningless(found))
+            if (*own || tc_topology_is_telling(found))
                 json_array_append_new(names, tc_json_text(*own ? own : found));
         }
         if (json_array_size(names) == spec->cluster.n && tc_names_are_valid(names))

@@ -55,7 +55,8 @@ int tc_homes_complete(struct tc_cluster_spec *spec, struct tc_error *err)
     const struct tc_homes_class *homes = driver ? driver->homes : NULL;
     for (uint32_t i = 0; i < spec->cluster.n; i++) {
         const struct tc_cluster_node *node = &spec->nodes[i];
-        if (!node->address[0] && (!homes || !node->home[0] || tc_cluster_has_locations(spec)))
+        const bool is_key_alone = driver && driver->identities && tc_is_elsewhere(node) && !node->home[0];
+        if (!node->address[0] && !is_key_alone && (!homes || !node->home[0] || tc_cluster_has_locations(spec)))
             return tc_error_set(err, TC_EUSAGE,
                                 "%s:%u: replica %u: expected its address (as in address = \"127.0.0.1:7000\"), found "
                                 "nothing",

@@ -3,6 +3,7 @@
 #include "directory.h"
 #include "homes.h"
 #include "launch.h"
+#include "map.h"
 #include "proxy/nodes/cometbft/home.h"
 #include "proxy/nodes/cometbft/lines.h"
 #include "proxy/nodes/cometbft/rpc.h"
@@ -25,6 +26,7 @@ static const struct tc_homes_class homes = {
     .process_settings = tc_cometbft_process_settings,
     .write_settings = tc_cometbft_write_settings,
     .write_powers = tc_cometbft_write_powers,
+    .read_map = tc_cometbft_read_map,
     .fresh_text = TC_COMETBFT_FRESH_STATE,
 };
 

@@ -356,7 +356,7 @@ static int complete_nodes(struct tc_cluster_spec *spec, const struct tc_home *ho
         if (moniker.len > 0 && moniker.len < sizeof node->moniker)
             snprintf(node->moniker, sizeof node->moniker, "%.*s", (int)moniker.len, (const char *)moniker.data);
         find_peers(spec, homes, i);
-        if (!node->address[0]) {
+        if (!node->address[0] && node->home[0]) {
             status = complete_address(spec, homes, i, err);
             if (status == 0)
                 status = check_address(spec, &homes[i], i, err);
@@ -373,7 +373,7 @@ int tc_cometbft_homes_complete(struct tc_cluster_spec *spec, struct tc_error *er
     if (tc_cometbft_find_mounted_homes(spec, err) < 0)
         return err->code;
     for (uint32_t i = 0; i < spec->cluster.n; i++)
-        lacks_address |= !spec->nodes[i].address[0];
+        lacks_address |= !spec->nodes[i].address[0] && spec->nodes[i].home[0];
     struct tc_home *homes = calloc(spec->cluster.n, sizeof *homes);
     if (!homes)
         return tc_error_set(err, TC_EMEMORY, "no memory for %u homes", spec->cluster.n);
