@@ -7,6 +7,7 @@
 #include "oracles/facts/oracles.h"
 #include "oracles/judge/live.h"
 #include "proxy/base/nodeset.h"
+#include "proxy/nodes/running/running.h"
 #include "proxy/worlds/live/log.h"
 #include "reports/replica_names.h"
 
@@ -87,10 +88,16 @@ void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observati
         u->voted = s->sequence + 1;
         u->voted_count++;
     }
+    if (s && s->kind == TC_KIND_VOTE && s->has_sequence && observation->node < TC_REPLICAS_MAX &&
+        s->sequence >= u->votes[observation->node].next) {
+        u->votes[observation->node].next = s->sequence + 1;
+        u->votes[observation->node].count++;
+    }
     if (observation->kind != TC_OBS_EXECUTED || observation->node >= TC_REPLICAS_MAX ||
         (observation->executed.origin == TC_EXEC_TRANSFERRED && observation->executed.value.state == TC_VALUE_ABSENT))
         return;
     tc_nodeset_add(&u->deciders, observation->node);
+    u->votes[observation->node].count = 0;
     if (observation->executed.sequence < u->decided)
         return;
     u->decided = observation->executed.sequence + 1;
@@ -152,6 +159,18 @@ static bool may_hold_back(const struct tc_run_checks *checks, const struct tc_pr
     return has_none;
 }
 
+/* A command may stop printing a log without ending, as 'tail -f' does after a rotation. */
+static void excuse_silent_commands(const struct tc_run_checks *checks)
+{
+    char why[TC_UNREAD_SIZE];
+    for (uint16_t node = 0; checks->session->judge && node < checks->session->cluster.n; node++) {
+        if (!tc_running_is_command_silent(node) || checks->reading.votes[node].count <= MISSED_MIN)
+            continue;
+        snprintf(why, sizeof why, "replica %u went on voting, but the command that prints its log fell silent", node);
+        tc_judge_excuse(checks->session->judge, why);
+    }
+}
+
 const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char text[static TC_UNREAD_SIZE])
 {
     const struct tc_run_unread *u = &checks->reading;
@@ -160,6 +179,7 @@ const char *tc_run_unread_decisions(const struct tc_run_checks *checks, char tex
     char buffer[TC_LIVE_CAUSE_SIZE];
     if (!checks->nodes->world->has_processes || checks->scenario->cluster.start)
         return NULL;
+    excuse_silent_commands(checks);
     const bool is_held = p->may_buffer_output && may_hold_back(checks, p, text);
     if (is_held && checks->session->judge)
         tc_judge_excuse(checks->session->judge, text);

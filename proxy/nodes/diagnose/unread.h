@@ -26,10 +26,14 @@ struct tc_run_unread {
     uint32_t recent_next;
     bool has_failed; /* a function or the adapter, on such a message */
     /* logs.c */
-    struct tc_nodeset deciders;              /* replicas of which a decision was read */
-    uint64_t decided, voted;                 /* 1 + the highest sequence number of decisions; of votes */
-    uint64_t voted_count;                    /* how often `voted` rose */
-    uint64_t missed[TC_REPLICAS_MAX];        /* sequence numbers that others decided while the replica was reachable */
+    struct tc_nodeset deciders;       /* replicas of which a decision was read */
+    uint64_t decided, voted;          /* 1 + the highest sequence number of decisions; of votes */
+    uint64_t voted_count;             /* how often `voted` rose */
+    uint64_t missed[TC_REPLICAS_MAX]; /* sequence numbers that others decided while the replica was reachable */
+    struct {
+        uint64_t next;  /* 1 + the highest sequence number that it has voted for */
+        uint64_t count; /* how often that rose since its last decision that was read */
+    } votes[TC_REPLICAS_MAX];
     uint64_t first_heights[TC_REPLICAS_MAX]; /* that each replica gave in its first answer over RPC */
 };
 

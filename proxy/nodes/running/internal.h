@@ -46,6 +46,7 @@ struct tc_running_replica {
     struct tc_running_job job;
     struct tc_tool log;            /* the engine's command that prints its output */
     struct tc_running_log *output; /* log.c; NULL: none is followed */
+    uint64_t text_ns;              /* when text of its log last came */
 
     bool is_up;                /* the sink believes that it has a process */
     bool is_new_relay;         /* no process was reported with this contact yet */

@@ -51,15 +51,16 @@ static void give_up(struct tc_running_replica *replica, const char *why)
 
 /* ---- reading ---- */
 
-static void pass_text(const struct tc_running_replica *replica, struct tc_slice text)
+static void pass_text(struct tc_running_replica *replica, struct tc_slice text)
 {
     if (text.len == 0)
         return;
     replica->output->quiet_ns = QUIET_NS;
+    replica->text_ns = replica->output->heard_ns;
     TC_RUNNING_REPORT(output, replica->node, TC_OUTPUT_TEXT, text);
 }
 
-static void flush_line(const struct tc_running_replica *replica)
+static void flush_line(struct tc_running_replica *replica)
 {
     const struct tc_slice text = tc_log_reader_flush(&replica->output->reader);
     pass_text(replica, text);
@@ -194,6 +195,12 @@ bool tc_running_is_log_in_doubt(const struct tc_running_replica *replica)
     const struct tc_running_log *log = replica->output;
     return is_expected(replica) &&
            (!tc_loop_watching(&log->watch) || log->reader.mode == TC_LOG_SEEKING || is_too_quiet(log));
+}
+
+bool tc_running_is_command_silent(uint16_t node)
+{
+    const struct tc_running_replica *replica = tc_running_get(node);
+    return replica && replica->given->log_command.count > 0 && replica->text_ns + LAST_QUIET_NS < tc_running->end_ns;
 }
 
 void tc_running_free_log(struct tc_running_replica *replica)

@@ -84,6 +84,11 @@ void tc_running_revive(void);
 /* After that, and until the close: serves the relays once without blocking, and gives new containers theirs. */
 void tc_running_turn(void);
 
+/* ---- log.c ---- */
+
+/* True if the replica's log is a command, and that printed nothing in the last second of the run. */
+bool tc_running_is_command_silent(uint16_t node);
+
 /* ---- files.c ---- */
 
 /* The path by which turncoat opens a file of the replica. `named` is what the cluster file says, and `path` the file's
