@@ -15,7 +15,7 @@ static int find_replica(const void *self, const char *name, uint16_t *node, stru
     const struct tc_topology *map = run->nodes.map;
     const char *monikers[TC_REPLICAS_MAX];
     for (uint16_t i = 0; map && i < map->replica_count; i++)
-        monikers[i] = map->nodes[i].name;
+        monikers[i] = map->nodes[i].moniker;
     return tc_cluster_find_replica(&run->scenario->cluster, map ? monikers : NULL, name, node, err);
 }
 

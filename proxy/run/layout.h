@@ -1,5 +1,5 @@
-/* Tells a run what the map of a running cluster shows: who votes, whom an attack may choose, and what is out of sight.
- * Without a map only the cluster file counts. */
+/* Tells a run what the map of a running cluster shows: the voters, the replicas that suit an attack, and the unseen
+ * links. Without a map only the cluster file counts. */
 #ifndef TC_RUN_LAYOUT_H
 #define TC_RUN_LAYOUT_H
 
