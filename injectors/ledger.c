@@ -87,11 +87,11 @@ int tc_ledger_ask_consent(const struct tc_ledger *ledger, const struct tc_nodese
     const char *file = ending && strcmp(ending, ".lua") == 0
                            ? ledger->cluster_path
                            : "a cluster file, such as that of 'turncoat discover --write FILE'";
-    return tc_error_set(err, TC_EUNSUPPORTED,
-                        "the attack signs what can get replica %u punished for good. If that may happen, write this "
-                        "line into %s%s:\n  expendable = function(id) return %s end,",
-                        first, file,
-                        tc_nodeset_empty(&ledger->expendable) ? "" : ", in place of the present `expendable`", test);
+    return tc_error_set(
+        err, TC_EUNSUPPORTED,
+        "the attack signs what can get replica %u punished for good, and it is not `expendable`. To allow "
+        "that, write this line into %s%s:\n  expendable = function(id) return %s end,",
+        first, file, tc_nodeset_empty(&ledger->expendable) ? "" : ", in place of the present `expendable`", test);
 }
 
 static bool is_traitor(const struct tc_ledger *ledger, uint32_t node)

@@ -2,8 +2,8 @@
  * starting anything. */
 #include "internal.h"
 #include "lua/host/config/compose_output.h"
+#include "plan.h"
 #include "proxy/nodes/attach/keys.h"
-#include "proxy/nodes/running/way.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,35 +57,12 @@ static int show_laboratory(const struct tc_cluster_spec *spec)
     return 0;
 }
 
-/* Prints what an interception would touch. It asks no engine and no host. */
-static int show_interception(const struct tc_cluster_spec *spec)
-{
-    const char *touches[TC_WAY_COUNT] = {0};
-    if (spec->id_given)
-        printf("cluster   \"%s\"\n", spec->cluster.id);
-    printf("replica   address                   at\n");
-    for (uint32_t i = 0; i < spec->cluster.n; i++) {
-        const struct tc_cluster_node *node = &spec->nodes[i];
-        const enum tc_way way = node->at[0] ? tc_location_way(node->at) : TC_WAY_HERE;
-        printf("%7u   %-25s %s\n", i, node->address, node->at[0] ? node->at : "here");
-        touches[way] = tc_way_of(way)       ? tc_way_of(way)->touches
-                       : way == TC_WAY_HERE ? "turncoat starts a relay on this machine, in the replica's network"
-                                            : "a replica that is elsewhere is only dialled, and asked over its rpc";
-    }
-    for (size_t way = 0; way < TC_WAY_COUNT; way++)
-        if (touches[way])
-            printf("touches   %s\n", touches[way]);
-    printf("Each relay adds a table of nftables for its replica's port, closes the connections there once, and reads\n"
-           "the replica's keys and log. The attack may pause or kill replicas, and sign with the traitors' keys.\n");
-    return 0;
-}
-
 int tc_run_dry(const struct tc_run_request *request, struct tc_error *err)
 {
     static struct tc_run run;
     const struct tc_cluster_spec *spec = &request->scenario->cluster;
     if (request->intercept && !spec->start)
-        return show_interception(spec);
+        return tc_run_dry_plan(request, err);
     if (spec->commands && spec->network == TC_NETWORK_LAB)
         return show_laboratory(spec);
     tc_run_init(&run, request);

@@ -10,6 +10,7 @@
 #include "oracles/facts/pace.h"
 #include "oracles/facts/text.h"
 #include "oracles/judge/causes.h"
+#include "plan.h"
 #include "proxy/engine/outage.h"
 #include "proxy/engine/side.h"
 #include "proxy/run/session/feed.h"
@@ -162,7 +163,8 @@ static bool lengthen_phase(void *self, enum tc_run_phase phase, uint64_t now_ns)
 static enum tc_run_phase choose_phase(void *self, enum tc_run_phase next)
 {
     struct tc_run *run = self;
-    if (run->ends_early)
+    const bool attacks = next == TC_RUN_DURING || (next == TC_RUN_BEFORE && run->scenario->phase_ns[next] == 0);
+    if (run->ends_early || (attacks && !tc_run_admit_attack(run)))
         return TC_RUN_ENDED;
     return next == TC_RUN_ENDED && tc_run_again_begin(run) ? TC_RUN_DURING : next;
 }

@@ -1,5 +1,6 @@
 /* The live world: real processes and sockets, in real time. */
 #include "internal.h"
+#include "plan.h"
 #include "proxy/nodes/attach/intercept.h"
 #include "proxy/nodes/attach/join.h"
 #include "proxy/nodes/attach/keys.h"
@@ -265,8 +266,8 @@ static void configure_phases(struct tc_run *run, struct tc_live_config *config)
     config->plan.start_timeout_ns = get_start_timeout(run);
     config->plan.wait_first_decision = request->intercept || (!request->interrupt_ends && !has_immediate_attack(run));
     config->plan.wait_voters = count_voters(run);
-    config->plan.linked = run->checks.links && !is_started ? tc_run_links_known : NULL;
-    config->plan.linked_self = &run->checks;
+    config->plan.linked = (run->checks.links && !is_started) || request->intercept ? tc_run_is_observed : NULL;
+    config->plan.linked_self = run;
     /* Replicas that were started are ready, and would log a connection that checks it. */
     config->plan.every_node = !request->interrupt_ends && !is_started && !tc_run_is_unknown(&run->nodes);
     memcpy(config->plan.phase_ns, run->scenario->phase_ns, sizeof config->plan.phase_ns);
@@ -328,19 +329,14 @@ static int open_sockets(struct tc_run *run, struct tc_error *err)
 
 static int open_live(struct tc_run *run, struct tc_error *err)
 {
-    char how[48];
-    int result = tc_run_processes_check(&run->nodes, err);
-    run->attack.is_unfit = result == TC_EUNSUPPORTED && (!run->nodes.is_running || run->request->intercept);
+    int result = tc_run_plan(run, err);
     if (result == 0)
         result = tc_run_direct_open(&run->checks, err);
-    if (result < 0)
-        return result;
-    if (run->request->intercept)
-        snprintf(how, sizeof how, "intercepted by relays");
-    else
-        snprintf(how, sizeof how, "proxy on %zu listeners", run->nodes.listener_count);
-    tc_run_show_head(run, how);
-    return open_sockets(run, err);
+    if (result == 0 && run->nodes.is_running && !run->request->interrupt_ends && !tc_run_is_quiet(run)) {
+        printf("waiting   for the cluster's first decision\n");
+        (void)fflush(stdout);
+    }
+    return result < 0 ? result : open_sockets(run, err);
 }
 
 /* ---- running ---- */
@@ -442,6 +438,7 @@ static void add_notes(const struct tc_run *run, struct tc_run_info *info)
 {
     struct tc_metrics_now now;
     tc_metrics_now(run->session.metrics, info->duration_ns, &now);
+    tc_run_plan_note(run, info);
     tc_run_note(info, TC_NOTE_SERVICE_LOST, tc_run_setup_note());
     tc_run_note(info, TC_NOTE_NO_ENGINE, tc_images_note(&run->scenario->cluster));
     if (tc_run_has_commands(&run->nodes) && run->scenario->cluster.clients.argument_count == 0 && now.decisions == 0 &&

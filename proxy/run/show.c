@@ -64,8 +64,6 @@ static void show_logs(const struct tc_run *run)
         if (log[0] && !tc_is_pattern(log) && access(log, R_OK) != 0)
             tc_names_print(stdout, "warning   the log of node %u, %s, does not exist (yet)\n", i, log);
     }
-    if (!run->scenario->cluster.start && !tc_run_has_commands(&run->nodes) && !run->request->interrupt_ends)
-        printf("waiting   for the cluster's first decision\n");
     fflush(stdout);
 }
 

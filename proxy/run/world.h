@@ -7,6 +7,7 @@
 #include "reports/record/recorder.h"
 
 #define TC_RUN_PARTIAL_MAX 240 /* bytes of the text of `describe_partial`, with its NUL */
+#define TC_RUN_NOTHING     1   /* a result of `open`, which tc_run_here passes on */
 
 struct tc_run;
 struct tc_run_request;
@@ -24,7 +25,8 @@ struct tc_run_world {
     void (*set_engine)(struct tc_run *run, struct tc_engine_config *config);
     void (*set_judge)(const struct tc_run *run, struct tc_judge_config *config);
 
-    /* Prints the first lines and connects the world with the session's engine. An error: the run does not begin. */
+    /* Prints the first lines and connects the world with the session's engine. An error, or TC_RUN_NOTHING: the run
+     * does not begin. */
     int (*open)(struct tc_run *run, struct tc_error *err);
 
     /* Drives the engine until the run ends. TC_EINTERRUPTED: by a signal. A report follows any error. */

@@ -22,6 +22,12 @@ void tc_run_init(struct tc_run *run, const struct tc_run_request *request)
     run->nodes.session = &run->session;
 }
 
+int tc_run_dry_plan(const struct tc_run_request *request, struct tc_error *err)
+{
+    fail_msg("only a run that intercepts has a plan");
+    return 0;
+}
+
 int tc_run_protocol(struct tc_run *run, struct tc_error *err)
 {
     run->session.protocol = &tc_cometbft;

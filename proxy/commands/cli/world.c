@@ -30,7 +30,7 @@ int tc_command_reach_cluster(const struct tc_arguments *a, struct tc_cluster_spe
     if (tc_arguments_has(a, TC_OPTION_WORLD) && tc_world_parse(a->values[TC_OPTION_WORLD], &world, err) < 0)
         return TC_EUSAGE;
     if (!runs_itself || world->has_virtual_time || cluster->start ||
-        (intercepts ? tc_arguments_has(a, TC_OPTION_DRY_RUN) : !has_locations || cluster->commands))
+        (!intercepts && (!has_locations || cluster->commands)))
         return 0;
     int status = tc_running_open(cluster, err);
     if (status == 0 && intercepts)

@@ -121,6 +121,14 @@ static int refuse_traitor(const struct tc_run_checks *checks, uint16_t node, str
                          tc_script_info(checks->session->script)->name, node);
 }
 
+int tc_run_signing_keys(const struct tc_run_checks *checks, const struct tc_nodeset *traitors, struct tc_error *err)
+{
+    for (uint16_t node = 0; needs_keys(checks) && node < checks->session->cluster.n; node++)
+        if (tc_nodeset_has(traitors, node) && !tc_keyring_has_secret(checks->session->keys, node))
+            return refuse_traitor(checks, node, err);
+    return 0;
+}
+
 int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err)
 {
     const uint16_t awaited = tc_run_signer_awaited(checks);
@@ -129,9 +137,5 @@ int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err
                             "replica %u has no key in its home, and has not reported one at rpc %s. Check that the "
                             "replica and its signer run, or set its public_key in the cluster file",
                             awaited, checks->scenario->cluster.nodes[awaited].rpc);
-    for (uint16_t node = 0; needs_keys(checks) && node < checks->session->cluster.n; node++)
-        if (tc_nodeset_has(&checks->session->ledger->traitors, node) &&
-            !tc_keyring_has_secret(checks->session->keys, node))
-            return refuse_traitor(checks, node, err);
-    return 0;
+    return tc_run_signing_keys(checks, &checks->session->ledger->traitors, err);
 }

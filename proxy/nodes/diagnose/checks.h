@@ -106,6 +106,8 @@ void tc_run_dropped_calls_end(struct tc_run_checks *checks);
 /* Call it once the session has a script. TC_EUSAGE: the protocol or the world lacks what the attack needs; TC_EKEY: the
  * attack signs, but no secret key is available. */
 int tc_run_attack_needs(const struct tc_run_checks *checks, struct tc_error *err);
+/* TC_EKEY if the attack signs, and the secret key of one of these replicas is missing. */
+int tc_run_signing_keys(const struct tc_run_checks *checks, const struct tc_nodeset *traitors, struct tc_error *err);
 /* TC_EKEY if the secret key of a traitor is missing. Call when the traitors are known. */
 int tc_run_traitor_keys(const struct tc_run_checks *checks, struct tc_error *err);
 
