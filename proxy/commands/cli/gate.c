@@ -3,6 +3,7 @@
 #include "finding.h"
 #include "proxy/commands/gate/compare.h"
 #include "proxy/commands/gate/findings.h"
+#include "proxy/commands/gate/running.h"
 
 #include "proxy/base/virtual.h"
 #include "proxy/commands/probe/map_file.h"
@@ -131,6 +132,9 @@ static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_
 /* With --intercept, all cases and known findings run live on the cluster that is there. */
 static int fit_running_cluster(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
+    if (!p->request.intercepts && tc_arguments_has(a, TC_OPTION_DRY_RUN))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--dry-run shows the plan for a running cluster, so it expects --intercept");
     if (!p->request.intercepts)
         return 0;
     if (tc_world_of(choose_world_name(a))->has_virtual_time || tc_arguments_has(a, TC_OPTION_AGAINST))
@@ -357,7 +361,11 @@ static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_err
     p->result.command = a->set_count > 0 ? p->accept : a->line; /* the value may be secret */
     p->result.seed = request->first_seed;
     if ((status = tc_gate_check(request, err)) < 0 || (status = check_maps(request, err)) < 0 ||
-        (status = load_findings(a, p, err)) < 0 || (status = make_gate_dir(request, &p->result, err)) < 0)
+        (status = load_findings(a, p, err)) < 0)
+        return status;
+    if (tc_arguments_has(a, TC_OPTION_DRY_RUN))
+        return tc_gate_dry(request, &p->result, err);
+    if ((status = make_gate_dir(request, &p->result, err)) < 0)
         return status;
     snprintf(p->known, sizeof p->known, "%s/" TC_GATE_KNOWN_FILE, p->result.dir);
     if (!tc_arguments_has(a, TC_OPTION_QUIET) && !p->findings.is_single)

@@ -8,6 +8,7 @@
 #include "proxy/base/net/loop.h"
 #include "proxy/base/virtual.h"
 #include "proxy/commands/gate/gate.h"
+#include "proxy/commands/jobs/foreground.h"
 #include "proxy/nodes/start/names.h"
 #include "proxy/protocol/registry/registry.h"
 #include "proxy/run/run.h"
@@ -267,6 +268,24 @@ static int report_probes(const struct tc_arguments *a, const struct parts *p, js
     return status < 0 && code == 0 ? status : code;
 }
 
+/* Lets a dry run of the first probe print the plan for a running cluster. Returns as tc_jobs_run_foreground. A gate
+ * learns from the run directory that the probe does not fit. */
+static int show_plan(const struct tc_arguments *a, const struct parts *p, struct tc_error *err)
+{
+    const char *dir = a->values[TC_OPTION_RUN_DIR];
+    const char *const own[] = {"--attack", p->plan.files[0].path, "--dry-run", "--quiet", dir ? "--run-dir" : NULL, dir,
+                               NULL};
+    const char *words[TC_PROBE_WORDS_MAX + sizeof own / sizeof *own];
+    if (!tc_arguments_has(a, TC_OPTION_INTERCEPT) && tc_arguments_has(a, TC_OPTION_DRY_RUN))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--dry-run shows the plan for a running cluster, so it expects --intercept");
+    if (!tc_arguments_has(a, TC_OPTION_INTERCEPT) || p->plan.file_count == 0)
+        return 0;
+    memcpy(words, p->request.run_words, p->request.run_word_count * sizeof *words);
+    memcpy(words + p->request.run_word_count, own, sizeof own);
+    return tc_jobs_run_foreground(p->program, words, err);
+}
+
 static int ask_questions(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
 {
     char name[TC_NAME_MAX];
@@ -274,8 +293,10 @@ static int ask_questions(const struct tc_arguments *a, struct parts *p, struct t
     snprintf(name, sizeof name, "probe-%s", p->scenario.cluster.protocol);
     int status = make_request(a, p, err);
     if (status == 0)
-        status = make_probe_dir(a, p, name, err);
-    if (status < 0)
+        status = show_plan(a, p, err);
+    if (status != 0 || tc_arguments_has(a, TC_OPTION_DRY_RUN))
+        return status;
+    if ((status = make_probe_dir(a, p, name, err)) < 0)
         return status;
     json_auto_t *result = begin_result(a, p, name);
     if (!tc_arguments_has(a, TC_OPTION_QUIET)) {

@@ -3,6 +3,7 @@
 
 #include "findings.h"
 #include "lua/host/config/overrides.h"
+#include "proxy/commands/jobs/foreground.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -147,6 +148,15 @@ int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run
         add_word(&line, "--drop-logs"); /* at once, so that the disk need not hold those of all runs */
     line.words[line.count] = NULL;
     return tc_jobs_spawn(pool, job, request->program, line.words, err);
+}
+
+int tc_gate_show_plan(const struct tc_gate_request *request, const struct tc_suite_case *what, struct tc_error *err)
+{
+    struct line line;
+    write_command(request, what, request->first_seed, &line);
+    add_word(&line, "--dry-run");
+    add_word(&line, "--quiet");
+    return tc_jobs_run_foreground(request->program, line.words, err);
 }
 
 const char *tc_gate_last_line(const struct tc_jobs_end *end)

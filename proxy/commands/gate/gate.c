@@ -5,6 +5,7 @@
 #include "compare.h"
 #include "findings.h"
 #include "prune.h"
+#include "running.h"
 
 #include "proxy/base/net/loop.h"
 #include "reports/out.h"
@@ -204,6 +205,8 @@ static int end_run(struct gate *g, const struct tc_jobs_end *end, struct tc_erro
         run->verdict = run->exit_code == 130 ? TC_GATE_NOT_RUN : TC_GATE_PASSED;
     if (g->request->intercepts && !g->is_stopped && (run->verdict == TC_GATE_VIOLATED || is_unreachable(run)))
         leave_cluster(g, run);
+    if (g->request->intercepts)
+        g->is_stopped |= tc_gate_note_change(g->result, g->result->cases[run->at].name, job->dir);
     tc_gate_check_fit(g->request, job->dir, &g->result->cases[run->at], run);
     int status = repeat_run(g, job->run, err);
     if (status == 0)
@@ -337,13 +340,17 @@ static void report_uncompared(const struct tc_gate_request *request, struct tc_g
         (void)tc_gate_add_finding(result, i, verdict, NULL, why, NULL, NULL);
 }
 
-/* The known findings, the suite, and then the trials that its findings need. */
+/* The known findings, the suite, and then the trials that its findings need. A known finding whose attack may get a
+ * validator punished must not precede the harmless cases. */
 static int make_all_runs(struct gate *g, struct tc_error *err)
 {
     const uint64_t deadline_ns = g->request->budget_ns > 0 ? g->began_ns + g->request->budget_ns : TC_NEVER_NS;
     int status = tc_gate_write_known(g->request, g->result, g->result->dir, err);
     if (status == 0)
+        status = tc_gate_announce(g->request, g->result, err);
+    if (status == 0 && !tc_gate_may_punish(g->request))
         status = tc_gate_try_first(g->request, g->result, deadline_ns, err);
+    g->is_stopped = g->result->missing[0] != '\0';
     if (status == 0 && !g->result->interrupted)
         status = make_runs(g, err);
     if (status == 0)

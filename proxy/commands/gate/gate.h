@@ -65,6 +65,8 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
 /* The gaps of lua/host/config/gaps.h as a list of reports/gate/untested.h, which the caller releases. Both may be NULL.
  */
 json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec);
+/* NULL: the name is "" or no attack, or its run will report why it does not load. Valid until the next call. */
+const struct tc_script_info *tc_gate_describe_attack(const char *library, const char *name);
 /* Adds the gaps of a case to result->untested, omits what cannot run, and sets `may_need_sign`. */
 void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result);
 
@@ -132,6 +134,8 @@ struct tc_gate_job {
 /* Starts the run as this job of the pool, and sets run->repeat to the command without the directory. TC_EIO. */
 int tc_gate_start(const struct tc_gate_request *request, struct tc_gate_run *run, struct tc_jobs *pool,
                   struct tc_gate_job *job, struct tc_error *err);
+/* Prints the plan of a case on a running cluster, or its refusal. Returns as tc_jobs_run_foreground. */
+int tc_gate_show_plan(const struct tc_gate_request *request, const struct tc_suite_case *what, struct tc_error *err);
 /* The last line of the error with which a run ended, or else of its output. Borrowed from `end`. */
 const char *tc_gate_last_line(const struct tc_jobs_end *end);
 

@@ -7,6 +7,7 @@
 #include "gate.h"
 
 #include "compare.h"
+#include "running.h"
 
 #include "oracles/metrics/metrics.h"
 
@@ -15,7 +16,7 @@
 #include <string.h>
 
 #define BUCKET_NS UINT64_C(100000000)
-#define TURNS     3
+#define TURNS     4
 
 static int add_runs(const struct tc_gate_request *request, uint32_t at, struct tc_gate_result *result,
                     struct tc_error *err)
@@ -33,10 +34,15 @@ static int add_runs(const struct tc_gate_request *request, uint32_t at, struct t
     return 0;
 }
 
-/* A probe ends with the questions that may spoil a running cluster. */
+/* On a running cluster, the cases that get a validator punished follow the harmless ones. A probe is the last of all,
+ * because it ends with the questions that may spoil the cluster. */
 static int choose_turn(const struct tc_gate_request *request, const struct tc_suite_case *c)
 {
-    return c->world->has_virtual_time ? 0 : request->intercepts && c->is_probe ? 2 : 1;
+    if (c->world->has_virtual_time)
+        return 0;
+    if (request->intercepts && c->is_probe)
+        return 3;
+    return tc_gate_is_punishable(request, c) ? 2 : 1;
 }
 
 int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *result, struct tc_error *err)

@@ -3,6 +3,7 @@
  * Trials take place in rounds. A round is planned before it begins, and read in that order after it has ended, so the
  * number of jobs does not change what is tried or found. */
 #include "findings.h"
+#include "running.h"
 
 #include "lua/host/config/overrides.h"
 #include "proxy/base/fault_kinds.h"
@@ -178,6 +179,8 @@ static void await_trial(const struct round *round, struct tc_jobs *pool)
     trial->exit_code = (is_over || tc_jobs_is_interrupted(pool)) && end.exit_code > 1 ? 130 : end.exit_code;
     trial->seconds = (double)end.took_ns / 1e9;
     snprintf(trial->last_line, sizeof trial->last_line, "%s", tc_gate_last_line(&end));
+    if (round->request->intercepts && tc_gate_note_change(round->result, trial->tracked->name, trial->dir))
+        tc_jobs_stop(pool);
 }
 
 static int run_round(const struct round *round, struct tc_error *err)
@@ -393,7 +396,8 @@ static void show_round(const struct round *round, uint32_t number)
 static int make_round(struct round round, uint32_t number, struct tc_error *err)
 {
     tc_gate_propose(round.request, round.result);
-    if (round.result->interrupted || tc_loop_clock_ns() >= round.deadline_ns)
+    const bool is_spoiled = round.request->intercepts && round.result->missing[0];
+    if (round.result->interrupted || is_spoiled || tc_loop_clock_ns() >= round.deadline_ns)
         return 0;
     round.trials = calloc((size_t)TC_BUILDS * round.request->findings->count + 1, sizeof *round.trials);
     if (!round.trials)

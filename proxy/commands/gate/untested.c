@@ -31,8 +31,7 @@ json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cl
     return untested;
 }
 
-/* NULL: the case has no attack, or its run will report why it does not load. Valid until the next call. */
-static const struct tc_script_info *describe_attack(const char *library, const char *name)
+const struct tc_script_info *tc_gate_describe_attack(const char *library, const char *name)
 {
     static struct tc_script_info info;
     struct tc_error ignored = {0};
@@ -84,7 +83,7 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
         return;
     json_auto_t *gaps = tc_gate_list_gaps(protocol, &scenario->cluster);
     const struct tc_script_info *attack =
-        describe_attack(request->library, what->attack ? what->attack : scenario->attack);
+        tc_gate_describe_attack(request->library, what->attack ? what->attack : scenario->attack);
     const char *need = find_need(request, what, protocol, attack, gaps);
     if (need) {
         tc_gate_omit(c, "", "it needs %s", need);

@@ -11,6 +11,9 @@
  * probe. Each run first waits until the cluster decides, so a spoiled one gets no further question. */
 #include "lanes.h"
 
+#include "proxy/commands/gate/running.h"
+#include "reports/result_read.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -140,6 +143,15 @@ static void start_runs(void *self)
                 start_run(a, lane);
 }
 
+/* No question may follow a run that has left a running cluster changed. */
+static void check_restoration(struct tc_asking *a, const char *dir)
+{
+    json_auto_t *run = a->request->can_renew ? NULL : tc_result_read(dir, &(struct tc_error){0});
+    const char *unrestored = tc_gate_find_unrestored(run);
+    if (unrestored)
+        tc_probe_end_early(&a->scheduler, tc_error_exit(TC_EUNREACHABLE), unrestored);
+}
+
 static void end_run(void *self, void *owner, const struct tc_jobs_end *end)
 {
     struct tc_asking *a = self;
@@ -157,6 +169,7 @@ static void end_run(void *self, void *owner, const struct tc_jobs_end *end)
         tc_lanes_take_control(a, lane, a->scheduler.ended ? NULL : &outcome);
     else
         tc_lanes_take_outcome(a, lane, &outcome);
+    check_restoration(a, dir);
     if (is_control && !a->request->keeps_runs)
         tc_probe_remove_run(a->request->dir, control_run);
     if (outcome.error[0] && !a->scheduler.ended && !is_control) {
