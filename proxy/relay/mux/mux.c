@@ -81,6 +81,16 @@ static void handle_writable(void *self, uint32_t events)
     flush_output(self);
 }
 
+/* Each write wakes the processes between the two ends, such as ssh and sshd. */
+static void finish_turn(void *self)
+{
+    struct tc_mux *mux = self;
+    if (!mux->is_corked)
+        return;
+    mux->is_corked = false;
+    flush_output(mux);
+}
+
 bool tc_mux_is_congested(const struct tc_mux *mux)
 {
     return mux->out_len >= OUT_ENOUGH;
@@ -120,6 +130,8 @@ bool tc_mux_lend(struct tc_mux_stream *stream, enum tc_mux_kind kind, struct tc_
     const struct msghdr message = {
         .msg_iov = &part, .msg_iovlen = 1, .msg_control = control.space, .msg_controllen = sizeof control.space};
     assert(payload.len <= TC_ENDS_SIZE);
+    if (mux->config.can_lend && mux->out_len > 0)
+        flush_output(mux);
     if (!mux->config.can_lend || mux->reason || mux->out_len > 0)
         return false;
     memcpy(bytes, &head, HEAD_SIZE);
@@ -185,21 +197,19 @@ static void handle_readable(void *self, uint32_t events)
 {
     struct tc_mux *mux = self;
     const ssize_t got = receive_bytes(mux);
+    mux->is_corked = true;
     if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR))
         fail_mux(mux, got == 0 || errno == ECONNRESET ? EPIPE : errno);
     if (got > 0) {
         mux->heard_ns = tc_loop_now_ns(mux->config.loop);
         mux->in_len += (size_t)got;
-        mux->is_corked = true;
         const size_t used = handle_frames(mux);
-        mux->is_corked = false;
         mux->in_len -= used;
         memmove(mux->in, mux->in + used, mux->in_len);
     }
     if (mux->lent_fd >= 0)
         close(mux->lent_fd);
     mux->lent_fd = -1;
-    flush_output(mux);
 }
 
 /* ---- opening and closing ---- */
@@ -221,6 +231,7 @@ int tc_mux_open(struct tc_mux *mux, const struct tc_mux_config *config)
                            .next_id = config->own};
     if (!mux->in || !mux->out)
         return mux->reason = ENOMEM;
+    tc_loop_on_turn(config->loop, finish_turn, mux);
     if (!stop_blocking(config->in_fd) || !stop_blocking(config->out_fd) ||
         tc_loop_add(config->loop, &mux->in_watch, config->in_fd, EPOLLIN, handle_readable, mux))
         mux->reason = errno;
@@ -232,6 +243,7 @@ void tc_mux_close(struct tc_mux *mux)
     if (!mux->config.loop)
         return;
     fail_mux(mux, EPIPE);
+    tc_loop_on_turn(mux->config.loop, NULL, NULL);
     for (struct tc_mux_stream *stream = tc_mux_next_stream(mux, NULL), *next; stream; stream = next) {
         next = tc_mux_next_stream(mux, stream);
         tc_mux_drop(stream);

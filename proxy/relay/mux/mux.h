@@ -43,7 +43,7 @@ struct tc_mux_stream {
 };
 
 struct tc_mux_config {
-    struct tc_loop *loop;
+    struct tc_loop *loop;   /* the multiplexer takes its tc_loop_on_turn */
     int in_fd, out_fd;      /* borrowed; they may be the same socket */
     enum tc_mux_sender own; /* this end */
     bool can_lend;          /* both are one Unix socket, with the other end right behind it */
@@ -61,12 +61,12 @@ struct tc_mux {
     uint8_t *in, *out;
     size_t in_len, out_at, out_len;
     int lent_fd;     /* has arrived before its frame; -1: none */
-    bool is_corked;  /* frames are being handled, and their answers are sent together */
+    bool is_corked;  /* the frames of this turn of the loop are sent together, at its end */
     bool is_socket;  /* out_fd is */
     bool has_waiter; /* a stream waits for the budget or for room in `out` */
     struct tc_mux_stream *buckets[TC_MUX_BUCKETS];
     uint32_t stream_count, next_id;
-    size_t unwritten, pending; /* sums over the streams */
+    size_t unwritten, owed, pending; /* sums over the streams */
 };
 
 /* Makes the descriptors non-blocking. Returns 0 or an errno. Call tc_mux_close in either case. */

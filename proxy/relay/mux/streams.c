@@ -7,8 +7,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Smaller amounts are credited later. Those of all streams together must leave room in the budget. */
+/* Smaller amounts than CREDIT_USUAL are credited later. Those of all streams together must leave room in the budget, so
+ * CREDIT_LEAST applies while more than OWED_MAX is owed. */
+#define CREDIT_USUAL (TC_MUX_WINDOW / 4)
 #define CREDIT_LEAST (TC_MUX_BUDGET / TC_MUX_STREAMS_MAX / 2)
+#define OWED_MAX     (TC_MUX_BUDGET / 4)
 /* A sender forgets the bytes of a stream that it has finished, while they may still wait here. */
 #define PENDING_MAX (TC_MUX_BUDGET + TC_MUX_BUDGET / 4)
 
@@ -68,6 +71,7 @@ void tc_mux_drop(struct tc_mux_stream *stream)
     *at = stream->next;
     mux->stream_count--;
     mux->unwritten -= stream->unwritten;
+    mux->owed -= stream->owed;
     mux->pending -= stream->pending_len;
     tc_loop_remove(mux->config.loop, &stream->watch);
     if (stream->fd >= 0)
@@ -141,7 +145,9 @@ static ssize_t write_socket(struct tc_mux_stream *stream, struct tc_slice bytes)
     if (sent < 0)
         return errno == EAGAIN || errno == EINTR ? 0 : -1;
     stream->owed += (uint32_t)sent;
-    if (stream->owed >= CREDIT_LEAST) {
+    stream->mux->owed += (size_t)sent;
+    if (stream->owed >= (stream->mux->owed > OWED_MAX ? CREDIT_LEAST : CREDIT_USUAL)) {
+        stream->mux->owed -= stream->owed;
         tc_mux_tell(stream->mux, TC_MUX_CREDIT, stream->id, (int32_t)stream->owed);
         stream->owed = 0;
     }
@@ -198,6 +204,7 @@ static void settle_stream(struct tc_mux_stream *stream)
 static void handle_socket(void *self, uint32_t events)
 {
     struct tc_mux_stream *stream = self;
+    stream->mux->is_corked = true;
     if (read_socket(stream) && write_pending(stream))
         settle_stream(stream);
     else
