@@ -140,6 +140,27 @@ static void test_random_packets(void **state)
 }
 /* ---- both ends of a pair ---- */
 
+/* Adds an address, the channels and a moniker. A stand-in has no address for a book, and no peer exchange. */
+static struct tc_bytes make_node_info(const struct node *node, bool is_stand_in)
+{
+    static const char real[] = "\x1a\x0e"
+                               "10.7.0.2:26656"
+                               "\x32\x03\x20\x00\x22"
+                               "\x3a\x01"
+                               "a";
+    static const char stand_in[] = "\x1a\x0d"
+                                   "0.0.0.0:26656"
+                                   "\x32\x02\x20\x22"
+                                   "\x3a\x01"
+                                   "a";
+    struct tc_bytes frame = node_info(node);
+    const struct tc_slice fields = {(const uint8_t *)(is_stand_in ? stand_in : real),
+                                    (is_stand_in ? sizeof stand_in : sizeof real) - 1};
+    assert_int_equal(tc_bytes_append(&frame, fields), 0);
+    frame.data[3] = (uint8_t)(frame.len - 4);
+    return frame;
+}
+
 static void check_pair(bool impersonate)
 {
     struct node nodes[2];
@@ -163,7 +184,7 @@ static void check_pair(bool impersonate)
     assert_true(tc_link_transport.open(t));
     for (unsigned side = 0; side < 2; side++) {
         assert_memory_equal(nodes[side].secret.peer, identities[!side].public_key, 32);
-        struct tc_bytes info = node_info(&nodes[side]), vote = make_frame(0x22, 3000);
+        struct tc_bytes info = make_node_info(&nodes[side], false), vote = make_frame(0x22, 3000);
         node_send(&nodes[side], &info);
         node_send(&nodes[side], &vote);
         tc_bytes_free(&info);
@@ -171,11 +192,11 @@ static void check_pair(bool impersonate)
     }
     exchange_bytes(t, nodes, &io);
     for (unsigned side = 0; side < 2; side++) {
-        struct tc_bytes info = node_info(&nodes[!side]), vote = make_frame(0x22, 3000);
+        struct tc_bytes info = make_node_info(&nodes[!side], !impersonate), vote = make_frame(0x22, 3000);
         char id[41];
         /* NodeInfo must contain the identity that the handshake proved */
         tc_secret_node_id(identities[!side].public_key, id);
-        memcpy(info.data + info.len - 40, id, 40);
+        memcpy(info.data + TC_CHANNEL_FRAME_HEAD + 6, id, 40);
         assert_int_equal(nodes[side].frames.len, info.len + vote.len);
         assert_memory_equal(nodes[side].frames.data, info.data, info.len);
         assert_memory_equal(nodes[side].frames.data + info.len, vote.data, vote.len);

@@ -1,17 +1,21 @@
 /* CometBFT's NodeInfo and MConnection as the top layer of a link. The engine gets the frames of mconnection.h, and
  * keeps the order of all channels together.
  *
- * With an identity of turncoat's own, the node id in NodeInfo must match the key that was proved, so NodeInfo's second
- * field is replaced. */
+ * With an identity of turncoat's own, the node id in NodeInfo must match the key that was proved. That id must not
+ * enter an address book, from which it would spread by gossip. So such a NodeInfo has an address that no book takes,
+ * and lacks the channel for peer exchange: a book also records from whom it has learnt an address. */
 #include "identity.h"
 #include "layer.h"
 #include "mconnection.h"
+#include "proxy/base/bytes.h"
 #include "proxy/base/cursor.h"
 
-#include <string.h>
-
-#define TAG_NODE_ID 0x12
-#define BUFFER_KEPT ((size_t)1 << 20) /* buffers that a burst made larger are shrunk to this */
+#define TAG_NODE_ID     0x12
+#define TAG_LISTEN_ADDR 0x1a
+#define TAG_CHANNELS    0x32
+#define CHANNEL_PEX     0x00
+#define NO_ADDRESS      "0.0.0.0:26656"
+#define BUFFER_KEPT     ((size_t)1 << 20) /* buffers that a burst made larger are shrunk to this */
 
 struct mconnection_layer {
     struct tc_layer base;
@@ -42,18 +46,43 @@ static int receive_piece(struct tc_layer *l, unsigned side, const struct tc_piec
     return tc_mconnection_receive(&m->ends[side], piece->payload, &m->out[side], &tc_layer_io(l)->frames[side], l->err);
 }
 
-static void replace_node_id(struct tc_bytes *frame, const char *id)
+static void write_field(struct tc_writer *w, uint8_t tag, struct tc_slice value)
 {
-    struct tc_cursor c = tc_cursor_over(tc_bytes_slice(frame));
-    tc_cursor_bytes(&c, TC_CHANNEL_FRAME_HEAD);
-    while (tc_cursor_ok(&c) && tc_cursor_left(&c) > 0) {
-        const uint64_t tag = tc_cursor_varint(&c);
-        const uint64_t len = tc_cursor_varint(&c);
-        if ((tag & 7) == 0)
-            continue;
-        const struct tc_slice value = tc_cursor_bytes(&c, len <= frame->len ? (size_t)len : frame->len + 1);
-        if (tag == TAG_NODE_ID && value.len == strlen(id))
-            memcpy(frame->data + (value.data - frame->data), id, value.len);
+    tc_writer_u8(w, tag);
+    tc_writer_varint(w, value.len);
+    tc_writer_slice(w, value);
+}
+
+static void write_channels(struct tc_writer *w, struct tc_slice channels)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < channels.len; i++)
+        count += channels.data[i] != CHANNEL_PEX;
+    tc_writer_u8(w, TAG_CHANNELS);
+    tc_writer_varint(w, count);
+    for (size_t i = 0; i < channels.len; i++)
+        if (channels.data[i] != CHANNEL_PEX)
+            tc_writer_u8(w, channels.data[i]);
+}
+
+/* Copies the fields of a NodeInfo. What cannot be parsed stays as it is. */
+static void write_stand_in(struct tc_writer *w, struct tc_slice rest, const char *id)
+{
+    while (rest.len > 0) {
+        struct tc_cursor c = tc_cursor_over(rest);
+        const uint64_t tag = tc_cursor_varint(&c), number = tc_cursor_varint(&c);
+        const uint64_t len = (tag & 7) == 0 ? 0 : number;
+        const struct tc_slice value = tc_cursor_bytes(&c, len <= rest.len ? (size_t)len : rest.len);
+        const size_t size = tc_cursor_ok(&c) ? rest.len - tc_cursor_left(&c) : rest.len;
+        if (tc_cursor_ok(&c) && tag == TAG_NODE_ID)
+            write_field(w, TAG_NODE_ID, tc_slice_of(id));
+        else if (tc_cursor_ok(&c) && tag == TAG_LISTEN_ADDR)
+            write_field(w, TAG_LISTEN_ADDR, tc_slice_of(NO_ADDRESS));
+        else if (tc_cursor_ok(&c) && tag == TAG_CHANNELS)
+            write_channels(w, value);
+        else
+            tc_writer_slice(w, (struct tc_slice){rest.data, size});
+        rest = tc_slice_after(rest, size);
     }
 }
 
@@ -69,12 +98,15 @@ static int send_piece(struct tc_layer *l, unsigned side, const struct tc_piece *
     if (!needs_other_id(l, !side, piece->payload))
         return tc_mconnection_forward(&m->ends[!side], piece->payload, get_data_max(l, side), &m->out[side]);
     char id[TC_IDENTITY_ID_SIZE];
-    TC_AUTO(tc_bytes) renamed = {0};
-    if (tc_bytes_append(&renamed, piece->payload))
-        return TC_EMEMORY;
+    uint8_t frame[TC_CHANNEL_FRAME_HEAD + TC_NODE_INFO_MAX];
+    struct tc_writer w = tc_writer_into(frame, sizeof frame);
     tc_link_write_id(l->link, tc_layer_identity(l, !side), id);
-    replace_node_id(&renamed, id);
-    return tc_mconnection_send(tc_bytes_slice(&renamed), &m->out[side]);
+    tc_writer_slice(&w, (struct tc_slice){piece->payload.data, TC_CHANNEL_FRAME_HEAD});
+    write_stand_in(&w, tc_slice_after(piece->payload, TC_CHANNEL_FRAME_HEAD), id);
+    if (!tc_writer_ok(&w))
+        return TC_EMALFORMED;
+    tc_store_be(frame, 4, tc_writer_bytes(&w).len - 4);
+    return tc_mconnection_send(tc_writer_bytes(&w), &m->out[side]);
 }
 
 static int send_packets(struct mconnection_layer *m, unsigned side)
