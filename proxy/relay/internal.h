@@ -23,6 +23,7 @@ struct tc_relay_door {
     int fd; /* -1: none */
     struct tc_socket_end address;
     bool is_udp;
+    bool is_bridged; /* it listens on all addresses, and NAT leads there what arrives on a bridge */
 };
 
 /* TCP and UDP, each for IPv4 and IPv6. */
@@ -33,6 +34,17 @@ struct tc_relay_rules {
     char table[80];
     uint8_t sources[TC_RELAY_SOURCES_MAX][16];
     size_t source_count;
+    bool is_stopped; /* new connections that arrive are not redirected */
+};
+
+#define TC_RELAY_OLD_MAX 4096
+
+/* What tells the connections that are older than the table from those that have bypassed it. */
+struct tc_relay_direct {
+    uint64_t diverted_ns;
+    uint32_t cookies[TC_RELAY_OLD_MAX][2]; /* of the older ones; if it is full, all count as older */
+    size_t cookie_count;
+    uint8_t far_ports[(UINT16_MAX + 1) / 8]; /* a bit for each port from which the relay has dialled */
 };
 
 #define TC_RELAY_UNIT_SIZE 256
@@ -66,6 +78,7 @@ struct tc_relay {
     struct tc_survey survey;
     struct tc_relay_replica replica;
     struct tc_relay_rules rules;
+    struct tc_relay_direct direct;
     struct tc_relay_door doors[TC_RELAY_DOORS];
     struct tc_socket_end peers[TC_REPLICAS_MAX]; /* what the replica sends to these is redirected, too */
     size_t peer_count;
@@ -90,18 +103,28 @@ int tc_relay_add_rules(struct tc_relay *relay);
 /* The mark with which a connection to the replica appears to come from `source`. Without room or NAT, it will come
  * from the replica's own address. */
 uint32_t tc_relay_find_mark(struct tc_relay *relay, const struct tc_socket_end *source);
-/* New connections go their own way from now on. Those that exist still work. */
-void tc_relay_stop_rules(struct tc_relay *relay);
+/* New connections to this peer go their own way from now on; NULL: those that arrive. Those that exist still work. */
+void tc_relay_stop_rules(struct tc_relay *relay, const struct tc_socket_end *peer);
 void tc_relay_remove_rules(struct tc_relay *relay);
 
 /* ---- links.c: one function for each order ---- */
 
 int tc_relay_divert(struct tc_relay *relay, struct tc_slice peers);
 void tc_relay_dial(struct tc_relay *relay, const struct tc_mux_frame *frame);
+/* Removes the table, and closes the connections. It takes a third of a second if the table still redirects. */
+void tc_relay_restore(struct tc_relay *relay);
+
+bool tc_relay_is_peer(const struct tc_relay *relay, const struct tc_socket_end *end);
+bool tc_relay_is_replica(const struct tc_relay *relay, const struct tc_socket_end *end);
+/* True if the connection is one that the relay has accepted or dialled. */
+bool tc_relay_is_leg(const struct tc_relay *relay, const struct tc_relay_ends *ends);
+
+/* ---- direct.c ---- */
+
+/* Call it when the table has just been made. */
+void tc_relay_list_older(struct tc_relay *relay);
 void tc_relay_scan(struct tc_relay *relay);
 int tc_relay_cut(struct tc_relay *relay, const struct tc_relay_ends *ends);
-/* Removes the table, and closes the connections. It takes a third of a second if there is a table. */
-void tc_relay_restore(struct tc_relay *relay);
 
 /* ---- datagrams.c ---- */
 

@@ -4,17 +4,22 @@
 #include "proxy/nodes/sockets/listeners.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
 #include <linux/capability.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define ORIGINAL_DESTINATION 80  /* SO_ORIGINAL_DST, for both versions of IP */
-#define ACCEPTS_MAX          64  /* in one turn */
-#define DIRECT_MAX           512 /* that one scan reports */
-#define TAKEN_TRIES          20  /* a relay that has lost its turncoat keeps its table for a moment */
+#define ORIGINAL_DESTINATION 80 /* SO_ORIGINAL_DST, for both versions of IP */
+#define ACCEPTS_MAX          64 /* in one turn */
+#define TAKEN_TRIES          20 /* a relay that has lost its turncoat keeps its table for a moment */
 #define TAKEN_MS             50
 #define OTHERS_MS            100 /* in which the other relays stop their rules, too */
 #define FORGET_MS            200 /* in which the replica notices that its connections have ended */
@@ -27,7 +32,7 @@ static bool set_option(int fd, int level, int name, int value)
     return setsockopt(fd, level, name, &value, sizeof value) == 0;
 }
 
-static bool is_peer(const struct tc_relay *relay, const struct tc_socket_end *end)
+bool tc_relay_is_peer(const struct tc_relay *relay, const struct tc_socket_end *end)
 {
     for (size_t i = 0; i < relay->peer_count; i++)
         if (tc_socket_end_compare(&relay->peers[i], end) == 0)
@@ -35,7 +40,7 @@ static bool is_peer(const struct tc_relay *relay, const struct tc_socket_end *en
     return false;
 }
 
-static bool is_replica(const struct tc_relay *relay, const struct tc_socket_end *end)
+bool tc_relay_is_replica(const struct tc_relay *relay, const struct tc_socket_end *end)
 {
     const struct tc_socket_end *listener = &relay->replica.listener;
     return tc_socket_end_is_wildcard(listener) ? end->port == listener->port
@@ -52,7 +57,7 @@ static void hand_over(struct tc_mux_stream *stream, enum tc_mux_kind kind, struc
 
 /* ---- accepting ---- */
 
-/* False: a process of this machine has dialled the door itself. */
+/* False: a process has dialled the door itself. */
 static bool find_destination(const struct tc_relay_door *door, int fd, struct tc_socket_end *destination)
 {
     struct tc_endpoint endpoint;
@@ -65,7 +70,7 @@ static bool find_destination(const struct tc_relay_door *door, int fd, struct tc
     if (getsockopt(fd, level, ORIGINAL_DESTINATION, &endpoint.address, &endpoint.length) < 0)
         return false;
     *destination = tc_relay_end_of(&endpoint);
-    return is_peer(door->relay, destination);
+    return tc_relay_is_peer(door->relay, destination) || tc_relay_is_replica(door->relay, destination);
 }
 
 static void accept_connections(void *self, uint32_t events)
@@ -85,6 +90,35 @@ static void accept_connections(void *self, uint32_t events)
     }
 }
 
+static bool is_bridge(int fd, const char *name)
+{
+    struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
+    struct ifreq request = {.ifr_data = (void *)&info};
+    (void)snprintf(request.ifr_name, sizeof request.ifr_name, "%s", name);
+    return ioctl(fd, SIOCETHTOOL, &request) == 0 && strcmp(info.driver, "bridge") == 0;
+}
+
+/* True if a bridge has an address of this version of IP, and passes its packets through br_netfilter. `fd` is any
+ * socket. */
+static bool has_filtering_bridge(int fd, bool is_ipv4)
+{
+    struct ifaddrs *all = NULL;
+    bool has_bridge = false;
+    FILE *file = fopen(is_ipv4 ? "/proc/sys/net/bridge/bridge-nf-call-iptables"
+                               : "/proc/sys/net/bridge/bridge-nf-call-ip6tables",
+                       "re");
+    const bool filters = file && fgetc(file) == '1';
+    if (file)
+        (void)fclose(file);
+    if (!filters || getifaddrs(&all) != 0)
+        return false;
+    for (const struct ifaddrs *one = all; one && !has_bridge; one = one->ifa_next)
+        if (one->ifa_addr && one->ifa_addr->sa_family == (is_ipv4 ? AF_INET : AF_INET6))
+            has_bridge = is_bridge(fd, one->ifa_name);
+    freeifaddrs(all);
+    return has_bridge;
+}
+
 static int open_door(struct tc_relay *relay, struct tc_relay_door *door, bool is_ipv4, bool is_udp)
 {
     struct tc_endpoint address;
@@ -93,6 +127,10 @@ static int open_door(struct tc_relay *relay, struct tc_relay_door *door, bool is
     int fd = socket(address.address.ss_family, (is_udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return errno;
+    struct tc_socket_end end = tc_relay_end_of(&address);
+    const bool is_bridged = !is_udp && has_filtering_bridge(fd, is_ipv4);
+    if (is_bridged)
+        (void)tc_endpoint_parse(is_ipv4 ? "0.0.0.0:0" : "[::]:0", &address, NULL);
     (void)set_option(fd, level, is_ipv4 ? IP_TRANSPARENT : IPV6_TRANSPARENT, 1);
     if (is_udp)
         (void)set_option(fd, level, is_ipv4 ? IP_RECVORIGDSTADDR : IPV6_RECVORIGDSTADDR, 1);
@@ -100,7 +138,9 @@ static int open_door(struct tc_relay *relay, struct tc_relay_door *door, bool is
     if (fd < 0)
         return EADDRNOTAVAIL;
     (void)tc_socket_local(fd, &address);
-    *door = (struct tc_relay_door){.relay = relay, .fd = fd, .address = tc_relay_end_of(&address), .is_udp = is_udp};
+    end.port = tc_endpoint_port(&address);
+    *door =
+        (struct tc_relay_door){.relay = relay, .fd = fd, .address = end, .is_udp = is_udp, .is_bridged = is_bridged};
     return tc_loop_add(relay->loop, &door->watch, fd, EPOLLIN, is_udp ? tc_relay_receive_datagrams : accept_connections,
                        door)
                ? EIO
@@ -143,6 +183,8 @@ int tc_relay_divert(struct tc_relay *relay, struct tc_slice peers)
     }
     for (int tries = 1; reason == 0 && (reason = tc_relay_add_rules(relay)) == EEXIST && tries < TAKEN_TRIES; tries++)
         reason = poll(NULL, 0, TAKEN_MS) < 0 ? errno : 0;
+    if (reason == 0)
+        tc_relay_list_older(relay);
     return reason;
 }
 
@@ -169,9 +211,11 @@ static int start_connection(struct tc_relay *relay, const struct tc_relay_ends *
 {
     const struct tc_endpoint from = tc_endpoint_of(ends->source.ip, 0);
     const struct tc_endpoint to = tc_endpoint_of(ends->destination.ip, ends->destination.port);
-    const bool has_source = !tc_socket_end_is_wildcard(&ends->source) && is_replica(relay, &ends->destination) &&
+    const bool has_source = !tc_socket_end_is_wildcard(&ends->source) &&
+                            tc_relay_is_replica(relay, &ends->destination) &&
                             from.address.ss_family == to.address.ss_family;
-    const bool is_own = has_source && tc_process_has_address(0, ends->source.ip);
+    const bool is_own =
+        has_source && (tc_socket_end_is_loopback(&ends->source) || tc_process_has_address(0, ends->source.ip));
     const bool needs_nat = has_source && !is_own && !tc_socket_end_is_loopback(&ends->destination);
     const int fd = socket(to.address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 && relay->rules.fd >= 0)
@@ -189,8 +233,10 @@ void tc_relay_dial(struct tc_relay *relay, const struct tc_mux_frame *frame)
     struct tc_mux_stream *stream = fd < 0 ? NULL : tc_mux_add_stream(&relay->mux, frame->id, fd);
     if (stream && tc_socket_local(fd, &local) == 0 &&
         tc_loop_add(relay->loop, &stream->watch, fd, EPOLLOUT, finish_dial, stream) == 0) {
+        const uint16_t port = tc_endpoint_port(&local);
         stream->ends = ends;
-        stream->tag = FAR_LEG | (frame->value == 1 ? MAY_LEND : 0) | tc_endpoint_port(&local);
+        stream->tag = FAR_LEG | (frame->value == 1 ? MAY_LEND : 0) | port;
+        relay->direct.far_ports[port / 8] |= (uint8_t)(1u << port % 8);
         return;
     }
     if (stream)
@@ -199,10 +245,8 @@ void tc_relay_dial(struct tc_relay *relay, const struct tc_mux_frame *frame)
     tc_mux_tell(&relay->mux, TC_MUX_RESET, frame->id, 0);
 }
 
-/* ---- connections that are older than the table ---- */
-
 /* A far leg may have got another source address, but it keeps its port. */
-static bool is_leg(const struct tc_relay *relay, const struct tc_relay_ends *ends)
+bool tc_relay_is_leg(const struct tc_relay *relay, const struct tc_relay_ends *ends)
 {
     for (const struct tc_mux_stream *stream = NULL; (stream = tc_mux_next_stream(&relay->mux, stream));) {
         const bool has_source = stream->tag & FAR_LEG ? (uint16_t)stream->tag == ends->source.port
@@ -213,65 +257,32 @@ static bool is_leg(const struct tc_relay *relay, const struct tc_relay_ends *end
     return false;
 }
 
-/* False: the socket is of no connection that the table would have redirected. One without an inode waits to be
- * accepted, perhaps by the relay. */
-static bool is_direct(const struct tc_relay *relay, const struct tc_socket *socket, struct tc_relay_ends *ends)
-{
-    const bool is_arrival = is_replica(relay, &socket->local);
-    *ends = is_arrival ? (struct tc_relay_ends){socket->peer, socket->local}
-                       : (struct tc_relay_ends){socket->local, socket->peer};
-    return socket->inode != 0 && (is_arrival || is_peer(relay, &socket->peer)) && !is_leg(relay, ends);
-}
-
-void tc_relay_scan(struct tc_relay *relay)
-{
-    const bool is_read = relay->rules.fd >= 0 && tc_relay_survey(relay, false);
-    const struct tc_sockets *table = is_read ? &relay->survey.spaces[0].sockets : &(struct tc_sockets){0};
-    struct tc_relay_ends ends;
-    for (size_t i = 0, count = 0; i < table->connection_count && count < DIRECT_MAX; i++)
-        if (is_direct(relay, &table->connections[i], &ends)) {
-            tc_mux_send(&relay->mux, TC_MUX_DIRECT, 0, 0, TC_MUX_BYTES(ends));
-            count++;
-        }
-    tc_mux_tell(&relay->mux, TC_MUX_SCANNED, 0, 0);
-}
-
-int tc_relay_cut(struct tc_relay *relay, const struct tc_relay_ends *ends)
-{
-    struct tc_relay_ends found;
-    if (relay->rules.fd < 0)
-        return EINVAL;
-    struct tc_survey_space *space = &relay->survey.spaces[0];
-    for (size_t i = 0; i < space->sockets.connection_count; i++) {
-        const struct tc_socket *socket = &space->sockets.connections[i];
-        if (!is_direct(relay, socket, &found) || memcmp(&found, ends, sizeof found) != 0)
-            continue;
-        const int status = tc_socket_destroy(space->space, socket, NULL);
-        return status == 0 || status == TC_ENOT_FOUND ? 0 : EOPNOTSUPP;
-    }
-    return 0;
-}
-
 /* ---- the end ---- */
 
-/* This also resets a socket of which turncoat has a copy. */
-static void reset_legs(struct tc_relay *relay, uint32_t leg)
+/* This also resets a socket of which turncoat has a copy. False: there was no such leg. */
+static bool reset_legs(struct tc_relay *relay, uint32_t leg)
 {
     const struct sockaddr none = {.sa_family = AF_UNSPEC};
+    bool has_leg = false;
     for (const struct tc_mux_stream *stream = NULL; (stream = tc_mux_next_stream(&relay->mux, stream));)
-        if (stream->tag & leg)
+        if (stream->tag & leg) {
             (void)!connect(stream->fd, &none, sizeof none);
+            has_leg = true;
+        }
+    return has_leg;
 }
 
 void tc_relay_restore(struct tc_relay *relay)
 {
-    const bool has_rules = relay->rules.fd >= 0;
-    if (has_rules) {
-        tc_relay_stop_rules(relay);
-        (void)poll(NULL, 0, OTHERS_MS);
-        reset_legs(relay, FAR_LEG);
-        (void)poll(NULL, 0, FORGET_MS);
-        reset_legs(relay, NEAR_LEG);
+    if (relay->rules.fd >= 0) {
+        const bool is_sudden = !relay->rules.is_stopped;
+        tc_relay_stop_rules(relay, NULL);
+        for (size_t i = 0; i < relay->peer_count; i++)
+            tc_relay_stop_rules(relay, &relay->peers[i]);
+        (void)poll(NULL, 0, is_sudden ? OTHERS_MS : 0);
+        if (reset_legs(relay, FAR_LEG))
+            (void)poll(NULL, 0, FORGET_MS);
+        (void)reset_legs(relay, NEAR_LEG);
     }
     for (struct tc_relay_door *door = relay->doors; door < relay->doors + TC_RELAY_DOORS; door++) {
         tc_loop_remove(relay->loop, &door->watch);

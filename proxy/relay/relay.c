@@ -115,6 +115,15 @@ static void cut_connection(struct tc_relay *relay, const struct tc_mux_frame *fr
         tc_mux_tell(&relay->mux, TC_MUX_UNCUT, 0, reason);
 }
 
+static void release_connections(struct tc_relay *relay, const struct tc_mux_frame *frame)
+{
+    struct tc_socket_end peer;
+    const bool has_peer = frame->payload.len == sizeof peer;
+    if (has_peer)
+        memcpy(&peer, frame->payload.data, sizeof peer);
+    tc_relay_stop_rules(relay, has_peer ? &peer : NULL);
+}
+
 static void handle_order(void *self, const struct tc_mux_frame *frame)
 {
     struct tc_relay *relay = self;
@@ -151,6 +160,13 @@ static void handle_order(void *self, const struct tc_mux_frame *frame)
         break;
     case TC_MUX_CUT:
         cut_connection(relay, frame);
+        break;
+    case TC_MUX_RELEASE:
+        release_connections(relay, frame);
+        break;
+    case TC_MUX_RESTORE:
+        tc_relay_restore(relay);
+        tc_mux_tell(mux, TC_MUX_RESTORED, 0, 0);
         break;
     case TC_MUX_DIAL:
         tc_relay_dial(relay, frame);

@@ -2,6 +2,7 @@
  *
  *   chain arrivals   { hook prerouting:  fib daddr type local tcp dport 7000 tcp flags syn / syn,ack NOT_OURS
  *                                        tproxy to DOOR }
+ *   chain bridged    { hook prerouting:  meta iifkind "bridge" fib daddr type local tcp dport 7000 redirect to DOOR }
  *   chain departures { hook output:      ip daddr PEER tcp dport 7000 NOT_OURS redirect to DOOR }
  *   chain sources    { hook postrouting: fib daddr type local tcp dport 7000 meta mark MARK+1 snat to DIALLER }
  *
@@ -30,6 +31,7 @@ struct chain {
 };
 
 static const struct chain arrivals = {"arrivals", "filter", NF_INET_PRE_ROUTING, -160};
+static const struct chain bridged = {"bridged", "nat", NF_INET_PRE_ROUTING, -110};
 static const struct chain departures = {"departures", "nat", NF_INET_LOCAL_OUT, -110};
 static const struct chain sources = {"sources", "nat", NF_INET_POST_ROUTING, 90};
 
@@ -203,6 +205,28 @@ static void match_new(struct batch *b, bool is_udp)
     compare_loaded(b, NFT_CMP_EQ, &first, sizeof first);
 }
 
+static int redirect_to_door(struct batch *b, const struct tc_relay_door *door)
+{
+    const uint16_t port = htons(door->address.port);
+    load_value(b, NFT_REG_1, &port, sizeof port);
+    begin_expression(b, "redir");
+    tc_nl_put_number(&b->request, NFTA_REDIR_REG_PROTO_MIN, NFT_REG_1);
+    end_expression(b);
+    return commit_batch(b);
+}
+
+/* br_netfilter runs the hook before the kernel's IP layer, which then forgets the socket that TPROXY has chosen. If the
+ * kernel refuses this rule, the connections may still come by other interfaces, and the scans show if they do not. */
+static void add_bridged(const struct tc_relay *relay, const struct tc_relay_door *door)
+{
+    struct batch b = {.rules = &relay->rules};
+    begin_rule(&b, &bridged);
+    load_meta(&b, NFT_META_IIFKIND);
+    compare_loaded(&b, NFT_CMP_EQ, "bridge", sizeof "bridge");
+    match_destination(&b, &relay->replica.listener, &door->address, false);
+    (void)redirect_to_door(&b, door);
+}
+
 static int add_arrival(const struct tc_relay *relay, const struct tc_relay_door *door)
 {
     const struct tc_socket_end *listener = &relay->replica.listener;
@@ -212,6 +236,8 @@ static int add_arrival(const struct tc_relay *relay, const struct tc_relay_door 
     struct batch b = {.rules = &relay->rules};
     if (!takes_both && get_protocol(listener) != get_protocol(&door->address))
         return 0;
+    if (door->is_bridged)
+        add_bridged(relay, door);
     begin_rule(&b, &arrivals);
     match_destination(&b, listener, &door->address, door->is_udp);
     match_new(&b, door->is_udp);
@@ -228,18 +254,13 @@ static int add_arrival(const struct tc_relay *relay, const struct tc_relay_door 
 static int add_departure(const struct tc_relay *relay, const struct tc_relay_door *door,
                          const struct tc_socket_end *peer)
 {
-    const uint16_t port = htons(door->address.port);
     struct batch b = {.rules = &relay->rules};
     if (door->is_udp || get_protocol(peer) != get_protocol(&door->address))
         return 0;
     begin_rule(&b, &departures);
     match_destination(&b, peer, peer, false);
     match_new(&b, false);
-    load_value(&b, NFT_REG_1, &port, sizeof port);
-    begin_expression(&b, "redir");
-    tc_nl_put_number(&b.request, NFTA_REDIR_REG_PROTO_MIN, NFT_REG_1);
-    end_expression(&b);
-    return commit_batch(&b);
+    return redirect_to_door(&b, door);
 }
 
 static int add_table(struct tc_relay *relay)
@@ -300,10 +321,13 @@ uint32_t tc_relay_find_mark(struct tc_relay *relay, const struct tc_socket_end *
     return mark;
 }
 
-static void bypass_chain(const struct tc_relay *relay, const struct chain *chain)
+/* `peer` is NULL for all packets. */
+static void bypass_chain(const struct tc_relay *relay, const struct chain *chain, const struct tc_socket_end *peer)
 {
     struct batch b = {.rules = &relay->rules};
     begin_rule(&b, chain);
+    if (peer)
+        match_destination(&b, peer, peer, false);
     begin_expression(&b, "immediate");
     tc_nl_put_number(&b.request, NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
     const size_t data = tc_nl_nest(&b.request, NFTA_IMMEDIATE_DATA),
@@ -317,11 +341,14 @@ static void bypass_chain(const struct tc_relay *relay, const struct chain *chain
 
 /* The rules stay. Without one that uses NAT the kernel may stop tracking connections, and the reset of a leg would then
  * not reach the replica. */
-void tc_relay_stop_rules(struct tc_relay *relay)
+void tc_relay_stop_rules(struct tc_relay *relay, const struct tc_socket_end *peer)
 {
-    bypass_chain(relay, &arrivals);
-    if (relay->peer_count > 0)
-        bypass_chain(relay, &departures);
+    if (relay->rules.fd < 0)
+        return;
+    relay->rules.is_stopped |= !peer;
+    bypass_chain(relay, peer ? &departures : &arrivals, peer);
+    if (!peer && (relay->doors[0].is_bridged || relay->doors[1].is_bridged))
+        bypass_chain(relay, &bridged, NULL);
 }
 
 void tc_relay_remove_rules(struct tc_relay *relay)

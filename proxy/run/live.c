@@ -218,7 +218,7 @@ static int start_nodes(struct tc_run *run, struct tc_error *err)
     if (result == 0 && tc_run_has_commands(&run->nodes))
         result = tc_run_lab_start(&run->nodes, err);
     if (result == 0 && run->request->intercept)
-        tc_run_intercept(&run->nodes);
+        result = tc_run_intercept(&run->nodes, err);
     struct tc_error describing = {0};
     if (result == 0 && !run->request->is_lean && tc_run_describe_cluster(run, &describing) < 0)
         fprintf(stderr, "turncoat: %s\n", describing.text);
@@ -372,7 +372,6 @@ static uint64_t get_now_ns(const struct tc_run *run)
 static void poll_nodes(struct tc_run *run, uint64_t now_ns)
 {
     tc_run_direct_report(&run->checks);
-    tc_run_intercept_turn(now_ns, false);
 }
 
 static void abort_live(void *self, const struct tc_error *err)

@@ -1,7 +1,6 @@
 /* The laboratory: which nodes reach each other, from which address, and what happens to unknown addresses. */
 #define _GNU_SOURCE
 #include "../lib/skip.h"
-#include "proxy/nodes/attach/intercept.h"
 #include "proxy/nodes/lab/lab.h"
 
 #include <errno.h>
@@ -216,31 +215,6 @@ static void test_the_helper_outlives_a_signal_to_all(void **state)
     tc_lab_close(lab);
 }
 
-/* Spreads from member 0 over the pairs of one half. */
-static size_t count_reached(size_t n, enum tc_half half)
-{
-    bool reached[TC_LAB_MEMBERS_MAX] = {true};
-    size_t count = 1;
-    for (size_t before = 0; before < count;) {
-        before = count;
-        for (size_t a = 0; a < n; a++)
-            for (size_t b = 0; b < n; b++)
-                if (reached[a] && !reached[b] && tc_half_of(a, b, n) == half) {
-                    reached[b] = true;
-                    count++;
-                }
-    }
-    return count;
-}
-
-static void test_each_half_of_the_pairs_connects_all(void **state)
-{
-    for (size_t n = 4; n < TC_LAB_MEMBERS_MAX; n++) {
-        assert_int_equal(count_reached(n, TC_HALF_FIRST), n);
-        assert_int_equal(count_reached(n, TC_HALF_SECOND), n);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -250,7 +224,6 @@ int main(void)
         cmocka_unit_test(test_two_replicas_on_one_host),
         cmocka_unit_test(test_unknown_address_is_refused_at_once),
         cmocka_unit_test(test_the_helper_outlives_a_signal_to_all),
-        cmocka_unit_test(test_each_half_of_the_pairs_connects_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

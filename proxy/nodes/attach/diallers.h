@@ -12,8 +12,9 @@
 struct tc_arrival {
     uint16_t relay; /* the replica whose relay has reported it */
     struct tc_relay_ends ends;
-    int fd;          /* of a new connection; -1: it is a direct one, which is older than the redirection */
-    uint64_t ticket; /* of a new connection */
+    int fd;           /* of a new connection; -1: it is a direct one */
+    int32_t quiet_ms; /* of a direct one: the `value` of TC_MUX_DIRECT */
+    uint64_t ticket;  /* of a new connection */
     /* The result: */
     uint16_t from, to; /* from: TC_NODE_NONE for a client, or if it is not known */
     bool is_too_late;  /* its socket was closed before a relay could say whose it is */

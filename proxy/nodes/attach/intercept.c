@@ -7,6 +7,8 @@
 #include "intercept.h"
 
 #include "diallers.h"
+#include "handover.h"
+#include "legs.h"
 #include "processes.h"
 #include "proxy/base/net/listen_link.h"
 #include "proxy/base/nodeset.h"
@@ -18,28 +20,30 @@
 #include <string.h>
 #include <unistd.h>
 
-#define HALFWAY_NS UINT64_C(8000000000) /* for the first links; some may be missing for good */
-#define SETTLE_NS  UINT64_C(1000000000) /* in which a connection may stand that was dialled before the redirection */
-#define SCAN_NS    UINT64_C(1000000000) /* between later scans, and between turncoat's dials of one peer */
-#define FLIGHT_NS  UINT64_C(200000000)  /* in which a decision may still come of messages that went directly */
+#define SETTLE_NS UINT64_C(1000000000) /* in which a connection may stand that was dialled before the redirection */
+#define QUICK_NS  UINT64_C(80000000)   /* between scans while links are closed */
+#define SCAN_NS   UINT64_C(1000000000) /* between the other scans */
+#define FLIGHT_NS UINT64_C(200000000)  /* in which a decision may still come of messages that went directly */
 
-/* The tag of a stream. Except for TC_RUN_DIALLED, any other one is 1 plus the number of the live world's connection
- * that waits for this dial. */
-#define ACCEPTED 0u
-#define FOR_PEER (1u << 31) /* plus the number of the replica without a relay that turncoat dials */
+enum stage {
+    DIVERTING = 0, /* the relays make their tables */
+    TAKING,        /* the links are taken over */
+    HOLDING,       /* the other direct connections are closed, and the run takes place */
+    RETURNING,     /* the links are handed back */
+    RESTORING      /* the relays remove their tables */
+};
 
-/* There is one run at a time. */
+/* There is one run at a time. Times are of tc_loop_clock_ns. */
 static struct {
     struct tc_run_nodes *nodes; /* NULL: no interception */
-    struct tc_nodeset undiverted, unscanned;
-    /* Where a driver tracks the links of gossiping replicas, half of them are led to turncoat first. So they decide on,
-     * and do so soon if turncoat is killed now: CometBFT waits for 5 to 8 s after a handshake that was cut. */
-    enum tc_half led;                         /* 0: none */
-    uint64_t led_ns, scan_ns, cut_ns;         /* when these last happened */
-    uint64_t diverted_ns[TC_REPLICAS_MAX];    /* likewise */
-    uint16_t generations[TC_REPLICAS_MAX];    /* of each replica's relays, for tickets */
-    struct tc_nodeset linked;                 /* replicas with a link through turncoat so far */
-    struct tc_nodeset peers[TC_REPLICAS_MAX]; /* by replica: those without a relay that turncoat dials at the moment */
+    enum stage stage;
+    struct tc_nodeset undiverted, unscanned, unrestored;
+    uint64_t scan_ns, cut_ns;              /* when these last happened */
+    uint64_t diverted_ns[TC_REPLICAS_MAX]; /* likewise */
+    enum stage scanned;                    /* in which the last complete scan began */
+    enum stage scanning;                   /* in which the present one began; DIVERTING: there is none */
+    struct tc_nodeset linked;              /* replicas with a link through turncoat so far */
+    struct tc_nodeset bypassed;            /* replicas to which a new connection has come directly */
     bool has_elsewhere, is_handed_over;
     bool has_strangers; /* a connection was closed before its process could be found, which was noted */
 } state;
@@ -60,112 +64,9 @@ static bool dials_peers(void)
     return state.has_elsewhere && state.nodes->driver->identities;
 }
 
-/* ---- tickets, which name a stream of a relay ---- */
-
-static uint64_t make_ticket(uint16_t relay, uint32_t id)
+static bool is_seed(uint16_t node)
 {
-    return (uint64_t)relay << 48 | (uint64_t)state.generations[relay] << 32 | id;
-}
-
-/* NULL: the stream has ended, or its relay has. */
-static struct tc_mux_stream *find_stream(uint64_t ticket)
-{
-    const uint16_t relay = (uint16_t)(ticket >> 48);
-    struct tc_contact *contact = state.nodes && ticket ? tc_running_contact(relay) : NULL;
-    return contact && make_ticket(relay, (uint32_t)ticket) == ticket
-               ? tc_mux_find_stream(&contact->mux, (uint32_t)ticket)
-               : NULL;
-}
-
-/* A stream with a socket notices by itself that the other end of that was closed. */
-static void release_ticket(void *self, uint64_t ticket)
-{
-    struct tc_mux_stream *stream = find_stream(ticket);
-    if (stream && stream->fd < 0)
-        tc_mux_reset(stream);
-}
-
-/* ---- dialling ---- */
-
-static uint64_t dial_through(uint16_t relay, const struct tc_relay_ends *ends, uint32_t tag)
-{
-    struct tc_contact *contact = tc_running_contact(relay);
-    struct tc_mux_stream *stream = contact ? tc_mux_add_stream(&contact->mux, 0, -1) : NULL;
-    errno = contact ? EMFILE : ECONNREFUSED;
-    if (!stream)
-        return 0;
-    stream->tag = tag;
-    stream->ends = *ends;
-    tc_mux_send(&contact->mux, TC_MUX_DIAL, stream->id, 1, TC_MUX_BYTES(*ends));
-    return make_ticket(relay, stream->id);
-}
-
-/* A replica that has moved has another address than at the start. */
-static struct tc_socket_end find_address(uint16_t node)
-{
-    struct tc_socket_end address = tc_diallers_address(node);
-    (void)tc_running_address(node, &address);
-    return address;
-}
-
-static uint64_t dial_replica(void *self, uint64_t near, uint16_t from, uint16_t to, uint32_t conn)
-{
-    const struct tc_mux_stream *accepted = find_stream(near);
-    struct tc_relay_ends ends = {.destination = find_address(to)};
-    if (accepted && accepted->tag == ACCEPTED)
-        ends = accepted->ends;
-    else if (from < count_nodes())
-        ends.source = find_address(from);
-    const uint16_t relay = !is_elsewhere(to) ? to : near ? (uint16_t)(near >> 48) : from;
-    return dial_through(relay, &ends, conn + 1);
-}
-
-static void dial_peers(void)
-{
-    for (uint16_t node = 0; node < count_nodes(); node++)
-        for (uint16_t peer = 0; tc_running_contact(node) && peer < count_nodes(); peer++) {
-            const struct tc_relay_ends ends = {.destination = tc_diallers_address(peer)};
-            if (is_elsewhere(peer) && (tc_half_of(node, peer, count_nodes()) & state.led) &&
-                !tc_nodeset_has(&state.peers[node], peer) && !tc_live_has_link(state.nodes->live, peer, node) &&
-                dial_through(node, &ends, FOR_PEER | peer))
-                tc_nodeset_add(&state.peers[node], peer);
-        }
-}
-
-/* `fd` is the connected socket; -1: the dial has failed for this reason. */
-static void finish_dial(uint16_t node, uint32_t tag, uint64_t ticket, int fd, int reason)
-{
-    const uint16_t peer = (uint16_t)tag;
-    if (fd >= 0)
-        tc_nodeset_add(&state.linked, node);
-    if (!(tag & FOR_PEER)) {
-        tc_live_finish_dial(state.nodes->live, tag - 1, fd, reason);
-        return;
-    }
-    tc_nodeset_remove(&state.peers[node], peer);
-    if (fd >= 0)
-        tc_live_take_connection(state.nodes->live, peer, node, TC_CARRY_LINK, fd, ticket);
-}
-
-static bool is_dialling(const struct tc_mux_stream *stream)
-{
-    return stream && stream->tag != ACCEPTED && stream->tag != TC_RUN_DIALLED;
-}
-
-static void handle_dialled(uint16_t node, const struct tc_mux_frame *frame)
-{
-    const uint64_t ticket = make_ticket(node, frame->id);
-    struct tc_mux_stream *stream = find_stream(ticket);
-    if (!is_dialling(stream)) {
-        tc_files_close(frame->fd);
-        return;
-    }
-    const uint32_t tag = stream->tag;
-    stream->tag = TC_RUN_DIALLED;
-    const int fd = frame->fd >= 0 || frame->value != 0 ? frame->fd : tc_contact_connect(stream);
-    if (fd < 0 && frame->value != 0)
-        tc_mux_drop(stream);
-    finish_dial(node, tag, ticket, fd, frame->value ? frame->value : EMFILE);
+    return node < count_nodes() && state.nodes->map->nodes[node].role == TC_TOPOLOGY_SEED;
 }
 
 /* ---- arrivals ---- */
@@ -187,15 +88,27 @@ static void note_stranger(void)
 
 enum treatment { READ, FORWARD, REFUSE };
 
+/* True if the address is that of a peer in the map that is no replica. */
+static bool is_bystander(const struct tc_socket_end *source)
+{
+    const struct tc_topology *map = state.nodes->map;
+    for (uint16_t node = map->replica_count; node < map->node_count; node++)
+        if (map->nodes[node].address.port && memcmp(map->nodes[node].address.ip, source->ip, sizeof source->ip) == 0)
+            return true;
+    return false;
+}
+
 /* Turncoat only forwards a stranger on an encrypted link if it may lack the key to stand in for that stranger. Beside
  * replicas without a relay, a stranger may be one of them, and would carry messages past turncoat. */
 static enum treatment choose_treatment(const struct tc_arrival *arrival)
 {
     const struct tc_run_nodes *nodes = state.nodes;
     const bool lacks_key = nodes->identities || (nodes->tls && !nodes->scenario->cluster.client_tls.certificate[0]);
-    if (arrival->from == arrival->to)
+    if (arrival->from == arrival->to || (is_seed(arrival->to) && is_elsewhere(arrival->from)))
         return FORWARD;
-    if (dials_peers() && (arrival->from == TC_NODE_NONE || is_elsewhere(arrival->to)))
+    if (dials_peers() && arrival->from == TC_NODE_NONE)
+        return is_bystander(&arrival->ends.source) || is_seed(arrival->to) ? FORWARD : REFUSE;
+    if (dials_peers() && is_elsewhere(arrival->to))
         return REFUSE;
     if (arrival->from != TC_NODE_NONE)
         return READ;
@@ -203,41 +116,81 @@ static enum treatment choose_treatment(const struct tc_arrival *arrival)
     return nodes->driver->identities || (lacks_key && is_apart) ? FORWARD : READ;
 }
 
-static void cut_direct(const struct tc_arrival *arrival)
+/* Closing it would not help, because the next one would take the same way. */
+static void report_bypass(const struct tc_arrival *direct)
 {
-    struct tc_contact *contact = tc_running_contact(arrival->relay);
-    const enum tc_half half =
-        arrival->from == TC_NODE_NONE ? TC_HALF_FIRST : tc_half_of(arrival->from, arrival->to, count_nodes());
-    if (!contact || !(half & state.led) || choose_treatment(arrival) == FORWARD)
+    char text[384], source[TC_SOCKET_END_TEXT_MAX], destination[TC_SOCKET_END_TEXT_MAX];
+    const struct tc_observation o = {.kind = TC_OBS_BYPASS, .node = direct->to, .peer = direct->from, .text = text};
+    struct tc_error err = {0};
+    if (tc_nodeset_has(&state.bypassed, direct->to))
         return;
-    tc_mux_send(&contact->mux, TC_MUX_CUT, 0, 0, TC_MUX_BYTES(arrival->ends));
-    state.cut_ns = tc_live_now_ns(state.nodes->live);
-    if (state.nodes->session->protocol->gossips) /* one connection carries both directions */
-        tc_live_dial_together(state.nodes->live);
+    tc_nodeset_add(&state.bypassed, direct->to);
+    (void)snprintf(text, sizeof text,
+                   "replica %u has a new connection that bypasses turncoat, from %s to %s. Does a bridge or another "
+                   "rule of its firewall take it past the redirection?",
+                   direct->to, tc_socket_end_text(&direct->ends.source, source),
+                   tc_socket_end_text(&direct->ends.destination, destination));
+    if (tc_live_has_begun(state.nodes->live)) {
+        tc_live_tell_fact(state.nodes->live, &o);
+        return;
+    }
+    (void)tc_error_set(&err, TC_EUNREACHABLE, "the interception failed: %s", text);
+    tc_live_abort(state.nodes->live, &err);
+}
+
+/* Clients lose their connections last, when it is known that the links come back. */
+static void handle_direct(const struct tc_arrival *direct)
+{
+    struct tc_contact *contact = tc_running_contact(direct->relay);
+    const bool is_link = direct->from != TC_NODE_NONE;
+    if (!contact || choose_treatment(direct) == FORWARD || is_seed(direct->to))
+        return;
+    if (direct->quiet_ms == TC_DIRECT_NEW && state.stage < RETURNING) {
+        report_bypass(direct);
+        return;
+    }
+    if (is_link && state.stage == TAKING) {
+        tc_legs_probe(direct->to, &direct->ends.source);
+        tc_legs_probe(direct->from, &direct->ends.destination);
+    }
+    if (is_link ? !tc_handover_see(direct) : state.stage != HOLDING)
+        return;
+    tc_mux_send(&contact->mux, TC_MUX_CUT, 0, 0, TC_MUX_BYTES(direct->ends));
+    state.cut_ns = tc_loop_clock_ns();
+}
+
+static void pass_arrival(const struct tc_arrival *arrival)
+{
+    const bool is_read = choose_treatment(arrival) == READ;
+    tc_live_take_connection(state.nodes->live, is_read ? arrival->from : TC_NODE_NONE, arrival->to,
+                            is_read ? TC_CARRY_LINK : TC_CARRY_SERVICE, arrival->fd, arrival->ticket);
 }
 
 static void take_arrival(const struct tc_arrival *arrival)
 {
     if (arrival->fd < 0) {
-        cut_direct(arrival);
+        handle_direct(arrival);
         return;
     }
     const enum treatment treatment = choose_treatment(arrival);
+    const bool is_link = arrival->from != TC_NODE_NONE && treatment != FORWARD;
     if (arrival->is_too_late && arrival->from == TC_NODE_NONE)
         note_stranger();
-    if (treatment == REFUSE) {
+    if (is_link && treatment == REFUSE)
+        tc_handover_refuse(arrival->from, arrival->to);
+    if (treatment != REFUSE && !is_link) {
+        pass_arrival(arrival);
+    } else if (treatment == REFUSE || !tc_handover_admit(arrival)) {
         close(arrival->fd);
-        release_ticket(NULL, arrival->ticket);
-        return;
+        tc_legs_release(NULL, arrival->ticket);
     }
-    tc_live_take_connection(state.nodes->live, treatment == READ ? arrival->from : TC_NODE_NONE, arrival->to,
-                            treatment == READ ? TC_CARRY_LINK : TC_CARRY_SERVICE, arrival->fd, arrival->ticket);
 }
 
 static void handle_arrival(uint16_t node, const struct tc_mux_frame *frame)
 {
     struct tc_mux *mux = &tc_running_contact(node)->mux;
-    struct tc_arrival arrival = {.relay = node, .fd = frame->fd, .ticket = make_ticket(node, frame->id)};
+    struct tc_arrival arrival = {
+        .relay = node, .fd = frame->fd, .quiet_ms = frame->value, .ticket = tc_legs_ticket(node, frame->id)};
     memcpy(&arrival.ends, frame->payload.data, sizeof arrival.ends);
     if (frame->kind == TC_MUX_DIRECT) {
         tc_diallers_identify(&arrival);
@@ -288,7 +241,7 @@ static void send_datagram(void *self, uint16_t to, const struct tc_endpoint *sou
     tc_mux_send(&contact->mux, TC_MUX_DATAGRAM, 0, 0, (struct tc_slice){payload, sizeof ends + bytes.len});
 }
 
-/* ---- the hand-over ---- */
+/* ---- the relays ---- */
 
 static void fail_interception(uint16_t node, const struct tc_mux_frame *frame)
 {
@@ -310,33 +263,6 @@ static void fail_interception(uint16_t node, const struct tc_mux_frame *frame)
     tc_live_abort(state.nodes->live, &err);
 }
 
-static void scan_relay(uint16_t node)
-{
-    struct tc_contact *contact = tc_running_contact(node);
-    if (!contact || tc_nodeset_has(&state.undiverted, node) || tc_nodeset_has(&state.unscanned, node))
-        return;
-    tc_nodeset_add(&state.unscanned, node);
-    tc_mux_tell(&contact->mux, TC_MUX_SCAN, 0, 0);
-}
-
-static void lead_half(enum tc_half half)
-{
-    state.led |= half;
-    state.led_ns = tc_live_now_ns(state.nodes->live);
-    for (uint16_t node = 0; node < count_nodes(); node++)
-        scan_relay(node);
-}
-
-static void handle_diverted(uint16_t node)
-{
-    tc_nodeset_remove(&state.undiverted, node);
-    state.diverted_ns[node] = tc_live_now_ns(state.nodes->live);
-    if (state.led)
-        scan_relay(node);
-    else if (tc_nodeset_empty(&state.undiverted))
-        lead_half(state.nodes->driver->identities ? TC_HALF_FIRST : TC_HALF_BOTH);
-}
-
 void tc_run_intercept_frame(uint16_t node, const struct tc_mux_frame *frame)
 {
     if (!state.nodes) {
@@ -344,7 +270,8 @@ void tc_run_intercept_frame(uint16_t node, const struct tc_mux_frame *frame)
     } else if (frame->kind == TC_MUX_ACCEPTED || frame->kind == TC_MUX_DIRECT) {
         handle_arrival(node, frame);
     } else if (frame->kind == TC_MUX_DIALLED) {
-        handle_dialled(node, frame);
+        if (tc_legs_dialled(node, frame))
+            tc_nodeset_add(&state.linked, node);
     } else if (frame->kind == TC_MUX_DATAGRAM) {
         handle_datagram(node, frame->payload);
     } else if (frame->kind == TC_MUX_OWNER) {
@@ -354,7 +281,10 @@ void tc_run_intercept_frame(uint16_t node, const struct tc_mux_frame *frame)
     } else if (frame->kind == TC_MUX_UNCUT || (frame->kind == TC_MUX_DIVERTED && frame->value != 0)) {
         fail_interception(node, frame);
     } else if (frame->kind == TC_MUX_DIVERTED) {
-        handle_diverted(node);
+        tc_nodeset_remove(&state.undiverted, node);
+        state.diverted_ns[node] = tc_loop_clock_ns();
+    } else if (frame->kind == TC_MUX_RESTORED) {
+        tc_nodeset_remove(&state.unrestored, node);
     }
 }
 
@@ -363,7 +293,7 @@ static void divert_replica(uint16_t node)
     struct tc_socket_end peers[TC_REPLICAS_MAX];
     size_t count = 0;
     for (uint16_t peer = 0; peer < count_nodes(); peer++)
-        if (is_elsewhere(peer))
+        if (is_elsewhere(peer) && !is_seed(peer))
             peers[count++] = tc_diallers_address(peer);
     tc_nodeset_add(&state.undiverted, node);
     tc_mux_send(&tc_running_contact(node)->mux, TC_MUX_DIVERT, 0, 0,
@@ -376,18 +306,12 @@ static void hide_links(const char *why)
         tc_judge_links_hidden(state.nodes->session->judge, why);
 }
 
-/* What it has dialled from a new address before its relay was there has counted as a client's. */
 void tc_run_intercept_relay(uint16_t node)
 {
-    if (!state.nodes)
+    if (!state.nodes || state.stage >= RETURNING)
         return;
     divert_replica(node);
-    for (uint16_t other = 0; other < count_nodes(); other++) {
-        const struct tc_contact *contact = other == node ? NULL : tc_running_contact(other);
-        for (const struct tc_mux_stream *s = NULL; contact && (s = tc_mux_next_stream(&contact->mux, s));)
-            if (s->tag == ACCEPTED && tc_contact_has_address(tc_running_contact(node), s->ends.source.ip))
-                tc_live_reset_connection(state.nodes->live, make_ticket(other, s->id));
-    }
+    tc_legs_reset_unknown(node);
 }
 
 /* Its next process may run for long before a new relay reports it, so the links count as hidden from now on. */
@@ -397,60 +321,110 @@ void tc_run_intercept_detach(uint16_t node)
     if (!state.nodes)
         return;
     (void)snprintf(why, sizeof why, "replica %u lost its relay, and may have been connected directly afterwards", node);
-    hide_links(why);
-    struct tc_mux *mux = &tc_running_contact(node)->mux;
+    if (state.stage < RETURNING)
+        hide_links(why);
     tc_diallers_forget(node);
-    for (struct tc_mux_stream *stream = NULL; (stream = tc_mux_next_stream(mux, stream));)
-        if (is_dialling(stream)) { /* the live world may close any other stream meanwhile */
-            const uint32_t tag = stream->tag;
-            tc_mux_drop(stream);
-            finish_dial(node, tag, 0, -1, ECONNREFUSED);
-            stream = NULL;
-        }
-    state.generations[node]++;
+    tc_legs_detach(node);
     tc_nodeset_remove(&state.unscanned, node);
     tc_nodeset_remove(&state.undiverted, node);
+    tc_nodeset_remove(&state.unrestored, node);
 }
 
-static bool is_handed_over(void *self)
-{
-    if (state.is_handed_over || state.led != TC_HALF_BOTH || !tc_nodeset_empty(&state.unscanned) ||
-        tc_diallers_are_waiting() || tc_live_now_ns(state.nodes->live) < state.cut_ns + FLIGHT_NS)
-        return state.is_handed_over;
-    for (uint16_t node = 0; state.has_elsewhere && node < count_nodes(); node++)
-        if (!is_elsewhere(node) && !tc_nodeset_has(&state.linked, node))
-            return false;
-    state.is_handed_over = !tc_nodeset_empty(&state.linked);
-    return state.is_handed_over;
-}
+/* ---- the stages ---- */
 
-void tc_run_intercept_turn(uint64_t now_ns, bool are_links_up)
+/* Returns the relays that have got the order. */
+static struct tc_nodeset tell_relays(enum tc_mux_kind kind)
 {
-    if (!state.led)
-        return;
-    if (tc_run_intercept_is_halfway() && (now_ns >= state.led_ns + HALFWAY_NS || are_links_up))
-        lead_half(TC_HALF_SECOND);
-    const bool is_due = state.has_elsewhere && now_ns >= state.scan_ns + SCAN_NS;
-    for (uint16_t node = 0; node < count_nodes(); node++)
-        if (is_due || now_ns < state.led_ns + SETTLE_NS || now_ns < state.diverted_ns[node] + SETTLE_NS)
-            scan_relay(node);
-    if (dials_peers() && (is_due || now_ns < state.led_ns + SETTLE_NS))
-        dial_peers();
-    state.scan_ns = is_due ? now_ns : state.scan_ns;
-}
-
-bool tc_run_intercept_is_halfway(void)
-{
-    return state.nodes && state.led != TC_HALF_BOTH;
+    struct tc_nodeset told = {0};
+    for (uint16_t node = 0; node < count_nodes(); node++) {
+        struct tc_contact *contact = tc_running_contact(node);
+        if (!contact)
+            continue;
+        tc_nodeset_add(&told, node);
+        tc_mux_tell(&contact->mux, kind, 0, 0);
+    }
+    return told;
 }
 
 bool tc_run_intercept_is_settling(void)
 {
     for (uint16_t node = 0; state.nodes && node < count_nodes(); node++)
         if (!is_elsewhere(node) && (!tc_running_contact(node) || tc_nodeset_has(&state.undiverted, node) ||
-                                    tc_live_now_ns(state.nodes->live) < state.diverted_ns[node] + SETTLE_NS))
+                                    tc_loop_clock_ns() < state.diverted_ns[node] + SETTLE_NS))
             return true;
-    return tc_run_intercept_is_halfway();
+    return state.nodes && state.stage != HOLDING;
+}
+
+/* A scan that has begun in an earlier stage does not count. True: the next one should follow at once. */
+static bool finish_scan(void)
+{
+    state.scanned = state.scanning;
+    state.scanning = DIVERTING;
+    if (state.scanned != state.stage)
+        return true;
+    const bool is_probing = state.stage == TAKING && tc_legs_are_probing();
+    if (is_probing)
+        tc_live_restart_wait(state.nodes->live);
+    const bool has_closed = tc_handover_advance(!is_probing);
+    if (is_probing || state.stage == HOLDING || tc_handover_is_busy())
+        return has_closed;
+    state.stage++;
+    if (state.stage == RESTORING)
+        state.unrestored = tell_relays(TC_MUX_RESTORE);
+    return true;
+}
+
+/* True while turncoat closes connections, or may have to. */
+static bool is_changing(uint64_t now_ns)
+{
+    for (uint16_t node = 0; node < count_nodes(); node++)
+        if (tc_nodeset_has(&state.undiverted, node) || now_ns < state.diverted_ns[node] + SETTLE_NS)
+            return true;
+    return state.stage != HOLDING || state.scanned != HOLDING;
+}
+
+static bool take_turn(void *self)
+{
+    const uint64_t now_ns = tc_loop_clock_ns();
+    if (state.stage == DIVERTING && tc_nodeset_empty(&state.undiverted))
+        state.stage = TAKING;
+    if (state.stage == DIVERTING || state.stage == RESTORING)
+        return state.stage == DIVERTING || !tc_nodeset_empty(&state.unrestored);
+    tc_handover_turn();
+    if (!tc_nodeset_empty(&state.unscanned) || tc_diallers_are_waiting())
+        return is_changing(now_ns);
+    const bool is_urgent = state.scanning != DIVERTING && finish_scan();
+    if (state.stage != RESTORING &&
+        (is_urgent || now_ns >= state.scan_ns + (is_changing(now_ns) ? QUICK_NS : SCAN_NS))) {
+        state.unscanned = tell_relays(TC_MUX_SCAN);
+        state.scanning = state.stage;
+        state.scan_ns = now_ns;
+    }
+    return is_changing(now_ns);
+}
+
+static bool is_handed_over(void *self)
+{
+    if (state.is_handed_over || state.scanned != HOLDING || tc_loop_clock_ns() < state.cut_ns + FLIGHT_NS)
+        return state.is_handed_over;
+    for (uint16_t node = 0; state.has_elsewhere && node < count_nodes(); node++)
+        if (!is_elsewhere(node) && !is_seed(node) && !tc_nodeset_has(&state.linked, node))
+            return false;
+    state.is_handed_over = !tc_nodeset_empty(&state.linked);
+    return state.is_handed_over;
+}
+
+static const char *explain_wait(void *self)
+{
+    return tc_handover_explain();
+}
+
+/* A relay handles its orders in turn, so it has stopped redirecting when it answers the next scan. */
+static void hand_back(void *self)
+{
+    state.stage = RETURNING;
+    (void)tell_relays(TC_MUX_RELEASE);
+    tc_handover_reverse();
 }
 
 /* ---- the run ---- */
@@ -484,15 +458,21 @@ void tc_run_intercept_listeners(struct tc_run_nodes *nodes)
 
 void tc_run_intercept_configure(struct tc_live_running *running)
 {
-    running->dial = dial_replica;
-    running->release = release_ticket;
+    running->dial = tc_legs_dial;
+    running->release = tc_legs_release;
     running->send_datagram = send_datagram;
     running->is_handed_over = is_handed_over;
+    running->turn = take_turn;
+    running->explain = explain_wait;
+    running->hand_back = hand_back;
 }
 
-void tc_run_intercept(struct tc_run_nodes *nodes)
+int tc_run_intercept(struct tc_run_nodes *nodes, struct tc_error *err)
 {
     memset(&state, 0, sizeof state);
+    if (!tc_handover_open(nodes, pass_arrival))
+        return tc_error_set(err, TC_EMEMORY, "no memory for the links of the cluster");
+    tc_legs_open(nodes);
     state.nodes = nodes;
     tc_diallers_open(nodes, take_arrival);
     for (uint16_t node = 0; node < count_nodes(); node++)
@@ -502,14 +482,20 @@ void tc_run_intercept(struct tc_run_nodes *nodes)
             divert_replica(node);
     /* Protocols that decide continuously leave the past behind at once. Others repeat messages about slots that began
      * before, and whose first messages turncoat did not see. */
-    if (state.has_elsewhere)
-        hide_links("turncoat sees no link between two replicas that are elsewhere");
-    else if (!tc_protocol_expects_decisions(nodes->session->protocol))
+    if (!tc_protocol_expects_decisions(nodes->session->protocol))
         hide_links("the replicas were connected directly until the run began");
+    return 0;
+}
+
+bool tc_run_intercept_has_cut(uint16_t a, uint16_t b)
+{
+    return tc_handover_has_cut(a, b);
 }
 
 void tc_run_intercept_close(void)
 {
     tc_diallers_close();
+    tc_handover_close();
+    tc_legs_close();
     memset(&state, 0, sizeof state);
 }

@@ -6,14 +6,6 @@
 #include "nodes.h"
 #include "proxy/relay/mux/mux.h"
 
-/* The pairs of `n` replicas in two halves. From 4 replicas on, each half alone connects them all: replicas that pass on
- * what others sent go on deciding while the pairs of one half have no connection. */
-enum tc_half { TC_HALF_FIRST = 1, TC_HALF_SECOND = 2, TC_HALF_BOTH = 3 };
-static inline enum tc_half tc_half_of(size_t a, size_t b, size_t n)
-{
-    return (a + b) % n < n / 2 ? TC_HALF_FIRST : TC_HALF_SECOND;
-}
-
 /* The tag of a relay's stream whose dial needs no answer. */
 #define TC_RUN_DIALLED UINT32_MAX
 
@@ -27,12 +19,11 @@ void tc_run_intercept_listeners(struct tc_run_nodes *nodes);
 /* Fills in the callbacks for connections. */
 void tc_run_intercept_configure(struct tc_live_running *running);
 
-/* Tells the relays to redirect. Once all have, turncoat closes the direct connections: all, or if the replicas gossip,
- * half of them, and tc_run_intercept_turn the others. */
-void tc_run_intercept(struct tc_run_nodes *nodes);
-/* Call it from time to time, outside of steps. `are_links_up`: the first half of the links is up again. */
-void tc_run_intercept_turn(uint64_t now_ns, bool are_links_up);
-bool tc_run_intercept_is_halfway(void);
+/* Tells the relays to redirect. The live world then takes the links of nodes->map over, and hands them back before
+ * tc_live_run returns (handover.h). TC_EMEMORY. */
+int tc_run_intercept(struct tc_run_nodes *nodes, struct tc_error *err);
+/* True if turncoat has closed a lasting connection that was in use between these nodes of the map. */
+bool tc_run_intercept_has_cut(uint16_t a, uint16_t b);
 /* True while direct connections are to be expected: at the start, and until a restarted replica has its relay. */
 bool tc_run_intercept_is_settling(void);
 
@@ -42,11 +33,5 @@ void tc_run_intercept_frame(uint16_t node, const struct tc_mux_frame *frame);
 void tc_run_intercept_detach(uint16_t node);
 
 void tc_run_intercept_close(void); /* safe if it has not begun */
-
-/* True if the link between the two can pass through turncoat, because one of them has a relay. */
-static inline bool tc_run_can_intercept(const struct tc_cluster_spec *spec, uint16_t a, uint16_t b)
-{
-    return !tc_is_elsewhere(&spec->nodes[a]) || !tc_is_elsewhere(&spec->nodes[b]);
-}
 
 #endif

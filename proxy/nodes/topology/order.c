@@ -1,5 +1,7 @@
 #include "order.h"
 
+#include "sight.h"
+
 #include <assert.h>
 
 #define OUTSIDE TC_TOPOLOGY_NODES_MAX /* stands for the links that the map lacks */
@@ -26,7 +28,7 @@ static bool has_seed(const struct tc_topology *map, const struct tc_topology_lin
 bool tc_order_is_taken(const struct tc_topology *map, const struct tc_topology_link *link)
 {
     return link->ends[0] < map->replica_count && link->ends[1] < map->replica_count &&
-           tc_topology_is_in_reach(map, link) && !has_seed(map, link);
+           tc_topology_is_in_reach(map, link) && map->nodes[link->ends[1]].role != TC_TOPOLOGY_SEED;
 }
 
 static bool is_closed(const struct trial *trial, uint32_t link)
@@ -170,7 +172,8 @@ enum tc_order_obstacle tc_order_find_obstacle(const struct tc_topology *map, boo
 {
     assert(link < map->link_count);
     const enum tc_redial *redial = map->links[link].redial;
-    if (!tc_order_is_taken(map, &map->links[link]) || redial[0] == TC_REDIAL_AT_ONCE || redial[1] == TC_REDIAL_AT_ONCE)
+    if (!tc_topology_is_read(map, &map->links[link]) || redial[0] == TC_REDIAL_AT_ONCE ||
+        redial[1] == TC_REDIAL_AT_ONCE)
         return TC_ORDER_SAFE;
     if (redial[0] == TC_REDIAL_NEVER && redial[1] == TC_REDIAL_NEVER)
         return TC_ORDER_NO_RETURN;

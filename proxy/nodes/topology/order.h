@@ -29,8 +29,8 @@ enum tc_order_rating {
  * the next. */
 enum tc_order_rating tc_order_rate(const struct tc_order *order, uint32_t link);
 
-/* True if turncoat takes the link over: it joins two replicas of the cluster file, of which one is in reach and none is
- * a seed. */
+/* True if turncoat closes the link: it joins two replicas of the cluster file, of which one is in reach. A seed closes
+ * the connections of others by itself, but keeps its own, and passes votes on over them. Such a link is not awaited. */
 bool tc_order_is_taken(const struct tc_topology *map, const struct tc_topology_link *link);
 
 enum tc_order_obstacle {

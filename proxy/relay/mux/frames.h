@@ -15,6 +15,7 @@
 #define TC_MUX_CHUNK_MAX       (64u << 10) /* bytes of a stream or of a datagram in one frame */
 #define TC_RELAY_ADDRESSES_MAX 32
 #define TC_RELAY_LEASE_NS      UINT64_C(5000000000) /* without a frame from turncoat, after which a relay restores all */
+#define TC_DIRECT_NEW          (-1) /* the connection is younger than the redirection, and has bypassed it */
 
 struct tc_mux_head {
     uint32_t kind, id;
@@ -96,12 +97,18 @@ enum tc_mux_sender { TC_FROM_TURNCOAT = 1, TC_FROM_RELAY = 2, TC_FROM_BOTH = 3 }
     /* Redirects what arrives at the replica's port, and what its network sends to this list of tc_socket_end. */      \
     X(DIVERT, TC_FROM_TURNCOAT, 0, TC_REPLICAS_MAX * sizeof(struct tc_socket_end))                                     \
     X(DIVERTED, TC_FROM_RELAY, 0, 0)                                                                                   \
-    /* SCAN asks for the connections that are older than the redirection. CUT closes one of them. */                   \
+    /* SCAN asks for the connections that do not pass the relay. The `value` of DIRECT is for how many milliseconds    \
+     * one has carried nothing, or TC_DIRECT_NEW. CUT closes one of them. */                                           \
     X(SCAN, TC_FROM_TURNCOAT, 0, 0)                                                                                    \
     X(DIRECT, TC_FROM_RELAY, TC_ENDS_SIZE, TC_ENDS_SIZE)                                                               \
     X(SCANNED, TC_FROM_RELAY, 0, 0)                                                                                    \
     X(CUT, TC_FROM_TURNCOAT, TC_ENDS_SIZE, TC_ENDS_SIZE)                                                               \
     X(UNCUT, TC_FROM_RELAY, 0, 0)                                                                                      \
+    /* RELEASE ends the redirection of new connections: of those to this tc_socket_end, or else of those that arrive.  \
+     * RESTORE removes the table, and resets the connections that still pass the relay. */                             \
+    X(RELEASE, TC_FROM_TURNCOAT, 0, sizeof(struct tc_socket_end))                                                      \
+    X(RESTORE, TC_FROM_TURNCOAT, 0, 0)                                                                                 \
+    X(RESTORED, TC_FROM_RELAY, 0, 0)                                                                                   \
     /* These begin the stream `id`. DIAL with the value 1 allows the relay to lend its socket. */                      \
     X(ACCEPTED, TC_FROM_RELAY, TC_ENDS_SIZE, TC_ENDS_SIZE)                                                             \
     X(DIAL, TC_FROM_TURNCOAT, TC_ENDS_SIZE, TC_ENDS_SIZE)                                                              \

@@ -40,6 +40,7 @@
 #define TC_LIVE_QUEUE_MAX      ((size_t)256 << 20) /* bytes in one connection's queue; beyond it the connection is reset */
 #define TC_LIVE_QUEUE_KEEP     ((size_t)64 << 10)    /* bytes of memory that an empty queue keeps */
 #define TC_LIVE_CHORE_NS       UINT64_C(250000000)   /* interval of the periodic chores */
+#define TC_LIVE_HANDOVER_NS    UINT64_C(20000000)    /* between turns while links are taken over or handed back */
 #define TC_LIVE_DIAL_MAX_NS    UINT64_C(3000000000)  /* timeout of a connection attempt */
 #define TC_LIVE_VERIFY_NS      UINT64_C(1000000000)  /* time that the verifier has to finish at the end of a run */
 #define TC_LIVE_BUDGET_DEFAULT ((size_t)4 << 20)     /* bytes that may wait on one lane */
@@ -208,6 +209,8 @@ struct tc_live {
     bool is_resting;         /* outage.c: the nodes are not queried */
     int status;              /* result of the run; 0: no error so far */
     struct tc_error error;
+    uint64_t handed_back_ns; /* when the links began to be handed back; 0: they have not */
+    uint32_t signal_count;   /* of SIGINT and SIGTERM */
     bool stepping, finished, interrupted, draining, held_up_reported;
 
     uint8_t *read_buffer;
@@ -243,8 +246,6 @@ struct tc_live {
     uint64_t start_ns;        /* when tc_live_run began */
     uint64_t phase_end_ns;
     struct tc_nodeset reached; /* nodes that accepted a connection */
-    struct tc_nodeset linked;  /* replicas that have had a link to another one through turncoat */
-    bool is_bypassed;          /* a connection between replicas does not pass through turncoat */
     struct tc_live_pace pace;
     uint64_t voted_top;  /* the highest sequence number of a vote before the attack */
     uint64_t direct_top; /* the highest one that may have been decided before the hand-over */
@@ -459,6 +460,8 @@ void tc_live_phase_turn(struct tc_live *live);                  /* enters the ph
 uint64_t tc_live_phase_deadline_ns(const struct tc_live *live); /* time of the next call of tc_live_phase_turn */
 /* Ends the run: stops reading, then finishes pending verifications and empties the queues, within time limits. */
 void tc_live_drain(struct tc_live *live);
+/* handover.c: call it after tc_live_drain. Does nothing without interception. */
+void tc_live_hand_back(struct tc_live *live);
 
 /* ---- pace.c ---- */
 

@@ -87,9 +87,12 @@ static void run_chores(struct tc_live *live)
         if (live->config.sink.progress)
             live->config.sink.progress(live->config.sink.self, now_ns);
     }
+    const struct tc_live_running *running = &live->config.running;
+    const uint64_t next_ns =
+        running->turn && running->turn(running->self) ? now_ns + TC_LIVE_HANDOVER_NS : live->tick_ns;
     tc_live_phase_turn(live);
     const uint64_t phase_ns = tc_live_phase_deadline_ns(live);
-    live->chore_ns = phase_ns < live->tick_ns ? phase_ns : live->tick_ns;
+    live->chore_ns = phase_ns < next_ns ? phase_ns : next_ns;
 }
 
 static void handle_deadline(void *self)
@@ -106,6 +109,8 @@ static void handle_deadline(void *self)
         tc_live_transit_deliver(live, now_ns);
     if (live->survey_ns <= now_ns)
         tc_live_survey_turn(live);
+    if (live->handed_back_ns) /* tc_live_hand_back does the chores that are left */
+        live->chore_ns = TC_NEVER_NS;
     if (live->chore_ns <= now_ns)
         run_chores(live);
     tc_live_schedule(live);
@@ -127,10 +132,12 @@ static void handle_signal(void *self, int number)
 {
     struct tc_live *live = self;
     if (number == SIGHUP) {
-        reload_script(live);
+        if (!live->handed_back_ns)
+            reload_script(live);
         return;
     }
-    live->interrupted = true;
+    live->signal_count++;
+    live->interrupted |= !live->handed_back_ns;
     tc_loop_stop(live->loop);
 }
 
@@ -234,6 +241,7 @@ int tc_live_run(struct tc_live *live, struct tc_error *err)
     tc_live_drain(live);
     tc_live_copies_flush(live);
     const int capture_status = finish_capture(live, err);
+    tc_live_hand_back(live);
     const struct tc_error *engine_error = tc_engine_error(live->config.engine);
     if (live->status) {
         if (err)

@@ -98,7 +98,7 @@ struct tc_live_running {
     int (*act)(void *self, uint16_t node, enum tc_verb verb, struct tc_error *err); /* within a step */
     pid_t (*get_pid)(uint16_t node); /* 0: it has no process on this machine */
     bool (*is_busy)(void);           /* an exit is being looked into; the end of the run waits for that */
-    bool has_output;                 /* tc_live_add_output will be called */
+    bool has_output;                 /* tc_live_begin_output will be called */
     /* The rest is for interception, and NULL without it. A ticket is not 0, and names a connection of a relay. */
     /* Begins the far side `conn` of the connection with the ticket `near`, which is 0 for one of turncoat's own.
      * Returns its ticket, or 0 with errno. tc_live_finish_dial follows, unless the ticket is released first. */
@@ -108,6 +108,12 @@ struct tc_live_running {
                           const struct tc_endpoint *destination, struct tc_slice bytes);
     /* True once the replicas reach each other only through turncoat. The phases wait for a decision after that. */
     bool (*is_handed_over)(void *self);
+    /* Called outside steps: four times a second, and far more often while it returns true. */
+    bool (*turn)(void *self);
+    /* Why the links are not taken over, as a sentence; NULL: nothing is known. */
+    const char *(*explain)(void *self);
+    /* The run has ended. The world forwards, without faults and unobserved, until `turn` returns false. */
+    void (*hand_back)(void *self);
     bool shows_decisions; /* else they wait for a message */
     bool may_idle;        /* without a decision they begin all the same */
 };
@@ -199,7 +205,8 @@ int tc_live_open(const struct tc_live_config *config, struct tc_live **out, stru
  * first). Always sends TC_EV_STOP to the engine at the end. TC_EUNREACHABLE if there is no decision within
  * start_timeout_ns and a node does not accept connections; if all do, the phases begin anyway, so that the oracles can
  * report that the cluster never decides. Engine errors are returned unchanged; TC_EIO if the capture could not be
- * written completely (the run was complete otherwise) or the supervisor exited. May be called once. */
+ * written completely (the run was complete otherwise) or the supervisor exited. With interception it
+ * then hands the links back, until a second signal arrives. May be called once. */
 int tc_live_run(struct tc_live *live, struct tc_error *err);
 
 /* Ends the run from a callback of the sink: the run is not judged, and tc_live_run returns err->code with its message.
@@ -226,7 +233,6 @@ void tc_live_links_set(struct tc_live *live, uint16_t to, enum tc_live_port_stat
 
 int tc_live_watch_running(struct tc_live *live, struct tc_error *err); /* calls `open`, if there is that */
 bool tc_live_has_begun(const struct tc_live *live);                    /* its first phase */
-void tc_live_add_output(struct tc_live *live, uint16_t node, int fd);
 void tc_live_report_exit(struct tc_live *live, uint16_t node, int status, bool is_crash);
 void tc_live_report_process(struct tc_live *live, uint16_t node); /* the replica has a new one */
 /* A relay has accepted a connection. `from` may be TC_NODE_NONE. */
@@ -242,6 +248,16 @@ bool tc_live_has_link(const struct tc_live *live, uint16_t from, uint16_t to);
 void tc_live_take_datagram(struct tc_live *live, const struct tc_live_route *route, const struct tc_endpoint *source,
                            struct tc_slice bytes);
 
+/* ---- handover.c, likewise ---- */
+
+/* True if a connection that `from` has opened to `to` is open on both sides. */
+bool tc_live_carries(const struct tc_live *live, uint16_t from, uint16_t to);
+/* Resets one side of the connections that `from` has opened to `to`. Begin with that of `to`: the other side stays open
+ * until the second call. */
+void tc_live_reset_side(struct tc_live *live, uint16_t from, uint16_t to, bool is_dialler);
+/* The wait for the first decision begins anew. */
+void tc_live_restart_wait(struct tc_live *live);
+
 /* Reports a fact that the feed learnt of a node; time and incarnation are filled in. An execution that the node's
  * output has reported already is not repeated; a contradiction is noted. */
 void tc_live_tell_fact(struct tc_live *live, const struct tc_observation *observation);
@@ -250,7 +266,7 @@ void tc_live_tell_fact(struct tc_live *live, const struct tc_observation *observ
 bool tc_live_export(struct tc_live *live, uint32_t conn, const char *label, struct tc_slice context, uint8_t *out,
                     size_t len);
 
-/* Nanoseconds since tc_live_open. */
+/* Nanoseconds since tc_live_open. Those in which the links were handed back do not count afterwards. */
 uint64_t tc_live_now_ns(const struct tc_live *live);
 
 /* Statistics of the live world, for the report and for tests. */

@@ -133,7 +133,9 @@ static void fail_interception(struct tc_live *live, double wait_s)
     struct tc_error err = {0};
     const char *why = "Does it decide without turncoat, and does a client send requests? If its links use TLS, the "
                       "cluster file needs `tls`.";
-    if (!running->is_handed_over(running->self))
+    if (running->explain(running->self))
+        why = running->explain(running->self);
+    else if (!running->is_handed_over(running->self))
         why = "No connection between two replicas came through turncoat. Is `address` the port for their peers?";
     else if (live->pace.top > 0)
         why = "It decided until its connections were closed. Do the replicas dial again, and are their keys and `tls` "

@@ -80,17 +80,17 @@ static bool may_wait(const struct tc_live *live, const struct tc_observation *o)
     return o->message.message->decoded && o->message.message->statements->kind == TC_KIND_VOTE;
 }
 
-static void record_link(struct tc_live *live, const struct tc_observation *o)
+/* What happens while the links are handed back is neither recorded nor judged. */
+static bool is_muted(const struct tc_live *live, enum tc_action_kind kind)
 {
-    live->is_bypassed |= o->kind == TC_OBS_BYPASS;
-    if (o->kind == TC_OBS_LINK_UP && o->node < TC_REPLICAS_MAX && o->peer < TC_REPLICAS_MAX) {
-        tc_nodeset_add(&live->linked, o->node);
-        tc_nodeset_add(&live->linked, o->peer);
-    }
+    return live->handed_back_ns && (kind == TC_ACT_OBSERVE || kind == TC_ACT_DECISION || kind == TC_ACT_VERIFY ||
+                                    kind == TC_ACT_END_ATTACK || kind == TC_ACT_FINISH);
 }
 
 static void execute_action(struct tc_live *live, const struct tc_action *action)
 {
+    if (is_muted(live, action->kind))
+        return;
     if (action->kind != TC_ACT_WRITE && action->kind != TC_ACT_OBSERVE)
         tc_backlog_flush(&live->backlog, &live->config.sink);
     switch (action->kind) {
@@ -101,7 +101,6 @@ static void execute_action(struct tc_live *live, const struct tc_action *action)
             tc_live_write(live, action->conn, action->bytes);
         break;
     case TC_ACT_OBSERVE:
-        record_link(live, action->observation);
         if (tc_live_phase_needs(live, action->observation))
             tc_live_phase_observe(live, action->observation);
         if (!may_wait(live, action->observation) || !tc_backlog_add(&live->backlog, action->observation))
