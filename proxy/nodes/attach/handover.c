@@ -16,10 +16,10 @@
 #define JOIN_NS     (1000 * MS) /* between turncoat's own dials of one link */
 #define UNKNOWN_NS  (1000 * MS) /* that a link of another protocol is awaited beyond twice the longest wait so far */
 #define PATIENCE_NS                                                                                                    \
-    (10000 * MS) /* CometBFT repeats a dial that has failed after 5 to 8 s, and later ever more rarely */
-#define RETRY_NS    (5000 * MS)
-#define BACK_OFF_NS (8500 * MS)
-#define IDLE_MS     1000 /* a replica may dial a connection that was quiet for so long only when it needs it */
+    (10000 * MS)                /* CometBFT repeats a dial that has failed after 5 to 8 s, and later ever more rarely */
+#define RETRY_NS    (5000 * MS) /* the least of those pauses */
+#define BACK_OFF_NS (8500 * MS) /* a longer pause is followed by one that is longer still */
+#define IDLE_MS     1000        /* a replica may dial a connection that was quiet for so long only when it needs it */
 
 /* Beside the link of the same number in the map. Times are of tc_loop_clock_ns, and 0 if it has not happened. A mask
  * has bit 0 for the connections that ends[0] has dialled, and bit 1 for the others. */
@@ -188,7 +188,7 @@ static uint64_t find_join_wait_ns(uint32_t at)
     const uint8_t dialler = state->links[at].dialler;
     const enum tc_redial redial = state->map.links[at].redial[dialler];
     if (is_elsewhere(ends[dialler]))
-        return FAR_DIAL_NS;
+        return redial == TC_REDIAL_AT_ONCE ? BACK_OFF_NS : FAR_DIAL_NS;
     if (is_elsewhere(ends[!dialler]))
         return STEP_NS;
     const bool is_late = redial == TC_REDIAL_LATER || redial == TC_REDIAL_NEVER;

@@ -293,7 +293,7 @@ static void divert_replica(uint16_t node)
     struct tc_socket_end peers[TC_REPLICAS_MAX];
     size_t count = 0;
     for (uint16_t peer = 0; peer < count_nodes(); peer++)
-        if (is_elsewhere(peer) && !is_seed(peer))
+        if (is_elsewhere(peer) && !is_seed(peer) && tc_diallers_address(peer).port)
             peers[count++] = tc_diallers_address(peer);
     tc_nodeset_add(&state.undiverted, node);
     tc_mux_send(&tc_running_contact(node)->mux, TC_MUX_DIVERT, 0, 0,
@@ -449,10 +449,11 @@ void tc_run_intercept_listeners(struct tc_run_nodes *nodes)
     char host[TC_LINK_HOST_MAX];
     for (uint16_t to = 0; to < n; to++)
         for (uint16_t other = 0; other < n; other++) {
+            const char *port = strrchr(tc_run_node_address(nodes, to), ':'); /* NULL: it is known only by its key */
             struct tc_live_listener *listener = &nodes->listeners[nodes->listener_count++];
             *listener = (struct tc_live_listener){.fd = -1, .from = other == to ? TC_NODE_NONE : other, .to = to};
             (void)snprintf(listener->address, sizeof listener->address, "%s%s", tc_link_host(listener->from, to, host),
-                           strrchr(tc_run_node_address(nodes, to), ':'));
+                           port ? port : ":0");
         }
 }
 

@@ -60,11 +60,10 @@ static void forward_until_done(struct tc_live *live)
         const uint64_t now_ns = tc_live_time_ns(live);
         live->status = 0;
         if (!has_told && (live->signal_count > 0 || now_ns >= live->handed_back_ns + NOTICE_NS)) {
-            live->config.say(
-                live->config.say_self,
-                live->signal_count > 0
-                    ? "turncoat hands the links back, one at a time. Another Ctrl-C closes them all at once"
-                    : "turncoat hands the links back, one at a time, and waits until they are dialled again");
+            live->config.say(live->config.say_self,
+                             live->signal_count > 0
+                                 ? "handing the links back, one at a time. Another Ctrl-C closes them all at once"
+                                 : "handing the links back, one at a time, and waiting until they are dialled again");
             has_told = true;
         }
         if (now_ns >= turn_ns) {
