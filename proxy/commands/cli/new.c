@@ -3,14 +3,12 @@
 #include "new.h"
 
 #include "command.h"
-#include "manual.h"
+#include "new_adapter.h"
 #include "proxy/base/files/files.h"
 #include "reports/out.h"
 
 #include <ctype.h>
 #include <errno.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,15 +26,6 @@ struct place {
     char name[64];   /* of the attack or scenario */
     char word[600];  /* replaces FILE: the path as a word for a shell, or the cluster of a suite */
     char suite[600]; /* replaces SUITE_FILE: the suite's path as a word for a shell; "": it stays */
-};
-
-/* A library for adapters. Its skeleton lies inside it, so that both are compiled and linted together. */
-static const struct language {
-    const char *ending, *folder, *skeleton;
-    const char *before_path, *after_path; /* the commands that add the library to a project */
-} languages[] = {
-    {".go", "go", "skeleton/main.go", "go mod edit -replace turncoat/adapter=", " && go mod tidy"},
-    {".rs", "rust", "examples/skeleton.rs", "cargo add turncoat-adapter --path ", ""},
 };
 
 /* Splits "attacks/mine" or "attacks/mine.lua". The name becomes part of a Lua string and the path part of a comment. */
@@ -248,60 +237,6 @@ static int write_workflow(const char *lua_dir, bool is_github, const char *clust
     return 0;
 }
 
-/* The library is beside the Lua library in an installation, and under reference/ in the sources. */
-static int find_library(const char *lua_dir, const struct language *language, char found[static PATH_MAX],
-                        struct tc_error *err)
-{
-    static const char *const places[] = {"adapters", "reference/adapters"};
-    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
-        char path[PATH_MAX];
-        snprintf(path, sizeof path, "%s/../%s/%s", lua_dir, places[i], language->folder);
-        if (realpath(path, found))
-            return 0;
-    }
-    return tc_error_set(err, TC_EUSAGE,
-                        "expected the folder adapters/%s beside %s; --lua-dir must be the directory of the library",
-                        language->folder, lua_dir);
-}
-
-static const struct language *find_language(const char *path)
-{
-    const char *last = strrchr(path, '/'), *name = last ? last + 1 : path, *ending = strrchr(name, '.');
-    for (size_t i = 0; ending && ending != name && i < sizeof languages / sizeof *languages; i++)
-        if (strcmp(ending, languages[i].ending) == 0)
-            return &languages[i];
-    return NULL;
-}
-
-/* Also makes the file's folder, since Go and Cargo expect a further program in a folder of its own. */
-static int write_adapter(const char *lua_dir, const char *path, struct tc_error *err)
-{
-    char library[PATH_MAX], word[PATH_MAX] = "", skeleton[PATH_MAX + 32], folder[TC_PATH_MAX],
-                            text[TEMPLATE_BYTES_MAX] = "";
-    const struct language *language = find_language(path);
-    if (!language)
-        return tc_error_set(err, TC_EUSAGE,
-                            "'turncoat new adapter' expects a file of Go or Rust, such as cmd/adapter/main.go or "
-                            "src/bin/adapter.rs, found '%s'",
-                            path);
-    if (check_plain_path(path, err) < 0 || find_library(lua_dir, language, library, err) < 0)
-        return err->code;
-    snprintf(skeleton, sizeof skeleton, "%s/%s", library, language->skeleton);
-    snprintf(folder, sizeof folder, "%s", path);
-    if (read_template(skeleton, text, err) < 0 || tc_files_make_path(dirname(folder), err) < 0 ||
-        save_text(path, text, err) < 0)
-        return err->code;
-    tc_shell_add(word, sizeof word, library);
-    printf("next      add the library to your project:\n"
-           "            %s%s%s\n"
-           "          fill in the numbered parts of the file, and build it\n"
-           "          add to your cluster file:  adapter = \"COMMAND\",\n"
-           "          run turncoat init\n"
-           "manual    %sstandard-form.md\n",
-           language->before_path, word, language->after_path, tc_manual_folder());
-    return 0;
-}
-
 int tc_command_new(const struct tc_arguments *a, struct tc_error *err)
 {
     char template_name[32];
@@ -312,7 +247,7 @@ int tc_command_new(const struct tc_arguments *a, struct tc_error *err)
     if (strcmp(kind, "github") == 0 || strcmp(kind, "gitlab") == 0)
         return write_workflow(tc_command_lua_dir(a), strcmp(kind, "github") == 0, a->operands[1], err);
     if (strcmp(kind, "adapter") == 0)
-        return write_adapter(tc_command_lua_dir(a), a->operands[1], err);
+        return tc_new_adapter(tc_command_lua_dir(a), a->operands[1], err);
     snprintf(template_name, sizeof template_name, "%s.lua", kind);
     const int status = read_place(a->operands[1], &place, err);
     return status < 0 ? status : write_file(tc_command_lua_dir(a), template_name, &place, err);
