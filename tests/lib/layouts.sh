@@ -7,7 +7,7 @@
 #   seeds     There are no persistent peers. The validators find each other through the fifth node, "seed".
 #   sentries  alpha is behind the sentry east, and bravo behind the sentry west. Both ends dial.
 #   own       A mesh with peer exchange, in which no other node has alpha as a persistent peer. turncoat gets only alpha.
-#   guarded   alpha dials its sentries east and west, which do not dial it. turncoat gets only alpha.
+#   guarded   alpha dials its sentries east and west, which do not dial it. east serves RPC to all. turncoat gets only alpha.
 #
 # Other settings are those of `cometbft init`, so RPC listens only on the loopback interface. The exceptions are shorter timeouts,
 # and the unsafe RPC for list_address_book.
@@ -139,6 +139,7 @@ make_layout() {
       ;;
     guarded)
       guard alpha east west
+      sed -i 's|tcp://127.0.0.1:26657|tcp://0.0.0.0:26657|' "${homes[east]}/config/config.toml"
       dial_each_other "${nodes[@]:1}"
       announce "${nodes[@]:1}"
       ;;
@@ -149,11 +150,11 @@ make_layout() {
 
 # ---- what the nodes say, wherever they run ----
 
-# find_node NODE: prints the id of its process, and a path from here to its home, which is the last argument of its command.
+# find_node NODE: prints the id of its process, and a path from here to its home, which is CMTHOME or its last argument.
 find_node() {
   local pid home
   for pid in $(pgrep -x cometbft); do
-    home=/proc/$pid/root$(tail -z -n 1 "/proc/$pid/cmdline" 2>/dev/null | tr -d '\0')
+    home=/proc/$pid/root$({ sed -zn 's/^CMTHOME=//p' "/proc/$pid/environ" | grep -z . || tail -z -n 1 "/proc/$pid/cmdline"; } 2>/dev/null | tr -d '\0')
     grep -qsx "moniker = \"$1\"" "$home/config/config.toml" && echo "$pid $home" && return
   done
   return 1

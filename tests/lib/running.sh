@@ -45,6 +45,17 @@ start_client() {
   client=$!
 }
 
+# ---- this machine ----
+
+# start_here COUNT: CometBFT, from homes whose ports differ.
+start_here() {
+  local i
+  for i in $(seq 0 $(($1 - 1))); do
+    CMTHOME=$PWD/net/node$i "$cometbft" start >"node$i.log" 2>&1 &
+  done
+  location=26656
+}
+
 # ---- machines ----
 
 # start_on_machines SYSTEM [COUNT]: a loop on each machine starts its replica again, and adds the output to /srv/log. The
@@ -69,13 +80,14 @@ start_on_machines() {
 
 # ---- Compose ----
 
+# start_by_compose SYSTEM [COUNT]
 start_by_compose() {
   local i service
   pack_image "$1" | docker load -q >/dev/null
   if [ "$1" = cometbft ]; then
     echo 'networks: {default: {ipam: {config: [{subnet: 172.30.0.0/24}]}}}' >compose.yaml
     echo 'services:' >>compose.yaml
-    for i in 0 1 2 3; do
+    for i in $(seq 0 $((${2:-4} - 1))); do
       echo "  node$i: {image: 'localhost/cometbft:1', command: cometbft start --home /home, volumes: ['./net/node$i:/home'],
         ports: ['127.0.0.1:$((26700 + i)):26657'], networks: {default: {ipv4_address: 172.30.0.$((10 + i))}}}"
     done >>compose.yaml
