@@ -88,10 +88,10 @@ void tc_run_logs_observe(struct tc_run_checks *checks, const struct tc_observati
         u->voted = s->sequence + 1;
         u->voted_count++;
     }
-    if (s && s->kind == TC_KIND_VOTE && s->has_sequence && observation->node < TC_REPLICAS_MAX &&
-        s->sequence >= u->votes[observation->node].next) {
-        u->votes[observation->node].next = s->sequence + 1;
-        u->votes[observation->node].count++;
+    if (s && s->kind == TC_KIND_VOTE && s->has_sequence && m->from < TC_REPLICAS_MAX &&
+        s->sequence >= u->votes[m->from].next) {
+        u->votes[m->from].next = s->sequence + 1;
+        u->votes[m->from].count = tc_running_is_command_silent(m->from) ? u->votes[m->from].count + 1 : 0;
     }
     if (observation->kind != TC_OBS_EXECUTED || observation->node >= TC_REPLICAS_MAX ||
         (observation->executed.origin == TC_EXEC_TRANSFERRED && observation->executed.value.state == TC_VALUE_ABSENT))
@@ -164,7 +164,7 @@ static void excuse_silent_commands(const struct tc_run_checks *checks)
 {
     char why[TC_UNREAD_SIZE];
     for (uint16_t node = 0; checks->session->judge && node < checks->session->cluster.n; node++) {
-        if (!tc_running_is_command_silent(node) || checks->reading.votes[node].count <= MISSED_MIN)
+        if (checks->reading.votes[node].count <= MISSED_MIN)
             continue;
         snprintf(why, sizeof why, "replica %u went on voting, but the command that prints its log fell silent", node);
         tc_judge_excuse(checks->session->judge, why);

@@ -32,7 +32,7 @@ struct tc_run_unread {
     uint64_t missed[TC_REPLICAS_MAX]; /* sequence numbers that others decided while the replica was reachable */
     struct {
         uint64_t next;  /* 1 + the highest sequence number that it has voted for */
-        uint64_t count; /* how often that rose since its last decision that was read */
+        uint64_t count; /* how often that rose since its last decision, while its log's command was silent */
     } votes[TC_REPLICAS_MAX];
     uint64_t first_heights[TC_REPLICAS_MAX]; /* that each replica gave in its first answer over RPC */
 };

@@ -200,7 +200,7 @@ bool tc_running_is_log_in_doubt(const struct tc_running_replica *replica)
 bool tc_running_is_command_silent(uint16_t node)
 {
     const struct tc_running_replica *replica = tc_running_get(node);
-    return replica && replica->given->log_command.count > 0 && replica->text_ns + LAST_QUIET_NS < tc_running->end_ns;
+    return replica && replica->given->log_command.count > 0 && replica->text_ns + LAST_QUIET_NS < tc_loop_clock_ns();
 }
 
 void tc_running_free_log(struct tc_running_replica *replica)
