@@ -52,13 +52,14 @@ struct search {
     uint16_t port;           /* that they publish; 0: any or none */
 };
 
+/* By default `ps` also lists a container that waits for its restart, which no relay can join. */
 static int list_containers(enum tc_way way, const struct search *search, struct tc_locations *locations,
                            struct tc_error *err)
 {
     struct tc_words words = begin_command(&(struct tc_location){.way = way});
     char *lines = NULL, *rest = NULL, text[TC_PATH_MAX];
     struct tc_location location;
-    TC_WORDS_ADD(&words, "ps", "--format", "{{.Names}} {{.Ports}}");
+    TC_WORDS_ADD(&words, "ps", "--format", "{{.Names}} {{.Ports}}", "--filter", "status=running");
     tc_words_append(&words, search->options.list);
     int status = tc_tool_run(&words, (struct tc_slice){0}, &lines, err);
     for (char *line = lines ? strtok_r(lines, "\n", &rest) : NULL; status == 0 && line;
