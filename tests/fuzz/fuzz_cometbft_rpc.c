@@ -1,9 +1,11 @@
 /* Arbitrary bytes as responses to every RPC request that turncoat sends to a CometBFT node: no crash, observations are
  * well-formed, and a polling round ends. */
+#include "proxy/nodes/cometbft/network.h"
 #include "proxy/nodes/cometbft/rpc.h"
 #include "proxy/wire/cometbft/protocol.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define QUESTIONS_MAX 200 /* in one round: headers, then three details of at most 64 heights */
 
@@ -40,6 +42,25 @@ static void check_observation(void *self, const struct tc_observation *o)
     }
 }
 
+/* The same bytes as each text from which the map of a running cluster is read. */
+static void read_network(struct tc_slice text)
+{
+    static struct tc_cometbft_peers peers;
+    static struct tc_cometbft_validators set;
+    struct tc_cometbft_status status;
+    struct tc_socket_end address = {.ip = {[10] = 0xff, [11] = 0xff, 10, 0, 0, 2}};
+    char id[TC_IDENTITY_ID_SIZE];
+    set.count = 0;
+    if ((tc_cometbft_status_parse(text, &status) && strlen(status.info.id) != 40) ||
+        (tc_cometbft_peers_parse(text, &peers) && peers.count > TC_COMETBFT_PEERS_MAX) ||
+        (tc_cometbft_validators_parse(text, &set) && set.count > set.total) ||
+        (tc_cometbft_genesis_validators(text, &set) && set.count == 0) ||
+        (tc_cometbft_list_find(text, &address, id) && !tc_cometbft_list_has(text, id)))
+        abort();
+    (void)tc_cometbft_block_interval_ns(text);
+    free(tc_cometbft_book_parse(text));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char status[] = "{\"result\":{\"node_info\":{\"network\":\"x\"},\"sync_info\":{}}}";
@@ -67,6 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     for (enum tc_errand_kind kind = 0; kind <= TC_ERRAND_MEMPOOL; kind++)
         tc_cometbft_load.read(&(struct tc_errand){.kind = kind}, answer, check_observation, &last);
+    read_network(answer);
     tc_cometbft_rpc.destroy(rpc);
     tc_keyring_free(env.keys);
     return 0;

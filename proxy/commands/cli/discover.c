@@ -65,15 +65,15 @@ static struct tc_discovered_cluster *choose_cluster(uint16_t port, const struct 
 {
     if (found->cluster_count == 0 && found->location_count > 0) {
         tc_error_set(err, TC_ENOT_FOUND,
-                     "no cluster found: expected three listening processes of one program that are connected to each "
-                     "other, found only unrelated ones or fewer at %zu location%s",
+                     "no cluster found: expected a node of a known protocol, or three listening processes of one "
+                     "program that are connected to each other, found neither at %zu location%s",
                      found->location_count, found->location_count == 1 ? "" : "s");
         return NULL;
     }
     if (found->cluster_count == 0) {
         tc_error_set(err, TC_ENOT_FOUND,
-                     "no cluster found: this machine has no three listening processes of one program that are "
-                     "connected to each other%s",
+                     "no cluster found: this machine has no node of a known protocol, and no three listening processes "
+                     "of one program that are connected to each other%s",
                      found->hidden || found->closed ? ", as far as this user can see" : "");
         return NULL;
     }

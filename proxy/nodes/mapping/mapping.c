@@ -4,11 +4,13 @@
 #include "proxy/nodes/topology/roles.h"
 
 #include <assert.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define PING_NS (TC_RELAY_LEASE_NS / 5)
+#define PING_NS    (TC_RELAY_LEASE_NS / 5)
+#define LASTING_MS 100 /* that a connection must last to count as a link */
 
 void tc_mapping_ping(struct tc_mapping *mapping)
 {
@@ -123,13 +125,17 @@ static int survey_replica(struct tc_mapping *mapping, uint16_t node, struct tc_e
     if (has_room)
         add_sockets(mapping, node, all, count);
     free(all);
+    if (count == TC_MUX_PAYLOAD_MAX / sizeof *all) /* the relay has left out the rest */
+        mapping->map->nodes[node].has_all_links = false;
     return has_room ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for %zu sockets", count);
 }
 
 static int compare_sockets(const void *a, const void *b)
 {
     const struct tc_topology_socket *one = a, *other = b;
-    return one->node != other->node ? one->node - other->node : tc_socket_end_compare(&one->peer, &other->peer);
+    const int order =
+        one->node != other->node ? one->node - other->node : tc_socket_end_compare(&one->peer, &other->peer);
+    return order ? order : tc_socket_end_compare(&one->local, &other->local);
 }
 
 static int survey_replicas(struct tc_mapping *mapping, struct tc_error *err)
@@ -141,6 +147,26 @@ static int survey_replicas(struct tc_mapping *mapping, struct tc_error *err)
             return err->code;
     qsort(mapping->sockets.list, mapping->sockets.count, sizeof *mapping->sockets.list, compare_sockets);
     return 0;
+}
+
+/* Some programs dial for each message. Such a connection is there only by chance, and nothing would restore it. */
+static int keep_lasting_sockets(struct tc_mapping *mapping, struct tc_error *err)
+{
+    const struct tc_topology_sockets earlier = mapping->sockets;
+    struct tc_topology_sockets *later = &mapping->sockets;
+    size_t kept = 0;
+    if (earlier.count == 0)
+        return 0;
+    *later = (struct tc_topology_sockets){0};
+    mapping->listeners.count = 0;
+    (void)poll(NULL, 0, LASTING_MS);
+    const int status = survey_replicas(mapping, err);
+    for (size_t i = 0; i < later->count; i++)
+        if (bsearch(&later->list[i], earlier.list, earlier.count, sizeof *earlier.list, compare_sockets))
+            later->list[kept++] = later->list[i];
+    later->count = kept;
+    free(earlier.list);
+    return status;
 }
 
 /* ---- the map ---- */
@@ -155,6 +181,8 @@ static int read_links(struct tc_mapping *mapping, struct tc_error *err)
 {
     if (mapping->read_program)
         return mapping->read_program(mapping, err);
+    if (keep_lasting_sockets(mapping, err) < 0)
+        return err->code;
     tc_topology_pair_sockets(mapping->map, mapping->sockets);
     tc_topology_place_sockets(mapping->map, mapping->sockets, false);
     return 0;

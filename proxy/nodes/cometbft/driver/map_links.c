@@ -149,13 +149,15 @@ static bool is_seed(const struct tc_crawl *crawl, uint16_t node)
     return is_listed && !is_persistent;
 }
 
+/* True if the node keeps a peer secret that votes, or may. */
 static bool hides_validator(const struct tc_crawl *crawl, uint16_t node)
 {
+    const struct tc_topology *map = crawl->map;
     const struct tc_process_home *home = crawl->nodes[node].home;
-    for (uint16_t other = 0; home && crawl->map->nodes[node].key.len > 0 && other < crawl->map->node_count; other++)
-        if (crawl->map->nodes[other].power > 0 &&
-            tc_cometbft_list_has(home->places.private_peers, crawl->map->nodes[other].id) &&
-            tc_topology_find_link(crawl->map, node, other))
+    for (uint16_t other = 0; home && map->nodes[node].key.len > 0 && other < map->node_count; other++)
+        if ((map->nodes[other].power > 0 || map->nodes[other].key.len == 0) &&
+            tc_cometbft_list_has(home->places.private_peers, map->nodes[other].id) &&
+            tc_topology_find_link(map, node, other))
             return true;
     return false;
 }
@@ -178,7 +180,7 @@ void tc_crawl_judge_links(struct tc_crawl *crawl)
     for (uint16_t node = 0; node < map->node_count; node++) {
         if (map->nodes[node].power == 0 && is_seed(crawl, node))
             map->nodes[node].role = TC_TOPOLOGY_SEED;
-        else if (map->nodes[node].power == 0 && hides_validator(crawl, node))
+        else if (map->has_validator_set && map->nodes[node].power == 0 && hides_validator(crawl, node))
             map->nodes[node].role = TC_TOPOLOGY_SENTRY;
     }
     for (uint32_t i = 0; i < map->link_count; i++)
