@@ -35,6 +35,7 @@ struct tc_oracle {
     struct tc_justifier *justifier;
     const struct tc_observation *now; /* the observation being judged */
     uint64_t breaches, excused;
+    uint64_t early;       /* breaches from before all links were taken over */
     uint64_t unexplained; /* breaches that may rest on messages that were not read */
     bool has_withheld;    /* the attack has kept a message back; that counts as effective only later */
     bool bypassed;        /* a link was spliced: nothing more is judged */
@@ -164,13 +165,25 @@ static void describe_breach(struct tc_finding *f, const struct tc_breach *breach
         tc_text_add(&t, "; if a timer alone takes your replicas there by design, write `enter = false` in `rules`");
 }
 
+/* 0: it names none. */
+static uint64_t find_sequence(const struct tc_breach *breach)
+{
+    const struct tc_statement *s = breach->statement;
+    return breach->sequence || !s || !s->has_sequence ? breach->sequence : s->sequence;
+}
+
 /* Stated rules follow the unread messages of each slot by themselves, and report only what these cannot excuse. */
 static bool may_rest_on_unread(const struct tc_oracle *o, const struct tc_breach *breach)
 {
-    const struct tc_statement *s = breach->statement;
-    const uint64_t sequence = breach->sequence || !s || !s->has_sequence ? breach->sequence : s->sequence;
     return !breach->is_evident && !o->env->protocol->has_stated_rules &&
-           tc_unread_find_offer(o->env->unread, breach->replica, sequence);
+           tc_unread_find_offer(o->env->unread, breach->replica, find_sequence(breach));
+}
+
+static bool may_rest_on_direct(const struct tc_oracle *o, const struct tc_breach *breach)
+{
+    const bool is_execution = find_sequence(breach) == 0 && o->now->kind == TC_OBS_EXECUTED;
+    const uint64_t sequence = is_execution ? o->now->executed.sequence : find_sequence(breach);
+    return !breach->is_evident && sequence > 0 && sequence <= o->env->direct_sequence;
 }
 
 static void take_breach(void *self, const struct tc_breach *breach)
@@ -182,6 +195,10 @@ static void take_breach(void *self, const struct tc_breach *breach)
         (s && s->has_sequence && tc_votes_is_past_loss(o->env->votes, breach->replica, s->sequence));
     if ((!tc_oracle_judges(o->env, breach->replica) && !binds_wiped) || !o->env->links_complete) {
         o->excused++;
+        return;
+    }
+    if (may_rest_on_direct(o, breach)) {
+        o->early++;
         return;
     }
     if (may_rest_on_unread(o, breach)) {
@@ -352,6 +369,10 @@ static void justification_finish(struct tc_oracle *o, uint64_t now_ns, struct tc
     const char *why = o->env->protocol->justifier->unjudged;
     uint64_t judged = 0, unjudged = 0, late = 0;
     o->env->protocol->justifier->counts(o->justifier, &judged, &unjudged, &late);
+    const uint64_t early = o->early < judged ? o->early : judged;
+    judged -= early;
+    unjudged += early;
+    late += early;
     result->compared = judged;
     result->status = find_status(judged, unjudged);
     struct tc_text t = tc_text_begin(result->reason, sizeof result->reason);

@@ -107,6 +107,10 @@ void tc_judge_executions_unread(struct tc_judge *judge);
  * all links are then not judged, and their findings are withdrawn. Call before tc_judge_finish; `why` is copied. */
 void tc_judge_links_hidden(struct tc_judge *judge, const char *why);
 
+/* Records that messages up to this sequence number may have passed on links that were not yet taken over. No step about
+ * one of them counts as unjustified. */
+void tc_judge_links_direct(struct tc_judge *judge, uint64_t sequence);
+
 /* Names replicas that stand in for validators out of sight. Their processes are correct, even if turncoat signs in
  * their names. Their decisions are compared with the signed votes, and the evidence in their blocks counts. Only for
  * protocols in which a quorum of the last votes decides. */

@@ -90,6 +90,11 @@ void tc_judge_links_hidden(struct tc_judge *judge, const char *why)
     tc_judge_withdraw_since(judge, 0);
 }
 
+void tc_judge_links_direct(struct tc_judge *judge, uint64_t sequence)
+{
+    judge->env.direct_sequence = tc_max(judge->env.direct_sequence, sequence);
+}
+
 void tc_judge_set_witnesses(struct tc_judge *judge, const struct tc_nodeset *witnesses)
 {
     judge->env.witnesses = *witnesses;

@@ -404,6 +404,20 @@ static void a_rule_that_binds_a_wiped_replica_binds_no_traitor(void **state)
     }
 }
 
+static void steps_from_before_the_takeover_are_not_judged(void **state)
+{
+    for (uint64_t direct = 6; direct <= 7; direct++) {
+        struct bench b;
+        open_fake(&b);
+        tc_judge_links_direct(b.judge, direct);
+        bench_message(&b, 1, 3, &prepare, 1);
+        const struct tc_judgement *j = bench_finish(&b, NAME);
+        assert_int_equal(j->status, direct == 7 ? TC_HOLDS : TC_VIOLATED);
+        assert_int_equal(j->result.compared, direct == 7 ? 12002 : 12003);
+        bench_close(&b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +436,7 @@ int main(void)
         cmocka_unit_test(only_unchanged_messages_of_correct_nodes_are_trusted),
         cmocka_unit_test(few_judged_statements_are_not_a_verdict),
         cmocka_unit_test(traffic_that_bypasses_the_proxy_is_not_judged),
+        cmocka_unit_test(steps_from_before_the_takeover_are_not_judged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -169,6 +169,19 @@ static void votes_of_a_replica_elsewhere_may_come_from_others_first(void **state
     assert_false(is_unsure(&w, "keys"));
 }
 
+static void votes_do_not_count_while_links_are_direct(void **state)
+{
+    struct world w;
+    open_world(&w);
+    w.run.nodes.intercept = true;
+    for (uint64_t height = 1; height < 15; height++) {
+        w.run.checks.past_known = height >= 10;
+        assert_int_equal(send_vote(&w, 1, 0, height), TC_NODE_NONE);
+    }
+    assert_int_equal(send_vote(&w, 1, 0, 15), 0);
+    bench_close(&w.bench);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -179,6 +192,7 @@ int main(void)
         cmocka_unit_test(a_wrong_key_is_found_by_its_votes),
         cmocka_unit_test(a_missing_validator_is_no_error),
         cmocka_unit_test(votes_of_a_replica_elsewhere_may_come_from_others_first),
+        cmocka_unit_test(votes_do_not_count_while_links_are_direct),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

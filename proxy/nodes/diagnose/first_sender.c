@@ -34,6 +34,12 @@ static bool register_vote(struct tc_run_first_sender *first, const struct tc_sta
     return newer && s->sequence > first->begun;
 }
 
+/* Votes also pass on direct links until all of them are taken over. */
+static bool has_direct_links(const struct tc_run_checks *checks)
+{
+    return checks->nodes->intercept && !checks->past_known;
+}
+
 /* Its votes may reach turncoat first over links that it does not see. */
 static bool is_out_of_sight(const struct tc_run_checks *checks, uint16_t node)
 {
@@ -44,7 +50,7 @@ uint16_t tc_run_first_sender(struct tc_run_checks *checks, const struct tc_messa
 {
     const struct tc_statement *s = m->statements;
     if (s->kind != TC_KIND_VOTE || s->signer >= checks->session->cluster.n || m->from >= checks->session->cluster.n ||
-        !s->has_sequence)
+        !s->has_sequence || has_direct_links(checks))
         return TC_NODE_NONE;
     struct tc_run_first_sender *first = &checks->first_senders[s->signer];
     if (!register_vote(first, s) || is_out_of_sight(checks, s->signer))
@@ -76,8 +82,8 @@ uint16_t tc_run_first_sender_unlisted(struct tc_run_checks *checks, const struct
     const struct tc_statement *s = m->statements;
     struct tc_run_network *network = tc_run_network(checks);
     struct tc_run_first_sender *first = &network->unlisted.first;
-    if (m->from >= checks->session->cluster.n || !s->has_sequence || !is_observed_signer(network, s) ||
-        !register_vote(first, s))
+    if (m->from >= checks->session->cluster.n || !s->has_sequence || has_direct_links(checks) ||
+        !is_observed_signer(network, s) || !register_vote(first, s))
         return TC_NODE_NONE;
     network->unlisted.several |= first->times > 0 && first->sender != m->from;
     first->sender = m->from;

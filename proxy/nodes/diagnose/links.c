@@ -386,6 +386,8 @@ void tc_run_links_end(struct tc_run_checks *checks)
 {
     const struct tc_run_links *links = checks->links;
     char text[TC_RUN_LINK_TEXT_MAX];
+    if (links && !links->was_attacked) /* the run may have ended before all links were taken over */
+        check_hidden(checks);
     if (links && links->was_split)
         tc_judge_excuse(checks->session->judge, "correct validators were connected only through faulty replicas");
     for (uint32_t at = 0; links && at < links->n * links->n; at++) {
