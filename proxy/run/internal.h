@@ -63,6 +63,9 @@ struct tc_run {
     uint64_t max_wait_ns;                    /* the limit of the rest; 0 until it is needed */
     bool ends_early;                         /* no phase follows the present one */
     bool is_upgrade_broken;                  /* the second program does not start on fresh files either */
+    bool is_restored;                        /* a running cluster is as it was */
+    char restoration[512];                   /* says so, or what differs; "": the run has intercepted nothing */
+    uint64_t proof_ns;                       /* that this took, which is not part of the run */
     const struct tc_run_world *world;        /* the functions of request->world */
     const struct tc_virtual *virtual_record; /* NULL: the world has none */
     void *world_state;                       /* belongs to them */
@@ -154,6 +157,10 @@ struct tc_sink tc_run_sink(struct tc_run *run);
 
 /* Adds a note to the report. `text` is borrowed until the report is written; NULL or "": none. */
 void tc_run_note(struct tc_run_info *info, enum tc_note_kind kind, const char *text);
+
+/* Waits until an intercepted cluster is as it was, and otherwise keeps the run from passing. Call it when tc_live_run
+ * has returned `ended`, while the relays are open. Does nothing in other runs. */
+void tc_run_prove_restoration(struct tc_run *run, int ended);
 
 /* Ends oracles and metrics, writes the run directory and prints the report. `ended`: 0, or the error that ended the
  * run, described in `why`. */

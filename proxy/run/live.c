@@ -359,6 +359,7 @@ static int run_live(struct tc_run *run, struct tc_error *err)
         reserve_huge_heap();
     const int ended = tc_live_run(run->nodes.live, err);
     alarm(0); /* cancels exit_hung */
+    tc_run_prove_restoration(run, ended);
     tc_run_processes_close(&run->nodes);
     run->is_upgrade_broken = ended == 0 && tc_live_upgrades_confirm(run->nodes.live, err) < 0;
     return run->is_upgrade_broken ? err->code : ended;
@@ -366,7 +367,7 @@ static int run_live(struct tc_run *run, struct tc_error *err)
 
 static uint64_t get_now_ns(const struct tc_run *run)
 {
-    return tc_live_now_ns(run->nodes.live);
+    return tc_live_now_ns(run->nodes.live) - run->proof_ns;
 }
 
 static void poll_nodes(struct tc_run *run, uint64_t now_ns)

@@ -106,7 +106,7 @@ bool tc_page_is_routine_note(const json_t *result, size_t index)
     if (kind == TC_NOTE_ASSUMED && note) /* a run begins by saying how it has read a Compose file */
         return strncmp(note, COMPOSE_LABEL, strlen(COMPOSE_LABEL)) == 0;
     return kind == TC_NOTE_NO_TRACE || kind == TC_NOTE_VIRTUAL_TIME || kind == TC_NOTE_LENGTHENED ||
-           kind == TC_NOTE_PLAN;
+           kind == TC_NOTE_RESTORED || kind == TC_NOTE_PLAN;
 }
 
 static void add_replica_notes(struct tc_buf *out, const json_t *result)
