@@ -441,6 +441,16 @@ const char *tc_handover_explain(void)
     return NULL;
 }
 
+bool tc_handover_misses_peer(uint16_t node)
+{
+    for (uint16_t peer = 0; peer < state->map.replica_count; peer++) {
+        const uint16_t number = state->numbers[node][peer];
+        if (number && is_elsewhere(peer) && !state->links[number - 1].was_cut && is_awaited(number - 1u))
+            return true;
+    }
+    return false;
+}
+
 bool tc_handover_has_cut(uint16_t a, uint16_t b)
 {
     const uint16_t number = state && a < TC_REPLICAS_MAX && b < TC_REPLICAS_MAX ? state->numbers[a][b] : 0;

@@ -35,6 +35,8 @@ void tc_handover_reverse(void);
 bool tc_handover_is_busy(void);
 /* The link that holds the takeover up, as a sentence; NULL: none does. Valid until the next call. */
 const char *tc_handover_explain(void);
+/* True if no direct connection was found for a link between this replica and one that is elsewhere. */
+bool tc_handover_misses_peer(uint16_t node);
 /* True if a connection between the two that was in use has been closed. */
 bool tc_handover_has_cut(uint16_t a, uint16_t b);
 

@@ -138,7 +138,13 @@ static void report_bypass(const struct tc_arrival *direct)
     tc_live_abort(state.nodes->live, &err);
 }
 
-/* Clients lose their connections last, when it is known that the links come back. */
+/* Clients lose their connections last, when it is known that the links come back. A stranger that proves a key keeps
+ * its connection, unless it may be a replica behind NAT. */
+static bool must_close_unknown(uint16_t node)
+{
+    return state.stage == HOLDING && (!dials_peers() || tc_handover_misses_peer(node));
+}
+
 static void handle_direct(const struct tc_arrival *direct)
 {
     struct tc_contact *contact = tc_running_contact(direct->relay);
@@ -153,7 +159,7 @@ static void handle_direct(const struct tc_arrival *direct)
         tc_legs_probe(direct->to, &direct->ends.source);
         tc_legs_probe(direct->from, &direct->ends.destination);
     }
-    if (is_link ? !tc_handover_see(direct) : state.stage != HOLDING)
+    if (is_link ? !tc_handover_see(direct) : !must_close_unknown(direct->relay))
         return;
     tc_mux_send(&contact->mux, TC_MUX_CUT, 0, 0, TC_MUX_BYTES(direct->ends));
     state.cut_ns = tc_loop_clock_ns();
@@ -223,22 +229,6 @@ static void handle_datagram(uint16_t node, struct tc_slice payload)
         tc_nodeset_add(&state.linked, node);
     tc_live_take_datagram(state.nodes->live, &route, &source,
                           (struct tc_slice){payload.data + sizeof ends, payload.len - sizeof ends});
-}
-
-static void send_datagram(void *self, uint16_t to, const struct tc_endpoint *source,
-                          const struct tc_endpoint *destination, struct tc_slice bytes)
-{
-    static uint8_t payload[TC_ENDS_SIZE + TC_MUX_CHUNK_MAX];
-    struct tc_contact *contact = tc_running_contact(to);
-    struct tc_relay_ends ends = {{.port = tc_endpoint_port(source)}, {.port = tc_endpoint_port(destination)}};
-    if (!contact || bytes.len > TC_MUX_CHUNK_MAX || tc_mux_is_congested(&contact->mux))
-        return;
-    tc_endpoint_ip(source, ends.source.ip);
-    tc_endpoint_ip(destination, ends.destination.ip);
-    memcpy(payload, &ends, sizeof ends);
-    if (bytes.len > 0)
-        memcpy(payload + sizeof ends, bytes.data, bytes.len);
-    tc_mux_send(&contact->mux, TC_MUX_DATAGRAM, 0, 0, (struct tc_slice){payload, sizeof ends + bytes.len});
 }
 
 /* ---- the relays ---- */
@@ -461,7 +451,7 @@ void tc_run_intercept_configure(struct tc_live_running *running)
 {
     running->dial = tc_legs_dial;
     running->release = tc_legs_release;
-    running->send_datagram = send_datagram;
+    running->send_datagram = tc_legs_send_datagram;
     running->is_handed_over = is_handed_over;
     running->turn = take_turn;
     running->explain = explain_wait;

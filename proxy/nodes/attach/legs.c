@@ -146,6 +146,22 @@ void tc_legs_join(uint16_t from, uint16_t to)
         tc_nodeset_add(&legs.joining[to], from);
 }
 
+void tc_legs_send_datagram(void *self, uint16_t to, const struct tc_endpoint *source,
+                           const struct tc_endpoint *destination, struct tc_slice bytes)
+{
+    static uint8_t payload[TC_ENDS_SIZE + TC_MUX_CHUNK_MAX];
+    struct tc_contact *contact = tc_running_contact(to);
+    struct tc_relay_ends ends = {{.port = tc_endpoint_port(source)}, {.port = tc_endpoint_port(destination)}};
+    if (!contact || bytes.len > TC_MUX_CHUNK_MAX || tc_mux_is_congested(&contact->mux))
+        return;
+    tc_endpoint_ip(source, ends.source.ip);
+    tc_endpoint_ip(destination, ends.destination.ip);
+    memcpy(payload, &ends, sizeof ends);
+    if (bytes.len > 0)
+        memcpy(payload + sizeof ends, bytes.data, bytes.len);
+    tc_mux_send(&contact->mux, TC_MUX_DATAGRAM, 0, 0, (struct tc_slice){payload, sizeof ends + bytes.len});
+}
+
 /* ---- probes ---- */
 
 static void send_probe(uint16_t node, const struct tc_socket_end *source)

@@ -9,9 +9,11 @@ void tc_legs_open(struct tc_run_nodes *nodes);
 void tc_legs_close(void);
 
 uint64_t tc_legs_ticket(uint16_t relay, uint32_t stream);
-/* The callbacks `dial` and `release` of struct tc_live_running. */
+/* The callbacks `dial`, `release` and `send_datagram` of struct tc_live_running. */
 uint64_t tc_legs_dial(void *self, uint64_t near, uint16_t from, uint16_t to, uint32_t conn);
 void tc_legs_release(void *self, uint64_t ticket);
+void tc_legs_send_datagram(void *self, uint16_t to, const struct tc_endpoint *source,
+                           const struct tc_endpoint *destination, struct tc_slice bytes);
 
 /* Dials both replicas, and joins them as if `from` had dialled `to`, which has a relay. That works where the handshake
  * is the same for both roles. Does nothing while the last such dial is under way. */
