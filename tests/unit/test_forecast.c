@@ -154,12 +154,13 @@ static void test_links_must_come_back(void **state)
 {
     intent.signed_kinds = 0;
     map.links[0].redial[0] = TC_REDIAL_LATER;
-    expect_words(get_plan(), "Each is dialled again, 1 only at an exchange of peers, within 30 s.");
+    expect_words(get_plan(), "Each is dialled again, 1 only at an exchange of peers, within 30.0 s.");
     map.links[0].redial[0] = TC_REDIAL_UNKNOWN;
     expect_words(get_plan(), "For 1 of them, it is not known who dials again.");
     map.links[0].redial[0] = TC_REDIAL_NEVER;
     expect_refusal(TC_EUNREACHABLE, "between alpha and bravo. Neither would dial it again");
     map.link_count = 0;
+    expect_refusal(TC_EUNREACHABLE, "no replica in reach has a peer");
     add_link(BRAVO, ALPHA, TC_REDIAL_AT_ONCE);
     add_link(CHARLIE, ALPHA, TC_REDIAL_AT_ONCE);
     add_link(DELTA, ALPHA, TC_REDIAL_LATER);

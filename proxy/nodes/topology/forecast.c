@@ -97,8 +97,21 @@ static bool is_punishable(const struct tc_intent *intent)
 
 /* ---- refusals ---- */
 
+static bool takes_link(const struct tc_topology *map)
+{
+    for (uint32_t i = 0; i < map->link_count; i++)
+        if (tc_order_is_taken(map, &map->links[i]))
+            return true;
+    return false;
+}
+
+/* Without a validator set, links may be too short-lived for the map. */
 static int check_links(const struct tc_topology *map, const struct tc_intent *intent, struct tc_error *err)
 {
+    if (map->has_validator_set && !takes_link(map))
+        return tc_error_set(err, TC_EUNREACHABLE,
+                            UNTOUCHED "no replica in reach has a peer that is in the cluster file. Add the peers that "
+                                      "you may attack: 'turncoat discover' writes their entries as comments");
     for (uint32_t i = 0; i < map->link_count; i++) {
         const char *one = get_name(map, map->links[i].ends[0]), *other = get_name(map, map->links[i].ends[1]);
         const enum tc_order_obstacle obstacle = tc_order_find_obstacle(map, intent->protocol->gossips, i);
