@@ -45,7 +45,10 @@ static void add_replica(struct tc_buf *t, struct tc_run *run, uint16_t id)
     char foreign[TC_FOREIGN_TEXT_MAX];
     tc_buf_format(t, "    { id = %u", id);
     tc_buf_lua_field(t, "address", tc_run_node_address(&run->nodes, id));
-    tc_buf_lua_field(t, "listen", tc_run_dialled(&run->nodes, TC_NODE_NONE, id));
+    if (*tc_run_node_address(&run->nodes, id) || !tc_is_elsewhere(&run->scenario->cluster.nodes[id]))
+        tc_buf_lua_field(t, "listen", tc_run_dialled(&run->nodes, TC_NODE_NONE, id));
+    else /* a validator that is known only by its key */
+        tc_buf_lua_field(t, "at", "elsewhere");
     if (id >= tc_cluster_voters(&run->session.cluster))
         tc_buf_add(t, ", follower = true");
     add_link_ports(t, run, id);

@@ -7,6 +7,7 @@
 #include "proxy/nodes/attach/tls.h"
 #include "proxy/nodes/diagnose/follow.h"
 #include "proxy/nodes/diagnose/signers.h"
+#include "proxy/nodes/topology/sight.h"
 #include "proxy/protocol/auditor.h"
 #include "proxy/run/session/feed.h"
 #include "proxy/runner/verdict.h"
@@ -146,7 +147,8 @@ void tc_run_note(struct tc_run_info *info, enum tc_note_kind kind, const char *t
 static const char *describe_silences(struct tc_run *run, uint64_t now_ns, char text[static TC_RUN_SILENCES_MAX])
 {
     for (uint16_t node = 0; node < run->session.cluster.n; node++)
-        if (tc_nodeset_has(&tc_engine_faults(run->session.engine)->liveness, node))
+        if (tc_nodeset_has(&tc_engine_faults(run->session.engine)->liveness, node) ||
+            (run->nodes.map && !tc_topology_is_heard(run->nodes.map, node)))
             tc_run_silence_reset(&run->checks.silence, node, now_ns);
     return tc_run_silences(&run->checks.silence, run->session.cluster.n, now_ns,
                            tc_run_silence_ns(&run->checks.silence, &run->session.cluster), text);

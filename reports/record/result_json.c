@@ -553,7 +553,8 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
         tc_json_set(result, "links", tc_json_text(info->links));
     if (info->signatures)
         tc_json_set(result, "signatures", make_signatures(info));
-    json_t *validators = r ? tc_members_seen_json(r->members, protocol, info->cluster ? info->cluster->n : 0) : NULL;
+    const uint32_t voters = info->cluster ? tc_cluster_voters(info->cluster) : 0;
+    json_t *validators = r ? tc_members_seen_json(r->members, protocol, voters) : NULL;
     if (validators)
         tc_json_set(result, "validators", validators);
     tc_json_set(result, "environment", make_environment(r));
