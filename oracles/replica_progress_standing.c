@@ -481,19 +481,24 @@ static void describe_open(const struct tc_oracle *o, uint32_t node, enum duty du
         tc_text_add(t, "; it may be waiting in a later view: in the protocol file, %s", get_view_advice(o));
 }
 
+/* The correct replicas that are out of sight, as far as their decisions show. */
+static uint32_t count_unobserved(const struct tc_oracle *o)
+{
+    uint32_t count = 0;
+    for (uint32_t node = 0; !tc_nodeset_empty(&o->env->witnesses) && node < count_replicas(o); node++)
+        count += !o->replicas[node].tracks[DECIDING].has_stepped && tc_oracle_binds(o->env, node);
+    return count;
+}
+
 static void describe_shown(const struct tc_oracle *o, bool has_excuses, struct tc_text *t)
 {
     const bool decides = o->fronts[DECIDING].step_ns > 0,
                votes = o->fronts[VOTING].step_ns > 0 && o->env->links_complete;
     tc_text_add(t, "no correct replica fell behind in %s%s%s%s", decides ? "deciding" : "",
                 decides && votes ? " or " : "", votes ? "voting" : "", has_excuses ? " without an excuse" : "");
-    struct tc_nodeset unseen = {0};
-    for (uint32_t node = 0; !tc_nodeset_empty(&o->env->witnesses) && node < count_replicas(o); node++)
-        if (!o->replicas[node].tracks[DECIDING].has_stepped && tc_oracle_binds(o->env, node))
-            tc_nodeset_add(&unseen, node);
-    if (!tc_nodeset_empty(&unseen))
+    if (count_unobserved(o) > 0)
         tc_text_add(t, "; not tested for %" PRIu32 " of %" PRIu32 ", whose decisions cannot be read",
-                    tc_nodeset_count(&unseen), count_replicas(o));
+                    count_unobserved(o), count_replicas(o));
     tc_progress_describe_joined(o, t);
 }
 
@@ -541,5 +546,6 @@ void tc_progress_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_oracle_r
         return;
     }
     describe_shown(o, has_excuses, &t);
+    result->cause = count_unobserved(o) > 0 ? "unobserved" : NULL;
     snprintf(result->shown, sizeof result->shown, "%.*s", (int)sizeof result->shown - 1, result->reason);
 }

@@ -232,7 +232,7 @@ static void agreement_finish(struct tc_oracle *o, uint64_t now_ns, struct tc_ora
     }
     if (counts.shared == 0 && o->commits.confirmed > 0) {
         result->compared = o->commits.confirmed;
-        (void)snprintf(result->unit, sizeof result->unit, "decisions with signed commits");
+        result->cause = "commits";
         tc_text_add(
             &t, "%s decisions have the value that a quorum has signed; what the other replicas decided is not known",
             tc_say_number(o->commits.confirmed).text);

@@ -349,14 +349,14 @@ static void add_judgement(struct tc_judge *judge, const char *name, const struct
         tc_text_add(&t, "%s%s", status == TC_EXPECTED ? "with more than f faulty: " : "", judgement->findings[0].text);
     } else if (!is_shown) {
         tc_text_words(&t, judge->config.protocol, result->untested[0] ? result->untested : result->reason);
-        if (t.buffer != judge->discarded)
-            set_cause(judge, name, result->cause);
     } else if (result->shown[0]) {
         tc_text_words(&t, judge->config.protocol, result->shown);
     } else {
         tc_text_add(&t, "%s ", tc_say_number(result->compared).text);
         tc_text_words(&t, judge->config.protocol, result->unit);
     }
+    if (!is_broken && t.buffer != judge->discarded)
+        set_cause(judge, name, result->cause);
 }
 
 /* The first oracle of the protocol's families that has judged this property, if they replace `subscriber`; else NULL.
@@ -413,6 +413,7 @@ static void add_safety(struct tc_judge *judge)
         tc_text_add(&t, "; %s compared %s ", core->judgement.oracle->name,
                     tc_say_number(core->judgement.result.compared).text);
         tc_text_words(&t, judge->config.protocol, core->judgement.result.unit);
+        set_cause(judge, "safety", core->judgement.result.cause);
         if (tc_derived_count(judge->env.derived) > 0) {
             tc_text_add(&t, ", with values derived from messages");
             set_cause(judge, "safety", "derived");

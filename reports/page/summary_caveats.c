@@ -154,6 +154,10 @@ void tc_summary_add_caveats(struct tc_summary *summary, const json_t *result)
         if (tc_json_is(tc_page_find(result, "claims", "safety"), "cause", "derived"))
             add_entry(&summary->notes, "",
                       "the logs do not name the decided values, so they were derived from messages");
+        if (tc_json_is(tc_page_find(result, "claims", "safety"), "cause", "commits"))
+            add_entry(&summary->untested, "", "what the other validators decided: only their signed votes were seen");
+        if (tc_json_is(tc_page_find(result, "claims", "replicas"), "cause", "unobserved"))
+            add_entry(&summary->untested, "", "whether a replica whose decisions cannot be read stayed behind");
         add_unjudged_thresholds(&summary->untested, result);
         add_untested_oracles(&summary->untested, result, summary->outcome == TC_SUMMARY_PASSED);
     }

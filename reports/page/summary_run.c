@@ -396,15 +396,19 @@ static void describe_pass(struct tc_summary *summary, const json_t *result)
     add_only_disk_change(out, result);
     add_refusals(out, result);
     tc_buf_count(&count, (uint64_t)tc_json_integer(agreement, "compared"));
-    if (tc_json_is(agreement, "status", "holds"))
+    if (tc_json_is(tc_page_find(result, "claims", "safety"), "cause", "commits"))
+        add_sentence(out, "for %s %s, the decided value is the one that a quorum has signed", tc_buf_get(&count),
+                     tc_json_string(agreement, "unit"));
+    else if (tc_json_is(agreement, "status", "holds"))
         add_sentence(out, "the correct replicas agreed on the values of %s %s", tc_buf_get(&count),
                      tc_json_string(agreement, "unit"));
     tc_buf_free(&count);
+    const bool is_none_behind = is_shown(result, "replicas") &&
+                                json_array_size(json_object_get(result, "excuses")) == 0 &&
+                                !tc_json_is(tc_page_find(result, "claims", "replicas"), "cause", "unobserved");
     if (is_shown(result, "progress"))
         add_sentence(out, "the cluster made progress%s",
-                     is_shown(result, "replicas") && json_array_size(json_object_get(result, "excuses")) == 0
-                         ? ", and no correct replica stayed behind"
-                         : "");
+                     is_none_behind ? ", and no correct replica stayed behind" : "");
     json_array_foreach(json_object_get(result, "oracles"), i, oracle)
     {
         const json_t *suspects = json_object_get(json_array_get(json_object_get(oracle, "findings"), 0), "suspects");
