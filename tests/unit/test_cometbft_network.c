@@ -1,4 +1,4 @@
-/* What CometBFT's nodes say about their network, and who dials a closed link again. */
+/* What CometBFT's nodes say about their network, and which end dials a closed link again. */
 #include "proxy/base/bytes.h"
 #include "proxy/nodes/cometbft/redial.h"
 

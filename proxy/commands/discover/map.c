@@ -129,7 +129,7 @@ static int compare_ranks(const void *a, const void *b, void *map)
 
 int tc_discovered_map(struct tc_discovered_cluster *cluster, struct tc_error *err)
 {
-    cluster->map = malloc(sizeof *cluster->map);
+    cluster->map = calloc(1, sizeof *cluster->map);
     if (!cluster->map)
         return tc_error_set(err, TC_EMEMORY, "no memory for the map of a cluster");
     const int status = read_map(cluster, err);

@@ -84,9 +84,10 @@ static void identify_by_home(struct tc_crawl *crawl, uint16_t node)
     const struct tc_cometbft_places *places = &own->home->places;
     char *moniker = crawl->map->nodes[node].moniker;
     read_keys(crawl, node);
-    for (size_t i = 0; i < places->moniker.len && i + 1 < TC_NAME_MAX; i++)
-        moniker[i] =
-            places->moniker.data[i] >= ' ' && places->moniker.data[i] <= '~' ? (char)places->moniker.data[i] : '?';
+    for (size_t i = 0; i < places->moniker.len && i + 1 < TC_NAME_MAX; i++) {
+        const uint8_t byte = places->moniker.data[i];
+        moniker[i] = (char)(byte >= ' ' && byte <= '~' ? byte : '?');
+    }
     if (!tc_cometbft_address_read(places->external.len > 0 ? places->external : places->listen, "", own->info.announced,
                                   sizeof own->info.announced))
         own->info.announced[0] = '\0';

@@ -1,7 +1,7 @@
 /* What the files behind map.h share.
  *
  *   map.c         asks the nodes in reach, then their peers, and so on
- *   map_links.c   turns lists of peers and sockets into links, and finds who dials each again
+ *   map_links.c   turns lists of peers and sockets into links, and finds which end dials each again
  *   map_chain.c   reads the validators and the time between blocks */
 #ifndef TC_COMETBFT_MAP_INTERNAL_H
 #define TC_COMETBFT_MAP_INTERNAL_H
