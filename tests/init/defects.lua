@@ -243,6 +243,18 @@ function cases.untested_lines()
   assert(suite.merge(suite.NIGHTLY, old, lacking, record) == lacking)
 end
 
+-- CometBFT's kvstore halts if one block has two pieces of evidence against a validator.
+function cases.kvstore_gets_no_repeated_double_votes()
+  local setup, model = make_able()
+  model.stock, model.project.files = { file = "cometbft" }, {}
+  model.project.cluster[1] = { command = { "cometbft", "node", "--proxy_app", "kvstore" } }
+  local text = write_nightly(setup, model)
+  assert(text:find "double_votes = false" and text:find '\n    %-%- { "hunt"' and text:find '\n    %-%- "twins"', text)
+  model.project.cluster[1].command[4] = "noop"
+  text = write_nightly(setup, model)
+  assert(not text:find "double_votes" and text:find '\n    "twins"', text)
+end
+
 -- A later step of init can only replace a line, so the cases that experiments replace must remain as comments.
 function cases.experiments_replace_the_hunt()
   local setup, model = make_able()
