@@ -97,8 +97,8 @@ static struct tc_text add_outcome(struct tc_judge *judge, const char *name, enum
     claim->outcome = outcome;
     claim->oracle = oracle;
     claim->cause = NULL;
-    claim->is_waived =
-        outcome == TC_OPEN && tc_is_listed(judge->config.waive, name) && strcmp(name, TC_ROLES_CLAIM) != 0;
+    const bool can_waive = strcmp(name, TC_ROLES_CLAIM) != 0 && strcmp(name, "restoration") != 0;
+    claim->is_waived = outcome == TC_OPEN && can_waive && tc_is_listed(judge->config.waive, name);
     return tc_text_begin(claim->text, sizeof claim->text);
 }
 

@@ -13,7 +13,7 @@
 #include "resets.h"
 
 #define SUBSCRIBERS_MAX (40 + TC_OWN_ORACLES_MAX)
-#define GAPS_MAX        4  /* names that tc_judge_leave_open gets */
+#define GAPS_MAX        5  /* names that tc_judge_leave_open gets */
 #define ASIDES_MAX      16 /* names by which findings are set aside */
 
 /* One oracle with its findings. */

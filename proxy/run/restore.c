@@ -6,6 +6,7 @@
 #include "proxy/nodes/attach/plan.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/nodes/topology/restoration.h"
+#include "reports/failure.h"
 #include "reports/screen.h"
 
 #include <poll.h>
@@ -80,8 +81,8 @@ void tc_run_prove_restoration(struct tc_run *run, int ended)
     const bool has_failed = ended < 0 || (run->session.judge && tc_judge_must_stop(run->session.judge));
     run->is_restored = await_restoration(run, has_failed);
     run->proof_ns = tc_loop_clock_ns() - began_ns;
-    if (!run->is_restored && run->session.judge)
-        tc_judge_leave_open(run->session.judge, "run", run->restoration);
-    if (!run->request->judge) /* no report follows */
-        printf("%-9s %s\n", run->is_restored ? "restored" : "warning", run->restoration);
+    if (!run->is_restored && run->request->judge)
+        tc_judge_leave_open(run->session.judge, "restoration", run->restoration);
+    else if (!run->is_restored) /* no report follows */
+        tc_failure_print(run->restoration);
 }

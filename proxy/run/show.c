@@ -265,4 +265,6 @@ void tc_run_show_end(struct tc_run *run)
     tc_screen_progress("");
     if (run->display.last_note[0] && !tc_run_is_quiet(run))
         show_note(run->display.last_note);
+    if (run->is_restored && !tc_run_is_quiet(run))
+        printf("restored  %s\n", run->restoration);
 }

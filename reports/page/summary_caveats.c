@@ -79,6 +79,8 @@ static void add_claims(struct tc_summary *summary, const json_t *result)
         if (tc_claim_is_open(claim) && summary->outcome != TC_SUMMARY_INCONCLUSIVE &&
             (!tc_json_has(result, "first") || tc_json_is(claim, "name", "run")))
             tc_buf_format(tc_summary_entry(&summary->untested), "the claim %s: %s", name, text);
+        else if (strcmp(name, "restoration") == 0 && summary->outcome != TC_SUMMARY_INCONCLUSIVE)
+            add_entry(&summary->warnings, "", text);
         if (!tc_json_true(claim, "waived"))
             continue;
         if (tc_json_is(claim, "outcome", "broken"))
@@ -106,7 +108,7 @@ bool tc_page_is_routine_note(const json_t *result, size_t index)
     if (kind == TC_NOTE_ASSUMED && note) /* a run begins by saying how it has read a Compose file */
         return strncmp(note, COMPOSE_LABEL, strlen(COMPOSE_LABEL)) == 0;
     return kind == TC_NOTE_NO_TRACE || kind == TC_NOTE_VIRTUAL_TIME || kind == TC_NOTE_LENGTHENED ||
-           kind == TC_NOTE_RESTORED || kind == TC_NOTE_PLAN;
+           kind == TC_NOTE_RESTORED || kind == TC_NOTE_UNRESTORED || kind == TC_NOTE_PLAN;
 }
 
 static void add_replica_notes(struct tc_buf *out, const json_t *result)

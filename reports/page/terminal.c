@@ -74,29 +74,13 @@ static void add_story(struct tc_doc *root, const json_t *result)
         tc_doc_add(root, TC_DOC_GAP, NULL);
 }
 
-/* A cluster that is not restored may be the reason for the verdict, which is then printed as that. */
-static void add_notes(struct tc_doc *pairs, const json_t *result)
-{
-    const json_t *notes = json_object_get(result, "notes");
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        const char *text = json_string_value(json_array_get(notes, i));
-        const enum tc_note_kind kind = tc_json_note_kind(result, i);
-        if (kind == TC_NOTE_RESTORED)
-            tc_doc_pair(pairs, "restored", text);
-        else if (kind == TC_NOTE_UNRESTORED && text && !strstr(tc_json_string(result, "sentence"), text))
-            tc_doc_pair(pairs, "warning", text);
-        else if (kind != TC_NOTE_UNRESTORED && kind != TC_NOTE_PLAN) /* the plan was printed before the run */
-            tc_doc_pair(pairs, "note", text);
-    }
-}
-
 static void add_remarks(struct tc_doc *root, const json_t *result, bool has_breach)
 {
     const json_t *validators = json_object_get(result, "validators");
     const char *sentence = tc_json_string(result, "sentence");
     struct tc_doc *pairs = tc_doc_pairs(root, LABEL_WIDTH);
     tc_page_warnings(pairs, "warning", result);
-    add_notes(pairs, result);
+    add_each(pairs, "note", json_object_get(result, "notes"));
     tc_doc_pair(pairs, "power", tc_json_string(validators, "text"));
     if (has_breach)
         tc_doc_pair(pairs, "error", tc_json_string(result, "error"));
