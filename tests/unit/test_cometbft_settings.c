@@ -1,4 +1,5 @@
 /* The settings in config.toml that a run reads, as programs and editors write them. */
+#include "proxy/nodes/cometbft/numbers.h"
 #include "proxy/nodes/cometbft/settings.h"
 
 #include <setjmp.h>

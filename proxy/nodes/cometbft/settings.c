@@ -2,13 +2,13 @@
  * reader (viper) does. Like it, ignores the case of keys; Tendermint v0.35 wrote them with hyphens. Syntax that is no
  * TOML is skipped, because the node has accepted the file. */
 #include "settings.h"
+#include "numbers.h"
 #include "proxy/base/bytes.h"
 
 #include <ctype.h>
 #include <string.h>
 
 #define SECOND_NS UINT64_C(1000000000)
-#define DAY_NS    (86400 * SECOND_NS)
 #define NAME_MAX  64 /* largest name of a section or key */
 #define DEPTH_MAX 64 /* of nested lists and tables */
 
@@ -144,106 +144,6 @@ static void append_name(char name[static 2 * NAME_MAX], struct tc_slice text)
 
 /* ---- values ---- */
 
-static bool read_unit(struct tc_slice *text, uint64_t *unit_ns)
-{
-    static const struct {
-        const char *name;
-        uint64_t ns;
-    } units[] = {
-        {"ns", 1},           {"us", 1000},    {"\xc2\xb5s", 1000}, /* the micro sign, and the letter mu */
-        {"\xce\xbcs", 1000}, {"ms", 1000000}, {"s", SECOND_NS},    {"m", 60 * SECOND_NS}, {"h", 3600 * SECOND_NS}};
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (!has_prefix(*text, units[i].name))
-            continue;
-        const size_t len = strlen(units[i].name);
-        *text = tc_slice_after(*text, len);
-        *unit_ns = units[i].ns;
-        return true;
-    }
-    return false;
-}
-
-/* Reads a whole number, which is limited to a day of nanoseconds. Returns the number of digits. */
-static size_t read_digits(struct tc_slice *text, uint64_t *value)
-{
-    size_t count = 0;
-    *value = 0;
-    for (; count < text->len && text->data[count] >= '0' && text->data[count] <= '9'; count++)
-        *value = *value > DAY_NS ? *value : *value * 10 + (text->data[count] - '0');
-    *text = tc_slice_after(*text, count);
-    return count;
-}
-
-/* Reads a number with an optional fraction, and its unit. */
-static bool read_duration_part(struct tc_slice *text, uint64_t *ns)
-{
-    uint64_t whole, unit_ns, fraction = 0, scale = 1;
-    size_t digits = read_digits(text, &whole);
-    if (has_prefix(*text, ".")) {
-        *text = tc_slice_after(*text, 1);
-        for (; text->len > 0 && text->data[0] >= '0' && text->data[0] <= '9'; digits++) {
-            if (scale < 1000000) { /* further digits are ignored */
-                fraction = fraction * 10 + (text->data[0] - '0');
-                scale *= 10;
-            }
-            *text = tc_slice_after(*text, 1);
-        }
-    }
-    if (digits == 0 || !read_unit(text, &unit_ns))
-        return false;
-    *ns = whole > DAY_NS / unit_ns ? DAY_NS : whole * unit_ns + unit_ns / scale * fraction;
-    return true;
-}
-
-bool tc_cometbft_duration(struct tc_slice text, uint64_t *ns)
-{
-    uint64_t part_ns;
-    struct tc_slice digits = text;
-    *ns = 0;
-    if (has_prefix(text, "+"))
-        text = digits = tc_slice_after(text, 1);
-    if (read_digits(&digits, ns) > 0 && digits.len == 0) { /* nanoseconds without a unit */
-        *ns = *ns > DAY_NS ? DAY_NS : *ns;
-        return true;
-    }
-    *ns = 0;
-    do {
-        if (!read_duration_part(&text, &part_ns))
-            return false;
-        *ns = *ns + part_ns > DAY_NS ? DAY_NS : *ns + part_ns;
-    } while (text.len > 0);
-    return true;
-}
-
-/* TOML writes 10240, +10240, 10_240 or 0x2800, and also in the bases 8 and 2. Limited to a day of nanoseconds. */
-static bool read_integer(struct tc_slice text, uint64_t *value)
-{
-    static const char digits[] = "0123456789abcdef";
-    const size_t base = has_prefix(text, "0x") ? 16 : has_prefix(text, "0o") ? 8 : has_prefix(text, "0b") ? 2 : 10;
-    const size_t first = base == 10 ? has_prefix(text, "+") : 2;
-    *value = 0;
-    for (size_t i = first; i < text.len; i++) {
-        const char *digit = memchr(digits, tolower(text.data[i]), base);
-        if (!digit && text.data[i] != '_')
-            return false;
-        if (digit)
-            *value = *value * base + (uint64_t)(digit - digits);
-        *value = *value > DAY_NS ? DAY_NS : *value;
-    }
-    return text.len > first;
-}
-
-/* The port of "tcp://0.0.0.0:26656"; 0 if there is none, as in "" or the path of a local socket. */
-static uint64_t read_port(struct tc_slice text)
-{
-    uint64_t port;
-    size_t at = text.len;
-    while (at > 0 && text.data[at - 1] != ':')
-        at--;
-    struct tc_slice digits = tc_slice_after(text, at);
-    return at > 0 && read_digits(&digits, &port) > 0 && digits.len == 0 && port <= 65535 ? port : 0;
-}
-
 /* An empty text leaves the default. False: the text is too long. */
 static bool set_path(char path[static TC_SETTINGS_PATH_MAX], struct tc_slice text)
 {
@@ -263,17 +163,17 @@ static bool set_value(struct values *values, const struct key *key, struct tc_sl
     bool is_valid = false;
     switch (key->kind) {
     case DURATION:
-        is_valid = read_integer(text, &value) || tc_cometbft_duration(text, &value);
+        is_valid = tc_cometbft_integer(text, &value) || tc_cometbft_duration(text, &value);
         break;
     case SWITCH:
         value = is_any_word(text, yes);
         is_valid = value || is_any_word(text, no);
         break;
     case SIZE:
-        is_valid = read_integer(text, &value) && value > 0 && value <= UINT32_MAX;
+        is_valid = tc_cometbft_integer(text, &value) && value > 0 && value <= UINT32_MAX;
         break;
     case COUNT:
-        is_valid = read_integer(text, &value);
+        is_valid = tc_cometbft_integer(text, &value);
         value = value < UINT32_MAX ? value : UINT32_MAX;
         break;
     case TEXT:
@@ -551,8 +451,8 @@ static struct tc_settings make_settings(const struct values *v)
         .has_strict_book = v->strict_book,
         .outbound_max = (uint32_t)v->outbound,
         .packet_bytes_max = (uint32_t)v->packet,
-        .peer_port = (uint16_t)read_port(v->places->listen),
-        .rpc_port = (uint16_t)read_port(v->places->rpc),
+        .peer_port = tc_cometbft_port(v->places->listen),
+        .rpc_port = tc_cometbft_port(v->places->rpc),
         .signs_remotely = v->places->signer.len > 0,
         .files = v->files,
     };

@@ -37,8 +37,4 @@ struct tc_cometbft_start {
 int tc_cometbft_config_parse(struct tc_slice text, const struct tc_cometbft_start *start, struct tc_settings *settings,
                              struct tc_cometbft_places *places, struct tc_error *err);
 
-/* Reads a duration in Go's format: "1m30s", "300ms", "1.5h", "0". False: invalid or negative. Durations above a day
- * count as a day, because no run waits longer. */
-bool tc_cometbft_duration(struct tc_slice text, uint64_t *ns);
-
 #endif
