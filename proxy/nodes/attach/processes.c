@@ -29,7 +29,7 @@ static void report_process(void *self, uint16_t node, bool is_new_relay)
     tc_live_report_process(nodes->live, node);
 }
 
-/* Each exit ends an incarnation, whoever has caused it. */
+/* Each exit ends an incarnation, whatever its cause. */
 static void report_exit(void *self, uint16_t node, struct tc_exit_facts facts)
 {
     const struct tc_run_nodes *nodes = self;
@@ -60,7 +60,7 @@ static void pass_output(void *self, uint16_t node, enum tc_output_event event, s
         tc_live_skip_output(nodes->live, node);
 }
 
-/* The replica may decide or halt unseen, so missing progress accuses nobody, and the run cannot pass. */
+/* The replica may decide or halt unseen, so missing progress accuses no replica, and the run cannot pass. */
 static void report_unobserved(void *self, uint16_t node, const char *why)
 {
     const struct tc_run_nodes *nodes = self;
