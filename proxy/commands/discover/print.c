@@ -63,7 +63,7 @@ static void print_summary(const struct tc_discovered_cluster *cluster)
         printf("%s \"%s\": ", program->protocol, program->id);
     else
         printf("a cluster whose protocol is not recognised: ");
-    if (map->has_validator_set && tc_topology_count_role(map, TC_TOPOLOGY_VALIDATOR) < cluster->replica_count)
+    if (map->has_validator_set && tc_topology_count_role(map, TC_TOPOLOGY_VALIDATOR) != cluster->replica_count)
         print_roles(map);
     else
         printf("%zu replica%s, ", cluster->replica_count, cluster->replica_count == 1 ? "" : "s");
