@@ -3,7 +3,7 @@
  *
  * With an identity of turncoat's own, the node id in NodeInfo must match the key that was proved. That id must not
  * enter an address book, from which it would spread by gossip. So such a NodeInfo has an address that no book takes,
- * and lacks the channel for peer exchange: a book also records from whom it has learnt an address. */
+ * and lacks the channel for peer exchange: a book also records the source of each address. */
 #include "identity.h"
 #include "layer.h"
 #include "mconnection.h"
