@@ -80,7 +80,9 @@ static int await_block(const struct tc_run *run, bool *is_idle, struct tc_error 
     const uint64_t given_ns = run->scenario->cluster.decision_timeout_ns, height = find_height(run->nodes.map);
     const uint64_t until_ns = tc_loop_clock_ns() + (given_ns > 0 ? given_ns : IDLE_NS);
     struct tc_topology *now = calloc(1, sizeof *now);
-    int result = now ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a map of the cluster");
+    if (!now)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a map of the cluster");
+    int result = 0;
     *is_idle = true;
     while (result == 0 && *is_idle && tc_loop_clock_ns() < until_ns) {
         nanosleep(&(struct timespec){.tv_nsec = IDLE_POLL_NS}, NULL);

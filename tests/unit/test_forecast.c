@@ -11,7 +11,7 @@
 #define VOTES     (1u << TC_KIND_VOTE)
 #define PROPOSALS (1u << TC_KIND_PROPOSE)
 
-enum { ALPHA, BRAVO, CHARLIE, DELTA, VALIDATORS };
+enum { ALPHA, BRAVO, CHARLIE, DELTA };
 
 static const struct tc_justifier_ops rules;
 static struct tc_protocol protocol;
@@ -49,8 +49,8 @@ static int make_mesh(void **state)
     add_node("bravo", TC_TOPOLOGY_VALIDATOR, 24);
     add_node("charlie", TC_TOPOLOGY_VALIDATOR, 30);
     add_node("delta", TC_TOPOLOGY_VALIDATOR, 34);
-    for (uint16_t from = 0; from < VALIDATORS; from++)
-        for (uint16_t to = from + 1; to < VALIDATORS; to++)
+    for (uint16_t from = 0; from < map.node_count; from++)
+        for (uint16_t to = from + 1; to < map.node_count; to++)
             add_link(from, to, TC_REDIAL_AT_ONCE);
     protocol = (struct tc_protocol){.gossips = true, .justifier = &rules};
     ledger = (struct tc_ledger){.traitors_max = 1, .punished_kinds = VOTES, .cluster_path = "staging.lua"};
@@ -170,7 +170,7 @@ static void test_links_must_come_back(void **state)
 static void test_only_required_claims_must_be_judged(void **state)
 {
     tc_nodeset_add(&ledger.expendable, ALPHA);
-    for (uint16_t node = BRAVO; node < VALIDATORS; node++)
+    for (uint16_t node = BRAVO; node < map.node_count; node++)
         map.nodes[node].is_in_reach = map.nodes[node].has_all_links = map.nodes[node].has_rpc = false;
     map.link_count = 3;
     expect_words(get_plan(), "It can judge agreement, progress and evidence.\nIt cannot judge the voting rules, since");

@@ -39,6 +39,7 @@ static void the_suite_has_each_case_that_can_run(void **state)
     run_case("second_without_content");
     run_case("restart_needs_a_disk");
     run_case("experiments_replace_the_hunt");
+    run_case("kvstore_gets_no_repeated_double_votes");
     run_case("nights_keep_their_corpus");
     run_case("halts_keep_their_cases");
     run_case("broken_catch_up_keeps_late_join");

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <spawn.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -12,8 +11,10 @@ int tc_jobs_run_foreground(const char *program, const char *const *words, struct
 {
     pid_t pid;
     int status;
+    char *const *argv; /* posix_spawn changes no word, although its type allows that */
+    memcpy((void *)&argv, (const void *)&words, sizeof argv);
     (void)fflush(NULL);
-    const int failure = posix_spawn(&pid, program, NULL, NULL, (char *const *)(uintptr_t)words, environ);
+    const int failure = posix_spawn(&pid, program, NULL, NULL, argv, environ);
     if (failure != 0)
         return tc_error_set(err, TC_EIO, "cannot start %s: %s", program, strerror(failure));
     while (waitpid(pid, &status, 0) < 0)

@@ -28,7 +28,7 @@ int tc_forecast_check(const struct tc_topology *map, const struct tc_intent *int
 /* Appends the plan of a run that may begin, in sentences, with a line end between its topics. */
 void tc_forecast_describe(const struct tc_topology *map, const struct tc_intent *intent, struct tc_text *text);
 
-/* Appends the ends of a link, and who dials it again. */
+/* Appends the ends of a link, and the end that dials it again. */
 void tc_forecast_describe_link(const struct tc_topology *map, const struct tc_topology_link *link,
                                struct tc_text *text);
 
