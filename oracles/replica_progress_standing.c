@@ -140,6 +140,11 @@ static bool has_refused(const struct tc_oracle *o, uint32_t node)
     return tc_nodeset_has(&o->faults.down, node) && tc_excuses_has(o->env->excuses, node, TC_EXCUSE_REFUSED);
 }
 
+static bool owes_steps(const struct tc_oracle *o, uint32_t node)
+{
+    return tc_oracle_binds(o->env, node) && !has_refused(o, node) && !tc_nodeset_has(&o->env->seeds, node);
+}
+
 static bool is_loss_final(const struct tc_oracle *o)
 {
     return tc_protocol_loss(o->env->protocol, o->env->protocol_env.cluster) == TC_LOSS_FINAL;
@@ -178,7 +183,7 @@ static enum standing weigh_track(const struct tc_oracle *o, uint32_t node, enum 
     const bool is_seen = duty == DECIDING ? t->has_stepped || is_awaited : tc_progress_are_votes_seen(o, node);
     const bool may_return =
         o->faults.active || o->faults.away || o->faults.is_settling || tc_nodeset_has(&o->faults.down, node);
-    if (!is_seen || !tc_oracle_binds(o->env, node) || has_refused(o, node))
+    if (!is_seen || !owes_steps(o, node))
         return FOLLOWS;
     if (t->is_reported)
         return STUCK;
@@ -242,7 +247,7 @@ void tc_progress_review(const struct tc_oracle *o, uint32_t node, uint64_t now_n
 {
     if (!tc_group_counts(o->env->protocol_env.cluster, node))
         return;
-    const bool is_bound = tc_oracle_binds(o->env, node) && !has_refused(o, node);
+    const bool is_bound = owes_steps(o, node);
     const uint32_t overdue = find_overdue(o, node, now_ns);
     for (enum tc_excuse_kind kind = TC_EXCUSE_FAULTY; kind <= TC_EXCUSE_LATER_VIEW; kind++) {
         if (!is_bound || !has_excuse(o, node, kind, now_ns)) {

@@ -118,6 +118,7 @@ struct tc_oracle_env {
     struct tc_nodeset idle;               /* replicas that answer queries, and have not decided anything in this run */
     struct tc_nodeset resigned;           /* replicas that have said since their start that they give up joining */
     struct tc_nodeset witnesses;          /* of tc_judge_set_witnesses */
+    struct tc_nodeset seeds;              /* of tc_judge_set_seeds */
     uint64_t direct_sequence;             /* of tc_judge_links_direct; 0: none */
     uint32_t watched;                     /* processes that ran before the run, and whose exit would be seen */
     uint32_t checkpoint_interval;         /* of a described protocol, if the cluster file gives it; else 0 */

@@ -116,6 +116,9 @@ void tc_judge_links_direct(struct tc_judge *judge, uint64_t sequence);
  * protocols in which a quorum of the last votes decides. */
 void tc_judge_set_witnesses(struct tc_judge *judge, const struct tc_nodeset *witnesses);
 
+/* Names replicas that only hand out addresses. They need not keep any link, and so owe no decision. */
+void tc_judge_set_seeds(struct tc_judge *judge, const struct tc_nodeset *seeds);
+
 /* Records how many processes ran before the run, and are watched for their exit. */
 void tc_judge_set_watched(struct tc_judge *judge, uint32_t count);
 

@@ -100,6 +100,11 @@ void tc_judge_set_witnesses(struct tc_judge *judge, const struct tc_nodeset *wit
     judge->env.witnesses = *witnesses;
 }
 
+void tc_judge_set_seeds(struct tc_judge *judge, const struct tc_nodeset *seeds)
+{
+    judge->env.seeds = *seeds;
+}
+
 void tc_judge_set_watched(struct tc_judge *judge, uint32_t count)
 {
     judge->env.watched = count;

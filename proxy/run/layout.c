@@ -64,7 +64,7 @@ int tc_run_layout_open(struct tc_run *run, struct tc_error *err)
     const struct tc_topology *map = run->nodes.map;
     layout = (struct tc_layout){.find_replica = find_replica, .self = run};
     run->session.layout = &layout;
-    for (uint16_t node = 0; node < run->session.cluster.n; node++)
+    for (uint32_t node = 0; node < run->session.cluster.n; node++)
         if (tc_is_elsewhere(&run->scenario->cluster.nodes[node]))
             tc_nodeset_add(&layout.elsewhere, node);
     if (!map)
@@ -83,7 +83,10 @@ void tc_run_layout_tell_judge(const struct tc_run *run)
     const struct tc_topology *map = run->nodes.map;
     struct tc_nodeset witnesses = {0};
     char why[TC_TOPOLOGY_WHY_SIZE];
-    if (!map || !run->session.judge || tc_topology_can_judge(map, TC_TOPOLOGY_RULES, true, why))
+    if (!map || !run->session.judge)
+        return;
+    tc_judge_set_seeds(run->session.judge, &layout.seeds);
+    if (tc_topology_can_judge(map, TC_TOPOLOGY_RULES, true, why))
         return;
     tc_judge_links_hidden(run->session.judge, why);
     for (uint16_t node = 0; map->has_validator_set && node < map->replica_count; node++)

@@ -9,8 +9,8 @@
  * scripts. Call it once the keys of the cluster file are read. TC_EKEY: a key of the map cannot be used. */
 int tc_run_layout_open(struct tc_run *run, struct tc_error *err);
 
-/* Tells the judge which links are hidden, and whose answers count in place of the hidden validators'. Call it before
- * the first observation. */
+/* Tells the judge the seeds, which links are hidden, and whose answers count in place of the hidden validators'. Call
+ * it before the first observation. */
 void tc_run_layout_tell_judge(const struct tc_run *run);
 
 #endif

@@ -26,6 +26,19 @@ static void a_replica_that_stops_deciding_or_voting_breaks_its_claim(void **stat
     }
 }
 
+static void a_seed_owes_no_decision(void **state)
+{
+    for (uint32_t seed = 2; seed <= 3; seed++) {
+        struct chain c;
+        chain_init(&c);
+        chain_begin(&c);
+        tc_judge_set_seeds(c.b.judge, &(struct tc_nodeset){{1U << seed}});
+        chain_steps(&c, LONG_STEPS, OTHERS, ALL);
+        const enum tc_status status = bench_verdict(&c.b, "replica-progress");
+        assert_int_equal(status, seed == 3 ? TC_HOLDS : TC_VIOLATED);
+    }
+}
+
 static void the_end_waits_for_a_replica_that_was_cut_off(void **state)
 {
     enum { CATCHES_UP, NO_TIME, STUCK };
@@ -316,6 +329,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_that_stops_deciding_or_voting_breaks_its_claim),
+        cmocka_unit_test(a_seed_owes_no_decision),
         cmocka_unit_test(the_end_waits_for_a_replica_that_was_cut_off),
         cmocka_unit_test(the_end_waits_for_a_replica_with_a_machine_that_settles),
         cmocka_unit_test(a_final_loss_excuses_a_replica_until_it_has_caught_up),
