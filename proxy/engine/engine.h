@@ -167,12 +167,13 @@ struct tc_engine_config {
     const struct tc_handler *handler; /* NULL: no script */
     struct tc_ledger *ledger;         /* shared with the script layer, which signs through it; NULL without a script */
     uint64_t seed;
-    bool observe;       /* decode and observe every message; false and no handler: bytes are forwarded unframed */
-    bool broadcasts;    /* the world delivers the copies of a broadcast one after another: decode only the first */
-    bool nodes_untold;  /* process exits are not observable: a node without connections that refuses one is considered
-                           down */
-    bool awaits_links;  /* nodes reconnect by themselves after a cut, perhaps late: a link is healed once it is up again
-                         */
+    bool observe;      /* decode and observe every message; false and no handler: bytes are forwarded unframed */
+    bool broadcasts;   /* the world delivers the copies of a broadcast one after another: decode only the first */
+    bool nodes_untold; /* process exits are not observable: a node without connections that refuses one is considered
+                          down */
+    bool awaits_links; /* nodes reconnect by themselves after a cut, perhaps late: a link is healed once it is up again
+                        */
+    struct tc_nodeset elsewhere; /* replicas that may have links with each other which the engine does not carry */
     bool links_certain; /* no stranger can open a connection in a node's name: a missing hello proves nothing */
     bool can_dial_late; /* the world queues what is written to a far side that is still connecting; see whole.c */
     bool show_plain;    /* TC_ACT_PLAIN for encrypted connections */

@@ -90,6 +90,15 @@ void tc_engine_heal_client(struct tc_engine *e, const struct tc_message *m)
     e->faults_dirty |= healed;
 }
 
+/* Links that the engine does not carry suffer no fault, so they count as working. */
+static void add_unseen_links(const struct tc_nodeset *elsewhere, uint32_t n, struct tc_links *links)
+{
+    for (uint32_t a = 0; a < n; a++)
+        for (uint32_t b = 0; b < a && tc_nodeset_has(elsewhere, a); b++)
+            if (tc_nodeset_has(elsewhere, b))
+                tc_links_add(links, a, b);
+}
+
 /* Where replicas pass on what others sent and not every two have a link, as behind sentries, adds those that working
  * links do not join to the rest. The links of a node that exits must be dialled again, like those that were cut. */
 static void add_unreachable(struct tc_engine *e, uint32_t n)
@@ -104,7 +113,9 @@ static void add_unreachable(struct tc_engine *e, uint32_t n)
         e->away_any = true;
         tc_engine_quiet_await(e);
     }
-    tc_links_unreachable(&e->linked, broken, n, set ? set->of : NULL, &e->faults.liveness);
+    struct tc_links links = e->linked;
+    add_unseen_links(&e->config.elsewhere, n, &links);
+    tc_links_unreachable(&links, broken, n, set ? set->of : NULL, &e->faults.liveness);
 }
 
 /* Adds the replicas that are still starting, after tc_engine_machine_faults. False: there are none. */

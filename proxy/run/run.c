@@ -2,6 +2,7 @@
  * reverse. */
 #include "internal.h"
 #include "layout.h"
+#include "lua/host/api/layout.h"
 #include "lua/host/config/overrides.h"
 #include "outcome.h"
 #include "proxy/base/files/files.h"
@@ -58,6 +59,7 @@ static void set_engine(void *self, struct tc_engine_config *config)
     config->transport = (struct tc_engine_transport){config->protocol->transport, &run->nodes, tc_run_peers_configure};
     config->observe = !request->pass_through;
     config->verify_all = request->verify_all;
+    config->elsewhere = run->session.layout->elsewhere;
     config->pace_ns = request->world->has_machines ? run->attack.pace_ns : 0;
     if (run->world->set_engine)
         run->world->set_engine(run, config);

@@ -75,12 +75,27 @@ static void test_without_gossip_only_the_node_that_is_down_counts(void **state)
     fixture_end(&f);
 }
 
+/* Replica 0 has a link with replica 1, and the others have none that turncoat carries. */
+static void test_replicas_elsewhere_reach_each_other(void **state)
+{
+    for (int is_elsewhere = 0; is_elsewhere < 2; is_elsewhere++) {
+        struct fixture f;
+        fixture_init(&f);
+        f.config.awaits_links = f.protocol.gossips = true;
+        f.config.elsewhere.words[0] = is_elsewhere ? 0x0e : 0;
+        attack_on_link(&f, 0, 0, 1);
+        assert_int_equal(after_event(&f, TC_EV_NODE_EXIT, 0), is_elsewhere ? 0x08 : 0x0c);
+        fixture_end(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_heaviest_connected_group_is_reachable),
         cmocka_unit_test(test_replicas_behind_a_relay_are_unreachable_until_they_dial_it_again),
         cmocka_unit_test(test_without_gossip_only_the_node_that_is_down_counts),
+        cmocka_unit_test(test_replicas_elsewhere_reach_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -358,25 +358,6 @@ static void only_the_links_of_the_map_must_come_up(void **state)
     }
 }
 
-static void a_halt_accuses_no_replica_if_the_hub_is_down(void **state)
-{
-    struct world w;
-    char text[TC_RUN_LINK_TEXT_MAX];
-    for (uint16_t down = 0; down <= 1; down++) {
-        open_star(&w, 3);
-        bench_request(&w.bench, 128, 1, true);
-        phase(&w, TC_RUN_DURING);
-        bench_down(&w.bench, down);
-        tc_run_links_observe(&w.run.checks, &(struct tc_observation){.kind = TC_OBS_FAULTS, .faults = w.bench.faults},
-                             text);
-        w.bench.now_ns += UINT64_C(100000000000);
-        phase(&w, TC_RUN_ENDED);
-        tc_run_links_end(&w.run.checks);
-        assert_int_equal(bench_finish(&w.bench, "bounded-recovery")->status, down == 0 ? TC_INCONCLUSIVE : TC_VIOLATED);
-        close_world(&w);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -391,7 +372,6 @@ int main(void)
         cmocka_unit_test(a_validator_that_is_behind_is_inconclusive),
         cmocka_unit_test(validators_that_start_with_the_attack_are_not_behind),
         cmocka_unit_test(only_the_links_of_the_map_must_come_up),
-        cmocka_unit_test(a_halt_accuses_no_replica_if_the_hub_is_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,7 +55,6 @@ static void a_lone_sentry_is_a_hub(void **state)
     assert_true(can_judge(TC_TOPOLOGY_RULES));
     assert_false(tc_topology_is_hub(&map, 0) || tc_topology_is_hub(&map, 4));
     assert_true(tc_topology_is_hub(&map, 1));
-    assert_true(tc_topology_is_cut(&map, &(struct tc_nodeset){{1U << 4 | 1U << 5}}));
     make_map("VVVVS", "04 41 42 12 23 31");
     assert_true(tc_topology_is_hub(&map, 4));
 }
@@ -90,7 +89,7 @@ static void one_validator_is_judged_by_the_signed_commits(void **state)
     assert_false(can_judge(TC_TOPOLOGY_RULES));
     assert_false(tc_topology_can_judge(&map, TC_TOPOLOGY_AGREEMENT, false, why));
     assert_true(tc_topology_is_hub(&map, 0));
-    assert_false(tc_topology_is_cut(&map, &(struct tc_nodeset){{1}}) || tc_topology_is_heard(&map, 1));
+    assert_false(tc_topology_is_heard(&map, 1));
     assert_int_equal(tc_topology_count_bearable(&map), 1);
 
     make_map("Vpp|vvv", "01 02");

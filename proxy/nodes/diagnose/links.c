@@ -39,7 +39,6 @@ struct tc_run_links {
     struct link *links;     /* [a * n + b], a < b */
     struct tc_links mapped; /* those of the map that turncoat is to read */
     bool has_unknown_signers;
-    bool was_split;    /* the faulty replicas were at some time the only connection between two correct validators */
     bool was_attacked; /* an attack that begins again has waited for all replicas */
     struct tc_run_network network;
 };
@@ -344,9 +343,6 @@ bool tc_run_links_observe(struct tc_run_checks *checks, const struct tc_observat
         return handle_broken(checks, o, text);
     case TC_OBS_BYPASS:
         return handle_bypass(checks, o, text);
-    case TC_OBS_FAULTS:
-        checks->links->was_split |= checks->nodes->map && tc_topology_is_cut(checks->nodes->map, &o->faults.liveness);
-        return false;
     case TC_OBS_PHASE:
         if (checks->session->judge && (o->phase.phase == TC_RUN_DURING || o->phase.phase == TC_RUN_ENDED))
             check_hidden(checks);
@@ -388,8 +384,6 @@ void tc_run_links_end(struct tc_run_checks *checks)
     char text[TC_RUN_LINK_TEXT_MAX];
     if (links && !links->was_attacked) /* the run may have ended before all links were taken over */
         check_hidden(checks);
-    if (links && links->was_split)
-        tc_judge_excuse(checks->session->judge, "correct validators were connected only through faulty replicas");
     for (uint32_t at = 0; links && at < links->n * links->n; at++) {
         if (!links->links[at].unfinished || links->links[at].was_up || links->links[at].reported)
             continue;

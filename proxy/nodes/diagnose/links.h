@@ -17,7 +17,7 @@ bool tc_run_links_known(void *checks);
  * more. */
 bool tc_run_links_missing(struct tc_run_checks *checks, uint32_t *at, char text[static TC_RUN_LINK_TEXT_MAX]);
 /* Call before the verdict: the run is inconclusive if a peer of an external cluster accepted connections but never
- * completed a handshake. A halt accuses no replica if the faulty ones have cut the cluster's map in two. */
+ * completed a handshake. */
 void tc_run_links_end(struct tc_run_checks *checks);
 void tc_run_links_close(struct tc_run_checks *checks);
 

@@ -1,7 +1,5 @@
 #include "sight.h"
 
-#include "proxy/base/nodeset.h"
-
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -37,7 +35,7 @@ bool tc_topology_is_heard(const struct tc_topology *map, uint16_t node)
     return false;
 }
 
-/* ---- cuts ---- */
+/* ---- cut vertices ---- */
 
 /* Disjoint sets of nodes. */
 struct components {
@@ -57,14 +55,8 @@ static void join_nodes(struct components *c, uint16_t a, uint16_t b)
     c->parents[root] = find_root(c, b);
 }
 
-static bool has_replica(const struct tc_topology *map, const struct tc_nodeset *set, uint16_t node)
-{
-    return node < map->replica_count && tc_nodeset_has(set, node);
-}
-
-/* The groups of connected validators outside `cut`, if the nodes of `removed` had no links. */
-static uint32_t count_groups(const struct tc_topology *map, const struct tc_nodeset *cut,
-                             const struct tc_nodeset *removed)
+/* The groups of connected validators other than `node`, with its links or without them. */
+static uint32_t count_groups(const struct tc_topology *map, uint16_t node, bool has_its_links)
 {
     struct components c;
     bool is_counted[OUTSIDE + 1] = {0};
@@ -72,14 +64,13 @@ static uint32_t count_groups(const struct tc_topology *map, const struct tc_node
     for (uint16_t i = 0; i <= OUTSIDE; i++)
         c.parents[i] = i;
     for (uint16_t i = 0; i < map->node_count; i++)
-        if (!map->nodes[i].has_all_links && !has_replica(map, removed, i))
+        if (!map->nodes[i].has_all_links && (has_its_links || i != node))
             join_nodes(&c, i, OUTSIDE);
     for (const struct tc_topology_link *link = map->links; link < map->links + map->link_count; link++)
-        if (!has_seed(map, link) && !has_replica(map, removed, link->ends[0]) &&
-            !has_replica(map, removed, link->ends[1]))
+        if (!has_seed(map, link) && (has_its_links || !has_end(link, node)))
             join_nodes(&c, link->ends[0], link->ends[1]);
     for (uint16_t i = 0; i < map->node_count; i++) {
-        if (has_replica(map, cut, i) || map->nodes[i].power == 0)
+        if (i == node || map->nodes[i].power == 0)
             continue;
         const uint16_t root = find_root(&c, i);
         count += !is_counted[root];
@@ -88,20 +79,19 @@ static uint32_t count_groups(const struct tc_topology *map, const struct tc_node
     return count;
 }
 
-bool tc_topology_is_cut(const struct tc_topology *map, const struct tc_nodeset *replicas)
+/* Nodes with unknown links may all be connected with each other, and count as if they were. */
+static bool is_cut_vertex(const struct tc_topology *map, uint16_t node)
 {
-    return count_groups(map, replicas, replicas) > count_groups(map, replicas, &(struct tc_nodeset){0});
+    assert(node < map->node_count);
+    return count_groups(map, node, false) > count_groups(map, node, true);
 }
 
 bool tc_topology_is_hub(const struct tc_topology *map, uint16_t node)
 {
-    struct tc_nodeset alone = {0};
     bool has_other_link = false;
-    assert(node < map->replica_count);
-    tc_nodeset_add(&alone, node);
     for (const struct tc_topology_link *link = map->links; link < map->links + map->link_count; link++)
         has_other_link |= tc_topology_is_read(map, link) && !has_end(link, node);
-    return (!has_other_link && tc_topology_is_heard(map, node)) || tc_topology_is_cut(map, &alone);
+    return (!has_other_link && tc_topology_is_heard(map, node)) || is_cut_vertex(map, node);
 }
 
 uint32_t tc_topology_count_bearable(const struct tc_topology *map)

@@ -29,12 +29,8 @@ bool tc_topology_is_read(const struct tc_topology *map, const struct tc_topology
 /* True if the node has such a link. */
 bool tc_topology_is_heard(const struct tc_topology *map, uint16_t node);
 
-/* True if two other validators are connected only through these replicas. Nodes with unknown links may all be connected
- * with each other, and count as if they were. */
-bool tc_topology_is_cut(const struct tc_topology *map, const struct tc_nodeset *replicas);
-
-/* True if the replica alone is such a cut, or if it is an end of every link that is read. If it passed on nothing,
- * turncoat could not see the others go on. */
+/* True if two other validators are connected only through this node, or if it is an end of every link that is read. If
+ * it passed on nothing, turncoat could not see the others go on. */
 bool tc_topology_is_hub(const struct tc_topology *map, uint16_t node);
 
 /* How many validators may be faulty: fewer than a third of them, but one if any has less than a third of the power. */
