@@ -110,7 +110,8 @@ static void report_breach(struct tc_oracle *o, uint16_t node, const struct stamp
         return;
     o->has_reported[breach][is_expected] = true;
     tc_finding_begin(&f, &tc_oracle_block_time, stamp->seen_ns, causes[breach]);
-    tc_nodeset_add(&f.suspects, node);
+    if (tc_oracle_judges(o->env, node)) /* the judge would drop a finding against a witness that is a traitor */
+        tc_nodeset_add(&f.suspects, node);
     f.has_sequence = true;
     f.sequence = stamp->sequence;
     struct tc_text t = tc_text_begin(f.text, sizeof f.text);
@@ -176,7 +177,7 @@ static void block_time_observe(struct tc_oracle *o, const struct tc_observation 
         return;
     if (observation->kind == TC_OBS_CLOCK && observation->clock.carried_ns == 0)
         o->wrong_until_ns[observation->node] = observation->clock.is_wrong ? TC_NEVER_NS : observation->time_ns;
-    else if (!tc_oracle_judges(o->env, observation->node))
+    else if (!tc_oracle_believes(o->env, observation->node))
         return;
     else if (observation->kind == TC_OBS_CLOCK)
         judge_time(o, observation);
