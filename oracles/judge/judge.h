@@ -136,7 +136,7 @@ void tc_judge_set_resigned(struct tc_judge *judge, uint16_t node, bool has_resig
  * call's `why` is copied. */
 void tc_judge_unsure(struct tc_judge *judge, const char *why);
 
-/* Opens the claim "run", "traffic", "description" or "thresholds", since a part of the run was not checked. The first
+/* Opens the claim "run", "traffic", "description", "thresholds" or "restoration", which no oracle judges. The first
  * `why` of each name is copied; NULL or "" opens nothing. */
 void tc_judge_leave_open(struct tc_judge *judge, const char *name, const char *why);
 

@@ -416,6 +416,15 @@ static void set_sentence_parts(json_t *result, const struct tc_report_input *inp
         tc_json_set(result, "bound", tc_json_text(summary->bound));
 }
 
+static void set_validators(json_t *result, const struct tc_recorder *r, const struct tc_protocol *protocol,
+                           const struct tc_run_info *info)
+{
+    const uint32_t voters = info->cluster ? tc_cluster_voters(info->cluster) : 0;
+    json_t *validators = tc_members_seen_json(r->members, protocol, voters);
+    if (validators)
+        tc_json_set(result, "validators", validators);
+}
+
 static void set_notes(json_t *result, const struct tc_run_info *info)
 {
     tc_json_set(result, "notes", json_array());
@@ -553,10 +562,8 @@ json_t *tc_result_build(struct tc_recorder *r, const struct tc_report_input *inp
         tc_json_set(result, "links", tc_json_text(info->links));
     if (info->signatures)
         tc_json_set(result, "signatures", make_signatures(info));
-    const uint32_t voters = info->cluster ? tc_cluster_voters(info->cluster) : 0;
-    json_t *validators = r ? tc_members_seen_json(r->members, protocol, voters) : NULL;
-    if (validators)
-        tc_json_set(result, "validators", validators);
+    if (r)
+        set_validators(result, r, protocol, info);
     tc_json_set(result, "environment", make_environment(r));
     set_notes(result, info);
     if (info->partial && *info->partial)

@@ -98,7 +98,7 @@ bool tc_script_lacks(const struct tc_protocol *protocol, const struct tc_script_
 bool tc_script_does(const struct tc_script_info *info, unsigned action);
 bool tc_script_needs(const struct tc_script_info *info, uint32_t traits);
 
-/* Whom the attack would name as traitors if it began now. */
+/* The traitors that the attack would name if it began now. */
 struct tc_script_forecast {
     struct tc_nodeset traitors;
     bool is_certain; /* false: the choice depends on the state of the cluster, such as its leader */

@@ -110,7 +110,7 @@ static void join_containers(struct tc_services *services)
         }
 }
 
-/* A replica whose files cannot be read speaks the protocol of those with which it is connected. */
+/* A replica with unreadable files speaks the protocol of those with which it is connected. */
 static void share_protocol(struct tc_services *services, struct tc_service *service)
 {
     struct tc_program *own = &service->program;

@@ -98,7 +98,7 @@ static bool is_lasting_peer(const struct tc_topology *map, uint16_t node)
     return false;
 }
 
-/* The peers come first, because a run must stand on their links. Then come the validators, whose votes it must know. */
+/* The peers come first, because a run must stand on their links. Then come the validators, for their votes. */
 static void add_remotes(struct tc_discovered_cluster *cluster)
 {
     const struct tc_topology *map = cluster->map;

@@ -1,4 +1,4 @@
-/* A single program whose output the user sees. */
+/* A single program that prints to the terminal. */
 #ifndef TC_JOBS_FOREGROUND_H
 #define TC_JOBS_FOREGROUND_H
 

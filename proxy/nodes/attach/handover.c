@@ -344,7 +344,7 @@ static bool has_stage(enum tc_order_stage stage)
     return false;
 }
 
-/* A node whose dials were refused dials again only after a pause, which the link should not spend closed. */
+/* After a refusal, a node dials again only after a pause, which the link should not spend closed. */
 static bool is_dial_near(const struct link *link, uint64_t now_ns)
 {
     const uint64_t pause_ns = link->pause_ns > BACK_OFF_NS ? link->pause_ns : RETRY_NS;

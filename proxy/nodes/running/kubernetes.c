@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SHELL_IMAGE "busybox:1.37" /* for a replica whose own image has no shell */
+#define SHELL_IMAGE "busybox:1.37" /* if the replica's own image has no shell */
 #define LOOK_MS     300            /* between two looks at a container that starts */
 #define LOOKS_MAX   200
 #define OPTION_SIZE (TC_LOCATION_PART_MAX + 32)

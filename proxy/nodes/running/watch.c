@@ -23,7 +23,7 @@
 
 /* ---- the process ---- */
 
-/* The report waits for the end of the container, whose engine knows more, and for the last words of a crash. Otherwise
+/* The report waits for the end of the container, as its engine knows more, and for the last words of a crash. Otherwise
  * it must precede the lines of the next process. */
 static uint64_t find_exit_delay_ns(const struct tc_running_replica *replica)
 {

@@ -54,7 +54,7 @@ static bool is_other_end(const struct tc_topology_socket *dialled, const struct 
     return !is_loopback;
 }
 
-/* One port may be the source of several connections. Then the one counts whose destination is unchanged. */
+/* One port may be the source of several connections. Then the one with an unchanged destination counts. */
 static struct tc_topology_socket *find_other_end(struct tc_topology_sockets sockets,
                                                  const struct tc_topology_socket *dialled, bool is_masqueraded)
 {

@@ -46,7 +46,7 @@ static uint16_t find_root(uint16_t *parents, uint16_t node)
     return node;
 }
 
-/* The cluster decides, so the nodes whose links are not all known count as connected with each other. */
+/* The cluster decides, so the nodes with unknown links count as connected with each other. */
 static struct reach measure_gossip(const struct trial *trial)
 {
     const struct tc_topology *map = trial->map;

@@ -178,7 +178,7 @@ static bool sees_quorums(const struct tc_topology *map, char why[static TC_TOPOL
     return false;
 }
 
-/* The replicas whose decisions may be read, if any can be. A log is in reach with its replica. */
+/* The replicas with decisions to read, if any can be read. A log is in reach with its replica. */
 static uint32_t count_reporters(const struct tc_topology *map)
 {
     uint32_t count = 0;

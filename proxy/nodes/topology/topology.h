@@ -1,4 +1,4 @@
-/* The map of a running cluster: its nodes with their roles and powers, the links that exist, and who dials each link
+/* The map of a running cluster: its nodes with their roles and powers, the links that exist, and which end dials each
  * again. It is plain data, and this folder does no I/O. proxy/nodes/mapping/ makes a map by only reading.
  *
  * The first nodes are the replicas of the cluster file, under their numbers. The others are only known from them: their

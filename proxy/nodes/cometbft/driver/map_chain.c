@@ -50,7 +50,7 @@ static int ask_validators(struct tc_crawl *crawl, uint16_t node, struct tc_error
     return status;
 }
 
-/* The node that is furthest ahead, of those whose RPC answers. TC_TOPOLOGY_NONE: each was tried. */
+/* The node that is furthest ahead, of those that answer by RPC. TC_TOPOLOGY_NONE: each was tried. */
 static uint16_t choose_source(const struct tc_topology *map, const bool is_tried[static TC_TOPOLOGY_NODES_MAX])
 {
     uint16_t best = TC_TOPOLOGY_NONE;
