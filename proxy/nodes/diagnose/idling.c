@@ -23,7 +23,9 @@ void tc_run_idling_observe(struct tc_run_checks *checks, const struct tc_observa
     if (!checks->nodes->world->has_processes || !checks->nodes->driver->settings)
         return;
     const bool is_first_phase = o->kind == TC_OBS_PHASE && !idling->has_phase;
-    if (is_first_phase) /* an error was reported when they were first read */
+    /* Replicas that turncoat has started have their processes only now. Those of a running cluster were read before,
+     * and a step must not wait for a relay. An error was reported at the first reading. */
+    if (is_first_phase && !checks->nodes->is_running)
         (void)tc_run_settings(checks->nodes, NULL);
     if (is_first_phase || !idling->has_begun) {
         idling->is_assumed = !cluster->waits_for_work && tc_run_may_idle(checks->nodes);
