@@ -142,7 +142,7 @@ static void test_a_traitor_with_a_third_proves_nothing(void **state)
 {
     tc_nodeset_add(&ledger.expendable, DELTA);
     set_traitor(DELTA);
-    expect_refusal(TC_EPOINTLESS, "With delta, it has 34 %");
+    expect_refusal(TC_EPOINTLESS, "and delta has 34 %");
     expect_refusal(TC_EPOINTLESS, "Make alpha, bravo or charlie the traitor");
     ledger.beyond_meant = true;
     expect_words(get_plan(), "delta will be punished");

@@ -147,10 +147,9 @@ static int check_power(const struct tc_topology *map, const struct tc_intent *in
     const uint64_t power = sum_powers(map, &traitors);
     if (!map->has_validator_set || tc_nodeset_empty(&traitors) || (power > 0 && is_bearable(map, intent, power)))
         return 0;
-    tc_text_add(&t, UNTOUCHED "the attack would prove nothing. With ");
+    tc_text_add(&t, UNTOUCHED "the attack would prove nothing. Traitors need some power, but less than a third, and ");
     add_names(map, &traitors, " and ", &t);
-    tc_text_add(&t, ", it has %u %% of the power, and it needs more than none but less than a third. ",
-                measure_share(map, power));
+    tc_text_add(&t, " %s %u %%. ", tc_nodeset_count(&traitors) == 1 ? "has" : "have", measure_share(map, power));
     if (tc_nodeset_empty(&candidates)) {
         tc_text_add(&t, "No validator in reach has such a share, so give turncoat the location of one");
     } else {
@@ -273,7 +272,8 @@ static void describe_links(const struct tc_topology *map, struct tc_text *text)
 {
     uint32_t count = 0, later = 0, unknown = 0;
     for (const struct tc_topology_link *link = map->links; link < map->links + map->link_count; link++) {
-        if (!tc_order_is_taken(map, link))
+        /* A seed's own connections come and go, and nothing waits for them. */
+        if (!tc_order_is_taken(map, link) || map->nodes[link->ends[0]].role == TC_TOPOLOGY_SEED)
             continue;
         count++;
         later += link->redial[find_dialler(link)] == TC_REDIAL_LATER;

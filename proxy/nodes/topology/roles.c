@@ -18,12 +18,12 @@ static uint16_t find_peer(const struct tc_topology *map, const struct tc_topolog
     return map->nodes[peer].role == TC_TOPOLOGY_SEED ? TC_TOPOLOGY_NONE : peer;
 }
 
+/* A peer that has not told its key may be another sentry. */
 static bool is_behind_sentries(const struct tc_topology *map, uint16_t validator)
 {
     for (uint32_t i = 0; i < map->link_count; i++) {
         const uint16_t peer = find_peer(map, &map->links[i], validator);
-        if (peer != TC_TOPOLOGY_NONE && map->nodes[peer].role != TC_TOPOLOGY_FOLLOWER &&
-            map->nodes[peer].role != TC_TOPOLOGY_SENTRY)
+        if (peer != TC_TOPOLOGY_NONE && map->nodes[peer].role == TC_TOPOLOGY_VALIDATOR)
             return false;
     }
     return map->nodes[validator].has_all_links;
@@ -41,7 +41,7 @@ static void mark_sentries(struct tc_topology *map, uint16_t validator)
 {
     for (uint32_t i = 0; i < map->link_count; i++) {
         const uint16_t peer = find_peer(map, &map->links[i], validator);
-        if (peer != TC_TOPOLOGY_NONE && !is_dead_end(map, peer))
+        if (peer != TC_TOPOLOGY_NONE && map->nodes[peer].role == TC_TOPOLOGY_FOLLOWER && !is_dead_end(map, peer))
             map->nodes[peer].role = TC_TOPOLOGY_SENTRY;
     }
 }
