@@ -57,6 +57,7 @@ static void read_network(struct tc_slice text)
         (tc_cometbft_genesis_validators(text, &set) && set.count == 0) ||
         (tc_cometbft_list_find(text, &address, id) && !tc_cometbft_list_has(text, id)))
         abort();
+    (void)tc_cometbft_commit_parse(text, &set);
     (void)tc_cometbft_block_interval_ns(text);
     free(tc_cometbft_book_parse(text));
 }

@@ -76,6 +76,17 @@ static void test_the_usual_interval_ignores_genesis_and_a_halt(void **state)
     assert_int_equal(tc_cometbft_block_interval_ns(quote("{'result':{'block_metas':[" LATER FIRST_TWO)), 2000000000);
 }
 
+static void test_a_commit_tells_its_signers(void **state)
+{
+    static struct tc_cometbft_validators set = {.count = 2, .list = {{.address = "AA"}, {.address = "BB"}}};
+    assert_false(tc_cometbft_commit_parse(quote("{'error':{}}"), &set));
+    assert_true(tc_cometbft_commit_parse(quote("{'result':{'signed_header':{'commit':{'signatures':["
+                                               "{'validator_address':''},{'validator_address':'BB'}]}}}}"),
+                                         &set));
+    assert_false(set.list[0].has_signed);
+    assert_true(set.list[1].has_signed);
+}
+
 static void test_a_list_tells_the_only_id_at_an_address(void **state)
 {
     char id[TC_IDENTITY_ID_SIZE];
@@ -157,6 +168,7 @@ int main(void)
         cmocka_unit_test(test_pages_of_validators_have_one_height),
         cmocka_unit_test(test_the_usual_interval_ignores_genesis_and_a_halt),
         cmocka_unit_test(test_a_list_tells_the_only_id_at_an_address),
+        cmocka_unit_test(test_a_commit_tells_its_signers),
         cmocka_unit_test(test_the_settings_tell_who_dials_again),
         cmocka_unit_test(test_a_dialler_out_of_reach_shows_what_it_will_do),
     };

@@ -138,6 +138,18 @@ static void test_a_traitor_that_is_chosen_later(void **state)
     expect_words(get_plan(), "The traitor bravo has 24 %");
 }
 
+static void test_a_validator_that_is_down_counts_as_faulty(void **state)
+{
+    tc_nodeset_add(&ledger.expendable, ALPHA);
+    add_node("echo", TC_TOPOLOGY_VALIDATOR, 30);
+    map.nodes[4].is_absent = true;
+    expect_words(get_plan(), "Validators with 23 % of the power sign no blocks");
+    map.nodes[4].power = 32;
+    expect_refusal(TC_EPOINTLESS, "alpha has 9 %. Validators with 24 % sign no blocks, and count as faulty too. Start");
+    map.nodes[4].is_absent = false;
+    expect_words(get_plan(), "alpha will be punished");
+}
+
 static void test_a_traitor_with_a_third_proves_nothing(void **state)
 {
     tc_nodeset_add(&ledger.expendable, DELTA);
@@ -198,6 +210,7 @@ int main(void)
         cmocka_unit_test_setup(test_what_is_not_punished_needs_no_consent, make_mesh),
         cmocka_unit_test_setup(test_a_traitor_that_is_chosen_later, make_mesh),
         cmocka_unit_test_setup(test_a_traitor_with_a_third_proves_nothing, make_mesh),
+        cmocka_unit_test_setup(test_a_validator_that_is_down_counts_as_faulty, make_mesh),
         cmocka_unit_test_setup(test_links_must_come_back, make_mesh),
         cmocka_unit_test_setup(test_only_required_claims_must_be_judged, make_mesh),
         cmocka_unit_test_setup(test_no_consent_is_asked_for_an_attack_without_a_verdict, make_mesh),

@@ -208,8 +208,26 @@ bool tc_cometbft_validators_parse(struct tc_slice body, struct tc_cometbft_valid
         if (key.len == 0 || power == 0 || power > TC_POWER_MAX - sum)
             return false;
         sum += power;
+        tc_rpc_copy(json_array_get(list, i), "address", set->list[set->count].address, sizeof set->list->address);
+        set->list[set->count].has_signed = false;
         set->list[set->count].key = key;
         set->list[set->count++].power = power;
+    }
+    return true;
+}
+
+/* The entry of an absent validator has no address. */
+bool tc_cometbft_commit_parse(struct tc_slice body, struct tc_cometbft_validators *set)
+{
+    json_auto_t *root = parse_text(body);
+    const json_t *header = json_object_get(json_object_get(root, "result"), "signed_header");
+    const json_t *list = json_object_get(json_object_get(header, "commit"), "signatures");
+    if (json_array_size(list) == 0 || json_array_size(list) > TC_COMETBFT_VALIDATORS_MAX)
+        return false;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *address = tc_rpc_text(json_array_get(list, i), "validator_address");
+        for (size_t k = 0; address[0] && k < set->count; k++)
+            set->list[k].has_signed |= strcmp(set->list[k].address, address) == 0;
     }
     return true;
 }

@@ -1,5 +1,5 @@
-/* Reads what a CometBFT node says about its network: the answers to /status, /net_info, /validators and /blockchain,
- * its genesis file and its address book. No I/O. All of it is untrusted. */
+/* Reads what a CometBFT node says about its network: the answers to /status, /net_info, /validators, /commit and
+ * /blockchain, its genesis file and its address book. No I/O. All of it is untrusted. */
 #ifndef TC_COMETBFT_NETWORK_H
 #define TC_COMETBFT_NETWORK_H
 
@@ -41,7 +41,9 @@ struct tc_cometbft_validators {
     size_t count;
     struct {
         struct tc_signer_key key;
-        uint64_t power; /* at least 1 */
+        uint64_t power;                            /* at least 1 */
+        char address[2 * TC_KEY_ADDRESS_SIZE + 1]; /* in hexadecimal; "" in the genesis file */
+        bool has_signed;                           /* one of the commits that were parsed */
     } list[TC_COMETBFT_VALIDATORS_MAX];
 };
 
@@ -50,6 +52,8 @@ bool tc_cometbft_status_parse(struct tc_slice body, struct tc_cometbft_status *s
 bool tc_cometbft_peers_parse(struct tc_slice body, struct tc_cometbft_peers *peers);
 /* Appends a page that is not empty to `set`, which is zeroed before the first one. It sets `total` in any case. */
 bool tc_cometbft_validators_parse(struct tc_slice body, struct tc_cometbft_validators *set);
+/* Marks the validators of `set` that have signed this commit. */
+bool tc_cometbft_commit_parse(struct tc_slice body, struct tc_cometbft_validators *set);
 /* Replaces the content of `set`. False: the file names no validator that can be read. */
 bool tc_cometbft_genesis_validators(struct tc_slice text, struct tc_cometbft_validators *set);
 

@@ -47,9 +47,19 @@ static unsigned measure_share(const struct tc_topology *map, uint64_t power)
     return total > 0 ? (unsigned)(100 * (long double)power / (long double)total) : 0;
 }
 
+/* Of the validators that are down. They are faulty already, and leave less room for traitors. */
+static uint64_t sum_absent(const struct tc_topology *map)
+{
+    uint64_t power = 0;
+    for (uint16_t node = 0; node < map->node_count; node++)
+        power += map->nodes[node].is_absent ? map->nodes[node].power : 0;
+    return power;
+}
+
 static bool is_bearable(const struct tc_topology *map, const struct tc_intent *intent, uint64_t power)
 {
-    return intent->ledger->beyond_meant || !map->has_validator_set || 3 * power < tc_topology_total_power(map);
+    return intent->ledger->beyond_meant || !map->has_validator_set ||
+           3 * (power + sum_absent(map)) < tc_topology_total_power(map);
 }
 
 /* The validators that could be the only traitor. */
@@ -150,7 +160,12 @@ static int check_power(const struct tc_topology *map, const struct tc_intent *in
     tc_text_add(&t, UNTOUCHED "the attack would prove nothing. Traitors need some power, but less than a third, and ");
     add_names(map, &traitors, " and ", &t);
     tc_text_add(&t, " %s %u %%. ", tc_nodeset_count(&traitors) == 1 ? "has" : "have", measure_share(map, power));
-    if (tc_nodeset_empty(&candidates)) {
+    if (sum_absent(map) > 0)
+        tc_text_add(&t, "Validators with %u %% sign no blocks, and count as faulty too. ",
+                    measure_share(map, sum_absent(map)));
+    if (tc_nodeset_empty(&candidates) && sum_absent(map) > 0) {
+        tc_text_add(&t, "Start them again");
+    } else if (tc_nodeset_empty(&candidates)) {
         tc_text_add(&t, "No validator in reach has such a share, so give turncoat the location of one");
     } else {
         tc_text_add(&t, "Make ");
@@ -245,6 +260,8 @@ static void describe_nodes(const struct tc_topology *map, struct tc_text *text)
         separator = ", ";
     }
     tc_text_add(text, ".");
+    if (sum_absent(map) > 0)
+        tc_text_add(text, " Validators with %u %% of the power sign no blocks.", measure_share(map, sum_absent(map)));
 }
 
 static void describe_traitors(const struct tc_topology *map, const struct tc_intent *intent, struct tc_text *text)

@@ -37,6 +37,7 @@ struct tc_topology_node {
     bool is_in_reach;             /* it has a relay, or runs on this machine: all its links are in the map */
     bool has_all_links;           /* in reach, or its RPC has listed its peers */
     bool has_guessed_port;        /* only its IP address was seen, and the port is that of its peer */
+    bool is_absent;               /* a validator that has not signed the latest blocks, and that no node has seen */
     bool has_rpc;                 /* its RPC has answered */
     bool refuses_duplicate_ip;    /* it takes one peer for each IP address, and dials no address that has one */
 };

@@ -9,6 +9,7 @@
 
 #define PAGE_SIZE   100 /* validators; CometBFT gives no more at once */
 #define SOURCES_MAX 3   /* nodes that are asked, if the earlier ones fail */
+#define COMMITS     5   /* that a validator must have missed to count as absent */
 #define GENESIS_MAX ((size_t)16 << 20)
 
 /* ---- by RPC ---- */
@@ -47,6 +48,27 @@ static int ask_validators(struct tc_crawl *crawl, uint16_t node, struct tc_error
     if (status == 0 && set->total > TC_COMETBFT_VALIDATORS_MAX)
         return tc_error_set(err, TC_ELIMIT, "expected a chain with at most %d validators, found %" PRIu64,
                             TC_COMETBFT_VALIDATORS_MAX, set->total);
+    return status;
+}
+
+/* Sets `is_read` if the node has told the signers of each of the latest blocks. */
+static int ask_commits(struct tc_crawl *crawl, uint16_t node, bool *is_read, struct tc_error *err)
+{
+    const uint64_t height = crawl->map->nodes[node].height;
+    struct tc_fetch fetches[COMMITS];
+    *is_read = height > COMMITS;
+    if (!*is_read)
+        return 0;
+    for (uint64_t i = 0; i < COMMITS; i++) {
+        char path[48];
+        (void)snprintf(path, sizeof path, "commit?height=%" PRIu64, height - i);
+        fetches[i] = tc_crawl_request(crawl, node, path);
+    }
+    const int status = tc_mapping_fetch(crawl->mapping, fetches, COMMITS, err);
+    for (size_t i = 0; i < COMMITS; i++) {
+        *is_read &= tc_cometbft_commit_parse(tc_crawl_body(&fetches[i]), &crawl->validators);
+        free(fetches[i].body);
+    }
     return status;
 }
 
@@ -110,7 +132,17 @@ static uint16_t find_holder(struct tc_topology *map, uint16_t count, const struc
     return holder;
 }
 
-static int assign_powers(struct tc_topology *map, const struct tc_cometbft_validators *set, struct tc_error *err)
+/* A fast chain leaves a slow validator out of its commits, so one that is connected does not count as absent. */
+static bool is_seen(const struct tc_topology *map, uint16_t node)
+{
+    for (uint32_t i = 0; i < map->link_count; i++)
+        if (map->links[i].ends[0] == node || map->links[i].ends[1] == node)
+            return true;
+    return false;
+}
+
+static int assign_powers(struct tc_topology *map, const struct tc_cometbft_validators *set, bool has_commits,
+                         struct tc_error *err)
 {
     const uint16_t count = map->node_count;
     for (size_t i = 0; i < set->count; i++) {
@@ -122,6 +154,7 @@ static int assign_powers(struct tc_topology *map, const struct tc_cometbft_valid
                                 TC_TOPOLOGY_NODES_MAX);
         map->nodes[node].key = set->list[i].key;
         map->nodes[node].power = set->list[i].power;
+        map->nodes[node].is_absent = has_commits && !set->list[i].has_signed && !is_seen(map, node);
     }
     return 0;
 }
@@ -129,7 +162,7 @@ static int assign_powers(struct tc_topology *map, const struct tc_cometbft_valid
 int tc_crawl_read_chain(struct tc_crawl *crawl, struct tc_error *err)
 {
     struct tc_topology *map = crawl->map;
-    bool is_tried[TC_TOPOLOGY_NODES_MAX] = {false};
+    bool is_tried[TC_TOPOLOGY_NODES_MAX] = {false}, has_commits = false;
     for (int tries = 0; tries < SOURCES_MAX && !map->has_validator_set; tries++) {
         const uint16_t node = choose_source(map, is_tried);
         if (node == TC_TOPOLOGY_NONE)
@@ -137,8 +170,10 @@ int tc_crawl_read_chain(struct tc_crawl *crawl, struct tc_error *err)
         is_tried[node] = true;
         if (ask_validators(crawl, node, err) < 0)
             return err->code;
+        if (map->has_validator_set && ask_commits(crawl, node, &has_commits, err) < 0)
+            return err->code;
     }
     if (!map->has_validator_set)
         read_genesis(crawl);
-    return map->has_validator_set ? assign_powers(map, &crawl->validators, err) : 0;
+    return map->has_validator_set ? assign_powers(map, &crawl->validators, has_commits, err) : 0;
 }
