@@ -393,12 +393,21 @@ static bool take_turn(void *self)
     return is_changing(now_ns);
 }
 
+/* The relay of a replica that only dials has nothing to dial itself. */
+static bool is_linked(uint16_t node)
+{
+    for (uint16_t peer = 0; peer < count_nodes(); peer++)
+        if (peer != node && tc_live_carries(state.nodes->live, node, peer))
+            return true;
+    return tc_nodeset_has(&state.linked, node);
+}
+
 static bool is_handed_over(void *self)
 {
     if (state.is_handed_over || state.scanned != HOLDING || tc_loop_clock_ns() < state.cut_ns + FLIGHT_NS)
         return state.is_handed_over;
     for (uint16_t node = 0; state.has_elsewhere && node < count_nodes(); node++)
-        if (!is_elsewhere(node) && !is_seed(node) && !tc_nodeset_has(&state.linked, node))
+        if (!is_elsewhere(node) && !is_seed(node) && !is_linked(node))
             return false;
     state.is_handed_over = !tc_nodeset_empty(&state.linked);
     return state.is_handed_over;
