@@ -24,7 +24,9 @@ void tc_live_schedule(struct tc_live *live)
     const uint64_t transit_ns = tc_live_transit_deadline_ns(live);
     const uint64_t own_ns = live->survey_ns < live->chore_ns ? live->survey_ns : live->chore_ns;
     const uint64_t other_ns = transit_ns < own_ns ? transit_ns : own_ns;
-    if (engine_ns <= other_ns)
+    if (engine_ns == TC_NEVER_NS && other_ns == TC_NEVER_NS) /* the sum with the epoch would lie in the past */
+        tc_loop_set_deadline(live->loop, TC_NEVER_NS, 0);
+    else if (engine_ns <= other_ns)
         tc_loop_set_deadline(live->loop, engine_ns + live->epoch_ns,
                              live->config.is_clock_exact ? 0 : TC_LOOP_EARLY_NS);
     else
