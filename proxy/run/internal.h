@@ -63,6 +63,7 @@ struct tc_run {
     uint64_t max_wait_ns;                    /* the limit of the rest; 0 until it is needed */
     bool ends_early;                         /* no phase follows the present one */
     bool is_upgrade_broken;                  /* the second program does not start on fresh files either */
+    uint64_t planned_ns;                     /* tc_loop_clock_ns when the plan for a running cluster was made */
     bool is_restored;                        /* a running cluster is as it was */
     char restoration[512];                   /* says so, or what differs; "": the run has intercepted nothing */
     uint64_t proof_ns;                       /* that this took, which is not part of the run */

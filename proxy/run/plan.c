@@ -93,6 +93,15 @@ static int await_block(const struct tc_run *run, bool *is_idle, struct tc_error 
     return result;
 }
 
+static uint64_t sum_phases(const struct tc_scenario *scenario)
+{
+    uint64_t sum_ns = 0;
+    for (size_t phase = 0; phase < sizeof scenario->phase_ns / sizeof *scenario->phase_ns; phase++)
+        if (__builtin_add_overflow(sum_ns, scenario->phase_ns[phase], &sum_ns))
+            return UINT64_MAX;
+    return sum_ns;
+}
+
 static int read_intent(struct tc_run *run, struct tc_intent *intent, struct tc_error *err)
 {
     const struct tc_session *session = &run->session;
@@ -100,6 +109,7 @@ static int read_intent(struct tc_run *run, struct tc_intent *intent, struct tc_e
     *intent = (struct tc_intent){
         .protocol = session->protocol,
         .ledger = session->ledger,
+        .length_ns = sum_phases(run->scenario),
         .has_attack = session->handler != NULL,
         .signed_kinds = info ? info->signed_kinds : 0,
         .may_sign = tc_run_has_user_script(run),
@@ -138,6 +148,7 @@ static int make_plan(struct tc_run *run, struct tc_error *err)
     run->attack.is_unfit = result == TC_EUNSUPPORTED || result == TC_EPOINTLESS;
     if (result < 0)
         return result;
+    run->planned_ns = tc_loop_clock_ns();
     tc_forecast_describe(run->nodes.map, &intent, &text);
     if (!tc_run_is_quiet(run) || run->request->is_lean) /* a dry run has no report that would tell it */
         print_plan();

@@ -30,6 +30,7 @@ static void set_terms(const struct tc_run *run, struct tc_restoration *restorati
 {
     const struct tc_topology *before = run->nodes.map;
     restoration->before = before;
+    restoration->held_ns = tc_loop_clock_ns() - run->planned_ns;
     restoration->may_idle = run->session.cluster.waits_for_work;
     for (uint32_t i = 0; i < before->link_count; i++)
         restoration->is_cut[i] = tc_run_intercept_has_cut(before->links[i].ends[0], before->links[i].ends[1]);

@@ -150,6 +150,28 @@ static void test_a_validator_that_is_down_counts_as_faulty(void **state)
     expect_words(get_plan(), "alpha will be punished");
 }
 
+static void test_an_unlisted_peer_of_two_replicas_is_refused(void **state)
+{
+    tc_nodeset_add(&ledger.expendable, ALPHA);
+    add_node("late", TC_TOPOLOGY_FOLLOWER, 0);
+    map.replica_count = 4;
+    map.nodes[4].id[0] = 'a';
+    map.nodes[4].is_in_reach = false;
+    add_link(4, ALPHA, TC_REDIAL_AT_ONCE);
+    expect_words(get_plan(), "alpha will be punished");
+    add_link(4, DELTA, TC_REDIAL_AT_ONCE);
+    expect_refusal(TC_EPOINTLESS, "alpha and delta have peers that are not in the cluster file");
+}
+
+static void test_a_long_run_announces_the_back_off(void **state)
+{
+    tc_nodeset_add(&ledger.expendable, ALPHA);
+    intent.length_ns = UINT64_C(120000000000);
+    assert_null(strstr(get_plan(), "so long a run"));
+    map.nodes[DELTA].is_in_reach = false;
+    expect_words(get_plan(), "After so long a run, alpha may dial again only after 40");
+}
+
 static void test_a_traitor_with_a_third_proves_nothing(void **state)
 {
     tc_nodeset_add(&ledger.expendable, DELTA);
@@ -209,6 +231,8 @@ int main(void)
         cmocka_unit_test_setup(test_a_refusal_prints_the_line_to_write, make_mesh),
         cmocka_unit_test_setup(test_what_is_not_punished_needs_no_consent, make_mesh),
         cmocka_unit_test_setup(test_a_traitor_that_is_chosen_later, make_mesh),
+        cmocka_unit_test_setup(test_an_unlisted_peer_of_two_replicas_is_refused, make_mesh),
+        cmocka_unit_test_setup(test_a_long_run_announces_the_back_off, make_mesh),
         cmocka_unit_test_setup(test_a_traitor_with_a_third_proves_nothing, make_mesh),
         cmocka_unit_test_setup(test_a_validator_that_is_down_counts_as_faulty, make_mesh),
         cmocka_unit_test_setup(test_links_must_come_back, make_mesh),

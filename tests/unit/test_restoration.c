@@ -79,6 +79,15 @@ static void a_cluster_with_its_peers_and_a_new_block_is_restored(void **state)
     assert_true(tc_restoration_wait_ns(&restoration) == 25 * SECOND_NS);
 }
 
+static void a_node_whose_dials_were_refused_gets_time_for_its_back_off(void **state)
+{
+    begin(TC_REDIAL_AT_ONCE);
+    restoration.held_ns = 170 * SECOND_NS;
+    assert_true(tc_restoration_wait_ns(&restoration) == 25 * SECOND_NS);
+    before.nodes[0].is_in_reach = false;
+    assert_true(tc_restoration_wait_ns(&restoration) == 165 * SECOND_NS);
+}
+
 static void a_missing_link_names_its_dialler(void **state)
 {
     begin(TC_REDIAL_AT_ONCE);
@@ -161,6 +170,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_cluster_with_its_peers_and_a_new_block_is_restored),
+        cmocka_unit_test(a_node_whose_dials_were_refused_gets_time_for_its_back_off),
         cmocka_unit_test(a_missing_link_names_its_dialler),
         cmocka_unit_test(exchanged_peers_may_replace_each_other),
         cmocka_unit_test(a_peer_outside_the_cluster_file_is_found_by_its_id),

@@ -122,7 +122,7 @@ static void show_members(const struct tc_run_checks *checks, const struct tc_run
     const uint64_t power = network->members.power, power_unlisted = power - network->members.power_listed;
     const uint32_t unlisted = network->members.unlisted;
     for (uint16_t node = 0; node < checks->session->cluster.n; node++)
-        if (!tc_nodeset_has(&network->members.listed, node))
+        if (!tc_nodeset_has(&network->members.listed, node) && !checks->scenario->cluster.nodes[node].is_follower)
             fprintf(stderr,
                     "turncoat: replica %u does not vote: its key is not in the validator set at height %" PRIu64 "\n",
                     node, network->members.sequence);

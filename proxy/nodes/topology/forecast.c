@@ -197,6 +197,35 @@ static bool can_judge(const struct tc_topology *map, const struct tc_intent *int
     return !lack && tc_topology_can_judge(map, claim, intent->has_decisions, why);
 }
 
+/* True if the replica has a peer that may relay consensus messages, and that the cluster file lacks. */
+static bool has_unlisted_peer(const struct tc_topology *map, uint16_t replica)
+{
+    for (uint16_t peer = map->replica_count; peer < map->node_count; peer++)
+        if (map->nodes[peer].id[0] && map->nodes[peer].role != TC_TOPOLOGY_SEED &&
+            tc_topology_find_link(map, replica, peer))
+            return true;
+    return false;
+}
+
+/* Messages between two such replicas may bypass turncoat, which makes a run inconclusive (diagnose/bypass.c). */
+static int check_bypasses(const struct tc_topology *map, struct tc_error *err)
+{
+    uint16_t first = TC_TOPOLOGY_NONE;
+    for (uint16_t node = 0; node < map->replica_count; node++) {
+        if (!map->nodes[node].is_in_reach || !has_unlisted_peer(map, node))
+            continue;
+        if (first != TC_TOPOLOGY_NONE)
+            return tc_error_set(err, TC_EPOINTLESS,
+                                UNTOUCHED "the attack could get no verdict. %s and %s have peers that are not in the "
+                                          "cluster file, and that may carry messages past turncoat. Let 'turncoat "
+                                          "discover' write the file again. If those peers are strangers, give it only "
+                                          "your validator's location",
+                                get_name(map, first), get_name(map, node));
+        first = node;
+    }
+    return 0;
+}
+
 static int check_claims(const struct tc_topology *map, const struct tc_intent *intent, struct tc_error *err)
 {
     char why[TC_TOPOLOGY_WHY_SIZE];
@@ -236,6 +265,8 @@ int tc_forecast_check(const struct tc_topology *map, const struct tc_intent *int
         rc = check_count(intent, err);
     if (rc == 0)
         rc = check_claims(map, intent, err);
+    if (rc == 0 && intent->claims)
+        rc = check_bypasses(map, err);
     return rc == 0 ? check_consent(map, intent, err) : rc; /* last, so that no consent is given in vain */
 }
 
@@ -313,6 +344,18 @@ static void describe_links(const struct tc_topology *map, struct tc_text *text)
     tc_text_add(text, ".");
 }
 
+static void describe_back_off(const struct tc_topology *map, const struct tc_intent *intent, struct tc_text *text)
+{
+    for (const struct tc_topology_link *link = map->links; link < map->links + map->link_count; link++) {
+        const uint64_t pause_ns = tc_order_find_back_off_ns(map, link, intent->length_ns);
+        if (pause_ns == 0)
+            continue;
+        tc_text_add(text, " After so long a run, %s may dial again only after %s, and has fewer peers until then.",
+                    get_name(map, link->ends[find_dialler(link)]), tc_say_duration(pause_ns).text);
+        return;
+    }
+}
+
 static void describe_claims(const struct tc_topology *map, const struct tc_intent *intent, struct tc_text *text)
 {
     char why[TC_TOPOLOGY_CLAIM_COUNT][TC_TOPOLOGY_WHY_SIZE];
@@ -359,6 +402,7 @@ void tc_forecast_describe(const struct tc_topology *map, const struct tc_intent 
     describe_nodes(map, text);
     describe_traitors(map, intent, text);
     describe_links(map, text);
+    describe_back_off(map, intent, text);
     describe_claims(map, intent, text);
     describe_harm(map, intent, text);
 }

@@ -10,6 +10,7 @@
 struct tc_intent {
     const struct tc_protocol *protocol;
     const struct tc_ledger *ledger; /* before the attack; its cluster_path is set */
+    uint64_t length_ns;             /* of its phases, as planned; UINT64_MAX: until it is interrupted */
     bool has_attack;
     struct tc_nodeset traitors; /* those that the attack would name now */
     bool follows_leader;        /* it may name others when it begins */

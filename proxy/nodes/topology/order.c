@@ -4,7 +4,9 @@
 
 #include <assert.h>
 
-#define OUTSIDE TC_TOPOLOGY_NODES_MAX /* stands for the links that the map lacks */
+#define STEADY_NS    UINT64_C(100000000000)   /* 20 dials, at least 5 s apart */
+#define PAUSE_MAX_NS UINT64_C(59049000000000) /* 3 to the 10th seconds, after which a node gives up */
+#define OUTSIDE      TC_TOPOLOGY_NODES_MAX    /* stands for the links that the map lacks */
 
 /* The cluster without some of its links. */
 struct trial {
@@ -29,6 +31,18 @@ bool tc_order_is_taken(const struct tc_topology *map, const struct tc_topology_l
 {
     return link->ends[0] < map->replica_count && link->ends[1] < map->replica_count &&
            tc_topology_is_in_reach(map, link) && map->nodes[link->ends[1]].role != TC_TOPOLOGY_SEED;
+}
+
+/* turncoat refuses a node's dials of a peer that is elsewhere, because it lacks that peer's key. CometBFT first retries
+ * at a steady pace, and then triples its pause each time (reconnectToPeer in p2p/switch.go). */
+uint64_t tc_order_find_back_off_ns(const struct tc_topology *map, const struct tc_topology_link *link, uint64_t held_ns)
+{
+    if (held_ns <= STEADY_NS || !tc_order_is_taken(map, link))
+        return 0;
+    for (size_t end = 0; end < 2; end++)
+        if (link->redial[end] == TC_REDIAL_AT_ONCE && !map->nodes[link->ends[1 - end]].is_in_reach)
+            return held_ns - STEADY_NS < PAUSE_MAX_NS / 2 ? 2 * (held_ns - STEADY_NS) : PAUSE_MAX_NS;
+    return 0;
 }
 
 static bool is_closed(const struct trial *trial, uint32_t link)

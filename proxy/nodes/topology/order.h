@@ -33,6 +33,10 @@ enum tc_order_rating tc_order_rate(const struct tc_order *order, uint32_t link);
  * the connections of others by itself, but keeps its own, and passes votes on over them. Such a link is not awaited. */
 bool tc_order_is_taken(const struct tc_topology *map, const struct tc_topology_link *link);
 
+/* The longest pause before the link is dialled again, after turncoat has held it for this time. 0: the usual one. */
+uint64_t tc_order_find_back_off_ns(const struct tc_topology *map, const struct tc_topology_link *link,
+                                   uint64_t held_ns);
+
 enum tc_order_obstacle {
     TC_ORDER_SAFE = 0,
     TC_ORDER_NO_RETURN, /* neither end would dial the link again */

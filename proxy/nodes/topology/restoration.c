@@ -1,5 +1,7 @@
 #include "restoration.h"
 
+#include "order.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
@@ -229,11 +231,16 @@ static void describe_match(const struct tc_restoration *restoration, const struc
 uint64_t tc_restoration_wait_ns(const struct tc_restoration *restoration)
 {
     const struct tc_topology *before = restoration->before;
-    const uint64_t wait_ns = WAIT_NS + WAIT_BLOCKS * before->block_interval_ns;
-    for (uint32_t i = 0; i < before->link_count; i++)
-        if (restoration->is_cut[i] && !has_redial(&before->links[i], TC_REDIAL_AT_ONCE))
-            return wait_ns + 2 * before->exchange_ns;
-    return wait_ns;
+    uint64_t longest_ns = 0;
+    for (uint32_t i = 0; i < before->link_count; i++) {
+        const struct tc_topology_link *link = &before->links[i];
+        const uint64_t pause_ns = has_redial(link, TC_REDIAL_AT_ONCE)
+                                      ? tc_order_find_back_off_ns(before, link, restoration->held_ns)
+                                      : 2 * before->exchange_ns;
+        if (restoration->is_cut[i] && pause_ns > longest_ns)
+            longest_ns = pause_ns;
+    }
+    return WAIT_NS + WAIT_BLOCKS * before->block_interval_ns + longest_ns;
 }
 
 bool tc_restoration_check(struct tc_restoration *restoration, const struct tc_topology *now, struct tc_text *text)

@@ -11,6 +11,7 @@ struct tc_restoration {
     const struct tc_topology *before;   /* borrowed */
     bool is_cut[TC_TOPOLOGY_LINKS_MAX]; /* by link of `before`: turncoat has closed it, so it must come back */
     struct tc_nodeset punished;         /* replicas of which the plan said that they may lose power */
+    uint64_t held_ns;                   /* for which turncoat stood on the links */
     bool may_idle;                      /* the chain makes blocks only when it has work */
 
     bool has_begun;
