@@ -68,6 +68,8 @@ local function note_proposal(c, m)
   local s = c.state
   if s.is_apart[m.signer] then return end
   local view, sequence = m:has("view") and m.view or 0, m:has("sequence") and m.sequence or nil
+  local is_first_of_sequence = sequence and s.proposed and sequence > s.proposed
+  s.proposed = sequence and math.max(sequence, s.proposed or 0)
   if c:is_traitor(m.signer) then
     has_led(c, "led, and its proposal was withheld")
     s.view, s.sequence = view, math.max(sequence or 0, s.sequence or 0)
@@ -75,6 +77,8 @@ local function note_proposal(c, m)
     is_replaced(c, ("replica %d took over"):format(m.signer))
   elseif has_missed_turn(c, m.signer, view) then
     is_replaced(c, ("its view %d had no proposal, and replica %d took over"):format(view - 1, m.signer))
+  elseif c.rounds and is_first_of_sequence and view > c.first_round then -- with weights, turns cannot be foreseen
+    is_replaced(c, ("the first round of sequence %d had no proposal, and replica %d took over"):format(sequence, m.signer))
   else
     s.proposes = true
     goes_on(c, view == s.view)

@@ -189,7 +189,7 @@ static uint32_t count_voters(const struct tc_run *run)
         return 0;
     for (uint16_t node = 0; node < run->session.cluster.n; node++)
         total += run->session.cluster.powers[node];
-    for (uint16_t node = 0; node < tc_cluster_voters(&run->session.cluster); node++) /* full nodes never vote */
+    for (uint32_t node = 0; node < tc_cluster_voters(&run->session.cluster); node++) /* full nodes never vote */
         count += tc_keyring_public(run->session.keys, node) != NULL && !tc_engine_is_late(run->session.engine, node) &&
                  (total == 0 || run->session.cluster.powers[node] > 0) &&
                  (!run->nodes.map || tc_topology_is_heard(run->nodes.map, node));
