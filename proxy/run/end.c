@@ -204,9 +204,9 @@ static void add_notes(struct tc_run *run, const struct tc_verdict_summary *summa
     tc_run_note(info, TC_NOTE_SIGNERS, tc_run_signers_note(&run->checks));
     if (!run->session.script && tc_judge_must_stop(run->session.judge))
         tc_run_note(info, TC_NOTE_DESCRIPTION_FAULT, tc_run_description_fault(&run->checks, description));
-    tc_run_note(info, run->is_restored ? TC_NOTE_RESTORED : TC_NOTE_UNRESTORED, run->restoration);
     if (run->world->add_notes)
         run->world->add_notes(run, info);
+    tc_run_note(info, run->is_restored ? TC_NOTE_RESTORED : TC_NOTE_UNRESTORED, run->restoration);
     if (!run->attack.reloads[0])
         return;
     tc_run_note(info, TC_NOTE_RELOAD, run->attack.reloads);
