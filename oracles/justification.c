@@ -410,7 +410,7 @@ const struct tc_oracle_class tc_oracle_justification = {
     .property = TC_SAFETY,
     .observations = TC_OBS_BIT(TC_OBS_MESSAGE) | TC_OBS_BIT(TC_OBS_EXECUTED) | TC_OBS_BIT(TC_OBS_VIEW) |
                     TC_OBS_BIT(TC_OBS_STABLE) | TC_OBS_BIT(TC_OBS_NODE_UP) | TC_OBS_BIT(TC_OBS_NODE_EXIT) |
-                    TC_OBS_BIT(TC_OBS_UNDECODED),
+                    TC_OBS_BIT(TC_OBS_UNDECODED) | TC_OBS_BIT(TC_OBS_PHASE),
     .kinds = UINT32_MAX & ~(TC_WANT_CONFLICT | TC_WANT_QUORUM),
     .needs_links = true,
     .size = sizeof(struct tc_oracle),

@@ -85,17 +85,21 @@ static void note_first_place(struct tc_justifier *j, uint16_t replica, const str
 }
 
 /* The replicas may have had a connection before that was not observed, as when a cluster that runs is led to turncoat
- * one link after the other. */
+ * one link after the other. That is over when the attack begins. A later link, such as a seed's, is a new one, and says
+ * nothing about the past of a replica that had an observed link already. */
 static void note_link(struct tc_justifier *j, uint16_t replica, uint16_t peer)
 {
     struct justify_replica *ends[] = {&j->replicas[replica], &j->replicas[peer]};
     const uint64_t at = ends[0]->at > ends[1]->at ? ends[0]->at : ends[1]->at;
+    for (size_t i = 0; i < 2; i++) {
+        const bool is_past_known = j->has_all_links && justify_count(&ends[i]->peers) > 0;
+        if (!is_past_known && !justify_has(&j->newborn, i == 0 ? replica : peer) && ends[i]->early <= at)
+            ends[i]->early = at + 1;
+    }
     justify_add(&ends[0]->peers, peer);
     justify_add(&ends[1]->peers, replica);
-    for (size_t i = 0; i < 2; i++)
-        if (!justify_has(&j->newborn, i == 0 ? replica : peer) && ends[i]->early <= at)
-            ends[i]->early = at + 1;
-    j->early = j->early > ends[0]->early ? j->early : ends[0]->early;
+    if (!j->has_all_links && ends[0]->early > j->early)
+        j->early = ends[0]->early;
 }
 
 static void note_place(struct tc_justifier *j, uint16_t replica, uint16_t peer, const struct tc_statement *s)
@@ -286,6 +290,8 @@ void tc_tendermint_justify_delivered(struct tc_justifier *j, uint16_t replica, c
 
 void tc_tendermint_justify_observed(struct tc_justifier *j, const struct tc_observation *observation)
 {
+    if (observation->kind == TC_OBS_PHASE && observation->phase.phase == TC_RUN_DURING)
+        j->has_all_links = tc_ballots_reached(j->heights) > 0; /* an attack may begin before the replicas do */
     if (observation->kind != TC_OBS_EXECUTED || observation->node >= j->n ||
         observation->executed.origin != TC_EXEC_EXECUTED || observation->executed.value.state != TC_VALUE_BYTES)
         return;

@@ -70,6 +70,7 @@ struct tc_justifier {
     struct justify_turns turns;
     uint64_t early;             /* last height of which a block may have been fetched before the observation began */
     struct justify_set newborn; /* replicas that were first heard in round 0 of height 1 */
+    bool has_all_links;         /* each link that existed before the observation is observed, or closed */
     uint64_t now_ns;
     uint64_t judged, unjudged, late;
     uint64_t unexplained;  /* unjudged decisions of which no proposal, or no message at all, was seen */

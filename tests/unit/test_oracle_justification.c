@@ -418,9 +418,20 @@ static void steps_from_before_the_takeover_are_not_judged(void **state)
     }
 }
 
+static void the_justifier_learns_when_the_attack_begins(void **state)
+{
+    struct bench b;
+    open_fake(&b);
+    const unsigned before = calls.observed;
+    bench_phase(&b, TC_RUN_DURING);
+    assert_int_equal(calls.observed, before + 1);
+    bench_close(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_justifier_learns_when_the_attack_begins),
         cmocka_unit_test(a_rule_that_binds_a_wiped_replica_binds_no_traitor),
         cmocka_unit_test(a_breach_has_message_rule_and_support),
         cmocka_unit_test(a_breach_lists_the_votes_that_the_replica_received),

@@ -97,6 +97,51 @@ static void test_links_that_are_observed_later(void **state)
     assert_int_equal(f->judged, 2 * 13); /* 12 and 13 */
 }
 
+enum attack_start { NEVER, BEFORE_THE_VALIDATORS, AFTER_THE_VALIDATORS };
+
+static void judge_attacked(struct fixture *f, enum attack_start start)
+{
+    const struct tc_observation attack = {.kind = TC_OBS_PHASE, .node = TC_NODE_NONE, .phase = {TC_RUN_DURING}};
+    struct tc_justifier *j = make_justifier(f);
+    f->breaches = 0;
+    if (start == BEFORE_THE_VALIDATORS)
+        tc_cometbft.justifier->observed(j, &attack);
+    tell_start(f, j);
+    for (uint16_t i = 1; i < N; i++) { /* a star around validator 0 */
+        struct tc_message vote = *make_vote(f, "prevote", i, (int64_t)f->first_height, 0, A);
+        vote.to = 0;
+        tc_cometbft.justifier->sent(j, i, &vote);
+    }
+    if (start == AFTER_THE_VALIDATORS)
+        tc_cometbft.justifier->observed(j, &attack);
+    for (size_t i = 0; i < f->count; i++)
+        tell_event(j, &f->events[i]);
+    tc_cometbft.justifier->finish(j);
+    tc_cometbft.justifier->counts(j, &f->judged, &f->unjudged, &f->late);
+    tc_cometbft.justifier->destroy(j);
+}
+
+/* A seed dials the validators every 30 s, and they dial each other at an exchange of peers. Such a link may come up at
+ * the very end of a run. Here it is that between 1 and 2, after 1 has prevoted for a block without a proposal. */
+static void test_a_new_link_discards_no_height(void **state)
+{
+    struct fixture *f = *state;
+    f->first_height = 7;
+    for (int64_t height = 7; height <= 11; height++)
+        agree(f, height, A);
+    struct tc_message vote = *make_vote(f, "prevote", 1, 12, 0, B);
+    vote.to = 2;
+    say(f, &vote, 1 << 2);
+    judge_attacked(f, AFTER_THE_VALIDATORS);
+    assert_int_equal(f->late, 2 * 13); /* 7 and 8 */
+    assert_int_equal(f->judged, 3 * 13 + 1);
+    assert_int_equal(f->breaches, 1);
+    for (enum attack_start start = NEVER; start <= BEFORE_THE_VALIDATORS; start++) {
+        judge_attacked(f, start);
+        assert_int_equal(f->breaches, 0); /* the two may have been connected directly */
+    }
+}
+
 /* Validators 0 and 1 are first heard at these heights, 0 first, and the others at 10. Then 1 prevotes. */
 static void judge_second(struct fixture *f, uint64_t first, uint64_t second, int64_t height)
 {
@@ -386,6 +431,7 @@ int main(void)
         TEST(test_late_start),
         TEST(test_late_joiner),
         TEST(test_links_that_are_observed_later),
+        TEST(test_a_new_link_discards_no_height),
         TEST(test_the_other_end_is_heard_later),
         TEST(test_nil),
         TEST(test_prevote_unproposed),
