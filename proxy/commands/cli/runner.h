@@ -1,0 +1,48 @@
+/* Between the command line and the runner (proxy/runner/work/source.h). */
+#ifndef TC_COMMAND_RUNNER_H
+#define TC_COMMAND_RUNNER_H
+
+#include "option.h"
+
+#include "proxy/runner/work/source.h"
+
+struct tc_cluster_spec;
+struct tc_scenario;
+struct tc_world;
+
+/* Makes the spec of a command's source from its options and files. It starts no run, prints nothing and makes no
+ * directory, and may be called twice. NULL: the reason is in `err`. Beside the source's own members, a spec has:
+ *
+ *   source      the name of a row of proxy/runner/sources/sources.c
+ *   folder      its directory is OUT/FOLDER/TIME-SEED
+ *   seed, date  as the options take them. A resumed command gets them as its defaults. `date` is optional
+ *   content     tc_command_hash_content of its files. With the options, it tells whether two ledgers are of one command
+ *   build       optional: a text that changes with the programs under test. --resume refuses another one
+ *   budget_ns   optional: the default of --budget
+ *   head        optional: the lines that the terminal shows before the first run */
+typedef json_t *tc_describe_fn(const struct tc_arguments *a, struct tc_error *err);
+
+/* Those of the commands that a suite or a finding can name. */
+tc_describe_fn tc_command_describe_run, tc_command_describe_probe, tc_command_describe_hunt;
+
+/* Runs the described source with --jobs, --shard, --budget and --resume, and saves and shows its result. Returns the
+ * exit code, or an error that kept the source from a result. */
+int tc_command_run_tests(const struct tc_arguments *a, tc_describe_fn *describe, struct tc_error *err);
+/* Makes one result of the ledgers in these directories, and saves and shows it. Returns likewise. */
+int tc_command_merge_tests(const struct tc_arguments *a, const char *const *dirs, size_t count, struct tc_error *err);
+
+/* Appends the options that were given to words, without their secret values. It leaves out the runner's own options,
+ * those of output, --seed, and those of `omitted`, which ends with TC_OPTION_COUNT or is NULL. Load the files first. */
+void tc_command_add_words(const struct tc_arguments *a, const enum tc_option_id *omitted, json_t *words);
+/* Mixes the files of a scenario, its cluster and its attack into *hash. TC_EIO, TC_ENOT_FOUND. */
+int tc_command_hash_content(const struct tc_scenario *scenario, const char *lua_dir, uint64_t *hash,
+                            struct tc_error *err);
+/* What a run of this cluster needs in this world. A live one needs the machine. */
+enum tc_batch_need tc_command_find_need(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
+                                        const struct tc_world *world);
+/* Makes the single run of these words in a fork, on the terminal, such as a --dry-run. Returns its exit code. */
+int tc_command_run_foreground(const json_t *words);
+
+extern const struct tc_host tc_command_host;
+
+#endif

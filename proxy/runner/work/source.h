@@ -1,0 +1,106 @@
+/* A source decides what to try, and starts no process. It adds *batches* to the queue, and takes their outcomes. All
+ * that it knows is its *spec*, a JSON object that a command makes of its options and files, and those outcomes.
+ *
+ * The ledger keeps each outcome. To resume a command, or to merge its shards, the runner plays the source again, and
+ * answers each batch from the ledger. A source therefore has no code for either, if it keeps these rules:
+ *
+ *   - It reads no file of the user's and no clock. What needs them is done by the command, or by a batch.
+ *   - Its batches and its result do not depend on the order in which outcomes arrive. A series fixes that order.
+ *   - A batch depends only on earlier ones of its own track, and on those that every shard makes.
+ *   - Words have "NAME=…" in place of a secret value. The worker puts the value back. */
+#ifndef TC_RUNNER_SOURCE_H
+#define TC_RUNNER_SOURCE_H
+
+#include "job.h"
+
+#include "proxy/runner/queue.h"
+
+/* A source at work. */
+struct tc_scope {
+    const json_t *spec;
+    const char *dir; /* for its files; it exists */
+    void *state;     /* the source's own; zeroed at first */
+    uint32_t shard, shards;
+    bool is_partial;    /* other shards make a part of the tests, so it must neither record a map nor mark a fix */
+    char progress[128]; /* the source may set this line for the terminal; "": the runner counts batches */
+};
+
+struct tc_source {
+    const char *name; /* as the member `source` of a spec has it */
+    size_t state_size;
+    /* Called at first, and again whenever the source has taken all its batches. It either adds batches and returns
+     * NULL, or ends the source by returning its result. It is also called after a stop, when each new batch ends at
+     * once. To end without a result, call tc_scope_fail. */
+    json_t *(*advance)(struct tc_scope *scope);
+    void (*release)(struct tc_scope *scope); /* frees what the state holds; may be NULL */
+};
+
+enum tc_batch_state {
+    TC_BATCH_DONE,
+    TC_BATCH_CUT,      /* it was stopped, but has an outcome. A resumed command makes it again */
+    TC_BATCH_FAILED,   /* it returned an error, died, or passed its time limit */
+    TC_BATCH_NOT_RUN,  /* because of a stop, an interrupt or the budget, or because no merged shard has made it */
+    TC_BATCH_ELSEWHERE /* another shard makes it: leave its tests out of the result, and end its track */
+};
+
+/* All members are borrowed until the function that takes it returns. That function may change the outcome. */
+struct tc_batch_end {
+    enum tc_batch_state state;
+    void *owner;
+    json_t *tests;
+    json_t *outcome;       /* NULL unless it is DONE or CUT. Of a nested source: its result */
+    const json_t *spec;    /* of a nested source; NULL: the batch is none, or its command has a mistake */
+    const char *dir;       /* the outcome's `dir`, or else the directory of the source that made it */
+    struct tc_error error; /* why it FAILED or was NOT_RUN */
+    double seconds, processor_seconds;
+};
+
+typedef void tc_take_fn(struct tc_scope *scope, const struct tc_batch_end *end);
+
+/* Tests that share a worker, or a nested source. Set `name`, `tests`, `take`, and one of `work`, `source` and
+ * `is_command`. The runner copies the texts, and takes over the references. */
+struct tc_batch {
+    const char *name; /* stable, and unique in its source */
+    json_t *tests;    /* plain data. The ledger answers only a batch with the same name and tests */
+    json_t *hints;    /* what may differ between shards or starts without making it another batch; or NULL */
+    tc_work_fn *work;
+    const struct tc_source *source; /* nested; `tests` is its spec, which is not compared */
+    bool is_command;                /* nested; `tests` are words, of which a worker makes the spec */
+    tc_take_fn *take;               /* is called exactly once, and never from within tc_scope_add */
+    void *owner;
+    struct tc_series *series;
+    uint64_t limit_ns; /* of real time, since its start or its last heartbeat; 0: none */
+    bool shows_output; /* what its worker prints appears on the terminal: at once if it needs the machine */
+
+    /* Of a nested source. Without `dir` it gets OUT/FOLDER/TIME-SEED if its spec has `folder`, else its parent's. */
+    const char *dir;
+    json_t *withheld; /* the secret values, by the words that stand for them; NULL: as its parent */
+
+    /* A nested source hands these on to its batches. It adds its rank to theirs. */
+    enum tc_batch_need need;
+    int64_t rank;
+    bool is_triage;
+    bool is_everywhere; /* each shard that comes to it makes it, as it does a survey or the triage of its findings */
+    const char *track;  /* batches of one track go to one shard; NULL: its name, or for a nested source no common one */
+    uint64_t turn;      /* moves it on by so many shards, which deals a row of batches out evenly */
+};
+
+void tc_scope_add(struct tc_scope *scope, const struct tc_batch *batch);
+/* Stops the batches of this source and of nested ones, also those that are added later. `why` is a clause. */
+void tc_scope_stop(struct tc_scope *scope, const char *why);
+/* The same for the whole command, for example because a running cluster is spoiled. */
+void tc_scope_stop_all(struct tc_scope *scope, const char *why);
+/* Stops the source. If it then ends without a result, it has FAILED with the first such error. */
+void tc_scope_fail(struct tc_scope *scope, const struct tc_error *err);
+
+/* Why the source was stopped, by a call above, an interrupt or the end of a budget. NULL: it goes on. */
+const char *tc_scope_get_stop(const struct tc_scope *scope);
+bool tc_scope_is_interrupted(const struct tc_scope *scope);
+/* In a merge, which shard is missing or has not ended. NULL: none. A result with this text must not pass. */
+const char *tc_scope_get_lost(const struct tc_scope *scope);
+/* The real time since its first batch started, including that before a resumption. Only for the result. */
+double tc_scope_get_seconds(const struct tc_scope *scope);
+/* Prints "found     HEADLINE" at once, unless that was printed before or the command is quiet. */
+void tc_scope_show_found(struct tc_scope *scope, const char *headline);
+
+#endif
