@@ -1,0 +1,137 @@
+/* The triage of a finding: a nested source that takes an attack through these stages, each in batches of its own.
+ *
+ *   repeat    tries the candidates in order, until one shows the finding: the last part alone, then the whole attack
+ *   shrink    removes parts while the finding remains, in one batch
+ *   control   runs the attack without its traitor, or without its doubtful message
+ *   seeds     counts the other seeds that show it. If at most half do, it shrinks again, with two seeds in each step
+ *   store     makes the run that the user gets
+ *   live      counts the runs in real time that show it
+ *
+ * An *attack* is a JSON object that is never changed: `parts`, a list of what can be removed, `seed`, an integer, and
+ * what its kind needs. A *run* is the small JSON object that a kind makes of one run of an attack. Triage reads these
+ * members, and hands the others on:
+ *
+ *   findings     objects with an `id`. The run *shows* the finding if one has its id; an id of "" stands for any
+ *   traitors     optional list; of two attacks, the one with fewer is the better
+ *   cost         optional: as how many runs it counts for `shrink_runs`; 1 by default
+ *   duration_ns  optional, of a stored run: a live run starts only if the budget has this much left, and 3 s
+ *   command      optional, of a stored run
+ *
+ * The spec has the kind's own members, which a worker finds in job->spec, and these:
+ *
+ *   attack, finding  of the run that had the finding; `finding` has at least `id`
+ *   seen             optional: that run. The whole attack is then not repeated, and is kept if no candidate shows it
+ *   counts           optional: members of struct tc_triage_counts, by their names, in place of the kind's
+ *   limit_ns         optional: the time limit of one run
+ *   live_need        optional: the enum tc_batch_need of a live run; the machine by default
+ *
+ * The result has these members. Those of a stage that was not made are missing.
+ *
+ *   attack, run, finding     the best attack, its latest run, and the finding in it; without `run` those of the spec
+ *   repeated                 whether a candidate has shown the finding
+ *   alone                    the run of the first candidate, whatever it showed
+ *   confirmed, confirmed_of  the runs of the stages repeat and store that showed it; all that had this attack
+ *   parts, kept              the numbers of parts before and after shrinking
+ *   minimal, tried           whether no further part can be removed; the runs of the stages repeat and shrink
+ *   control                  {hits, of, run}: `run` showed it, or is the last. Only {} if the attack needs no control
+ *   adopted                  true: the attack comes from its control
+ *   seeds                    {hits, of}
+ *   stored, dir, command     whether a stored run showed it; where its files are; the line that repeats it
+ *   live                     {hits, of, why}: `why` tells why fewer runs were made than asked for
+ *   met                      other findings that are not known, each {finding, attack, run} with its shortest attack
+ *   error                    why a batch before the live ones failed; the stages after it are left out
+ *   cut                      true: a stop, an interrupt or the budget ended it early */
+#ifndef TC_RUNNER_TRIAGE_H
+#define TC_RUNNER_TRIAGE_H
+
+#include "proxy/runner/work/source.h"
+
+/* The runs of each stage. 0 leaves the stage out. */
+#define TC_TRIAGE_COUNTS(X)                                                                                            \
+    X(tries)        /* of a candidate, a control or the stored run, until one shows the finding; at least 1 */         \
+    X(shrink_runs)  /* in all */                                                                                       \
+    X(shrink_tries) /* of each step of shrinking; 0 counts as 1 */                                                     \
+    X(controls)     /* more than 1: with as many seeds, each of which is tried once */                                 \
+    X(seeds)                                                                                                           \
+    X(seeds_enough) /* so many other seeds suffice if all show it; 0: all are tried, and it is not shrunk again */     \
+    X(stores)       /* 0 or 1 */                                                                                       \
+    X(live)
+
+#define TC_TRIAGE_COUNT_MEMBER(name) uint32_t name;
+struct tc_triage_counts {
+    TC_TRIAGE_COUNTS(TC_TRIAGE_COUNT_MEMBER)
+};
+
+enum tc_attempt_mode {
+    TC_ATTEMPT_LEAN,   /* it need not leave a file */
+    TC_ATTEMPT_STORED, /* it leaves the finding's files in job->dir */
+    TC_ATTEMPT_LIVE,   /* as a lean one, but in real time, and after the stored one. Several may run at once */
+    TC_ATTEMPT_WRITTEN /* no run: see `writes` */
+};
+
+/* One run of an attack in a worker. All is borrowed. */
+struct tc_attempt {
+    const struct tc_job *job;
+    enum tc_attempt_mode mode;
+    const json_t *attack, *finding;
+    const json_t *result; /* of the triage so far; NULL while it shrinks */
+    const char *batch;    /* the name of the batch, which is unique in this triage and can name a directory */
+    uint32_t number;      /* of the earlier tries of this attack in this batch */
+};
+
+/* The batch that shrinks, in its worker. A kind's `shrink` may set the members without an underscore. */
+struct tc_shrinking {
+    const struct tc_job *job;
+    json_t *attack, *run, *finding; /* the best so far; owned. `run` has shown it */
+    uint32_t parts, tried;          /* `parts`: before shrinking */
+    bool is_minimal;
+    struct tc_error error; /* ends shrinking if it has a code */
+    struct tc_shrinking_state *_state;
+};
+
+/* A kind of attack. Only `name`, `counts` and `run` are required. A function that returns JSON returns a new reference.
+ * `list_candidates`, `control` and `vary` are also called in the command's process, and work on JSON only. */
+struct tc_attack_kind {
+    const char *name;
+    struct tc_triage_counts counts;
+    /* Makes the run. A worker does one batch, so it may keep what it has loaded in static variables. A run without a
+     * verdict is one without findings. NULL: an error that ends the triage, or TC_EINTERRUPTED after a stop. */
+    json_t *(*run)(const struct tc_attempt *attempt, struct tc_error *err);
+    /* The attacks of the stage repeat, the most wanted first. One with the member `tries` gets that many. */
+    json_t *(*list_candidates)(const json_t *spec);
+    /* In place of tc_shrinking_remove on `parts`. It calls the functions below. */
+    void (*shrink)(struct tc_shrinking *s);
+    /* The control of an attack that has made this run. NULL: it needs none. */
+    json_t *(*control)(const json_t *spec, const json_t *attack, const json_t *run);
+    /* The attack with its other seed of this number, from 1 on. By default the number is added to `seed`. */
+    json_t *(*vary)(const json_t *spec, const json_t *attack, uint32_t number);
+    /* What a control that shows the finding is: only reported, the better attack, or one that must be shrunk first. */
+    enum { TC_CONTROL_REPORTED, TC_CONTROL_ADOPTED, TC_CONTROL_SHRUNK } control_use;
+    /* After shrinking, also if that was stopped, `run` is called with TC_ATTEMPT_WRITTEN. It writes the attack's files
+     * into job->dir, and returns an object that may have `command`. So the best attack outlasts an interrupt. */
+    bool writes;
+};
+
+/* Opens the triage of a finding. Set the batch's `name`, `take`, and `tests`, which is the spec; and if needed `owner`,
+ * `series`, `need`, `rank`, and `dir` for the finding's files. `take` gets the result as the outcome, also after a
+ * stop. The kind is static. */
+void tc_triage_add(struct tc_scope *scope, const struct tc_attack_kind *kind, struct tc_batch batch);
+
+/* A copy of the attack with this member, which it takes over. A value of NULL removes the member. */
+json_t *tc_attack_with(const json_t *attack, const char *name, json_t *value);
+
+/* ---- for a kind's own shrinking ---- */
+
+/* False after an error, a stop or `shrink_runs` runs, after four minutes, and if the budget has room only for the later
+ * stages. */
+bool tc_shrinking_can_go_on(const struct tc_shrinking *s);
+/* Runs the attack, which becomes the best if it shows the finding. Takes over the reference. False without a run for
+ * NULL, for an attack that was tried before, and if shrinking cannot go on. */
+bool tc_shrinking_try(struct tc_shrinking *s, json_t *attack);
+/* Makes an attack of the one that removal began with, and the elements that are left. NULL: there is no such attack. */
+typedef json_t *tc_rebuild_fn(const json_t *attack, json_t *kept);
+/* Removes as many elements of the list as it can, the last ones first, and sets `is_minimal`. Without `rebuild`, the
+ * elements are the attack's `parts`. */
+void tc_shrinking_remove(struct tc_shrinking *s, const json_t *list, tc_rebuild_fn *rebuild);
+
+#endif
