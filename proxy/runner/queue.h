@@ -52,8 +52,8 @@ struct tc_queue_entry {
 
 TAILQ_HEAD(tc_queue_list, tc_queue_entry);
 
-/* It must not be moved after tc_queue_init. */
-struct tc_queue {
+/* It must not be moved after tc_test_queue_init. */
+struct tc_test_queue {
     uint32_t jobs; /* 1 to TC_QUEUE_JOBS_MAX */
     uint32_t running, running_triage;
     enum tc_batch_need running_need;
@@ -61,17 +61,17 @@ struct tc_queue {
     struct tc_queue_list waiting, waiting_triage, ended;
 };
 
-void tc_queue_init(struct tc_queue *queue, uint32_t jobs);
+void tc_test_queue_init(struct tc_test_queue *queue, uint32_t jobs);
 /* Gives the entry its place in its series. It is then *held*: it can end without a job, or be submitted for one. */
-void tc_queue_add(struct tc_queue_entry *entry);
+void tc_test_queue_add(struct tc_queue_entry *entry);
 /* Lets a held entry wait for a job. */
-void tc_queue_submit(struct tc_queue *queue, struct tc_queue_entry *entry);
+void tc_test_queue_submit(struct tc_test_queue *queue, struct tc_queue_entry *entry);
 /* The entry to start now, which then counts as running. NULL: none waits, or it must wait on. */
-struct tc_queue_entry *tc_queue_start(struct tc_queue *queue, uint64_t now_ns);
+struct tc_queue_entry *tc_test_queue_start(struct tc_test_queue *queue, uint64_t now_ns);
 /* Ends a held, waiting or running entry. */
-void tc_queue_end(struct tc_queue *queue, struct tc_queue_entry *entry, uint64_t now_ns);
+void tc_test_queue_end(struct tc_test_queue *queue, struct tc_queue_entry *entry, uint64_t now_ns);
 /* Removes an entry that has ended and is the first of its series. NULL: there is none. */
-struct tc_queue_entry *tc_queue_take(struct tc_queue *queue);
+struct tc_queue_entry *tc_test_queue_take(struct tc_test_queue *queue);
 
 uint64_t tc_budget_spent_ns(const struct tc_budget *budget, uint64_t now_ns);
 /* The least that is left of the budget and its parents. TC_NEVER_NS: none has a limit. */

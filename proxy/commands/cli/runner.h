@@ -13,7 +13,7 @@ struct tc_world;
 /* Makes the spec of a command's source from its options and files. It starts no run, prints nothing and makes no
  * directory, and may be called twice. NULL: the reason is in `err`. Beside the source's own members, a spec has:
  *
- *   source      the name of a row of proxy/runner/sources/sources.c
+ *   source      the name of a row of `sources` in runner.c
  *   folder      its directory is OUT/FOLDER/TIME-SEED
  *   seed, date  as the options take them. A resumed command gets them as its defaults. `date` is optional
  *   content     tc_command_hash_content of its files. With the options, it tells whether two ledgers are of one command

@@ -59,10 +59,10 @@ bool tc_job_is_stopped(void);
 void tc_job_beat(void);
 
 /* Appends an option to words. A value of NULL makes it a flag. */
-void tc_words_add(json_t *words, const char *option, const char *value);
+void tc_argv_add(json_t *words, const char *option, const char *value);
 /* The same with a number in the form of a seed. */
-void tc_words_add_seed(json_t *words, uint64_t seed);
+void tc_argv_add_seed(json_t *words, uint64_t seed);
 /* Writes "turncoat" and the words as a line for a shell. */
-void tc_words_write(const json_t *words, char *line, size_t size);
+void tc_argv_write(const json_t *words, char *line, size_t size);
 
 #endif

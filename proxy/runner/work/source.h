@@ -16,7 +16,7 @@
 #include "proxy/runner/queue.h"
 
 /* A source at work. */
-struct tc_scope {
+struct tc_campaign {
     const json_t *spec;
     const char *dir; /* for its files; it exists */
     void *state;     /* the source's own; zeroed at first */
@@ -25,14 +25,14 @@ struct tc_scope {
     char progress[128]; /* the source may set this line for the terminal; "": the runner counts batches */
 };
 
-struct tc_source {
+struct tc_test_source {
     const char *name; /* as the member `source` of a spec has it */
     size_t state_size;
     /* Called at first, and again whenever the source has taken all its batches. It either adds batches and returns
      * NULL, or ends the source by returning its result. It is also called after a stop, when each new batch ends at
-     * once. To end without a result, call tc_scope_fail. */
-    json_t *(*advance)(struct tc_scope *scope);
-    void (*release)(struct tc_scope *scope); /* frees what the state holds; may be NULL */
+     * once. To end without a result, call tc_campaign_fail. */
+    json_t *(*advance)(struct tc_campaign *campaign);
+    void (*release)(struct tc_campaign *campaign); /* frees what the state holds; may be NULL */
 };
 
 enum tc_batch_state {
@@ -55,18 +55,18 @@ struct tc_batch_end {
     double seconds, processor_seconds;
 };
 
-typedef void tc_take_fn(struct tc_scope *scope, const struct tc_batch_end *end);
+typedef void tc_take_fn(struct tc_campaign *campaign, const struct tc_batch_end *end);
 
 /* Tests that share a worker, or a nested source. Set `name`, `tests`, `take`, and one of `work`, `source` and
  * `is_command`. The runner copies the texts, and takes over the references. */
-struct tc_batch {
+struct tc_test_batch {
     const char *name; /* stable, and unique in its source */
     json_t *tests;    /* plain data. The ledger answers only a batch with the same name and tests */
     json_t *hints;    /* what may differ between shards or starts without making it another batch; or NULL */
     tc_work_fn *work;
-    const struct tc_source *source; /* nested; `tests` is its spec, which is not compared */
-    bool is_command;                /* nested; `tests` are words, of which a worker makes the spec */
-    tc_take_fn *take;               /* is called exactly once, and never from within tc_scope_add */
+    const struct tc_test_source *source; /* nested; `tests` is its spec, which is not compared */
+    bool is_command;                     /* nested; `tests` are words, of which a worker makes the spec */
+    tc_take_fn *take;                    /* is called exactly once, and never from within tc_campaign_add */
     void *owner;
     struct tc_series *series;
     uint64_t limit_ns; /* of real time, since its start or its last heartbeat; 0: none */
@@ -85,22 +85,22 @@ struct tc_batch {
     uint64_t turn;      /* moves it on by so many shards, which deals a row of batches out evenly */
 };
 
-void tc_scope_add(struct tc_scope *scope, const struct tc_batch *batch);
+void tc_campaign_add(struct tc_campaign *campaign, const struct tc_test_batch *batch);
 /* Stops the batches of this source and of nested ones, also those that are added later. `why` is a clause. */
-void tc_scope_stop(struct tc_scope *scope, const char *why);
+void tc_campaign_stop(struct tc_campaign *campaign, const char *why);
 /* The same for the whole command, for example because a running cluster is spoiled. */
-void tc_scope_stop_all(struct tc_scope *scope, const char *why);
+void tc_campaign_stop_all(struct tc_campaign *campaign, const char *why);
 /* Stops the source. If it then ends without a result, it has FAILED with the first such error. */
-void tc_scope_fail(struct tc_scope *scope, const struct tc_error *err);
+void tc_campaign_fail(struct tc_campaign *campaign, const struct tc_error *err);
 
 /* Why the source was stopped, by a call above, an interrupt or the end of a budget. NULL: it goes on. */
-const char *tc_scope_get_stop(const struct tc_scope *scope);
-bool tc_scope_is_interrupted(const struct tc_scope *scope);
+const char *tc_campaign_get_stop(const struct tc_campaign *campaign);
+bool tc_campaign_is_interrupted(const struct tc_campaign *campaign);
 /* In a merge, which shard is missing or has not ended. NULL: none. A result with this text must not pass. */
-const char *tc_scope_get_lost(const struct tc_scope *scope);
+const char *tc_campaign_get_lost(const struct tc_campaign *campaign);
 /* The real time since its first batch started, including that before a resumption. Only for the result. */
-double tc_scope_get_seconds(const struct tc_scope *scope);
+double tc_campaign_get_seconds(const struct tc_campaign *campaign);
 /* Prints "found     HEADLINE" at once, unless that was printed before or the command is quiet. */
-void tc_scope_show_found(struct tc_scope *scope, const char *headline);
+void tc_campaign_show_found(struct tc_campaign *campaign, const char *headline);
 
 #endif
