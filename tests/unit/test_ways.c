@@ -145,6 +145,33 @@ static void test_the_relay_joins_the_pod_of_its_replica(void **state)
     assert_true(run_script("grep -q '^run .* --pod 42 ' calls"));
 }
 
+/* Podman has no event of a stop. The container had been restarted twice before. */
+static void test_an_exit_code_under_podman_is_a_crash_only_without_a_stop(void **state)
+{
+    static const struct {
+        const char *version, *running;
+        int code, restarts;
+        enum tc_ender ender;
+    } rows[] = {
+        {"4.3.1", "false", 1, 2, TC_ENDER_UNKNOWN}, /* it may have answered `podman stop` */
+        {"4.3.1", "true", 1, 3, TC_ENDER_NONE},     /* its policy has restarted it */
+        {"4.3.1", "false", 143, 2, TC_ENDER_NONE},  /* the signal tells */
+        {"4.10.0", "false", 1, 2, TC_ENDER_NONE},   /* StoppedByUser would be set */
+    };
+    const struct tc_location location = {.way = TC_WAY_PODMAN, .name = "node"};
+    const struct tc_instance before = {.id = "1", .started = "2026-01-01T00:00:00Z", .restarts = 2};
+    char script[512];
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        (void)snprintf(script, sizeof script,
+                       "case $1 in info) echo %s ;;\n"
+                       "events) echo '{\"Status\": \"died\", \"ContainerExitCode\": %d}' ;;\n"
+                       "*) echo '[{\"Id\": \"1\", \"RestartCount\": %d, \"State\": {\"Running\": %s}}]' ;; esac",
+                       rows[i].version, rows[i].code, rows[i].restarts, rows[i].running);
+        write_tool("podman", script);
+        assert_int_equal(tc_way_engine.explain_exit(&location, &before).ender, rows[i].ender);
+    }
+}
+
 static void test_an_old_kubectl_updates_the_pod(void **state)
 {
     write_tool("kubectl", "case $5 in debug) echo 'error: unknown flag: --custom' >&2; exit 1 ;;\n"
@@ -179,6 +206,7 @@ int main(void)
         TOOL_TEST(test_a_configuration_cannot_change_the_session),
         TOOL_TEST(test_a_published_port_is_found_without_a_filter),
         TOOL_TEST(test_the_relay_joins_the_pod_of_its_replica),
+        TOOL_TEST(test_an_exit_code_under_podman_is_a_crash_only_without_a_stop),
         TOOL_TEST(test_an_old_kubectl_updates_the_pod),
         cmocka_unit_test(test_holders_of_published_ports_are_no_replicas),
     };

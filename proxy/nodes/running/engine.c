@@ -8,17 +8,20 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define LABEL       "com.docker.compose."
-#define FILTER_SIZE (TC_LOCATION_PART_MAX + 64)
-#define TAR_EXTRA   32768 /* bytes of an archive beside its file */
-#define EVENT_SIZE  65536 /* bytes of one event, which repeats the container's labels */
-#define EVENTS_MAX  1024
-#define EVENT_MS    10000 /* for the next event, before the end counts as lost */
+#define LABEL        "com.docker.compose."
+#define FILTER_SIZE  (TC_LOCATION_PART_MAX + 64)
+#define TAR_EXTRA    32768 /* bytes of an archive beside its file */
+#define EVENT_SIZE   65536 /* bytes of one event, which repeats the container's labels */
+#define EVENTS_MAX   1024
+#define EVENT_MS     10000 /* for the next event, before the end counts as lost */
+#define POLICY_MS    200   /* between two looks for a restart by Podman's policy */
+#define POLICY_TRIES 10
 
 static struct tc_words begin_command(const struct tc_location *location)
 {
@@ -170,6 +173,7 @@ static int inspect_container(const struct tc_location *location, struct tc_insta
     (void)snprintf(instance->started, sizeof instance->started, "%s",
                    is_running ? tc_tool_text(state, "StartedAt") : "");
     (void)snprintf(instance->pod, sizeof instance->pod, "%s", tc_tool_text(container, "Pod"));
+    instance->restarts = json_integer_value(json_object_get(container, "RestartCount"));
     if (json_is_true(tc_tool_member(container, "HostConfig.AutoRemove")))
         instance->obstacle = "its container was started with --rm, so it could not be started again";
     json_decref(answer);
@@ -281,6 +285,32 @@ static void read_events(const struct tc_location *location, const struct tc_inst
     (void)tc_tool_end(&tool, 0);
 }
 
+/* From 4.7 on, Podman sets StoppedByUser before it sends the signal, and keeps that until the next start. */
+static bool does_podman_mark_stops(const struct tc_location *location)
+{
+    struct tc_words words = begin_command(location);
+    char *version = NULL;
+    TC_WORDS_ADD(&words, "info", "--format", "{{.Version.Version}}");
+    const bool marks =
+        tc_tool_run(&words, (struct tc_slice){0}, &version, NULL) == 0 && strverscmp(version, "4.7") >= 0;
+    free(version);
+    return marks;
+}
+
+/* Podman applies a restart policy only to a container that was not being stopped. */
+static bool is_restarted_by_policy(const struct tc_location *location, const struct tc_instance *before)
+{
+    struct tc_instance now;
+    for (int tries = 0; tries < POLICY_TRIES; tries++) {
+        if (inspect_container(location, &now, NULL) < 0 || strcmp(now.id, before->id) != 0)
+            return false;
+        if (now.restarts > before->restarts)
+            return true;
+        (void)poll(NULL, 0, POLICY_MS);
+    }
+    return false;
+}
+
 static struct tc_ending explain_exit(const struct tc_location *location, const struct tc_instance *before)
 {
     struct tc_container_events events = {0};
@@ -289,7 +319,14 @@ static struct tc_ending explain_exit(const struct tc_location *location, const s
     (void)ask_container(location, &answer, NULL);
     const json_t *container = json_array_get(answer, 0);
     const bool is_same = strcmp(tc_tool_text(container, "Id"), before->id) == 0;
-    return tc_container_events_explain(&events, is_same ? json_object_get(container, "State") : NULL);
+    const json_t *state = is_same ? json_object_get(container, "State") : NULL;
+    struct tc_ending ending = tc_container_events_explain(&events, state);
+    if (ending.ender != TC_ENDER_NONE || !events.may_lack_stop)
+        return ending;
+    const bool would_show_stop = json_is_false(json_object_get(state, "Running")) && does_podman_mark_stops(location);
+    if (!would_show_stop && !is_restarted_by_policy(location, before))
+        ending.ender = TC_ENDER_UNKNOWN;
+    return ending;
 }
 
 static int act_on_container(const struct tc_location *location, const struct tc_instance *instance, enum tc_verb verb,

@@ -58,6 +58,7 @@ static void add_podman_event(struct tc_container_events *events, const json_t *e
         events->request = TC_REQUEST_SIGNAL;
     else if (strcmp(action, "died") == 0)
         record_end(events, code, find_podman_ender(events, tc_way_status(code)));
+    events->may_lack_stop = events->has_ended && events->ending.status > 0;
 }
 
 /* The form decides, because the command `docker` may be Podman. */

@@ -15,6 +15,7 @@ struct tc_container_events {
     } request;
     double request_s; /* on Docker's clock; 0: not known */
     bool has_ended;
+    bool may_lack_stop;      /* Podman has reported an exit code, which may be the answer to a stop without an event */
     struct tc_ending ending; /* once it has ended */
 };
 

@@ -20,6 +20,7 @@ struct tc_instance {
     char started[128];    /* differs after each start; "": it does not run */
     char started_at[32];  /* in a pod: the time of that start, as Kubernetes writes it */
     char pod[128];        /* the id of its pod in Podman; "": it is in none */
+    int64_t restarts;     /* of a container, by its restart policy */
     const char *obstacle; /* why it must not be killed; NULL: it may. Static */
 };
 
