@@ -1,6 +1,7 @@
 /* How turncoat calls ssh, docker, podman and kubectl. Short scripts stand in for them, in a folder that is first on the
  * PATH. */
 #include "proxy/nodes/running/contact.h"
+#include "proxy/nodes/running/internal.h"
 #include "proxy/nodes/running/locate.h"
 #include "tests/lib/skip.h"
 
@@ -172,6 +173,25 @@ static void test_an_exit_code_under_podman_is_a_crash_only_without_a_stop(void *
     }
 }
 
+/* Docker's silent stream is opened again instead. */
+static void test_a_silent_stream_of_podman_is_noticed(void **state)
+{
+    static const struct tc_cluster_node given;
+    tc_running = calloc(1, sizeof *tc_running + sizeof *tc_running->replicas);
+    assert_non_null(tc_running);
+    tc_running->count = 1;
+    struct tc_running_replica *replica = tc_running->replicas;
+    replica->given = &given;
+    replica->location.way = TC_WAY_DOCKER;
+    assert_false(tc_running_is_command_silent(0));
+    replica->location.way = TC_WAY_PODMAN;
+    assert_true(tc_running_is_command_silent(0));
+    replica->text_ns = UINT64_MAX / 2; /* not in the past, however slow the test is */
+    assert_false(tc_running_is_command_silent(0));
+    free(tc_running);
+    tc_running = NULL;
+}
+
 static void test_an_old_kubectl_updates_the_pod(void **state)
 {
     write_tool("kubectl", "case $5 in debug) echo 'error: unknown flag: --custom' >&2; exit 1 ;;\n"
@@ -207,6 +227,7 @@ int main(void)
         TOOL_TEST(test_a_published_port_is_found_without_a_filter),
         TOOL_TEST(test_the_relay_joins_the_pod_of_its_replica),
         TOOL_TEST(test_an_exit_code_under_podman_is_a_crash_only_without_a_stop),
+        cmocka_unit_test(test_a_silent_stream_of_podman_is_noticed),
         TOOL_TEST(test_an_old_kubectl_updates_the_pod),
         cmocka_unit_test(test_holders_of_published_ports_are_no_replicas),
     };

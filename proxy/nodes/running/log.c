@@ -197,10 +197,15 @@ bool tc_running_is_log_in_doubt(const struct tc_running_replica *replica)
            (!tc_loop_watching(&log->watch) || log->reader.mode == TC_LOG_SEEKING || is_too_quiet(log));
 }
 
+/* The output of a Podman container has no anchor from which a new stream could go on, so it counts as a command's. */
 bool tc_running_is_command_silent(uint16_t node)
 {
     const struct tc_running_replica *replica = tc_running_get(node);
-    return replica && replica->given->log_command.count > 0 && replica->text_ns + LAST_QUIET_NS < tc_loop_clock_ns();
+    if (!replica)
+        return false;
+    const bool is_of_podman = replica->location.way == TC_WAY_PODMAN && !replica->given->log[0];
+    return (replica->given->log_command.count > 0 || is_of_podman) &&
+           replica->text_ns + LAST_QUIET_NS < tc_loop_clock_ns();
 }
 
 void tc_running_free_log(struct tc_running_replica *replica)

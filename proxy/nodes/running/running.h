@@ -86,7 +86,7 @@ void tc_running_turn(void);
 
 /* ---- log.c ---- */
 
-/* True if the replica's log is a command, and that has printed nothing for a second. */
+/* True if the replica's log is a command or `podman logs`, and that has printed nothing for a second. */
 bool tc_running_is_command_silent(uint16_t node);
 
 /* ---- files.c ---- */
