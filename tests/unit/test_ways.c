@@ -216,6 +216,28 @@ static void test_holders_of_published_ports_are_no_replicas(void **state)
         assert_false(tc_is_forwarder(replicas[i]));
 }
 
+static struct tc_relay_socket make_socket(uint32_t pid, uint16_t local, uint16_t remote)
+{
+    return (struct tc_relay_socket){pid, {.source.port = local, .destination.port = remote}};
+}
+
+/* Process 1 holds the replica's port 7000, and has two connections to process 2. The last socket differs. */
+static void test_a_proxy_is_known_by_its_connections(void **state)
+{
+    struct tc_relay_socket sockets[] = {make_socket(1, 7000, 0),     make_socket(2, 8000, 0),
+                                        make_socket(1, 7000, 40001), make_socket(1, 7000, 40002),
+                                        make_socket(1, 40003, 8000), make_socket(1, 40004, 8000),
+                                        make_socket(2, 40005, 7001), make_socket(3, 40006, 7001)};
+    struct tc_port_survey survey = {sockets, 8, {7000, 7001}};
+    assert_true(tc_acts_as_forwarder(&survey, 1, 7000));
+    sockets[7] = make_socket(1, 40006, 7001); /* it dials a replica itself */
+    assert_false(tc_acts_as_forwarder(&survey, 1, 7000));
+    sockets[7] = make_socket(1, 7000, 40006); /* it does not pass each connection on */
+    assert_false(tc_acts_as_forwarder(&survey, 1, 7000));
+    survey.count = 6; /* process 2 dials no replica, as a database or an application */
+    assert_false(tc_acts_as_forwarder(&survey, 1, 7000));
+}
+
 #define TOOL_TEST(name) cmocka_unit_test_setup_teardown(name, make_folder, remove_folder)
 
 int main(void)
@@ -228,6 +250,7 @@ int main(void)
         TOOL_TEST(test_the_relay_joins_the_pod_of_its_replica),
         TOOL_TEST(test_an_exit_code_under_podman_is_a_crash_only_without_a_stop),
         cmocka_unit_test(test_a_silent_stream_of_podman_is_noticed),
+        cmocka_unit_test(test_a_proxy_is_known_by_its_connections),
         TOOL_TEST(test_an_old_kubectl_updates_the_pod),
         cmocka_unit_test(test_holders_of_published_ports_are_no_replicas),
     };

@@ -126,7 +126,7 @@ static int watch_replicas(void *self, struct tc_loop *loop, struct tc_error *err
     const struct tc_run_nodes *nodes = self;
     uint32_t watched = 0;
     for (uint16_t node = 0; node < nodes->session->cluster.n; node++)
-        watched += !tc_running_missing(node);
+        watched += tc_running_sees_exit(node);
     if (nodes->session->judge)
         tc_judge_set_watched(nodes->session->judge, watched);
     return tc_running_watch(loop, &sink, err);

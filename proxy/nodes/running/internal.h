@@ -51,6 +51,7 @@ struct tc_running_replica {
     bool is_up;                /* the sink believes that it has a process */
     bool is_new_relay;         /* no process was reported with this contact yet */
     bool is_lost;              /* for good */
+    bool is_behind_proxy;      /* the process that its relay has found only forwards its port */
     bool has_exit;             /* its process has ended, which is reported at `exit_ns` */
     struct tc_exit_facts exit; /* of the present process, as far as they are known */
     uint64_t exit_ns;

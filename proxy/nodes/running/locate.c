@@ -36,6 +36,38 @@ bool tc_is_forwarder(const char *path)
     return false;
 }
 
+/* Counts the connections of a process that have this local port, and this remote one. 0 stands for any port. */
+static size_t count_connections(const struct tc_port_survey *survey, uint32_t pid, uint16_t local, uint16_t remote)
+{
+    size_t count = 0;
+    for (const struct tc_relay_socket *s = survey->sockets; s < survey->sockets + survey->count; s++)
+        count += s->pid == pid && s->ends.destination.port != 0 && (!local || s->ends.source.port == local) &&
+                 (!remote || s->ends.destination.port == remote);
+    return count;
+}
+
+static bool dials_replica(const struct tc_port_survey *survey, uint32_t pid)
+{
+    for (size_t i = 0; i < TC_REPLICAS_MAX; i++)
+        if (survey->ports[i] && count_connections(survey, pid, 0, survey->ports[i]) > 0)
+            return true;
+    return false;
+}
+
+bool tc_acts_as_forwarder(const struct tc_port_survey *survey, uint32_t pid, uint16_t port)
+{
+    const size_t accepted = count_connections(survey, pid, port, 0);
+    if (accepted < 2 || dials_replica(survey, pid))
+        return false;
+    for (const struct tc_relay_socket *s = survey->sockets; s < survey->sockets + survey->count; s++) {
+        const bool is_other_listener = s->ends.destination.port == 0 && s->pid != 0 && s->pid != pid;
+        if (is_other_listener && count_connections(survey, pid, 0, s->ends.source.port) >= accepted &&
+            dials_replica(survey, s->pid))
+            return true;
+    }
+    return false;
+}
+
 static int find_by_address(const struct tc_survey *survey, const struct tc_socket_end *address, pid_t *pid,
                            struct tc_error *err)
 {

@@ -15,6 +15,21 @@ struct tc_running *tc_running;
 
 /* ---- opening and closing ---- */
 
+static bool is_behind_proxy(const struct tc_running_replica *replica)
+{
+    struct tc_port_survey survey = {0};
+    if (!replica->contact || !replica->contact->pid)
+        return false;
+    for (uint16_t node = 0; node < tc_running->count; node++)
+        survey.ports[node] = tc_running->replicas[node].address.port;
+    struct tc_relay_socket *sockets = tc_contact_survey(replica->contact, &survey.count);
+    survey.sockets = sockets;
+    const bool is_proxy =
+        sockets && tc_acts_as_forwarder(&survey, (uint32_t)replica->contact->pid, replica->address.port);
+    free(sockets);
+    return is_proxy;
+}
+
 void tc_running_retry(void)
 {
     struct tc_running_replica *const end = tc_running->replicas + tc_running->count;
@@ -45,6 +60,8 @@ int tc_running_open(const struct tc_cluster_spec *spec, struct tc_error *err)
         (void)tc_error_set(&replica->missing, TC_EUNSUPPORTED, "the cluster file says at = \"elsewhere\"");
     }
     tc_running_retry();
+    for (uint16_t node = 0; node < count; node++)
+        tc_running->replicas[node].is_behind_proxy = is_behind_proxy(&tc_running->replicas[node]);
     return 0;
 }
 
@@ -117,6 +134,11 @@ const struct tc_error *tc_running_missing(uint16_t node)
     return replica && replica->missing.code ? &replica->missing : &ended;
 }
 
+bool tc_running_sees_exit(uint16_t node)
+{
+    return !tc_running_missing(node) && !tc_running_get(node)->is_behind_proxy;
+}
+
 pid_t tc_running_pid(uint16_t node)
 {
     const struct tc_running_replica *replica = tc_running_get(node);
@@ -183,6 +205,9 @@ const char *tc_running_obstacle(uint16_t node, enum tc_verb verb)
     if (shares_process(replica))
         return "the process on its port also holds that of another replica, so it may only forward them. Name the "
                "replica's own by `at` or `pid`";
+    if (replica->is_behind_proxy)
+        return "the process on its port only forwards connections to another one. Give the replica's own `pid`, or "
+               "its own port in `address`";
     if (verb == TC_PAUSE || verb == TC_RESUME)
         return NULL;
     if (verb != TC_STOP && verb != TC_KILL && verb != TC_RESTART)

@@ -59,6 +59,9 @@ bool tc_running_inspect(uint16_t node, struct tc_inspected *process); /* false: 
 /* The address at which a replica with a remote relay listened when the cluster was opened. False: it is none such. */
 bool tc_running_address(uint16_t node, struct tc_socket_end *address);
 
+/* True if the replica's own process is known, and not that of a proxy before it. */
+bool tc_running_sees_exit(uint16_t node);
+
 /* True if only the replica and its helpers use its addresses, as in a container. */
 bool tc_running_has_own_network(uint16_t node);
 
