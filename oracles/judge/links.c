@@ -17,7 +17,8 @@ static void describe_spliced(struct tc_text *t, const struct tc_judge *judge)
                 tc_say_who(judge->spliced_to).text);
     tc_text_add(t, judge->gap ? " is not to be read from " : " is passed raw since ");
     tc_text_add(t, "%s", tc_say_duration(judge->spliced_ns).text);
-    tc_text_add(t, judge->gap ? " on: bytes of it are missing in the capture" : ": its bytes could not be framed");
+    tc_text_add(t,
+                judge->gap ? " on: the capture lacks bytes of it, or their sender" : ": its bytes could not be framed");
 }
 
 const char *tc_judge_partial(const struct tc_judge *judge, char text[static 240])

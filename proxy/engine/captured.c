@@ -109,7 +109,7 @@ void tc_engine_report_gap(struct tc_engine *e, struct tc_lane *lane)
     if (!lane->gap_unreported)
         return;
     lane->gap_unreported = false;
-    observe_gap(e, lane, "the capture begins in its middle");
+    observe_gap(e, lane, "its first messages were not captured, or name no sender");
 }
 
 bool tc_engine_resynchronise(struct tc_engine *e, struct tc_lane *lane, struct tc_slice bytes)

@@ -240,6 +240,19 @@ static void attribute_first_frame(struct tc_message *m)
     m->statements[0].origin = TC_ORIGIN_DIRECT;
 }
 
+/* No client proposes or votes. Until a later message of the capture names the replica, its messages count as missing.
+ */
+static void note_unnamed_replica(struct tc_engine *e, struct tc_lane *lane, const struct tc_message *m)
+{
+    const bool is_of_replica = get_kind(m) == TC_KIND_PROPOSE || get_kind(m) == TC_KIND_VOTE;
+    if (!is_of_replica || tc_engine_guess_dialler(lane, m) != TC_NODE_NONE)
+        return;
+    struct tc_observation *o = tc_engine_observe(e, TC_OBS_SPLICED, TC_NODE_NONE, lane->to);
+    o->is_gap = lane->gap_unreported = true;
+    o->gap_since_ns = lane->seen_ns;
+    o->text = "neither the message nor its address names the replica that has sent it";
+}
+
 /* The first frame of a lane may identify the connecting node. It is forwarded unchanged, whatever the script's verdict
  * would be. True: the frame was a hello, or the pair was closed, and needs no further handling. */
 static bool handle_first_frame(struct tc_engine *e, uint32_t conn, struct tc_lane *lane, struct tc_message *m)
@@ -249,6 +262,8 @@ static bool handle_first_frame(struct tc_engine *e, uint32_t conn, struct tc_lan
     bool hello =
         e->protocol->hello && m->decoded && e->protocol->hello(e->protocol, m, &node) == 0 && node < TC_NODES_MAX;
     if ((conn & 1) == 0 && lane->from == TC_NODE_NONE) {
+        if (!hello && lane->shows && !lane->gap_unreported && e->protocol->has_unnamed_clients)
+            note_unnamed_replica(e, lane, m);
         if (!hello && lane->gap_unreported) {
             node = tc_engine_guess_dialler(lane, m);
             lane->first_seen = node != TC_NODE_NONE;

@@ -161,6 +161,9 @@ static void a_stream_without_its_start_is_identified_by_its_messages(void **stat
     finish(&s, "link_up 1 2\nspliced 1 2\nsaidheard 1>2 V104\n");
 }
 
+/* A proposal is no client's, so the dialler stays unknown until its vote names it. */
+#define UNNAMED "spliced -1 2\nlink_up 3 2\nspliced 3 2\nsaidheard 3>2 V304\n"
+
 /* The first message to replica 2, which has the address 10.0.0.2. The signer "2" is the receiver, and so names no
  * dialler. */
 static void the_address_names_a_dialler_whose_message_does_not(void **state)
@@ -172,10 +175,11 @@ static void the_address_names_a_dialler_whose_message_does_not(void **state)
         {0x0a000001, "P203", "link_up 1 2\nsaidheard 1>2 P203\n"},
         {0x0a000001, "V303", "link_up 3 2\nsaidheard 3>2 V303\n"},
         {0x0a000001, "Q203", "link_up 128 2\nsaidheard 128>2 Q203\n"}, /* a client on that replica's machine */
-        {0x0a000002, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"}, /* the receiver's own address */
-        {0x0a000003, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"}, /* that of two replicas */
-        {0x0a000009, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"},
-        {LOOPBACK, "P203", "link_up 128 2\nsaidheard 128>2 P203\n"},
+        {0x0a000002, "P203", UNNAMED},                                 /* the receiver's own address */
+        {0x0a000003, "P203", UNNAMED},                                 /* that of two replicas */
+        {0x0a000009, "P203", UNNAMED},
+        {LOOPBACK, "P203", UNNAMED},
+        {LOOPBACK, "Q203", "link_up 128 2\nsaidheard 128>2 Q203\n"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct capture_fixture s;
@@ -191,6 +195,8 @@ static void the_address_names_a_dialler_whose_message_does_not(void **state)
         first.begins = true;
         pass_segment(&s, &first);
         bytes(&s, 0, 7002, true, false, cases[i].message);
+        if (strcmp(cases[i].wanted, UNNAMED) == 0)
+            bytes(&s, 0, 7002, true, false, "V304");
         finish(&s, cases[i].wanted);
     }
 }
