@@ -44,8 +44,11 @@ void tc_relay_receive_datagrams(void *door_pointer, uint32_t events)
         if (got < 0)
             return;
         struct tc_relay_ends ends = {.source = tc_relay_end_of(&source)};
-        if (!read_destination(&message, &ends.destination) || ends.destination.port == door->address.port ||
-            tc_mux_is_congested(mux))
+        if (!read_destination(&message, &ends.destination) || tc_mux_is_congested(mux))
+            continue;
+        if (door->is_bridged) /* the table may have rewritten the port */
+            ends.destination.port = door->relay->replica.listener.port;
+        if (!tc_relay_is_replica(door->relay, &ends.destination))
             continue;
         memcpy(payload, &ends, sizeof ends);
         tc_mux_send(mux, TC_MUX_DATAGRAM, 0, 0, (struct tc_slice){payload, TC_ENDS_SIZE + (size_t)got});

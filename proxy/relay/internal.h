@@ -23,7 +23,7 @@ struct tc_relay_door {
     int fd; /* -1: none */
     struct tc_socket_end address;
     bool is_udp;
-    bool is_bridged; /* it listens on all addresses, and NAT leads there what arrives on a bridge */
+    bool is_bridged; /* it listens on all addresses, and a rule leads there what arrives on a bridge */
 };
 
 /* TCP and UDP, each for IPv4 and IPv6. */

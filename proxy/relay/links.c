@@ -128,7 +128,7 @@ static int open_door(struct tc_relay *relay, struct tc_relay_door *door, bool is
     if (fd < 0)
         return errno;
     struct tc_socket_end end = tc_relay_end_of(&address);
-    const bool is_bridged = !is_udp && has_filtering_bridge(fd, is_ipv4);
+    const bool is_bridged = has_filtering_bridge(fd, is_ipv4);
     if (is_bridged)
         (void)tc_endpoint_parse(is_ipv4 ? "0.0.0.0:0" : "[::]:0", &address, NULL);
     (void)set_option(fd, level, is_ipv4 ? IP_TRANSPARENT : IPV6_TRANSPARENT, 1);

@@ -1,7 +1,8 @@
 /* The relay's table of nftables. For a replica on port 7000 and a peer without a relay, nft would show it like this:
  *
  *   chain arrivals   { hook prerouting:  fib daddr type local tcp dport 7000 tcp flags syn / syn,ack NOT_OURS
- *                                        tproxy to DOOR }
+ *                                        tproxy to DOOR
+ *                                        meta iifkind "bridge" fib daddr type local udp dport 7000 udp dport set DOOR }
  *   chain bridged    { hook prerouting:  meta iifkind "bridge" fib daddr type local tcp dport 7000 redirect to DOOR }
  *   chain departures { hook output:      ip daddr PEER tcp dport 7000 NOT_OURS redirect to DOOR }
  *   chain sources    { hook postrouting: fib daddr type local tcp dport 7000 meta mark MARK+1 snat to DIALLER }
@@ -215,16 +216,35 @@ static int redirect_to_door(struct batch *b, const struct tc_relay_door *door)
     return commit_batch(b);
 }
 
+/* NAT would miss the flows of UDP that the kernel tracks already, and would outlast the table for the others. */
+static int rewrite_port(struct batch *b, const struct tc_relay_door *door)
+{
+    const uint16_t port = htons(door->address.port);
+    load_value(b, NFT_REG_1, &port, sizeof port);
+    begin_expression(b, "payload");
+    tc_nl_put_number(&b->request, NFTA_PAYLOAD_SREG, NFT_REG_1);
+    tc_nl_put_number(&b->request, NFTA_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER);
+    tc_nl_put_number(&b->request, NFTA_PAYLOAD_OFFSET, 2);
+    tc_nl_put_number(&b->request, NFTA_PAYLOAD_LEN, sizeof port);
+    tc_nl_put_number(&b->request, NFTA_PAYLOAD_CSUM_FLAGS, NFT_PAYLOAD_L4CSUM_PSEUDOHDR);
+    end_expression(b);
+    return commit_batch(b);
+}
+
 /* br_netfilter runs the hook before the kernel's IP layer, which then forgets the socket that TPROXY has chosen. If the
- * kernel refuses this rule, the connections may still come by other interfaces, and the scans show if they do not. */
-static void add_bridged(const struct tc_relay *relay, const struct tc_relay_door *door)
+ * kernel refuses the rule for TCP, the connections may still come by other interfaces, and the scans show if they do
+ * not. No scan shows datagrams, so for UDP that is an error. */
+static int add_bridged(const struct tc_relay *relay, const struct tc_relay_door *door)
 {
     struct batch b = {.rules = &relay->rules};
-    begin_rule(&b, &bridged);
+    begin_rule(&b, door->is_udp ? &arrivals : &bridged);
     load_meta(&b, NFT_META_IIFKIND);
     compare_loaded(&b, NFT_CMP_EQ, "bridge", sizeof "bridge");
-    match_destination(&b, &relay->replica.listener, &door->address, false);
+    match_destination(&b, &relay->replica.listener, &door->address, door->is_udp);
+    if (door->is_udp)
+        return rewrite_port(&b, door);
     (void)redirect_to_door(&b, door);
+    return 0;
 }
 
 static int add_arrival(const struct tc_relay *relay, const struct tc_relay_door *door)
@@ -236,8 +256,9 @@ static int add_arrival(const struct tc_relay *relay, const struct tc_relay_door 
     struct batch b = {.rules = &relay->rules};
     if (!takes_both && get_protocol(listener) != get_protocol(&door->address))
         return 0;
-    if (door->is_bridged)
-        add_bridged(relay, door);
+    const int reason = door->is_bridged ? add_bridged(relay, door) : 0;
+    if (reason)
+        return reason;
     begin_rule(&b, &arrivals);
     match_destination(&b, listener, &door->address, door->is_udp);
     match_new(&b, door->is_udp);
