@@ -213,13 +213,14 @@ tc_folder(proxy/nodes/attach USES proxy/nodes/topology proxy/wire/keys proxy/run
 tc_folder(proxy/nodes/diagnose USES proxy/nodes/attach reports/findings)
 tc_folder(proxy/run/monitor USES proxy/run/session proxy/base/net injectors/process reports/record LIBS PkgConfig::MICROHTTPD PkgConfig::JANSSON)
 tc_folder(proxy/run USES proxy/nodes/diagnose proxy/run/monitor proxy/worlds/virtual reports/index)
+tc_folder(proxy/runner/work USES proxy/run LIBS PkgConfig::JANSSON)
 tc_folder(proxy/commands/hunt USES proxy/run proxy/commands/jobs reports/hunt LIBS PkgConfig::JANSSON)
 tc_folder(proxy/commands/gate USES lua/host/config proxy/nodes/start proxy/commands/jobs reports/record reports/gate reports/compare reports/probe reports/hunt LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
 tc_folder(proxy/commands/probe USES proxy/run proxy/commands/gate LIBS PkgConfig::SODIUM)
 tc_folder(proxy/commands/init USES proxy/nodes/attach proxy/commands/discover proxy/commands/jobs)
 tc_folder(proxy/commands/interchange USES reports/document LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
 tc_folder(proxy/commands/sweep USES proxy/run proxy/commands/gate reports/sweep)
-tc_folder(proxy/commands/cli USES proxy/commands/sweep proxy/commands/interchange proxy/commands/hunt proxy/commands/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
+tc_folder(proxy/commands/cli USES proxy/runner/work proxy/commands/sweep proxy/commands/interchange proxy/commands/hunt proxy/commands/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
 
 include(proxy/relay/programs.cmake)
 

@@ -20,9 +20,30 @@ static bool read_record(int fd, struct failure_record *record)
     return pread(fd, record, sizeof *record, 0) == (ssize_t)sizeof *record && record->magic == RECORD_MAGIC;
 }
 
+static char latest[TC_ERROR_TEXT_MAX];
+
+void tc_failure_take(char text[static TC_ERROR_TEXT_MAX])
+{
+    struct failure_record record;
+    const bool is_recorded = read_record(STDERR_FILENO, &record); /* also by a fork, such as that of virtual time */
+    snprintf(text, TC_ERROR_TEXT_MAX, "%.*s", TC_ERROR_TEXT_MAX - 1, is_recorded ? record.text : latest);
+    record.text[0] = latest[0] = '\0';
+    if (is_recorded)
+        (void)!pwrite(STDERR_FILENO, &record, sizeof record, 0);
+}
+
+void tc_failure_read_output(int fd, struct tc_buf *out)
+{
+    char bytes[4096];
+    off_t at = sizeof(struct failure_record);
+    for (ssize_t len; (len = pread(fd, bytes, sizeof bytes, at)) > 0; at += len)
+        tc_buf_format(out, "%.*s", (int)len, bytes);
+}
+
 void tc_failure_print(const char *text)
 {
     struct failure_record record;
+    snprintf(latest, sizeof latest, "%s", text);
     tc_names_print(stderr, "turncoat: %s\n", text);
     if (!read_record(STDERR_FILENO, &record))
         return;

@@ -20,6 +20,7 @@
     X(CORPUS, 1, "the corpus")                                                                                         \
     X(REACTIONS, 1, "the map")                                                                                         \
     X(FINDING, 2, "the known finding")                                                                                 \
+    X(TESTS, 1, "the ledger of tests")                                                                                 \
     X(INIT_RECORD, 1, "the record of init")
 
 enum tc_stored_format {

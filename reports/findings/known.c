@@ -28,6 +28,18 @@ void tc_known_add(const char *id)
     json_object_set_new_nocheck(identities, id, json_null());
 }
 
+void tc_known_reset(void)
+{
+    json_decref(identities);
+    identities = NULL;
+    given_path = NULL;
+}
+
+json_t *tc_known_get_all(void)
+{
+    return identities;
+}
+
 bool tc_known_has(const char *id)
 {
     return json_object_get(identities, id) != NULL;

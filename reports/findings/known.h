@@ -14,5 +14,8 @@ void tc_known_set_path(const char *path);
 const char *tc_known_path(void);
 void tc_known_add(const char *id);
 bool tc_known_has(const char *id);
+/* The identities as the keys of an object, which is borrowed; NULL: there are none. */
+struct json_t *tc_known_get_all(void);
+void tc_known_reset(void);
 
 #endif

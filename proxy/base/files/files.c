@@ -363,17 +363,23 @@ static void hand_over(const char *dir, char *real)
         (void)!chown(dir, project.st_uid, project.st_gid);
 }
 
-/* The directories that this command has claimed. The memory is shared, because a run in virtual time and the workers of
- * a hunt are forked processes. Directories that do not fit are never sealed. */
+/* The directories that this command has claimed. The memory is shared, because a run in virtual time is a forked
+ * process. Directories that do not fit are never sealed. */
 static struct {
     atomic_size_t len;
     char paths[4 << 20]; /* each ends with NUL, after a slash if it may hold files of the user's */
-} * claimed;
+} * claimed, *inherited; /* a worker does not seal those of its command */
 
 __attribute__((constructor)) static void map_claimed(void)
 {
     void *memory = mmap(NULL, sizeof *claimed, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     claimed = memory == MAP_FAILED ? NULL : memory;
+}
+
+void tc_files_begin_worker(void)
+{
+    inherited = claimed;
+    map_claimed();
 }
 
 static void add_claimed(const char *dir)
@@ -386,14 +392,19 @@ static void add_claimed(const char *dir)
         memcpy(claimed->paths + at, dir, size);
 }
 
-static bool is_claimed(const char *real)
+static bool is_below_any(const char *real, const char *paths)
 {
-    for (const char *dir = claimed ? claimed->paths : ""; *dir; dir += strlen(dir) + 1) {
+    for (const char *dir = paths; *dir; dir += strlen(dir) + 1) {
         const size_t len = strlen(dir) - (dir[strlen(dir) - 1] == '/');
         if (strncmp(real, dir, len) == 0 && (real[len] == '/' || real[len] == '\0'))
             return true;
     }
     return false;
+}
+
+static bool is_claimed(const char *real)
+{
+    return (claimed && is_below_any(real, claimed->paths)) || (inherited && is_below_any(real, inherited->paths));
 }
 
 /* Opens the mark for this process, after `task` has been done to the files that it lists. */

@@ -38,6 +38,8 @@ bool tc_files_is_marked(const char *dir);
 /* Seals each directory that this process or a fork of it has claimed, unless another command has done so. Directories
  * below it with a mark of their own are left out. */
 void tc_files_seal(void);
+/* In a fork that seals its own directories: tc_files_seal then leaves those of its parent open. */
+void tc_files_begin_worker(void);
 
 /* Removes what is turncoat's own at and below `path`, according to the nearest mark at or above it. The user's files
  * stay, and so do paths that begin with one of `kept` (relative to `path`; NULL or a list that ends with NULL). Follows

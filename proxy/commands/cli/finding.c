@@ -3,6 +3,7 @@
 
 #include "command.h"
 #include "reports/findings/known.h"
+#include "sweep.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -65,6 +66,7 @@ static int expand_finding(int argc, char *const *argv, struct tc_arguments *a, s
     if (status < 0)
         return status;
     bool fits = true;
+    words = (struct tc_shell_words){0};
     for (size_t i = 0; i < file.command.count; i++) {
         const char *word = tc_shell_word(&file.command, i);
         if (word[0] == '-' && has_pair(argc, argv, word, tc_shell_word(&file.command, i + 1)))
@@ -99,10 +101,14 @@ static int read_known(const struct tc_arguments *a, struct tc_error *err)
     return status;
 }
 
-int tc_command_read_findings(int argc, char *const *argv, struct tc_arguments *a, struct tc_error *err)
+int tc_command_prepare(int argc, char *const *argv, struct tc_arguments *a, struct tc_error *err)
 {
     int status = 0;
     if (a->command == TC_COMMAND_RUN && a->operand_count == 1 && tc_finding_file_is(a->operands[0]))
         status = expand_finding(argc, argv, a, err);
-    return status == 0 && tc_arguments_has(a, TC_OPTION_KNOWN) ? read_known(a, err) : status;
+    if (status == 0 && tc_arguments_has(a, TC_OPTION_KNOWN))
+        status = read_known(a, err);
+    if (status == 0)
+        status = tc_command_add_setup(a, err);
+    return status < 0 ? status : tc_command_set(a, err);
 }

@@ -127,11 +127,7 @@ int main(int argc, char **argv)
     if (result == 0)
         result = prepared;
     if (result == 0)
-        result = tc_command_read_findings(argc, argv, &arguments, &err);
-    if (result == 0)
-        result = tc_command_add_setup(&arguments, &err);
-    if (result == 0)
-        result = tc_command_set(&arguments, &err);
+        result = tc_command_prepare(argc, argv, &arguments, &err);
     if (result == 0 && tc_arguments_has(&arguments, TC_OPTION_INTERCEPT))
         tc_command_survive();
     if (result == 0)

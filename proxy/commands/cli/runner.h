@@ -16,7 +16,8 @@ struct tc_world;
  *   source      the name of a row of `sources` in runner.c
  *   folder      its directory is OUT/FOLDER/TIME-SEED
  *   seed, date  as the options take them. A resumed command gets them as its defaults. `date` is optional
- *   content     tc_command_hash_content of its files. With the options, it tells whether two ledgers are of one command
+ *   content     tc_command_hash_content of its files, as any JSON value.
+ *               With the options, it tells whether two ledgers are of one command
  *   build       optional: a text that changes with the programs under test. --resume refuses another one
  *   budget_ns   optional: the default of --budget
  *   head        optional: the lines that the terminal shows before the first run */
@@ -31,9 +32,18 @@ int tc_command_run_tests(const struct tc_arguments *a, tc_describe_fn *describe,
 /* Makes one result of the ledgers in these directories, and saves and shows it. Returns likewise. */
 int tc_command_merge_tests(const struct tc_arguments *a, const char *const *dirs, size_t count, struct tc_error *err);
 
+/* The value of --jobs, or the number of processors. TC_EUSAGE. */
+int tc_command_read_jobs(const struct tc_arguments *a, uint32_t *jobs, struct tc_error *err);
 /* Appends the options that were given to words, without their secret values. It leaves out the runner's own options,
- * those of output, --seed, and those of `omitted`, which ends with TC_OPTION_COUNT or is NULL. Load the files first. */
+ * those of output, --known, --seed, --date, and those of `omitted`, which ends with TC_OPTION_COUNT or is NULL. Load
+ * the files first. */
 void tc_command_add_words(const struct tc_arguments *a, const enum tc_option_id *omitted, json_t *words);
+/* Sets the members `seed`, and `date` unless that is NULL. */
+void tc_command_set_seed(json_t *spec, uint64_t seed, const char *date);
+/* Sets `budget_ns` if --budget was given. Returns the spec. NULL: it was NULL, or is released after TC_EUSAGE. */
+json_t *tc_command_set_budget(const struct tc_arguments *a, json_t *spec, struct tc_error *err);
+/* The secret values of the options, as `withheld` of a batch has them. The caller releases the object. */
+json_t *tc_command_list_withheld(const struct tc_arguments *a);
 /* Mixes the files of a scenario, its cluster and its attack into *hash. TC_EIO, TC_ENOT_FOUND. */
 int tc_command_hash_content(const struct tc_scenario *scenario, const char *lua_dir, uint64_t *hash,
                             struct tc_error *err);

@@ -18,9 +18,10 @@
 /* A source at work. */
 struct tc_campaign {
     const json_t *spec;
-    const char *dir; /* for its files; it exists */
-    void *state;     /* the source's own; zeroed at first */
-    uint32_t shard, shards;
+    const char *dir;              /* for its files; it exists */
+    void *state;                  /* the source's own; zeroed at first */
+    uint32_t jobs, shard, shards; /* a merge has the number of its shards */
+    bool is_merge;
     bool is_partial;    /* other shards make a part of the tests, so it must neither record a map nor mark a fix */
     char progress[128]; /* the source may set this line for the terminal; "": the runner counts batches */
 };
@@ -48,11 +49,13 @@ struct tc_batch_end {
     enum tc_batch_state state;
     void *owner;
     json_t *tests;
-    json_t *outcome;       /* NULL unless it is DONE or CUT. Of a nested source: its result */
-    const json_t *spec;    /* of a nested source; NULL: the batch is none, or its command has a mistake */
-    const char *dir;       /* the outcome's `dir`, or else the directory of the source that made it */
-    struct tc_error error; /* why it FAILED or was NOT_RUN */
+    json_t *outcome;                     /* NULL unless it is DONE or CUT. Of a nested source: its result */
+    const struct tc_test_source *source; /* of a nested source; may be NULL like `spec` */
+    const json_t *spec;                  /* of a nested source; NULL: the batch is none, or its command has a mistake */
+    const char *dir;                     /* the outcome's `dir`, or else the directory of the source that made it */
+    struct tc_error error;               /* why it FAILED or was NOT_RUN */
     double seconds, processor_seconds;
+    double ended_s; /* when its work ended, as tc_campaign_get_seconds gave it. Only for the result */
 };
 
 typedef void tc_take_fn(struct tc_campaign *campaign, const struct tc_batch_end *end);
@@ -70,6 +73,7 @@ struct tc_test_batch {
     void *owner;
     struct tc_series *series;
     uint64_t limit_ns; /* of real time, since its start or its last heartbeat; 0: none */
+    bool is_closing;   /* it is short, and saves what was found. So no stop, interrupt or budget prevents it */
     bool shows_output; /* what its worker prints appears on the terminal: at once if it needs the machine */
 
     /* Of a nested source. Without `dir` it gets OUT/FOLDER/TIME-SEED if its spec has `folder`, else its parent's. */
@@ -88,7 +92,9 @@ struct tc_test_batch {
 void tc_campaign_add(struct tc_campaign *campaign, const struct tc_test_batch *batch);
 /* Stops the batches of this source and of nested ones, also those that are added later. `why` is a clause. */
 void tc_campaign_stop(struct tc_campaign *campaign, const char *why);
-/* The same for the whole command, for example because a running cluster is spoiled. */
+/* Stops only the present batches that have this function to take them. */
+void tc_campaign_cancel(struct tc_campaign *campaign, tc_take_fn *take, const char *why);
+/* Like tc_campaign_stop for the whole command, for example because a running cluster is spoiled. */
 void tc_campaign_stop_all(struct tc_campaign *campaign, const char *why);
 /* Stops the source. If it then ends without a result, it has FAILED with the first such error. */
 void tc_campaign_fail(struct tc_campaign *campaign, const struct tc_error *err);

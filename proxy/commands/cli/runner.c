@@ -1,0 +1,355 @@
+/* Starts, resumes and merges the commands that make many runs. Their directory is OUT/FOLDER/TIME-SEED, followed by
+ * -shard-I-of-N for a shard. The link `latest`, with the same ending, points to the newest. */
+#include "runner.h"
+
+#include "command.h"
+
+#include "lua/host/config/overrides.h"
+#include "proxy/base/files/files.h"
+#include "proxy/base/random.h"
+#include "proxy/run/run.h"
+#include "proxy/runner/work/runner.h"
+#include "reports/failure.h"
+#include "reports/findings/known.h"
+#include "reports/json.h"
+#include "reports/out.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SHARDS_MAX   100000
+#define FOLDER_MAX   340 /* bytes of OUT/FOLDER; the directories of runs lie below it */
+#define INCONCLUSIVE 3
+
+static const struct tc_test_source *const sources[] = {
+    NULL,
+};
+
+struct command {
+    struct tc_arguments arguments; /* with the seed and date of the command that is resumed */
+    struct tc_runner_request request;
+    struct tc_test_ledger ledger;
+    char folder[FOLDER_MAX], ending[48], dir[TC_PATH_MAX];
+};
+
+/* ---- options ---- */
+
+int tc_command_read_jobs(const struct tc_arguments *a, uint32_t *jobs, struct tc_error *err)
+{
+    cpu_set_t allowed;
+    const int processors = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
+    uint64_t asked = processors < TC_QUEUE_JOBS_MAX ? (uint64_t)processors : TC_QUEUE_JOBS_MAX;
+    if (tc_arguments_u64(a, TC_OPTION_JOBS, asked, &asked, err) < 0)
+        return TC_EUSAGE;
+    if (asked < 1 || asked > TC_QUEUE_JOBS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_QUEUE_JOBS_MAX);
+    *jobs = (uint32_t)asked;
+    return 0;
+}
+
+static int read_shard(struct command *c, struct tc_error *err)
+{
+    const char *text = tc_arguments_text(&c->arguments, TC_OPTION_SHARD, "0/1");
+    const size_t first = strspn(text, "0123456789");
+    const size_t second = text[first] == '/' ? strspn(text + first + 1, "0123456789") : 0;
+    const bool is_pair = first > 0 && second > 0 && !text[first + 1 + second];
+    const uint64_t shard = strtoull(text, NULL, 10), shards = is_pair ? strtoull(text + first + 1, NULL, 10) : 0;
+    if (shard >= shards || shards > SHARDS_MAX)
+        return tc_error_set(err, TC_EUSAGE, "--shard expects I/N with I from 0 to N-1 and N up to %d, found '%s'",
+                            SHARDS_MAX, text);
+    if (shards > 1 && tc_arguments_has(&c->arguments, TC_OPTION_INTERCEPT))
+        return tc_error_set(err, TC_EUSAGE, "--shard: a running cluster can take only one attack at a time");
+    c->request.shard = (uint32_t)shard;
+    c->request.shards = (uint32_t)shards;
+    if (shards > 1)
+        (void)snprintf(c->ending, sizeof c->ending, "-shard-%" PRIu64 "-of-%" PRIu64, shard, shards);
+    return 0;
+}
+
+/* Tells the ledgers of one command from those of another. It leaves out the options that only set how far the command
+ * goes, and the path of the library, which may differ between machines. */
+static json_t *hash_setting(const struct tc_arguments *a, const json_t *spec)
+{
+    static const enum tc_option_id lengths[] = {
+        TC_OPTION_RUNS, TC_OPTION_TIMES,  TC_OPTION_STOP_AFTER, TC_OPTION_KEEP_GOING, TC_OPTION_FIND_ONLY,
+        TC_OPTION_LIVE, TC_OPTION_CORPUS, TC_OPTION_KEEP_FILES, TC_OPTION_LUA_DIR,    TC_OPTION_COUNT};
+    json_auto_t *words = json_pack("[s, O?]", TC_VERSION, json_object_get(spec, "content"));
+    tc_command_add_words(a, lengths, words);
+    char *text = json_dumps(words, JSON_COMPACT);
+    json_t *hash = json_sprintf("%016" PRIx64, tc_random_mix_text(0, text ? text : ""));
+    free(text);
+    return hash;
+}
+
+/* ---- the directory ---- */
+
+static int name_folder(struct command *c, struct tc_error *err)
+{
+    char safe[TC_NAME_MAX];
+    tc_out_safe_name(tc_json_string(c->request.spec, "folder"), safe, sizeof safe);
+    if (snprintf(c->folder, sizeof c->folder, "%s/%s", c->request.out_dir, safe) >= FOLDER_MAX)
+        return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", c->request.out_dir);
+    return 0;
+}
+
+/* Sets the directory of --run-dir, or else that to which the link points now, since a later command moves it. */
+static int find_directory(struct command *c, struct tc_error *err)
+{
+    char link[TC_PATH_MAX], name[128];
+    const char *given = c->arguments.values[TC_OPTION_RUN_DIR];
+    (void)snprintf(link, sizeof link, "%s/latest%s", c->folder, c->ending);
+    const ssize_t len = given ? -1 : readlink(link, name, sizeof name);
+    if (len > 0)
+        (void)snprintf(c->dir, sizeof c->dir, "%s/%.*s", c->folder, (int)len, name);
+    else if (snprintf(c->dir, sizeof c->dir, "%s", given ? given : link) >= (int)sizeof c->dir)
+        return tc_error_set(err, TC_EUSAGE, "%.100s…: the path is too long", c->dir);
+    return 0;
+}
+
+static int make_directory(struct command *c, struct tc_error *err)
+{
+    char ledger[PATH_MAX];
+    const uint64_t seed = strtoull(tc_json_string(c->request.spec, "seed"), NULL, 0);
+    if (!tc_arguments_has(&c->arguments, TC_OPTION_RUN_DIR))
+        return tc_out_new_directory(c->folder, time(NULL), seed, c->ending, c->dir, sizeof c->dir, err);
+    if (find_directory(c, err) < 0)
+        return TC_EUSAGE;
+    (void)snprintf(ledger, sizeof ledger, "%s/" TC_TESTS_FILE, c->dir);
+    if (access(ledger, F_OK) == 0)
+        return tc_error_set(err, TC_EUSAGE, "--run-dir: %s has tests already; --resume continues them", c->dir);
+    return tc_files_claim(c->dir, err);
+}
+
+static int read_ledger(struct command *c, const char *dir, struct tc_error *err)
+{
+    const int status = tc_test_ledger_read(&c->ledger, dir, err);
+    if (status != TC_ENOT_FOUND)
+        return status;
+    return tc_error_set(err, status, "%s has no " TC_TESTS_FILE ": nothing has run there, or an older turncoat did",
+                        dir);
+}
+
+/* ---- resuming ---- */
+
+static const char *get_planned(const json_t *head, const char *key)
+{
+    return tc_json_string(json_object_get(head, "plan"), key);
+}
+
+static int describe_command(struct command *c, tc_describe_fn *describe, struct tc_error *err)
+{
+    json_decref(c->request.spec);
+    c->request.spec = tc_command_set_budget(&c->arguments, describe(&c->arguments, err), err);
+    return c->request.spec ? name_folder(c, err) : err->code;
+}
+
+static int check_resumed(const struct command *c, const json_t *head, struct tc_error *err)
+{
+    const json_t *spec = c->request.spec;
+    json_auto_t *setting = hash_setting(&c->arguments, spec);
+    if (!tc_json_is(spec, "seed", get_planned(head, "seed")))
+        return tc_error_set(err, TC_EUSAGE, "%s was started with seed %s, found --seed %s", c->dir,
+                            get_planned(head, "seed"), tc_json_string(spec, "seed"));
+    if (!json_equal(setting, json_object_get(head, "setting")) ||
+        !tc_json_is(spec, "source", get_planned(head, "source")) ||
+        !tc_json_is(spec, "date", get_planned(head, "date")) || tc_json_integer(head, "shard") != c->request.shard ||
+        tc_json_integer(head, "shards") != c->request.shards)
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s was started with other options, or before a file was changed; its command was: %s",
+                            c->dir, tc_json_string(head, "command"));
+    if (!tc_json_is(spec, "build", get_planned(head, "build")))
+        return tc_error_set(err, TC_EUSAGE, "%s has tested another build of the programs; start anew", c->dir);
+    return 0;
+}
+
+static int resume_command(struct command *c, tc_describe_fn *describe, struct tc_error *err)
+{
+    const char **values = c->arguments.values;
+    int status = find_directory(c, err);
+    if (status == 0 && tc_test_ledger_is_busy(c->dir))
+        status = tc_error_set(err, TC_EUSAGE, "the command of %s is still running", c->dir);
+    if (status < 0 || (status = read_ledger(c, c->dir, err)) < 0)
+        return status;
+    const json_t *head = json_array_get(c->ledger.heads, 0);
+    if (!values[TC_OPTION_SEED])
+        values[TC_OPTION_SEED] = get_planned(head, "seed");
+    if (!values[TC_OPTION_DATE] && tc_json_has(c->request.spec, "date") && *get_planned(head, "date"))
+        values[TC_OPTION_DATE] = get_planned(head, "date");
+    if ((status = describe_command(c, describe, err)) < 0 || (status = check_resumed(c, head, err)) < 0)
+        return status;
+    return tc_runner_reopen(c->dir, err);
+}
+
+/* ---- running ---- */
+
+/* A file that is missing must not hide the verdict. */
+static int publish_result(const struct command *c, json_t *result, struct tc_error *err)
+{
+    if (c->request.host && c->request.shards > 1) {
+        tc_json_set(result, "shard", json_integer(c->request.shard));
+        tc_json_set(result, "shards", json_integer(c->request.shards));
+    }
+    tc_json_set_text(result, "missing", c->request.lost);
+    if (c->request.lost && tc_json_integer(result, "exit") == 0)
+        tc_json_set(result, "exit", json_integer(INCONCLUSIVE));
+    const int code = (int)tc_json_integer(result, "exit"), status = tc_json_save(c->dir, "result.json", result, err);
+    if (status < 0 && code != 0)
+        tc_failure_print(err->text);
+    return status < 0 && code == 0 ? status : code;
+}
+
+static int play_command(struct command *c, struct tc_error *err)
+{
+    struct tc_error unwritten = {0};
+    bool is_interrupted;
+    json_auto_t *result = tc_runner_play(&c->request, &is_interrupted, err);
+    const int code = result ? publish_result(c, result, err) : err->code;
+    if (tc_test_ledger_close(&c->ledger, result && !is_interrupted, &unwritten) < 0)
+        (void)fprintf(stderr, "turncoat: this command cannot be merged or resumed: %s\n", unwritten.text);
+    return unwritten.code && code == 0 ? tc_error_exit(unwritten.code) : code;
+}
+
+static int begin_ledger(struct command *c, struct tc_error *err)
+{
+    char line[TC_SHELL_LINE_MAX];
+    const struct tc_arguments *a = &c->arguments;
+    tc_overrides_show_command(a->words, a->word_count, line);
+    json_auto_t *head =
+        json_pack("{s:O, s:o, s:o, s:o, s:i, s:i, s:O*}", "plan", c->request.spec, "command", tc_json_text(line),
+                  "setting", hash_setting(a, c->request.spec), "out", tc_json_text(c->request.out_dir), "shard",
+                  (int)c->request.shard, "shards", (int)c->request.shards, "known", tc_known_get_all());
+    return head ? tc_test_ledger_begin(&c->ledger, c->dir, head, err) : tc_error_set(err, TC_EMEMORY, "out of memory");
+}
+
+static struct command *open_command(const struct tc_arguments *a)
+{
+    static struct command command; /* large */
+    command = (struct command){.arguments = *a};
+    command.request = (struct tc_runner_request){.sources = sources,
+                                                 .ledger = &command.ledger,
+                                                 .dir = command.dir,
+                                                 .out_dir = tc_arguments_text(a, TC_OPTION_OUT, "out"),
+                                                 .jobs = 1,
+                                                 .is_quiet = tc_arguments_has(a, TC_OPTION_QUIET),
+                                                 .has_terminal = isatty(STDOUT_FILENO)};
+    return &command;
+}
+
+static int close_command(struct command *c, int status)
+{
+    (void)tc_test_ledger_close(&c->ledger, false, NULL);
+    json_decref(c->request.spec);
+    json_decref(c->request.withheld);
+    return status;
+}
+
+int tc_command_run_tests(const struct tc_arguments *a, tc_describe_fn *describe, struct tc_error *err)
+{
+    struct command *c = open_command(a);
+    const bool resumes = tc_arguments_has(a, TC_OPTION_RESUME);
+    c->request.host = &tc_command_host;
+    c->request.withheld = tc_command_list_withheld(a);
+    int status = tc_command_read_jobs(a, &c->request.jobs, err);
+    if (status == 0)
+        status = read_shard(c, err);
+    if (status == 0)
+        status = describe_command(c, describe, err);
+    if (status == 0 && resumes && resume_command(c, describe, err) < 0)
+        status = tc_error_wrap(err, "--resume");
+    if (status == 0 && !resumes)
+        status = make_directory(c, err);
+    if (status == 0)
+        status = begin_ledger(c, err);
+    if (status == 0 && !c->request.is_quiet) {
+        (void)fputs(tc_json_string(c->request.spec, "head"), stdout);
+        if (c->request.shards > 1)
+            printf("shard     %u of %u\n", c->request.shard, c->request.shards);
+        (void)fflush(stdout);
+    }
+    return close_command(c, status < 0 ? status : play_command(c, err));
+}
+
+/* ---- merging ---- */
+
+static int check_shard(const json_t *first, const json_t *head, json_t *by_shard, struct tc_error *err)
+{
+    char number[24];
+    const char *dir = tc_json_string(head, "dir"), *difference = NULL;
+    if (!tc_json_is(json_object_get(head, "plan"), "seed", get_planned(first, "seed")))
+        difference = "seed";
+    if (!json_equal(json_object_get(head, "shards"), json_object_get(first, "shards")))
+        difference = "number of shards";
+    if (!json_equal(json_object_get(head, "setting"), json_object_get(first, "setting")))
+        difference = "options or files";
+    if (difference)
+        return tc_error_set(err, TC_EUSAGE, "%s and %s are not of one command: they differ in their %s", dir,
+                            tc_json_string(first, "dir"), difference);
+    (void)snprintf(number, sizeof number, "%" PRId64, tc_json_integer(head, "shard"));
+    if (tc_json_has(by_shard, number))
+        return tc_error_set(err, TC_EUSAGE, "%s: shard %s is there twice", dir, number);
+    tc_json_set(by_shard, number, json_boolean(tc_json_true(head, "has_ended")));
+    return 0;
+}
+
+/* Sets the request's shards, and what is lost of them. */
+static int check_shards(struct command *c, struct tc_error *err)
+{
+    static char lost[96];
+    const json_t *first = json_array_get(c->ledger.heads, 0);
+    const int64_t shards = tc_json_integer(first, "shards");
+    json_auto_t *by_shard = json_object();
+    if (shards < 1 || shards > SHARDS_MAX)
+        return tc_error_set(err, TC_EMALFORMED, "%s/" TC_TESTS_FILE ": expected 1 to %d shards",
+                            tc_json_string(first, "dir"), SHARDS_MAX);
+    for (size_t i = 0; i < json_array_size(c->ledger.heads); i++)
+        if (check_shard(first, json_array_get(c->ledger.heads, i), by_shard, err) < 0)
+            return TC_EUSAGE;
+    c->request.shards = (uint32_t)shards;
+    for (uint32_t shard = 0; shard < c->request.shards && !c->request.lost; shard++) {
+        char number[24];
+        (void)snprintf(number, sizeof number, "%u", shard);
+        (void)snprintf(lost, sizeof lost, "shard %u of %u %s", shard, c->request.shards,
+                       tc_json_has(by_shard, number) ? "has not come to its end" : "is missing");
+        c->request.lost = tc_json_true(by_shard, number) ? NULL : lost;
+    }
+    if (c->request.lost && shards == 1)
+        c->request.lost = "the command has not come to its end";
+    return 0;
+}
+
+/* A command without shards gets its result in its own directory. */
+static int open_merged(struct command *c, const char *first, struct tc_error *err)
+{
+    if (c->request.shards == 1) {
+        (void)snprintf(c->dir, sizeof c->dir, "%s", first);
+        return tc_command_open_result(c->dir, err);
+    }
+    (void)snprintf(c->dir, sizeof c->dir, "%s/merged", c->folder);
+    (void)tc_files_remove(c->dir, NULL); /* with the directories of its cases */
+    return tc_files_claim(c->dir, err);
+}
+
+int tc_command_merge_tests(const struct tc_arguments *a, const char *const *dirs, size_t count, struct tc_error *err)
+{
+    struct command *c = open_command(a);
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < count; i++)
+        status = read_ledger(c, dirs[i], err);
+    if (status < 0 || (status = check_shards(c, err)) < 0)
+        return close_command(c, status);
+    const json_t *head = json_array_get(c->ledger.heads, 0);
+    json_t *known = json_object_get(head, "known");
+    tc_known_reset();
+    for (void *item = json_object_iter(known); item; item = json_object_iter_next(known, item))
+        tc_known_add(json_object_iter_key(item));
+    c->request.spec = json_incref(json_object_get(head, "plan"));
+    c->request.is_quiet = true;
+    if ((status = name_folder(c, err)) == 0)
+        status = open_merged(c, dirs[0], err);
+    return close_command(c, status < 0 ? status : play_command(c, err));
+}
