@@ -219,9 +219,11 @@ static int begin_ledger(struct command *c, struct tc_error *err)
     char line[TC_SHELL_LINE_MAX];
     const struct tc_arguments *a = &c->arguments;
     tc_overrides_show_command(a->words, a->word_count, line);
+    json_t *plan = json_copy(c->request.spec);
+    json_object_del(plan, "withheld");
     json_auto_t *head =
-        json_pack("{s:O, s:o, s:o, s:o, s:i, s:i, s:O*}", "plan", c->request.spec, "command", tc_json_text(line),
-                  "setting", hash_setting(a, c->request.spec), "out", tc_json_text(c->request.out_dir), "shard",
+        json_pack("{s:o, s:o, s:o, s:o, s:i, s:i, s:O*}", "plan", plan, "command", tc_json_text(line), "setting",
+                  hash_setting(a, c->request.spec), "out", tc_json_text(c->request.out_dir), "shard",
                   (int)c->request.shard, "shards", (int)c->request.shards, "known", tc_known_get_all());
     return head ? tc_test_ledger_begin(&c->ledger, c->dir, head, err) : tc_error_set(err, TC_EMEMORY, "out of memory");
 }

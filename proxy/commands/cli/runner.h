@@ -20,6 +20,7 @@ struct tc_world;
  *               With the options, it tells whether two ledgers are of one command
  *   build       optional: a text that changes with the programs under test. --resume refuses another one
  *   budget_ns   optional: the default of --budget
+ *   withheld    optional: secrets for its batches, which stay out of the ledger
  *   head        optional: the lines that the terminal shows before the first run */
 typedef json_t *tc_describe_fn(const struct tc_arguments *a, struct tc_error *err);
 
