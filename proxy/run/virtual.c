@@ -210,11 +210,14 @@ static int run_scheduled(const struct tc_run_request *request, const struct tc_w
                                           .self = &copy,
                                           .result = &outcome,
                                           .result_size = sizeof outcome,
-                                          .variables = request->variables,
-                                          .trial = trial};
+                                          .variables = request->variables};
+    if (trial)
+        tc_warp_set_trial(trial);
     tc_recorder_fix_date(time(NULL));
     const int status = tc_warp_run(&config, err);
     tc_recorder_fix_date(0);
+    if (trial)
+        tc_warp_set_trial(NULL);
     return status;
 }
 

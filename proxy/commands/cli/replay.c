@@ -3,13 +3,15 @@
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
 #include "proxy/commands/gate/prune.h"
-#include "proxy/commands/hunt/hunt.h"
-#include "proxy/commands/hunt/shrink.h"
 #include "proxy/run/checkout.h"
 #include "proxy/run/dump.h"
 #include "proxy/run/repetition.h"
 #include "proxy/run/run.h"
+#include "proxy/runner/triage/runs.h"
+#include "proxy/runner/triage/tape.h"
+#include "proxy/runner/work/job.h"
 #include "reports/ci/ci.h"
+#include "reports/json.h"
 #include "sweep.h"
 
 #include <inttypes.h>
@@ -322,37 +324,23 @@ int tc_command_replay(const struct tc_arguments *a, struct tc_error *err)
 
 /* ---- shrink ---- */
 
-static int shrink_simulated_run(const struct tc_decisions *decisions, const struct tc_run_request *request,
-                                struct tc_hunt_shrunk *out, struct tc_error *err)
+static bool can_go_on(void *unused, uint64_t took_ns)
 {
-    static struct tc_scenario lengthened;
-    struct tc_trial *trial;
-    lengthened = *request->scenario;
-    for (int phase = 0; phase < TC_RUN_PHASE_COUNT; phase++)
-        lengthened.phase_ns[phase] += decisions->end.added_ns[phase];
-    const struct tc_trial_setup setup = {.scenario = &lengthened,
-                                         .has_claims = decisions->header.has_claims,
-                                         .lua_dir = request->lua_dir,
-                                         .strategy = tc_adversary_find(decisions->header.strategy),
-                                         .limits = decisions->header.limits,
-                                         .decisions_max = decisions->header.decisions_max,
-                                         .ed25519 = request->ed25519};
-    int status = tc_trial_new(&setup, &trial, err);
-    if (status == 0)
-        status = tc_hunt_shrink(trial, decisions->header.seed, decisions->header.index, &decisions->tape,
-                                request->scenario, "", "", out, err);
-    tc_trial_free(trial);
-    return status;
+    return !tc_job_is_stopped();
 }
 
-/* Makes the request follow the recorded decisions. */
-static int shrink_virtual_run(struct tc_decisions *decisions, struct tc_run_request *request,
-                              struct tc_hunt_shrunk *out, struct tc_error *err)
+/* As tc_tape_shrink. It makes the request follow the recorded decisions. */
+static json_t *shrink_recording(struct tc_decisions *decisions, struct tc_run_request *request, struct tc_error *err)
 {
-    struct tc_outcome_finding finding = {0};
-    snprintf(decisions->header.strategy, sizeof decisions->header.strategy, TC_HUNT_RECORDED);
+    struct tc_tape_shrinking how = {.request = request, .id = "", .can_go_on = can_go_on};
     request->replay = &decisions->tape;
-    return tc_hunt_shrink_recording(request, &finding, NULL, out, err);
+    if (request->world->has_processes)
+        snprintf(decisions->header.strategy, sizeof decisions->header.strategy, TC_TAPE_RECORDED);
+    else if (tc_tape_open_trial(request, &how.trial, err) < 0)
+        return NULL;
+    json_t *shrunk = tc_tape_shrink(&how, err);
+    tc_trial_free(how.trial);
+    return shrunk;
 }
 
 /* The path of shrunk.jsonl in the folder of `path`. */
@@ -363,8 +351,8 @@ static void make_shrunk_path(const char *path, char *out, size_t size)
 }
 
 /* Repeats the shrunk run with a run directory, which contains its report, and copies its decisions to shrunk.jsonl. */
-static int store_smallest_run(const char *path, struct tc_run_request *request, const struct tc_decisions *decisions,
-                              const struct tc_hunt_shrunk *shrunk, struct tc_run_result *result, struct tc_error *err)
+static int store_smallest_run(const char *path, struct tc_run_request request, const json_t *shrunk,
+                              struct tc_run_result *result, struct tc_error *err)
 {
     static char to[1100], from[PATH_MAX], repeat[TC_SHELL_LINE_MAX], whole[TC_SHELL_LINE_MAX], note[600];
     make_shrunk_path(path, to, sizeof to);
@@ -377,27 +365,23 @@ static int store_smallest_run(const char *path, struct tc_run_request *request, 
         return TC_EUSAGE;
     tc_shell_line(repeat, sizeof repeat, "replay", to);
     tc_shell_line(whole, sizeof whole, "replay", path);
-    if (shrunk->result.kept == 0)
-        snprintf(note, sizeof note, "shrunk from %u faults to 0: no fault is needed, it also occurs without one",
-                 decisions->tape.choice_count);
-    else
-        snprintf(note, sizeof note, "shrunk from %u faults to %u%s%s%s; %s", decisions->tape.choice_count,
-                 shrunk->result.kept, shrunk->result.minimal ? "" : " (perhaps not minimal: shrinking ended early)",
-                 shrunk->first_bad[0] ? "; first fault kept " : "", shrunk->first_bad,
-                 tc_hunt_cause_name(shrunk->cause));
-    request->left_out = shrunk->left_out;
-    request->repeat = repeat;
-    request->repeats[0] = whole;
-    request->notes[0] = note;
-    printf("shrunk    from %u faults to %u in %u run%s%s: %s\n", decisions->tape.choice_count, shrunk->result.kept,
-           shrunk->result.tried, shrunk->result.tried == 1 ? "" : "s",
-           shrunk->result.minimal ? "" : " (perhaps not minimal)", to);
+    tc_tape_write_note(shrunk, note, sizeof note);
+    const json_t *kept = json_object_get(shrunk, "kept");
+    const int64_t tried = tc_json_integer(shrunk, "tried");
+    bool *left_out = tc_tape_list_left_out(request.replay, kept);
+    if (!left_out)
+        return tc_error_set(err, TC_EMEMORY, "no memory for a run");
+    request.left_out = left_out;
+    request.repeat = repeat;
+    request.repeats[0] = whole;
+    request.notes[0] = note;
+    printf("shrunk    from %u faults to %zu in %" PRId64 " run%s%s: %s\n", request.replay->choice_count,
+           json_array_size(kept), tried, tried == 1 ? "" : "s",
+           tc_json_true(shrunk, "minimal") ? "" : " (perhaps not minimal)", to);
     (void)fflush(stdout);
-    int status = tc_run(request, result, err);
-    snprintf(from, sizeof from, "%s/decisions.jsonl", result->dir);
-    if (status == 0)
-        status = tc_hunt_copy(from, to, err);
-    return status;
+    const int status = tc_run(&request, result, err);
+    free(left_out);
+    return status < 0 ? status : tc_triage_copy_recording(result->dir, to, err);
 }
 
 int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
@@ -406,7 +390,6 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
     static struct tc_decisions decisions;
     struct tc_run_request request;
     struct tc_run_result result = {0};
-    struct tc_hunt_shrunk shrunk = {0};
     char changed[CHANGED_MAX];
     if (a->operand_count != 1)
         return tc_error_set(
@@ -416,20 +399,15 @@ int tc_command_shrink(const struct tc_arguments *a, struct tc_error *err)
     int status = read_recording(a, path, &decisions, err);
     if (status == 0)
         status = restore_request(a, path, &decisions, &scenario, &request, changed, err);
-    tc_hunt_catch_interrupts();
-    if (status == 0)
-        status = request.world->has_processes ? shrink_virtual_run(&decisions, &request, &shrunk, err)
-                                              : shrink_simulated_run(&decisions, &request, &shrunk, err);
-    if (status == 0 && !shrunk.fails && tc_hunt_interrupted())
-        status = tc_error_set(err, TC_EINTERRUPTED, "interrupted");
-    if (status == 0 && !shrunk.fails)
+    tc_job_catch_stop();
+    json_auto_t *shrunk = status == 0 ? shrink_recording(&decisions, &request, err) : NULL;
+    if (shrunk)
+        status = store_smallest_run(path, request, shrunk, &result, err);
+    else if (status == 0 && (status = err->code) == TC_ENOT_FOUND)
         status = tc_error_set(err, TC_EUSAGE, "%s: expected a run with a violation, found none (%s%s)", path,
                               decisions.cut ? "the run was killed" : decisions.end.verdict, changed);
-    if (status == 0)
-        status = store_smallest_run(path, &request, &decisions, &shrunk, &result, err);
-    if (tc_hunt_interrupted())
+    if (tc_job_is_stopped() || err->code == TC_EINTERRUPTED)
         result.exit_code = tc_error_exit(TC_EINTERRUPTED);
-    free(shrunk.left_out);
     tc_decisions_free(&decisions);
     return status < 0 ? status : result.exit_code;
 }

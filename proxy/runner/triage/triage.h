@@ -13,6 +13,8 @@
  *
  *   findings     objects with an `id`. The run *shows* the finding if one has its id; an id of "" stands for any
  *   traitors     optional list; of two attacks, the one with fewer is the better
+ *   forges       optional: true if it has forged bytes, which makes it worse than one without
+ *   dir          optional: its directory, below job->dir. In the result it is the path that is valid then
  *   cost         optional: as how many runs it counts for `shrink_runs`; 1 by default
  *   duration_ns  optional, of a stored run: a live run starts only if the budget has this much left, and 3 s
  *   command      optional, of a stored run
@@ -46,6 +48,8 @@
 
 #include "proxy/runner/work/source.h"
 
+#define TC_TRIAGE_NO_TIME "the budget left no time for it; --resume with a larger --budget does it"
+
 /* The runs of each stage. 0 leaves the stage out. */
 #define TC_TRIAGE_COUNTS(X)                                                                                            \
     X(tries)        /* of a candidate, a control or the stored run, until one shows the finding; at least 1 */         \
@@ -74,15 +78,15 @@ struct tc_attempt {
     const struct tc_job *job;
     enum tc_attempt_mode mode;
     const json_t *attack, *finding;
-    const json_t *result; /* of the triage so far; NULL while it shrinks */
+    const json_t *result; /* of the triage before this batch */
     const char *batch;    /* the name of the batch, which is unique in this triage and can name a directory */
     uint32_t number;      /* of the earlier tries of this attack in this batch */
 };
 
-/* The batch that shrinks, in its worker. A kind's `shrink` may set the members without an underscore. */
+/* The batch that shrinks, in its worker. A kind's `shrink` may set `parts`, `is_minimal` and `error`. */
 struct tc_shrinking {
     const struct tc_job *job;
-    json_t *attack, *run, *finding; /* the best so far; owned. `run` has shown it */
+    json_t *attack, *run, *finding; /* the best so far, valid until the next step */
     uint32_t parts, tried;          /* `parts`: before shrinking */
     bool is_minimal;
     struct tc_error error; /* ends shrinking if it has a code */
@@ -110,13 +114,17 @@ struct tc_attack_kind {
     /* After shrinking, also if that was stopped, `run` is called with TC_ATTEMPT_WRITTEN. It writes the attack's files
      * into job->dir, and returns an object that may have `command`. So the best attack outlasts an interrupt. */
     bool writes;
+    /* Its runs take no time to speak of, so that the stages repeat and store are made even after a stop. */
+    bool is_quick;
 };
 
 /* Opens the triage of a finding. Set the batch's `name`, `take`, and `tests`, which is the spec; and if needed `owner`,
  * `series`, `need`, `rank`, and `dir` for the finding's files. `take` gets the result as the outcome, also after a
  * stop. The kind is static. */
-void tc_triage_add(struct tc_scope *scope, const struct tc_attack_kind *kind, struct tc_batch batch);
+void tc_triage_add(struct tc_campaign *campaign, const struct tc_attack_kind *kind, struct tc_test_batch batch);
 
+/* How strong an adversary the run had. 0: a faulty network. */
+size_t tc_triage_rank_adversary(const json_t *run);
 /* A copy of the attack with this member, which it takes over. A value of NULL removes the member. */
 json_t *tc_attack_with(const json_t *attack, const char *name, json_t *value);
 
@@ -133,5 +141,9 @@ typedef json_t *tc_rebuild_fn(const json_t *attack, json_t *kept);
 /* Removes as many elements of the list as it can, the last ones first, and sets `is_minimal`. Without `rebuild`, the
  * elements are the attack's `parts`. */
 void tc_shrinking_remove(struct tc_shrinking *s, const json_t *list, tc_rebuild_fn *rebuild);
+
+/* For a kind that makes the runs itself: counts one that took so long; and takes over a better attack and its run. */
+void tc_shrinking_count_run(struct tc_shrinking *s, uint64_t took_ns);
+void tc_shrinking_adopt(struct tc_shrinking *s, json_t *attack, json_t *run);
 
 #endif

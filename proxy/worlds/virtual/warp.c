@@ -401,6 +401,11 @@ bool tc_warp_has_blind_writes(void)
     return tc_warp.shared->has_blind_writes;
 }
 
+void tc_warp_set_trial(const struct tc_warp_trial *trial)
+{
+    tc_warp.trial = trial;
+}
+
 int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err)
 {
     const size_t size = sizeof *tc_warp.shared + config->result_size;
@@ -413,7 +418,6 @@ int tc_warp_run(const struct tc_warp_config *config, struct tc_error *err)
     if (shared == MAP_FAILED)
         return tc_error_set(err, TC_EMEMORY, "no memory for virtual time");
     tc_warp.shared = shared;
-    tc_warp.trial = config->trial;
     shared->point_fd = -1;
     memcpy(shared->result, config->result, config->result_size);
     sigemptyset(&signals);

@@ -27,8 +27,10 @@ struct tc_warp_config {
     /* NULL, or `variables` of a recording. Even the number and the length of variables change the schedule of a Go
      * program, so nodes then get only these: with today's value, or a stand-in of the same length if there is none. */
     const char *variables;
-    const struct tc_warp_trial *trial; /* borrowed; NULL: nothing is spared */
 };
+
+/* For all later runs of this process. The trial is borrowed; NULL: nothing is spared. */
+void tc_warp_set_trial(const struct tc_warp_trial *trial);
 
 /* Runs the host and returns its result and error. The caller must have one thread. SIGINT, SIGTERM and SIGHUP are
  * passed on to the host, and the caller's death ends all. TC_EPERMISSION with the reason: another processor than
