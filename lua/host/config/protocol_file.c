@@ -1,5 +1,6 @@
 /* Loads protocol files. */
 #include "protocol_encodings.h"
+#include "protocol_files.h"
 #include "protocol_link.h"
 #include "protocol_rules.h"
 #include "protocol_schema.h"
@@ -327,6 +328,12 @@ int tc_protocol_file_open(const char *lua_dir, const char *path, const char *bes
 
 /* The file, if it was read before. With schemas of another folder it is another protocol. */
 static struct tc_protocol_file *known_files; /* all that were read, for the process */
+
+void tc_protocol_files_forget(void)
+{
+    known_files = NULL;
+    tc_registry_forget();
+}
 
 const char *tc_protocol_file_path(const struct tc_protocol *protocol)
 {

@@ -5,12 +5,14 @@
 #include "sweep.h"
 
 #include "lua/host/config/overrides.h"
+#include "lua/host/config/protocol_files.h"
 #include "proxy/base/random.h"
 #include "proxy/nodes/running/running.h"
 #include "proxy/run/run.h"
 #include "reports/failure.h"
 #include "reports/findings/known.h"
 #include "reports/json.h"
+#include "reports/replica_names.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -33,6 +35,8 @@ static int read_words(const json_t *words, const struct tc_arguments **out, stru
     *out = &arguments;
     if (json_array_size(words) > WORDS_MAX)
         return tc_error_set(err, TC_EUSAGE, "expected a command of at most %d words", WORDS_MAX);
+    if (!kept) /* the first words of this fork */
+        tc_protocol_files_forget();
     json_decref(kept);
     kept = json_deep_copy(words);
     for (int i = 1; i < argc; i++) {
@@ -49,6 +53,7 @@ static int run_words(const json_t *words)
     const struct tc_arguments *a;
     struct tc_error err = {0};
     tc_known_reset();
+    tc_names_set_current(NULL);
     int status = read_words(words, &a, &err);
     if (status == 0 && tc_arguments_has(a, TC_OPTION_INTERCEPT))
         tc_command_survive();

@@ -4,6 +4,7 @@
 #include "new.h"
 #include "proxy/base/shell.h"
 #include "proxy/base/worlds.h"
+#include "runner.h"
 
 #include <jansson.h>
 #include <limits.h>
@@ -67,15 +68,14 @@ static int write_options(const struct tc_arguments *a, uint64_t n, char **option
 
 int tc_command_init(const struct tc_arguments *a, struct tc_error *err)
 {
-    char program[512], *options = NULL;
+    char *options = NULL;
     uint64_t n = 0;
     cpu_set_t allowed;
     const int processors = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
-    if (check_arguments(a, &n, err) != 0 || tc_command_program(program, err) != 0 ||
-        write_options(a, n, &options, err) != 0)
+    if (check_arguments(a, &n, err) != 0 || write_options(a, n, &options, err) != 0)
         return err->code;
     const struct tc_init_request request = {.lua_dir = tc_command_lua_dir(a),
-                                            .program = program,
+                                            .run = tc_command_host.run,
                                             .module = "main",
                                             .options = options,
                                             .jobs = processors < JOBS_MAX ? (uint32_t)processors : JOBS_MAX,

@@ -79,7 +79,7 @@ double tc_init_spent_s(void)
 bool tc_init_may_go_on(void *self)
 {
     struct tc_init_host *host = self;
-    if (!host->failure.code && tc_jobs_is_interrupted(host->pool))
+    if (!host->failure.code && tc_workers_is_interrupted(host->pool))
         tc_error_set(&host->failure, TC_EINTERRUPTED, "interrupted");
     host->is_overdue |= read_spent_s() >= host->deadline_s;
     return !host->failure.code && !host->is_overdue;

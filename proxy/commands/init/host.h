@@ -6,8 +6,8 @@
 #include "init.h"
 #include "lua/host/config/protocol_read.h"
 #include "proxy/commands/discover/output.h"
-#include "proxy/commands/jobs/pool.h"
 #include "proxy/nodes/attach/adapter.h"
+#include "proxy/runner/work/pool.h"
 
 #define TC_INIT_SCHEMAS_MAX 256
 
@@ -25,7 +25,7 @@ struct tc_init_reader {
 struct tc_init_host {
     const struct tc_init_request *request;
     struct tc_protocol_file *file;
-    struct tc_jobs *pool;
+    struct tc_workers *pool;
     struct tc_arena messages; /* all decoded messages, until the end */
     struct tc_arena scratch;  /* what `decode` and `encode` make inside host.evaluate */
     struct tc_schema *schemas[TC_INIT_SCHEMAS_MAX];

@@ -166,14 +166,13 @@ static int open_host(struct tc_init_host *host, struct tc_error *err)
     }
     snprintf(path, sizeof path, "%s/init/sandbox.lua", host->request->lua_dir);
     const int rc = tc_protocol_file_open(host->request->lua_dir, path, "", &host->file, err);
-    const struct tc_jobs_options jobs = {.job_size = sizeof(lua_Integer), .grace_ns = GRACE_NS};
-    return rc != 0 ? rc : tc_jobs_open(&jobs, &host->pool, err);
+    return rc != 0 ? rc : tc_workers_open(GRACE_NS, &host->pool, err);
 }
 
 static void close_host(struct tc_init_host *host)
 {
     tc_screen_progress("");
-    (void)tc_jobs_close(host->pool);
+    (void)tc_workers_close(host->pool);
     if (host->file)
         host->file->description.codec = NULL; /* the schemas are the host's */
     tc_protocol_file_free(host->file);

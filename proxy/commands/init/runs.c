@@ -6,12 +6,14 @@
 #include "proxy/nodes/images/images.h"
 #include "proxy/nodes/start/names.h"
 #include "proxy/nodes/start/open.h"
+#include "proxy/runner/work/job.h"
+#include "reports/failure.h"
+#include "reports/json.h"
 
 #include <string.h>
 #include <unistd.h>
 
-#define WORDS_MAX 96
-#define POLL_NS   UINT64_C(500000000) /* between two readings of the processor time */
+#define POLL_NS UINT64_C(500000000) /* between two readings of the processor time */
 
 static void append_text(lua_State *L, const char *text)
 {
@@ -119,51 +121,79 @@ static int read_cluster(lua_State *L)
     return 1;
 }
 
+struct command {
+    int (*run)(const json_t *words);
+    json_t *words; /* only while its worker is forked */
+};
+
+static json_t *make_run(void *owner, struct tc_error *err)
+{
+    const struct command *command = owner;
+    char error[TC_ERROR_TEXT_MAX];
+    const int exit_code = command->run(command->words);
+    tc_failure_take(error);
+    return json_pack("{s:i, s:o}", "exit", exit_code, "error", tc_json_text(error));
+}
+
 /* Starts the command that has this place in the list at 1. */
-static void start_command(lua_State *L, lua_Integer *job, lua_Integer place)
+static void start_command(lua_State *L, struct command *command, lua_Integer place, uint64_t limit_ns)
 {
     const struct tc_init_host *host = tc_init_host_of(L);
-    const char *words[WORDS_MAX] = {host->request->program};
     struct tc_error err = {0};
     lua_rawgeti(L, 1, place);
-    luaL_argcheck(L, lua_istable(L, -1) && lua_rawlen(L, -1) + 1 < WORDS_MAX, 1, "expected lists of words");
-    for (int i = 1; i + 1 < WORDS_MAX && lua_rawgeti(L, -1, i) == LUA_TSTRING; i++) {
-        words[i] = lua_tostring(L, -1);
+    luaL_argcheck(L, lua_istable(L, -1) && host->request->run, 1, "expected lists of words");
+    *command = (struct command){host->request->run, json_array()};
+    for (int i = 1; lua_rawgeti(L, -1, i) == LUA_TSTRING; i++) {
+        tc_argv_add(command->words, lua_tostring(L, -1), NULL);
         lua_pop(L, 1);
     }
-    lua_settop(L, 2);
-    *job = place;
-    if (tc_jobs_spawn(host->pool, job, words[0], words, &err) != 0)
+    lua_pop(L, 2);
+    const struct tc_worker_task task = {.work = make_run, .owner = command, .limit_ns = limit_ns};
+    const int status = tc_workers_start(host->pool, &task, &err);
+    json_decref(command->words);
+    if (status != 0)
         tc_init_fail(L, &err);
+}
+
+static void push_ending(lua_State *L, const struct tc_worker_end *end, bool is_overdue)
+{
+    char error[TC_ERROR_TEXT_MAX];
+    const lua_Integer exit_code = end->value ? tc_json_integer(end->value, "exit") : tc_error_exit(TC_EINTERNAL);
+    (void)snprintf(error, sizeof error, "%s", end->value ? tc_json_string(end->value, "error") : end->error.text);
+    json_decref(end->value); /* before Lua may raise an error */
+    lua_newtable(L);
+    tc_init_set_text(L, "error", error);
+    tc_lua_set_boolean(L, "is_overdue", end->is_overdue || (is_overdue && end->is_stopped));
+    tc_lua_set_integer(L, "exit", exit_code);
 }
 
 static int run_commands(lua_State *L)
 {
     struct tc_init_host *host = tc_init_host_of(L);
     luaL_checktype(L, 1, LUA_TTABLE);
+    const uint64_t limit_ns = (uint64_t)luaL_checkinteger(L, 2) * UINT64_C(1000000000);
     const double stop_s = tc_init_spent_s() + luaL_checknumber(L, 3);
     const lua_Integer count = (lua_Integer)lua_rawlen(L, 1);
-    struct tc_jobs_end end;
-    tc_jobs_set_limit(host->pool, (uint64_t)luaL_checkinteger(L, 2) * UINT64_C(1000000000));
-    lua_settop(L, 1);
+    struct command *commands = lua_newuserdatauv(L, (size_t)count * sizeof *commands, 0);
+    bool is_overdue = false;
     lua_newtable(L);
-    for (lua_Integer next = 1, *job;;) {
-        while (next <= count && (job = tc_jobs_take(host->pool, host->request->jobs)))
-            start_command(L, job, next++);
-        if (tc_jobs_busy(host->pool) == 0)
+    for (lua_Integer next = 0;;) {
+        struct tc_worker_end end;
+        const bool is_interrupted = tc_workers_is_interrupted(host->pool);
+        for (; next < count && !is_interrupted && tc_workers_count(host->pool) < host->request->jobs; next++)
+            start_command(L, &commands[next], next + 1, limit_ns);
+        if (is_interrupted || is_overdue)
+            tc_workers_stop(host->pool, NULL);
+        if (tc_workers_count(host->pool) == 0)
             break;
-        if (!tc_jobs_wait(host->pool, POLL_NS, &end)) {
-            const double spent_s = tc_init_spent_s();
-            host->is_overdue |= spent_s >= host->deadline_s;
-            if (host->is_overdue || spent_s >= stop_s)
-                tc_jobs_set_limit(host->pool, 1);
+        if (tc_workers_wait(host->pool, POLL_NS, &end)) {
+            push_ending(L, &end, is_overdue);
+            lua_rawseti(L, -2, (struct command *)end.owner - commands + 1);
             continue;
         }
-        lua_newtable(L);
-        tc_init_set_text(L, "error", end.error);
-        tc_lua_set_boolean(L, "is_overdue", end.is_overdue);
-        tc_lua_set_integer(L, "exit", end.exit_code);
-        lua_rawseti(L, 2, *(const lua_Integer *)end.job);
+        const double spent_s = tc_init_spent_s();
+        host->is_overdue |= spent_s >= host->deadline_s;
+        is_overdue = host->is_overdue || spent_s >= stop_s;
     }
     return tc_init_may_go_on(host) ? 1 : luaL_error(L, "the runs were stopped");
 }

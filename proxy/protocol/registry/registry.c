@@ -54,6 +54,11 @@ static int check_bugs(const struct tc_registry_row *row, struct tc_error *err)
     return 0;
 }
 
+void tc_registry_forget(void)
+{
+    row_count = BUILT_IN_COUNT;
+}
+
 int tc_registry_add(const struct tc_registry_row *row, struct tc_error *err)
 {
     assert(row->protocol && row->driver);

@@ -31,6 +31,8 @@ bool tc_registry_borrow(struct tc_registry_row *row, const char *name);
  * TC_EUSAGE: the name is that of a built-in protocol, or two of the bugs have one name;
  * TC_ELIMIT: TC_PROTOCOLS_ADDED_MAX rows were added already, or it has more than TC_PROTOCOL_BUGS_MAX bugs. */
 int tc_registry_add(const struct tc_registry_row *row, struct tc_error *err);
+/* Removes all rows that were added. */
+void tc_registry_forget(void);
 
 /* The row of this name, or NULL. A row keeps its address for the life of the process. */
 const struct tc_registry_row *tc_registry_find(const char *name);
