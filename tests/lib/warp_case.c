@@ -391,7 +391,7 @@ const struct warp_outcome *warp_run_case(const struct warp_case *c, uint64_t see
     current = c;
     alarm(HANG_REAL_S);
     const int status = tc_warp_run(&(struct tc_warp_config){seed, WARP_DATE_S, run_host, &outcome.record,
-                                                            &outcome.record, sizeof outcome.record, NULL, NULL},
+                                                            &outcome.record, sizeof outcome.record, NULL},
                                    &err);
     alarm(0);
     close(NOTES_FD);

@@ -296,8 +296,7 @@ static int run_to_end(struct ending *ending, struct tc_error *err)
     assert_non_null(mkdtemp(ending->scratch));
     assert_int_equal(pipe2(held, O_NONBLOCK), 0);
     const int status = tc_warp_run(
-        &(struct tc_warp_config){1, WARP_DATE_S, end_host, ending, &ending->result, sizeof ending->result, NULL, NULL},
-        err);
+        &(struct tc_warp_config){1, WARP_DATE_S, end_host, ending, &ending->result, sizeof ending->result, NULL}, err);
     const bool is_left = rmdir(ending->scratch) == 0;
     close(held[1]);
     assert_int_equal(read(held[0], &(char){0}, 1), 0);
@@ -342,7 +341,7 @@ static int do_nothing(void *self, struct tc_error *err)
 static void check_refusal(int call, const char *reason)
 {
     int status = -1;
-    const struct tc_warp_config config = {1, WARP_DATE_S, do_nothing, NULL, &status, 0, NULL, NULL};
+    const struct tc_warp_config config = {1, WARP_DATE_S, do_nothing, NULL, &status, 0, NULL};
     struct tc_error *err = mmap(NULL, sizeof *err, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (tc_warp_run(&config, err) == TC_EPERMISSION)
         skip_because(err->text);
