@@ -365,3 +365,19 @@ void tc_gaps_each_of_run(const struct tc_protocol *protocol, const struct tc_clu
         each(self, &(struct tc_gap){table[i].name, table[i].bugs, file ? file : "", part, line, table[i].hides});
     }
 }
+
+static void add_to_list(void *list, const struct tc_gap *gap)
+{
+    json_t *item = json_pack("{s:s, s:s, s:s, s:s, s:s}", "name", gap->name, "bugs", gap->bugs, "file", "", "part",
+                             gap->part, "line", gap->line);
+    json_object_set_new(item, "file", json_string(gap->file)); /* fails for a path that is not in UTF-8 */
+    json_array_append_new(list, item);
+}
+
+json_t *tc_gaps_list(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec)
+{
+    json_t *list = json_array();
+    if (protocol)
+        tc_gaps_each(protocol, spec, add_to_list, list);
+    return list;
+}

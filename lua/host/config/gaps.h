@@ -5,6 +5,8 @@
 
 #include "scenario.h"
 
+#include <jansson.h>
+
 /* Names of the gaps on which other code depends. */
 #define TC_GAP_RULES "rules"
 #define TC_GAP_SIGN  "sign"
@@ -23,8 +25,10 @@ typedef void tc_gap_fn(void *self, const struct tc_gap *gap);
 
 /* Calls `each` with every gap, the weightiest first. `spec` may be NULL: only those of the protocol file then. */
 void tc_gaps_each(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec, tc_gap_fn *each, void *self);
+/* These gaps as the member `untested` of a result. `protocol` may be NULL. Released by the caller. */
+json_t *tc_gaps_list(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec);
 
-/* The same with the gap that only a run can show. `lacks_states`: no replica reported the digest of a state. */
+/* As tc_gaps_each, with the gap that only a run can show. `lacks_states`: no replica reported the digest of a state. */
 void tc_gaps_each_of_run(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec, bool lacks_states,
                          tc_gap_fn *each, void *self);
 
