@@ -1,4 +1,4 @@
-/* run, hunt, check and replay show their results in CI as the gate does.
+/* Shows the results of all commands in CI.
  *
  * On GitHub, a commit gets at most ten annotations, at the scenario's file if that is in the repository. Runs with
  * the same finding share an annotation, which has the command that repeats the first run. The output of a replica or
@@ -6,7 +6,6 @@
  * "## [" for "##[". On GitLab, a failed test has its reports as attachments. */
 #include "ci_parts.h"
 
-#include "reports/hunt/found_hunt.h"
 #include "reports/index/entry.h"
 #include "reports/page/found_run.h"
 #include "reports/page/report.h"
@@ -98,23 +97,10 @@ static void copy_details(json_t *item, const json_t *result)
         json_object_update_new(item, tc_steps_locate(result));
 }
 
-static void list_hunt(const char *dir, struct tc_found_list *list)
-{
-    struct tc_error ignored = {0};
-    struct tc_hunt_result *hunt = calloc(1, sizeof *hunt);
-    if (hunt && tc_hunt_read(dir, hunt, &ignored) == 0)
-        tc_found_of_hunt(hunt, dir, list);
-    free(hunt);
-}
-
-/* The case of a hunt stands for the run of its gravest finding. */
 static void add_findings(struct tc_ci *ci, json_t *item, const json_t *result, const char *dir)
 {
     TC_AUTO(tc_found_list) own = {0};
-    if (tc_json_has(result, "hunt"))
-        list_hunt(dir, &own);
-    else
-        tc_found_of_run(result, dir, &own);
+    tc_found_of_run(result, dir, &own);
     tc_found_sort(&own);
     const struct tc_found *gravest = tc_found_gravest(&own);
     if (gravest) {

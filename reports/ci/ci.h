@@ -6,7 +6,8 @@
 #ifndef TC_CI_H
 #define TC_CI_H
 
-#include "reports/gate/gate.h"
+#include "reports/page/summary.h"
+#include "reports/replica_names.h"
 
 #define TC_CI_ANNOTATIONS_MAX 10u  /* GitHub shows no more of a step */
 #define TC_CI_ROWS_MAX        300u /* of the table; GitHub refuses summaries of more than a megabyte */
@@ -37,7 +38,7 @@ enum tc_ci_weight {
 
 /* Appends an empty case, owned by `ci`; NULL outside of GitHub and GitLab, or if out of memory. */
 json_t *tc_ci_add(struct tc_ci *ci, enum tc_ci_weight weight);
-/* Appends a run by its directory, or a hunt, with its findings. */
+/* Appends a run by its directory, with its findings. */
 void tc_ci_add_run(struct tc_ci *ci, const char *dir);
 
 /* Shows the cases of `turncoat COMMAND NAME`. Prints to standard output,
@@ -45,11 +46,6 @@ void tc_ci_add_run(struct tc_ci *ci, const char *dir);
 void tc_ci_write(struct tc_ci *ci, const char *command, const char *name);
 /* The same for a command with a single run. */
 void tc_ci_show_run(const char *command, const char *name, const char *dir);
-
-/* The same for a gate: its cases, each with the run that gave it its verdict. */
-void tc_ci_show_gate(const struct tc_gate_result *gate);
-/* The same for the questions of `turncoat probe`, given as the cases of a gate. */
-void tc_ci_show_questions(const struct tc_gate_result *questions, const struct tc_summary *summary);
 
 /* Shows an error that ended the command before it had a verdict. */
 void tc_ci_error(const char *text);

@@ -13,10 +13,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void render_result(json_t *result)
 {
     struct tc_buf out = {0};
-    tc_probe_terminal(result, "out", true, &out);
-    tc_probe_terminal_summary(result, true, &out);
-    tc_probe_write(result, "", tc_doc_page, &out);
-    tc_probe_write(result, "out", tc_doc_junit, &out);
+    tc_result_add_text(result, "out", true, true, &out);
+    tc_result_add_text(result, "out", true, false, &out);
+    tc_result_add_file(result, "", TC_PAGE, &out);
+    tc_result_add_file(result, "out", TC_JUNIT, &out);
     (void)tc_probe_judge(result, 0);
     tc_buf_free(&out);
 }
@@ -44,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     tc_probe_remove_run(dir, "");
     json_t *result = json_loadb((const char *)data, first, 0, NULL);
     if (json_is_object(result)) {
-        if (!tc_probe_is_result(result))
+        if (!tc_result_has_tests(result))
             json_object_set(result, "questions", outcome.answers);
         render_result(result);
     }

@@ -1,8 +1,9 @@
 /* The documents of hunts, probes and sweeps follow the fields of a result, whatever its sentences say. */
+#include "proxy/commands/gate/probe_verdict.h"
+#include "proxy/commands/hunt/result.h"
+#include "proxy/commands/sweep/verdict.h"
 #include "reports/document/write.h"
-#include "reports/hunt/hunt.h"
-#include "reports/probe/probe.h"
-#include "reports/sweep/sweep.h"
+#include "result_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,8 +24,8 @@ static void expect_evidence(json_int_t head, const char *on_terminal, const char
     struct tc_buf terminal = {0}, page = {0};
     json_t *result = json_pack("{s[{ss s[s] s[I]}]}", "questions", "answer", "accepted", "evidence", "a: {b}: c",
                                "evidence_heads", head);
-    tc_probe_terminal(result, "out", false, &terminal);
-    tc_probe_write(result, "", tc_doc_page, &page);
+    tc_result_add_text(result, "out", false, true, &terminal);
+    tc_result_add_file(result, "", TC_PAGE, &page);
     expect_text(&terminal, on_terminal);
     expect_text(&page, on_page);
     tc_buf_free(&terminal);
@@ -64,7 +65,7 @@ static void a_probe_leads_with_its_verdict(void **state)
         json_t *result = json_pack("{s[{ss ss ss}]}", "questions", "probe", rows[i].probe, "name", rows[i].name,
                                    "answer", rows[i].answer);
         tc_probe_judge(result, rows[i].ended);
-        tc_probe_terminal_summary(result, false, &out);
+        tc_result_add_text(result, "out", false, false, &out);
         expect_text(&out, rows[i].part);
         assert_memory_equal(tc_buf_get(&out), rows[i].lead, strlen(rows[i].lead));
         tc_buf_free(&out);
@@ -75,9 +76,9 @@ static void a_probe_leads_with_its_verdict(void **state)
 static void only_findings_with_a_rule_have_it_in_their_name(void **state)
 {
     struct tc_buf junit = {0};
-    json_t *result = json_pack("{s[{ss ss ss} {ss ss}]}", "findings", "oracle", "justification", "rule", "x", "because",
-                               "against x", "oracle", "checks", "because", "rule of thumb");
-    tc_probe_write(result, "out", tc_doc_junit, &junit);
+    json_t *result = json_pack("{s[] s[{ss ss ss} {ss ss}]}", "questions", "findings", "oracle", "justification",
+                               "rule", "x", "because", "against x", "oracle", "checks", "because", "rule of thumb");
+    tc_result_add_file(result, "out", TC_JUNIT, &junit);
     expect_text(&junit, "name=\"oracle justification, against x\"");
     expect_text(&junit, "name=\"oracle checks\"");
     tc_buf_free(&junit);
@@ -91,7 +92,7 @@ static void only_measures_with_a_spread_have_a_column_for_it(void **state)
                               "median", 2, "least", 1, "most", 3);
     json_t *result = json_pack("{s[{ss}] s[{ss} {ss}] s[o]}", "variables", "name", "n", "measures", "label", "a",
                                "label", "b", "points", point);
-    tc_sweep_terminal(result, "out", true, false, &terminal);
+    tc_result_add_text(result, "out", false, true, &terminal);
     expect_text(&terminal, "\n  n  a           b  verdict\n"
                            "  4  2 (1 to 3)  ?  holds\n");
     tc_buf_free(&terminal);
@@ -103,7 +104,7 @@ static bool is_shown(const struct tc_hunt_group *group, const char *text)
     struct tc_hunt_result *hunt = test_calloc(1, sizeof *hunt);
     memcpy(hunt->world, "sim", sizeof "sim");
     hunt->groups[hunt->group_count++] = *group;
-    char *terminal = tc_hunt_terminal(hunt, "missing", false, true);
+    char *terminal = show_hunt(hunt, "missing", true);
     assert_non_null(terminal);
     const bool is_found = terminal && strstr(terminal, text);
     free(terminal);

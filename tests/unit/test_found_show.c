@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "reports/ci/ci_parts.h"
 #include "reports/document/write.h"
+#include "result_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -60,10 +61,10 @@ static void write_reports(void)
     struct tc_document document;
     tc_found_sort(&gate.findings);
     tc_gate_judge(&gate);
-    tc_gate_terminal_summary(&gate, false, &reports[TERMINAL]);
-    tc_gate_terminal(&gate, false, &reports[VERBOSE]);
-    tc_gate_junit(&gate, &reports[JUNIT]);
-    tc_gate_summarise(&gate, &summary);
+    add_gate_text(&gate, false, &reports[TERMINAL]);
+    add_gate_text(&gate, true, &reports[VERBOSE]);
+    add_gate_junit(&gate, &reports[JUNIT]);
+    summarise_gate(&gate, &summary);
     tc_summary_details(tc_doc_begin(&document, NULL), &summary);
     tc_doc_page(&document, &reports[PAGE]);
     tc_doc_markdown(&document, &reports[MARKDOWN]);

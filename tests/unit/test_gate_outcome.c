@@ -3,6 +3,7 @@
 #include "proxy/commands/gate/findings.h"
 #include "reports/json.h"
 #include "reports/out.h"
+#include "result_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -172,8 +173,8 @@ static void every_report_says_what_a_pass_leaves_out(void **state)
     strcpy(result.cases[0].whose, "yours, of c.lua");
     tc_gate_judge(&result);
     assert_int_equal(tc_gate_exit_code(&result), 0);
-    tc_gate_junit(&result, &junit);
-    tc_gate_terminal(&result, false, &terminal);
+    add_gate_junit(&result, &junit);
+    add_gate_text(&result, true, &terminal);
     json_t *json = tc_gate_json(&result);
     char *dumped = json_dumps(json, 0);
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
@@ -204,8 +205,8 @@ static void expect_reports(int exit_code, const char *on_terminal, const char *i
     struct tc_buf junit = {0}, terminal = {0};
     tc_gate_judge(&result);
     assert_int_equal(tc_gate_exit_code(&result), exit_code);
-    tc_gate_junit(&result, &junit);
-    tc_gate_terminal(&result, false, &terminal);
+    add_gate_junit(&result, &junit);
+    add_gate_text(&result, true, &terminal);
     if (!strstr(tc_buf_get(&terminal), on_terminal) || !strstr(tc_buf_get(&junit), in_junit))
         fail_msg("%s%s", tc_buf_get(&terminal), tc_buf_get(&junit));
     tc_buf_free(&junit);
@@ -241,7 +242,7 @@ static void expect_summary(int exit_code, const char *members, const char *wante
     tc_buf_format(&json, "{\"exit\": %d, %s}", exit_code, members);
     read_run(exit_code, tc_buf_get(&json));
     tc_gate_judge(&result);
-    tc_gate_terminal_summary(&result, false, &shown);
+    add_gate_text(&result, false, &shown);
     for (const char *at = tc_buf_get(&shown); *at; at += strspn(at, " \n")) {
         tc_buf_format(&words, "%.*s ", (int)strcspn(at, " \n"), at);
         at += strcspn(at, " \n");
@@ -269,7 +270,7 @@ static void a_note_of_both_the_gate_and_a_run_is_shown_once(void **state)
         read_run(exit_code, runs[exit_code]);
         tc_gate_note(&result, "a doubt");
         tc_gate_judge(&result);
-        tc_gate_summarise(&result, &summary);
+        summarise_gate(&result, &summary);
         tc_buf_add(&summary.notes, tc_buf_get(&summary.notices));
         assert_string_equal(tc_buf_get(&summary.notes), "a doubt");
         tc_summary_free(&summary);

@@ -1,5 +1,6 @@
 /* The result of a gate: one verdict by weight, and reports in which users' text stays text. */
-#include "reports/gate/gate.h"
+#include "proxy/commands/gate/result.h"
+#include "result_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -70,7 +71,7 @@ static void the_worst_case_comes_first(void **state)
     make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_THRESHOLD, TC_GATE_VIOLATED, TC_GATE_THRESHOLD}, 4);
     for (uint32_t i = 0; i < 4; i++)
         assert_int_equal(tc_gate_nth(&result, i), ((uint32_t[]){2, 1, 3, 0})[i]);
-    tc_gate_terminal(&result, false, &terminal);
+    add_gate_text(&result, true, &terminal);
     assert_memory_equal(tc_buf_get(&terminal), "\n  violated", strlen("\n  violated"));
     tc_buf_free(&terminal);
     tc_gate_result_free(&result);
@@ -81,7 +82,7 @@ static void expect_summary(const char *lead, const char *part)
 {
     struct tc_buf out = {0};
     unsigned lines = 0;
-    tc_gate_terminal_summary(&result, false, &out);
+    add_gate_text(&result, false, &out);
     const char *text = tc_buf_get(&out);
     for (const char *at = text; *at; at++)
         lines += *at == '\n';
@@ -136,9 +137,9 @@ static void text_stays_text(void **state)
     struct tc_buf junit = {0}, terminal = {0};
     make(verdicts, 4);
     tc_gate_note(&result, "%s", "q.lua:1: \033[2J");
-    tc_gate_junit(&result, &junit);
-    tc_gate_terminal(&result, false, &terminal);
-    tc_gate_terminal_summary(&result, false, &terminal);
+    add_gate_junit(&result, &junit);
+    add_gate_text(&result, true, &terminal);
+    add_gate_text(&result, false, &terminal);
     assert_non_null(strstr(tc_buf_get(&junit), "tests=\"4\" failures=\"1\" errors=\"1\" skipped=\"1\""));
     assert_non_null(strstr(tc_buf_get(&junit), "[[ATTACHMENT|out/a&amp;b/report.html]]"));
     assert_null(strstr(tc_buf_get(&junit), "replica </failure>"));

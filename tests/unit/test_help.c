@@ -9,7 +9,7 @@
 
 #include "lua/host/api/api.h"
 #include "proxy/commands/cli/command.h"
-#include "reports/hunt/hunt.h"
+#include "proxy/commands/hunt/result.h"
 
 #include <ctype.h>
 #include <lauxlib.h>

@@ -1,8 +1,9 @@
 /* Results of hunts: written and read back, merged in any order with the same result, exit codes, JUnit. */
 #include "proxy/base/nodeset.h"
-#include "reports/hunt/found_hunt.h"
+#include "proxy/commands/hunt/result.h"
 #include "reports/json.h"
 #include "reports/out.h"
+#include "result_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -126,7 +127,7 @@ static void a_stored_hunt_lists_its_findings_and_waived_causes(void **state)
     assert_int_equal(tc_hunt_write(dir, &r, &err), 0);
     assert_int_equal(tc_hunt_read(dir, &r, &err), 0);
 
-    tc_found_of_hunt(&r, dir, &list);
+    list_hunt_findings(&r, dir, &list);
     assert_int_equal(list.count, 3);
     const struct tc_found *halt = tc_found_get(&list, "bounded-recovery/in-view-change");
     assert_true(halt->harm == TC_HARM_HALT && !halt->has_traitors && !halt->is_short);
@@ -265,7 +266,7 @@ static void missing_parts_are_inconclusive(void **state)
     for (uint32_t i = 0; i < 2; i++)
         assert_int_equal(tc_hunt_merge(&whole, &shards[i], "a", &err), 0);
     assert_int_equal(tc_hunt_exit_code(&whole), 3);
-    char *sent = tc_hunt_terminal(&whole, dir, false, true);
+    char *sent = show_hunt(&whole, dir, true);
     assert_non_null(strstr(sent, "a shard was interrupted"));
     assert_non_null(strstr(sent, "INCONCLUSIVE"));
     free(sent);
@@ -298,7 +299,7 @@ static void reports_contain_the_violations(void **state)
     add_find(&r, "agreement", "", 41);
     r.groups[0].stored = true;
     r.groups[0].cause = TC_HUNT_TRAITOR;
-    assert_int_equal(tc_hunt_report(dir, &r, &err), 0);
+    assert_int_equal(render_hunt(dir, &r, &err), 0);
     assert_int_equal(tc_out_read(dir, "junit.xml", 1 << 20, &text, &err), 0);
     assert_non_null(strstr(tc_buf_get(&text), "name=\"byzzfuzz agreement\""));
     assert_non_null(strstr(tc_buf_get(&text), "run 41 &lt;&amp;&gt; &quot;differs&quot;"));
@@ -309,7 +310,7 @@ static void reports_contain_the_violations(void **state)
     assert_non_null(strstr(tc_buf_get(&text), "Run 41 &lt;&amp;&gt;"));
     assert_non_null(strstr(tc_buf_get(&text), "/found/1-agreement/shrunk.jsonl"));
     tc_buf_free(&text);
-    char *sent = tc_hunt_terminal(&r, dir, false, true);
+    char *sent = show_hunt(&r, dir, true);
     assert_non_null(strstr(sent, "VIOLATED  agreement"));
     assert_non_null(strstr(sent, "exit 1"));
     free(sent);
@@ -317,7 +318,7 @@ static void reports_contain_the_violations(void **state)
 
 static void expect_brief(const struct tc_hunt_result *r, const char *text)
 {
-    char *brief = tc_hunt_terminal(r, dir, false, false);
+    char *brief = show_hunt(r, dir, false);
     unsigned lines = 0;
     for (const char *at = brief + strspn(brief, "\n"); *at; at++)
         lines += *at == '\n';
@@ -392,7 +393,7 @@ static void reports_name_the_cause(void **state)
         assert_int_equal(tc_hunt_write(dir, &r, &err), 0);
         static struct tc_hunt_result back;
         assert_int_equal(tc_hunt_read(dir, &back, &err), 0);
-        char *sent = tc_hunt_terminal(&back, dir, false, true);
+        char *sent = show_hunt(&back, dir, true);
         assert_non_null(strstr(sent, cases[i].sent));
         assert_null(strstr(sent, cases[i].never));
         free(sent);
@@ -471,12 +472,12 @@ static void all_reports_tell_what_was_found_and_what_was_not_tested(void **state
     assert_memory_equal(&back.groups, &r.groups, sizeof r.groups);
     assert_memory_equal(&back.strategies, &r.strategies, sizeof r.strategies);
     assert_int_equal(back.point_count, 100);
-    assert_int_equal(tc_hunt_report(dir, &back, &err), 0);
+    assert_int_equal(render_hunt(dir, &back, &err), 0);
     expect_in_file(dir, "report.html", parts);
-    expect_in_file(dir, "report.html", (const char *[]){"States over time", "#finding-1", "runs/hour", NULL});
+    expect_in_file(dir, "report.html", (const char *[]){"States over time", "Findings over time", "runs/hour", NULL});
     expect_in_file(dir, "junit.xml", parts);
     expect_in_file(dir, "result.json", (const char *[]){parts[0], NULL});
-    char *sent = tc_hunt_terminal(&back, dir, false, true);
+    char *sent = show_hunt(&back, dir, true);
     for (size_t i = 0; parts[i]; i++)
         assert_non_null(strstr(sent, parts[i]));
     assert_null(strchr(sent, '\033'));
@@ -495,7 +496,7 @@ static void a_hunt_that_could_not_test_proves_nothing(void **state)
     assert_int_equal(tc_hunt_exit_code(&r), 0);
     r.failed_runs = 1;
     assert_int_equal(tc_hunt_exit_code(&r), 3);
-    assert_int_equal(tc_hunt_report(dir, &r, &err), 0);
+    assert_int_equal(render_hunt(dir, &r, &err), 0);
     expect_in_file(dir, "junit.xml", (const char *[]){"<error message=\"some runs ended", NULL});
     expect_in_file(dir, "report.html", (const char *[]){"some runs ended", NULL});
     r.failed_runs = 0;
@@ -544,7 +545,7 @@ static void shards_on_processes_are_merged(void **state)
     assert_true(last.seconds == 100 && last.runs == 20 && last.states == 200 && last.findings == 1);
     write_text("shard 0/found/1-crashes", "attack.lua", path);
     write_text("merged", "other", merged);
-    assert_int_equal(tc_hunt_report(merged, &whole, &err), 0);
+    assert_int_equal(render_hunt(merged, &whole, &err), 0);
     expect_in_file(merged, "report.html",
                    (const char *[]){"href=\"../shard%200/found/1-crashes/attack.lua\"", "at least 200 states", NULL});
 }

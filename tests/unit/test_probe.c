@@ -389,10 +389,10 @@ static void test_texts_of_users_stay_texts(void **state)
     json_t *result = json_pack("{s[O] s[o] s[s] ss ss ss ss}", "questions", question, "findings", question, "notes",
                                evil, "subject", evil, "protocol", evil, "command", evil, "error", evil);
     assert_int_equal(tc_probe_judge(result, 0), 1);
-    tc_probe_write(result, "", tc_doc_page, &page);
-    tc_probe_write(result, "out", tc_doc_junit, &junit);
-    tc_probe_terminal(result, "out", false, &table);
-    tc_probe_terminal_summary(result, false, &table);
+    tc_result_add_file(result, "", TC_PAGE, &page);
+    tc_result_add_file(result, "out", TC_JUNIT, &junit);
+    tc_result_add_text(result, "out", false, true, &table);
+    tc_result_add_text(result, "out", false, false, &table);
     assert_non_null(strstr(tc_buf_get(&page), "&lt;svg"));
     assert_null(strstr(tc_buf_get(&page), "<svg"));
     assert_non_null(strstr(tc_buf_get(&junit), "failures=\"2\""));

@@ -2,10 +2,11 @@
  * golden/reactions.json. */
 #define _GNU_SOURCE
 #include "proxy/commands/gate/gate.h"
+#include "proxy/commands/gate/probe_verdict.h"
 #include "reports/document/write.h"
-#include "reports/probe/probe.h"
-#include "reports/probe/reactions.h"
+#include "reports/result/reactions.h"
 #include "reports/result_read.h"
+#include "result_fixture.h"
 #include "tests/lib/wording.h"
 
 #define OUTCOME                                                                                                        \
@@ -80,10 +81,10 @@ static void test_verdicts_agree_in_summary_and_junit(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         json_t *result = make_result(rows[i].cell, rows[i].map, rows[i].finding);
         struct tc_buf text = {0};
-        tc_probe_terminal_summary(result, false, &text);
+        tc_result_add_text(result, "out", false, false, &text);
         assert_has(&text, rows[i].summary);
         assert_int_equal(tc_json_integer(result, "exit"), rows[i].code);
-        tc_probe_write(result, "out", tc_doc_junit, &text);
+        tc_result_add_file(result, "out", TC_JUNIT, &text);
         assert_int_equal(strstr(text.data, "<failure") != NULL, rows[i].code == 1);
         assert_int_equal(strstr(text.data, "<error") != NULL, rows[i].code == 3);
         tc_buf_free(&text);
@@ -131,17 +132,17 @@ static void test_a_large_map_is_drawn_escaped_and_hides_no_finding(void **state)
         tc_json_set(cell, "type", json_sprintf("<u>%d", i));
         json_array_append_new(cells, cell);
     }
-    tc_probe_write(result, "", tc_doc_page, &text);
+    tc_result_add_file(result, "", TC_PAGE, &text);
     assert_has(&text, "<th>&lt;u&gt;299</th>");
     assert_has(&text, "class=\"mark changed\" title=\"wrong: refused → accepted\"");
     assert_has(&text, "href=\"./runs/1/attack.lua\"");
-    tc_probe_write(result, "out", tc_doc_junit, &text);
+    tc_result_add_file(result, "out", TC_JUNIT, &text);
     assert_has(&text, "name=\"reactions/commit-crash\"");
     assert_has(&text, "201 more cells");
     assert_null(strstr(text.data, "<u>"));
-    tc_probe_terminal(result, "out", false, &text);
-    assert_has(&text, "attack:   out/runs/1/attack.lua");
-    assert_has(&text, "if intended   turncoat probe");
+    tc_result_add_text(result, "out", false, true, &text);
+    assert_has(&text, "attack     out/runs/1/attack.lua");
+    assert_has(&text, "if intended    turncoat probe");
     tc_buf_free(&text);
     json_decref(result);
 }
@@ -163,7 +164,7 @@ static void check_gate(json_t *probe, enum tc_gate_verdict other, int code, cons
     run->verdict = (enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_VIOLATED, [3] = TC_GATE_INCONCLUSIVE}[code];
     json_decref(probe);
     tc_gate_judge(&gate);
-    tc_gate_terminal_summary(&gate, false, &text);
+    add_gate_text(&gate, false, &text);
     assert_has(&text, summary);
     tc_buf_free(&text);
     tc_gate_result_free(&gate);

@@ -1,7 +1,6 @@
 /* A sweep selects and counts the notes of its runs by their kinds, whatever their words. */
+#include "proxy/commands/sweep/verdict.h"
 #include "reports/result_read.h"
-#include "reports/sweep/notes.h"
-#include "reports/sweep/sweep.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

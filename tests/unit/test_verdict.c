@@ -2,10 +2,10 @@
  * pass. It is tested on the parts themselves, and on the results of gates, probes and hunts. */
 #include "proxy/base/fault_kinds.h"
 #include "proxy/base/random.h"
+#include "proxy/commands/gate/probe_verdict.h"
+#include "proxy/commands/gate/result.h"
+#include "proxy/commands/hunt/result.h"
 #include "proxy/runner/verdict.h"
-#include "reports/gate/gate.h"
-#include "reports/hunt/hunt.h"
-#include "reports/probe/probe.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

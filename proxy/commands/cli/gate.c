@@ -11,8 +11,8 @@
 #include "reference/replica/bugs.h"
 #include "reports/ci/ci.h"
 #include "reports/failure.h"
-#include "reports/gate/document.h"
 #include "reports/out.h"
+#include "reports/result/result.h"
 #include "reports/screen.h"
 
 #include <inttypes.h>
@@ -199,20 +199,13 @@ static void print_gate_head(const struct parts *p)
 /* Prints the result, and writes its files. */
 static int report_gate(const struct tc_arguments *a, const struct tc_gate_result *r, struct tc_error *err)
 {
-    TC_AUTO(tc_buf) text = {0};
-    struct tc_error unwritten = {0};
-    int status = tc_gate_write(r, a->values[TC_OPTION_JUNIT], err);
-    const int page = tc_gate_page(r, status < 0 ? &unwritten : err);
-    status = status < 0 ? status : page;
-    if (tc_arguments_has(a, TC_OPTION_VERBOSE))
-        tc_gate_terminal(r, tc_command_has_color(a), &text);
-    else
-        tc_gate_terminal_summary(r, tc_command_has_color(a), &text);
-    tc_screen_painted(tc_buf_get(&text));
-    if (page == 0)
-        printf("report    %s/report.html\n", r->dir);
+    json_auto_t *result = tc_gate_json(r);
+    const int status = tc_result_save(result, r->dir, a->values[TC_OPTION_JUNIT], err);
+    if (!result)
+        return status;
+    tc_result_show(result, r->dir, tc_command_has_color(a), tc_arguments_has(a, TC_OPTION_VERBOSE));
     tc_run_index(tc_arguments_text(a, TC_OPTION_OUT, "out"));
-    tc_ci_show_gate(r);
+    tc_result_show_ci(result, r->dir);
     const int code = tc_gate_exit_code(r);
     if (status < 0 && code != 0) /* a file that is missing must not hide the verdict */
         fprintf(stderr, "turncoat: %s\n", err->text);

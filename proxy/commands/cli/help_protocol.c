@@ -5,7 +5,7 @@
 #include "lua/host/config/scenario.h"
 #include "proxy/base/names.h"
 #include "proxy/commands/gate/gate.h"
-#include "reports/gate/untested.h"
+#include "reports/result/result.h"
 
 #include <protobuf-c/protobuf-c.h>
 #include <stdio.h>

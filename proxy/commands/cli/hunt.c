@@ -7,7 +7,6 @@
 #include "proxy/nodes/start/names.h"
 #include "proxy/protocol/registry/registry.h"
 #include "reference/replica/replica.h"
-#include "reports/ci/ci.h"
 #include "reports/out.h"
 #include "reports/screen.h"
 
@@ -338,19 +337,15 @@ static void print_hunt_head(const struct tc_hunt_request *request, const struct 
 static int report_hunt(const struct tc_arguments *a, const struct tc_hunt_request *request,
                        const struct tc_hunt_result *result, struct tc_error *err)
 {
-    int status = tc_hunt_report(request->dir, result, err);
-    char *text = tc_hunt_terminal(result, request->dir, request->run->color, tc_arguments_has(a, TC_OPTION_VERBOSE));
-    tc_screen_painted(text);
-    free(text);
+    json_auto_t *json = tc_hunt_json(result);
+    if (!json)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the result of the hunt");
+    const int status = tc_result_render(json, request->dir, a->values[TC_OPTION_JUNIT], err);
+    tc_result_show(json, request->dir, request->run->color, tc_arguments_has(a, TC_OPTION_VERBOSE));
     if (!tc_arguments_has(a, TC_OPTION_RUN_DIR)) { /* else a gate shows it */
         tc_run_index(request->run->out_dir);
-        tc_ci_show_run("hunt", result->name, request->dir);
+        tc_result_show_ci(json, request->dir);
     }
-    const char *junit = a->values[TC_OPTION_JUNIT];
-    char from[700];
-    snprintf(from, sizeof from, "%s/junit.xml", request->dir);
-    if (status == 0 && junit)
-        status = tc_hunt_copy(from, junit, err);
     return status;
 }
 

@@ -241,27 +241,18 @@ static int make_probe_dir(const struct tc_arguments *a, struct parts *p, const c
 static int report_probes(const struct tc_arguments *a, const struct parts *p, json_t *result, int ended,
                          struct tc_error *err)
 {
-    TC_AUTO(tc_buf) table = {0};
     const int code = tc_probe_judge(result, ended);
     const bool has_answers =
         tc_probe_count(result, TC_ANSWER_NOT_ASKED) + tc_probe_count(result, TC_ANSWER_SKIPPED) < p->plan.item_count ||
         (p->map.is_wanted && (code == 130 || !ended));
-    int status = tc_json_save(p->dir, "result.json", result, err);
-    if (status == 0)
-        status = tc_probe_render(result, p->dir, a->values[TC_OPTION_JUNIT], err);
-    if (tc_arguments_has(a, TC_OPTION_VERBOSE))
-        tc_probe_terminal(result, p->dir, tc_command_has_color(a), &table);
-    else
-        tc_probe_terminal_summary(result, tc_command_has_color(a), &table);
+    const int status = tc_result_save(result, p->dir, a->values[TC_OPTION_JUNIT], err);
     if (code > 3 && !has_answers)
         tc_failure_print(tc_json_string(result, "error"));
     else
-        tc_screen_painted(tc_buf_get(&table));
-    if (status == 0 && (code <= 3 || has_answers))
-        printf("report    %s/report.html\n", p->dir);
+        tc_result_show(result, p->dir, tc_command_has_color(a), tc_arguments_has(a, TC_OPTION_VERBOSE));
     if (!tc_arguments_has(a, TC_OPTION_RUN_DIR)) { /* else a gate shows it */
         tc_run_index(tc_arguments_text(a, TC_OPTION_OUT, "out"));
-        tc_probe_show_ci(result, p->dir);
+        tc_result_show_ci(result, p->dir);
     }
     if (status < 0 && code != 0)
         tc_failure_print(err->text);

@@ -5,7 +5,7 @@
 #include "proxy/commands/gate/gate.h"
 #include "proxy/commands/probe/map_file.h"
 #include "reports/findings/known.h"
-#include "reports/gate/untested.h"
+#include "reports/result/result.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -49,7 +49,7 @@ static int choose_file(const struct tc_arguments *a, struct tc_probe_map *map, s
 static int check_needs(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec, struct tc_error *err)
 {
     json_t *gaps = tc_gate_list_gaps(protocol, spec);
-    const bool lacks_keys = tc_untested_has(gaps, TC_GAP_KEY);
+    const bool lacks_keys = tc_json_find(gaps, "name", TC_GAP_KEY);
     json_decref(gaps);
     if (protocol->is_undecoded)
         return tc_error_set(

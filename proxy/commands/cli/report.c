@@ -2,13 +2,11 @@
  */
 #include "command.h"
 
+#include "proxy/commands/hunt/result.h"
 #include "proxy/run/run.h"
-#include "reports/hunt/hunt.h"
 #include "reports/out.h"
 #include "reports/page/report.h"
-#include "reports/probe/probe.h"
 #include "reports/result_read.h"
-#include "reports/sweep/sweep.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -107,11 +105,12 @@ static int add_results_below(struct shards *s, const char *dir, struct tc_error 
 static int report_hunt_result(const struct tc_arguments *a, const struct tc_hunt_result *result, const char *dir,
                               struct tc_error *err)
 {
-    const int status = tc_hunt_report(dir, result, err);
-    char *text = tc_hunt_terminal(result, dir, false, tc_arguments_has(a, TC_OPTION_VERBOSE));
+    json_auto_t *json = tc_hunt_json(result);
+    if (!json)
+        return tc_error_set(err, TC_EMEMORY, "no memory for the result of the hunt");
+    const int status = tc_result_render(json, dir, NULL, err);
     if (status == 0)
-        fputs(text ? text : "", stdout);
-    free(text);
+        tc_result_show(json, dir, false, tc_arguments_has(a, TC_OPTION_VERBOSE));
     return status < 0 ? status : tc_hunt_exit_code(result);
 }
 
@@ -132,10 +131,10 @@ int tc_command_open_result(const char *dir, struct tc_error *err)
 static int render_run(const char *dir, struct tc_error *err)
 {
     json_auto_t *result = tc_result_read(dir, err);
-    const int status = !result                      ? err->code
-                       : tc_probe_is_result(result) ? tc_probe_render(result, dir, NULL, err)
-                       : tc_sweep_is_result(result) ? tc_sweep_render(result, dir, NULL, err)
-                                                    : tc_report_render(dir, err);
+    if (!result)
+        return err->code;
+    const int status =
+        tc_result_has_tests(result) ? tc_result_render(result, dir, NULL, err) : tc_report_render(dir, err);
     if (status == 0)
         printf("report %s/report.html\n", dir);
     return status;

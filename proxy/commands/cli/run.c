@@ -9,11 +9,11 @@
 #include "proxy/run/tally.h"
 #include "sweep.h"
 
+#include "proxy/commands/hunt/result.h"
 #include "proxy/protocol/registry/registry.h"
 #include "proxy/run/dump.h"
 #include "proxy/run/repeat.h"
 #include "reports/ci/ci.h"
-#include "reports/hunt/hunt.h"
 #include "reports/result_read.h"
 
 #include <inttypes.h>

@@ -3,12 +3,12 @@
 
 #include "proxy/base/formats.h"
 #include "proxy/commands/sweep/sweep.h"
+#include "proxy/commands/sweep/verdict.h"
 #include "proxy/run/run.h"
-#include "reports/ci/ci.h"
 #include "reports/out.h"
 #include "reports/record/recorder.h"
+#include "reports/result/result.h"
 #include "reports/screen.h"
-#include "reports/sweep/sweep.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -326,21 +326,17 @@ static int report_sweep(const struct tc_run_request *run, json_t *result, const 
                         const struct tc_error *why)
 {
     struct tc_error err = {0};
-    TC_AUTO(tc_buf) text = {0};
     tc_json_set(result, "error", tc_json_text(ended < 0 ? why->text : ""));
     const int code = tc_sweep_judge(result, tc_error_exit(ended));
-    int status = tc_json_save(dir, "result.json", result, &err);
-    if (status == 0)
-        status = tc_sweep_render(result, dir, run->junit_path, &err);
-    tc_sweep_terminal(result, dir, !run->quiet, run->color, &text);
-    tc_screen_painted(tc_buf_get(&text));
+    const int status = tc_result_save(result, dir, run->junit_path, &err);
+    tc_result_show(result, dir, run->color, !run->quiet);
     fflush(stdout);
     if (ended < 0)
         fprintf(stderr, "turncoat: %s\n", why->text);
     if (status < 0)
         fprintf(stderr, "turncoat: the directory of the sweep is not complete: %s\n", err.text);
     tc_run_index(run->out_dir);
-    tc_ci_show_run("sweep", run->scenario->name, dir);
+    tc_result_show_ci(result, dir);
     return code == 0 ? tc_error_exit(status) : code;
 }
 

@@ -1,11 +1,9 @@
 /* Tracks a gate's findings, and decides which findings of a run are known. */
 #include "findings.h"
 
-#include "reports/hunt/found_hunt.h"
 #include "reports/out.h"
 #include "reports/page/found_run.h"
-#include "reports/probe/found_probe.h"
-#include "reports/probe/probe.h"
+#include "reports/result_read.h"
 
 #include <ctype.h>
 #include <limits.h>
@@ -304,14 +302,10 @@ static struct tc_tracked *track_of_trial(const struct tc_gate_request *request, 
 
 void tc_gate_read_findings(const json_t *json, const char *dir, struct tc_found_list *list)
 {
-    static struct tc_hunt_result hunt;
     struct tc_error ignored = {0}; /* the caller finds no verdict then */
-    if (tc_probe_is_result(json))
-        tc_found_of_probe(json, dir, list);
-    else if (json_object_get(json, "claims") || !tc_hunt_is(dir))
-        tc_found_of_run(json, dir, list);
-    else if (tc_hunt_read(dir, &hunt, &ignored) == 0)
-        tc_found_of_hunt(&hunt, dir, list);
+    json_auto_t *stored =
+        tc_json_has(json, "claims") || tc_result_has_tests(json) ? NULL : tc_result_read(dir, &ignored);
+    tc_result_list_findings(tc_result_has_tests(stored) ? stored : json, dir, list);
 }
 
 /* A changed reaction has no file, because an update of the map accepts it. */

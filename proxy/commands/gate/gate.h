@@ -6,7 +6,7 @@
 #include "proxy/base/shell.h"
 #include "proxy/base/words.h"
 #include "proxy/commands/jobs/pool.h"
-#include "reports/gate/gate.h"
+#include "result.h"
 
 #define TC_GATE_REST "the rest of its walk" /* a part of a case */
 
@@ -62,7 +62,7 @@ int tc_gate_plan(const struct tc_gate_request *request, struct tc_gate_result *r
 
 /* ---- untested.c ---- */
 
-/* The gaps of lua/host/config/gaps.h as a list of reports/gate/untested.h, which the caller releases. Both may be NULL.
+/* The gaps of lua/host/config/gaps.h as a list of reports/result/result.h, which the caller releases. Both may be NULL.
  */
 json_t *tc_gate_list_gaps(const struct tc_protocol *protocol, const struct tc_cluster_spec *spec);
 /* NULL: the name is "" or no attack, or its run will report why it does not load. Valid until the next call. */

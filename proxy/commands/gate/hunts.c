@@ -2,16 +2,10 @@
 #include "gate.h"
 
 #include "proxy/base/worlds.h"
-#include "reports/hunt/hunt.h"
+#include "proxy/commands/hunt/result.h"
 
 #include <stdio.h>
 #include <string.h>
-
-static void add_note(void *self, const char *label, const char *text)
-{
-    struct tc_gate_run *run = self;
-    tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "%s: %s", label, text);
-}
 
 static void describe_replicas(const struct tc_hunt_result *r, struct tc_gate_case *what)
 {
@@ -23,30 +17,31 @@ static void describe_replicas(const struct tc_hunt_result *r, struct tc_gate_cas
         tc_gate_describe_own(r->protocol, r->bug, tc_world_label(what->world), what->whose, sizeof what->whose);
 }
 
-/* The first violation describes the run, and each is a reason of its verdict. */
-static void add_violation(const struct tc_hunt_result *r, const struct tc_hunt_group *g, struct tc_gate_run *run)
+/* The gravest violation that fails describes the run. */
+static void add_violation(const json_t *hunt, const json_t *violation, struct tc_gate_run *run)
 {
-    char line[TC_SHELL_LINE_MAX];
-    TC_AUTO(tc_buf) text = {0};
-    tc_buf_format(&text, "%s%s%s%s: ", g->oracle, g->rule[0] ? " (" : "", g->rule, g->rule[0] ? ")" : "");
-    if (run->verdict == TC_GATE_VIOLATED) {
-        tc_buf_format(&text, "%s; ", g->text);
-    } else {
-        run->verdict = TC_GATE_VIOLATED;
-        tc_gate_set_text(&run->finding, g->oracle);
-        tc_gate_set_text(&run->text, g->text);
-        tc_gate_set_text(&run->because, g->because);
-        tc_gate_set_text(&run->first_bad, g->first_bad);
-        if (g->has_attack || tc_hunt_repeat(r, g, run->dir, "shrunk.jsonl", line))
-            tc_gate_set_text(&run->repeat, g->has_attack ? g->attack_command : line);
+    TC_AUTO(tc_buf) repeat = {0};
+    if (!violation || run->verdict == TC_GATE_VIOLATED)
+        return;
+    run->verdict = TC_GATE_VIOLATED;
+    tc_gate_set_text(&run->finding, tc_json_string(violation, "oracle"));
+    tc_gate_set_text(&run->text, tc_json_string(violation, "text"));
+    tc_gate_set_text(&run->because, tc_json_string(violation, "because"));
+    tc_gate_set_text(&run->first_bad, tc_json_string(violation, "first_bad"));
+    tc_violation_add_repeat(hunt, violation, run->dir, &repeat);
+    tc_gate_set_text(&run->repeat, tc_buf_get(&repeat));
+}
+
+/* A violation that the gate knows is no reason of the verdict. */
+static void add_remarks(const json_t *hunt, const struct tc_found_list *list, struct tc_gate_run *run)
+{
+    json_auto_t *remarks = hunt ? tc_result_list_remarks(hunt, run->dir) : NULL;
+    for (size_t i = 0; i < json_array_size(remarks); i++) {
+        const json_t *remark = json_array_get(remarks, i);
+        const struct tc_found *found = tc_found_get(list, tc_json_string(remark, "id"));
+        if (!tc_remark_is_reason(remark) || (found && tc_found_fails(found)))
+            tc_gate_remark(&run->remarks, tc_json_string(remark, "kind"), NULL, "%s", tc_json_string(remark, "text"));
     }
-    tc_hunt_add_attribution(g, &text);
-    if (g->has_attack) {
-        tc_buf_add(&text, "; ");
-        tc_hunt_add_repeats(g, &text);
-        tc_buf_format(&text, "; attack %s/%s/attack.lua", run->dir, g->dir);
-    }
-    tc_gate_remark(&run->remarks, TC_GATE_BROKEN, NULL, "%s", tc_buf_get(&text));
 }
 
 static void judge_rest(const struct tc_hunt_result *r, struct tc_gate_run *run)
@@ -64,14 +59,14 @@ bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *wh
     if (tc_hunt_read(run->dir, &r, &ignored) < 0)
         return false;
     describe_replicas(&r, what);
-    for (uint32_t nth = 0; nth < list->count && tc_found_fails(&list->items[nth]); nth++)
-        for (uint32_t i = 0; i < r.group_count; i++)
-            if (strcmp(r.groups[i].id, tc_buf_get(&list->items[nth].id)) == 0)
-                add_violation(&r, &r.groups[i], run);
-    tc_hunt_add_effort(&r, &effort);
+    json_auto_t *hunt = tc_hunt_json(&r);
+    for (uint32_t i = 0; i < list->count && tc_found_fails(&list->items[i]); i++)
+        add_violation(hunt, tc_json_find(json_object_get(hunt, "violations"), "id", tc_buf_get(&list->items[i].id)),
+                      run);
+    tc_hunt_add_effort(hunt, &effort);
     tc_gate_remark(&run->remarks, TC_GATE_NOTE, NULL, "seed 0x%08llx: %s", (unsigned long long)run->seed,
                    tc_buf_get(&effort));
-    tc_hunt_notes(&r, add_note, run);
+    add_remarks(hunt, list, run);
     if (run->verdict == TC_GATE_VIOLATED)
         return true;
     /* The result is also written during the hunt, which may have failed later. */

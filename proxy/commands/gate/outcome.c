@@ -1,11 +1,10 @@
 /* Reads what a run found, and takes out what is known or in quarantine. */
 #include "findings.h"
 
+#include "proxy/commands/gate/probe_verdict.h"
 #include "reports/findings/logged.h"
 #include "reports/json.h"
 #include "reports/out.h"
-#include "reports/probe/found_probe.h"
-#include "reports/probe/probe.h"
 #include "reports/result_read.h"
 #include "reports/steps.h"
 #include "reports/virtual.h"

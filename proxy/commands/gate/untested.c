@@ -3,7 +3,7 @@
 
 #include "lua/host/config/gaps.h"
 #include "lua/host/config/protocol_file.h"
-#include "reports/gate/untested.h"
+#include "reports/result/result.h"
 
 #include <stdio.h>
 
@@ -51,13 +51,13 @@ static const char *find_need(const struct tc_gate_request *request, const struct
 {
     if (tc_gate_has_reactions(what) && request->intercepts && what->entry->probe_count == 1)
         return "virtual time";
-    if (tc_gate_has_reactions(what) && !protocol->is_undecoded && tc_untested_has(gaps, TC_GAP_KEY))
+    if (tc_gate_has_reactions(what) && !protocol->is_undecoded && tc_json_find(gaps, "name", TC_GAP_KEY))
         return "`key` in the cluster file";
     if (tc_gate_has_reactions(what))
         return protocol->is_undecoded ? "a protocol file that decodes the messages" : NULL;
-    if (what->is_probe && what->entry->probe_count == 0 && tc_untested_has(gaps, TC_GAP_RULES))
+    if (what->is_probe && what->entry->probe_count == 0 && tc_json_find(gaps, "name", TC_GAP_RULES))
         return "`rules` in the protocol file";
-    if (attack && tc_script_needs(attack, TC_NEEDS_KEYS) && tc_untested_has(gaps, TC_GAP_KEY))
+    if (attack && tc_script_needs(attack, TC_NEEDS_KEYS) && tc_json_find(gaps, "name", TC_GAP_KEY))
         return "`key` in the cluster file";
     const bool may_lack =
         attack && (protocol->has_partial_rows || attack->need_count > 0 || attack->protocol_count > 0);
@@ -90,5 +90,5 @@ void tc_gate_find_untested(const struct tc_gate_request *request, uint32_t at, s
         snprintf(c->protocol, sizeof c->protocol, "%s", protocol->name);
     }
     c->may_need_sign =
-        attack && tc_actions_traits(attack->prepared) & TC_NEEDS_KEYS && tc_untested_has(gaps, TC_GAP_SIGN);
+        attack && tc_actions_traits(attack->prepared) & TC_NEEDS_KEYS && tc_json_find(gaps, "name", TC_GAP_SIGN);
 }

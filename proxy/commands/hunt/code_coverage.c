@@ -1,7 +1,7 @@
 #include "code_coverage.h"
 
 #include "injectors/process/counters.h"
-#include "reports/hunt/unreached.h"
+#include "proxy/commands/hunt/unreached.h"
 #include "reports/out.h"
 
 #include <errno.h>
@@ -240,7 +240,8 @@ static void write_list(struct tc_hunt_code *code, const struct tc_buf *lists)
 {
     TC_AUTO(tc_buf) text = {0};
     struct tc_error err = {0};
-    tc_hunt_add_unread(code, &text);
+    json_auto_t *counts = tc_hunt_code_json(code);
+    tc_hunt_add_unread(counts, &text);
     tc_buf_add(&text, text.len > 0 ? "\n\n" : "");
     tc_buf_add(&text, tc_buf_get(lists));
     text.failed |= lists->failed;

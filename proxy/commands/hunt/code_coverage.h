@@ -4,7 +4,7 @@
 #ifndef TC_HUNT_CODE_COVERAGE_H
 #define TC_HUNT_CODE_COVERAGE_H
 
-#include "reports/hunt/hunt.h"
+#include "result.h"
 
 /* Call it before the first job is started. `dir` is the hunt's, and exists. Without memory nothing is collected. */
 void tc_code_coverage_open(const char *dir, const struct tc_hunt_result *result);

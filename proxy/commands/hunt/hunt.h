@@ -11,7 +11,7 @@
 #include "proxy/base/shell.h"
 #include "proxy/run/run.h"
 #include "proxy/run/session/trial_greedy.h"
-#include "reports/hunt/hunt.h"
+#include "result.h"
 
 struct tc_hunt_run;
 struct tc_hunt_search;

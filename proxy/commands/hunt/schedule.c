@@ -1,7 +1,7 @@
 /* Schedules as data: the steps of shrinking, and the limits. */
 #include "schedule.h"
 
-#include "reports/hunt/hunt.h"
+#include "result.h"
 
 #include <assert.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "sweep.h"
 
 #include "proxy/run/session/session.h"
-#include "reports/sweep/sweep.h"
+#include "verdict.h"
 
 #include <stdio.h>
 #include <stdlib.h>

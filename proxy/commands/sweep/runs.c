@@ -12,8 +12,7 @@
 #include "reports/page/report.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
-#include "reports/sweep/notes.h"
-#include "reports/sweep/sweep.h"
+#include "verdict.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,0 +1,30 @@
+/* The list of the code that no run reached, by file and function. */
+#ifndef TC_HUNT_UNREACHED_H
+#define TC_HUNT_UNREACHED_H
+
+#include "result.h"
+
+/* A piece of source that is reached as a whole, or with size 0 only the beginning of a function. Texts are borrowed. */
+struct tc_code_block {
+    const char *file;
+    const char *function; /* NULL: that of the block before it in the file */
+    unsigned long line, column, last_line;
+    unsigned long size; /* in the program's unit */
+    bool is_reached;
+};
+
+/* Initialise with {0}. The caller frees `blocks`. */
+struct tc_code {
+    struct tc_code_block *blocks;
+    size_t count, _capacity;
+    bool failed; /* a block was dropped for lack of memory */
+};
+
+/* Adds a block, unless its line is 0. Blocks at the same line and column count as one, which is reached if any is. */
+void tc_code_add(struct tc_code *code, struct tc_code_block block);
+
+/* Sets the program's `reached` and `total`, and adds its list to `out`, which fails without memory. The blocks are
+ * sorted and merged. There must be one at least. */
+void tc_code_list_unreached(struct tc_code *code, struct tc_hunt_program *program, struct tc_buf *out);
+
+#endif

@@ -1,0 +1,350 @@
+/* The violations of a hunt: as findings, as the runs of tests, and as sections. A hunt has a test for each strategy and
+ * oracle, so that the names do not depend on the result. */
+#include "violations.h"
+
+#include "oracles/facts/text.h"
+#include "oracles/judge/live.h"
+#include "proxy/base/shell.h"
+#include "proxy/base/worlds.h"
+#include "reports/page/found_run.h"
+#include "reports/result_read.h"
+#include "view.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define RANKS 8u /* of rank_violation */
+
+struct share {
+    long long part, whole;
+};
+
+static struct share read_share(const json_t *violation, const char *key)
+{
+    const json_t *pair = json_object_get(violation, key);
+    return (struct share){json_integer_value(json_array_get(pair, 0)), json_integer_value(json_array_get(pair, 1))};
+}
+
+bool tc_hunt_has_processes(const json_t *result)
+{
+    return tc_world_of(tc_json_string(result, "world"))->has_processes;
+}
+
+/* Sets `path` to that of a file of the violation, and returns whether it has that file. A hunt of decisions always
+ * stores the same files. With schedules they depend on world and strategy. */
+static bool find_file(const json_t *result, const json_t *v, const char *dir, const char *file, struct tc_buf *path)
+{
+    const bool is_below = tc_json_integer(result, "shards_merged") == 0;
+    tc_buf_free(path);
+    tc_buf_format(path, "%s%s%s/%s", is_below ? dir : "", is_below ? "/" : "", tc_json_string(v, "dir"), file);
+    if (strcmp(file, "attack.lua") == 0)
+        return tc_json_true(v, "has_attack");
+    if (tc_hunt_has_processes(result) || tc_json_true(v, "has_attack"))
+        return *tc_json_string(v, "dir") && access(tc_buf_get(path), F_OK) == 0;
+    return tc_json_true(v, "stored") &&
+           (tc_json_integer(v, "cause") != TC_HUNT_UNKNOWN || strncmp(file, "shrunk", strlen("shrunk")) != 0);
+}
+
+static bool find_run(const json_t *result, const json_t *v, const char *dir, struct tc_buf *path)
+{
+    return find_file(result, v, dir, "shrunk", path) || find_file(result, v, dir, "full", path);
+}
+
+/* The commands that repeat it, the shortest first. Released by the caller. */
+static json_t *list_commands(const json_t *result, const json_t *v, const char *dir)
+{
+    static const char *const recordings[] = {"shrunk.jsonl", "decisions.jsonl"};
+    json_t *commands = json_array();
+    TC_AUTO(tc_buf) path = {0};
+    char line[TC_SHELL_LINE_MAX];
+    if (*tc_json_string(v, "attack_command"))
+        json_array_append(commands, json_object_get(v, "attack_command"));
+    for (size_t i = 0; i < sizeof recordings / sizeof *recordings; i++) {
+        if (!find_file(result, v, dir, recordings[i], &path))
+            continue;
+        tc_shell_line(line, sizeof line, "replay", tc_buf_get(&path));
+        json_array_append_new(commands, tc_json_text(line));
+    }
+    if (json_array_size(commands) == 0)
+        json_array_append_new(commands, tc_json_text(tc_json_string(result, "command")));
+    return commands;
+}
+
+void tc_violation_add_repeat(const json_t *result, const json_t *violation, const char *dir, struct tc_buf *out)
+{
+    json_auto_t *commands = list_commands(result, violation, dir);
+    tc_buf_escape(out, TC_ESCAPE_UTF8, json_string_value(json_array_get(commands, 0)));
+}
+
+/* ---- findings ---- */
+
+/* Older results do not store it. */
+static const char *find_property(const json_t *v)
+{
+    for (size_t i = 0; !tc_json_has(v, "property") && tc_oracle_at(NULL, i); i++)
+        if (tc_json_is(v, "oracle", tc_oracle_at(NULL, i)->name))
+            return tc_property_name(tc_oracle_at(NULL, i)->property);
+    return tc_json_string(v, "property");
+}
+
+static void describe_finding(const json_t *result, const json_t *finding, struct tc_found *found)
+{
+    json_auto_t *named = json_pack("{s:O*}", TC_NAMES_KEY, tc_names_of(result));
+    tc_found_describe(named, finding, found);
+}
+
+/* A stored run knows more about the finding than the hunt does, such as what the replicas logged. */
+static void prefer_stored_run(const char *dir, struct tc_found *found)
+{
+    struct tc_error ignored = {0};
+    TC_AUTO(tc_found_list) stored = {0};
+    json_auto_t *result = tc_result_read(dir, &ignored);
+    if (result) /* the finding counts, even if an error or an interrupt ended that run */
+        tc_json_set(result, "exit", json_integer(1));
+    tc_found_of_run(result, dir, &stored);
+    struct tc_found *same = tc_found_get(&stored, tc_buf_get(&found->id));
+    if (same && same->state == TC_FOUND_NEW) {
+        tc_found_free(found);
+        *found = *same;
+        *same = (struct tc_found){0};
+        tc_buf_free(&found->repeat);
+    } else if (result) {
+        tc_buf_add(&found->directory, dir);
+    }
+}
+
+static void add_finding(const json_t *result, const json_t *v, const char *dir, struct tc_found_list *list)
+{
+    static const char *const copied[] = {"id", "oracle", "text", "because", "last_words", "preceded_by"};
+    const int64_t cause = tc_json_integer(v, "cause");
+    const bool needs_none = tc_json_true(v, "without_attack") || cause == TC_HUNT_NETWORK;
+    json_auto_t *finding = json_object();
+    TC_AUTO(tc_buf) path = {0};
+    struct tc_found found = {0};
+    for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
+        json_object_set(finding, copied[i], json_object_get(v, copied[i]));
+    tc_json_set_text(finding, tc_json_true(v, "has_rule") ? "rule" : "cause", tc_json_string(v, "rule"));
+    tc_json_set_text(finding, "property", find_property(v));
+    describe_finding(result, finding, &found);
+    if (find_run(result, v, dir, &path))
+        prefer_stored_run(tc_buf_get(&path), &found);
+    tc_violation_add_repeat(result, v, dir, &found.repeat);
+    found.mixes |= tc_found_read_mixes(v);
+    found.traitors = needs_none ? 0 : (uint32_t)json_array_size(json_object_get(v, "traitors"));
+    if (!needs_none && cause == TC_HUNT_FORGED) /* a sender without a key is more than a faulty network */
+        found.traitors = 1;
+    found.has_traitors = needs_none || found.traitors > 0;
+    /* The scenario's own attack keeps all its faults, since only its recording is shrunk. */
+    found.is_short =
+        tc_json_true(v, "minimal") && (tc_json_true(v, "has_attack") || !*tc_json_string(v, "attack_command"));
+    tc_found_add(list, &found);
+}
+
+/* Among findings of the same harm, those come first that are within the protocol's bound, provoked, and stored. */
+static unsigned rank_violation(const json_t *v)
+{
+    return 4u * (tc_json_integer(v, "cause") == TC_HUNT_OUTSIDE) + 2u * tc_json_true(v, "without_attack") +
+           !tc_json_true(v, "stored");
+}
+
+void tc_violations_list_findings(const json_t *result, const char *dir, struct tc_found_list *list)
+{
+    const json_t *violations = json_object_get(result, "violations"), *waived = json_object_get(result, "waived");
+    for (unsigned rank = 0; rank < RANKS; rank++)
+        for (size_t i = 0; i < json_array_size(violations); i++)
+            if (rank_violation(json_array_get(violations, i)) == rank)
+                add_finding(result, json_array_get(violations, i), dir, list);
+    for (size_t i = 0; i < json_array_size(waived); i++) {
+        struct tc_found found = {0};
+        describe_finding(result, json_array_get(waived, i), &found);
+        found.state = TC_FOUND_WAIVED;
+        tc_buf_add(&found.repeat, tc_json_string(result, "command"));
+        tc_found_add(list, &found);
+    }
+}
+
+/* ---- words ---- */
+
+void tc_violation_add_attribution(const json_t *violation, struct tc_buf *out)
+{
+    const int64_t cause = tc_json_integer(violation, "cause");
+    const struct share honest = read_share(violation, "honest");
+    if (cause == TC_HUNT_UNKNOWN) {
+        tc_buf_add(out, tc_json_true(violation, "known") ? "not examined, because it is known" : "not looked at");
+    } else if (cause == TC_HUNT_NETWORK) {
+        tc_buf_add(out, tc_json_integer(violation, "shrunk") == 0
+                            ? "no fault is needed: it also occurs without one"
+                            : "network alone suffices: no message has to be changed");
+    } else if (honest.whole == 0) {
+        tc_buf_add(out, "whether the network alone suffices is not known (0 runs without the traitor)");
+    } else {
+        tc_buf_format(out, "network alone %s%s of %s runs without the traitor%s",
+                      honest.part > 0 ? "suffices in " : "does not suffice (",
+                      tc_say_number((uint64_t)honest.part).text, tc_say_number((uint64_t)honest.whole).text,
+                      honest.part > 0 ? ", not in this one" : ")");
+    }
+    if (cause == TC_HUNT_FORGED)
+        tc_buf_add(out, ", but no valid signature is needed");
+    else if (cause == TC_HUNT_OUTSIDE)
+        tc_buf_add(out, ", and more than f must sign: outside of the model");
+}
+
+static json_t *describe_cause(const json_t *v)
+{
+    const long long before = tc_json_integer(v, "decisions"), run = tc_json_integer(v, "shrunk_run");
+    struct tc_buf text = {0};
+    tc_violation_add_attribution(v, &text);
+    if (tc_json_integer(v, "cause") == TC_HUNT_UNKNOWN)
+        return tc_json_take_text(&text);
+    tc_buf_format(&text, "; shrunk from %lld %s%s to %lld%s", before,
+                  tc_json_true(v, "has_attack") ? "fault" : "decision", before == 1 ? "" : "s",
+                  (long long)tc_json_integer(v, "shrunk"),
+                  tc_json_true(v, "minimal") ? "" : ", and more could perhaps be removed");
+    if (tc_json_true(v, "shrunk_alone"))
+        tc_buf_add(&text, " (of a run without the traitor)");
+    else if (tc_json_has(v, "shrunk_run") && run != tc_json_integer(json_object_get(v, "all"), "first_run"))
+        tc_buf_format(&text, " (of run %lld, which has the same violation)", run);
+    return tc_json_take_text(&text);
+}
+
+static json_t *describe_repeats(const json_t *v)
+{
+    const struct share confirmed = read_share(v, "confirmed"), neighbours = read_share(v, "neighbours");
+    const struct share live = read_share(v, "live"), others = read_share(v, "others");
+    struct tc_buf text = {0};
+    tc_buf_format(&text, "confirmed %lld of %lld times", confirmed.part, confirmed.whole);
+    if (neighbours.whole > 0)
+        tc_buf_format(&text, "; %lld of %lld runs of %s with other seeds have it, too", neighbours.part,
+                      neighbours.whole, tc_json_string(v, "strategy"));
+    if (live.whole > 0)
+        tc_buf_format(&text, "; it recurs in %lld of %lld live runs, where timing differs", live.part, live.whole);
+    else if (*tc_json_string(v, "live_why"))
+        tc_buf_format(&text, "; not tried live: %s", tc_json_string(v, "live_why"));
+    if (others.whole > 0)
+        tc_buf_format(&text, "; it recurs with %lld of %lld other seeds", others.part, others.whole);
+    return tc_json_take_text(&text);
+}
+
+void tc_violation_add_cause(const json_t *v, struct tc_buf *out)
+{
+    const struct share confirmed = read_share(v, "confirmed"), live = read_share(v, "live");
+    const long long cause = tc_json_integer(v, "cause"), kept = tc_json_integer(v, "shrunk");
+    const json_t *traitors = json_object_get(v, "traitors");
+    char list[256];
+    if (cause == TC_HUNT_UNKNOWN && !tc_json_true(v, "without_attack")) {
+        tc_buf_add(out, "The hunt has not reduced this finding to the faults that it needs.");
+    } else if (tc_json_true(v, "without_attack") || kept == 0) {
+        tc_buf_add(out, "This also happens without any fault.");
+    } else {
+        tc_buf_format(out, "%lld fault%s enough to cause this", kept, kept == 1 ? " is" : "s are");
+        if (cause == TC_HUNT_NETWORK || cause == TC_HUNT_FORGED)
+            tc_buf_add(out, cause == TC_HUNT_NETWORK ? ", without a traitor" : ", without a valid signature");
+        else if (json_array_size(traitors) > 0)
+            tc_buf_format(out, ", with %s as the traitor%s", tc_json_node_list(traitors, list, sizeof list),
+                          json_array_size(traitors) == 1 ? "" : "s");
+        tc_buf_add(out, cause == TC_HUNT_OUTSIDE ? ". That is more traitors than the protocol tolerates." : ".");
+    }
+    if (confirmed.part < confirmed.whole)
+        tc_buf_format(out, " It recurred in only %lld of %lld repetitions.", confirmed.part, confirmed.whole);
+    if (live.part < live.whole)
+        tc_buf_format(out, " It depends on timing: in real time it recurred in %lld of %lld runs.", live.part,
+                      live.whole);
+}
+
+/* ---- tests and sections ---- */
+
+static void set_facts(const json_t *v, json_t *facts)
+{
+    const json_t *all = json_object_get(v, "all");
+    struct tc_buf origin = {0};
+    if (tc_json_true(v, "without_attack"))
+        tc_json_set_text(facts, "note",
+                         "broken without any attack: a mistake of the program or of its description; the hunt went on "
+                         "past it");
+    tc_json_set(facts, "cause", describe_cause(v));
+    if (tc_json_integer(v, "cause") != TC_HUNT_UNKNOWN)
+        tc_json_set(facts, "reproduced", describe_repeats(v));
+    tc_buf_format(&origin, "run %lld, seed %s, strategy %s, after %.1f s; ",
+                  (long long)tc_json_integer(all, "first_run"), tc_json_string(v, "seed"),
+                  tc_json_string(v, "strategy"), tc_json_number(all, "first_seconds"));
+    tc_buf_counted(&origin, (uint64_t)tc_json_integer(all, "runs"), "run");
+    tc_buf_add(&origin, " in all");
+    tc_json_set(facts, "found in", tc_json_take_text(&origin));
+}
+
+/* A violation as a run, which the caller releases. A broken rule is in its heading, and is no further reason. */
+static json_t *describe_violation(const struct tc_view *view, const json_t *v)
+{
+    json_t *run = tc_row_make_run(TC_ROW_VIOLATED, tc_json_string(v, "text"));
+    json_t *commands = list_commands(view->result, v, view->dir);
+    TC_AUTO(tc_buf) path = {0}, schedule = {0};
+    set_facts(v, json_object_get(run, "facts"));
+    json_object_set(run, "id", json_object_get(v, "id"));
+    tc_json_set_text(run, "finding", tc_json_string(v, "oracle"));
+    tc_json_set_text(run, "because", tc_json_true(v, "has_rule") ? "" : tc_json_string(v, "because"));
+    tc_json_set_text(run, "first_bad", tc_json_string(v, "first_bad"));
+    for (const char *line = tc_json_string(v, "faults"); *(line += strspn(line, " \n")); line += strcspn(line, "\n"))
+        tc_buf_bytes(tc_summary_entry(&schedule), line, strcspn(line, "\n"));
+    tc_json_set_text(run, "schedule", tc_buf_get(&schedule));
+    if (find_run(view->result, v, view->dir, &path))
+        tc_json_set_text(run, "directory", tc_buf_get(&path));
+    if (find_file(view->result, v, view->dir, "attack.lua", &path))
+        tc_json_set_text(run, "attack", tc_buf_get(&path));
+    json_object_set(run, "repeat", json_array_get(commands, 0));
+    json_array_remove(commands, 0);
+    tc_json_set(run, "commands", commands);
+    return run;
+}
+
+static void add_test(struct tc_view *view, const json_t *strategy, const char *oracle, const json_t *violations)
+{
+    const char *name = tc_json_string(strategy, "name"), *cannot = tc_json_string(strategy, "cannot");
+    json_t *test = tc_row_add(view, "%s %s", name, oracle);
+    TC_AUTO(tc_buf) why = {0};
+    tc_json_set(test, "seconds", json_real(tc_json_number(strategy, "busy_ns") / 1e9));
+    for (size_t i = 0; i < json_array_size(violations); i++) {
+        const json_t *v = json_array_get(violations, i);
+        if (tc_json_integer(json_object_get(json_object_get(v, "strategies"), name), "runs") > 0)
+            tc_row_add_run(test, describe_violation(view, v));
+    }
+    if (*cannot)
+        tc_buf_format(&why, "it can do nothing here: %s", cannot);
+    else if (tc_json_integer(strategy, "bitten") == 0)
+        tc_buf_add(&why, "no fault took effect in any run: nothing was tested");
+    if (why.len > 0)
+        tc_row_add_run(test, tc_row_make_run(TC_ROW_UNTESTED, tc_buf_get(&why)));
+}
+
+void tc_violations_list_tests(struct tc_view *view)
+{
+    const json_t *strategies = json_object_get(view->result, "strategies");
+    const json_t *violations = json_object_get(view->result, "violations");
+    const struct tc_protocol *protocol = tc_protocol_find(tc_json_string(view->result, "protocol"));
+    json_auto_t *oracles = json_object();
+    for (size_t i = 0; tc_oracle_at(protocol, i); i++)
+        if (!tc_oracle_at(protocol, i)->needs_simulation || !tc_hunt_has_processes(view->result))
+            tc_set_add(oracles, tc_oracle_at(protocol, i)->name, NULL);
+    for (size_t i = 0; i < json_array_size(violations); i++)
+        tc_set_add(oracles, tc_json_string(json_array_get(violations, i), "oracle"), json_array_get(violations, i));
+    for (size_t i = 0; i < json_array_size(strategies); i++)
+        for (void *at = json_object_iter(oracles); at; at = json_object_iter_next(oracles, at))
+            add_test(view, json_array_get(strategies, i), json_object_iter_key(at), json_object_iter_value(at));
+}
+
+void tc_violation_add_section(struct tc_doc *root, const struct tc_view *view, const json_t *v)
+{
+    const size_t traitors = json_array_size(json_object_get(v, "traitors"));
+    json_auto_t *run = describe_violation(view, v);
+    TC_AUTO(tc_buf) title = {0};
+    tc_buf_add(&title, tc_json_string(v, "oracle"));
+    if (*tc_json_string(v, "rule"))
+        tc_buf_format(&title, " (%s)", tc_json_string(v, "rule"));
+    if (traitors > 0)
+        tc_buf_format(&title, ", with %zu traitor%s", traitors, traitors == 1 ? "" : "s");
+    else if (tc_json_integer(v, "cause") != TC_HUNT_UNKNOWN)
+        tc_buf_add(&title, ", with no traitor");
+    tc_doc_format(tc_doc_verdict_line(root, TC_TONE_BAD, "VIOLATED"), "  %s", tc_buf_get(&title));
+    tc_doc_text(tc_doc_line(root, 2), tc_json_string(v, "text"));
+    tc_view_explain(root, view, tc_buf_get(&title), run);
+    tc_doc_add(root, TC_DOC_GAP, NULL);
+}
