@@ -109,6 +109,20 @@ static void read_word(struct job *job, const char *word)
         tc_read_fail(r, "command", "command: it is too long");
 }
 
+/* Whether the words from this index on are "--arg" and "done=FAILED.PASSED", with four characters for each point. Older
+ * versions resumed a walk in that way. The whole walk gets to the same points. */
+static bool resumes_walk(lua_State *L, int list, lua_Integer at)
+{
+    static const char digits[] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    const char *option = lua_rawgeti(L, list, at) == LUA_TSTRING ? lua_tostring(L, -1) : "";
+    const char *value = lua_rawgeti(L, list, at + 1) == LUA_TSTRING ? lua_tostring(L, -1) : "";
+    lua_settop(L, list); /* the list keeps both texts alive */
+    if (strcmp(option, "--arg") != 0 || strncmp(value, "done=", strlen("done=")) != 0)
+        return false;
+    const char *failed = value + strlen("done="), *dot = failed + strspn(failed, digits);
+    return dot > failed && (dot - failed) % 4 == 0 && *dot == '.' && strlen(dot + 1) % 4 == 0;
+}
+
 static void read_command(struct job *job)
 {
     static const char expected[] = "a list of strings like { \"run\", \"silent-leader\" }";
@@ -120,7 +134,9 @@ static void read_command(struct job *job)
     const int list = lua_gettop(r->L);
     tc_read_list(r, list, "command");
     for (lua_Unsigned i = 1; i <= lua_rawlen(r->L, list) && !r->code; i++) {
-        if (lua_rawgeti(r->L, list, (lua_Integer)i) == LUA_TSTRING)
+        if (resumes_walk(r->L, list, (lua_Integer)i))
+            i++;
+        else if (lua_rawgeti(r->L, list, (lua_Integer)i) == LUA_TSTRING)
             read_word(job, lua_tostring(r->L, -1));
         else
             tc_read_mistake(r, "command", expected, -1);
