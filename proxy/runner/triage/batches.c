@@ -58,8 +58,11 @@ static struct tc_attempt plan_attempt(const struct tc_job *job, enum tc_attempt_
 /* As `run` of the kind. Adds the run's other findings to `met`. */
 static json_t *make_attempt(const struct tc_attempt *attempt, json_t *met, struct tc_error *err)
 {
-    json_t *run = tc_triage_get_kind(attempt->job->spec)->run(attempt, err);
+    struct tc_error why = {0}; /* a kind may set it and still return a run */
+    json_t *run = tc_triage_get_kind(attempt->job->spec)->run(attempt, &why);
     const json_t *findings = json_object_get(run, "findings");
+    if (!run)
+        *err = why.code ? why : (struct tc_error){TC_EMEMORY, "no memory for a run"};
     tc_job_beat();
     for (size_t i = 0; attempt->mode == TC_ATTEMPT_LEAN && i < json_array_size(findings); i++) {
         json_t *other = json_array_get(findings, i);

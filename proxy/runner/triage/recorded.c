@@ -180,12 +180,13 @@ static json_t *run_attack(const struct tc_attempt *attempt, struct tc_error *err
         return store_shrunk(attempt, err);
     if (is_stored || (request.world->can_repeat && !tc_json_has(attempt->result, "run")))
         return store_whole(attempt->job, err);
-    if (own.trial)
-        return run_trial(attempt->attack, attempt->finding, err);
     if (attempt->mode == TC_ATTEMPT_LIVE)
         request.world = TC_WORLD(live);
     request.header = NULL;
-    return tc_triage_describe_run(tc_triage_run(request, NULL, err));
+    json_t *run = own.trial ? run_trial(attempt->attack, attempt->finding, err)
+                            : tc_triage_describe_run(tc_triage_run(request, NULL, err));
+    /* An error with another seed must not cost the finding its stored run. */
+    return run || err->code == TC_EINTERRUPTED || attempt->mode == TC_ATTEMPT_LIVE ? run : json_object();
 }
 
 /* ---- shrinking ---- */
@@ -193,7 +194,8 @@ static json_t *run_attack(const struct tc_attempt *attempt, struct tc_error *err
 static json_t *vary_attack(const json_t *spec, const json_t *attack, uint32_t number)
 {
     json_t *varied = tc_attack_with(attack, "parts", NULL);
-    tc_json_set(varied, "seed", json_integer((json_int_t)((uint64_t)tc_json_integer(attack, "seed") + number)));
+    const uint64_t seed = (uint64_t)tc_json_integer(attack, "seed") + number;
+    tc_json_set(varied, "seed", json_integer((json_int_t)seed));
     return varied;
 }
 

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#define INCONCLUSIVE 3 /* exit code */
+
 /* It is shared, since a world may run in another process. */
 static struct tc_run_outcome *get_empty_outcome(void)
 {
@@ -24,19 +26,25 @@ static struct tc_run_outcome *get_empty_outcome(void)
 const struct tc_run_outcome *tc_triage_run(struct tc_run_request request, struct tc_run_result *result,
                                            struct tc_error *err)
 {
-    struct tc_run_result own;
+    struct tc_run_result own = {0};
     result = result ? result : &own;
     request.outcome = get_empty_outcome();
     request.is_lean = request.dir == NULL;
     request.silent = request.quiet = true;
     request.terminal = false;
     request.junit_path = request.metrics = request.on_finding = NULL;
-    int status = request.outcome ? tc_run(&request, result, err) : tc_error_set(err, TC_EMEMORY, "no memory for a run");
+    if (!request.outcome) {
+        tc_error_set(err, TC_EMEMORY, "no memory for a run");
+        return NULL;
+    }
+    int status = tc_run(&request, result, err);
     if (status == 0 && result->exit_code == tc_error_exit(TC_EINTERRUPTED))
         status = tc_error_set(err, TC_EINTERRUPTED, "interrupted");
-    if (status == 0 && !request.outcome->is_finished)
-        status =
-            tc_error_set(err, TC_EINTERNAL, "the run ended without a verdict, with exit code %d", result->exit_code);
+    const bool has_failed = status == 0 && result->exit_code > INCONCLUSIVE && request.outcome->finding_count == 0;
+    if (has_failed && request.outcome->doubt[0])
+        status = tc_error_set(err, TC_EINTERNAL, "%s", request.outcome->doubt);
+    else if (has_failed || (status == 0 && !request.outcome->is_finished))
+        status = tc_error_set(err, TC_EINTERNAL, "the run has no verdict, and the exit code %d", result->exit_code);
     return status == 0 ? request.outcome : NULL;
 }
 

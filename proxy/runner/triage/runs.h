@@ -9,7 +9,7 @@
 
 /* Makes the run without printing, and returns its outcome, which is valid until the next call. Without a directory, the
  * run is lean. `result` may be NULL. NULL: errors of tc_run; TC_EMEMORY; TC_EINTERRUPTED; or the run has ended with an
- * error before it had a verdict. */
+ * error, and without a finding. */
 const struct tc_run_outcome *tc_triage_run(struct tc_run_request request, struct tc_run_result *result,
                                            struct tc_error *err);
 

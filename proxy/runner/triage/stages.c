@@ -72,8 +72,8 @@ json_t *tc_triage_vary(const json_t *spec, const json_t *attack, uint32_t number
         return json_deep_copy(attack);
     if (kind->vary)
         return kind->vary(spec, attack, number);
-    return tc_attack_with(attack, "seed",
-                          json_integer((json_int_t)((uint64_t)tc_json_integer(attack, "seed") + number)));
+    const uint64_t seed = (uint64_t)tc_json_integer(attack, "seed") + number;
+    return tc_attack_with(attack, "seed", json_integer((json_int_t)seed));
 }
 
 /* ---- the result ---- */
@@ -116,6 +116,7 @@ static void adopt(struct triage *t, const json_t *holder)
     json_object_set(t->result, "finding", tc_triage_find(run, get(t, "finding")));
     json_object_set(t->result, "attack", json_object_get(holder, "attack"));
     json_object_set(t->result, "run", run);
+    json_object_set(t->result, "command", json_object_get(run, "command"));
 }
 
 static void begin_second_round(struct triage *t, const json_t *from)
@@ -146,10 +147,9 @@ static bool take_any(struct triage *t, const struct tc_batch_end *end)
         tc_triage_keep_met(get(t, "met"), json_array_get(met, i));
     if (tc_json_has(end->outcome, "dir"))
         tc_json_set(json_object_get(end->outcome, "run"), "dir", tc_json_text(end->dir));
-    if (written) {
+    else if (end->outcome)
         tc_json_set(t->result, "dir", tc_json_text(end->dir));
-        json_object_set(t->result, "command", json_object_get(written, "command"));
-    }
+    json_object_set(t->result, "command", json_object_get(written, "command"));
     if (end->state == TC_BATCH_FAILED && end->error.code != TC_EINTERRUPTED)
         tc_json_set(t->result, "error", tc_json_text(end->error.text));
     else if (end->state != TC_BATCH_DONE)

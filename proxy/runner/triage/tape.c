@@ -159,7 +159,7 @@ static int run_virtual(struct shrinking *s, const bool *left_out)
     request.dir = NULL;
     const struct tc_run_outcome *outcome = tc_triage_run(request, &result, s->err);
     if (!outcome)
-        return s->err->code;
+        return !left_out || s->err->code == TC_EINTERRUPTED ? s->err->code : 0;
     const bool forges = has_forgeries(s->tape, left_out);
     if (forges && result.replay_matched < result.replay_wanted)
         return 0;
@@ -265,7 +265,7 @@ json_t *tc_tape_shrink(const struct tc_tape_shrinking *how, struct tc_error *err
 {
     const struct tc_tape *tape = how->request->replay;
     struct shrinking s = {.how = how, .tape = tape, .can_go_on = true, .err = err, .signed_for = tc_tape_signed(tape)};
-    struct tc_shrink_result result;
+    struct tc_shrink_result result = {0};
     bool *left_out = calloc(tape->choice_count + (size_t)1, sizeof *left_out);
     snprintf(s.id, sizeof s.id, "%s", how->id);
     int status = left_out ? 0 : TC_EMEMORY;
