@@ -217,8 +217,8 @@ tc_folder(proxy/commands/gate USES lua/host/config proxy/nodes/start proxy/comma
 tc_folder(proxy/commands/probe USES proxy/run proxy/commands/gate LIBS PkgConfig::SODIUM)
 tc_folder(proxy/commands/init USES proxy/nodes/attach proxy/commands/discover proxy/runner/work LIBS PkgConfig::JANSSON)
 tc_folder(proxy/commands/interchange USES reports/document LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
-tc_folder(proxy/commands/sweep USES proxy/run proxy/commands/gate)
-tc_folder(proxy/commands/cli USES proxy/runner/triage proxy/commands/sweep proxy/commands/interchange proxy/commands/hunt proxy/commands/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
+tc_folder(proxy/runner/sources/sweep USES proxy/runner/work reports/result LIBS PkgConfig::JANSSON)
+tc_folder(proxy/commands/cli USES proxy/runner/triage proxy/runner/sources/sweep proxy/commands/interchange proxy/commands/hunt proxy/commands/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
 
 include(proxy/relay/programs.cmake)
 

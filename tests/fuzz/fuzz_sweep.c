@@ -1,6 +1,6 @@
 /* Any text as the values of a variable, as the range of a bisection and as --set is read within the limits, or refused
  * with a reason. */
-#include "proxy/commands/sweep/sweep.h"
+#include "proxy/runner/sources/sweep/sweep.h"
 
 #include <stdlib.h>
 #include <string.h>

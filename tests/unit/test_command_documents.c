@@ -1,7 +1,7 @@
 /* The documents of hunts, probes and sweeps follow the fields of a result, whatever its sentences say. */
 #include "proxy/commands/gate/probe_verdict.h"
 #include "proxy/commands/hunt/result.h"
-#include "proxy/commands/sweep/verdict.h"
+#include "proxy/runner/sources/sweep/verdict.h"
 #include "reports/document/write.h"
 #include "result_fixture.h"
 

@@ -1,5 +1,5 @@
 /* A sweep selects and counts the notes of its runs by their kinds, whatever their words. */
-#include "proxy/commands/sweep/verdict.h"
+#include "proxy/runner/sources/sweep/verdict.h"
 #include "reports/result_read.h"
 
 #include <setjmp.h>

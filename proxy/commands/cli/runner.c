@@ -8,11 +8,13 @@
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 #include "proxy/run/run.h"
+#include "proxy/runner/sources/sweep/sweep.h"
 #include "proxy/runner/work/runner.h"
 #include "reports/failure.h"
 #include "reports/findings/known.h"
 #include "reports/json.h"
 #include "reports/out.h"
+#include "reports/result/result.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -27,6 +29,7 @@
 #define INCONCLUSIVE 3
 
 static const struct tc_test_source *const sources[] = {
+    &tc_sweep_source,
     NULL,
 };
 
@@ -190,6 +193,7 @@ static int resume_command(struct command *c, tc_describe_fn *describe, struct tc
 /* A file that is missing must not hide the verdict. */
 static int publish_result(const struct command *c, json_t *result, struct tc_error *err)
 {
+    const struct tc_arguments *a = &c->arguments;
     if (c->request.host && c->request.shards > 1) {
         tc_json_set(result, "shard", json_integer(c->request.shard));
         tc_json_set(result, "shards", json_integer(c->request.shards));
@@ -197,7 +201,18 @@ static int publish_result(const struct command *c, json_t *result, struct tc_err
     tc_json_set_text(result, "missing", c->request.lost);
     if (c->request.lost && tc_json_integer(result, "exit") == 0)
         tc_json_set(result, "exit", json_integer(INCONCLUSIVE));
-    const int code = (int)tc_json_integer(result, "exit"), status = tc_json_save(c->dir, "result.json", result, err);
+    const int code = tc_result_exit_code(result);
+    const int status = tc_result_save(result, c->dir, a->values[TC_OPTION_JUNIT], err);
+    const bool is_sweep = tc_json_has(result, "points"); /* its table is what it is for */
+    tc_result_show(result, c->dir, tc_command_has_color(a),
+                   is_sweep ? !tc_arguments_has(a, TC_OPTION_QUIET) : tc_arguments_has(a, TC_OPTION_VERBOSE));
+    (void)fflush(stdout);
+    if (is_sweep && *tc_json_string(result, "error"))
+        tc_failure_print(tc_json_string(result, "error"));
+    if (!tc_arguments_has(a, TC_OPTION_RUN_DIR)) {
+        tc_run_index(c->request.out_dir);
+        tc_result_show_ci(result, c->dir);
+    }
     if (status < 0 && code != 0)
         tc_failure_print(err->text);
     return status < 0 && code == 0 ? status : code;

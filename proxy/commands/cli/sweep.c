@@ -1,20 +1,17 @@
 /* turncoat sweep: joins the scenario's sweep and the options, checks every point, runs them and reports. */
 #include "sweep.h"
 
+#include "runner.h"
+
 #include "proxy/base/formats.h"
-#include "proxy/commands/sweep/sweep.h"
-#include "proxy/commands/sweep/verdict.h"
 #include "proxy/run/run.h"
-#include "reports/out.h"
-#include "reports/record/recorder.h"
-#include "reports/result/result.h"
-#include "reports/screen.h"
+#include "proxy/runner/sources/sweep/sweep.h"
+#include "proxy/runner/sources/sweep/verdict.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define OPTION_OF(ident, name) TC_OPTION_##ident,
 static const enum tc_option_id key_options[] = {TC_SWEEP_KEYS(OPTION_OF)};
@@ -153,8 +150,7 @@ static int check_point(const struct tc_arguments *a, uint32_t point, bool is_at_
         if (i < plan.variable_count)
             tc_sweep_format_set(&plan, point, i, set);
         else
-            snprintf(set, sizeof set, "%s=%.12g%s", plan.bisection.name,
-                     is_at_most ? plan.bisection.most : plan.bisection.least, plan.bisection.is_time ? "s" : "");
+            tc_sweep_format_candidate(&plan.bisection, is_at_most ? plan.bisection.steps : 0, set);
         tc_shell_add(all, sizeof all, set);
         status = tc_overrides_add(set, err);
     }
@@ -178,16 +174,6 @@ static int check_points(const struct tc_arguments *a, struct tc_scenario *scenar
     return status;
 }
 
-static void add_option(struct tc_sweep_request *request, enum tc_option_id option, const char *value)
-{
-    static char names[TC_OPTION_COUNT][32];
-    assert(request->word_count + 2 <= TC_SWEEP_WORDS_MAX);
-    snprintf(names[option], sizeof names[option], "--%s", tc_options[option].name);
-    request->words[request->word_count++] = names[option];
-    if (tc_options[option].argument)
-        request->words[request->word_count++] = value;
-}
-
 static bool is_fixed_variable(const char *set)
 {
     char first[TC_SWEEP_SET_SIZE];
@@ -199,57 +185,40 @@ static bool is_fixed_variable(const char *set)
     return false;
 }
 
-/* The options that each run gets. */
-static void add_words(const struct tc_arguments *a, const struct tc_run_request *run, struct tc_sweep_request *request)
+/* The command that all runs share. */
+static json_t *list_words(const struct tc_arguments *a, const struct tc_run_request *run, const char *date)
 {
-    static const enum tc_option_id own[] = {TC_OPTION_OUT,   TC_OPTION_SEED,  TC_OPTION_WORLD,     TC_OPTION_DATE,
-                                            TC_OPTION_JUNIT, TC_OPTION_COLOR, TC_OPTION_QUIET,     TC_OPTION_VERBOSE,
-                                            TC_OPTION_JOBS,  TC_OPTION_ARG,   TC_OPTION_THRESHOLD, TC_OPTION_SET};
-    static char date[TC_VIRTUAL_DATE_SIZE];
-    bool is_own[TC_OPTION_COUNT] = {false};
-    for (size_t i = 0; i < sizeof own / sizeof *own; i++)
-        is_own[own[i]] = true;
-    for (int key = 0; key < TC_SWEEP_KEY_COUNT; key++)
-        is_own[key_options[key]] = true;
-    request->words[request->word_count++] = "turncoat";
-    request->words[request->word_count++] = "run";
-    request->words[request->word_count++] = a->operand_count ? a->operands[0] : "correct";
-    for (int option = 0; option < TC_OPTION_COUNT; option++)
-        if (a->values[option] && !is_own[option])
-            add_option(request, (enum tc_option_id)option, a->values[option]);
-    add_option(request, TC_OPTION_WORLD, run->world->name);
-    if (run->world->has_machines)
-        add_option(request, TC_OPTION_DATE, tc_virtual_format_date(run->date_s, date));
-    for (size_t i = 0; i < a->arg_count; i++)
-        add_option(request, TC_OPTION_ARG, a->args[i]);
-    for (size_t i = 0; i < a->threshold_count; i++)
-        add_option(request, TC_OPTION_THRESHOLD, a->thresholds[i]);
-    for (size_t i = 0; i < a->listed_count; i++)
-        if (a->listed[i].option == TC_OPTION_MEASURE || a->listed[i].option == TC_OPTION_HOLDS)
-            add_option(request, a->listed[i].option, a->listed[i].value);
+    static const enum tc_option_id own[] = {TC_OPTION_WORLD,     TC_OPTION_SET,   TC_OPTION_VARY,
+                                            TC_OPTION_PLOT,      TC_OPTION_SEEDS, TC_OPTION_BISECT,
+                                            TC_OPTION_PRECISION, TC_OPTION_ALLOW, TC_OPTION_COUNT};
+    char shown[TC_OVERRIDE_TEXT_MAX];
+    json_t *words = json_array();
+    tc_argv_add(words, "run", a->operand_count ? a->operands[0] : "correct");
+    tc_command_add_words(a, own, words);
+    tc_argv_add(words, "--world", run->world->name);
+    if (date)
+        tc_argv_add(words, "--date", date);
+    if (tc_arguments_has(a, TC_OPTION_KNOWN))
+        tc_argv_add(words, "--known", a->values[TC_OPTION_KNOWN]);
     for (size_t i = 0; i < a->set_count; i++)
         if (!is_fixed_variable(a->sets[i]))
-            add_option(request, TC_OPTION_SET, a->sets[i]);
+            tc_argv_add(words, "--set", tc_overrides_show(a->sets[i], shown));
+    return words;
 }
 
-static int choose_jobs(const struct tc_arguments *a, const struct tc_run_request *run, uint32_t *jobs,
-                       struct tc_error *err)
+static json_t *list_sets(void)
 {
-    const long processors = sysconf(_SC_NPROCESSORS_ONLN);
-    uint64_t asked;
-    if (tc_arguments_u64(a, TC_OPTION_JOBS,
-                         processors < 1             ? 1
-                         : processors > TC_JOBS_MAX ? TC_JOBS_MAX
-                                                    : (uint64_t)processors,
-                         &asked, err) < 0)
-        return TC_EUSAGE;
-    if (asked < 1 || asked > TC_JOBS_MAX)
-        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_JOBS_MAX);
-    *jobs = run->world->has_virtual_time && tc_command_can_run_twice(a, &run->scenario->cluster, run->world) &&
-                    !tc_arguments_has(a, TC_OPTION_METRICS) /* the runs share its port */
-                ? (uint32_t)asked
-                : 1;
-    return 0;
+    json_t *points = json_array();
+    for (uint32_t point = 0; point < plan.point_count; point++) {
+        json_t *sets = json_array();
+        for (uint32_t i = 0; i < plan.variable_count; i++) {
+            char set[TC_SWEEP_SET_SIZE];
+            tc_sweep_format_set(&plan, point, i, set);
+            json_array_append_new(sets, tc_json_text(set));
+        }
+        json_array_append_new(points, sets);
+    }
+    return points;
 }
 
 /* Makes the plan. A sweep that neither measures nor bisects gets the default measures as options. */
@@ -307,75 +276,58 @@ static json_t *begin_result(const struct tc_arguments *a, const struct tc_run_re
                      "command", tc_json_text(line), "repeat", tc_json_text(line));
 }
 
-static void print_head(const json_t *result, const struct tc_run_request *run, const struct tc_sweep_request *request)
+static json_t *write_head(const json_t *result, const struct tc_run_request *run, uint64_t seed, uint32_t jobs)
 {
     TC_AUTO(tc_buf) question = {0};
-    printf("sweep     %s: %s\n", run->scenario->name, run->scenario->summary);
-    printf("replicas  %s\n", tc_json_string(result, "replicas_text"));
+    struct tc_buf head = {0};
+    tc_buf_format(&head, "sweep     %s: %s\nreplicas  %s\n", run->scenario->name, run->scenario->summary,
+                  tc_json_string(result, "replicas_text"));
     tc_sweep_add_question(result, &question);
     if (question.len > 0)
-        printf("sought    %s\n", tc_buf_get(&question));
-    printf("runs      %u point%s, %u seed%s from %" PRIu64 " · %s, %u at a time\n", plan.point_count,
-           plan.point_count == 1 ? "" : "s", plan.seeds, plan.seeds == 1 ? "" : "s", request->first_seed,
-           run->world->label, request->jobs);
-    fflush(stdout);
+        tc_buf_format(&head, "sought    %s\n", tc_buf_get(&question));
+    tc_buf_format(&head, "runs      %u point%s, %u seed%s from %" PRIu64 " · %s, %u at a time\n", plan.point_count,
+                  plan.point_count == 1 ? "" : "s", plan.seeds, plan.seeds == 1 ? "" : "s", seed, run->world->label,
+                  jobs);
+    return tc_json_take_text(&head);
 }
 
-/* `ended` is the result of tc_sweep_run, with its text in `why`. Returns the exit code. */
-static int report_sweep(const struct tc_run_request *run, json_t *result, const char *dir, int ended,
-                        const struct tc_error *why)
-{
-    struct tc_error err = {0};
-    tc_json_set(result, "error", tc_json_text(ended < 0 ? why->text : ""));
-    const int code = tc_sweep_judge(result, tc_error_exit(ended));
-    const int status = tc_result_save(result, dir, run->junit_path, &err);
-    tc_result_show(result, dir, run->color, !run->quiet);
-    fflush(stdout);
-    if (ended < 0)
-        fprintf(stderr, "turncoat: %s\n", why->text);
-    if (status < 0)
-        fprintf(stderr, "turncoat: the directory of the sweep is not complete: %s\n", err.text);
-    tc_run_index(run->out_dir);
-    tc_result_show_ci(result, dir);
-    return code == 0 ? tc_error_exit(status) : code;
-}
-
-int tc_command_sweep(const struct tc_arguments *given, struct tc_error *err)
+static json_t *describe_sweep(const struct tc_arguments *given, struct tc_error *err)
 {
     static struct tc_arguments arguments;
     static struct tc_scenario scenario;
-    static struct tc_sweep_request request;
-    static char dir[TC_PATH_MAX];
     const struct tc_arguments *a = &arguments;
     struct tc_run_request run = {0};
-    char runs[600];
-    if (given->operand_count > 1 || (given->operand_count == 0 && !tc_arguments_has(given, TC_OPTION_CLUSTER)))
-        return tc_error_set(err, TC_EUSAGE, "'turncoat sweep' needs --cluster FILE, or one scenario, attack or model");
+    char date_text[TC_VIRTUAL_DATE_SIZE];
+    uint64_t seed, content = 0;
+    uint32_t jobs;
     arguments = *given;
-    int status = prepare_sweep(&arguments, &scenario, &run, err);
-    if (status < 0)
-        return status;
+    if (tc_command_set(a, err) < 0 || prepare_sweep(&arguments, &scenario, &run, err) < 0 ||
+        tc_arguments_u64(a, TC_OPTION_SEED, 1, &seed, err) < 0 || tc_command_read_jobs(a, &jobs, err) < 0 ||
+        tc_command_hash_content(&scenario, run.lua_dir, &content, err) < 0)
+        return NULL;
     assert(run.world);
-    request = (struct tc_sweep_request){.plan = &plan,
-                                        .program = run.program,
-                                        .dir = dir,
-                                        .keeps_all = run.verbose,
-                                        .shows_progress = run.terminal && !run.quiet};
-    if ((status = tc_arguments_u64(a, TC_OPTION_SEED, 1, &request.first_seed, err)) < 0 ||
-        (status = choose_jobs(a, &run, &request.jobs, err)) < 0)
-        return status;
-    add_words(a, &run, &request);
-    json_auto_t *result = begin_result(a, &run, request.first_seed);
-    status = result ? tc_sweep_describe(&scenario.sweep, scenario.path, &plan, result, err)
-                    : tc_error_set(err, TC_EMEMORY, "no memory for a sweep");
-    if (status == 0)
-        status = tc_recorder_directory(run.out_dir, scenario.name, request.first_seed, dir, err);
-    snprintf(runs, sizeof runs, "%s/runs", dir);
-    if (status == 0)
-        status = tc_files_make_path(runs, err);
-    if (status == 0 && !run.quiet)
-        print_head(result, &run, &request);
-    if (status == 0)
-        status = report_sweep(&run, result, dir, tc_sweep_run(&request, result, err), err);
-    return status;
+    json_auto_t *result = begin_result(a, &run, seed), *labels = json_array();
+    if (tc_sweep_describe(&scenario.sweep, scenario.path, &plan, result, err) < 0)
+        return NULL;
+    for (uint32_t i = 0; i < plan.measure_count; i++)
+        json_array_append_new(labels, tc_json_text(plan.measures[i].label));
+    const char *date = run.world->has_machines ? tc_virtual_format_date(run.date_s, date_text) : NULL;
+    const bool is_alone = tc_command_find_need(a, &scenario.cluster, run.world) != TC_BATCH_NEEDS_CORE;
+    json_t *spec =
+        json_pack("{s:s, s:o, s:O, s:O, s:o, s:o, s:[b, b, b, b], s:b, s:b, s:o, s:I}", "source", tc_sweep_source.name,
+                  "folder", tc_json_text(scenario.name), "result", result, "labels", labels, "words",
+                  list_words(a, &run, date), "sets", list_sets(), "allowed", 1, plan.is_allowed[1], plan.is_allowed[2],
+                  plan.is_allowed[3], "keeps_all", run.verbose, "is_alone", is_alone, "head",
+                  write_head(result, &run, seed, is_alone ? 1 : jobs), "content", (json_int_t)content);
+    tc_command_set_seed(spec, seed, date);
+    if (!spec)
+        tc_error_set(err, TC_EMEMORY, "no memory for a sweep");
+    return spec;
+}
+
+int tc_command_sweep(const struct tc_arguments *a, struct tc_error *err)
+{
+    if (a->operand_count > 1 || (a->operand_count == 0 && !tc_arguments_has(a, TC_OPTION_CLUSTER)))
+        return tc_error_set(err, TC_EUSAGE, "'turncoat sweep' needs --cluster FILE, or one scenario, attack or model");
+    return tc_command_run_tests(a, describe_sweep, err);
 }

@@ -93,7 +93,7 @@ uint64_t tc_runner_check_budgets(struct tc_runner_campaign *campaign, uint64_t n
     struct tc_runner_batch *batch;
     if (left_ns == 0) {
         char why[64];
-        (void)snprintf(why, sizeof why, "the budget of %.0f s was over", (double)campaign->budget.limit_ns / 1e9);
+        (void)snprintf(why, sizeof why, "the budget of %g s was over", (double)campaign->budget.limit_ns / 1e9);
         tc_campaign_stop(&campaign->campaign, why);
         return TC_NEVER_NS;
     }

@@ -101,6 +101,20 @@ int tc_test_ledger_read(struct tc_test_ledger *ledger, const char *dir, struct t
     return tc_format_check(TC_FORMAT_TESTS, tc_json_integer(head, "format"), path, err);
 }
 
+json_t *tc_test_ledger_read_head(const char *dir)
+{
+    char path[PATH_MAX];
+    struct tc_json_lines lines;
+    struct tc_error ignored = {0};
+    json_t *head = NULL;
+    (void)snprintf(path, sizeof path, "%s/" TC_TESTS_FILE, dir);
+    if (tc_json_lines_open(&lines, path, &ignored) < 0)
+        return NULL;
+    (void)tc_json_lines_next(&lines, &head, &ignored);
+    tc_json_lines_close(&lines);
+    return head;
+}
+
 /* The workers of a command share its lock. If it was killed, they soon end. */
 bool tc_test_ledger_is_busy(const char *dir)
 {

@@ -23,6 +23,8 @@ struct tc_test_ledger {
  * complete one wins. A line that cannot be read is left out, so that its batch counts as not made. TC_ENOT_FOUND;
  * TC_EMALFORMED: it has no plan; TC_EUNSUPPORTED: it is of a later version; TC_ELIMIT, TC_EIO. */
 int tc_test_ledger_read(struct tc_test_ledger *ledger, const char *dir, struct tc_error *err);
+/* The first plan in the file of this directory, which the caller releases. NULL: there is none. */
+json_t *tc_test_ledger_read_head(const char *dir);
 /* Whether a command is still writing the file of this directory after a wait of ten seconds. */
 bool tc_test_ledger_is_busy(const char *dir);
 

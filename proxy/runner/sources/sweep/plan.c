@@ -282,6 +282,7 @@ static void describe_bisection(const struct tc_sweep_spec *spec, const struct tc
     tc_json_set(result, "bisect",
                 json_pack("{s:o, s:f, s:f, s:f, s:o}", "name", tc_json_text(b->name), "least", b->least, "most",
                           b->most, "precision", b->precision, "holds", holds));
+    tc_json_set(json_object_get(result, "bisect"), "unit", json_string(b->is_time ? "s" : ""));
     json_array_append_new(json_object_get(result, "measures"),
                           json_pack("{s:s, s:o, s:s, s:s}", "label", TC_SWEEP_LARGEST, "metric", tc_json_text(b->name),
                                     "statistic", "", "unit", b->is_time ? "s" : ""));

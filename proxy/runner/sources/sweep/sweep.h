@@ -1,11 +1,11 @@
-/* `turncoat sweep`: runs a scenario for each combination of some values and each seed, every run as a process
- * `turncoat run … --set NAME=VALUE`, and collects what they measure. The result is described in runs.c. */
+/* A sweep runs a scenario for each combination of some values and each seed, and collects what the runs measure. The
+ * command makes its plan, and the source in runs.c its tests. */
 #ifndef TC_SWEEP_H
 #define TC_SWEEP_H
 
 #include "lua/host/config/overrides.h"
-#include "proxy/commands/jobs/pool.h"
 #include "proxy/run/measure.h"
+#include "proxy/runner/work/source.h"
 #include "reports/json.h"
 
 #define TC_SWEEP_VARIABLES_MAX 6
@@ -15,7 +15,6 @@
 #define TC_SWEEP_SEEDS_MAX     100
 #define TC_SWEEP_RUNS_MAX      10000                                 /* points times seeds; a bisection counts as one */
 #define TC_SWEEP_SET_SIZE      (TC_NAME_MAX + TC_OVERRIDE_VALUE_MAX) /* "NAME=VALUE" */
-#define TC_SWEEP_WORDS_MAX     320                                   /* of the command line that all runs share */
 
 struct tc_sweep_variable {
     char name[TC_NAME_MAX];
@@ -50,6 +49,11 @@ int tc_sweep_parse_bisection(const char *text, const char *precision, struct tc_
                              struct tc_error *err);
 /* The value of the candidate `step`, as exact as its text in --set. */
 double tc_sweep_candidate(const struct tc_sweep_bisection *bisection, uint64_t step);
+/* Writes "NAME=VALUE" of that candidate. */
+void tc_sweep_format_candidate(const struct tc_sweep_bisection *bisection, uint64_t step,
+                               char out[static TC_SWEEP_SET_SIZE]);
+/* Reads the member `bisect` of a result, which may be NULL. */
+void tc_sweep_read_bisection(const json_t *bisect, struct tc_sweep_bisection *out);
 
 /* ---- plan.c ---- */
 
@@ -68,20 +72,6 @@ void tc_sweep_format_set(const struct tc_sweep_plan *plan, uint32_t point, uint3
 
 /* ---- runs.c ---- */
 
-struct tc_sweep_request {
-    const struct tc_sweep_plan *plan;
-    const char *program, *dir;
-    const char *words[TC_SWEEP_WORDS_MAX]; /* "turncoat", "run", the scenario and the options of all runs */
-    size_t word_count;
-    uint64_t first_seed;
-    uint32_t jobs;
-    bool keeps_all;      /* the directories of runs that hold, too */
-    bool shows_progress; /* on a terminal */
-};
-
-/* Makes the runs and adds them to the points of `result`. Returns 0 whatever their verdicts. With these errors the
- * result has the runs that had ended: TC_EINTERRUPTED; TC_EUSAGE: a run was refused before it began; TC_EIO,
- * TC_EMEMORY. */
-int tc_sweep_run(const struct tc_sweep_request *request, json_t *result, struct tc_error *err);
+extern const struct tc_test_source tc_sweep_source;
 
 #endif

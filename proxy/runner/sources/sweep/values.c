@@ -113,6 +113,11 @@ static double choose_precision(double width)
     return power * (ratio >= 5 ? 5 : ratio >= 2 ? 2 : 1);
 }
 
+static uint64_t count_steps(const struct tc_sweep_bisection *b)
+{
+    return (uint64_t)fmax(1, fmin(STEPS_MAX, ceil((b->most - b->least) / b->precision - SLACK)));
+}
+
 int tc_sweep_parse_bisection(const char *text, const char *precision, struct tc_sweep_bisection *out,
                              struct tc_error *err)
 {
@@ -131,7 +136,7 @@ int tc_sweep_parse_bisection(const char *text, const char *precision, struct tc_
     if (!(out->precision > 0 && width / out->precision <= STEPS_MAX))
         return tc_error_set(err, TC_EUSAGE, "precision: expected at least a billionth of the range, found %g",
                             out->precision);
-    out->steps = (uint64_t)fmax(1, ceil(width / out->precision - SLACK));
+    out->steps = count_steps(out);
     return 0;
 }
 
@@ -140,4 +145,19 @@ double tc_sweep_candidate(const struct tc_sweep_bisection *b, uint64_t step)
     char text[40];
     snprintf(text, sizeof text, "%.12g", step < b->steps ? b->least + (double)step * b->precision : b->most);
     return strtod(text, NULL);
+}
+
+void tc_sweep_format_candidate(const struct tc_sweep_bisection *b, uint64_t step, char out[static TC_SWEEP_SET_SIZE])
+{
+    snprintf(out, TC_SWEEP_SET_SIZE, "%s=%.12g%s", b->name, tc_sweep_candidate(b, step), b->is_time ? "s" : "");
+}
+
+void tc_sweep_read_bisection(const json_t *bisect, struct tc_sweep_bisection *out)
+{
+    *out = (struct tc_sweep_bisection){.least = tc_json_number(bisect, "least"),
+                                       .most = tc_json_number(bisect, "most"),
+                                       .precision = tc_json_number(bisect, "precision"),
+                                       .is_time = tc_json_is(bisect, "unit", "s")};
+    snprintf(out->name, sizeof out->name, "%s", tc_json_string(bisect, "name"));
+    out->steps = bisect ? count_steps(out) : 0;
 }
