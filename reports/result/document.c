@@ -298,7 +298,7 @@ static void add_closing(struct tc_doc *root, const struct tc_view *view)
         tc_doc_text(line, tc_json_string(view->result, "sentence"));
     if (gaps > 0)
         tc_doc_format(line, "; %zu kind%s of bug not tested", gaps, gaps == 1 ? "" : "s");
-    add_time(view->result, "   ", tc_doc_buf(line));
+    add_time(view->result, ", in ", tc_doc_buf(line));
     if (code != 0)
         tc_doc_format(line, "   exit %d", code);
     tc_buf_format(&page, "%s/report.html", view->dir);

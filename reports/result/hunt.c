@@ -445,7 +445,7 @@ static void add_strategies(struct tc_doc *root, const json_t *result)
         {.name = "failed", .terminal_name = "violated", .is_number = true, .width = 10},
         {.name = "first find", .gap = 2},
     };
-    struct tc_doc *section = tc_doc_section(root, "tests", "Strategies");
+    struct tc_doc *section = tc_doc_section(root, "strategies", "Strategies");
     tc_hunt_add_effort(result, tc_doc_buf(tc_doc_page_lead(section, NULL)));
     struct tc_doc *table = tc_doc_table(section, columns, sizeof columns / sizeof *columns);
     for (size_t i = 0; i < json_array_size(strategies); i++)

@@ -137,7 +137,10 @@ const json_t *tc_row_summary(const json_t *run)
 void tc_row_add_message(const json_t *run, struct tc_buf *out)
 {
     const char *finding = tc_json_string(run, "finding"), *text = tc_json_string(run, "text");
-    tc_buf_format(out, "%s%s%s", finding, *finding && *text ? ": " : "", text);
+    tc_buf_add(out, finding);
+    if (tc_json_has(run, "rule"))
+        tc_buf_format(out, " (%s)", tc_json_string(run, "rule"));
+    tc_buf_format(out, "%s%s", *finding && *text ? ": " : "", text);
     if (!*finding && !*text)
         tc_buf_add(out, tc_json_string(run, "verdict"));
 }

@@ -3,7 +3,7 @@
  * Each command's result becomes a list of *tests*, which have the form of a gate's `cases` (see gate.c). The frame
  * makes the table of tests, JUnit and the summary for CI from that list alone. A test may also have `title` (its name
  * in words), `part` (the name that `waive` takes), `group` (JUnit's classname) and `seconds`. Each of its runs may also
- * have `facts` (texts by their labels), `evidence`, `evidence_heads`, `schedule`, `attack` and `commands`. */
+ * have `rule`, `place`, `facts` (texts by label), `evidence`, `evidence_heads`, `schedule`, `attack` and `commands`. */
 #ifndef TC_RESULT_VIEW_H
 #define TC_RESULT_VIEW_H
 
@@ -85,7 +85,7 @@ bool tc_row_is_listed(const struct tc_found_list *findings, const json_t *run);
 /* What the run's verdict means for a summary, and the run's stored summary if that agrees with it; else NULL. */
 enum tc_summary_outcome tc_row_outcome(const json_t *run);
 const json_t *tc_row_summary(const json_t *run);
-/* Adds "FINDING: TEXT", as far as the run has them, or else its verdict. */
+/* Adds "FINDING (RULE): TEXT", as far as the run has them, or else its verdict. */
 void tc_row_add_message(const json_t *run, struct tc_buf *out);
 void tc_rows_add_suite(struct tc_doc *root, const struct tc_view *view);
 void tc_rows_show_ci(const struct tc_view *view);

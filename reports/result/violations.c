@@ -281,6 +281,7 @@ static json_t *describe_violation(const struct tc_view *view, const json_t *v)
     set_facts(v, json_object_get(run, "facts"));
     json_object_set(run, "id", json_object_get(v, "id"));
     tc_json_set_text(run, "finding", tc_json_string(v, "oracle"));
+    tc_json_set_text(run, "rule", tc_json_string(v, "rule"));
     tc_json_set_text(run, "because", tc_json_true(v, "has_rule") ? "" : tc_json_string(v, "because"));
     tc_json_set_text(run, "first_bad", tc_json_string(v, "first_bad"));
     for (const char *line = tc_json_string(v, "faults"); *(line += strspn(line, " \n")); line += strcspn(line, "\n"))

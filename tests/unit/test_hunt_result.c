@@ -497,7 +497,7 @@ static void a_hunt_that_could_not_test_proves_nothing(void **state)
     r.failed_runs = 1;
     assert_int_equal(tc_hunt_exit_code(&r), 3);
     assert_int_equal(render_hunt(dir, &r, &err), 0);
-    expect_in_file(dir, "junit.xml", (const char *[]){"<error message=\"some runs ended", NULL});
+    expect_in_file(dir, "junit.xml", (const char *[]){"<error type=\"inconclusive\" message=\"some runs ended", NULL});
     expect_in_file(dir, "report.html", (const char *[]){"some runs ended", NULL});
     r.failed_runs = 0;
     snprintf(r.strategies[1].cannot, sizeof r.strategies[1].cannot, "no key");
