@@ -12,15 +12,20 @@
 
 #define INCONCLUSIVE 3 /* exit code */
 
-/* It is shared, since a world may run in another process. */
+static struct tc_run_outcome *last; /* in shared memory, since a world may run in another process */
+
 static struct tc_run_outcome *get_empty_outcome(void)
 {
-    static struct tc_run_outcome *outcome;
-    if (outcome)
-        return memset(outcome, 0, sizeof *outcome);
-    void *memory = mmap(NULL, sizeof *outcome, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    outcome = memory == MAP_FAILED ? NULL : memory;
-    return outcome;
+    if (last)
+        return memset(last, 0, sizeof *last);
+    void *memory = mmap(NULL, sizeof *last, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    last = memory == MAP_FAILED ? NULL : memory;
+    return last;
+}
+
+const struct tc_run_outcome *tc_triage_get_last(void)
+{
+    return last;
 }
 
 const struct tc_run_outcome *tc_triage_run(struct tc_run_request request, struct tc_run_result *result,

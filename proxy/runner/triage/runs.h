@@ -12,6 +12,8 @@
  * error, and without a finding. */
 const struct tc_run_outcome *tc_triage_run(struct tc_run_request request, struct tc_run_result *result,
                                            struct tc_error *err);
+/* The outcome of the last run as far as it came, also if that has failed. NULL: there was none. */
+const struct tc_run_outcome *tc_triage_get_last(void);
 
 /* {id, oracle, rule, has_rule, property, text, because, last_words, without_attack, mix}; `mix` is a number. */
 json_t *tc_triage_describe_finding(const struct tc_outcome_finding *finding);
