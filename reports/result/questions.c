@@ -189,7 +189,7 @@ static void explain_open(const json_t *question, struct tc_summary *s)
                                    "against the trace.pcap of a run."},
         [TC_REASON_REPLICA] = {"a replica did not react to valid messages as expected",
                                "Read the replica's log in the directory of the run, which the report names."}};
-    const enum tc_reason reason = tc_reason_of(question) < TC_REASONS ? tc_reason_of(question) : TC_REASON_TURNCOAT;
+    const enum tc_reason stated = tc_reason_of(question), reason = stated < TC_REASONS ? stated : TC_REASON_TURNCOAT;
     s->outcome = TC_SUMMARY_INCONCLUSIVE;
     tc_buf_add(&s->headline, texts[reason][0]);
     tc_buf_add(&s->check, texts[reason][1]);
