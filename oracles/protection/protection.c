@@ -35,11 +35,9 @@ struct witness {
     char undescribed[TC_NAME_MAX]; /* the message or field that kept the rules from judging; "": none */
 };
 
-/* The rules of the protocols in C that need a quorum. Those of a file are named after their phases. */
-static const char *const vote_rules[NAMES_MAX] = {"precommit-without-prevotes", "commit-without-prepared",
-                                                  "vote-without-certificate"};
-static const char *const decision_rules[NAMES_MAX] = {"decide", "decision-without-precommits",
-                                                      "execution-without-commits", "execution-without-commit"};
+/* The rules of Tendermint that need a quorum. Those of other protocols are named after their phases. */
+static const char *const vote_rules[NAMES_MAX] = {"precommit-without-prevotes"};
+static const char *const decision_rules[NAMES_MAX] = {"decide", "decision-without-precommits"};
 
 /* The drills of a misbehaviour are its forms in different protocols, so one of them suffices. */
 static const struct misbehaviour {
@@ -56,16 +54,15 @@ static const struct misbehaviour {
     [TC_IGNORED_LOCK] = {"ignored lock",
                          "votes for a proposal with a `view`",
                          ONCE,
-                         {{.edit = tc_edit_vote_for_rival,
-                           .names = {"lock", "prevote-against-lock", "vote-against-lock"}},
-                          {.edit = tc_edit_omit_reports, .names = {"reports", "view-change-omits-prepared", "lock"}},
+                         {{.edit = tc_edit_vote_for_rival, .names = {"lock", "prevote-against-lock"}},
+                          {.edit = tc_edit_omit_reports, .names = {"reports", "lock"}},
                           {.edit = tc_edit_vote_after_timeout, .names = {"exclusive"}, .is_of_last_phase = true}}},
     [TC_LOST_VALUE] = {"lost value in a view change",
                        "votes for a proposal with a `view`",
                        ONCE,
                        {{.edit = tc_edit_ignore_reports, .names = {"adopts"}},
                         {.edit = tc_edit_propose_rival, .names = {"lock", "extends", "proposal-forgets-valid-block"}},
-                        {.edit = tc_edit_vote_for_rival, .names = {"lock", "extends", "vote-against-lock"}}}},
+                        {.edit = tc_edit_vote_for_rival, .names = {"lock", "extends"}}}},
     [TC_UNCHECKED_SIGNATURE] = {"unchecked signature",
                                 "votes with a signature that verifies",
                                 EACH_SIGNED_PHASE,

@@ -80,6 +80,15 @@ static bool read_claims(struct tc_justifier *j, struct reading *r, uint32_t inde
     return true;
 }
 
+static uint64_t find_base(const struct tc_justifier *j, const struct tc_message *m, uint32_t index, uint32_t end)
+{
+    uint64_t base = m->statements[index].sequence;
+    for (uint32_t i = index + 1; j->reader->is_complete && i < end; i++)
+        if (m->statements[i].kind == TC_KIND_CHECKPOINT && m->statements[i].sequence > base)
+            base = m->statements[i].sequence;
+    return base;
+}
+
 /* A view change that is first seen inside another message may be an attack's, so its signatures are verified. */
 struct change *tc_rules_change(struct tc_justifier *j, const struct tc_message *m, uint32_t index, uint16_t signer)
 {
@@ -104,6 +113,7 @@ struct change *tc_rules_change(struct tc_justifier *j, const struct tc_message *
         return NULL;
     *change =
         (struct change){.older = notes->changes, .view = s->view, .id = id, .signer = signer, .claim_count = count};
+    change->base = find_base(j, m, index, end);
     for (uint32_t i = 0; i < count; i++)
         change->claims[i] = claims[i];
     notes->changes = change;
@@ -174,8 +184,6 @@ static bool is_reported(const struct change *change, uint64_t sequence, const st
 static bool is_open(struct tc_justifier *j, const struct place *at, uint64_t sequence)
 {
     struct place decision = {.replica = at->replica, .sequence = sequence, .number = sequence, .is_decision = true};
-    if (at->statement->has_sequence)
-        return true;
     const enum tc_truth decided = j->rules->decide.premise ? tc_rules_may_decide(j, &decision) : TC_MAYBE;
     return decided == TC_NO && j->replicas[at->replica].catch_up_at <= tc_rules_since(j, &decision);
 }
@@ -216,12 +224,13 @@ void tc_rules_judge_reports(struct tc_justifier *j, const struct place *at, cons
         judge_reported_certificate(j, at, change);
         return;
     }
-    const bool has_base = at->statement->has_sequence && !j->rules->has_rounds;
+    const bool names_base = at->statement->has_sequence || j->reader->is_complete;
+    const bool has_base = names_base && !j->rules->has_rounds;
     const uint64_t high = j->rules->has_rounds ? at->sequence : j->replicas[at->replica].committed;
     const uint64_t count = j->rules->has_rounds ? 1 : TC_RULES_SLOTS;
-    for (uint64_t back = 0; back < count && back <= high && (!has_base || high - back > at->sequence); back++) {
+    for (uint64_t back = 0; back < count && back <= high && (!has_base || high - back > change->base); back++) {
         const struct tc_ballot *commit = find_commit(j, at, high - back);
-        if (!commit || is_reported(change, high - back, commit) || !is_open(j, at, high - back)) {
+        if (!commit || is_reported(change, high - back, commit) || (!names_base && !is_open(j, at, high - back))) {
             j->applied[USE_REPORTS] += commit != NULL;
             continue;
         }

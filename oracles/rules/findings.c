@@ -78,8 +78,9 @@ bool tc_rules_is_breach(struct tc_justifier *j, const struct place *at, enum tc_
     j->unexplained += rests_on_hidden && !at->is_entry && !at->needs_changes && at->number > j->explained;
     if ((is_hidden || rests_on_proof) && !j->undescribed[0])
         memcpy(j->undescribed, rests_on_proof ? j->proof : r->hidden, sizeof j->undescribed);
-    const bool is_open = truth == TC_MAYBE || is_late || is_hidden || r->unread_at > since ||
-                         j->reader->has_failed(j->protocol) || (j->partial_epochs >> j->epoch % 64 & 1) ||
+    const bool has_failed = !j->reader->is_complete && j->reader->has_failed(j->protocol);
+    const bool is_open = truth == TC_MAYBE || is_late || is_hidden || r->unread_at > since || has_failed ||
+                         (j->partial_epochs >> j->epoch % 64 & 1) ||
                          (at->step != TC_STEP_NEW_VIEW && !tc_ballots_is_complete(j->votes, at->number));
     j->late += is_late;
     j->unjudged += is_open;

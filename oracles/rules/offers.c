@@ -34,7 +34,7 @@ bool tc_rules_is_ignored(const struct tc_rules *rules, const char *name)
 static void note_hidden(struct tc_justifier *j, struct replica *to, const struct tc_message *m)
 {
     char name[TC_RULES_NAME_MAX];
-    if (m->from >= TC_CLIENT_FIRST && m->from < TC_NODES_MAX)
+    if (j->reader->is_complete || (m->from >= TC_CLIENT_FIRST && m->from < TC_NODES_MAX))
         return;
     if (m->touched && (m->statement_count == 0 || m->statements[0].type == 0)) {
         to->unread_at = j->events;
@@ -120,7 +120,8 @@ static void offer(struct tc_ballot *b, uint16_t replica, const struct voices *vo
 static void keep_early_vote(struct tc_justifier *j, uint16_t replica, struct reading *r, uint32_t index, uint32_t step)
 {
     const struct tc_statement *s = &r->m->statements[index];
-    if (TC_STEP_KIND(step) == TC_KIND_VOTE && s->value.state == TC_VALUE_BYTES && j->reader->lacks_view(j->protocol, s))
+    if (TC_STEP_KIND(step) == TC_KIND_VOTE && s->value.state == TC_VALUE_BYTES && !j->reader->is_complete &&
+        j->reader->lacks_view(j->protocol, s))
         j->early[j->early_count++ % EARLY_KEPT] =
             (struct early_vote){step, replica, s->has_sequence, s->sequence, s->value, tc_rules_voices(j, r, index), 0};
 }
@@ -171,7 +172,7 @@ static void offer_proposal(struct tc_justifier *j, uint16_t replica, const struc
     if (justify_count(&b->offered[replica]) == 0 && !justify_has(&b->strange, replica) &&
         has_left(j, &j->replicas[replica], s))
         justify_add(&block->late, replica);
-    if (s == m->statements && j->reader->name_proof(j->protocol, m, j->proof))
+    if (s == m->statements && !j->reader->is_complete && j->reader->name_proof(j->protocol, m, j->proof))
         justify_add(&block->briefed, replica);
 }
 
@@ -191,8 +192,9 @@ static void offer_change(struct tc_justifier *j, uint16_t replica, const struct 
     const struct tc_statement *first = m->statements, *s = &first[index];
     const bool is_carried =
         index > 0 && (first->kind == TC_KIND_NEW_VIEW || first->kind == TC_KIND_PROPOSE) && first->view == s->view;
+    const bool is_share = j->reader->is_complete && index > 0 && first->kind != TC_KIND_NEW_VIEW;
     j->has_carried_changes |= is_carried;
-    if (!j->rules->needs_changes || !justify_has(&voices->signers, s->signer))
+    if (!j->rules->needs_changes || is_share || !justify_has(&voices->signers, s->signer))
         return;
     struct change *change = tc_rules_change(j, m, index, s->signer);
     if (change)
@@ -272,4 +274,5 @@ void tc_rules_delivered(struct tc_justifier *j, uint16_t replica, const struct t
     struct reading r = tc_rules_read(j, m, m->touched);
     for (uint32_t i = 0; i < m->statement_count; i++)
         offer_statement(j, replica, &r, i);
+    tc_rules_note_new_view(j, replica, &r);
 }

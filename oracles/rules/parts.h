@@ -69,6 +69,7 @@ struct claim {
 struct change {
     struct change *older;
     uint64_t view, id;
+    uint64_t base; /* it reports the sequence numbers above this one; 0 also if it does not say */
     uint16_t signer;
     struct justify_set offered, carried; /* replicas that were offered it; those that got it in a new view */
     uint32_t claim_count;
@@ -90,6 +91,9 @@ struct slot_notes {
     bool has_steps;    /* a proposal or vote */
     struct members members;
     struct change *changes;
+    /* With tc_rules.fills: the replicas that sent or were offered a new view with a gap, and one without. */
+    struct justify_set had_gap, had_whole;
+    uint64_t gap; /* the sequence number that the latest such new view leaves out */
 };
 
 /* An offered vote that names no view. It counts in the view of any later proposal of its value, too: it may have
@@ -110,6 +114,12 @@ struct block_lock {
     struct tc_value value;
 };
 
+/* The highest view change on a replica's latest connection to a peer. */
+struct request {
+    uint32_t conn;
+    uint64_t view; /* 0: there was none */
+};
+
 struct replica {
     bool is_started;                   /* the start of its process was observed */
     bool is_wiped;                     /* it may have lost its votes; never set with rounds, which begin anew */
@@ -118,6 +128,7 @@ struct replica {
     uint64_t early_number, early_view; /* up to these it may have had messages before the observation began */
     uint64_t hidden_at, unread_at;     /* events: the last message without a row; the last that was not understood */
     uint64_t catch_up_at;
+    uint64_t last_frame; /* frame_hash of the last message that it sent */
     char hidden[TC_RULES_NAME_MAX];
     uint64_t epoch; /* of its latest step, with tc_rules.has_epochs; its views and locks are those of this epoch */
     bool has_entered;
@@ -130,6 +141,8 @@ struct replica {
     struct block_lock extended; /* the newest certificate in a block that it voted for; view 0: none */
     bool has_pending;           /* a decision that waits for messages: tc_protocol_env.is_passive */
     struct place pending;
+    struct request requests[TC_REPLICAS_MAX]; /* by peer */
+    uint64_t voted_below[TC_PHASE_COUNT]; /* 1 + the highest view of a vote that was a message of its own; 0: none */
 };
 
 /* The part of a premise that was not met, and what the replica had of it. */
@@ -154,6 +167,8 @@ enum use {
     USE_REPORTS,
     USE_ADOPTS,
     USE_WINDOW,
+    USE_FILLS,
+    USE_ORDERED,
     USE_COUNT
 };
 
@@ -377,6 +392,17 @@ struct voices tc_rules_carried_changes(const struct tc_justifier *j, const struc
 void tc_rules_judge_reports(struct tc_justifier *j, const struct place *at, const struct change *change);
 enum tc_truth tc_rules_adopts(struct tc_justifier *j, const struct place *at, const struct claim **newest);
 
+/* ---- views.c ---- */
+
+/* If the message is a new view, which the replica has sent or was offered, notes whether its proposals have a gap. */
+void tc_rules_note_new_view(struct tc_justifier *j, uint16_t replica, struct reading *r);
+
+/* Judges a replica's first step in a view by the rule `fills`. */
+void tc_rules_judge_filling(struct tc_justifier *j, const struct place *at);
+
+/* Judges a message by the rule `ordered`. Call it for every copy that the replica sends. */
+void tc_rules_judge_order(struct tc_justifier *j, uint16_t replica, const struct tc_message *m);
+
 /* ---- steps.c ---- */
 
 /* Whether the statement has the numbers by which it is kept. */
@@ -384,6 +410,8 @@ bool tc_rules_is_placed(const struct tc_justifier *j, const struct tc_statement 
 
 struct place tc_rules_place(const struct tc_justifier *j, uint16_t replica, const struct tc_message *m,
                             const struct tc_statement *s);
+
+/* ---- decisions.c ---- */
 
 /* Whether the replica may decide the value. Sets the place's view, and its number where blocks form a chain. */
 enum tc_truth tc_rules_may_decide(struct tc_justifier *j, struct place *at);

@@ -8,6 +8,8 @@
 #define CHANGE_SLOT_BYTES ((size_t)2 << 20)
 #define SCRATCH_MAX       ((size_t)64 << 20)
 
+const struct tc_rules_reader tc_rules_complete_reader = {.is_complete = true};
+
 void tc_rules_destroy(struct tc_justifier *j)
 {
     if (!j)
@@ -36,8 +38,15 @@ struct tc_justifier *tc_rules_create(const struct tc_rules *rules, const struct 
     struct tc_justifier *j = calloc(1, sizeof *j + n * sizeof j->replicas[0]);
     if (!j)
         return NULL;
-    *j = (struct tc_justifier){
-        .rules = rules, .reader = reader, .protocol = env->protocol, .env = *env, .sink = sink, .self = self, .n = n};
+    j->rules = rules;
+    j->reader = reader;
+    j->protocol = env->protocol;
+    j->env = *env;
+    j->sink = sink;
+    j->self = self;
+    j->n = n;
+    j->has_proofs = j->has_carried_changes = j->has_claims = j->has_claim_proofs = reader->is_complete;
+    j->has_proposed_values = j->has_decided_values = reader->is_complete;
     j->quorum = tc_protocol_quorum(j->protocol, env->cluster);
     tc_arena_init(&j->scratch, SCRATCH_MAX);
     j->votes = j->epochs[0].votes = make_votes(j);
@@ -141,6 +150,8 @@ static const char *name_use(const struct tc_justifier *j, enum use use)
         [USE_REPORTS] = r->reports ? "reports" : NULL,
         [USE_ADOPTS] = r->adopts ? "adopts" : NULL,
         [USE_WINDOW] = window > 0 ? "window" : NULL,
+        [USE_FILLS] = r->fills ? "fills" : NULL,
+        [USE_ORDERED] = r->is_ordered ? "ordered" : NULL,
     };
     return use >= USE_VOTE && use < USE_DECIDE ? name_rule(&r->votes[use - USE_VOTE]) : names[use];
 }

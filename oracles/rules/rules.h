@@ -86,7 +86,7 @@ struct tc_rules {
     bool has_epochs;           /* each epoch has a chain of its own, whose views restart */
     bool complains;            /* tc_protocol.only_complains */
     bool has_leaders;          /* only they propose */
-    bool is_proposal_vote, leaves, reports, adopts, unlocks;
+    bool is_proposal_vote, leaves, reports, adopts, unlocks, fills, is_ordered;
     bool has_reports;   /* the file says where view changes hold them, so one without any reports nothing */
     bool needs_proofs;  /* a premise is about the certificate in a proposal */
     bool needs_changes; /* a rule is about what view changes hold, or where they stand */
@@ -121,7 +121,14 @@ struct tc_rules_reader {
     bool (*lacks_view)(const struct tc_protocol *protocol, const struct tc_statement *s);
     /* Whether a function or the adapter has failed, so that bytes may have passed between replicas unread. */
     bool (*has_failed)(const struct tc_protocol *protocol);
+    /* Every signed part of a message is a statement, so nothing is hidden, and the functions above are NULL. A
+     * certificate counts only by the votes in it, and a view change reports from its highest checkpoint on. Only a new
+     * view holds whole view changes: elsewhere they are the shares of a timeout certificate, which report nothing. */
+    bool is_complete;
 };
+
+/* For a protocol that is decoded in C. Its rules must set `has_reports`, and have no `justify`. */
+extern const struct tc_rules_reader tc_rules_complete_reader;
 
 /* Whether `ignore` declares the messages or fields of this name harmless. */
 bool tc_rules_is_ignored(const struct tc_rules *rules, const char *name);
@@ -141,5 +148,12 @@ bool tc_rules_find_misnamed(const struct tc_justifier *j, uint16_t replica, uint
 const char *tc_rules_off(const struct tc_justifier *j);
 bool tc_rules_use(const struct tc_justifier *j, size_t index, const char **name, uint64_t *applied);
 void tc_rules_destroy(struct tc_justifier *j);
+
+/* The members of struct tc_justifier_ops that every protocol with rules has, besides its own `create`. */
+#define TC_RULES_OPS                                                                                                   \
+    .sent = tc_rules_sent, .delivered = tc_rules_delivered, .observed = tc_rules_observed, .counts = tc_rules_counts,  \
+    .unjudged = "they may rest on messages that were not understood or no longer stored, or on an unknown leader, "    \
+                "member or block",                                                                                     \
+    .destroy = tc_rules_destroy
 
 #endif

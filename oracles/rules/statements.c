@@ -15,16 +15,22 @@ struct reading tc_rules_read(struct tc_justifier *j, const struct tc_message *m,
                             .budget = VERIFICATIONS_MAX};
 }
 
+/* A protocol with one phase of votes need not name it. */
+static uint32_t find_vote_step(const struct tc_justifier *j, const struct tc_statement *s)
+{
+    const bool is_implied = s->phase == TC_PHASE_NONE && j->rules->first == j->rules->last;
+    return TC_STEP(TC_KIND_VOTE, is_implied ? j->rules->first : s->phase);
+}
+
 uint32_t tc_rules_step(const struct tc_justifier *j, const struct tc_statement *s)
 {
     switch (s->kind) {
     case TC_KIND_PROPOSE: /* one of a later phase only announces a certificate */
         return s->phase == TC_PHASE_NONE || s->phase == j->rules->first ? TC_STEP_PROPOSAL : 0;
     case TC_KIND_CERTIFICATE: /* one without numbers or a value only holds its votes */
-        return s->has_view || s->has_sequence || s->value.state != TC_VALUE_ABSENT ? TC_STEP(TC_KIND_VOTE, s->phase)
-                                                                                   : 0;
+        return s->has_view || s->has_sequence || s->value.state != TC_VALUE_ABSENT ? find_vote_step(j, s) : 0;
     case TC_KIND_VOTE:
-        return TC_STEP(TC_KIND_VOTE, s->phase);
+        return find_vote_step(j, s);
     case TC_KIND_VIEW_CHANGE:
         return TC_STEP_VIEW_CHANGE;
     case TC_KIND_NEW_VIEW:
@@ -46,6 +52,8 @@ uint16_t tc_rules_leader(const struct tc_justifier *j, uint64_t view, uint64_t s
 {
     if (j->env.leader)
         return j->env.leader(j->env.cluster, view);
+    if (!j->protocol->proposer)
+        return j->protocol->leader(j->protocol, j->env.cluster, view);
     return j->protocol->proposer(j->protocol, &j->env, view, sequence);
 }
 
@@ -82,7 +90,7 @@ static struct voices read_signers(struct tc_justifier *j, struct reading *r, uin
         index + 1 < r->m->statement_count && s[1].parent == index && s[1].kind == tc_kind_counted(s->kind);
     struct voices voices = {0};
     j->has_signers[s->type] |= has_inner || !tc_nodeset_empty(&s->signers);
-    if (has_inner && r->is_checked)
+    if (j->reader->is_complete || (has_inner && r->is_checked))
         return voices;
     if ((s->signature.len > 0 || j->protocol->rows[s->type].is_aggregate) && !is_genuine(j, r, index))
         return voices;
@@ -157,7 +165,7 @@ static void read_proof(struct tc_justifier *j, struct reading *r, uint32_t index
 {
     const struct tc_statement *all = r->m->statements, *named = &all[proof];
     const uint32_t end = tc_rules_end(r->m, index);
-    struct voices voices = {.is_vague = named->slot == 0};
+    struct voices voices = {.is_vague = named->slot == 0 && !j->reader->is_complete};
     block->has_proof = j->has_proofs = true;
     block->proof_step = tc_rules_step(j, named);
     block->is_proof_unplaced = !named->has_view && named->value.state == TC_VALUE_BYTES;

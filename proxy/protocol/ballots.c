@@ -62,11 +62,6 @@ void tc_ballots_reach(struct tc_ballots *store, uint16_t replica, uint64_t numbe
     }
 }
 
-void tc_ballots_skip_to(struct tc_ballots *store, uint64_t number)
-{
-    store->reached = number > store->reached ? number : store->reached;
-}
-
 uint64_t tc_ballots_reached(const struct tc_ballots *store)
 {
     return store->reached;
@@ -229,13 +224,12 @@ struct justify_set tc_ballots_sent(const struct tc_ballot_slot *slot, uint32_t s
     return all;
 }
 
-const struct tc_ballot *tc_ballots_sent_other(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
-                                              uint16_t replica)
+static bool has_sent_other(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key, uint16_t replica)
 {
     for (const struct tc_ballot *b = NULL; (b = tc_ballots_next(slot, b, key->step, key->view));)
         if (justify_has(&b->sent, replica) && !tc_values_equal(&b->key.value, &key->value))
-            return b;
-    return NULL;
+            return true;
+    return false;
 }
 
 enum tc_own_vote tc_ballots_own_vote(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
@@ -244,7 +238,7 @@ enum tc_own_vote tc_ballots_own_vote(const struct tc_ballot_slot *slot, const st
     const struct tc_ballot *b = tc_ballots_find(slot, key);
     if (b && (justify_has(&b->sent, replica) || justify_has(&b->offered[replica], replica)))
         return TC_OWN_VOTE_SEEN;
-    return !is_wiped && tc_ballots_sent_other(slot, key, replica) ? TC_OWN_VOTE_OTHER : TC_OWN_VOTE_UNSEEN;
+    return !is_wiped && has_sent_other(slot, key, replica) ? TC_OWN_VOTE_OTHER : TC_OWN_VOTE_UNSEEN;
 }
 
 /* ---- words for findings ---- */

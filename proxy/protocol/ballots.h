@@ -64,9 +64,6 @@ void tc_ballots_free(struct tc_ballots *store); /* safe on NULL */
 /* Notes that the replica itself sent a statement about this slot. */
 void tc_ballots_reach(struct tc_ballots *store, uint16_t replica, uint64_t number);
 
-/* Counts the number as reached on one replica's word, for an observation that begins while the cluster runs. */
-void tc_ballots_skip_to(struct tc_ballots *store, uint64_t number);
-
 /* The highest number that more than f replicas have reached; 0 before. */
 uint64_t tc_ballots_reached(const struct tc_ballots *store);
 
@@ -129,10 +126,6 @@ struct justify_set tc_ballots_offered(const struct tc_ballot_slot *slot, uint32_
                                       const struct tc_value *value, uint16_t replica);
 struct justify_set tc_ballots_sent(const struct tc_ballot_slot *slot, uint32_t step, uint64_t view,
                                    const struct tc_value *value);
-
-/* A ballot of the key's step and view, with another value, that the replica sent; NULL: none. */
-const struct tc_ballot *tc_ballots_sent_other(const struct tc_ballot_slot *slot, const struct tc_ballot_key *key,
-                                              uint16_t replica);
 
 /* What is known of a replica's own vote. Votes need not cross the wire, and links have no common order, so an unseen
  * one counts if the replica could rightly have cast it: the justifier then checks its premise. */

@@ -120,7 +120,7 @@ const struct tc_protocol tc_hotstuff = {
     .justifier = &tc_hotstuff_justifier,
     .editor = &tc_hotstuff_editor,
     .rules = "hotstuff { phases = { 'prepare', 'precommit', 'commit' }, precommit = quorum 'prepare', commit = quorum "
-             "'precommit', decide = quorum 'commit', lock = 'commit', adopts = true }",
+             "'precommit', decide = quorum 'commit', lock = 'commit', adopts = true, ordered = true }",
     .lock = TC_LOCK_COMMIT,
     .quoted = TC_QUOTED_LINEAR,
     .quoted_part = "of basic HotStuff what the leader says, without votes and new-view messages",
@@ -135,7 +135,7 @@ const struct tc_protocol tc_chained_hotstuff = {
     FUNCTIONS,
     .justifier = &tc_chained_hotstuff_justifier,
     .editor = &tc_hotstuff_editor,
-    .rules = "hotstuff {}",
+    .rules = "hotstuff { ordered = true }",
     .lock = TC_LOCK_TWO_CHAIN,
     .quoted = TC_QUOTED_PIPELINED,
 };

@@ -8,7 +8,8 @@
 extern const struct tc_protocol tc_hotstuff;         /* basic: prepare, pre-commit, commit, decide */
 extern const struct tc_protocol tc_chained_hotstuff; /* one generic phase, three-chain rule */
 
-/* Their justification rules (justify.c). */
+/* Their rules, and the justifiers that judge by them. */
+extern const struct tc_rules tc_hotstuff_rules, tc_chained_hotstuff_rules;
 extern const struct tc_justifier_ops tc_hotstuff_justifier, tc_chained_hotstuff_justifier;
 
 #endif

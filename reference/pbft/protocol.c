@@ -97,7 +97,7 @@ const struct tc_protocol tc_pbft = {
     .recovery_bound_ns = recovery_bound_ns,
     .justifier = &tc_pbft_justifier,
     .editor = &tc_pbft_editor,
-    .rules = "pbft { enter = carried 'view_change', reports = true, adopts = true, window = true }",
+    .rules = "pbft { enter = carried 'view_change', reports = true, adopts = true, fills = true, window = true }",
     .lock = TC_LOCK_CARRIED,
     .operation = tc_store_operation_read,
     .result = tc_store_result_read,

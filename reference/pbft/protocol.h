@@ -7,7 +7,8 @@
 
 extern const struct tc_protocol tc_pbft;
 
-/* Its justification rules (justify.c). */
+/* Its rules, and the justifier that judges by them. */
+extern const struct tc_rules tc_pbft_rules;
 extern const struct tc_justifier_ops tc_pbft_justifier;
 
 #endif

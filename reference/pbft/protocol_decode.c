@@ -12,8 +12,6 @@
 #include "proxy/base/nodeset.h"
 #include "proxy/protocol/fields_alloc.h"
 
-const uint8_t tc_pbft_null_digest[TC_VALUE_SIZE];
-
 /* The digest of the null request gives the value NIL. */
 static void set_value(struct tc_statement *s, ProtobufCBinaryData digest)
 {

@@ -6,9 +6,7 @@
 #include "pbft.pb-c.h"
 #include "proxy/protocol/wire.h"
 
-/* The digest of the null request, which fills gaps: 32 zero bytes. No batch has this digest. */
-extern const uint8_t tc_pbft_null_digest[TC_VALUE_SIZE];
-
+/* Whether it is the digest of the null request, which fills gaps: 32 zero bytes. No batch has this digest. */
 static inline bool tc_pbft_is_null(const uint8_t digest[static TC_VALUE_SIZE])
 {
     for (size_t i = 0; i < TC_VALUE_SIZE; i++)

@@ -76,6 +76,7 @@ static void bench_justify(struct tc_make *make)
     }
     uint64_t best = UINT64_MAX;
     for (int repeat = 0; repeat < 5; repeat++) {
+        make->env.protocol = &tc_pbft;
         struct tc_justifier *j = tc_pbft.justifier->create(&make->env, ignore, &breaches);
         const uint64_t start = now_ns();
         for (uint32_t i = 0; i < count; i++) {

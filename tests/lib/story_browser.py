@@ -8,7 +8,7 @@ from timeline_browser import Page
 SCREEN_PX = 900
 CAUSES = {
     "fork": ["/preprepare from 0 to", "another proposal", "on the wire where 3 are needed"],
-    "bug-votes-not-durable": ["prepare of replica 2", "replica 2 is killed, and restarts", "after it prepared"],
+    "bug-votes-not-durable": ["prepare of replica 2", "replica 2 is killed, and restarts", "signed two prepares"],
     "bug-view-change-said-once": ["cut: 1 ↔ 3", "view-change for view 1, once", "replica 3 sent one only to others"],
     "stuck": ["cut: 3 ↔ 0, 1, 2", "the /preprepare for sequence", "and sent it none", "no message for catching up (/"],
 }

@@ -47,8 +47,10 @@ static inline void on_delivered(void *self, uint16_t from, uint16_t to, struct t
 {
     struct observer *w = self;
     struct tc_message m;
-    if (w->lab && to < TC_CLIENT_FIRST && decode_frame(w, from, to, frame, &m))
-        w->protocol->justifier->delivered(w->justifier, to, &m, false);
+    if (!w->lab || to >= TC_CLIENT_FIRST || !decode_frame(w, from, to, frame, &m))
+        return;
+    m.touched = true; /* the lab does not tell which messages were changed */
+    w->protocol->justifier->delivered(w->justifier, to, &m, false);
 }
 
 static inline void on_observed(void *self, uint16_t node, const struct tc_observation *observation)
@@ -76,6 +78,7 @@ static inline void observer_attach(struct observer *w, struct tc_lab *lab)
     struct tc_protocol_env env = *tc_lab_env(lab);
     w->powers = w->protocol->votes_weigh ? tc_powers_new(env.cluster, NULL) : NULL;
     env.powers = w->powers;
+    env.protocol = w->protocol;
     w->justifier = w->protocol->justifier->create(&env, on_breach, w);
     assert_non_null(w->justifier);
     w->lab = lab;

@@ -76,8 +76,10 @@ static void on_delivered(void *self, uint16_t from, uint16_t to, struct tc_slice
     struct tc_message m;
     uint64_t hash;
     const uint64_t *entry = sent_entry(run, from, frame, &hash);
-    if (decode(run, from, to, frame, &m))
-        tc_pbft.justifier->delivered(run->j, to, &m, *entry == hash && !tc_nodeset_has(&run->options.traitors, from));
+    if (to >= run->options.cluster.n || !decode(run, from, to, frame, &m))
+        return;
+    m.touched = *entry != hash || tc_nodeset_has(&run->options.traitors, from);
+    tc_pbft.justifier->delivered(run->j, to, &m, !m.touched);
 }
 
 static void on_observed(void *self, uint16_t node, const struct tc_observation *observation)
@@ -199,25 +201,6 @@ static void choose_options(struct run *run)
     tc_nodeset_add(&run->options.traitors, run->traitor);
 }
 
-/* Records the hello of a new connection: the lab does not send any. */
-static void record_hello(struct run *run, uint16_t from, uint16_t to)
-{
-    struct tc_slice frame;
-    struct tc_message m;
-    tc_arena_reset(&run->hook_arena);
-    assert_int_equal(tc_wire_hello(&run->options.cluster, from, &run->hook_arena, &frame), 0);
-    if (decode(run, from, to, frame, &m))
-        tc_pbft.justifier->sent(run->j, from, &m);
-}
-
-static void record_hellos(struct run *run)
-{
-    for (uint16_t from = 0; from < run->options.cluster.n; from++)
-        for (uint16_t to = 0; to < run->options.cluster.n; to++)
-            if (from != to)
-                record_hello(run, from, to);
-}
-
 static void record_start(struct run *run, uint16_t node, uint32_t incarnation)
 {
     const struct tc_observation line = {.kind = TC_OBS_NODE_UP, .node = node, .incarnation = incarnation};
@@ -239,14 +222,8 @@ static void inject_fault(struct run *run, uint64_t step, uint16_t *crashed)
     const uint32_t n = run->options.cluster.n;
     uint8_t groups[TC_NODES_MAX] = {0};
     tc_lab_heal(run->lab);
-    if (draw(run, 90 + step, 2)) /* the connections are reset, or continue */
-        record_hellos(run);
     if (*crashed < n) {
         record_start(run, *crashed, 2 + (uint32_t)step);
-        for (uint16_t peer = 0; peer < n; peer++) {
-            record_hello(run, *crashed, peer);
-            record_hello(run, peer, *crashed);
-        }
         tc_lab_restart(run->lab, *crashed, false);
         *crashed = TC_NODE_NONE;
     }
@@ -286,11 +263,12 @@ static bool run_once(struct run *run, uint64_t seed, uint64_t bug)
     tc_arena_init(&run->hook_arena, 64u << 20);
     choose_options(run);
     run->lab = tc_lab_new(&run->options);
-    run->j = tc_pbft.justifier->create(tc_lab_env(run->lab), on_breach, run);
+    struct tc_protocol_env env = *tc_lab_env(run->lab);
+    env.protocol = &tc_pbft;
+    run->j = tc_pbft.justifier->create(&env, on_breach, run);
     assert_non_null(run->j);
     for (uint16_t i = 0; i < run->options.cluster.n; i++)
         record_start(run, i, 1);
-    record_hellos(run);
     for (uint32_t i = 0; i < run->options.cluster.client_count; i++)
         tc_lab_load(run->lab, i, draw(run, 11, 2) ? 15 : 100);
     for (uint64_t step = 0; step < 6; step++) {

@@ -91,7 +91,8 @@ static void test_each_missing_rule_is_reported(void **state)
 {
     uint32_t missed = 0, rules = 0;
     for (int bug = 0; tc_tendermint_bugs[bug].name; bug++) {
-        if (strcmp(tc_tendermint_bugs[bug].caught_by, "justification") != 0)
+        const struct tc_bug_row *row = &tc_tendermint_bugs[bug];
+        if (strcmp(row->caught_by, "justification") != 0 && strcmp(row->caught_by, "equivocation") != 0)
             continue;
         missed += rules++ % STRIDE == 0 && !is_reported(bug);
     }

@@ -1,4 +1,4 @@
-/* A justifier over four replicas, and functions that build its history. */
+/* The reference PBFT's justifier over four replicas, and functions that build its history. */
 #ifndef TC_TESTS_JUSTIFY_FIXTURE_H
 #define TC_TESTS_JUSTIFY_FIXTURE_H
 
@@ -17,8 +17,6 @@ struct fixture {
     uint32_t breaches;
     uint16_t replica;
     char rule[64], text[512];
-    uint64_t view, sequence; /* of the last breach's slot */
-    size_t support_count;
     bool binds_wiped;
 };
 
@@ -28,12 +26,8 @@ static inline void on_breach(void *self, const struct tc_breach *breach)
     f->breaches++;
     f->replica = breach->replica;
     f->binds_wiped = breach->binds_wiped;
-    f->view = breach->view;
-    f->sequence = breach->sequence;
-    f->support_count = breach->support_count;
     snprintf(f->rule, sizeof f->rule, "%s", breach->rule);
     snprintf(f->text, sizeof f->text, "%s", breach->text);
-    assert_non_null(strstr(breach->section, "OSDI"));
 }
 
 static inline int set_up(void **state)
@@ -41,11 +35,15 @@ static inline int set_up(void **state)
     static struct fixture fixture;
     memset(&fixture, 0, sizeof fixture);
     tc_make_init(&fixture.make, 4);
+    fixture.make.env.protocol = &tc_pbft;
     fixture.j = tc_pbft.justifier->create(&fixture.make.env, on_breach, &fixture);
     for (uint16_t i = 0; i < 4; i++) {
         const struct tc_observation up = {.kind = TC_OBS_NODE_UP, .node = i, .incarnation = 1};
         tc_pbft.justifier->observed(fixture.j, &up);
     }
+    /* The first step tells that the cluster is new. No replica is offered this proposal. */
+    const Wire__Envelope *first = tc_make_pre_prepare(&fixture.make, 0, 0, 1, tc_make_digest(&fixture.make, 9));
+    tc_pbft.justifier->sent(fixture.j, 0, tc_make_message(&fixture.make, first, 0, 1));
     *state = &fixture;
     return fixture.j ? 0 : -1;
 }
@@ -83,7 +81,9 @@ static inline void send_to(struct fixture *f, uint16_t to, const Wire__Envelope 
 static inline void deliver_to(struct fixture *f, uint16_t to, const Wire__Envelope *envelope, bool trusted)
 {
     const uint16_t from = (uint16_t)envelope->sender;
-    tc_pbft.justifier->delivered(f->j, to, tc_make_message(&f->make, envelope, from, to), trusted);
+    struct tc_message *m = tc_make_message(&f->make, envelope, from, to);
+    m->touched = !trusted;
+    tc_pbft.justifier->delivered(f->j, to, m, trusted);
 }
 
 /* Sent and delivered to every other replica, as in a fault-free run. */

@@ -75,6 +75,13 @@ static void test_the_ring_follows_more_than_f_replicas(void **state)
     tc_ballots_free(store);
 }
 
+/* More replicas than may be faulty reach the number. */
+static void reach(struct tc_ballots *store, uint64_t number)
+{
+    tc_ballots_reach(store, 0, number);
+    tc_ballots_reach(store, 1, number);
+}
+
 static void test_far_numbers_are_refused_and_partial_later(void **state)
 {
     struct tc_ballots *store = make_store(1 << 16, NULL);
@@ -82,11 +89,11 @@ static void test_far_numbers_are_refused_and_partial_later(void **state)
     assert_null(tc_ballots_open(store, UINT64_MAX));
     assert_false(tc_ballots_is_complete(store, 20));
     assert_int_equal(tc_ballots_top(store), 0);
-    tc_ballots_skip_to(store, 20);
+    reach(store, 20);
     assert_true(tc_ballots_open(store, 20)->is_partial);
     assert_false(tc_ballots_open(store, 21)->is_partial); /* between the two refused ones */
 
-    tc_ballots_skip_to(store, UINT64_MAX);
+    reach(store, UINT64_MAX);
     assert_true(tc_ballots_open(store, UINT64_MAX)->is_partial);
     assert_int_equal(tc_ballots_after(store, 21)->number, UINT64_MAX);
     assert_null(tc_ballots_after(store, UINT64_MAX));
@@ -108,7 +115,7 @@ static void test_a_full_slot_is_partial_and_keeps_what_it_has(void **state)
         assert_true(tc_ballots_is_complete(store, 2));
         assert_null(tc_ballots_alloc(tc_ballots_slot(store, 2), limits[i]));
         assert_false(tc_ballots_is_complete(store, 2));
-        tc_ballots_skip_to(store, 1 + SLOTS);
+        reach(store, 1 + SLOTS);
         assert_non_null(add(store, 1 + SLOTS, 0, 0, 1));
         assert_true(tc_ballots_is_complete(store, 1 + SLOTS));
         tc_ballots_free(store);

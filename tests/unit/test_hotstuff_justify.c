@@ -1,5 +1,5 @@
-/* HotStuff's justifier: the breaches that it must report for both variants, one step at a time, and valid steps that it
- * must accept. */
+/* The rules on signed messages of the reference HotStuff: the breaches that they must report for both variants, one
+ * step at a time, and valid steps that they must accept. */
 #include "../lib/wording.h"
 #include "hotstuff_make.h"
 
@@ -26,8 +26,12 @@ static void open_justifier(struct observer *c, const struct tc_protocol *protoco
 {
     *c = (struct observer){.protocol = protocol};
     tc_make_init(&c->make, 4);
+    c->make.env.protocol = protocol;
     c->j = protocol->justifier->create(&c->make.env, on_breach, c);
     assert_non_null(c->j);
+    for (uint16_t i = 0; i < 4; i++)
+        protocol->justifier->observed(c->j,
+                                      &(struct tc_observation){.kind = TC_OBS_NODE_UP, .node = i, .incarnation = 1});
 }
 
 static void close_court(struct observer *c, uint32_t breaches, const char *rule)
@@ -41,7 +45,9 @@ static void close_court(struct observer *c, uint32_t breaches, const char *rule)
 static void deliver(struct observer *c, const Wire__Envelope *envelope)
 {
     const uint16_t from = (uint16_t)envelope->sender;
-    c->protocol->justifier->delivered(c->j, 0, make_message(&c->make, c->protocol, envelope, from, 0), false);
+    struct tc_message *m = make_message(&c->make, c->protocol, envelope, from, 0);
+    m->touched = true;
+    c->protocol->justifier->delivered(c->j, 0, m, false);
 }
 
 static void send_votes(struct observer *c, uint32_t type, const struct block *block)
@@ -101,21 +107,15 @@ static void test_basic_breaches(void **state)
     close_court(&c, 0, "");
 
     open_justifier(&c, &tc_hotstuff);
-    run_basic_view(&c, &block, 1);
-    deliver(&c, make_proposal(&c.make, c.protocol, 1, &genesis, false, &other));
-    send_votes(&c, HOTSTUFF__TYPE__PREPARE_VOTE, &other);
-    close_court(&c, 1, "two-votes");
-
-    open_justifier(&c, &tc_hotstuff);
     (void)make_proposal(&c.make, c.protocol, 1, &genesis, false, &other);
     send_votes(&c, HOTSTUFF__TYPE__PREPARE_VOTE, &other);
-    close_court(&c, 1, "vote-without-proposal");
+    close_court(&c, 1, "prepare");
 
     open_justifier(&c, &tc_hotstuff); /* two signers are not a quorum of four */
     run_basic_view(&c, &block, 1);
     send_certificate(&c, HOTSTUFF__TYPE__PRE_COMMIT, HOTSTUFF__TYPE__PREPARE_VOTE, &block, 2);
     send_votes(&c, HOTSTUFF__TYPE__PRE_COMMIT_VOTE, &block);
-    close_court(&c, 1, "vote-without-certificate");
+    close_court(&c, 1, "precommit");
     assert_wording(c.text);
 
     open_justifier(&c,
@@ -123,13 +123,13 @@ static void test_basic_breaches(void **state)
     run_basic_view(&c, &block, 3);
     deliver(&c, make_proposal(&c.make, c.protocol, 2, &genesis, false, &other));
     send_votes(&c, HOTSTUFF__TYPE__PREPARE_VOTE, &other);
-    close_court(&c, 1, "vote-against-lock");
+    close_court(&c, 1, "lock");
     assert_wording(c.text);
 
     open_justifier(&c, &tc_hotstuff); /* a certificate of another phase does not decide */
     run_basic_view(&c, &block, 3);
     execute(&c, &block);
-    close_court(&c, 1, "execution-without-commit");
+    close_court(&c, 1, "decide");
 }
 
 /* Blocks of the given views, each extending the previous one, delivered to replica 0, which votes. */
@@ -154,19 +154,19 @@ static void test_chained_breaches(void **state)
     open_justifier(&c, &tc_chained_hotstuff); /* three certified blocks, but a gap between their views */
     deliver_chain(&c, (const uint64_t[]){1, 2, 4, 5}, 4, blocks);
     execute(&c, &blocks[0]);
-    close_court(&c, 1, "execution-without-commit");
+    close_court(&c, 1, "decide");
 
     open_justifier(&c, &tc_chained_hotstuff); /* one certificate too early */
     deliver_chain(&c, (const uint64_t[]){1, 2, 3}, 3, blocks);
     execute(&c, &blocks[0]);
-    close_court(&c, 1, "execution-without-commit");
+    close_court(&c, 1, "decide");
 
     /* the vote for the third block locked the first: no fork from the genesis block */
     open_justifier(&c, &tc_chained_hotstuff);
     deliver_chain(&c, (const uint64_t[]){1, 2, 3}, 3, blocks);
     deliver(&c, make_proposal(&c.make, c.protocol, 5, &genesis, false, &other));
     send_votes(&c, HOTSTUFF__TYPE__GENERIC_VOTE, &other);
-    close_court(&c, 1, "vote-against-lock");
+    close_court(&c, 1, "lock");
 
     open_justifier(&c, &tc_chained_hotstuff); /* no lock across a view without a block */
     deliver_chain(&c, (const uint64_t[]){1, 2, 4}, 3, blocks);
@@ -209,7 +209,7 @@ static void test_chained_own_vote(void **state)
         }
         deliver_votes(&c, HOTSTUFF__TYPE__GENERIC_VOTE, &blocks[2]);
         execute(&c, &blocks[0]);
-        close_court(&c, variant != OFFERED, variant == OFFERED ? "" : "execution-without-commit");
+        close_court(&c, variant != OFFERED, variant == OFFERED ? "" : "decide");
     }
 }
 
@@ -227,7 +227,7 @@ static void test_basic_own_votes(void **state)
             deliver_votes(&c, type, &block);
         execute(&c, &block);
         const bool is_right = first == HOTSTUFF__TYPE__PREPARE_VOTE;
-        close_court(&c, !is_right, is_right ? "" : "execution-without-commit");
+        close_court(&c, !is_right, is_right ? "" : "decide");
         if (!is_right)
             assert_wording(c.text);
     }
@@ -244,7 +244,7 @@ static void test_execution_of_ancestors(void **state)
         execute(&c, &blocks[i]);
     assert_int_equal(c.breaches, 0);
     execute(&c, &blocks[4]);
-    close_court(&c, 1, "execution-without-commit");
+    close_court(&c, 1, "decide");
 }
 
 static void test_a_wiped_replica_may_only_forget(void **state)
@@ -256,17 +256,81 @@ static void test_a_wiped_replica_may_only_forget(void **state)
     c.protocol->justifier->observed(c.j, &(struct tc_observation){.kind = TC_OBS_NODE_UP, .erased_by = TC_WIPE});
     deliver(&c, make_proposal(&c.make, c.protocol, 2, &genesis, false, &other));
     send_votes(&c, HOTSTUFF__TYPE__PREPARE_VOTE, &other);
-    assert_string_equal(c.rule, "vote-against-lock");
+    assert_string_equal(c.rule, "lock");
     assert_false(c.binds_wiped);
     send_votes(&c, HOTSTUFF__TYPE__PRE_COMMIT_VOTE, &other);
     assert_true(c.binds_wiped);
-    close_court(&c, 2, "vote-without-certificate");
+    close_court(&c, 2, "precommit");
+}
+
+/* ---- new-view messages ---- */
+
+/* After a timeout, with the certificate of `high`. In the chained protocol it reports a vote for `voted`, if given. */
+static Wire__Envelope *make_new_view(struct observer *c, uint32_t sender, uint64_t view, const struct block *high,
+                                     const struct block *voted)
+{
+    Hotstuff__NewView body = HOTSTUFF__NEW_VIEW__INIT;
+    Hotstuff__Vote vote = HOTSTUFF__VOTE__INIT;
+    body.view = view;
+    body.share = make_timeout(&c->make, view, 4)->signatures[sender];
+    if (high->view > 0)
+        body.justify =
+            make_certificate(&c->make, HOTSTUFF__TYPE__PREPARE_VOTE, high->view, high->sequence, high->digest, 3);
+    if (voted) {
+        vote.view = voted->view;
+        vote.sequence = voted->sequence;
+        vote.digest = tc_wire_binary((struct tc_slice){voted->digest, TC_VALUE_SIZE});
+        body.vote = &vote;
+        body.vote_signature = make_envelope(&c->make, HOTSTUFF__TYPE__GENERIC_VOTE, sender, &vote)->signature;
+    }
+    return make_envelope(&c->make, HOTSTUFF__TYPE__NEW_VIEW, sender, &body);
+}
+
+/* Replica 0 leads view 4. The timeout shares in the new-view messages are no reports of their own. */
+static void test_a_leader_extends_the_reported_certificate(void **state)
+{
+    for (int extends = 0; extends < 2; extends++) {
+        struct observer c;
+        struct block high, block;
+        open_justifier(&c, &tc_hotstuff);
+        run_basic_view(&c, &high, 1);
+        for (uint32_t sender = 1; sender <= 2; sender++)
+            deliver(&c, make_new_view(&c, sender, 4, &high, NULL));
+        const Wire__Envelope *proposal =
+            make_proposal(&c.make, c.protocol, 4, extends ? &high : &genesis, true, &block);
+        c.protocol->justifier->sent(c.j, 0, make_message(&c.make, c.protocol, proposal, 0, 1));
+        close_court(&c, !extends, extends ? "" : "adopts");
+    }
+}
+
+/* Replica 0 has the proposal of view 1, and asks for view 2 with a message that reports its vote. */
+static void test_a_vote_after_a_timeout(void **state)
+{
+    enum { LATE, REPEATED, ON_ANOTHER_CONNECTION };
+    for (int variant = LATE; variant <= ON_ANOTHER_CONNECTION; variant++) {
+        struct observer c;
+        struct block block;
+        open_justifier(&c, &tc_chained_hotstuff);
+        deliver(&c, make_proposal(&c.make, c.protocol, 1, &genesis, true, &block));
+        if (variant == REPEATED)
+            send_votes(&c, HOTSTUFF__TYPE__GENERIC_VOTE, &block);
+        struct tc_message *m = make_message(&c.make, c.protocol, make_new_view(&c, 0, 2, &genesis, &block), 0, 1);
+        m->conn = variant == ON_ANOTHER_CONNECTION;
+        c.protocol->justifier->sent(c.j, 0, m);
+        assert_int_equal(c.breaches, 0);
+        send_votes(&c, HOTSTUFF__TYPE__GENERIC_VOTE, &block);
+        close_court(&c, variant == LATE, variant == LATE ? "ordered" : "");
+        if (variant == LATE)
+            assert_wording(c.text);
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_wiped_replica_may_only_forget),
+        cmocka_unit_test(test_a_leader_extends_the_reported_certificate),
+        cmocka_unit_test(test_a_vote_after_a_timeout),
         cmocka_unit_test(test_basic_breaches),
         cmocka_unit_test(test_chained_breaches),
         cmocka_unit_test(test_chained_own_vote),

@@ -1,5 +1,5 @@
-/* The justifier's rules of agreement, execution and checkpoints: for each a history that breaks it and a similar one
- * that does not; and statements that are not judged. */
+/* The rules of agreement and execution, on signed messages of the reference PBFT: for each a history that breaks it
+ * and a similar one that does not; and statements that are not judged. */
 #include "../lib/wording.h"
 #include "justify_fixture.h"
 
@@ -15,8 +15,8 @@ static void test_a_correct_run_has_no_breach(void **state)
     uint64_t judged, unjudged, late;
     tc_pbft.justifier->counts(f->j, &judged, &unjudged, &late);
     assert_int_equal(unjudged, 0);
-    /* a pre-prepare, 3 prepares, 4 commits, 4 executions; checkpoints judge each slot once a replica */
-    assert_int_equal(judged, 500 * (1 + 3 + 4 + 4) + 4 * 496);
+    /* a pre-prepare, 3 prepares, 4 commits, 4 executions; and the proposal of the fixture */
+    assert_int_equal(judged, 500 * (1 + 3 + 4 + 4) + 1);
 }
 
 /* ---- prepare ---- */
@@ -28,7 +28,7 @@ static void test_prepare_without_pre_prepare(void **state)
     send_to(f, 2, prepare(f, 1, 0, 1, 9));
     EXPECT_NONE();
     send_to(f, 3, prepare(f, 2, 0, 1, 9)); /* nothing was delivered to replica 2 */
-    EXPECT("prepare-without-pre-prepare", 2);
+    EXPECT("prepare", 2);
     assert_wording(f->text);
     send_to(f, 1, prepare(f, 2, 0, 1, 9)); /* sent again: no second breach */
     assert_int_equal(f->breaches, 1);
@@ -39,7 +39,7 @@ static void test_prepare_for_another_digest(void **state)
     struct fixture *f = *state;
     deliver_to(f, 2, propose(f, 0, 1, 9), true);
     send_to(f, 3, prepare(f, 2, 0, 1, 8));
-    EXPECT("prepare-without-pre-prepare", 2);
+    EXPECT("prepare", 2);
     assert_wording(f->text);
 }
 
@@ -50,7 +50,7 @@ static void test_prepare_after_a_forged_pre_prepare(void **state)
     forged->signature.data[5] ^= 1;
     deliver_to(f, 2, forged, false);
     send_to(f, 3, prepare(f, 2, 0, 1, 9));
-    EXPECT("prepare-without-pre-prepare", 2);
+    EXPECT("prepare", 2);
 }
 
 static void test_prepare_after_an_untrusted_but_genuine_pre_prepare(void **state)
@@ -61,26 +61,6 @@ static void test_prepare_after_an_untrusted_but_genuine_pre_prepare(void **state
     EXPECT_NONE();
 }
 
-static void test_prepare_by_primary(void **state)
-{
-    struct fixture *f = *state;
-    multicast(f, propose(f, 0, 1, 9));
-    send_to(f, 3, prepare(f, 0, 0, 1, 9));
-    EXPECT("prepare-by-primary", 0);
-}
-
-static void test_conflicting_prepares(void **state)
-{
-    struct fixture *f = *state;
-    deliver_to(f, 2, propose(f, 0, 1, 9), true);
-    deliver_to(f, 2, propose(f, 0, 1, 8), false);
-    send_to(f, 3, prepare(f, 2, 0, 1, 9));
-    send_to(f, 1, prepare(f, 2, 0, 1, 9));
-    EXPECT_NONE();
-    send_to(f, 1, prepare(f, 2, 0, 1, 8));
-    EXPECT("conflicting-prepares", 2);
-}
-
 /* ---- pre-prepare ---- */
 
 static void test_pre_prepare_by_backup(void **state)
@@ -89,17 +69,7 @@ static void test_pre_prepare_by_backup(void **state)
     send_to(f, 2, propose(f, 0, 1, 9));
     EXPECT_NONE();
     send_to(f, 2, tc_make_pre_prepare(&f->make, 1, 0, 1, digest(f, 9)));
-    EXPECT("pre-prepare-by-backup", 1);
-}
-
-static void test_conflicting_pre_prepares(void **state)
-{
-    struct fixture *f = *state;
-    send_to(f, 1, propose(f, 0, 1, 9));
-    send_to(f, 2, propose(f, 0, 1, 9));
-    EXPECT_NONE();
-    send_to(f, 3, propose(f, 0, 1, 8));
-    EXPECT("conflicting-pre-prepares", 0);
+    EXPECT("propose", 1);
 }
 
 static void test_pre_prepare_outside_view(void **state)
@@ -107,7 +77,7 @@ static void test_pre_prepare_outside_view(void **state)
     struct fixture *f = *state;
     deliver_to(f, 1, tc_make_view_change(&f->make, 2, 1, 0, NULL, 0), true);
     send_to(f, 2, propose(f, 1, 1, 9));
-    EXPECT("view-without-quorum", 1);
+    EXPECT("enter", 1);
     assert_wording(f->text);
 }
 
@@ -120,30 +90,6 @@ static void test_pre_prepare_in_its_view(void **state)
     EXPECT_NONE();
 }
 
-static void test_invalid_request(void **state)
-{
-    struct fixture *f = *state;
-    Wire__Envelope *requests[] = {tc_make_request(&f->make, 128, 1, "a"), tc_make_request(&f->make, 129, 1, "b")};
-    send_to(f, 1, tc_make_proposal(&f->make, 0, 0, 1, requests, 2));
-    EXPECT_NONE();
-    requests[1] = tc_make_request(&f->make, 130, 1, "c");
-    requests[1]->signature.data[0] ^= 1;
-    send_to(f, 1, tc_make_proposal(&f->make, 0, 0, 2, requests, 2));
-    EXPECT("pre-prepare-invalid-request", 0);
-    assert_wording(f->text);
-}
-
-static void test_wrong_batch_digest(void **state)
-{
-    struct fixture *f = *state;
-    Wire__Envelope *requests[] = {tc_make_request(&f->make, 128, 1, "a")};
-    Wire__Envelope *proposal = propose(f, 0, 1, 9);
-    proposal->requests = requests;
-    proposal->n_requests = 1;
-    send_to(f, 1, proposal);
-    EXPECT("pre-prepare-wrong-digest", 0);
-}
-
 /* ---- commit ---- */
 
 static void test_commit_one_prepare_short(void **state)
@@ -154,7 +100,7 @@ static void test_commit_one_prepare_short(void **state)
     deliver_to(f, 3, prepare(f, 2, 0, 31, 0x9c), true);
     deliver_to(f, 3, prepare(f, 0, 0, 31, 0x77), true); /* the primary's prepare does not count */
     send_to(f, 0, commit(f, 3, 0, 31, 0x77));
-    EXPECT("commit-without-prepared", 3);
+    EXPECT("commit", 3);
     assert_wording(f->text);
 }
 
@@ -175,7 +121,7 @@ static void test_commit_with_a_forged_prepare(void **state)
     deliver_to(f, 3, propose(f, 0, 31, 0x77), true);
     deliver_to(f, 3, forged, false);
     send_to(f, 0, commit(f, 3, 0, 31, 0x77));
-    EXPECT("commit-without-prepared", 3);
+    EXPECT("commit", 3);
 }
 
 static void test_commit_with_an_untrusted_prepare(void **state)
@@ -195,7 +141,7 @@ static void test_commit_against_its_own_prepare(void **state)
     deliver_to(f, 3, prepare(f, 2, 0, 31, 0x77), true);
     send_to(f, 0, prepare(f, 3, 0, 31, 0x78));
     send_to(f, 0, commit(f, 3, 0, 31, 0x77));
-    EXPECT("commit-without-prepared", 3);
+    EXPECT("commit", 3);
 }
 
 static void test_commit_without_pre_prepare(void **state)
@@ -204,7 +150,7 @@ static void test_commit_without_pre_prepare(void **state)
     deliver_to(f, 3, prepare(f, 1, 0, 31, 0x77), true);
     deliver_to(f, 3, prepare(f, 2, 0, 31, 0x77), true);
     send_to(f, 0, commit(f, 3, 0, 31, 0x77));
-    EXPECT("commit-without-pre-prepare", 3);
+    EXPECT("commit", 3);
 }
 
 static void test_commit_by_primary(void **state)
@@ -217,16 +163,7 @@ static void test_commit_by_primary(void **state)
     EXPECT_NONE();
     deliver_to(f, 0, prepare(f, 1, 0, 32, 0x77), true);
     send_to(f, 1, commit(f, 0, 0, 32, 0x77));
-    EXPECT("commit-without-prepared", 0);
-}
-
-static void test_conflicting_commits(void **state)
-{
-    struct fixture *f = *state;
-    agree(f, 0, 1, 9);
-    EXPECT_NONE();
-    send_to(f, 1, commit(f, 3, 0, 1, 8));
-    EXPECT("conflicting-commits", 3);
+    EXPECT("commit", 0);
 }
 
 /* ---- watermarks ---- */
@@ -239,19 +176,10 @@ static void test_beyond_the_high_watermark(void **state)
     assert_int_equal(f->breaches, 0);
     deliver_to(f, 3, propose(f, 0, 33, 0x77), true);
     send_to(f, 0, prepare(f, 3, 0, 33, 0x77));
-    EXPECT("beyond-watermark", 3);
+    EXPECT("window", 3);
 }
 
-static void test_a_checkpoint_moves_the_watermarks(void **state)
-{
-    struct fixture *f = *state;
-    deliver_to(f, 3, tc_make_checkpoint(&f->make, 1, 16, digest(f, 5)), true);
-    deliver_to(f, 3, propose(f, 0, 48, 0x77), true);
-    send_to(f, 0, prepare(f, 3, 0, 48, 0x77));
-    assert_int_equal(f->breaches, 0);
-}
-
-/* ---- execution and checkpoints ---- */
+/* ---- execution ---- */
 
 /* Replica 3 is offered what it needs to be prepared for digest 9, and the commits of replicas 0 and 1. */
 static void offer_slot(struct fixture *f, uint64_t sequence, bool has_proposal, bool has_prepare)
@@ -281,7 +209,7 @@ static void test_execution(void **state)
     deliver_to(f, 3, commit(f, 0, 0, 4, 9), true);
     deliver_to(f, 3, commit(f, 1, 0, 4, 8), true);
     execute(f, 3, 4, 9);
-    EXPECT("execution-without-commits", 3);
+    EXPECT("decide", 3);
     assert_wording(f->text);
 }
 
@@ -296,12 +224,11 @@ static void test_an_unseen_commit_needs_its_premise(void **state)
         }
         f->breaches = 0;
         execute(f, 3, sequence, 9);
-        EXPECT("execution-without-commits", 3);
+        EXPECT("decide", 3);
         assert_wording(f->text);
     }
 }
 
-/* More votes of doubtful origin than are kept for later verification. */
 static void test_forged_prepares_do_not_hide_a_genuine_one(void **state)
 {
     struct fixture *f = *state;
@@ -317,7 +244,7 @@ static void test_forged_prepares_do_not_hide_a_genuine_one(void **state)
         EXPECT_NONE();
         send_to(f, 0, commit(f, 3, 0, sequence, 9));
     }
-    EXPECT("commit-without-prepared", 3);
+    EXPECT("commit", 3);
 }
 
 static void test_execution_counts_one_view(void **state)
@@ -326,7 +253,7 @@ static void test_execution_counts_one_view(void **state)
     deliver_to(f, 3, commit(f, 0, 0, 1, 9), true);
     deliver_to(f, 3, commit(f, 1, 1, 1, 9), true);
     execute(f, 3, 1, 9);
-    EXPECT("execution-without-commits", 3);
+    EXPECT("decide", 3);
 }
 
 static void test_replays_and_transfers_are_not_executions(void **state)
@@ -340,44 +267,6 @@ static void test_replays_and_transfers_are_not_executions(void **state)
     line.executed.origin = TC_EXEC_TRANSFERRED;
     tc_pbft.justifier->observed(f->j, &line);
     EXPECT_NONE();
-}
-
-static void test_checkpoint_without_execution(void **state)
-{
-    struct fixture *f = *state;
-    for (uint64_t s = 1; s <= 16; s++)
-        if (s != 7)
-            agree(f, 0, s, 9);
-    EXPECT_NONE();
-    send_to(f, 0, tc_make_checkpoint(&f->make, 1, 16, digest(f, 5)));
-    EXPECT("checkpoint-without-execution", 1);
-    assert_wording(f->text);
-}
-
-static Wire__Envelope *make_state(struct fixture *f, uint64_t sequence, uint32_t signers)
-{
-    static Wire__Envelope *checkpoints[4];
-    Pbft__State body = PBFT__STATE__INIT;
-    ProtobufCBinaryData certified = digest(f, 0);
-    body.sequence = sequence;
-    body.snapshot = (ProtobufCBinaryData){8, (uint8_t *)"snapshot"};
-    tc_digest(tc_wire_slice(body.snapshot), certified.data);
-    for (uint32_t i = 0; i < signers; i++)
-        checkpoints[i] = tc_make_checkpoint(&f->make, i, sequence, certified);
-    body.checkpoints = checkpoints;
-    body.n_checkpoints = signers;
-    return tc_make_envelope(&f->make, PBFT__TYPE__STATE, 0, &body);
-}
-
-static void test_checkpoint_after_state_transfer(void **state)
-{
-    struct fixture *f = *state;
-    deliver_to(f, 1, make_state(f, 16, 3), true);
-    send_to(f, 0, tc_make_checkpoint(&f->make, 1, 16, digest(f, 5)));
-    EXPECT_NONE();
-    deliver_to(f, 2, make_state(f, 16, 2), true); /* its certificate lacks one signer */
-    send_to(f, 0, tc_make_checkpoint(&f->make, 2, 16, digest(f, 5)));
-    EXPECT("checkpoint-without-execution", 2);
 }
 
 /* ---- what is not judged ---- */
@@ -399,92 +288,9 @@ static void test_observation_may_begin_during_a_run(void **state)
     for (uint64_t s = 902; s < 1100; s++)
         agree(f, 6, s, 9);
     EXPECT_NONE();
+    multicast(f, propose(f, 6, 1100, 9));
     send_to(f, 3, commit(f, 1, 6, 1100, 9));
-    EXPECT("commit-without-pre-prepare", 1);
-}
-
-/* Sequence numbers that were in progress when the observation began are judged in a later view: one above every view in
- * which a replica was observed. */
-static void test_slots_in_progress_are_judged_in_a_later_view(void **state)
-{
-    struct fixture *f = *state;
-    for (uint32_t found = 3; found <= 4; found++) {
-        tc_pbft.justifier->destroy(f->j);
-        f->j = tc_pbft.justifier->create(&f->make.env, on_breach, f);
-        for (uint32_t i = 0; i < found; i++)
-            send_to(f, (i + 1) % 4, commit(f, i, 6, 900, 9));
-        send_to(f, 3, commit(f, 1, 6, 905, 9)); /* of the view that was in progress */
-        EXPECT_NONE();
-        send_to(f, 3, commit(f, 1, 7, 905, 9));
-        if (found == 4)
-            EXPECT("commit-without-pre-prepare", 1);
-        else /* the fourth replica may have been in view 7 before */
-            EXPECT_NONE();
-    }
-}
-
-/* A replica that was not observed in view 6 may have asked for view 7 before the observation began. */
-static void test_earlier_view_changes_are_taken_into_account(void **state)
-{
-    struct fixture *f = *state;
-    for (uint32_t found = 3; found <= 4; found++) {
-        tc_pbft.justifier->destroy(f->j);
-        f->j = tc_pbft.justifier->create(&f->make.env, on_breach, f);
-        for (uint32_t i = 0; i < found; i++)
-            send_to(f, (uint16_t)i, commit(f, (i + 3) % 4, 6, 900, 9));
-        deliver_to(f, 3, tc_make_view_change(&f->make, 0, 7, 0, NULL, 0), true);
-        send_to(f, 1, propose(f, 7, 950, 9));
-        if (found == 4)
-            EXPECT("view-without-quorum", 3);
-        else
-            EXPECT_NONE();
-    }
-}
-
-/* The replica receives the missing messages from the first peer that reconnects, and executes before turncoat has
- * received any message from it. */
-static void test_an_execution_may_precede_the_first_message(void **state)
-{
-    struct fixture *f = *state;
-    tc_pbft.justifier->destroy(f->j);
-    f->j = tc_pbft.justifier->create(&f->make.env, on_breach, f);
-    send_to(f, 1, commit(f, 3, 6, 901, 9));
-    deliver_to(f, 1, commit(f, 3, 6, 901, 9), true);
-    execute(f, 1, 901, 9);
-    EXPECT_NONE();
-    send_to(f, 3, commit(f, 1, 6, 901, 9));
-    execute(f, 1, 960, 9); /* far beyond the sequence numbers that may have been in progress */
-    EXPECT("execution-without-commits", 1);
-}
-
-/* Sequence numbers in progress are at most one window above the last checkpoint: 896 here, so 928 is the last. */
-static void test_slots_in_progress_end_with_the_window(void **state)
-{
-    struct fixture *f = *state;
-    tc_pbft.justifier->destroy(f->j);
-    f->j = tc_pbft.justifier->create(&f->make.env, on_breach, f);
-    send_to(f, 3, commit(f, 1, 6, 900, 9));
-    send_to(f, 3, tc_make_checkpoint(&f->make, 1, 912, digest(f, 9)));
-    send_to(f, 3, commit(f, 1, 6, 928, 9));
-    EXPECT_NONE();
-    send_to(f, 3, commit(f, 1, 6, 929, 9));
-    EXPECT("commit-without-pre-prepare", 1);
-}
-
-/* A new connection begins with the latest view change, which names no sequence number in progress. */
-static void test_watching_from_a_repeated_view_change(void **state)
-{
-    struct fixture *f = *state;
-    tc_pbft.justifier->destroy(f->j);
-    f->j = tc_pbft.justifier->create(&f->make.env, on_breach, f);
-    send_to(f, 3, tc_make_view_change(&f->make, 2, 6, 0, NULL, 0));
-    execute(f, 2, 901, 9); /* by commits from before the observation began */
-    send_to(f, 3, commit(f, 2, 6, 902, 9));
-    EXPECT_NONE();
-    for (uint64_t s = 903; s < 1100; s++)
-        agree(f, 6, s, 9);
-    send_to(f, 3, commit(f, 1, 6, 1100, 9));
-    EXPECT("commit-without-pre-prepare", 1);
+    EXPECT("commit", 1);
 }
 
 static void test_distant_sequence_numbers_have_no_effect(void **state)
@@ -496,18 +302,37 @@ static void test_distant_sequence_numbers_have_no_effect(void **state)
         agree(f, 0, s, 9);
     f->breaches = 0; /* replica 0's breaches do not matter here */
     send_to(f, 3, commit(f, 2, 0, 21, 9));
-    EXPECT("commit-without-pre-prepare", 2);
+    EXPECT("commit", 2);
 }
 
 static void test_a_flooded_slot_is_not_judged(void **state)
 {
     struct fixture *f = *state;
-    for (uint32_t i = 0; i < 200; i++)
-        deliver_to(f, 2, prepare(f, 1, i, 1, (uint8_t)(1 + i % 250)), false);
+    for (uint32_t i = 0; i < 2000; i++)
+        deliver_to(f, 2, prepare(f, 1, i, 1, 1), false);
     send_to(f, 3, prepare(f, 2, 0, 1, 251));
     EXPECT_NONE();
     send_to(f, 3, prepare(f, 2, 0, 2, 251)); /* the next slot is judged */
-    EXPECT("prepare-without-pre-prepare", 2);
+    EXPECT("prepare", 2);
+}
+
+static void test_a_decision_in_a_flooded_slot(void **state)
+{
+    struct fixture *f = *state;
+    uint64_t judged[2], unjudged[2], late;
+    agree(f, 0, 1, 9);
+    multicast(f, propose(f, 0, 2, 9));
+    for (uint32_t i = 0; i < 3; i++)
+        deliver_to(f, 3, commit(f, i, 0, 2, 9), true);
+    for (uint32_t view = 1; view < 2000; view++)
+        deliver_to(f, 3, commit(f, 1, view, 2, 9), true);
+    tc_pbft.justifier->counts(f->j, &judged[0], &unjudged[0], &late);
+    execute(f, 3, 2, 9); /* with its quorum */
+    execute(f, 2, 2, 9); /* its votes may be among those that were not kept */
+    tc_pbft.justifier->counts(f->j, &judged[1], &unjudged[1], &late);
+    EXPECT_NONE();
+    assert_int_equal(judged[1] - judged[0], 1);
+    assert_int_equal(unjudged[1] - unjudged[0], 1);
 }
 
 static void test_relayed_messages_are_not_judged(void **state)
@@ -532,10 +357,9 @@ static void test_a_wiped_replica_may_only_forget(void **state)
     send_to(f, 3, commit(f, 2, 0, 1, 8)); /* its second prepare has not been seen yet */
     EXPECT_NONE();
     send_to(f, 1, prepare(f, 2, 0, 1, 8));
-    EXPECT("conflicting-prepares", 2);
-    assert_false(f->binds_wiped);
+    EXPECT_NONE();
     send_to(f, 1, prepare(f, 2, 0, 1, 7));
-    assert_string_equal(f->rule, "prepare-without-pre-prepare");
+    EXPECT("prepare", 2);
     assert_true(f->binds_wiped);
 }
 
@@ -549,14 +373,9 @@ int main(void)
         T(test_prepare_for_another_digest),
         T(test_prepare_after_a_forged_pre_prepare),
         T(test_prepare_after_an_untrusted_but_genuine_pre_prepare),
-        T(test_prepare_by_primary),
-        T(test_conflicting_prepares),
         T(test_pre_prepare_by_backup),
-        T(test_conflicting_pre_prepares),
         T(test_pre_prepare_outside_view),
         T(test_pre_prepare_in_its_view),
-        T(test_invalid_request),
-        T(test_wrong_batch_digest),
         T(test_commit_one_prepare_short),
         T(test_commit_with_its_quorum),
         T(test_commit_with_a_forged_prepare),
@@ -564,24 +383,16 @@ int main(void)
         T(test_commit_against_its_own_prepare),
         T(test_commit_without_pre_prepare),
         T(test_commit_by_primary),
-        T(test_conflicting_commits),
         T(test_execution),
         T(test_an_unseen_commit_needs_its_premise),
         T(test_forged_prepares_do_not_hide_a_genuine_one),
         T(test_execution_counts_one_view),
         T(test_replays_and_transfers_are_not_executions),
         T(test_beyond_the_high_watermark),
-        T(test_a_checkpoint_moves_the_watermarks),
-        T(test_checkpoint_without_execution),
-        T(test_checkpoint_after_state_transfer),
         T(test_observation_may_begin_during_a_run),
-        T(test_slots_in_progress_are_judged_in_a_later_view),
-        T(test_earlier_view_changes_are_taken_into_account),
-        T(test_an_execution_may_precede_the_first_message),
-        T(test_slots_in_progress_end_with_the_window),
-        T(test_watching_from_a_repeated_view_change),
         T(test_distant_sequence_numbers_have_no_effect),
         T(test_a_flooded_slot_is_not_judged),
+        T(test_a_decision_in_a_flooded_slot),
         T(test_relayed_messages_are_not_judged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

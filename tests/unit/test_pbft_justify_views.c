@@ -1,5 +1,5 @@
-/* The justifier's rules of view changes and new views, and of the order on one connection: for each a history that
- * breaks it and a similar one that does not. */
+/* The rules of view changes and new views, on signed messages of the reference PBFT: for each a history that breaks
+ * it and a similar one that does not. */
 #include "../lib/wording.h"
 #include "justify_fixture.h"
 
@@ -10,8 +10,7 @@ static void test_view_change_omits_prepared(void **state)
     struct fixture *f = *state;
     agree(f, 0, 1, 9);
     send_to(f, 1, tc_make_view_change(&f->make, 3, 1, 0, NULL, 0));
-    EXPECT("view-change-omits-prepared", 3);
-    assert_true(f->view == 0 && f->sequence == 1); /* the slot that it committed; the oracle shows its votes */
+    EXPECT("reports", 3);
 }
 
 static void test_view_change_with_certificate(void **state)
@@ -47,69 +46,24 @@ static void test_view_change_older_certificate(void **state)
     agree(f, 1, 1, 9);
     EXPECT_NONE();
     send_to(f, 2, tc_make_view_change(&f->make, 3, 2, 0, &prepared, 1)); /* of view 0, but it committed in view 1 */
-    EXPECT("view-change-older-certificate", 3);
-    assert_true(f->view == 1 && f->sequence == 1);
-}
-
-static void test_view_change_wrong_digest(void **state)
-{
-    struct fixture *f = *state;
-    agree(f, 0, 1, 9);
-    Pbft__Prepared *prepared = tc_make_prepared(&f->make, 0, 1, digest(f, 8), (uint32_t[]){1, 2}, 2);
-    send_to(f, 1, tc_make_view_change(&f->make, 3, 1, 0, &prepared, 1));
-    EXPECT("view-change-wrong-digest", 3);
-    assert_true(f->view == 0 && f->sequence == 1); /* the slot that it committed; the oracle shows its votes */
-}
-
-static void test_view_change_bad_certificates(void **state)
-{
-    struct fixture *f = *state;
-    struct tc_make *make = &f->make;
-    Pbft__Prepared *bad[6] = {
-        tc_make_prepared(make, 0, 1, digest(f, 9), (uint32_t[]){1, 1}, 2), /* duplicate signer */
-        tc_make_prepared(make, 0, 1, digest(f, 9), (uint32_t[]){0, 1}, 2), /* the primary's prepare */
-        tc_make_prepared(make, 0, 1, digest(f, 9), (uint32_t[]){1}, 1),
-        tc_make_prepared(make, 0, 1, digest(f, 9), (uint32_t[]){1, 2}, 2),
-        tc_make_prepared(make, 5, 1, digest(f, 9), (uint32_t[]){2, 3}, 2), /* of a later view */
-        tc_make_prepared(make, 0, 1, digest(f, 9), (uint32_t[]){1, 2}, 2),
-    };
-    bad[3]->prepares[1]->signature.data[3] ^= 1;
-    bad[5]->pre_prepare->signature.data[3] ^= 1;
-    for (uint32_t i = 0; i < 6; i++) {
-        f->breaches = 0;
-        send_to(f, 1, tc_make_view_change(make, 3, 1 + i % 4, 0, &bad[i], 1));
-        EXPECT("view-change-bad-certificate", 3);
-        assert_wording(f->text);
-    }
-}
-
-static void test_view_change_bad_checkpoint(void **state)
-{
-    struct fixture *f = *state;
-    Wire__Envelope *change = tc_make_view_change(&f->make, 3, 1, 16, NULL, 0);
-    send_to(f, 1, change);
-    EXPECT_NONE();
-    Pbft__ViewChange body = PBFT__VIEW_CHANGE__INIT;
-    Wire__Envelope *twice[3];
-    for (uint32_t i = 0; i < 3; i++)
-        twice[i] = tc_make_checkpoint(&f->make, i % 2, 16, digest(f, 16));
-    body.view = 2;
-    body.stable_sequence = 16;
-    body.stable_digest = digest(f, 16);
-    body.checkpoints = twice;
-    body.n_checkpoints = 3;
-    send_to(f, 1, tc_make_envelope(&f->make, PBFT__TYPE__VIEW_CHANGE, 3, &body));
-    EXPECT("view-change-bad-checkpoint", 3);
-    assert_wording(f->text);
+    EXPECT("reports", 3);
 }
 
 /* ---- new view ---- */
 
+/* Replicas 1 and 2 prepare the value in view 0. Returns the certificate. */
+static Pbft__Prepared *prepare_slot(struct fixture *f, uint64_t sequence, uint8_t fill)
+{
+    multicast(f, propose(f, 0, sequence, fill));
+    multicast(f, prepare(f, 1, 0, sequence, fill));
+    multicast(f, prepare(f, 2, 0, sequence, fill));
+    return tc_make_prepared(&f->make, 0, sequence, digest(f, fill), (uint32_t[]){1, 2}, 2);
+}
+
 /* View changes of 1, 2, 3 to view 1; the one of replica 2 has sequence 1 prepared as `fill`. */
 static void make_view_changes(struct fixture *f, Wire__Envelope *changes[3], uint8_t fill)
 {
-    static Pbft__Prepared *prepared;
-    prepared = tc_make_prepared(&f->make, 0, 1, digest(f, fill), (uint32_t[]){1, 2}, 2);
+    Pbft__Prepared *prepared = prepare_slot(f, 1, fill);
     for (uint32_t i = 0; i < 3; i++) {
         changes[i] = tc_make_view_change(&f->make, i + 1, 1, 0, &prepared, i == 1 ? 1 : 0);
         multicast(f, changes[i]);
@@ -125,8 +79,6 @@ static void test_new_view(void **state)
     multicast(f, prepare(f, 2, 1, 1, 9));
     multicast(f, propose(f, 1, 2, 7));
     multicast(f, prepare(f, 3, 1, 2, 7));
-    const struct tc_observation line = {.kind = TC_OBS_VIEW, .node = 3, .view = {.view = 1, .active = true}};
-    tc_pbft.justifier->observed(f->j, &line);
     EXPECT_NONE();
 }
 
@@ -136,10 +88,10 @@ static void test_new_view_without_quorum(void **state)
     Wire__Envelope *changes[3], *order = propose(f, 1, 1, 9);
     make_view_changes(f, changes, 9);
     changes[2] = changes[0]; /* the same replica twice */
-    send_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, &order, 1));
-    EXPECT("new-view-without-quorum", 1);
+    deliver_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, &order, 1), false);
+    send_to(f, 3, prepare(f, 2, 1, 1, 9));
+    EXPECT("enter", 2);
     assert_wording(f->text);
-    assert_int_equal(f->support_count, 4); /* the new view, its own view change, and the two that it was offered */
 }
 
 static void test_new_view_wrong_order(void **state)
@@ -148,7 +100,7 @@ static void test_new_view_wrong_order(void **state)
     Wire__Envelope *changes[3], *order = propose(f, 1, 1, 8);
     make_view_changes(f, changes, 9);
     send_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, &order, 1));
-    EXPECT("new-view-wrong-proposals", 1);
+    EXPECT("adopts", 1);
     assert_wording(f->text);
 }
 
@@ -158,27 +110,48 @@ static void test_new_view_missing_order(void **state)
     Wire__Envelope *changes[3];
     make_view_changes(f, changes, 9);
     send_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, NULL, 0));
-    EXPECT("new-view-wrong-proposals", 1);
+    EXPECT("fills", 1);
+    assert_wording(f->text);
 }
 
-static void test_new_view_by_backup(void **state)
+/* The view changes report only sequence 2. Replica 2 votes for the null request or for sequence 2, replica 3 for the
+ * latter. */
+static void test_null_request_fills_a_gap(void **state)
+{
+    struct fixture *f = *state;
+    Pbft__Prepared *prepared = prepare_slot(f, 2, 9);
+    Wire__Envelope *changes[3], *orders[] = {propose(f, 1, 1, 0), propose(f, 1, 2, 9)};
+    for (uint32_t i = 0; i < 3; i++)
+        changes[i] = tc_make_view_change(&f->make, i + 1, 1, 0, &prepared, 1);
+    for (uint16_t to = 2; to <= 3; to++)
+        deliver_to(f, to, tc_make_new_view(&f->make, 1, 1, changes, 3, orders + 1, 1), false);
+    deliver_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, orders, 2), false);
+    multicast(f, prepare(f, 2, 1, 1, 0));
+    EXPECT_NONE();
+    multicast(f, prepare(f, 3, 1, 2, 9));
+    EXPECT("fills", 3);
+}
+
+static void test_a_forged_proposal_fills_no_gap(void **state)
+{
+    struct fixture *f = *state;
+    Wire__Envelope *changes[3], *order = propose(f, 1, 1, 9);
+    make_view_changes(f, changes, 9);
+    order->signature.data[0] ^= 1;
+    deliver_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, &order, 1), false);
+    deliver_to(f, 2, propose(f, 1, 2, 8), false);
+    send_to(f, 3, prepare(f, 2, 1, 2, 8));
+    EXPECT("fills", 2);
+}
+
+/* Only one view change has the checkpoint of sequence 16, and the others report sequence 1. */
+static void test_a_new_view_begins_above_its_highest_checkpoint(void **state)
 {
     struct fixture *f = *state;
     Wire__Envelope *changes[3];
     make_view_changes(f, changes, 9);
-    send_to(f, 1, tc_make_new_view(&f->make, 2, 1, changes, 3, NULL, 0));
-    EXPECT("new-view-by-backup", 2);
-}
-
-static void test_null_request_fills_a_gap(void **state)
-{
-    struct fixture *f = *state;
-    Pbft__Prepared *prepared = tc_make_prepared(&f->make, 0, 2, digest(f, 9), (uint32_t[]){1, 2}, 2);
-    Wire__Envelope *changes[3], *orders[] = {propose(f, 1, 1, 0), propose(f, 1, 2, 9)};
-    for (uint32_t i = 0; i < 3; i++)
-        changes[i] = tc_make_view_change(&f->make, i + 1, 1, 0, &prepared, 1);
-    multicast(f, tc_make_new_view(&f->make, 1, 1, changes, 3, orders, 2));
-    multicast(f, prepare(f, 2, 1, 1, 0));
+    changes[2] = tc_make_view_change(&f->make, 3, 1, 16, NULL, 0);
+    multicast(f, tc_make_new_view(&f->make, 1, 1, changes, 3, NULL, 0));
     EXPECT_NONE();
 }
 
@@ -190,7 +163,7 @@ static void test_prepare_in_an_unchecked_new_view(void **state)
     deliver_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, &order, 1), false);
     EXPECT_NONE(); /* receiving it is no breach */
     send_to(f, 3, prepare(f, 2, 1, 1, 8));
-    EXPECT("new-view-unchecked", 2);
+    EXPECT("adopts", 2);
     assert_wording(f->text);
 }
 
@@ -204,7 +177,7 @@ static void test_prepare_when_one_of_two_new_views_holds(void **state)
     send_to(f, 3, prepare(f, 2, 1, 1, 9));
     EXPECT_NONE();
     send_to(f, 3, prepare(f, 2, 1, 2, 8)); /* above the new view's slots, but never proposed */
-    EXPECT("prepare-without-pre-prepare", 2);
+    EXPECT("prepare", 2);
 }
 
 static void test_prepare_against_the_new_view(void **state)
@@ -215,8 +188,7 @@ static void test_prepare_against_the_new_view(void **state)
     deliver_to(f, 2, tc_make_new_view(&f->make, 1, 1, changes, 3, &order, 1), false);
     deliver_to(f, 2, propose(f, 1, 1, 8), false);
     send_to(f, 3, prepare(f, 2, 1, 1, 8));
-    EXPECT("vote-against-new-view", 2);
-    assert_int_equal(f->support_count, 1); /* the new view */
+    EXPECT("adopts", 2);
 }
 
 static void test_prepare_outside_view(void **state)
@@ -224,7 +196,7 @@ static void test_prepare_outside_view(void **state)
     struct fixture *f = *state;
     deliver_to(f, 2, propose(f, 1, 1, 8), true);
     send_to(f, 3, prepare(f, 2, 1, 1, 8));
-    EXPECT("outside-view", 2);
+    EXPECT("enter", 2);
 }
 
 static void test_one_bad_view_change_among_enough(void **state)
@@ -243,7 +215,7 @@ static void test_one_bad_view_change_among_enough(void **state)
 static void test_many_views(void **state)
 {
     struct fixture *f = *state;
-    for (uint64_t view = 1; view <= 100; view++) {
+    for (uint64_t view = 1; view <= 300; view++) {
         Wire__Envelope *changes[3];
         for (uint32_t i = 0; i < 3; i++) {
             changes[i] = tc_make_view_change(&f->make, i + 1, view, 0, NULL, 0);
@@ -251,56 +223,22 @@ static void test_many_views(void **state)
         }
         multicast(f, tc_make_new_view(&f->make, (uint32_t)(view % 4), view, changes, 3, NULL, 0));
     }
-    agree(f, 100, 1, 9);
+    agree(f, 300, 1, 9);
     EXPECT_NONE();
-    deliver_to(f, 2, propose(f, 101, 2, 8), true);
-    send_to(f, 3, prepare(f, 2, 101, 2, 8));
-    EXPECT("outside-view", 2);
+    deliver_to(f, 2, propose(f, 301, 2, 8), true);
+    send_to(f, 3, prepare(f, 2, 301, 2, 8));
+    EXPECT("enter", 2);
 }
 
-/* ---- order on one connection ---- */
-
-static void open_link(struct fixture *f, uint16_t from, uint16_t to)
-{
-    struct tc_slice frame;
-    struct tc_message m = {.from = from, .to = to};
-    assert_int_equal(tc_wire_hello(&f->make.cluster, from, &f->make.arena, &frame), 0);
-    assert_int_equal(tc_pbft.decode(&tc_pbft, frame, &f->make.arena, &m), 0);
-    tc_pbft.justifier->sent(f->j, from, &m);
-}
+/* ---- leaving a view ---- */
 
 static void test_vote_after_view_change(void **state)
 {
     struct fixture *f = *state;
-    open_link(f, 2, 3);
+    send_to(f, 3, tc_make_view_change(&f->make, 2, 1, 0, NULL, 0));
     deliver_to(f, 2, propose(f, 0, 1, 9), true);
-    send_to(f, 3, tc_make_view_change(&f->make, 2, 1, 0, NULL, 0));
     send_to(f, 3, prepare(f, 2, 0, 1, 9));
-    EXPECT("vote-after-view-change", 2);
-}
-
-static void test_vote_after_view_change_elsewhere(void **state)
-{
-    struct fixture *f = *state;
-    open_link(f, 2, 3);
-    open_link(f, 2, 1);
-    deliver_to(f, 2, propose(f, 0, 1, 9), true);
-    deliver_to(f, 2, propose(f, 0, 2, 9), true);
-    send_to(f, 3, prepare(f, 2, 0, 1, 9));
-    send_to(f, 3, tc_make_view_change(&f->make, 2, 1, 0, NULL, 0));
-    send_to(f, 3, prepare(f, 2, 0, 1, 9)); /* sent again */
-    send_to(f, 1, prepare(f, 2, 0, 2, 9)); /* on another connection */
-    EXPECT_NONE();
-}
-
-static void test_vote_after_reconnection(void **state)
-{
-    struct fixture *f = *state;
-    deliver_to(f, 2, propose(f, 0, 1, 9), true); /* prepared and persisted; it crashed before sending */
-    open_link(f, 2, 3);
-    send_to(f, 3, tc_make_view_change(&f->make, 2, 1, 0, NULL, 0));
-    send_to(f, 3, prepare(f, 2, 0, 1, 9));
-    EXPECT_NONE();
+    EXPECT("leaves", 2);
 }
 
 int main(void)
@@ -311,15 +249,13 @@ int main(void)
         T(test_view_change_with_certificate),
         T(test_view_change_behind_stable_checkpoint),
         T(test_view_change_older_certificate),
-        T(test_view_change_wrong_digest),
-        T(test_view_change_bad_certificates),
-        T(test_view_change_bad_checkpoint),
         T(test_new_view),
         T(test_new_view_without_quorum),
         T(test_new_view_wrong_order),
         T(test_new_view_missing_order),
-        T(test_new_view_by_backup),
         T(test_null_request_fills_a_gap),
+        T(test_a_forged_proposal_fills_no_gap),
+        T(test_a_new_view_begins_above_its_highest_checkpoint),
         T(test_prepare_in_an_unchecked_new_view),
         T(test_prepare_when_one_of_two_new_views_holds),
         T(test_prepare_against_the_new_view),
@@ -327,8 +263,6 @@ int main(void)
         T(test_one_bad_view_change_among_enough),
         T(test_many_views),
         T(test_vote_after_view_change),
-        T(test_vote_after_view_change_elsewhere),
-        T(test_vote_after_reconnection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

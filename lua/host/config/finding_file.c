@@ -1,6 +1,7 @@
 /* Reads the files of known findings. Only their facts are executed here, because the script needs a cluster. */
 #include "finding_file.h"
 
+#include "finding_cause.h"
 #include "proxy/base/formats.h"
 #include "scenario_read.h"
 
@@ -239,6 +240,7 @@ static int read_facts(lua_State *L)
     tc_read_date(r, 1, "expires", file->expires);
     tc_read_date(r, 1, "fixed", file->fixed);
     read_setting(job);
+    tc_finding_cause_migrate(file);
     read_command(job);
     read_needs(r, file);
     read_repeats(r, file);

@@ -436,6 +436,8 @@ static void read_entries(struct job *job)
     rules->has_blocks |= read_flag(job, "blocks") || !has_sequences(d);
     rules->has_epochs = read_flag(job, "epochs");
     rules->leaves = read_flag(job, "leaves");
+    rules->is_ordered = read_flag(job, "ordered");
+    rules->fills = read_flag(job, "fills");
     rules->complains = read_flag(job, "complains");
     rules->unlocks = read_flag(job, "unlocks");
     rules->reports = read_carried(job, "reports", TC_KIND_VIEW_CHANGE, &rules->has_reports);
@@ -444,7 +446,7 @@ static void read_entries(struct job *job)
         rules->has_reports |= d->rows[row].kind == TC_KIND_VIEW_CHANGE && holds_reports(rules, d, row);
     rules->reports |= imply_duty(job, "reports");
     rules->adopts |= imply_duty(job, "adopts");
-    rules->needs_changes |= rules->reports || rules->adopts;
+    rules->needs_changes |= rules->reports || rules->adopts || rules->fills;
     d->has_rounds = rules->has_rounds;
 }
 

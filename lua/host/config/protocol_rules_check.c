@@ -156,7 +156,7 @@ static void check_rows(struct check *c)
         if (says->view.kind == TC_TERM_NONE && (is_judged ? rules->has_blocks : is_change && rules->enter.premise))
             lack = "view";
         else if (says->sequence.kind == TC_TERM_NONE &&
-                 (is_judged ? !rules->has_blocks : is_change && rules->has_rounds))
+                 (is_judged ? !rules->has_blocks : is_change && (rules->has_rounds || rules->fills)))
             lack = "sequence";
         if (lack)
             tc_read_fail(c->r, "rules", "rules: they need the %s of every %s, but says.%s names none", lack,
@@ -196,6 +196,10 @@ void tc_protocol_rules_check(struct tc_reader *r, const struct tc_description *d
     if ((rules->reports || rules->adopts) && !tc_protocol_rules_has_row(d, TC_STEP_VIEW_CHANGE))
         refuse(&c, rules->reports ? "reports" : "adopts",
                "it names no entry of says: expected view_change { … } there");
+    if (rules->fills && (rules->has_rounds || rules->has_blocks || !rules->has_reports))
+        refuse(&c, "fills", "it is about view changes that report several sequence numbers, as in PBFT");
+    if (rules->is_ordered && (rules->has_rounds || rules->has_epochs))
+        refuse(&c, "ordered", "the rules contradict each other: it needs views that never restart");
     if (rules->is_proposal_vote && !tc_protocol_rules_has_row(d, TC_STEP_PROPOSAL))
         refuse(&c, "proposal_votes", "it names no entry of says: expected propose { … } there");
     if (rules->lock_depth > 0 && !can_be_carried(d, TC_STEP(TC_KIND_VOTE, rules->first)))

@@ -240,17 +240,11 @@ static struct tc_justifier *create(const struct tc_protocol_env *env, tc_breach_
 
 const struct tc_justifier_ops tc_described_justifier = {
     .create = create,
-    .sent = tc_rules_sent,
-    .delivered = tc_rules_delivered,
-    .observed = tc_rules_observed,
-    .counts = tc_rules_counts,
     .undescribed = tc_rules_undescribed,
     .unexplained = tc_rules_unexplained,
     .find_misnamed = tc_rules_find_misnamed,
     .off = tc_rules_off,
     .use = tc_rules_use,
-    .unjudged = "they may rest on messages that were not understood or no longer stored, or on an unknown leader, "
-                "member or block",
     .misses_bad_certificates = true,
-    .destroy = tc_rules_destroy,
+    TC_RULES_OPS,
 };

@@ -105,5 +105,5 @@ return protocol "described-chained-hotstuff" {
   },
 
   second = function(m, c) m.digest = digest((">I8I8"):pack(m.view, m.sequence), m.parent, change_batch(c)) end,
-  rules = hotstuff {},
+  rules = hotstuff { ordered = true },
 }

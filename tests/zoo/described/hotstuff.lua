@@ -106,5 +106,6 @@ return protocol "described-hotstuff" {
     decide = quorum "commit",
     lock = "commit",
     adopts = true,
+    ordered = true,
   },
 }

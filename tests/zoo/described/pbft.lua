@@ -74,5 +74,5 @@ return protocol "described-pbft" {
   },
 
   second = function(m, c) m.digest = change_batch(c) end,
-  rules = pbft { enter = carried "view_change", reports = true, adopts = true, window = true },
+  rules = pbft { enter = carried "view_change", reports = true, adopts = true, fills = true, window = true },
 }
