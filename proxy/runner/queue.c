@@ -2,7 +2,6 @@
 
 #include <assert.h>
 
-#define TRIAGE_SHARE 5 /* triage gets one part in so many of the time */
 #define CALM_PER_JOB 3
 
 /* ---- budgets ---- */
@@ -32,7 +31,7 @@ uint64_t tc_budget_left_ns(const struct tc_budget *budget, uint64_t now_ns)
 static bool is_in_last_share(const struct tc_budget *budget, uint64_t now_ns)
 {
     for (; budget; budget = budget->parent)
-        if (find_own_left_ns(budget, now_ns) <= budget->limit_ns / TRIAGE_SHARE)
+        if (find_own_left_ns(budget, now_ns) <= budget->limit_ns / TC_QUEUE_TRIAGE_SHARE)
             return true;
     return false;
 }
@@ -99,7 +98,7 @@ static struct tc_queue_entry *choose_entry(const struct tc_test_queue *queue, ui
         return triage ? triage : other;
     if (triage->need < other->need || is_in_last_share(triage->budget, now_ns))
         return triage;
-    const bool has_time = (TRIAGE_SHARE - 1) * queue->triaged_ns <= queue->searched_ns;
+    const bool has_time = (TC_QUEUE_TRIAGE_SHARE - 1) * queue->triaged_ns <= queue->searched_ns;
     const bool has_job = 2 * queue->running_triage < queue->jobs;
     return triage->need == TC_BATCH_NEEDS_CORE && has_time && has_job ? triage : other;
 }

@@ -10,7 +10,8 @@
 
 #include <sys/queue.h>
 
-#define TC_QUEUE_JOBS_MAX 256
+#define TC_QUEUE_JOBS_MAX     256
+#define TC_QUEUE_TRIAGE_SHARE 5 /* triage gets one part in so many of the time */
 
 /* What a batch needs of the machine. */
 enum tc_batch_need {

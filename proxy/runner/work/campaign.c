@@ -373,12 +373,15 @@ static int open_directory(const struct tc_runner_request *request, struct tc_run
     json_auto_t *key = json_sprintf("%s: directory", batch->key);
     const char *earlier = tc_json_string(json_object_get(request->ledger->entries, json_string_value(key)), "dir");
     const bool is_shared = !batch->parent || (!batch->given.dir && !tc_json_has(batch->spec, "folder"));
-    const bool is_resumed = !is_shared && request->host && *earlier && access(earlier, F_OK) == 0;
+    const bool is_resumed =
+        !is_shared && (request->host || request->shards == 1) && *earlier && access(earlier, F_OK) == 0;
     int status = 0;
     if (is_resumed)
         status = tc_runner_reopen(earlier, err);
-    else if (!is_shared)
-        status = batch->given.dir ? tc_files_claim(batch->given.dir, err) : make_folder(request, batch, dir, err);
+    else if (!is_shared && !batch->given.dir)
+        status = make_folder(request, batch, dir, err);
+    else if (!is_shared && !batch->given.is_dir_made)
+        status = tc_files_claim(batch->given.dir, err);
     if (status < 0)
         return status;
     const char *above = batch->parent ? batch->parent->campaign.dir : request->dir;

@@ -78,6 +78,7 @@ struct tc_test_batch {
 
     /* Of a nested source. Without `dir` it gets OUT/FOLDER/TIME-SEED if its spec has `folder`, else its parent's. */
     const char *dir;
+    bool is_dir_made; /* by an earlier batch, so its files stay */
     json_t *withheld; /* the secret values, by the words that stand for them; NULL: as its parent */
 
     /* A nested source hands these on to its batches. It adds its rank to theirs. */
