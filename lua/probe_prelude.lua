@@ -1,6 +1,6 @@
 -- The frame of probes: makes an attack of `probe "name" { … }`, which asks one question after the other.
 --
--- `turncoat probe` reads two tables from the run (proxy/commands/probe/answers.c): "probe.question" before a question,
+-- proxy/runner/sources/probe/answers.c reads two tables from the run: "probe.question" before a question,
 -- and "probe.answer" after it. probes/lib/experiment.lua adds "probe.experiment" when an experiment begins, and
 -- "probe.doubt" at the moment of the invalid message. The tables are attached to notes in observations.jsonl. The texts
 -- of these notes are only shown.

@@ -1,6 +1,6 @@
 /* Arbitrary bytes as a map of reactions. It is refused as a usage error, or can be written and read again. */
 #define _GNU_SOURCE
-#include "proxy/commands/probe/map_file.h"
+#include "proxy/runner/sources/probe/map_file.h"
 
 #include <stdlib.h>
 #include <unistd.h>

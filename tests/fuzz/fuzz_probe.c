@@ -1,9 +1,12 @@
 /* Arbitrary bytes as the files that `turncoat probe` and `turncoat report` read. The first line is a result.json, of a
  * run and of a probe; the others are the run's observations.jsonl. */
 #define _GNU_SOURCE
-#include "proxy/commands/probe/probe.h"
+#include "proxy/runner/sources/probe/probe.h"
 #include "reports/document/write.h"
 #include "reports/out.h"
+#include "reports/result/probe_verdict.h"
+#include "reports/result/result.h"
+#include "reports/result_read.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,21 +37,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char dir[] = "/tmp/tc-fuzz-probe-XXXXXX";
     const uint8_t *end = size > 0 ? memchr(data, '\n', size) : NULL;
-    struct tc_probe_outcome outcome;
     if (!end || !mkdtemp(dir))
         return 0;
     const size_t first = (size_t)(end - data);
     write_part(dir, "result.json", data, first);
     write_part(dir, "observations.jsonl", end, size - first);
-    tc_probe_read_outcome(dir, 0, "", &outcome);
-    tc_probe_remove_run(dir, "");
+    const struct tc_job_run run = {.result = tc_result_read(dir, &(struct tc_error){0})};
+    json_auto_t *outcome = tc_probe_read_answers(dir, &run);
+    json_decref(run.result);
+    tc_files_discard(dir);
     json_t *result = json_loadb((const char *)data, first, 0, NULL);
     if (json_is_object(result)) {
         if (!tc_result_has_tests(result))
-            json_object_set(result, "questions", outcome.answers);
+            json_object_set(result, "questions", json_object_get(outcome, "answers"));
         render_result(result);
     }
     json_decref(result);
-    tc_probe_outcome_free(&outcome);
     return 0;
 }

@@ -1,5 +1,5 @@
 /* When an answer that differs from the map counts as a change, and what a new map keeps. */
-#include "proxy/commands/probe/map.h"
+#include "proxy/runner/sources/probe/map.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,25 +24,23 @@ static json_t *make_cell(const char *field, const char *variant, const char *ans
 static void follow(const struct course *course)
 {
     json_t *base = json_pack("[o]", make_cell("-", "count", "2"));
-    struct tc_map_track track = {.scene = "steady", .cells = json_object(), .reports = json_object()};
+    json_auto_t *outcome = json_object(), *given = json_pack("{s:O}", "base", base);
     if (course->before)
         json_array_append_new(base, make_cell("view", "+1", course->before));
-    tc_map_load_base(&track, &(struct tc_map_request){.base = base});
-    for (track.stage = TC_MAP_FIRST; track.stage < TC_MAP_FINDINGS; track.stage++) {
-        const char *answer = course->answers[track.stage - TC_MAP_FIRST];
-        json_t *reports = json_pack("{s:{s:s}}", TC_MAP_COUNT_KEY, "answer", "2");
+    struct tc_map_type type = tc_map_open_type(NULL, json_array_get(base, 0), given);
+    for (; type.stage < TC_MAP_STAGES; type.stage++) {
+        const char *answer = course->answers[type.stage];
+        json_object_set_new(type.reports, TC_MAP_COUNT_KEY, json_pack("{s:s}", "answer", "2"));
         if (answer)
-            json_object_set_new(reports, KEY, json_pack("{s:s}", "answer", answer));
-        json_object_set_new(track.reports, "vote", reports);
-        tc_map_settle_stage(&track);
+            json_object_set_new(type.reports, KEY, json_pack("{s:s}", "answer", answer));
+        tc_map_settle_stage(&type);
     }
-    json_t *cells = json_pack("[O]", tc_map_cell(&track, "vote", KEY)), *kept = tc_map_list_kept(cells);
+    json_t *cells = json_pack("[O]", tc_map_cell(&type, KEY)), *kept = tc_map_list_kept(cells);
     assert_string_equal(tc_json_string(json_array_get(cells, 0), "status"), course->status);
     assert_string_equal(tc_json_string(json_array_get(kept, 0), "answer"), course->kept);
     json_decref(kept);
     json_decref(cells);
-    json_decref(track.cells);
-    json_decref(track.reports);
+    tc_map_close_type(&type, outcome);
     json_decref(base);
 }
 

@@ -1,7 +1,7 @@
 /* The file of a map of reactions: its text, what editors may do to it, and how a damaged one is refused. */
 #define _GNU_SOURCE
 #include "proxy/base/random.h"
-#include "proxy/commands/probe/map_file.h"
+#include "proxy/runner/sources/probe/map_file.h"
 #include "reports/out.h"
 
 #include <setjmp.h>

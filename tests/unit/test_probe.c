@@ -1,12 +1,16 @@
 /* `turncoat probe` without a cluster: what is read from a run's files, how questions are asked again or left out (a
- * shell script stands for the runs), and the verdict and reports of a result. */
+ * function stands for the runs), and the verdict and reports of a result. */
 #define _GNU_SOURCE
-#include "proxy/commands/probe/probe.h"
+#include "proxy/runner/sources/probe/probe.h"
+#include "proxy/runner/work/runner.h"
 #include "reports/document/write.h"
 #include "reports/findings/known.h"
 #include "reports/out.h"
+#include "reports/result/probe_verdict.h"
+#include "reports/result/result.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,6 +59,20 @@ static const char *join(const json_t *list, const char *key)
 
 /* ---- one run ---- */
 
+/* Returns the outcome, which is valid until the next call. */
+static const json_t *read_run(const char *observations, const char *result, int exit_code)
+{
+    static json_t *outcome;
+    struct tc_job_run run = {exit_code, result ? json_loads(result, 0, NULL) : NULL, ""};
+    if (!result)
+        strcpy(run.error, "it failed\ntraceback");
+    write_file("observations.jsonl", observations);
+    json_decref(outcome);
+    outcome = tc_probe_read_answers(dir, &run);
+    json_decref(run.result);
+    return outcome;
+}
+
 static void test_answers_are_overruled_by_what_else_happened(void **state)
 {
     static const struct {
@@ -84,58 +102,39 @@ static void test_answers_are_overruled_by_what_else_happened(void **state)
         {ASKED(10, "perhaps"), CLEAN, 0, "perhaps", "", ""},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct tc_probe_outcome outcome;
-        write_file("observations.jsonl", rows[i].observations);
-        write_file("result.json", rows[i].result);
-        tc_probe_read_outcome(dir, rows[i].exit_code, rows[i].result ? "" : "it failed\ntraceback", &outcome);
-        assert_string_equal(join(outcome.answers, "answer"), rows[i].answers);
-        assert_string_equal(join(outcome.answers, "detail"), rows[i].details);
-        assert_string_equal(join(outcome.findings, "violation"), rows[i].findings);
-        assert_string_equal(outcome.error, "");
-        tc_probe_outcome_free(&outcome);
+        const json_t *outcome = read_run(rows[i].observations, rows[i].result, rows[i].exit_code);
+        assert_string_equal(join(json_object_get(outcome, "answers"), "answer"), rows[i].answers);
+        assert_string_equal(join(json_object_get(outcome, "answers"), "detail"), rows[i].details);
+        assert_string_equal(join(json_object_get(outcome, "violations"), "violation"), rows[i].findings);
     }
-}
-
-static struct tc_probe_outcome read_run(const char *observations, const char *result)
-{
-    struct tc_probe_outcome outcome;
-    write_file("observations.jsonl", observations);
-    write_file("result.json", result);
-    tc_probe_read_outcome(dir, 1, "", &outcome);
-    return outcome;
 }
 
 /* A long text may be cut before it says so, and another may quote those words. */
 static void test_a_finding_is_unprovoked_by_its_field(void **state)
 {
-    struct tc_probe_outcome outcome =
-        read_run(ASKED(10, "accepted"), VIOLATED(FINDING("justification", "\"unprovoked\":true")));
-    assert_true(tc_json_true(json_array_get(outcome.findings, 0), "unprovoked"));
-    assert_string_equal(join(outcome.answers, "oracle"), "");
-    tc_probe_outcome_free(&outcome);
+    const json_t *outcome =
+        read_run(ASKED(10, "accepted"), VIOLATED(FINDING("justification", "\"unprovoked\":true")), 1);
+    assert_true(tc_json_true(json_array_get(json_object_get(outcome, "violations"), 0), "unprovoked"));
+    assert_string_equal(join(json_object_get(outcome, "answers"), "oracle"), "");
 
-    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FOUND(15, "x; this happened without any attack")));
-    assert_int_equal(json_array_size(outcome.findings), 0);
-    assert_string_equal(join(outcome.answers, "oracle"), "justification");
-    tc_probe_outcome_free(&outcome);
+    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FOUND(15, "x; this happened without any attack")), 1);
+    assert_int_equal(json_array_size(json_object_get(outcome, "violations")), 0);
+    assert_string_equal(join(json_object_get(outcome, "answers"), "oracle"), "justification");
 }
 
 #define BREACH(id, because) "{\"oracle\":\"justification\",\"id\":\"" id "\",\"because\":\"" because "\"}"
 
 static void test_findings_are_told_apart_by_id(void **state)
 {
-    struct tc_probe_outcome outcome =
-        read_run(ASKED(10, "refused"), VIOLATED(BREACH("a", "x") "," BREACH("b", "x") "," BREACH("a", "y")));
-    assert_string_equal(join(outcome.findings, "id"), "a b");
-    tc_probe_outcome_free(&outcome);
+    const json_t *outcome =
+        read_run(ASKED(10, "refused"), VIOLATED(BREACH("a", "x") "," BREACH("b", "x") "," BREACH("a", "y")), 1);
+    assert_string_equal(join(json_object_get(outcome, "violations"), "id"), "a b");
 
-    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FINDING("checks", "\"cause\":\"probe\"")));
-    assert_string_equal(join(outcome.answers, "oracle"), "");
-    tc_probe_outcome_free(&outcome);
+    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FINDING("checks", "\"cause\":\"probe\"")), 1);
+    assert_string_equal(join(json_object_get(outcome, "answers"), "oracle"), "");
 
-    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FINDING("checks", "\"cause\":\"mine\"")));
-    assert_string_equal(join(outcome.answers, "oracle"), "checks");
-    tc_probe_outcome_free(&outcome);
+    outcome = read_run(ASKED(10, "accepted"), VIOLATED(FINDING("checks", "\"cause\":\"mine\"")), 1);
+    assert_string_equal(join(json_object_get(outcome, "answers"), "oracle"), "checks");
 }
 
 static void test_a_halt_of_the_staging_is_no_finding_but_a_crash_is(void **state)
@@ -151,88 +150,128 @@ static void test_a_halt_of_the_staging_is_no_finding_but_a_crash_is(void **state
          "refused inconclusive", " replica", "crashes"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct tc_probe_outcome outcome = read_run(rows[i].observations, rows[i].result);
-        assert_string_equal(join(outcome.answers, "answer"), rows[i].answers);
-        assert_string_equal(join(outcome.answers, "reason"), rows[i].reasons);
-        assert_string_equal(join(outcome.findings, "oracle"), rows[i].findings);
-        tc_probe_outcome_free(&outcome);
+        const json_t *outcome = read_run(rows[i].observations, rows[i].result, 1);
+        assert_string_equal(join(json_object_get(outcome, "answers"), "answer"), rows[i].answers);
+        assert_string_equal(join(json_object_get(outcome, "answers"), "reason"), rows[i].reasons);
+        assert_string_equal(join(json_object_get(outcome, "violations"), "oracle"), rows[i].findings);
     }
 }
 
 static void test_a_failed_question_hides_no_fork_or_crash(void **state)
 {
     static const char result[] = VIOLATED(FOUND(12, "x") "," FINDING("agreement", "\"cause\":\"fork\"") "," CRASH);
-    struct tc_probe_outcome outcome = read_run(ASKED(10, "accepted"), result);
-    assert_string_equal(join(outcome.findings, "id"), "agreement/x crashes/x");
-    tc_probe_outcome_free(&outcome);
+    const json_t *outcome = read_run(ASKED(10, "accepted"), result, 1);
+    assert_string_equal(join(json_object_get(outcome, "violations"), "id"), "agreement/x crashes/x");
 
-    outcome = read_run(DOUBTED(10) PANIC(15, "\"node\":2"), result);
-    assert_string_equal(join(outcome.answers, "id"), "crashes/x");
-    assert_string_equal(join(outcome.findings, "id"), "agreement/x");
-    tc_probe_outcome_free(&outcome);
-}
-
-static void test_a_run_without_a_question_is_an_error(void **state)
-{
-    struct tc_probe_outcome outcome;
-    write_file("observations.jsonl", ANSWERED(10, "refused", ""));
-    write_file("result.json", CLEAN);
-    tc_probe_read_outcome(dir, 69, "node 2 does not start", &outcome);
-    assert_int_equal(json_array_size(outcome.answers), 0);
-    assert_string_equal(outcome.error, "node 2 does not start");
-    tc_probe_outcome_free(&outcome);
+    outcome = read_run(DOUBTED(10) PANIC(15, "\"node\":2"), result, 1);
+    assert_string_equal(join(json_object_get(outcome, "answers"), "id"), "crashes/x");
+    assert_string_equal(join(json_object_get(outcome, "violations"), "id"), "agreement/x");
 }
 
 /* ---- lanes ---- */
 
-/* Gets the answers as $0, a letter for each question: r, a, s and i as their words; S and I: stuck and inconclusive
- * only after another question; d and t: accepted and stuck by a doubtful message; D and T: also without it; h: open and
- * hopeless; k: as t, but its control run interrupts the probe. The options of the run follow. */
-#define PRINT_QUESTION "printf '" QUESTION(1) "'"
-#define PRINT_DOUBT    "printf '" TABLE(1, "doubt", "") "'"
-#define PRINT_ANSWER   "printf '" ANSWERED(1, "%s", "%s") "'"
-static const char fake_run[] =
-    "mkdir -p \"$6\"; cd \"$6\"; echo '{}' >result.json; later=\n"
-    "for q in $(echo \"${4#ask=}\" | tr , ' '); do\n"
-    "  letter=$(echo \"$0\" | cut -c$q) more=; " PRINT_QUESTION "\n"
-    "  case $letter in [dDtTk]) " PRINT_DOUBT ";; esac\n"
-    "  case $letter${10} in [dt]control=$q) letter=r;; kcontrol=$q) kill -INT $TC_TEST_PROBE; exec sleep 99;; esac\n"
-    "  case $letter$later in [adD]*) w=accepted;; [stTk]*|S+) w=stuck;; i*|I+) w=inconclusive;;\n"
-    "    h*) w=inconclusive more=',\"reason\":\"description\",\"hopeless\":true';; *) w=refused;; esac\n"
-    "  " PRINT_ANSWER " $w $more\n"
-    "  [ $w = refused ] || break; later=+\n"
-    "done >observations.jsonl\n";
+static const char *letters;
+static json_t *plan;
 
-static struct tc_probe_plan plan;
-
-/* Makes a plan with a question for each letter, named "a", "b", … */
-static void make_plan(const char *letters)
+/* The rest of the option's first value that begins with the prefix, or "". */
+static const char *find_value(const json_t *words, const char *option, const char *prefix)
 {
-    plan = (struct tc_probe_plan){.files = {{.name = "p", .path = "p.lua", .operand = "p"}}, .file_count = 1};
-    plan.items = calloc(strlen(letters), sizeof *plan.items);
-    assert_non_null(plan.items);
-    for (uint32_t i = 0; letters[i]; i++)
-        plan.items[plan.item_count++] =
-            (struct tc_probe_item){.question = {.name = {(char)('a' + i)}, .number = i + 1}, .unless = TC_PROBE_NONE};
+    for (size_t i = 1; i < json_array_size(words); i++) {
+        const char *word = json_string_value(json_array_get(words, i));
+        if (strcmp(json_string_value(json_array_get(words, i - 1)), option) == 0 &&
+            strncmp(word, prefix, strlen(prefix)) == 0)
+            return word + strlen(prefix);
+    }
+    return "";
 }
 
-/* The result, released by the caller. Frees the plan. */
-static json_t *ask(const char *letters, uint32_t jobs, bool can_renew)
+static const char *choose_answer(char letter, bool is_later)
 {
-    const struct tc_probe_request request = {.program = "/bin/sh",
-                                             .dir = dir,
-                                             .run_words = {"sh", "-c", fake_run, letters},
-                                             .run_word_count = 4,
-                                             .repeat_with = "--seed 1",
-                                             .waived = "p/z",
-                                             .required = "y",
-                                             .jobs = jobs,
-                                             .can_renew = can_renew,
-                                             .can_repeat = can_renew};
-    json_t *result = json_object();
-    assert_int_equal(tc_probe_ask(&request, &plan, result), strchr(letters, 'k') ? 130 : 0);
-    tc_probe_plan_free(&plan);
-    tc_probe_remove_run(dir, "runs");
+    if (strchr("adD", letter))
+        return "accepted";
+    if (strchr("stTk", letter) || (letter == 'S' && is_later))
+        return "stuck";
+    return strchr("ih", letter) || (letter == 'I' && is_later) ? "inconclusive" : "refused";
+}
+
+/* Has a letter for each question: r, a, s and i as their words; S and I: stuck and inconclusive only after another
+ * question; d and t: accepted and stuck by a doubtful message; D and T: also without it; h: open and hopeless; k: as t,
+ * but its control run interrupts the probe; x: the cluster does not start. */
+static int fake_run(const json_t *words)
+{
+    TC_AUTO(tc_buf) notes = {0};
+    json_auto_t *result = json_object();
+    const char *run_dir = find_value(words, "--run-dir", ""), *answer = "refused";
+    const long control = strtol(find_value(words, "--arg", "control="), NULL, 10);
+    for (char *at = (char *)find_value(words, "--arg", "ask="); *at && strcmp(answer, "refused") == 0;
+         at += *at == ',') {
+        const long number = strtol(at, &at, 10);
+        const char letter = letters[number - 1];
+        if (letter == 'x')
+            return 69;
+        if (letter == 'k' && number == control && kill(getppid(), SIGINT) == 0)
+            while (!tc_job_is_stopped())
+                usleep(1000);
+        answer = number == control && strchr("dt", letter) ? "refused" : choose_answer(letter, notes.len > 0);
+        tc_buf_format(&notes, QUESTION(1) "%s" ANSWERED(1, "%s", "%s"),
+                      strchr("dDtTk", letter) ? TABLE(1, "doubt", "") : "", answer,
+                      letter == 'h' ? ",\"reason\":\"description\",\"hopeless\":true" : "");
+    }
+    struct tc_error err = {0};
+    return tc_files_claim(run_dir, &err) < 0 || tc_out_file(run_dir, "observations.jsonl", &notes, &err) < 0 ||
+                   tc_json_save(run_dir, "result.json", result, &err) < 0
+               ? 70
+               : 0;
+}
+
+/* Makes a plan with a question for each letter, named "a", "b", … */
+static void make_plan(const char *given)
+{
+    letters = given;
+    plan = json_array();
+    for (int i = 0; letters[i]; i++)
+        json_array_append_new(plan, json_pack("{ss ss ss so so}", "probe", "p", "operand", "p", "text", "", "name",
+                                              json_sprintf("%c", 'a' + i), "number", json_sprintf("%d", i + 1)));
+}
+
+static void set_member(size_t question, const char *key, json_t *value)
+{
+    tc_json_set(json_array_get(plan, question), key, value);
+}
+
+/* The result of this shard, released by the caller. */
+static json_t *ask_shard(uint32_t jobs, bool can_renew, uint32_t shard, uint32_t shards)
+{
+    static const struct tc_test_source *const sources[] = {&tc_probe_source, NULL};
+    static const struct tc_host host = {.run = fake_run};
+    struct tc_test_ledger ledger = {0};
+    struct tc_error err = {0};
+    bool is_interrupted;
+    json_auto_t *spec = json_pack("{ss sO s{s[] s[]} s[s] ss ss ss sb sb}", "source", "probe", "questions", plan,
+                                  "result", "findings", "notes", "words", "run", "repeat_with", "--seed 1", "waived",
+                                  "p/z", "required", "y", "can_renew", can_renew, "can_repeat", can_renew);
+    const struct tc_runner_request request = {.sources = sources,
+                                              .host = &host,
+                                              .spec = spec,
+                                              .ledger = &ledger,
+                                              .dir = dir,
+                                              .out_dir = dir,
+                                              .jobs = jobs,
+                                              .shard = shard,
+                                              .shards = shards,
+                                              .is_quiet = true};
+    json_t *result = tc_runner_play(&request, &is_interrupted, &err);
+    assert_non_null(result);
+    assert_int_equal(tc_json_integer(result, "exit") == 130, strchr(letters, 'k') != NULL);
+    tc_files_discard_contents(dir);
+    return result;
+}
+
+/* The same for the whole probe. Frees the plan. */
+static json_t *ask(uint32_t jobs, bool can_renew)
+{
+    json_t *result = ask_shard(jobs, can_renew, 0, 1);
+    json_decref(plan);
     return result;
 }
 
@@ -244,14 +283,14 @@ static const char *get_member(const json_t *result, size_t question, const char 
 static void test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster(void **state)
 {
     make_plan("rsSIir");
-    json_t *result = ask("rsSIir", 1, true);
+    json_t *result = ask(1, true);
     assert_string_equal(join(json_object_get(result, "questions"), "answer"),
                         "refused stuck refused refused inconclusive refused");
     assert_string_equal(get_member(result, 1, "repeat"), "turncoat probe p --ask b --seed 1");
     json_decref(result);
 
     make_plan("rrSa");
-    result = ask("rrSa", 1, true);
+    result = ask(1, true);
     assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused refused stuck accepted");
     assert_string_equal(get_member(result, 2, "repeat"), "turncoat probe p --ask a,b,c --require c --seed 1");
     assert_string_equal(get_member(result, 3, "repeat"), "turncoat probe p --ask d --seed 1");
@@ -262,7 +301,7 @@ static void test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster(voi
 static void test_a_finding_stands_only_if_its_control_run_lacks_it(void **state)
 {
     make_plan("rdDtTr");
-    json_t *result = ask("rdDtTr", 1, true);
+    json_t *result = ask(1, true);
     const json_t *questions = json_object_get(result, "questions");
     assert_string_equal(join(questions, "answer"), "refused accepted inconclusive stuck inconclusive refused");
     assert_string_equal(join(questions, "reason"), "  turncoat  turncoat ");
@@ -271,7 +310,7 @@ static void test_a_finding_stands_only_if_its_control_run_lacks_it(void **state)
     json_decref(result);
 
     make_plan("D"); /* a cluster that runs already has no second run */
-    result = ask("D", 1, false);
+    result = ask(1, false);
     assert_string_equal(get_member(result, 0, "answer"), "accepted");
     assert_int_equal(tc_json_integer(result, "runs"), 1);
     json_decref(result);
@@ -282,8 +321,8 @@ static void test_a_known_finding_is_not_examined(void **state)
     static const int runs[] = {4, 2}; /* with its control run and its run alone, and without them */
     for (size_t i = 0; i < 2; i++) {
         make_plan("rdr");
-        strcpy(plan.items[1].question.name, "old");
-        json_t *result = ask("rdr", 1, true);
+        set_member(1, "name", json_string("old"));
+        json_t *result = ask(1, true);
         assert_string_equal(join(json_object_get(result, "questions"), "answer"), "refused accepted refused");
         assert_int_equal(tc_json_integer(result, "runs"), runs[i]);
         json_decref(result);
@@ -293,11 +332,8 @@ static void test_a_known_finding_is_not_examined(void **state)
 
 static void test_an_interrupt_keeps_an_unconfirmed_finding(void **state)
 {
-    char pid[16];
-    snprintf(pid, sizeof pid, "%d", getpid());
-    setenv("TC_TEST_PROBE", pid, 1);
     make_plan("rkr");
-    json_t *result = ask("rkr", 1, true);
+    json_t *result = ask(1, true);
     const json_t *questions = json_object_get(result, "questions");
     assert_string_equal(join(questions, "answer"), "refused stuck not asked");
     assert_true(tc_json_true(json_array_get(questions, 1), "unconfirmed"));
@@ -307,7 +343,7 @@ static void test_an_interrupt_keeps_an_unconfirmed_finding(void **state)
 static void test_a_hopeless_question_ends_its_lane_with_its_reason(void **state)
 {
     make_plan("hrr");
-    json_t *result = ask("hrr", 1, true);
+    json_t *result = ask(1, true);
     assert_string_equal(join(json_object_get(result, "questions"), "answer"), "inconclusive not asked not asked");
     assert_string_equal(join(json_object_get(result, "questions"), "reason"), "description description description");
     assert_int_equal(tc_json_integer(result, "runs"), 1);
@@ -316,13 +352,13 @@ static void test_a_hopeless_question_ends_its_lane_with_its_reason(void **state)
 
 static void test_a_question_waits_for_the_one_that_it_depends_on(void **state)
 {
-    static const char letters[] = "arrrrrrrrrrrrrrrrrrrrrrrrr"; /* three lanes; the last question is waived */
+    static const char many[] = "arrrrrrrrrrrrrrrrrrrrrrrrr"; /* three lanes; the last question is waived */
     for (uint32_t jobs = 1; jobs <= 3; jobs += 2) {
-        make_plan(letters);
-        plan.items[13].unless = 0;
-        plan.items[14].unless = 1;
-        plan.items[24].unless = 13;
-        json_t *result = ask(letters, jobs, true);
+        make_plan(many);
+        set_member(13, "unless", json_integer(0));
+        set_member(14, "unless", json_integer(1));
+        set_member(24, "unless", json_integer(13));
+        json_t *result = ask(jobs, true);
         assert_string_equal(get_member(result, 13, "detail"), "a was accepted");
         assert_string_equal(get_member(result, 24, "detail"), "a was accepted");
         assert_string_equal(get_member(result, 24, "answer"), "inconclusive"); /* it is required */
@@ -333,12 +369,39 @@ static void test_a_question_waits_for_the_one_that_it_depends_on(void **state)
     }
 }
 
+static void test_shards_keep_dependent_questions_together(void **state)
+{
+    size_t sizes[2];
+    make_plan("arrr");
+    for (size_t i = 0; i < 4; i++)
+        set_member(i, "is_alone", json_true());
+    set_member(2, "unless", json_integer(0));
+    for (uint32_t shard = 0; shard < 2; shard++) {
+        json_auto_t *result = ask_shard(1, true, shard, 2);
+        const json_t *questions = json_object_get(result, "questions");
+        sizes[shard] = json_array_size(questions);
+        assert_string_equal(join(questions, "answer"), sizes[shard] == 1 ? "refused" : "accepted refused skipped");
+    }
+    assert_int_equal(sizes[0] + sizes[1], 4);
+    json_decref(plan);
+}
+
+static void test_a_run_without_a_question_ends_the_probe(void **state)
+{
+    make_plan("xr");
+    set_member(0, "is_alone", json_true());
+    json_auto_t *result = ask(1, true);
+    assert_string_equal(join(json_object_get(result, "questions"), "answer"), "not asked not asked");
+    assert_int_equal(tc_json_integer(result, "exit"), 69);
+    assert_non_null(strstr(tc_json_string(result, "error"), "result.json"));
+}
+
 static void test_a_running_cluster_is_not_asked_after_a_finding(void **state)
 {
     make_plan("rrrar");
-    plan.items[0].question.restarts = true;
-    plan.items[1].question.is_alone = true;
-    json_t *result = ask("rrrar", 1, false);
+    set_member(0, "restarts", json_true());
+    set_member(1, "is_alone", json_true());
+    json_t *result = ask(1, false);
     assert_string_equal(join(json_object_get(result, "questions"), "answer"),
                         "not asked not asked refused accepted not asked");
     assert_non_null(strstr(get_member(result, 4, "detail"), "cannot renew it after d"));
@@ -412,7 +475,7 @@ static int make_dir(void **state)
 
 static int remove_dir(void **state)
 {
-    tc_probe_remove_run(dir, "");
+    tc_files_discard(dir);
     return 0;
 }
 
@@ -423,7 +486,8 @@ int main(void)
         cmocka_unit_test(test_a_finding_is_unprovoked_by_its_field),
         cmocka_unit_test(test_findings_are_told_apart_by_id),
         cmocka_unit_test(test_a_halt_of_the_staging_is_no_finding_but_a_crash_is),
-        cmocka_unit_test(test_a_run_without_a_question_is_an_error),
+        cmocka_unit_test(test_a_run_without_a_question_ends_the_probe),
+        cmocka_unit_test(test_shards_keep_dependent_questions_together),
         cmocka_unit_test(test_stuck_and_open_questions_are_asked_again_on_a_fresh_cluster),
         cmocka_unit_test(test_a_finding_stands_only_if_its_control_run_lacks_it),
         cmocka_unit_test(test_a_hopeless_question_ends_its_lane_with_its_reason),

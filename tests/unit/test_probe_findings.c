@@ -1,5 +1,6 @@
 /* The identities of a probe's findings, its verdict without them, and what the map does with a finding. */
-#include "proxy/commands/probe/map.h"
+#include "proxy/runner/sources/probe/map.h"
+#include "reports/result/probe_verdict.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -89,33 +90,22 @@ static void test_a_provoked_crash_has_one_mix_in_each_form(void **state)
     }
 }
 
-static struct tc_map_track make_track(const char *reports)
+static struct tc_map_type make_type(const char *reports)
 {
-    return (struct tc_map_track){.scene = "steady",
-                                 .stage = TC_MAP_FIRST,
-                                 .cells = json_object(),
-                                 .reports = parse(reports),
-                                 .found = json_array()};
-}
-
-static void free_track(struct tc_map_track *track)
-{
-    json_decref(track->cells);
-    json_decref(track->reports);
-    json_decref(track->found);
+    return (struct tc_map_type){.scene = "steady", .name = "vote", .cells = json_object(), .reports = parse(reports)};
 }
 
 #define CRASH(variant, id) "'view\\t" variant "':{'answer':'crashes','finding':'crash','id':'" id "'}"
 
 static void test_an_interrupted_map_keeps_each_distinct_crash(void **state)
 {
-    struct tc_map_track track =
-        make_track("{'vote':{" CRASH("+1", "x") "," CRASH("-1", "y") "," CRASH("large", "x") "}}");
-    tc_map_close_cells(&track);
-    assert_int_equal(json_array_size(track.found), 2);
-    assert_int_equal(tc_json_integer(json_array_get(track.found, 0), "count"), 2);
-    assert_true(tc_json_true(json_array_get(track.found, 1), "unconfirmed"));
-    free_track(&track);
+    struct tc_map_type type = make_type("{" CRASH("+1", "x") "," CRASH("-1", "y") "," CRASH("large", "x") "}");
+    json_auto_t *outcome = json_object();
+    tc_map_close_type(&type, outcome);
+    const json_t *found = json_object_get(outcome, "found");
+    assert_int_equal(json_array_size(found), 2);
+    assert_int_equal(tc_json_integer(json_array_get(found, 0), "count"), 2);
+    assert_true(tc_json_true(json_array_get(found, 1), "unconfirmed"));
 }
 
 static void test_only_a_stricter_answer_counts_as_a_fix(void **state)
@@ -134,26 +124,27 @@ static void test_only_a_stricter_answer_counts_as_a_fix(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char reports[80];
-        snprintf(reports, sizeof reports, "{'vote':{'view\\t+1':{'answer':'%s'}}}", rows[i].answer);
-        struct tc_map_track track = make_track(reports);
-        json_t *cell = tc_map_cell(&track, "vote", "view\t+1");
+        snprintf(reports, sizeof reports, "{'view\\t+1':{'answer':'%s'}}", rows[i].answer);
+        struct tc_map_type type = make_type(reports);
+        json_auto_t *outcome = json_object();
+        json_t *cell = tc_map_cell(&type, "view\t+1");
         tc_json_set(cell, "before", json_string(rows[i].before));
-        track.allows_fixes = rows[i].allows_fixes;
-        tc_map_settle_stage(&track);
+        type.allows_fixes = rows[i].allows_fixes;
+        tc_map_settle_stage(&type);
         assert_string_equal(tc_json_string(cell, "status"), rows[i].is_fix ? "skipped" : "");
-        free_track(&track);
+        tc_map_close_type(&type, outcome);
     }
 }
 
 static void test_a_command_can_name_any_cell(void **state)
 {
     static const char name[] = "lost:a%3ab:c%2c%25:zero:crashes";
-    const struct tc_probe_request probe = {.dir = "absent", .repeat_with = ""};
     struct tc_error err = {0};
     json_t *part;
     assert_int_equal(tc_map_parse_part(name, &part, &err), 0);
     assert_string_equal(tc_json_string(part, "field"), "c,%");
-    tc_map_set_repeat(&(struct tc_map_request){.probe = &probe}, part, true);
+    tc_json_set(part, "attack", json_string("attacks/a.lua"));
+    tc_map_set_repeat(NULL, part);
     assert_non_null(strstr(tc_json_string(part, "repeat"), name));
     json_decref(part);
 }

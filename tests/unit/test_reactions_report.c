@@ -2,8 +2,8 @@
  * golden/reactions.json. */
 #define _GNU_SOURCE
 #include "proxy/commands/gate/gate.h"
-#include "proxy/commands/gate/probe_verdict.h"
 #include "reports/document/write.h"
+#include "reports/result/probe_verdict.h"
 #include "reports/result/reactions.h"
 #include "reports/result_read.h"
 #include "result_fixture.h"

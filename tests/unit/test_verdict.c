@@ -2,10 +2,10 @@
  * pass. It is tested on the parts themselves, and on the results of gates, probes and hunts. */
 #include "proxy/base/fault_kinds.h"
 #include "proxy/base/random.h"
-#include "proxy/commands/gate/probe_verdict.h"
 #include "proxy/commands/gate/result.h"
 #include "proxy/commands/hunt/result.h"
 #include "proxy/runner/verdict.h"
+#include "reports/result/probe_verdict.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

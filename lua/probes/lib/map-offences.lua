@@ -65,7 +65,7 @@ function offences.judge(c, job, cell, sent)
   local traitors = lists.keys(sent and sent.keys or {})
   cell.traitors = #traitors
   cell.tolerated = not scene.has_correct(c, traitors) and not (sent and sent.keys[cell.replica])
-  if cell.answer == "blocks" then cell.suffices = job.habits.count == 1 end -- for proxy/commands/probe/harm.c
+  if cell.answer == "blocks" then cell.suffices = job.habits.count == 1 end -- for proxy/runner/sources/probe/harm.c
   if cell.answer == "crashes" then
     cell.finding = cell.key == "-\trestart" and "restart" or "crash"
   elseif cell.answer == "accepted" and select(2, variants.split(cell.key)):find "&" then

@@ -1,5 +1,5 @@
 -- The attack that asks cells of the map of reactions in one life of a cluster. `turncoat probe` writes a file for each
--- run (proxy/commands/probe/map_run.c), which calls this module with a plan:
+-- run (proxy/runner/sources/probe/map_run.c), which calls this module with a plan:
 --
 --   return probe.use "reactions" { scene = "lost", jobs = { { type = "NewView", expected = { … } } } }
 --

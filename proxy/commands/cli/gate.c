@@ -6,8 +6,8 @@
 #include "proxy/commands/gate/running.h"
 
 #include "proxy/base/virtual.h"
-#include "proxy/commands/probe/map_file.h"
 #include "proxy/run/run.h"
+#include "proxy/runner/sources/probe/map_file.h"
 #include "reference/replica/bugs.h"
 #include "reports/ci/ci.h"
 #include "reports/failure.h"

@@ -84,7 +84,7 @@ static json_t *describe_words(const json_t *words, struct tc_error *err)
 {
     static tc_describe_fn *const describers[TC_COMMAND_COUNT] = {
         [TC_COMMAND_RUN] = NULL,
-        [TC_COMMAND_PROBE] = NULL,
+        [TC_COMMAND_PROBE] = tc_command_describe_probe,
         [TC_COMMAND_HUNT] = NULL,
     };
     const struct tc_arguments *a;

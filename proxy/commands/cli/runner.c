@@ -8,6 +8,7 @@
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 #include "proxy/run/run.h"
+#include "proxy/runner/sources/probe/probe.h"
 #include "proxy/runner/sources/sweep/sweep.h"
 #include "proxy/runner/work/runner.h"
 #include "reports/failure.h"
@@ -29,6 +30,7 @@
 #define INCONCLUSIVE 3
 
 static const struct tc_test_source *const sources[] = {
+    &tc_probe_source,
     &tc_sweep_source,
     NULL,
 };

@@ -3,8 +3,7 @@
 #include "map.h"
 
 #include "proxy/base/shell.h"
-#include "proxy/run/repeat.h"
-#include "reports/probe/reactions.h"
+#include "reports/result/reactions.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -82,18 +81,17 @@ static void add_part(const json_t *item, size_t words, struct tc_buf *out)
     }
 }
 
-void tc_map_set_repeat(const struct tc_map_request *request, json_t *item, bool is_alone)
+void tc_map_set_repeat(const json_t *spec, json_t *item)
 {
-    char line[TC_SHELL_LINE_MAX], path[PATH_MAX];
+    const json_t *map = json_object_get(spec, "map");
+    const bool is_alone = tc_json_has(item, "attack");
+    char line[TC_SHELL_LINE_MAX];
     TC_AUTO(tc_buf) part = {0};
     add_part(item, is_alone ? CELL_WORDS : PLACE_WORDS, &part);
     tc_shell_line(line, sizeof line, "probe", TC_MAP_NAME);
     tc_shell_option(line, sizeof line, "ask", tc_buf_get(&part));
     if (tc_reactions_is_cell(item))
-        tc_shell_option(line, sizeof line, request->base_option, tc_repeat_resolve(request->base_path, path));
-    snprintf(line + strlen(line), sizeof line - strlen(line), " %s", request->probe->repeat_with);
-    snprintf(path, sizeof path, "%s/%s", request->probe->dir, tc_json_string(item, "run"));
-    tc_repeat_name_environment(path, line, sizeof line);
-    tc_json_set(item, "repeat", tc_json_text(line));
+        tc_shell_option(line, sizeof line, tc_json_string(map, "base_option"), tc_json_string(map, "base_path"));
+    tc_json_set(item, "repeat", json_sprintf("%s %s", line, tc_json_string(spec, "repeat_with")));
     tc_json_set(item, "minimal", json_boolean(is_alone));
 }

@@ -5,7 +5,7 @@
  * runs with different seeds, both among the other variants and alone. */
 #include "map.h"
 
-#include "reports/probe/reactions.h"
+#include "reports/result/reactions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,29 +18,33 @@ static bool is_same(const json_t *a, const json_t *b, const char *name)
     return tc_json_is(a, name, tc_json_string(b, name));
 }
 
-json_t *tc_map_branch(json_t *object, const char *name)
+json_t *tc_map_cell(struct tc_map_type *type, const char *key)
 {
-    if (!json_object_get(object, name))
-        tc_json_set(object, name, json_object());
-    return json_object_get(object, name);
-}
-
-json_t *tc_map_cell(struct tc_map_track *track, const char *type, const char *key)
-{
-    json_t *cell = tc_map_branch(tc_map_branch(track->cells, type), key);
     const char *tab = strrchr(key, '\t');
-    if (json_object_size(cell) > 0)
-        return cell;
-    tc_json_set(cell, "scene", tc_json_text(track->scene));
-    tc_json_set(cell, "type", tc_json_text(type));
-    tc_json_set(cell, "field", json_stringn(key, tab ? (size_t)(tab - key) : 0));
-    tc_json_set(cell, "variant", tc_json_text(tab ? tab + 1 : key));
-    return cell;
+    if (!json_object_get(type->cells, key))
+        tc_json_set(type->cells, key,
+                    json_pack("{s:s, s:s, s:s%, s:s}", "scene", type->scene, "type", type->name, "field", key,
+                              tab ? (size_t)(tab - key) : 0, "variant", tab ? tab + 1 : key));
+    return json_object_get(type->cells, key);
 }
 
 static void add_key(const json_t *cell, struct tc_buf *out)
 {
     tc_buf_format(out, "%s\t%s", tc_json_string(cell, "field"), tc_json_string(cell, "variant"));
+}
+
+json_t *tc_map_get(const json_t *object, const json_t *item)
+{
+    TC_AUTO(tc_buf) key = {0};
+    add_key(item, &key);
+    return json_object_get(object, tc_buf_get(&key));
+}
+
+static json_t *ensure_cell(struct tc_map_type *type, const json_t *item)
+{
+    TC_AUTO(tc_buf) key = {0};
+    add_key(item, &key);
+    return tc_map_cell(type, tc_buf_get(&key));
 }
 
 static void forget_report(json_t *cell)
@@ -65,30 +69,30 @@ static void settle_as(json_t *cell, const char *status, const char *answer)
         tc_json_set(cell, "answer", tc_json_text(answer));
 }
 
-static bool is_in_part(const json_t *cell, const json_t *part)
+struct tc_map_type tc_map_open_type(const json_t *map, const json_t *tests, const json_t *given)
 {
-    if (tc_json_has(part, "answer") && !(is_same(cell, part, "field") && is_same(cell, part, "variant")))
-        return false;
-    return !part || (is_same(cell, part, "scene") && is_same(cell, part, "type"));
-}
-
-void tc_map_load_base(struct tc_map_track *track, const struct tc_map_request *request)
-{
-    track->allows_fixes = !request->updates && tc_json_true(json_array_get(request->base, 0), "provisional");
-    for (size_t i = 0; i < json_array_size(request->base); i++) {
-        const json_t *old = json_array_get(request->base, i);
-        const bool is_void = tc_json_is(old, "answer", "varies") || tc_json_is(old, "answer", "unreached");
-        if (!tc_json_is(old, "scene", track->scene) || !is_in_part(old, request->part) ||
-            (request->updates && is_void && tc_json_is(old, "variant", "count")))
-            continue;
-        TC_AUTO(tc_buf) key = {0};
-        add_key(old, &key);
-        json_t *cell = tc_map_cell(track, tc_json_string(old, "type"), tc_buf_get(&key));
+    const json_t *base = json_object_get(given, "base");
+    const json_t *part = json_object_get(map, "part");
+    const bool is_provisional = tc_json_true(json_array_get(json_object_get(map, "base"), 0), "provisional");
+    struct tc_map_type type = {.scene = tc_json_string(tests, "scene"),
+                               .name = tc_json_string(tests, "type"),
+                               .allows_fixes = is_provisional && !tc_json_true(map, "updates"),
+                               .cells = json_object(),
+                               .reports = json_object()};
+    json_object_update(type.reports, json_object_get(given, "reports"));
+    if (tc_json_has(part, "answer"))
+        ensure_cell(&type, part);
+    else
+        tc_map_cell(&type, TC_MAP_COUNT_KEY);
+    for (size_t i = 0; i < json_array_size(base); i++) {
+        const json_t *old = json_array_get(base, i);
+        json_t *cell = tc_json_has(part, "answer") ? tc_map_get(type.cells, old) : ensure_cell(&type, old);
         json_object_set(cell, "before", json_object_get(old, "answer"));
         json_object_set(cell, "line", json_object_get(old, "line"));
-        if (is_void)
+        if (cell && (tc_json_is(old, "answer", "varies") || tc_json_is(old, "answer", "unreached")))
             settle_as(cell, "same", tc_json_string(old, "answer"));
     }
+    return type;
 }
 
 /* ---- jobs ---- */
@@ -112,7 +116,8 @@ static bool has_unsettled(json_t *cells, bool must_be_old)
 
 static json_t *make_job(const char *type, bool is_closed, bool is_alone)
 {
-    return json_pack("{s:s, s:b, s:b, s:{}}", "type", type, "is_closed", is_closed, "is_alone", is_alone, "expected");
+    return json_pack("{s:s, s:b, s:b, s:{}, s:{}}", "type", type, "is_closed", is_closed, "is_alone", is_alone,
+                     "expected", "usual");
 }
 
 static bool is_alone(enum tc_map_stage stage)
@@ -131,11 +136,11 @@ static bool is_due(enum tc_map_stage stage, const json_t *cell)
     return is_unsettled(cell) && (!is_alone(stage) || (tc_json_has(cell, "before") && tc_json_has(cell, "answer")));
 }
 
-/* NULL: the stage has nothing to ask. */
-static json_t *plan_type(enum tc_map_stage stage, const char *type, json_t *cells)
+json_t *tc_map_plan_stage(const struct tc_map_type *type)
 {
-    json_t *job = make_job(type, stage != TC_MAP_FIRST, is_alone(stage)), *cell;
-    json_t *expected = json_object_get(job, "expected"), *usual = tc_map_branch(job, "usual");
+    const enum tc_map_stage stage = type->stage;
+    json_t *job = make_job(type->name, stage != TC_MAP_FIRST, is_alone(stage)), *cells = type->cells, *cell;
+    json_t *expected = json_object_get(job, "expected"), *usual = json_object_get(job, "usual");
     const bool is_whole = stage == TC_MAP_FIRST || (stage == TC_MAP_AGAIN && has_unsettled(cells, true));
     const char *key;
     json_object_foreach(cells, key, cell)
@@ -147,21 +152,10 @@ static json_t *plan_type(enum tc_map_stage stage, const char *type, json_t *cell
     tc_json_set(job, "is_learning", json_boolean(stage == TC_MAP_AGAIN && !is_whole));
     json_object_set(usual, "count", get_expected(json_object_get(cells, TC_MAP_COUNT_KEY)));
     json_object_set(usual, "genuine", get_expected(json_object_get(cells, GENUINE_KEY)));
-    if (is_whole || json_object_size(expected) > 0)
+    if (has_unsettled(cells, is_alone(stage)) && (is_whole || json_object_size(expected) > 0))
         return job;
     json_decref(job);
     return NULL;
-}
-
-void tc_map_plan_stage(struct tc_map_track *track)
-{
-    const char *type;
-    json_t *cells;
-    json_object_foreach(track->cells, type, cells)
-    {
-        if (has_unsettled(cells, is_alone(track->stage)))
-            json_array_append_new(track->jobs, plan_type(track->stage, type, cells));
-    }
 }
 
 json_t *tc_map_plan_cell(const json_t *cell)
@@ -184,14 +178,6 @@ static void take_report(json_t *cell, json_t *report)
     json_object_del(cell, "key");
 }
 
-json_t *tc_map_get_report(const struct tc_map_track *track, const json_t *item)
-{
-    TC_AUTO(tc_buf) key = {0};
-    add_key(item, &key);
-    json_t *report = json_object_get(json_object_get(track->reports, tc_json_string(item, "type")), tc_buf_get(&key));
-    return report;
-}
-
 /* Whether the answer differs from the map as it does once a check was added or a crash was fixed. Such a fix also
  * changes cells that are no findings, and nothing tells which. */
 static bool is_stricter(const json_t *cell)
@@ -206,9 +192,9 @@ static bool is_stricter(const json_t *cell)
     return had_acted && (tc_json_is(cell, "answer", "blocks") || tc_json_is(cell, "answer", "disconnects"));
 }
 
-static void settle_fix(const struct tc_map_track *track, json_t *cell)
+static void settle_fix(const struct tc_map_type *type, json_t *cell)
 {
-    if (!track->allows_fixes || !tc_json_has(cell, "before") || !tc_json_has(cell, "answer") || !is_stricter(cell))
+    if (!type->allows_fixes || !tc_json_has(cell, "before") || !tc_json_has(cell, "answer") || !is_stricter(cell))
         return;
     settle_as(cell, "skipped", NULL);
     tc_json_set(cell, "stricter", json_true());
@@ -283,107 +269,76 @@ static void drop_variants(json_t *cells)
     }
 }
 
-void tc_map_settle_stage(struct tc_map_track *track)
+void tc_map_settle_stage(struct tc_map_type *type)
 {
-    const char *type, *key;
-    json_t *cells, *item;
-    json_object_foreach(track->cells, type, cells)
+    const char *key;
+    json_t *item;
+    json_object_foreach(type->reports, key, item)
     {
-        json_t *reports = json_object_get(track->reports, type);
-        json_object_foreach(reports, key, item)
-        {
-            if (track->stage == TC_MAP_FIRST && *tc_json_string(item, "answer"))
-                tc_map_cell(track, type, key);
-        }
-        json_object_foreach(cells, key, item)
-        {
-            if (is_unsettled(item))
-                (tc_json_has(item, "before") ? settle_old : settle_new)(track->stage, item,
-                                                                        json_object_get(reports, key));
-            settle_fix(track, item);
-        }
-        drop_variants(cells);
-        if (track->stage == TC_MAP_ALONE_AGAIN)
-            settle_rest(cells);
+        if (type->stage == TC_MAP_FIRST && *tc_json_string(item, "answer"))
+            tc_map_cell(type, key);
     }
+    json_object_foreach(type->cells, key, item)
+    {
+        json_t *report = json_object_get(type->reports, key);
+        if (is_unsettled(item))
+            (tc_json_has(item, "before") ? settle_old : settle_new)(type->stage, item, report);
+        settle_fix(type, item);
+    }
+    drop_variants(type->cells);
+    if (type->stage == TC_MAP_ALONE_AGAIN)
+        settle_rest(type->cells);
+    json_object_clear(type->reports);
 }
 
 /* A replica that takes no step on the genuine message either has not refused the variant. The answer that was asked
  * for may come without its finding, as when this stall needed more traitors. */
-static bool is_conclusive(const struct tc_map_request *request, const json_t *cell, const json_t *report)
+static bool is_conclusive(const json_t *part, const json_t *report)
 {
-    if (!*tc_json_string(report, "answer"))
+    if (tc_json_is(part, "answer", "accepted") && tc_json_is(report, "answer", "survives"))
         return false;
-    if (request->is_base || tc_json_has(cell, "before"))
-        return true;
-    if (tc_json_is(request->part, "answer", "accepted") && tc_json_is(report, "answer", "survives"))
+    return !is_same(report, part, "answer") || (tc_json_has(report, "finding") && tc_json_true(report, "tolerated"));
+}
+
+bool tc_map_settle_part(struct tc_map_type *type, const json_t *part, bool is_base)
+{
+    json_t *cell = tc_map_get(type->cells, part), *report = tc_map_get(type->reports, part);
+    if (!*tc_json_string(report, "answer") || !(is_base || tc_json_has(cell, "before") || is_conclusive(part, report)))
         return false;
-    return !is_same(report, request->part, "answer") ||
-           (tc_json_has(report, "finding") && tc_json_true(report, "tolerated"));
-}
-
-static json_t *get_part_cell(struct tc_map_track *track, const json_t *part)
-{
-    TC_AUTO(tc_buf) key = {0};
-    add_key(part, &key);
-    json_t *cell = tc_map_cell(track, tc_json_string(part, "type"), tc_buf_get(&key));
-    return cell;
-}
-
-void tc_map_plan_part(struct tc_map_track *track, const json_t *part)
-{
-    json_t *job = json_deep_copy(part);
-    json_object_set(job, "before", json_object_get(get_part_cell(track, part), "before"));
-    json_array_append_new(track->jobs, job);
-}
-
-json_t *tc_map_settle_part(struct tc_map_track *track, const struct tc_map_request *request)
-{
-    json_t *cell = get_part_cell(track, request->part), *report = tc_map_get_report(track, cell);
-    if (!is_conclusive(request, cell, report))
-        return NULL;
     take_report(cell, report);
     set_status(cell, "new");
     if (tc_json_has(cell, "before") && !tc_json_is(cell, "before", "varies"))
         settle_old(TC_MAP_ALONE_AGAIN, cell, report);
-    return cell;
+    return true;
 }
 
-/* Takes the answers of a stage that did not come to its end, as far as they are findings. */
-static void take_unconfirmed(struct tc_map_track *track)
+/* Of a stage that did not come to its end, the answers count as far as they are findings. */
+void tc_map_close_type(struct tc_map_type *type, json_t *outcome)
 {
-    const char *type, *key;
-    json_t *reports, *report;
-    json_object_foreach(track->reports, type, reports)
+    const char *key;
+    json_t *cells = json_array(), *found = json_array(), *item;
+    json_object_foreach(type->reports, key, item)
     {
-        json_object_foreach(reports, key, report)
-        {
-            if (tc_json_has(report, "finding") && is_unsettled(tc_map_cell(track, type, key)))
-                take_report(tc_map_cell(track, type, key), report);
-        }
+        if (tc_json_has(item, "finding") && is_unsettled(tc_map_cell(type, key)))
+            take_report(tc_map_cell(type, key), item);
     }
-}
-
-void tc_map_close_cells(struct tc_map_track *track)
-{
-    const char *type, *key;
-    json_t *cells, *cell;
-    take_unconfirmed(track);
-    json_object_foreach(track->cells, type, cells)
+    json_object_foreach(type->cells, key, item)
     {
-        json_object_foreach(cells, key, cell)
-        {
-            if (is_unsettled(cell) && tc_json_has(cell, "before"))
-                settle_old(TC_MAP_FIRST, cell, json_object_get(json_object_get(track->reports, type), key));
-            if (is_unsettled(cell) && tc_json_has(cell, "finding"))
-                tc_json_set(cell, "unconfirmed", json_true());
-            if (tc_json_has(cell, "finding"))
-                tc_map_add_finding(track->found, cell);
-            json_object_del(cell, "finding");
-            if (is_unsettled(cell))
-                settle_as(cell, "open", NULL);
-        }
+        if (is_unsettled(item) && tc_json_has(item, "before"))
+            settle_old(TC_MAP_FIRST, item, json_object_get(type->reports, key));
+        if (is_unsettled(item) && tc_json_has(item, "finding"))
+            tc_json_set(item, "unconfirmed", json_true());
+        if (tc_json_has(item, "finding"))
+            tc_map_add_finding(found, item);
+        json_object_del(item, "finding");
+        if (is_unsettled(item))
+            settle_as(item, "open", NULL);
+        json_array_append(cells, item);
     }
+    tc_json_set(outcome, "cells", cells);
+    tc_json_set(outcome, "found", found);
+    json_decref(type->cells);
+    json_decref(type->reports);
 }
 
 json_t *tc_map_list_kept(const json_t *cells)

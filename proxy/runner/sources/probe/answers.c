@@ -8,8 +8,8 @@
 #include "probe.h"
 
 #include "proxy/base/names.h"
+#include "proxy/base/words.h"
 #include "proxy/protocol/roles.h"
-#include "reports/result_read.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,6 +39,13 @@ struct reading {
 static const char *skip_prefix(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+void tc_probe_leave_open(json_t *answer, enum tc_reason reason, const char *detail)
+{
+    tc_json_set(answer, "answer", tc_json_text(tc_answer_name(TC_ANSWER_INCONCLUSIVE)));
+    tc_json_set(answer, "reason", tc_json_text(tc_reason_name(reason)));
+    tc_json_set(answer, "detail", tc_json_text(detail));
 }
 
 /* ---- observations.jsonl ---- */
@@ -285,7 +292,7 @@ static void read_findings(struct reading *r, json_t *others)
 
 /* The claims that say that the description failed, that the run was not carried out as planned, or that a finding rests
  * on a mark. Each keeps the run's last question open. */
-static void read_doubts(const struct reading *r, json_t **notes)
+static void read_doubts(const struct reading *r, json_t *notes)
 {
     const json_t *claims = json_object_get(r->result, "claims");
     for (size_t i = 0; i < json_array_size(claims); i++) {
@@ -329,7 +336,7 @@ static void settle_crash(struct span *span)
 static void settle_span(struct span *span, const char *error)
 {
     if (!span->answer)
-        span->answer = tc_probe_answer(TC_ANSWER_INCONCLUSIVE, "the run ended before the answer");
+        span->answer = json_pack("{s:s, s:s}", "answer", "inconclusive", "detail", "the run ended before the answer");
     if (*error && !tc_answer_is_finding(tc_answer_of(span->answer)))
         overrule(span->answer, TC_ANSWER_ERROR, error);
     if (span->crash[0] && tc_answer_of(span->answer) != TC_ANSWER_ACCEPTED)
@@ -339,14 +346,12 @@ static void settle_span(struct span *span, const char *error)
 }
 
 /* The result has only the first line of an error, so the one that the run handed over comes first. */
-static const char *choose_error(const json_t *result, const char *printed, const char *unread)
+const char *tc_probe_get_error(const struct tc_job_run *run)
 {
-    const char *recorded = tc_json_string(result, "error");
-    if (*printed)
-        return printed;
-    if (*recorded)
-        return recorded;
-    return result ? tc_json_string(result, "sentence") : unread;
+    const char *recorded = tc_json_string(run->result, "error");
+    if (run->error[0])
+        return run->error;
+    return *recorded ? recorded : tc_json_string(run->result, "sentence");
 }
 
 void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MAX])
@@ -359,39 +364,30 @@ void tc_probe_shorten_error(const char *error, char text[static TC_ERROR_TEXT_MA
     snprintf(text, TC_ERROR_TEXT_MAX, "%.*s", (int)(len - (size_t)(start - error)), start);
 }
 
-void tc_probe_read_outcome(const char *dir, int exit_code, const char *printed, struct tc_probe_outcome *out)
+json_t *tc_probe_read_answers(const char *dir, const struct tc_job_run *run)
 {
-    struct tc_error unread = {0};
-    json_auto_t *result = tc_result_read(dir, &unread);
+    const json_t *result = run->result;
     struct reading r = {.result = result};
-    const bool has_failed = !result || exit_code > 3 || *tc_json_string(result, "error");
-    const char *error = choose_error(result, printed, unread.text);
+    const bool has_failed = !result || run->exit_code > 3 || *tc_json_string(result, "error");
+    const char *error = tc_probe_get_error(run);
+    json_t *answers = json_array(), *violations = json_array(), *notes = json_array();
     char first_line[TC_ERROR_TEXT_MAX];
     bool is_fit = true;
-    *out = (struct tc_probe_outcome){.answers = json_array(), .findings = json_array()};
     tc_probe_shorten_error(*error ? error : "the run failed", first_line);
     read_observations(&r, dir);
     for (uint32_t i = 0; i < r.count; i++)
         settle_span(&r.spans[i], has_failed && i + 1 == r.count ? first_line : "");
-    read_findings(&r, out->findings);
-    read_doubts(&r, &out->notes);
+    read_findings(&r, violations);
+    read_doubts(&r, notes);
     for (uint32_t i = 0; i < r.count; i++) {
         if (tc_answer_is_finding(tc_answer_of(r.spans[i].answer)))
             set_traitors(r.spans[i].answer, json_object_get(result, "traitors"));
         if (r.spans[i].violation)
             tc_probe_set_violation(r.spans[i].answer, r.spans[i].violation);
         if (is_fit)
-            json_array_append(out->answers, r.spans[i].answer);
+            json_array_append(answers, r.spans[i].answer);
         is_fit = is_fit && tc_answer_of(r.spans[i].answer) <= TC_ANSWER_REFUSED;
         json_decref(r.spans[i].answer);
     }
-    if (r.count == 0)
-        snprintf(out->error, sizeof out->error, "%s", *error ? error : "a run ended before its first question");
-}
-
-void tc_probe_outcome_free(struct tc_probe_outcome *outcome)
-{
-    json_decref(outcome->answers);
-    json_decref(outcome->findings);
-    json_decref(outcome->notes);
+    return json_pack("{s:o, s:o, s:o}", "answers", answers, "violations", violations, "notes", notes);
 }

@@ -1,0 +1,349 @@
+/* The runs of the map, in their worker: writes each plan as an attack, and reads the tables that it reports. */
+#include "map.h"
+
+#include "proxy/base/shell.h"
+#include "reports/out.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TRIES     3    /* runs in a row that bring nothing new, until a job or the attack of a finding is given up */
+#define RUNS_MAX  9000 /* of a batch */
+#define CELLS_MAX 2000 /* of the jobs in one plan, unless it has one job. A script has at most a mebibyte */
+
+struct asking {
+    const struct tc_job *job;
+    const json_t *map; /* of the spec */
+    const char *scene;
+    struct tc_map_type type; /* unless the batch asks a scene */
+    json_t *reports;         /* by type, and then by key */
+    json_t *outcome;
+    char run[48];  /* the name of the latest run */
+    bool has_news; /* that run has reported an answer or a memory, or completed a job */
+};
+
+/* ---- the plan ---- */
+
+static void add_lua_value(json_t *value, int indent, struct tc_buf *out)
+{
+    const char *name;
+    json_t *member;
+    size_t i;
+    if (json_is_string(value)) {
+        tc_buf_lua(out, json_string_value(value));
+    } else if (json_is_number(value)) {
+        tc_buf_format(out, "%.17g", json_number_value(value));
+    } else if (!json_is_array(value) && !json_is_object(value)) {
+        tc_buf_add(out, json_is_true(value) ? "true" : "false");
+    } else {
+        tc_buf_add(out, "{\n");
+        json_array_foreach(value, i, member)
+        {
+            tc_buf_format(out, "%*s", indent + 2, "");
+            add_lua_value(member, indent + 2, out);
+            tc_buf_add(out, ",\n");
+        }
+        json_object_foreach(value, name, member)
+        {
+            tc_buf_format(out, "%*s[", indent + 2, "");
+            tc_buf_lua(out, name);
+            tc_buf_add(out, "] = ");
+            add_lua_value(member, indent + 2, out);
+            tc_buf_add(out, ",\n");
+        }
+        tc_buf_format(out, "%*s}", indent, "");
+    }
+}
+
+/* Writes the attack `name`, which begins with a folder, and releases the plan. Returns the words of its run with the
+ * seed of this number, or NULL after an error, which ends the probe. */
+static json_t *write_plan(const struct asking *a, const char *name, json_t *plan, uint64_t seed_number)
+{
+    TC_AUTO(tc_buf) text = {0};
+    struct tc_error err = {0};
+    char path[TC_SUBPATH_MAX], traitors[32];
+    tc_buf_add(&text, "-- Stalls a cluster in a scene, and gives one replica variants of a message.\n"
+                      "return probe.use \"reactions\" ");
+    add_lua_value(plan, 0, &text);
+    tc_buf_add(&text, "\n");
+    json_decref(plan);
+    snprintf(path, sizeof path, "%s/%.*s", a->job->dir, (int)strcspn(name, "/"), name);
+    if (tc_files_make_path(path, &err) < 0 || tc_out_file(a->job->dir, name, &text, &err) < 0) {
+        tc_probe_end_early(a->outcome, tc_error_exit(err.code), err.text);
+        return NULL;
+    }
+    snprintf(path, sizeof path, "%s/%s", a->job->dir, name);
+    snprintf(traitors, sizeof traitors, "traitors=%u", (unsigned)tc_json_integer(a->map, "n"));
+    json_t *words = tc_probe_make_words(a->job->spec, TC_PROBE_RUN_MAP, path);
+    const char *program = tc_json_string(a->map, tc_json_true(a->job->tests, "is_base") ? "against" : "program");
+    if (*program)
+        tc_argv_add(words, "--program", program);
+    tc_argv_add_seed(words, strtoull(tc_json_string(a->job->spec, "seed"), NULL, 0) + (seed_number << 16));
+    tc_argv_add(words, "--set", traitors);
+    /* No replica is correct, to show these claims. The result lists a traitor's crash only as a waived one. */
+    tc_argv_add(words, "--waive", "safety,progress,replicas,clients,crashes");
+    return words;
+}
+
+/* A file name that tells the cell, and stays the same from one command to the next. */
+static void name_attack(const json_t *item, char name[static TC_PATH_MAX])
+{
+    TC_AUTO(tc_buf) whole = {0};
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    char safe[TC_NAME_MAX];
+    tc_buf_format(&whole, "%s-%s-%s-%s", tc_json_string(item, "scene"), tc_json_string(item, "type"),
+                  tc_json_string(item, "field"), tc_json_string(item, "variant"));
+    crypto_hash_sha256(hash, (const uint8_t *)tc_buf_get(&whole), whole.len);
+    tc_out_safe_name(tc_buf_get(&whole), safe, sizeof safe);
+    snprintf(name, TC_PATH_MAX, "attacks/%s-%02x%02x%02x%02x.lua", safe, hash[0], hash[1], hash[2], hash[3]);
+}
+
+/* As write_plan, for the attack that repeats a cell or a finding. Sets the item's `attack` and `attack_command`. The
+ * seed depends only on the try, so the command that asks one cell makes the same runs again. */
+static json_t *write_attack(const struct asking *a, json_t *item, uint32_t try)
+{
+    char name[TC_PATH_MAX], line[TC_SHELL_LINE_MAX];
+    name_attack(item, name);
+    json_t *plan = json_pack("{s:s, s:b, s:[o]}", "scene", a->scene, "repeats", 1, "jobs", tc_map_plan_cell(item));
+    json_t *words = write_plan(a, name, plan, try);
+    tc_argv_write(words, line, sizeof line);
+    tc_json_set(item, "attack", tc_json_text(name));
+    tc_json_set(item, "attack_command", tc_json_text(line));
+    return words;
+}
+
+/* ---- one run ---- */
+
+/* A run ends with the stall in which a replica has crashed, so its first crash is that of the cell. */
+static void read_cells(struct asking *a, const json_t *result, json_t *job, const json_t *table)
+{
+    const json_t *crash = tc_json_find(json_object_get(result, "causes"), "oracle", "crashes");
+    json_t *cell;
+    size_t i;
+    if (!tc_json_has(job, "answers"))
+        tc_json_set(job, "answers", json_object());
+    json_array_foreach(json_object_get(table, "cells"), i, cell)
+    {
+        const char *key = tc_json_string(cell, "key");
+        if (tc_json_is(cell, "answer", "crashes")) {
+            json_object_set(cell, "id", json_object_get(crash, "id"));
+            json_object_set(cell, "last_words", json_object_get(crash, "last_words"));
+        }
+        json_object_set(json_object_get(a->reports, tc_json_string(job, "type")), key, cell);
+        json_object_set(json_object_get(job, "answers"), key, json_object_get(cell, "answer"));
+    }
+    json_object_set(job, "memory", json_object_get(table, "memory"));
+}
+
+/* Removes the jobs that are complete. Returns whether the attack came to its end. */
+static bool read_tables(struct asking *a, const json_t *result, json_t *jobs)
+{
+    char path[TC_SUBPATH_MAX], *line = NULL;
+    size_t size = 0;
+    bool has_finished = false;
+    snprintf(path, sizeof path, "%s/%s/observations.jsonl", a->job->dir, a->run);
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return false;
+    while (getline(&line, &size, file) > 0) {
+        json_auto_t *note = strstr(line, "\"name\":\"map.") ? json_loads(line, 0, NULL) : NULL;
+        const json_t *table = tc_json_is(note, "e", "note") ? json_object_get(note, "table") : NULL;
+        if (table && tc_json_is(note, "name", "map.scene")) {
+            json_object_set(a->outcome, "text", json_object_get(table, "text"));
+            json_object_update(json_object_get(a->outcome, "types"), json_object_get(table, "types"));
+            has_finished = true;
+        }
+        for (size_t i = 0; i < json_array_size(jobs); i++) {
+            if (!json_equal(json_object_get(table, "type"), json_object_get(json_array_get(jobs, i), "type")))
+                continue;
+            read_cells(a, result, json_array_get(jobs, i), table);
+            a->has_news = true;
+            if (tc_json_is(note, "name", "map.done"))
+                json_array_remove(jobs, i);
+        }
+    }
+    free(line);
+    (void)fclose(file);
+    return has_finished;
+}
+
+/* Takes over the words, and adds what the run reports to its jobs. With `must_work`, a run that breaks off ends the
+ * probe, and is kept. False: the batch cannot go on. */
+static bool run_jobs(struct asking *a, json_t *words, json_t *jobs, bool must_work)
+{
+    if (!words)
+        return false;
+    snprintf(a->run, sizeof a->run, "%s-%04u", tc_json_string(a->job->hints, "name"),
+             (unsigned)tc_json_integer(a->outcome, "runs") + 1);
+    a->has_news = false;
+    const struct tc_job_run run = tc_probe_run(a->job, words, a->run, a->outcome);
+    if (!read_tables(a, run.result, jobs) && must_work && (!a->has_news || run.error[0]))
+        tc_probe_fail_run(a->job, &run, a->run, a->outcome);
+    json_decref(run.result);
+    if (tc_job_is_stopped())
+        tc_probe_end_run(a->job, a->run, false);
+    return !tc_job_is_stopped() && !tc_json_has(a->outcome, "ended");
+}
+
+static bool run_attack(struct asking *a, json_t *item, uint32_t try, bool must_work)
+{
+    json_auto_t *jobs = json_pack("[O]", item);
+    return run_jobs(a, write_attack(a, item, try), jobs, must_work);
+}
+
+/* ---- stages ---- */
+
+static json_t *make_plan(const struct asking *a, const json_t *jobs)
+{
+    const bool updates = tc_json_true(a->map, "updates");
+    json_t *chosen = json_array(), *job;
+    size_t i, cells = 0;
+    json_array_foreach(jobs, i, job)
+    {
+        tc_json_set(job, "is_thorough", json_boolean(updates || a->type.stage != TC_MAP_FIRST));
+        cells += json_object_size(json_object_get(job, "expected"));
+        if (i == 0 || cells <= CELLS_MAX)
+            json_array_append(chosen, job);
+    }
+    return json_pack("{s:s, s:b, s:b, s:o}", "scene", a->scene, "updates", updates || a->type.allows_fixes, "rewrites",
+                     updates, "jobs", chosen);
+}
+
+/* Makes runs until each job is complete or given up. Without jobs, it makes a survey. */
+static bool do_jobs(struct asking *a, json_t *jobs)
+{
+    char name[64], path[TC_SUBPATH_MAX];
+    uint32_t idle = 0;
+    snprintf(name, sizeof name, "%s.lua", tc_json_string(a->job->hints, "name"));
+    do {
+        const int64_t runs = tc_json_integer(a->job->tests, "earlier_runs") + tc_json_integer(a->outcome, "runs");
+        if (!run_jobs(a, write_plan(a, name, make_plan(a, jobs), (uint64_t)runs + 1), jobs, true))
+            return false;
+        tc_probe_end_run(a->job, a->run, false);
+        idle = a->has_news ? 0 : idle + 1;
+        if (idle == TRIES || runs >= RUNS_MAX) {
+            json_array_remove(jobs, 0);
+            idle = 0;
+        }
+    } while (json_array_size(jobs) > 0);
+    snprintf(path, sizeof path, "%s/%s", a->job->dir, name);
+    (void)tc_files_remove(path, NULL);
+    return true;
+}
+
+static struct asking begin_batch(const struct tc_job *job, const json_t *tests)
+{
+    const json_t *map = json_object_get(job->spec, "map");
+    struct asking a = {.job = job,
+                       .map = map,
+                       .scene = tc_json_string(tests, "scene"),
+                       .type = tc_map_open_type(map, tests, job->hints),
+                       .outcome = json_pack("{s:{}}", "types")};
+    a.reports = json_pack("{s:O}", a.type.name, a.type.reports);
+    return a;
+}
+
+json_t *tc_map_ask_scene(const struct tc_job *job, struct tc_error *err)
+{
+    struct asking a = begin_batch(job, job->tests);
+    const json_t *types = json_object_get(job->hints, "types");
+    json_t *jobs = json_array();
+    for (size_t i = 0; i < json_array_size(types); i++) {
+        const struct tc_map_type type = tc_map_open_type(a.map, json_array_get(types, i), json_array_get(types, i));
+        json_object_set(a.reports, type.name, type.reports);
+        json_array_append_new(jobs, tc_map_plan_stage(&type));
+    }
+    const bool asks_cell = tc_json_has(json_object_get(a.map, "part"), "answer");
+    if (json_array_size(types) == 0 || (json_array_size(jobs) > 0 && !asks_cell))
+        do_jobs(&a, jobs);
+    json_object_set(a.outcome, "reports", a.reports);
+    return a.outcome;
+}
+
+static void ask_again(struct asking *a)
+{
+    for (tc_map_settle_stage(&a->type); ++a->type.stage < TC_MAP_STAGES; tc_map_settle_stage(&a->type)) {
+        json_auto_t *jobs = json_pack("[o*]", tc_map_plan_stage(&a->type));
+        if (json_array_size(jobs) > 0 && !do_jobs(a, jobs))
+            return;
+    }
+}
+
+/* The next try goes on with what the latest run has learned, unless that has led to an answer. */
+static void prepare_try(struct asking *a, json_t *item)
+{
+    if (tc_map_get(a->type.reports, item))
+        json_object_del(item, "memory");
+    json_object_clear(a->type.reports);
+}
+
+/* Returns the try that has given the answer. */
+static uint32_t ask_cell(struct asking *a, const json_t *part)
+{
+    const bool is_base = tc_json_true(a->job->tests, "is_base");
+    json_auto_t *item = json_deep_copy(part);
+    json_t *cell = tc_map_get(a->type.cells, part);
+    json_object_set(item, "before", json_object_get(cell, "before"));
+    for (uint32_t try = 1; try <= TRIES && run_attack(a, item, try, true); try++) {
+        const bool is_settled = tc_map_settle_part(&a->type, part, is_base);
+        const bool has_failed = !is_base && (tc_json_has(cell, "finding") || tc_json_is(cell, "status", "changed"));
+        tc_probe_end_run(a->job, a->run, has_failed);
+        tc_json_set_text(cell, "run", has_failed ? a->run : NULL);
+        prepare_try(a, item);
+        if (is_settled)
+            return try;
+    }
+    return 1;
+}
+
+json_t *tc_map_ask_type(const struct tc_job *job, struct tc_error *err)
+{
+    struct asking a = begin_batch(job, job->tests);
+    const json_t *part = json_object_get(a.map, "part");
+    json_t *item;
+    size_t i;
+    uint32_t try = 1;
+    if (tc_json_has(part, "answer"))
+        try = ask_cell(&a, part);
+    else
+        ask_again(&a);
+    tc_map_close_type(&a.type, a.outcome);
+    if (tc_json_true(job->tests, "is_base"))
+        return a.outcome;
+    json_array_foreach(json_object_get(a.outcome, "cells"), i, item)
+    {
+        if (tc_json_is(item, "status", "changed"))
+            json_decref(write_attack(&a, item, try));
+    }
+    json_array_foreach(json_object_get(a.outcome, "found"), i, item)
+    {
+        json_decref(write_attack(&a, item, try));
+    }
+    return a.outcome;
+}
+
+/* ---- a finding ---- */
+
+static bool is_repeated(const json_t *report, const json_t *finding)
+{
+    return json_equal(json_object_get(report, "finding"), json_object_get(finding, "kind")) &&
+           tc_json_true(report, "tolerated") >= tc_json_true(finding, "tolerated") &&
+           tc_json_is(report, "id", tc_json_string(finding, "id"));
+}
+
+json_t *tc_map_repeat_finding(const struct tc_job *job, struct tc_error *err)
+{
+    json_t *finding = json_object_get(job->hints, "finding");
+    struct asking a = begin_batch(job, finding);
+    for (uint32_t try = 1; try <= TRIES && run_attack(&a, finding, try, false); try++) {
+        const bool has_shown = is_repeated(tc_map_get(a.type.reports, finding), finding);
+        tc_probe_end_run(job, a.run, has_shown);
+        if (has_shown)
+            return json_pack("{s:I, s:b, s:s, s:O}", "runs", (json_int_t)try, "repeated", true, "kept", a.run,
+                             "attack_command", json_object_get(finding, "attack_command"));
+        prepare_try(&a, finding);
+    }
+    return a.outcome;
+}

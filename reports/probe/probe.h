@@ -1,1 +1,0 @@
-#include "proxy/commands/gate/probe_verdict.h"

@@ -1,1 +1,0 @@
-#include "reports/result/reactions.h"
