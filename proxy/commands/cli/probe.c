@@ -281,7 +281,7 @@ static int describe_runs(const struct tc_arguments *a, struct parts *p, struct t
     bool restarts_unseen = false;
     for (uint32_t i = 0; !can_renew && i < cluster->cluster.n; i++)
         restarts_unseen |= tc_way_has_engine(tc_location_way(cluster->nodes[i].at));
-    const int need = tc_command_can_run_twice(a, cluster, p->world) ? TC_BATCH_NEEDS_CORE : TC_BATCH_NEEDS_MACHINE;
+    const int need = (int)tc_command_find_need(a, cluster, p->world);
     json_object_update_new(p->spec, json_pack("{s:i, s:b, s:b, s:b, s:b}", "need", need, "can_renew", can_renew,
                                               "can_repeat", can_repeat, "restarts_unseen", restarts_unseen,
                                               "keeps_runs", tc_arguments_has(a, TC_OPTION_VERBOSE)));
