@@ -299,7 +299,8 @@ static bool add_control(struct tc_campaign *campaign, struct triage *t)
 static bool needs_second_seed(const struct triage *t)
 {
     const bool is_rare = 2 * count_seed_hits(t->result) <= tc_json_integer(get(t, "seeds"), "of");
-    const bool is_shrunk = tc_json_true(t->result, "minimal") && count_parts(t->result) < count_parts(t->whole);
+    const bool is_shrunk =
+        tc_json_true(t->result, "minimal") && !json_equal(get(t, "attack"), json_object_get(t->whole, "attack"));
     return t->counts.seeds_enough > 0 && is_rare && is_shrunk;
 }
 
