@@ -213,12 +213,12 @@ tc_folder(proxy/run USES proxy/nodes/diagnose proxy/run/monitor proxy/worlds/vir
 tc_folder(proxy/runner/work USES proxy/run LIBS PkgConfig::JANSSON)
 tc_folder(proxy/runner/triage USES proxy/runner/work LIBS PkgConfig::JANSSON)
 tc_folder(proxy/runner/sources/probe USES proxy/runner/triage reports/result LIBS PkgConfig::SODIUM)
-tc_folder(proxy/commands/hunt USES proxy/run proxy/commands/jobs reports/result LIBS PkgConfig::JANSSON)
-tc_folder(proxy/commands/gate USES lua/host/config proxy/nodes/start proxy/commands/jobs reports/record reports/compare proxy/commands/hunt LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
+tc_folder(proxy/commands/gate USES lua/host/config proxy/nodes/start proxy/commands/jobs reports/record reports/compare proxy/run reports/result LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
 tc_folder(proxy/commands/init USES proxy/nodes/attach proxy/commands/discover proxy/runner/work LIBS PkgConfig::JANSSON)
 tc_folder(proxy/commands/interchange USES reports/document LIBS PkgConfig::JANSSON PkgConfig::ZLIB)
+tc_folder(proxy/runner/sources/draws USES proxy/runner/triage reports/result LIBS PkgConfig::JANSSON)
 tc_folder(proxy/runner/sources/sweep USES proxy/runner/work reports/result LIBS PkgConfig::JANSSON)
-tc_folder(proxy/commands/cli USES proxy/runner/triage proxy/runner/sources/sweep proxy/commands/interchange proxy/commands/gate proxy/commands/hunt proxy/runner/sources/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
+tc_folder(proxy/commands/cli USES proxy/runner/triage proxy/runner/sources/sweep proxy/commands/interchange proxy/commands/gate proxy/runner/sources/draws proxy/runner/sources/probe proxy/commands/init reports/ci reports/compare reports/score LIBS PkgConfig::SODIUM PkgConfig::JANSSON)
 
 include(proxy/relay/programs.cmake)
 

@@ -17,23 +17,25 @@
 
 static struct tc_counters *shared;
 
-const struct tc_counters *tc_counters_open(const char *dir)
+struct tc_counters *tc_counters_open(const char *dir)
 {
-    void *memory =
-        mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (memory == MAP_FAILED)
+    struct tc_counters *counters =
+        mmap(NULL, sizeof *counters, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (counters == MAP_FAILED)
         return NULL;
-    (void)madvise(memory, sizeof *shared, MADV_DONTDUMP);
-    shared = memory;
-    snprintf(shared->dir, sizeof shared->dir, "%s", dir);
-    return shared;
+    (void)madvise(counters, sizeof *counters, MADV_DONTDUMP);
+    snprintf(counters->dir, sizeof counters->dir, "%s", dir);
+    return counters;
 }
 
-void tc_counters_close(void)
+void tc_counters_close(struct tc_counters *counters)
 {
-    if (shared)
-        munmap(shared, sizeof *shared);
-    shared = NULL;
+    munmap(counters, sizeof *counters);
+}
+
+void tc_counters_join(struct tc_counters *counters)
+{
+    shared = counters;
 }
 
 void tc_counters_count_start(void)

@@ -3,7 +3,7 @@
  * the replica's view of the machine, so it does not change a run.
  *
  * The sums of all runs are in memory that the caller of tc_counters_open shares with the processes that it forks
- * later. Without that call the other functions do nothing. They take no lock, so a process may be killed in them. */
+ * later. Only those that have joined it count and read. They take no lock, so a process may be killed meanwhile. */
 #ifndef TC_PROCESS_COUNTERS_H
 #define TC_PROCESS_COUNTERS_H
 
@@ -46,8 +46,10 @@ struct tc_counters {
 
 /* Begins to collect. `dir` is an absolute path, and is made only if a program has counters. Returns the sums, which
  * are valid until tc_counters_close; NULL: there is no memory. */
-const struct tc_counters *tc_counters_open(const char *dir);
-void tc_counters_close(void);
+struct tc_counters *tc_counters_open(const char *dir);
+void tc_counters_close(struct tc_counters *counters);
+/* From now on this process and its forks add to these sums. */
+void tc_counters_join(struct tc_counters *counters);
 
 /* Counts the start of a replica. */
 void tc_counters_count_start(void);

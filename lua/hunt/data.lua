@@ -1,5 +1,5 @@
--- Turns faults and surveys into data that JSON can hold without loss. proxy/commands/hunt/schedule.h describes the
--- result.
+-- Turns faults and surveys into data that JSON can hold without loss. proxy/runner/sources/draws/schedule.h
+-- describes the result.
 
 local function encode_string(text)
   if not text:find("[\0\128-\255]") then return text end

@@ -53,7 +53,7 @@ local PARTS = {
   { rounds = ROUNDS, needs_setting = true, follows = 3 },
 }
 -- Of PERIOD runs, these SHARE belong to the field scan. None meets the attacks on the first slot
--- (proxy/commands/hunt/schedule_job.c).
+-- (proxy/runner/sources/draws/attack.c).
 local PERIOD, SHARE, TURNS = 8, 3, { [0] = 0, [2] = 1, [4] = 2 }
 
 ---Puts a change into the first run of its traitor and setting that has room on a link. A link carries one change of a

@@ -3,7 +3,7 @@
 --
 -- A traitor stays one, and counts as faulty from then on. So the runs without a traitor come first, and all others have
 -- the same traitor. Where the leader stays, a traitor that was drawn as the leader must still lead. The hunt offers the
--- remaining runs to the next life (proxy/commands/hunt/schedule_queue.h).
+-- remaining runs to the next life (proxy/runner/sources/draws/blocks.c).
 
 local lists = require "lists"
 

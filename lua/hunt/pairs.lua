@@ -9,7 +9,7 @@ local kinds = schedule.use "draft".kinds
 
 local meetings = {}
 
-local PAIRS_MAX = 2048 -- as in proxy/commands/hunt/schedule_state.h
+local PAIRS_MAX = 2048
 local KINDS = { "propose", "certificate", "checkpoint", "view_change", "new_view", "sync" }
 
 ---@class PairTable

@@ -1,4 +1,4 @@
--- The table that each part of a schedule hands over at its end. proxy/commands/hunt/schedule_runs.c reads it.
+-- The table that each part of a schedule hands over at its end. proxy/runner/sources/draws/lives.c reads it.
 
 ---@class Handed
 ---@field faults table[]

@@ -1,5 +1,6 @@
 -- Setups: the voting powers and the built-in load with which a cluster starts. Each is a fault { "cluster", set = … },
--- which turncoat passes on as --set (proxy/commands/hunt/schedule.h). The first survey lists the setups of a hunt.
+-- which turncoat passes on as --set (proxy/runner/sources/draws/schedule.h). The first survey lists the setups
+-- of a hunt.
 
 local setups = {}
 

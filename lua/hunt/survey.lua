@@ -39,7 +39,7 @@ local function lose_commits(c, cast)
   return faults
 end
 
--- Each returns its faults, and the decisions within which its messages are sent. proxy/commands/hunt/schedule_search.h
+-- Each returns its faults, and the decisions within which its messages are sent. proxy/runner/sources/draws/draws.c
 -- has their number.
 ---@type (fun(c: table, cast: Cast): table[], integer)[]
 surveys.SETTINGS = {

@@ -1,5 +1,5 @@
 -- Writes a fault as one line of Lua that reads as the same fault again, for the note of a run.
--- proxy/commands/hunt/schedule_file.c writes the files of a hunt in the same form.
+-- proxy/runner/sources/draws/schedule_file.c writes the files of a hunt in the same form.
 
 -- The order of keys in a line: the actor, the messages, the change, the time. Other keys stand in the place of "".
 local order = {

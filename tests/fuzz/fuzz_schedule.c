@@ -1,15 +1,14 @@
 /* Arbitrary bytes as a file of a corpus, and every step of shrinking on what is read from it. */
-#include "proxy/commands/hunt/schedule.h"
+#include "proxy/runner/sources/draws/schedule.h"
 
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* The step must leave this number of faults, and must fit into a job. */
+/* The step must leave this number of faults. */
 static void check_step(json_t *simpler, uint32_t count)
 {
-    struct tc_packed packed;
-    if (simpler && (tc_schedule_count(simpler) != count || tc_packed_set(&packed, simpler, NULL) < 0))
+    if (simpler && tc_schedule_count(simpler) != count)
         abort();
     json_decref(simpler);
 }
@@ -39,17 +38,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (tc_schedule_read(reader, &text, &faults, &err) == 0)
         check_round_trip(reader, faults);
     const uint32_t count = tc_schedule_count(faults);
-    for (uint32_t at = 0; at < count; at++) {
+    for (uint32_t at = 0; at < count; at++)
         check_step(tc_schedule_without_key(faults, at, "at"), count);
-        check_step(tc_schedule_without(faults, at, at + 1), count - 1);
-    }
     check_step(tc_schedule_blame_links(faults), count);
-    for (uint32_t part = 0, parts = tc_schedule_count_parts(faults); parts > 1 && part < parts; part++) {
-        json_t *fewer = tc_schedule_without_parts(faults, part, part + 1);
-        if (fewer && tc_schedule_count_parts(fewer) != parts - 1)
-            abort();
-        json_decref(fewer);
-    }
+    json_t *parts = tc_schedule_split(faults);
+    check_step(tc_schedule_join(parts), count);
+    json_decref(parts);
     json_decref(tc_schedule_without_traitors(faults));
     json_decref(faults);
     tc_buf_free(&text);

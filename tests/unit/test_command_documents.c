@@ -1,6 +1,5 @@
 /* The documents of hunts, probes and sweeps follow the fields of a result, whatever its sentences say. */
 #include "proxy/commands/gate/probe_verdict.h"
-#include "proxy/commands/hunt/result.h"
 #include "proxy/runner/sources/sweep/verdict.h"
 #include "reports/document/write.h"
 #include "result_fixture.h"
@@ -99,31 +98,28 @@ static void only_measures_with_a_spread_have_a_column_for_it(void **state)
     json_decref(result);
 }
 
-static bool is_shown(const struct tc_hunt_group *group, const char *text)
+/* Takes over the violation. */
+static bool is_shown(json_t *violation, const char *text)
 {
-    struct tc_hunt_result *hunt = test_calloc(1, sizeof *hunt);
-    memcpy(hunt->world, "sim", sizeof "sim");
-    hunt->groups[hunt->group_count++] = *group;
-    char *terminal = show_hunt(hunt, "missing", true);
-    assert_non_null(terminal);
-    const bool is_found = terminal && strstr(terminal, text);
-    free(terminal);
-    test_free(hunt);
-    return is_found;
+    json_auto_t *hunt =
+        json_pack("{s:i, s:i, s:s, s:[o]}", "hunt", 1, "exit", 1, "world", "sim", "violations", violation);
+    TC_AUTO(tc_buf) terminal = {0};
+    tc_result_add_text(hunt, "missing", false, true, &terminal);
+    return strstr(tc_buf_get(&terminal), text) != NULL;
 }
 
 static void a_hunt_does_not_repeat_a_rule_as_the_reason(void **state)
 {
-    assert_true(is_shown(&(struct tc_hunt_group){.because = "rule of thumb"}, "rule of thumb"));
-    assert_false(is_shown(&(struct tc_hunt_group){.because = "against x", .has_rule = true}, "against x"));
+    assert_true(is_shown(json_pack("{s:s}", "because", "rule of thumb"), "rule of thumb"));
+    assert_false(is_shown(json_pack("{s:s, s:b}", "because", "against x", "has_rule", true), "against x"));
 }
 
 static void a_hunt_of_schedules_offers_no_recording_that_it_lacks(void **state)
 {
-    struct tc_hunt_group group = {.dir = "found/1", .stored = true};
-    assert_true(is_shown(&group, "decisions.jsonl"));
-    group.has_attack = true;
-    assert_false(is_shown(&group, "decisions.jsonl"));
+    for (int has_attack = 0; has_attack <= 1; has_attack++) {
+        json_t *violation = json_pack("{s:s, s:b, s:b}", "dir", "found/1", "stored", true, "has_attack", has_attack);
+        assert_int_equal(is_shown(violation, "decisions.jsonl"), !has_attack);
+    }
 }
 
 int main(void)

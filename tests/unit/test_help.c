@@ -9,7 +9,6 @@
 
 #include "lua/host/api/api.h"
 #include "proxy/commands/cli/command.h"
-#include "proxy/commands/hunt/result.h"
 
 #include <ctype.h>
 #include <lauxlib.h>
@@ -84,8 +83,10 @@ static void words_of_verdicts_are_explained(void **state)
         if (!is_explained || !strstr(text, ": "))
             fail_msg("'turncoat help \"%s\"' explains nothing", asked);
     }
-    for (int cause = TC_HUNT_NETWORK; cause <= TC_HUNT_OUTSIDE; cause++) {
-        asked = tc_hunt_cause_name((enum tc_hunt_cause)cause);
+    static const char *const causes[] = {"network alone suffices", "needs a traitor", "needs forged bytes",
+                                         "outside the model"};
+    for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
+        asked = causes[i];
         read_output(ask);
         assert_true(is_explained);
     }

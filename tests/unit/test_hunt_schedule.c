@@ -1,11 +1,9 @@
-/* Schedules as data and as Lua, the corpus, the record of findings, and what parallel runs must not share. */
+/* Schedules as data and as Lua, the corpus, and what parallel runs must not share. */
 #define _GNU_SOURCE
 #include "injectors/process/process.h"
-#include "proxy/commands/hunt/corpus.h"
-#include "proxy/commands/hunt/parent.h"
 #include "proxy/nodes/driver/launch_files.h"
+#include "proxy/runner/sources/draws/corpus.h"
 #include "proxy/worlds/virtual/warp.h"
-#include "reports/findings/known.h"
 #include "tests/lib/skip.h"
 
 #include <setjmp.h>
@@ -37,11 +35,18 @@ static int close_reader(void **state)
     return 0;
 }
 
+static int read_faults(void **state, const char *lines, json_t **faults, struct tc_error *err)
+{
+    TC_AUTO(tc_buf) text = {0};
+    tc_buf_format(&text, "return { %s\n}", lines);
+    return tc_schedule_read(*state, &text, faults, err);
+}
+
 static json_t *read_lines(void **state, const char *lines)
 {
     struct tc_error err = {0};
     json_t *faults;
-    if (tc_schedule_read_lines(*state, lines, &faults, &err) < 0)
+    if (read_faults(state, lines, &faults, &err) < 0)
         fail_msg("%s", err.text);
     return faults;
 }
@@ -59,10 +64,10 @@ static void expect_lines(json_t *faults, const char *expected)
 
 static void expect_round_trip(void **state, const char *lines)
 {
-    struct tc_packed packed;
     json_t *faults = read_lines(state, lines);
-    assert_int_equal(tc_packed_set(&packed, faults, NULL), 0);
-    expect_lines(tc_packed_get(&packed), lines);
+    char *text = json_dumps(faults, JSON_COMPACT);
+    expect_lines(json_array_size(faults) > 0 ? json_loads(text, 0, NULL) : json_array(), lines);
+    free(text);
     json_decref(faults);
 }
 
@@ -70,7 +75,7 @@ static void expect_refusal(void **state, const char *lines, int code)
 {
     struct tc_error err = {0};
     json_t *faults;
-    assert_int_equal(tc_schedule_read_lines(*state, lines, &faults, &err), code);
+    assert_int_equal(read_faults(state, lines, &faults, &err), code);
     assert_null(faults);
 }
 
@@ -107,18 +112,9 @@ static void a_long_schedule_is_kept_whole_or_refused(void **state)
     tc_buf_add(&lines, KILL);
     expect_refusal(state, tc_buf_get(&lines), TC_ELIMIT);
     tc_buf_free(&lines);
-    tc_buf_format(&lines, KILL "{ \"drop\", type = \"%0*d\" },\n", TC_HUNT_FAULTS_SIZE, 0);
+    tc_buf_format(&lines, KILL "{ \"drop\", type = \"%0*d\" },\n", TC_SCHEDULE_SIZE, 0);
     expect_refusal(state, tc_buf_get(&lines), TC_ELIMIT);
     tc_buf_free(&lines);
-}
-
-static void a_job_refuses_more_than_it_holds(void **state)
-{
-    struct tc_packed packed;
-    json_t *sent = json_pack("[o]", json_sprintf("%0*d", TC_PACKED_SIZE - 4, 0));
-    assert_int_equal(tc_packed_set(&packed, sent, NULL), TC_ELIMIT);
-    expect_lines(tc_packed_get(&packed), "");
-    json_decref(sent);
 }
 
 static void keys_are_removed_at_the_top_level_only(void **state)
@@ -130,7 +126,6 @@ static void keys_are_removed_at_the_top_level_only(void **state)
     expect_lines(tc_schedule_without_key(s, 0, "at"), "{ \"drop\", by = 1, to = { 2, 3 }, lasts = 2 },\n" KILL SET);
     expect_lines(tc_schedule_without_key(s, 1, "wait"), DROP "{ \"kill\", node = \"leader\" },\n" SET);
     expect_lines(tc_schedule_without_key(s, 2, "at"), DROP KILL "{ \"set\", by = 1, value = \"a, at = } {\" },\n");
-    expect_lines(tc_schedule_without(s, 1, 2), DROP SET);
     expect_lines(s, DROP KILL SET);
 }
 
@@ -145,106 +140,63 @@ static void a_traitors_faults_become_faults_of_its_links(void **state)
     json_decref(s);
 }
 
-static void parts_are_removed_with_one_of_their_borders(void **state)
+static void parts_are_split_and_joined(void **state)
 {
     json_t *s = read_lines(state, DROP HEAL KILL SET HEAL HEAL SET);
-    assert_int_equal(tc_schedule_count_parts(s), 4);
-    expect_lines(tc_schedule_without_parts(s, 0, 1), KILL SET HEAL HEAL SET);
-    expect_lines(tc_schedule_without_parts(s, 1, 3), DROP HEAL SET);
-    expect_lines(tc_schedule_without_parts(s, 0, 3), SET);
-    expect_lines(tc_schedule_without_parts(s, 2, 4), DROP HEAL KILL SET);
-    assert_null(tc_schedule_without_parts(s, 0, 4));
+    json_auto_t *parts = tc_schedule_split(s);
+    assert_int_equal(json_array_size(parts), 4);
+    assert_int_equal(tc_schedule_count_faults(s), 4);
+    expect_lines(tc_schedule_join(parts), DROP HEAL KILL SET HEAL HEAL SET);
+    json_array_remove(parts, 3);
+    expect_lines(tc_schedule_join(parts), DROP HEAL KILL SET HEAL);
+    json_array_remove(parts, 0);
+    expect_lines(tc_schedule_join(parts), KILL SET HEAL);
     json_decref(s);
 }
 
 static void the_limit_of_faults_is_that_of_a_part(void **state)
 {
-    json_t *life = json_array(), *part = json_array();
+    json_auto_t *parts = json_array(), *part = json_array();
     struct tc_error err = {0};
     for (int i = 0; i < 24; i++)
         json_array_append_new(part, json_pack("[s]", "drop"));
-    for (int i = 1; i < 32; i++)
-        assert_true(tc_schedule_add_part(life, part));
+    for (int i = 0; i < 32; i++)
+        json_array_append(parts, part);
+    json_auto_t *life = tc_schedule_join(parts);
     assert_int_equal(tc_schedule_check(life, &err), 0);
     json_array_append_new(life, json_pack("[s]", "drop"));
     assert_int_equal(tc_schedule_check(life, &err), TC_ELIMIT);
     assert_string_equal(err.text, "expected at most 24 faults, found 25");
-    assert_true(tc_schedule_add_part(life, NULL));
+    json_array_append_new(life, json_pack("[s]", "heal"));
     assert_int_equal(tc_schedule_check(life, &err), TC_ELIMIT);
     assert_string_equal(err.text, "expected at most 32 parts, found 33");
-    json_decref(life);
-    json_decref(part);
 }
 
 static void the_corpus_keeps_what_is_new_and_reads_it_again(void **state)
 {
-    static const struct tc_reach reach = {.state_count = 2, .states = {7, UINT64_MAX}};
-    json_t *first = read_lines(state, DROP), *second = read_lines(state, KILL);
+    json_auto_t *first = json_pack("{s:[ii], s:o}", "states", 7, -1, "faults", read_lines(state, DROP));
+    json_auto_t *second = json_pack("{s:[ii], s:o}", "states", 7, -1, "faults", read_lines(state, KILL));
     char dir[] = "/tmp/turncoat-corpus-XXXXXX";
     struct tc_corpus *corpus;
     struct tc_error err = {0};
     assert_non_null(mkdtemp(dir));
-    assert_int_equal(tc_corpus_open(dir, *state, &corpus, &err), 0);
-    assert_int_equal(tc_corpus_add(corpus, &reach, first, 32, &err), 0);
-    assert_int_equal(tc_corpus_add(corpus, &reach, second, 33, &err), 0);
+    assert_int_equal(tc_corpus_open(dir, false, &corpus, &err), 0);
+    assert_null(tc_corpus_pick(corpus, 1));
+    assert_int_equal(tc_corpus_add(corpus, first, &err), 0);
+    assert_int_equal(tc_corpus_add(corpus, second, &err), 0);
     assert_int_equal(tc_corpus_size(corpus), 1);
-    assert_null(tc_corpus_pick(corpus, 31, 1));
-    assert_true(json_equal(tc_corpus_pick(corpus, 32, 1), first));
     tc_corpus_free(corpus);
 
-    assert_int_equal(tc_corpus_open(dir, *state, &corpus, &err), 0);
-    assert_int_equal(tc_corpus_add(corpus, &reach, second, 32, &err), 0);
+    json_auto_t *stored = tc_corpus_read(dir, TC_SOURCE_LUA_DIR, &err);
+    assert_int_equal(json_array_size(stored), 1);
+    assert_int_equal(tc_corpus_open(dir, false, &corpus, &err), 0);
+    assert_int_equal(tc_corpus_add(corpus, json_array_get(stored, 0), &err), 0);
+    assert_int_equal(tc_corpus_add(corpus, second, &err), 0);
     assert_int_equal(tc_corpus_states(corpus), 2);
     assert_int_equal(tc_corpus_size(corpus), 1);
-    assert_true(json_equal(tc_corpus_pick(corpus, 0, 1), first));
+    assert_true(json_equal(tc_corpus_pick(corpus, 1), json_object_get(first, "faults")));
     tc_corpus_free(corpus);
     tc_files_discard(dir);
-    json_decref(first);
-    json_decref(second);
-}
-
-static void findings_are_grouped_by_their_identities_in_any_order(void **state)
-{
-    const struct tc_hunt_request request = {.strategy_count = 1, .stop_after = 1};
-    struct tc_hunt_result *result = test_calloc(1, sizeof *result);
-    struct tc_hunt hunt = {.request = &request, .result = result, .limit = TC_HUNT_NEVER};
-    const struct tc_outcome_finding late = {.id = "justification/a/x", .rule = "a", .text = "one"},
-                                    early = {.id = "justification/a/x", .rule = "a", .text = "another"},
-                                    idle = {.id = "justification/a/y", .rule = "a", .text = "one"};
-    tc_findings_add_unprovoked(&hunt, &idle);
-    assert_true(tc_findings_count(&hunt, 0, &idle, 0)->is_unprovoked);
-    tc_findings_limit_runs(&hunt);
-    assert_int_equal(hunt.limit, TC_HUNT_NEVER);
-    const struct tc_hunt_group *group = tc_findings_count(&hunt, 9, &late, 0);
-    assert_ptr_equal(tc_findings_count(&hunt, 4, &early, 0), group);
-    tc_findings_limit_runs(&hunt);
-    assert_int_equal(hunt.limit, 5);
-    assert_int_equal(result->group_count, 2);
-    assert_int_equal(group->all.runs, 2);
-    assert_string_equal(group->text, early.text);
-    test_free(result);
-}
-
-static void known_findings_leave_room_and_do_not_stop_the_hunt(void **state)
-{
-    const struct tc_hunt_request request = {.strategy_count = 1, .stop_after = 1};
-    struct tc_hunt_result *result = test_calloc(1, sizeof *result);
-    struct tc_hunt hunt = {.request = &request, .result = result, .limit = TC_HUNT_NEVER};
-    struct tc_outcome_finding finding = {.oracle = "crashes"};
-    for (uint32_t i = 0; i <= TC_HUNT_GROUPS_MAX; i++) {
-        snprintf(finding.id, sizeof finding.id, "crashes/known %u", i);
-        tc_known_add(finding.id);
-        tc_findings_count(&hunt, i, &finding, 0);
-    }
-    tc_findings_limit_runs(&hunt);
-    assert_true(result->groups[0].is_known);
-    assert_int_equal(hunt.limit, TC_HUNT_NEVER);
-    snprintf(finding.id, sizeof finding.id, "crashes/new");
-    assert_false(tc_findings_count(&hunt, 1000, &finding, 0)->is_known);
-    tc_findings_limit_runs(&hunt);
-    assert_int_equal(hunt.limit, 1001);
-    assert_int_equal(result->groups_lost, 0);
-    test_free(result);
 }
 
 static int make_scratch(void *path, struct tc_error *err)
@@ -278,12 +230,9 @@ int main(void)
         cmocka_unit_test(the_layout_of_a_file_does_not_matter),
         cmocka_unit_test(what_is_no_schedule_is_refused),
         cmocka_unit_test(a_long_schedule_is_kept_whole_or_refused),
-        cmocka_unit_test(a_job_refuses_more_than_it_holds),
-        cmocka_unit_test(findings_are_grouped_by_their_identities_in_any_order),
-        cmocka_unit_test(known_findings_leave_room_and_do_not_stop_the_hunt),
         cmocka_unit_test(keys_are_removed_at_the_top_level_only),
         cmocka_unit_test(a_traitors_faults_become_faults_of_its_links),
-        cmocka_unit_test(parts_are_removed_with_one_of_their_borders),
+        cmocka_unit_test(parts_are_split_and_joined),
         cmocka_unit_test(the_limit_of_faults_is_that_of_a_part),
         cmocka_unit_test(the_corpus_keeps_what_is_new_and_reads_it_again),
         cmocka_unit_test(virtual_runs_get_different_scratch_directories),

@@ -43,14 +43,14 @@ static void runs_combine_one_to_three_actions(void **state)
     greedy.rounds[0].worst[0].candidate = 7;
     greedy.rounds[1].worst[0].candidate = 40;
     for (uint64_t run = 0; run <= count; run++) {
-        assert_int_equal(tc_greedy_needs(pbft(), run), 0);
+        assert_int_equal(tc_greedy_needs(tc_greedy_count_actions(pbft()), run), 0);
         assert_int_equal(tc_greedy_index(&greedy, pbft(), run), run);
     }
-    assert_int_equal(tc_greedy_needs(pbft(), count + 1), 1);
+    assert_int_equal(tc_greedy_needs(tc_greedy_count_actions(pbft()), count + 1), 1);
     assert_int_equal(tc_greedy_index(&greedy, pbft(), count + 5), tc_performance_index((uint32_t[]){7, 5}, 2));
-    assert_int_equal(tc_greedy_needs(pbft(), 2 * count + 1), 2);
+    assert_int_equal(tc_greedy_needs(tc_greedy_count_actions(pbft()), 2 * count + 1), 2);
     assert_int_equal(tc_greedy_index(&greedy, pbft(), 2 * count + 9), tc_performance_index((uint32_t[]){7, 40, 9}, 3));
-    assert_int_equal(tc_greedy_needs(pbft(), 3 * count + 1), 3);
+    assert_int_equal(tc_greedy_needs(tc_greedy_count_actions(pbft()), 3 * count + 1), 3);
     assert_int_equal(tc_greedy_index(&greedy, pbft(), 3 * count + 1), 3 * count + 1);
     greedy.ended = true; /* the second round gained nothing, so the third does not extend it */
     assert_int_equal(tc_greedy_index(&greedy, pbft(), count + 5), tc_performance_index((uint32_t[]){7, 5}, 2));

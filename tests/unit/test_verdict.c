@@ -3,7 +3,6 @@
 #include "proxy/base/fault_kinds.h"
 #include "proxy/base/random.h"
 #include "proxy/commands/gate/result.h"
-#include "proxy/commands/hunt/result.h"
 #include "proxy/runner/verdict.h"
 #include "reports/result/probe_verdict.h"
 
@@ -115,25 +114,6 @@ static void any_other_answer_fails_a_probe(void **state)
     }
 }
 
-static void any_other_end_of_one_run_fails_a_hunt(void **state)
-{
-    static struct tc_hunt_result hunt = {.complete = true, .strategy_count = 1};
-    struct tc_hunt_sum *sum = &hunt.strategies[0].sum;
-    uint64_t *const others[] = {&hunt.failed_runs, &hunt.groups_lost, &sum->violated};
-    for (int i = 0; i < RESULTS; i++) {
-        *sum = (struct tc_hunt_sum){.runs = 1 + draw(100000), .effective = 1};
-        sum->inconclusive = draw((uint32_t)sum->runs);
-        assert_int_equal(tc_hunt_exit_code(&hunt), 0);
-        for (size_t k = 0; k < sizeof others / sizeof *others; k++) {
-            *others[k] = 1;
-            assert_int_not_equal(tc_hunt_exit_code(&hunt), 0);
-            *others[k] = 0;
-        }
-        sum->inconclusive = sum->runs;
-        assert_int_equal(tc_hunt_exit_code(&hunt), 3);
-    }
-}
-
 static void a_finding_covers_only_runs_with_its_faults(void **state)
 {
     const tc_mixes cut = TC_MIX_BIT(tc_mix_parse("cut")), both = TC_MIX_BIT(tc_mix_parse("traitor+cut"));
@@ -170,7 +150,6 @@ int main(void)
         cmocka_unit_test(names_excuse_no_error_and_prove_nothing),
         cmocka_unit_test(any_other_verdict_of_a_run_fails_a_gate),
         cmocka_unit_test(any_other_answer_fails_a_probe),
-        cmocka_unit_test(any_other_end_of_one_run_fails_a_hunt),
         cmocka_unit_test(a_finding_covers_only_runs_with_its_faults),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,7 +32,6 @@ int tc_command_seed(const struct tc_arguments *arguments, uint64_t *seed, struct
 
 struct tc_cluster_spec;
 struct tc_decisions_header;
-struct tc_hunt_request;
 struct tc_run_request;
 struct tc_scenario;
 struct tc_world;
@@ -103,18 +102,9 @@ bool tc_command_has_virtual_time(struct tc_error *why);
 int tc_command_select_world(const struct tc_arguments *arguments, const struct tc_cluster_spec *cluster,
                             const struct tc_world **world, struct tc_error *err);
 
-/* Makes it a hunt by schedules, with their defaults; its scenario and run are set. TC_EUSAGE: turncoat does not start
- * the cluster, or --live is wrong. */
-int tc_command_hunt_schedules(const struct tc_arguments *arguments, struct tc_hunt_request *request,
-                              struct tc_error *err);
-
 /* If the attack of a run or hunt is the file of a schedule, adds its faults "cluster" to the options --set. TC_EUSAGE:
  * these are too many. */
 int tc_command_add_setup(struct tc_arguments *arguments, struct tc_error *err);
-
-/* Makes request->prepared, which the caller frees in every case. TC_EMEMORY, and the errors of tc_command_apply. */
-int tc_command_hunt_prepare(const struct tc_arguments *arguments, struct tc_hunt_request *request,
-                            struct tc_error *err);
 
 /* The worse of two exit codes: 130 (interrupted) is the worst, then 1 (violated), then the greater one. */
 int tc_command_worse_exit(int one, int other);

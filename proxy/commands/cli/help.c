@@ -12,7 +12,7 @@
 #include "lua/host/sandbox/sandbox.h"
 #include "oracles/facts/oracles.h"
 #include "proxy/base/names.h"
-#include "proxy/commands/hunt/hunt.h"
+#include "proxy/runner/sources/draws/draws.h"
 #include "reference/replica/bugs.h"
 #include "reference/replica/replica.h"
 #include "reports/advice.h"
@@ -327,10 +327,10 @@ static bool print_family(const char *lua_dir, const char *name)
 
 static bool print_strategy(const char *name)
 {
-    const bool needs_cluster = strcmp(name, tc_hunt_operations.name) == 0;
-    const struct tc_adversary_class *strategy = needs_cluster ? &tc_hunt_operations : tc_adversary_find(name);
-    if (strcmp(name, tc_hunt_swarm.name) == 0)
-        strategy = &tc_hunt_swarm;
+    const bool needs_cluster = strcmp(name, tc_draws_operations.name) == 0;
+    const struct tc_adversary_class *strategy = needs_cluster ? &tc_draws_operations : tc_adversary_find(name);
+    if (strcmp(name, tc_draws_swarm.name) == 0)
+        strategy = &tc_draws_swarm;
     if (!strategy)
         return false;
     printf("strategy %s: %s\n", name, strategy->summary);

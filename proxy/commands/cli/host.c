@@ -85,7 +85,7 @@ static json_t *describe_words(const json_t *words, struct tc_error *err)
     static tc_describe_fn *const describers[TC_COMMAND_COUNT] = {
         [TC_COMMAND_RUN] = NULL,
         [TC_COMMAND_PROBE] = tc_command_describe_probe,
-        [TC_COMMAND_HUNT] = NULL,
+        [TC_COMMAND_HUNT] = tc_command_describe_hunt,
     };
     const struct tc_arguments *a;
     if (read_words(words, &a, err) < 0)

@@ -5,8 +5,8 @@
 #include "lua/host/config/protocol_file.h"
 #include "lua/host/config/scenario.h"
 #include "oracles/facts/oracle.h"
-#include "proxy/commands/hunt/hunt.h"
 #include "proxy/protocol/protocol.h"
+#include "proxy/runner/sources/draws/draws.h"
 #include "reference/replica/bugs.h"
 
 #include <stdio.h>
@@ -94,8 +94,8 @@ static void list_strategies(struct listing *list)
 {
     for (size_t i = 0; tc_adversaries[i]; i++)
         add_entry(list, tc_adversaries[i]->name, tc_adversaries[i]->summary);
-    add_entry(list, tc_hunt_swarm.name, tc_hunt_swarm.summary);
-    add_entry(list, tc_hunt_operations.name, tc_hunt_operations.summary);
+    add_entry(list, tc_draws_swarm.name, tc_draws_swarm.summary);
+    add_entry(list, tc_draws_operations.name, tc_draws_operations.summary);
 }
 
 /* The kinds of entries, in the order of the list. */

@@ -9,7 +9,6 @@
 #include "proxy/run/tally.h"
 #include "sweep.h"
 
-#include "proxy/commands/hunt/result.h"
 #include "proxy/protocol/registry/registry.h"
 #include "proxy/run/dump.h"
 #include "proxy/run/repeat.h"
@@ -452,8 +451,7 @@ static int repeat_runs(struct tc_run_request *request, uint64_t times, const cha
 static bool holds_other_runs(const char *dir)
 {
     json_auto_t *result = tc_result_read(dir, &(struct tc_error){0});
-    const bool is_gate = tc_json_has(result, "gate");
-    return is_gate || tc_hunt_is(dir);
+    return tc_json_has(result, "gate") || tc_json_has(result, "hunt");
 }
 
 int tc_command_run(const struct tc_arguments *a, struct tc_error *err)

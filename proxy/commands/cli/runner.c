@@ -8,6 +8,7 @@
 #include "proxy/base/files/files.h"
 #include "proxy/base/random.h"
 #include "proxy/run/run.h"
+#include "proxy/runner/sources/draws/draws.h"
 #include "proxy/runner/sources/probe/probe.h"
 #include "proxy/runner/sources/sweep/sweep.h"
 #include "proxy/runner/work/runner.h"
@@ -31,6 +32,7 @@
 
 static const struct tc_test_source *const sources[] = {
     &tc_probe_source,
+    &tc_draws_source,
     &tc_sweep_source,
     NULL,
 };
@@ -200,6 +202,8 @@ static int publish_result(const struct command *c, json_t *result, struct tc_err
         tc_json_set(result, "shard", json_integer(c->request.shard));
         tc_json_set(result, "shards", json_integer(c->request.shards));
     }
+    if (!c->request.host)
+        tc_json_set(result, "shards_merged", tc_json_count(json_array_size(c->ledger.heads)));
     tc_json_set_text(result, "missing", c->request.lost);
     if (c->request.lost && tc_json_integer(result, "exit") == 0)
         tc_json_set(result, "exit", json_integer(INCONCLUSIVE));

@@ -2,19 +2,22 @@
 #include "gate.h"
 
 #include "proxy/base/worlds.h"
-#include "proxy/commands/hunt/result.h"
+#include "reports/result/result.h"
+#include "reports/result/violations.h"
+#include "reports/result_read.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void describe_replicas(const struct tc_hunt_result *r, struct tc_gate_case *what)
+static void describe_replicas(const json_t *hunt, struct tc_gate_case *what)
 {
-    if (r->world[0])
-        what->world = tc_world_of(r->world)->name;
-    if (r->cluster[0])
-        snprintf(what->whose, sizeof what->whose, "yours, of %s (%s)", r->cluster, r->protocol);
+    const char *cluster = tc_json_string(hunt, "cluster"), *protocol = tc_json_string(hunt, "protocol");
+    what->world = tc_world_of(tc_json_string(hunt, "world"))->name;
+    if (*cluster)
+        snprintf(what->whose, sizeof what->whose, "yours, of %s (%s)", cluster, protocol);
     else
-        tc_gate_describe_own(r->protocol, r->bug, tc_world_label(what->world), what->whose, sizeof what->whose);
+        tc_gate_describe_own(protocol, tc_json_string(hunt, "bug"), tc_world_label(what->world), what->whose,
+                             sizeof what->whose);
 }
 
 /* The gravest violation that fails describes the run. */
@@ -44,22 +47,19 @@ static void add_remarks(const json_t *hunt, const struct tc_found_list *list, st
     }
 }
 
-static void judge_rest(const struct tc_hunt_result *r, struct tc_gate_run *run)
+static void judge_rest(const json_t *rest, struct tc_gate_run *run)
 {
-    const char *why = NULL;
-    run->verdict = tc_gate_verdict_of_exit(tc_hunt_exit_code_without_findings(r, &why));
-    tc_gate_set_text(&run->text, why);
+    run->verdict = tc_gate_verdict_of_exit((int)tc_json_integer(rest, "exit"));
+    tc_gate_set_text(&run->text, tc_json_string(rest, "why"));
 }
 
 bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *what, struct tc_gate_run *run)
 {
-    static struct tc_hunt_result r;
-    struct tc_error ignored = {0};
+    json_auto_t *hunt = tc_result_read(run->dir, &(struct tc_error){0});
     TC_AUTO(tc_buf) effort = {0};
-    if (tc_hunt_read(run->dir, &r, &ignored) < 0)
+    if (!tc_json_has(hunt, "hunt"))
         return false;
-    describe_replicas(&r, what);
-    json_auto_t *hunt = tc_hunt_json(&r);
+    describe_replicas(hunt, what);
     for (uint32_t i = 0; i < list->count && tc_found_fails(&list->items[i]); i++)
         add_violation(hunt, tc_json_find(json_object_get(hunt, "violations"), "id", tc_buf_get(&list->items[i].id)),
                       run);
@@ -69,9 +69,8 @@ bool tc_gate_read_hunt(const struct tc_found_list *list, struct tc_gate_case *wh
     add_remarks(hunt, list, run);
     if (run->verdict == TC_GATE_VIOLATED)
         return true;
-    /* The result is also written during the hunt, which may have failed later. */
-    const bool has_ended = tc_hunt_exit_code(&r) == run->exit_code;
+    const bool has_ended = tc_result_exit_code(hunt) == run->exit_code;
     if (has_ended)
-        judge_rest(&r, run);
+        judge_rest(json_object_get(hunt, "without_findings"), run);
     return has_ended;
 }

@@ -2,7 +2,7 @@
 
 #include "proxy/base/random.h"
 
-static uint32_t count_candidates(const struct tc_protocol *protocol)
+uint32_t tc_greedy_count_actions(const struct tc_protocol *protocol)
 {
     const uint32_t count = tc_performance_count(protocol);
     return count < TC_GREEDY_CANDIDATES_MAX ? count : TC_GREEDY_CANDIDATES_MAX;
@@ -65,7 +65,7 @@ int tc_greedy_step(struct tc_greedy *g, struct tc_trial *trial, const struct tc_
 {
     if (g->ended)
         return 0;
-    const uint32_t candidate = g->measured + 1, count = count_candidates(protocol);
+    const uint32_t candidate = g->measured + 1, count = tc_greedy_count_actions(protocol);
     struct tc_greedy_action action = {.candidate = candidate};
     int status = g->round_count == 0 && g->measured == 0 ? measure_baseline(g, trial, err) : 0;
     for (uint32_t s = 0; status == 0 && candidate <= count && s < TC_GREEDY_SEEDS; s++) {
@@ -83,17 +83,16 @@ int tc_greedy_step(struct tc_greedy *g, struct tc_trial *trial, const struct tc_
     return 0;
 }
 
-uint32_t tc_greedy_needs(const struct tc_protocol *protocol, uint64_t run)
+uint32_t tc_greedy_needs(uint32_t count, uint64_t run)
 {
-    const uint32_t count = count_candidates(protocol);
     const uint64_t rounds = run == 0 || count == 0 ? 0 : (run - 1) / count;
     return rounds < TC_PERFORMANCE_TOGETHER ? (uint32_t)rounds : TC_PERFORMANCE_TOGETHER;
 }
 
 uint64_t tc_greedy_index(const struct tc_greedy *g, const struct tc_protocol *protocol, uint64_t run)
 {
-    const uint32_t round = tc_greedy_needs(protocol, run);
+    const uint32_t round = tc_greedy_needs(tc_greedy_count_actions(protocol), run);
     if (round == 0 || round == TC_PERFORMANCE_TOGETHER || (g->ended && round >= g->round_count))
         return run;
-    return combine(g, round, (uint32_t)((run - 1) % count_candidates(protocol)) + 1);
+    return combine(g, round, (uint32_t)((run - 1) % tc_greedy_count_actions(protocol)) + 1);
 }

@@ -41,8 +41,10 @@ struct tc_greedy {
 int tc_greedy_step(struct tc_greedy *greedy, struct tc_trial *trial, const struct tc_protocol *protocol,
                    struct tc_error *err);
 
-/* The number of completed rounds that tc_greedy_index needs for run number `run`. */
-uint32_t tc_greedy_needs(const struct tc_protocol *protocol, uint64_t run);
+/* The actions that each round measures. */
+uint32_t tc_greedy_count_actions(const struct tc_protocol *protocol);
+/* The number of completed rounds that tc_greedy_index needs for run number `run`, if each has `count` actions. */
+uint32_t tc_greedy_needs(uint32_t count, uint64_t run);
 
 /* The index of the strategy in run number `run`: first the baseline, then each action alone, each with the worst of
  * round one, each with the worst of rounds one and two, and then pairs. If the search ended early, pairs follow its

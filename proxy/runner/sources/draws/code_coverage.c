@@ -1,8 +1,9 @@
 #include "code_coverage.h"
+#include "unreached.h"
 
 #include "injectors/process/counters.h"
-#include "proxy/commands/hunt/unreached.h"
 #include "reports/out.h"
+#include "reports/result/violations.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,43 +14,81 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
+#include <sys/queue.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define FOLDER    "code-coverage"
+#define LIST      "unreached.txt"
 #define TOOL_MS   300000 /* go builds its tool covdata at the first use */
 #define NOT_FOUND 126    /* exit code; the loader uses 127 for a missing library */
 
-_Static_assert(TC_COUNTERS_PROGRAMS_MAX <= TC_HUNT_PROGRAMS_MAX, "the result has room for each program");
+struct collection {
+    char dir[PATH_MAX]; /* of its hunt */
+    struct tc_counters *counters;
+    LIST_ENTRY(collection) link;
+};
 
-static const struct tc_counters *counters;
-static char hunt_dir[PATH_MAX];
-static bool is_resumed;
+static LIST_HEAD(, collection) collections;
 
 /* The work on one program. */
 struct reading {
     const struct tc_counters_program *program;
-    struct tc_hunt_program *result;
+    char problem[256]; /* why it was not measured */
     char dir[PATH_MAX + 8];
     struct tc_buf texts[2]; /* outputs of tools, into which the blocks point */
     struct tc_code code;
 };
 
-void tc_code_coverage_open(const char *dir, const struct tc_hunt_result *result)
+static struct collection *find_collection(const char *dir)
 {
-    char folder[sizeof hunt_dir + sizeof FOLDER];
-    if (!realpath(dir, hunt_dir))
+    struct collection *found = LIST_FIRST(&collections);
+    while (found && strcmp(found->dir, dir) != 0)
+        found = LIST_NEXT(found, link);
+    return found;
+}
+
+void tc_code_coverage_open(const char *dir)
+{
+    char real[PATH_MAX], folder[sizeof real + sizeof FOLDER];
+    struct collection *added = realpath(dir, real) ? calloc(1, sizeof *added) : NULL;
+    if (!added)
         return;
-    snprintf(folder, sizeof folder, "%s/" FOLDER, hunt_dir);
+    (void)snprintf(added->dir, sizeof added->dir, "%s", dir);
+    (void)snprintf(folder, sizeof folder, "%s/" FOLDER, real);
     (void)tc_files_remove(folder, NULL);
-    is_resumed = tc_hunt_total(result).runs > 0;
-    counters = tc_counters_open(folder);
+    added->counters = tc_counters_open(folder);
+    if (added->counters)
+        LIST_INSERT_HEAD(&collections, added, link);
+    else
+        free(added);
+}
+
+void tc_code_coverage_close(const char *dir)
+{
+    struct collection *found = find_collection(dir);
+    if (!found)
+        return;
+    LIST_REMOVE(found, link);
+    tc_counters_close(found->counters);
+    free(found);
+}
+
+void tc_code_coverage_join(const char *dir)
+{
+    if (find_collection(dir))
+        tc_counters_join(find_collection(dir)->counters);
+}
+
+bool tc_code_coverage_has_starts(const char *dir)
+{
+    return find_collection(dir) && find_collection(dir)->counters->starts > 0;
 }
 
 static bool set_problem(struct reading *r, const char *text)
 {
-    snprintf(r->result->problem, sizeof r->result->problem, "%s", text);
+    snprintf(r->problem, sizeof r->problem, "%s", text);
     return false;
 }
 
@@ -92,7 +131,7 @@ static bool run_tool(struct reading *r, const char *const *words, struct tc_buf 
 {
     struct tc_error err = {0};
     struct tc_buf errors = {0};
-    char *problem = r->result->problem;
+    char *problem = r->problem;
     const bool is_program = words[0][0] == '.';
     const pid_t pid = fork();
     if (pid == 0)
@@ -103,11 +142,11 @@ static bool run_tool(struct reading *r, const char *const *words, struct tc_buf 
     (void)tc_out_read(r->dir, "errors", TC_BUF_MAX - 1, &errors, &err);
     const char *said = errors.len > 0 ? errors.data : "it gave no reason";
     if (WIFEXITED(status) && WEXITSTATUS(status) == NOT_FOUND)
-        snprintf(problem, sizeof r->result->problem, "install %s, which is not in PATH", words[0]);
+        snprintf(problem, sizeof r->problem, "install %s, which is not in PATH", words[0]);
     else if (strstr(said, "o coverage data found"))
         set_problem(r, "build it with -fcoverage-mapping, too");
     else
-        snprintf(problem, sizeof r->result->problem, "%s failed: %.*s", is_program ? "its copy" : words[0],
+        snprintf(problem, sizeof r->problem, "%s failed: %.*s", is_program ? "its copy" : words[0],
                  (int)strcspn(said, "\n"), said);
     tc_buf_free(&errors);
     return false;
@@ -220,9 +259,6 @@ static bool read_sanitizer(struct reading *r)
 static bool read_program(struct reading *r)
 {
     const enum tc_counters_kind kind = r->program->kind;
-    const char *unit = kind == TC_COUNTERS_GO ? "statements" : kind == TC_COUNTERS_PROFILE ? "lines" : "blocks";
-    snprintf(r->result->name, sizeof r->result->name, "%s", r->program->name);
-    snprintf(r->result->unit, sizeof r->result->unit, "%s", unit);
     if (!r->program->has_copy)
         return set_problem(r, "it could not be copied to the hunt's directory");
     if (r->program->reads == 0)
@@ -236,47 +272,51 @@ static bool read_program(struct reading *r)
 
 /* ---- the result ---- */
 
-static void write_list(struct tc_hunt_code *code, const struct tc_buf *lists)
+/* A member of `programs`. Adds its list to `lists`. */
+static json_t *measure_program(const struct tc_counters *counters, int number, struct tc_buf *lists)
+{
+    struct reading r = {.program = &counters->programs[number]};
+    const enum tc_counters_kind kind = r.program->kind;
+    const char *unit = kind == TC_COUNTERS_GO ? "statements" : kind == TC_COUNTERS_PROFILE ? "lines" : "blocks";
+    (void)snprintf(r.dir, sizeof r.dir, "%s/%d", counters->dir, number);
+    const bool is_read = read_program(&r);
+    json_t *program = json_pack("{s:o, s:s, s:n, s:n, s:o, s:o}", "name", tc_json_text(r.program->name), "unit", unit,
+                                "reached", "total", "problem", tc_json_text(r.problem), "data",
+                                is_read ? json_string("") : json_sprintf(FOLDER "/%d", number));
+    if (is_read) {
+        tc_code_list_unreached(&r.code, program, lists);
+        tc_files_discard(r.dir);
+    }
+    free(r.code.blocks);
+    tc_buf_free(&r.texts[0]);
+    tc_buf_free(&r.texts[1]);
+    return program;
+}
+
+static bool write_list(const char *dir, const json_t *code, const struct tc_buf *lists)
 {
     TC_AUTO(tc_buf) text = {0};
-    struct tc_error err = {0};
-    json_auto_t *counts = tc_hunt_code_json(code);
-    tc_hunt_add_unread(counts, &text);
+    tc_hunt_add_unread(code, &text);
     tc_buf_add(&text, text.len > 0 ? "\n\n" : "");
     tc_buf_add(&text, tc_buf_get(lists));
     text.failed |= lists->failed;
-    code->has_list = tc_out_file(hunt_dir, TC_HUNT_UNREACHED, &text, &err) == 0;
-    if (!code->has_list)
-        fprintf(stderr, "turncoat: %s\n", err.text);
+    return tc_out_file(dir, LIST, &text, &(struct tc_error){0}) == 0;
 }
 
-void tc_code_coverage_finish(struct tc_hunt_result *result)
+json_t *tc_code_coverage_list(const char *dir, bool is_resumed)
 {
     TC_AUTO(tc_buf) lists = {0};
-    if (!counters)
-        return;
-    struct tc_hunt_code code = {.starts = counters->starts, .is_partial = is_resumed};
-    code.unread = counters->starts > counters->read ? counters->starts - counters->read : 0;
-    for (int i = 0; i < TC_COUNTERS_PROGRAMS_MAX; i++) {
-        if (counters->programs[i].kind == TC_COUNTERS_NONE)
-            continue;
-        struct reading r = {.program = &counters->programs[i], .result = &code.programs[code.program_count++]};
-        snprintf(r.dir, sizeof r.dir, "%s/%d", counters->dir, i);
-        if (read_program(&r)) {
-            tc_code_list_unreached(&r.code, r.result, &lists);
-            tc_files_discard(r.dir);
-        } else {
-            snprintf(r.result->data, sizeof r.result->data, FOLDER "/%d", i);
-        }
-        free(r.code.blocks);
-        tc_buf_free(&r.texts[0]);
-        tc_buf_free(&r.texts[1]);
-    }
-    if (lists.len > 0)
-        write_list(&code, &lists);
-    if (code.program_count > 0)
-        result->code = code;
+    json_auto_t *programs = json_array();
+    const struct tc_counters *counters = find_collection(dir) ? find_collection(dir)->counters : NULL;
+    for (int i = 0; counters && i < TC_COUNTERS_PROGRAMS_MAX; i++)
+        if (counters->programs[i].kind != TC_COUNTERS_NONE)
+            json_array_append_new(programs, measure_program(counters, i, &lists));
+    if (!counters || json_array_size(programs) == 0)
+        return NULL;
     (void)rmdir(counters->dir);
-    tc_counters_close();
-    counters = NULL;
+    const uint64_t unread = counters->starts > counters->read ? counters->starts - counters->read : 0;
+    json_t *code = json_pack("{s:O, s:o, s:o, s:b}", "programs", programs, "processes", tc_json_count(counters->starts),
+                             "processes_without_data", tc_json_count(unread), "since_resume", is_resumed);
+    tc_json_set(code, "list", json_string(lists.len > 0 && write_list(dir, code, &lists) ? LIST : ""));
+    return code;
 }

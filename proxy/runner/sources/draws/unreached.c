@@ -1,5 +1,7 @@
 #include "unreached.h"
 
+#include "reports/result/violations.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,17 +157,19 @@ static void add_folder(const struct entry *folder, const char *unit, struct entr
     tc_buf_add(out, "\n");
 }
 
-void tc_code_list_unreached(struct tc_code *code, struct tc_hunt_program *program, struct tc_buf *out)
+void tc_code_list_unreached(struct tc_code *code, json_t *program, struct tc_buf *out)
 {
     struct tc_buf folders = {0};
+    uint64_t total = 0, reached = 0;
     merge_blocks(code);
     const struct entry all = {.first = code->blocks, .end = code->blocks + code->count};
     for (const struct tc_code_block *block = all.first; block < all.end; block++) {
-        program->total += block->size;
-        program->reached += block->is_reached ? block->size : 0;
+        total += block->size;
+        reached += block->is_reached ? block->size : 0;
     }
-    json_auto_t *measured = tc_hunt_program_json(program);
-    tc_hunt_add_reached(measured, out);
+    tc_json_set(program, "reached", tc_json_count(reached));
+    tc_json_set(program, "total", tc_json_count(total));
+    tc_hunt_add_reached(program, out);
     tc_buf_add(out, "\nEach function has the numbers of its lines that no run reached.\n");
     struct entry *entries = calloc(2 * code->count + 1, sizeof *entries);
     out->failed |= !entries;
@@ -173,9 +177,9 @@ void tc_code_list_unreached(struct tc_code *code, struct tc_hunt_program *progra
         return;
     for (size_t i = 0, count = split_entry(all, compare_files, entries); i < count; i++)
         if (entries[i].missed > 0 && entries[i].missed < entries[i].total)
-            add_file(&entries[i], program->unit, entries + code->count, out);
+            add_file(&entries[i], tc_json_string(program, "unit"), entries + code->count, out);
     for (size_t i = 0, count = split_entry(all, compare_folders, entries); i < count; i++)
-        add_folder(&entries[i], program->unit, entries + code->count, &folders);
+        add_folder(&entries[i], tc_json_string(program, "unit"), entries + code->count, &folders);
     if (folders.len > 0)
         tc_buf_format(out, "\nFiles that no run entered:\n%s", folders.data);
     tc_buf_add(out, "\n");

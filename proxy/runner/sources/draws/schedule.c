@@ -1,16 +1,11 @@
 /* Schedules as data: the steps of shrinking, and the limits. */
 #include "schedule.h"
 
-#include "result.h"
-
-#include <assert.h>
 #include <string.h>
 
 #define FAULTS_MAX 24 /* of one part, as in lua/hunt/schedule.lua */
 #define PARTS_MAX  32 /* likewise */
 #define HEAL       "heal"
-/* Shrinking lengthens a fault only where it replaces "by" with "from", and "set" with "drop". */
-#define GROWTH_MAX (sizeof "from" - sizeof "by" + sizeof "drop" - sizeof "set")
 
 /* NULL if the value is no fault. A fault without keys is a plain list. */
 static const char *get_kind(const json_t *fault)
@@ -41,31 +36,9 @@ void tc_schedule_get_setup(const json_t *faults, struct tc_schedule_setup *out)
     }
 }
 
-/* The copy shares the faults with the original. */
-static json_t *copy_list(const json_t *faults)
-{
-    json_t *copy = json_array();
-    for (size_t i = 0; i < json_array_size(faults); i++) {
-        if (json_array_append(copy, json_array_get(faults, i)) < 0) {
-            json_decref(copy);
-            return NULL;
-        }
-    }
-    return copy;
-}
-
-json_t *tc_schedule_without(const json_t *faults, uint32_t first, uint32_t end)
-{
-    assert(first <= end && end <= tc_schedule_count(faults));
-    json_t *fewer = copy_list(faults);
-    for (uint32_t i = first; i < end; i++)
-        json_array_remove(fewer, first);
-    return fewer;
-}
-
 json_t *tc_schedule_without_traitors(const json_t *faults)
 {
-    json_t *fewer = copy_list(faults);
+    json_t *fewer = json_copy((json_t *)faults);
     for (size_t i = json_array_size(fewer); i > 0; i--)
         if (json_object_get(json_array_get(fewer, i - 1), "by"))
             json_array_remove(fewer, i - 1);
@@ -124,7 +97,7 @@ static json_t *blame_link(const json_t *fault)
 
 json_t *tc_schedule_blame_links(const json_t *faults)
 {
-    json_t *blamed = copy_list(faults);
+    json_t *blamed = json_copy((json_t *)faults);
     bool has_traitor = false, has_failed = false;
     for (size_t i = 0; i < json_array_size(blamed); i++) {
         if (!json_object_get(json_array_get(faults, i), "by"))
@@ -138,93 +111,60 @@ json_t *tc_schedule_blame_links(const json_t *faults)
     return NULL;
 }
 
-uint32_t tc_schedule_count_parts(const json_t *faults)
+json_t *tc_schedule_split(const json_t *faults)
 {
-    uint32_t count = 1;
-    for (size_t i = 0; i < json_array_size(faults); i++)
-        count += is_kind(json_array_get(faults, i), HEAL);
-    return count;
-}
-
-/* The place of the first fault of a part; one more than the number of faults if there is no such part. */
-static uint32_t find_part(const json_t *faults, uint32_t part)
-{
-    uint32_t at = 0;
-    for (; part > 0 && at < tc_schedule_count(faults); at++)
-        part -= is_kind(json_array_get(faults, at), HEAL);
-    return part > 0 ? at + 1 : at;
-}
-
-json_t *tc_schedule_without_parts(const json_t *faults, uint32_t first, uint32_t end)
-{
-    const uint32_t count = tc_schedule_count_parts(faults);
-    assert(first <= end && end <= count);
-    if (first == end || end - first == count)
-        return NULL;
-    /* Each part goes with the "heal" after it, but the last ones go with that before them. */
-    const uint32_t shift = end == count;
-    return tc_schedule_without(faults, find_part(faults, first) - shift, find_part(faults, end) - shift);
-}
-
-bool tc_schedule_add_part(json_t *faults, const json_t *part)
-{
-    return json_array_append_new(faults, json_pack("[s]", HEAL)) == 0 &&
-           (!json_is_array(part) || json_array_extend(faults, (json_t *)part) == 0);
-}
-
-int tc_packed_set(struct tc_packed *out, const json_t *array, struct tc_error *err)
-{
-    out->json[0] = 0;
-    if (json_array_size(array) == 0)
-        return 0;
-    const size_t len = json_dumpb(array, out->json, sizeof out->json, JSON_COMPACT);
-    if (len >= sizeof out->json) {
-        out->json[0] = 0;
-        return tc_error_set(err, TC_ELIMIT, "expected less than %d bytes of data for a job, found %zu", TC_PACKED_SIZE,
-                            len);
+    json_t *parts = json_pack("[[]]");
+    for (size_t i = 0; i < json_array_size(faults); i++) {
+        if (is_kind(json_array_get(faults, i), HEAL))
+            json_array_append_new(parts, json_array());
+        else
+            json_array_append(json_array_get(parts, json_array_size(parts) - 1), json_array_get(faults, i));
     }
-    out->json[len] = 0;
-    return len > 0 ? 0 : tc_error_set(err, TC_EMEMORY, "no memory for a job");
+    return parts;
 }
 
-json_t *tc_packed_get(const struct tc_packed *packed)
+json_t *tc_schedule_join(const json_t *parts)
 {
-    return packed->json[0] ? json_loads(packed->json, 0, NULL) : json_array();
+    json_t *faults = json_array();
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        if (i > 0)
+            json_array_append_new(faults, json_pack("[s]", HEAL));
+        json_array_extend(faults, json_array_get(parts, i));
+    }
+    return faults;
 }
 
-static int check_size(size_t len, size_t size, uint32_t count, const char *format, struct tc_error *err)
+uint32_t tc_schedule_count_faults(const json_t *faults)
 {
-    const size_t growth = GROWTH_MAX * count;
-    if (len + growth < size)
-        return 0;
-    return tc_error_set(err, TC_ELIMIT, "expected a schedule of less than %zu bytes as %s, found %zu", size - growth,
-                        format, len);
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(faults); i++)
+        count += !is_kind(json_array_get(faults, i), HEAL);
+    return count;
 }
 
 int tc_schedule_check(const json_t *faults, struct tc_error *err)
 {
     TC_AUTO(tc_buf) lines = {0};
-    const uint32_t count = tc_schedule_count(faults);
+    json_auto_t *parts = tc_schedule_split(faults);
     if (!faults || (json_is_object(faults) && json_object_size(faults) == 0))
         return 0;
     if (!json_is_array(faults))
         return tc_error_set(err, TC_EMALFORMED, "expected a list of faults");
-    const uint32_t parts = tc_schedule_count_parts(faults);
-    if (parts > PARTS_MAX)
-        return tc_error_set(err, TC_ELIMIT, "expected at most %d parts, found %u", PARTS_MAX, parts);
-    for (uint32_t part = 0; part < parts; part++) {
-        const uint32_t found = find_part(faults, part + 1) - find_part(faults, part) - 1;
+    if (json_array_size(parts) > PARTS_MAX)
+        return tc_error_set(err, TC_ELIMIT, "expected at most %d parts, found %zu", PARTS_MAX, json_array_size(parts));
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        const uint32_t found = tc_schedule_count(json_array_get(parts, i));
         if (found > FAULTS_MAX)
             return tc_error_set(err, TC_ELIMIT, "expected at most %d faults, found %u", FAULTS_MAX, found);
     }
-    for (uint32_t i = 0; i < count; i++)
+    for (uint32_t i = 0; i < tc_schedule_count(faults); i++)
         if (!get_kind(json_array_get(faults, i)))
             return tc_error_set(err, TC_EMALFORMED, "fault %u: expected { KIND, … }", i + 1);
     tc_schedule_write_lines(faults, "", &lines);
-    int status = check_size(lines.len, TC_HUNT_FAULTS_SIZE, count, "Lua", err);
     if (lines.failed)
-        status = tc_error_set(err, TC_EMEMORY, "no memory for a schedule");
-    if (status == 0)
-        status = check_size(json_dumpb(faults, NULL, 0, JSON_COMPACT), TC_PACKED_SIZE, count, "JSON", err);
-    return status;
+        return tc_error_set(err, TC_EMEMORY, "no memory for a schedule");
+    if (lines.len >= TC_SCHEDULE_SIZE)
+        return tc_error_set(err, TC_ELIMIT, "expected a schedule of less than %d bytes as Lua, found %zu",
+                            TC_SCHEDULE_SIZE, lines.len);
+    return 0;
 }

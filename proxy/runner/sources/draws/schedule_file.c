@@ -284,7 +284,7 @@ static int evaluate_file(lua_State *L)
         return luaL_error(L, "expected 'return schedule \"name\" { … }', found %s", tc_lua_found(L, -1));
     lua_call(L, 1, 1);
     lua_setfield(L, -2, "faults");
-    json_t *file = json_loads(tc_lua_to_json(L, -1, TC_PACKED_SIZE), 0, NULL);
+    json_t *file = json_loads(tc_lua_to_json(L, -1, 2 * (size_t)TC_SCHEDULE_SIZE), 0, NULL);
     reader->faults = json_incref(json_object_get(file, "faults"));
     json_decref(file);
     return 0;
@@ -307,13 +307,6 @@ int tc_schedule_read(struct tc_schedule_reader *reader, const struct tc_buf *tex
     reader->faults = NULL;
     reader->text = (struct tc_slice){0};
     return status;
-}
-
-int tc_schedule_read_lines(struct tc_schedule_reader *reader, const char *lines, json_t **out, struct tc_error *err)
-{
-    TC_AUTO(tc_buf) text = {0};
-    tc_buf_format(&text, "return { %s\n}", lines);
-    return tc_schedule_read(reader, &text, out, err);
 }
 
 void tc_schedule_read_setup(const char *lua_dir, const char *path, struct tc_schedule_setup *out)

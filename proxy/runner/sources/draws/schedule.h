@@ -6,8 +6,8 @@
  *   { "drop", by = 1 }          {"_items": ["drop"], "by": 1}
  *   "\0\xff"                    {"_bytes": [0, 255]}
  *   NIL, 0/0, 1/0, -1/0         {"_constant": "nil"}, and "nan", "infinity", "-infinity" */
-#ifndef TC_HUNT_SCHEDULE_H
-#define TC_HUNT_SCHEDULE_H
+#ifndef TC_DRAWS_SCHEDULE_H
+#define TC_DRAWS_SCHEDULE_H
 
 #include "proxy/base/error.h"
 #include "reports/buf.h"
@@ -18,8 +18,6 @@
  * if there is no memory. ---- */
 
 uint32_t tc_schedule_count(const json_t *faults);
-/* Leaves out the faults from `first` to before `end`. */
-json_t *tc_schedule_without(const json_t *faults, uint32_t first, uint32_t end);
 /* Leaves out the faults that name a traitor. */
 json_t *tc_schedule_without_traitors(const json_t *faults);
 /* Leaves out one key of one fault. */
@@ -30,11 +28,11 @@ json_t *tc_schedule_blame_links(const json_t *faults);
 
 /* ---- schedule.c: the parts of a schedule, between which stands { "heal" } ---- */
 
-uint32_t tc_schedule_count_parts(const json_t *faults);
-/* Leaves out the parts from `first` to before `end`, but not all. NULL as above. */
-json_t *tc_schedule_without_parts(const json_t *faults, uint32_t first, uint32_t end);
-/* Appends { "heal" } and the faults of `part` to a list that is not yet shared. False: there is no memory. */
-bool tc_schedule_add_part(json_t *faults, const json_t *part);
+/* The list of its parts, of which there is one at least; and the schedule with these parts. */
+json_t *tc_schedule_split(const json_t *faults);
+json_t *tc_schedule_join(const json_t *parts);
+/* As tc_schedule_count, but { "heal" } is no fault. */
+uint32_t tc_schedule_count_faults(const json_t *faults);
 
 /* ---- schedule.c: the faults { "cluster", set = "NAME=VALUE" }, which take effect before the cluster starts ---- */
 
@@ -47,22 +45,12 @@ struct tc_schedule_setup {
 /* A schedule may not change commands or paths, so other names, and values that are not numbers, are left out. */
 void tc_schedule_get_setup(const json_t *faults, struct tc_schedule_setup *out);
 
-/* ---- schedule.c: limits, and the way to another process ---- */
+/* ---- schedule.c: limits ---- */
 
-#define TC_PACKED_SIZE 65536 /* bytes */
+#define TC_SCHEDULE_SIZE 32768 /* bytes as Lua; twice as many as JSON */
 
-/* A JSON array in shared memory. Zeroed, it is empty. */
-struct tc_packed {
-    char json[TC_PACKED_SIZE];
-};
-
-/* TC_ELIMIT: the array does not fit; TC_EMEMORY. `out` is then empty. */
-int tc_packed_set(struct tc_packed *out, const json_t *array, struct tc_error *err);
-/* Returns a new reference; NULL if there is no memory. */
-json_t *tc_packed_get(const struct tc_packed *packed);
-
-/* Checks a schedule that comes from a script or a file. One that passes fits whole into a job and into a hunt's result,
- * and so does everything that shrinking makes of it. TC_EMALFORMED: it is no list of faults; TC_ELIMIT; TC_EMEMORY. */
+/* Checks a schedule that comes from a script or a file. TC_EMALFORMED: it is no list of faults; TC_ELIMIT; TC_EMEMORY.
+ */
 int tc_schedule_check(const json_t *faults, struct tc_error *err);
 
 /* ---- schedule_file.c: schedules as Lua ---- */
@@ -90,10 +78,9 @@ struct tc_schedule_reader;
 int tc_schedule_reader_open(const char *lua_dir, struct tc_schedule_reader **out, struct tc_error *err);
 void tc_schedule_reader_free(struct tc_schedule_reader *reader);
 
-/* These read the faults of a file, and of the lines of tc_schedule_write_lines. The text runs in a sandbox that offers
- * only the names of values. *out is NULL after an error. Errors of tc_sandbox_call and tc_schedule_check. */
+/* Reads the faults of a file. The text runs in a sandbox that offers only the names of values. *out is NULL after an
+ * error. Errors of tc_sandbox_call and tc_schedule_check. */
 int tc_schedule_read(struct tc_schedule_reader *reader, const struct tc_buf *text, json_t **out, struct tc_error *err);
-int tc_schedule_read_lines(struct tc_schedule_reader *reader, const char *lines, json_t **out, struct tc_error *err);
 
 /* The setup of the schedule in a regular file. It is empty if tc_schedule_read cannot read one there. */
 void tc_schedule_read_setup(const char *lua_dir, const char *path, struct tc_schedule_setup *out);

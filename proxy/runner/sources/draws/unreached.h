@@ -1,8 +1,8 @@
 /* The list of the code that no run reached, by file and function. */
-#ifndef TC_HUNT_UNREACHED_H
-#define TC_HUNT_UNREACHED_H
+#ifndef TC_DRAWS_UNREACHED_H
+#define TC_DRAWS_UNREACHED_H
 
-#include "result.h"
+#include "reports/json.h"
 
 /* A piece of source that is reached as a whole, or with size 0 only the beginning of a function. Texts are borrowed. */
 struct tc_code_block {
@@ -23,8 +23,8 @@ struct tc_code {
 /* Adds a block, unless its line is 0. Blocks at the same line and column count as one, which is reached if any is. */
 void tc_code_add(struct tc_code *code, struct tc_code_block block);
 
-/* Sets the program's `reached` and `total`, and adds its list to `out`, which fails without memory. The blocks are
- * sorted and merged. There must be one at least. */
-void tc_code_list_unreached(struct tc_code *code, struct tc_hunt_program *program, struct tc_buf *out);
+/* Sets `reached` and `total` of a member of `programs`, and adds its list to `out`, which fails without memory. The
+ * blocks are sorted and merged. There must be one at least. */
+void tc_code_list_unreached(struct tc_code *code, json_t *program, struct tc_buf *out);
 
 #endif
