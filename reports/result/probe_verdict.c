@@ -79,10 +79,10 @@ static void remove_failed_items(const json_t *result, json_t *items)
             json_array_remove(items, i);
 }
 
-/* The exit code of what ended the probe early, or 0. A finding has replaced that of an error. */
+/* The exit code of what ended the probe early, or 0. In `exit`, a finding may have replaced it. */
 static int find_early_end(const json_t *result)
 {
-    const int code = (int)tc_json_integer(result, "exit");
+    const int code = (int)tc_json_integer(result, tc_json_has(result, "ended") ? "ended" : "exit");
     if (!*tc_json_string(result, "error"))
         return 0;
     return code > 1 ? code : tc_error_exit(TC_EINTERNAL);

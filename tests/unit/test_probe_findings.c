@@ -46,6 +46,8 @@ static void test_each_cause_is_listed_once(void **state)
         {QUESTIONS(QUESTION("a", CRASHED("x")) ",{'answer':'inconclusive','crashed':true}"), "new crash x;", 3},
         {"{'error':'interrupted','exit':130,'findings':[{'oracle':'agreement','cause':'fork'}]}",
          "new fork agreement/fork;", 130},
+        {"{'error':'budget','ended':3,'exit':1,'findings':[{'oracle':'agreement','id':'x'}]}", "new fork x;", 3},
+        {"{'error':'unknown','exit':1,'findings':[{'oracle':'agreement','id':'x'}]}", "new fork x;", 70},
         {"{'waived_findings':[{'oracle':'lock','id':'x','waived':true}]}", "waived safety x;", 3},
         {MAP(SAME, CELL("-1", FORBIDDEN) "," CELL("zero", FORBIDDEN) "," CELL("+1", FORBIDDEN ",'waived':true")),
          "new forgery reactions/vote view -1 accepted;waived forgery reactions/vote view +1 accepted;", 0},

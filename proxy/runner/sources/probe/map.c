@@ -54,6 +54,7 @@ static void add_batch(struct mapping *m, const json_t *group, const json_t *type
     batch.track = "groups";
     batch.turn = (uint64_t)tc_json_integer(group, "index");
     batch.is_everywhere = tc_json_integer(group, "round") != ROUND_TYPES;
+    batch.rank = tc_json_integer(group, "round") == ROUND_SURVEYS ? -1 : 0; /* the whole map waits for them */
     batch.hints = batch.hints ? batch.hints : json_object();
     tc_json_set(batch.hints, "name",
                 json_sprintf("runs/%c%02u-%03u-%02zu", letter, (unsigned)batch.turn,
@@ -169,7 +170,7 @@ static json_t *make_tests(const json_t *group, const json_t *type, int64_t runs)
 {
     return json_pack("{s:O, s:O*, s:b, s:I}", "scene", json_object_get(group, "scene"), "type",
                      json_object_get(type, "type"), "is_base", tc_json_true(group, "is_base"), "earlier_runs",
-                     (json_int_t)(tc_json_integer(group, "earlier_runs") + runs));
+                     (json_int_t)tc_json_integer(group, "earlier_runs") + runs);
 }
 
 /* If the batch is not made, the type ends as its first stage has left it. */

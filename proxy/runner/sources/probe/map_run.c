@@ -216,10 +216,15 @@ static bool do_jobs(struct asking *a, json_t *jobs)
 {
     char name[64], path[TC_SUBPATH_MAX];
     uint32_t idle = 0;
-    snprintf(name, sizeof name, "%s.lua", tc_json_string(a->job->hints, "name"));
     do {
         const int64_t runs = tc_json_integer(a->job->tests, "earlier_runs") + tc_json_integer(a->outcome, "runs");
-        if (!run_jobs(a, write_plan(a, name, make_plan(a, jobs), (uint64_t)runs + 1), jobs, true))
+        snprintf(name, sizeof name, "%s-%04u.lua", tc_json_string(a->job->hints, "name"),
+                 (unsigned)tc_json_integer(a->outcome, "runs") + 1);
+        snprintf(path, sizeof path, "%s/%s", a->job->dir, name);
+        const bool can_go_on = run_jobs(a, write_plan(a, name, make_plan(a, jobs), (uint64_t)runs + 1), jobs, true);
+        if (!tc_json_true(a->job->spec, "keeps_runs") && !tc_json_has(a->outcome, "ended"))
+            (void)tc_files_remove(path, NULL);
+        if (!can_go_on)
             return false;
         tc_probe_end_run(a->job, a->run, false);
         idle = a->has_news ? 0 : idle + 1;
@@ -228,8 +233,6 @@ static bool do_jobs(struct asking *a, json_t *jobs)
             idle = 0;
         }
     } while (json_array_size(jobs) > 0);
-    snprintf(path, sizeof path, "%s/%s", a->job->dir, name);
-    (void)tc_files_remove(path, NULL);
     return true;
 }
 

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define INCONCLUSIVE 3
+#define OWN_COMMAND  "turncoat probe "
 
 /* ---- in a worker ---- */
 
@@ -102,7 +103,8 @@ static void relate_path(const struct tc_campaign *campaign, const char *dir, jso
 void tc_probe_locate(const struct tc_campaign *campaign, const char *dir, json_t *item)
 {
     char line[TC_SHELL_LINE_MAX], run[TC_SUBPATH_MAX];
-    if (tc_json_has(item, "run") && tc_json_has(item, "repeat")) {
+    /* The command of a walk is that of its run, which has named the environment. */
+    if (tc_json_has(item, "run") && strncmp(tc_json_string(item, "repeat"), OWN_COMMAND, strlen(OWN_COMMAND)) == 0) {
         snprintf(line, sizeof line, "%s", tc_json_string(item, "repeat"));
         snprintf(run, sizeof run, "%s/%s", dir, tc_json_string(item, "run"));
         tc_repeat_name_environment(run, line, sizeof line);
