@@ -384,4 +384,4 @@ static json_t *advance(struct tc_campaign *campaign)
     return json_array_size(m->groups) > earlier ? NULL : conclude(m);
 }
 
-const struct tc_test_source tc_map_source = {"map", sizeof(struct mapping), advance, NULL};
+const struct tc_test_source tc_map_source = {.name = "map", .state_size = sizeof(struct mapping), .advance = advance};
