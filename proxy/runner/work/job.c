@@ -9,6 +9,7 @@
 #include "reports/json.h"
 #include "reports/result_read.h"
 
+#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -45,12 +46,26 @@ static json_t *reveal_words(const struct tc_job *job, const json_t *words)
     return revealed;
 }
 
+/* Whether the directory has more than its mark. Removing a new one would free its name for another worker. */
+static bool has_files(const char *dir)
+{
+    size_t count = 0;
+    DIR *list = opendir(dir);
+    for (const struct dirent *entry; list && (entry = readdir(list));)
+        count += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+                 strcmp(entry->d_name, TC_FILES_MARK) != 0;
+    if (list)
+        (void)closedir(list);
+    return count > 0;
+}
+
 void tc_job_run(const struct tc_job *job, const json_t *words, const char *dir, struct tc_job_run *out)
 {
     struct tc_error unread = {0};
     json_t *revealed = reveal_words(job, words);
     tc_argv_add(revealed, "--run-dir", dir);
-    (void)tc_files_remove(dir, (const char *const[]){TC_FILES_GATE, TC_FILES_KNOWN, NULL});
+    if (has_files(dir))
+        (void)tc_files_remove(dir, (const char *const[]){TC_FILES_GATE, TC_FILES_KNOWN, NULL});
     tc_failure_take(out->error); /* that of an earlier run */
     out->exit_code = job->host->run(revealed);
     out->result = tc_result_read(dir, &unread);
