@@ -104,7 +104,7 @@ static struct doubt find_doubt(const json_t *result)
     if (merged > 0 && merged < get_count(result, "shards"))
         return (struct doubt){"some shards are missing",
                               "Run the missing shards, and give all shards to 'turncoat report'."};
-    if (!tc_json_true(result, "complete") && merged > 0)
+    if (!tc_json_true(result, "complete") && merged > 1)
         return (struct doubt){"a shard was interrupted before it had made all its runs",
                               "Run the command of that shard with --resume, and merge the shards again."};
     if (!tc_json_true(result, "complete"))
@@ -287,7 +287,7 @@ static void summarise(const json_t *result, const char *dir, struct tc_summary *
     }
     if (is_cut && s->outcome != TC_SUMMARY_INCONCLUSIVE) /* else the headline says so */
         tc_buf_format(tc_summary_entry(&s->notes), "%s was interrupted. To continue, run its command with --resume.",
-                      get_count(result, "shards_merged") > 0 ? "A shard" : "The hunt");
+                      get_count(result, "shards_merged") > 1 ? "A shard" : "The hunt");
     if (gravest) {
         tc_summary_adopt(s, gravest);
         add_lead(find_lead(result, s), s);

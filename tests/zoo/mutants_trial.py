@@ -128,6 +128,15 @@ def read_json(path: Path) -> Any:
         return {}
 
 
+def read_ledger(path: Path) -> Any:
+    """The runs and violations that a running hunt has so far, with the keys of its result.json."""
+    lines = path.read_text().split("\n")[:-1] if path.exists() else []  # the last one may be incomplete
+    outcomes = [json.loads(line).get("outcome", {}) for line in lines]
+    runs = sum(counts["runs"] for outcome in outcomes for counts in outcome.get("sums", {}).values())
+    records = [record for outcome in outcomes for record in outcome.get("findings", {}).values()]
+    return {"total": {"runs": runs}, "violations": [{**record["first"]["finding"], "all": record} for record in records]}
+
+
 def search(directory: Path, arguments: list[str], seed: int, cpu_seconds: float,
            is_enough: Callable[[], bool] = lambda: False) -> tuple[Any, float]:
     """Runs a probe or a hunt with one job. Returns its result.json and its CPU seconds, or raises TrialError."""
@@ -216,7 +225,7 @@ class Trial(NamedTuple):
         known: set[str] = set()
 
         def has_news() -> bool:
-            return bool(self.judge(read_json(self.directory / "hunt/result.json")) - known)
+            return bool(self.judge(read_ledger(self.directory / "hunt/tests.jsonl")) - known)
 
         while True:
             report, used = search(self.directory, HUNT, self.limits.seed, seconds, has_news)

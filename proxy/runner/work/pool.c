@@ -237,7 +237,8 @@ static void report_end(const struct worker *worker, int status, struct tc_worker
     else if (!end->value)
         tc_error_set(&end->error, code < 0 ? code : TC_EMEMORY, "%s",
                      code < 0 ? tc_json_string(answer, "error") : "out of memory");
-    if (worker->task.output == TC_OUTPUT_COLLECTED)
+    /* A worker that has died by itself may have printed why, as a sanitizer does. */
+    if (worker->task.output == TC_OUTPUT_COLLECTED || (!answer && !end->is_stopped))
         tc_failure_read_output(worker->output, &end->printed);
 }
 

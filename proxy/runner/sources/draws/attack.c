@@ -147,7 +147,9 @@ static const struct tc_run_outcome *perform_lean(const struct tc_schedule_order 
     if (outcome)
         *err = (struct tc_error){0};
     if (outcome && code > 3)
-        tc_error_set(err, code == 64 ? TC_EUSAGE : code == 69 ? TC_EUNREACHABLE : TC_EINTERNAL, "%s", outcome->doubt);
+        tc_error_set(err, TC_EINTERNAL, "%s", outcome->doubt);
+    if (code == tc_error_exit(TC_EUSAGE) || code == tc_error_exit(TC_EUNREACHABLE))
+        err->code = code == tc_error_exit(TC_EUSAGE) ? TC_EUSAGE : TC_EUNREACHABLE;
     tc_files_discard(dir);
     tc_job_beat();
     return tc_triage_get_last() ? tc_triage_get_last() : &unbegun;
