@@ -253,9 +253,9 @@ static void close_run(struct tc_run *run)
 /* A gate can list such a case as not tested, but the exit code does not tell it from a mistake in a file. */
 static void mark_unfit(const char *dir, const struct tc_error *why)
 {
-    TC_AUTO(tc_buf) gate = {0}, text = {0};
+    TC_AUTO(tc_buf) text = {0};
     tc_buf_add(&text, why->text);
-    if (dir && tc_html_read_gate(dir, &gate))
+    if (dir && tc_files_make_path(dir, NULL) == 0)
         (void)tc_out_file(dir, TC_HTML_UNFIT_FILE, &text, NULL);
 }
 

@@ -235,6 +235,8 @@ json_t *tc_found_write(const struct tc_found_list *list)
         TC_FOUND_TEXTS(WRITE_TEXT)
         if (found->has_traitors)
             tc_json_set(object, "traitors", json_integer(found->traitors));
+        if (found->is_short)
+            tc_json_set(object, "is_short", json_true());
         tc_json_set(object, "preceded_by", tc_found_write_mixes(found->mixes));
         tc_json_set(object, "cases", found->cases ? json_copy(found->cases) : json_array());
         tc_json_set_text(object, "age", age_names[found->age]);
@@ -259,6 +261,7 @@ void tc_found_read(const json_t *array, struct tc_found_list *list)
             .state = (enum tc_found_state)find_word(tc_json_string(object, "state"), state_names, TC_FOUND_STATE_COUNT),
             .age = (enum tc_age)find_word(tc_json_string(object, "age"), age_names, TC_AGE_COUNT),
             .mixes = tc_found_read_mixes(object),
+            .is_short = tc_json_true(object, "is_short"),
             .has_traitors = tc_json_has(object, "traitors"),
             .traitors = (uint32_t)tc_json_integer(object, "traitors"),
             .rate = read_rate(json_object_get(object, "rate")),

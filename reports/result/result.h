@@ -49,6 +49,38 @@ json_t *tc_result_list_remarks(const json_t *result, const char *dir);
 /* Stores the summary of a run in its entry of a gate's `results`. */
 void tc_result_store_summary(json_t *run, const struct tc_summary *summary);
 
+/* ---- rows: a gate's cases, and their runs ---- */
+
+/* The verdict of a test or a run, by weight. From TC_ROW_SKIPPED on, it fails the command. */
+enum tc_row_verdict {
+    TC_ROW_PASSED,
+    TC_ROW_UNTESTED,
+    TC_ROW_ALLOWED, /* a point of a sweep did not pass, which was expected or allowed */
+    TC_ROW_KNOWN,
+    TC_ROW_QUARANTINED,
+    TC_ROW_SKIPPED, /* its world cannot run on this machine */
+    TC_ROW_INCONCLUSIVE,
+    TC_ROW_NOT_RUN,
+    TC_ROW_THRESHOLD,
+    TC_ROW_ERROR,
+    TC_ROW_VIOLATED,
+    TC_ROW_VERDICTS
+};
+
+/* The member `verdict` of a test or a run. An unknown word is an error. */
+enum tc_row_verdict tc_row_verdict(const json_t *item);
+const char *tc_row_word(enum tc_row_verdict verdict);
+/* Whether a test, or a run that was not repeated, fails the command. */
+bool tc_row_fails(const json_t *item);
+/* A new run; `text` may be NULL. */
+json_t *tc_row_make_run(enum tc_row_verdict verdict, const char *text);
+/* Takes over the run. The test gets its verdict if that is heavier. */
+void tc_row_add_run(json_t *test, json_t *run);
+/* The run that gave the test its verdict; NULL if it has none. Borrowed. */
+const json_t *tc_row_decisive(const json_t *result, const json_t *test);
+/* Among violated runs, the gravest has the least rank, which is below 2 * TC_HARM_COUNT. */
+unsigned tc_row_rank_violation(const json_t *result, const json_t *run);
+
 /* ---- remarks: what a report says beside a verdict ---- */
 
 #define TC_REMARK_BROKEN     "broken"         /* a claim or a test that fails its case */

@@ -99,7 +99,7 @@ bool tc_row_is_change(const json_t *run)
 }
 
 /* Among violations, the gravest is least. Of two with the same harm, a change leads more directly to the code. */
-static unsigned rank_violation(const json_t *result, const json_t *run)
+unsigned tc_row_rank_violation(const json_t *result, const json_t *run)
 {
     const json_t *found = tc_json_find(json_object_get(result, "findings"), "id", tc_json_string(run, "id"));
     return 2 * (found ? tc_harm_of(tc_json_string(found, "harm")) : TC_HARM_OTHER) + !tc_row_is_change(run);
@@ -114,7 +114,7 @@ const json_t *tc_row_decisive(const json_t *result, const json_t *test)
             continue;
         if (tc_row_verdict(run) != TC_ROW_VIOLATED)
             return run;
-        if (!best || rank_violation(result, run) < rank_violation(result, best))
+        if (!best || tc_row_rank_violation(result, run) < tc_row_rank_violation(result, best))
             best = run;
     }
     return best;

@@ -47,37 +47,10 @@ extern const struct tc_result_kind tc_result_gate, tc_result_probe, tc_result_hu
 
 /* ---- tests.c: a *row* is a test, or one of its runs ---- */
 
-/* The verdict of a test or a run, by weight. From TC_ROW_SKIPPED on, it fails the command. */
-enum tc_row_verdict {
-    TC_ROW_PASSED,
-    TC_ROW_UNTESTED,
-    TC_ROW_ALLOWED, /* a point of a sweep did not pass, which was expected or allowed */
-    TC_ROW_KNOWN,
-    TC_ROW_QUARANTINED,
-    TC_ROW_SKIPPED, /* its world cannot run on this machine */
-    TC_ROW_INCONCLUSIVE,
-    TC_ROW_NOT_RUN,
-    TC_ROW_THRESHOLD,
-    TC_ROW_ERROR,
-    TC_ROW_VIOLATED,
-    TC_ROW_VERDICTS
-};
-
-/* The member `verdict` of a test or a run. An unknown word is an error. */
-enum tc_row_verdict tc_row_verdict(const json_t *item);
-const char *tc_row_word(enum tc_row_verdict verdict);
 enum tc_tone tc_row_tone(const json_t *item);
-/* Whether a test, or a run that was not repeated, fails the command. */
-bool tc_row_fails(const json_t *item);
 bool tc_rows_fail(const json_t *tests);
-/* A new run; `text` may be NULL. */
-json_t *tc_row_make_run(enum tc_row_verdict verdict, const char *text);
 /* Appends a test without runs, which passes, and returns it. */
 json_t *tc_row_add(struct tc_view *view, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Takes over the run. The test gets its verdict if that is heavier. */
-void tc_row_add_run(json_t *test, json_t *run);
-/* The run that gave the test its verdict; NULL if it has none. Borrowed. */
-const json_t *tc_row_decisive(const json_t *result, const json_t *test);
 /* Whether the run failed because a replica's reaction has changed. */
 bool tc_row_is_change(const json_t *run);
 /* Whether a finding in the list explains why the run fails. */

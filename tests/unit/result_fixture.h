@@ -1,26 +1,63 @@
-/* The reports of the results that gates keep as structs. */
+/* Makes the result of a gate from given outcomes, without a worker. */
 #ifndef TC_RESULT_FIXTURE_H
 #define TC_RESULT_FIXTURE_H
 
-#include "proxy/commands/gate/result.h"
-#include "reports/result/result.h"
+#include "proxy/runner/sources/suite/suite.h"
+#include "proxy/runner/work/runner.h"
 
-static inline void add_gate_text(const struct tc_gate_result *gate, bool verbose, struct tc_buf *out)
+static inline json_t *conclude_given(struct tc_campaign *campaign)
 {
-    json_auto_t *result = tc_gate_json(gate);
-    tc_result_add_text(result, gate->dir, false, verbose, out);
+    struct tc_gate *gate = campaign->state;
+    if (!gate->campaign) {
+        gate->campaign = campaign;
+        gate->spec = campaign->spec;
+        gate->cases = json_deep_copy(json_object_get(gate->spec, "cases"));
+        gate->result = json_pack("{ss ss s[] so*}", "gate", "<suite>", "name", "<suite>", "omissions", "notes",
+                                 json_deep_copy(json_object_get(gate->spec, "notes")));
+        tc_gate_track(gate);
+    }
+    return tc_suite_source.advance(campaign);
 }
 
-static inline void add_gate_junit(const struct tc_gate_result *gate, struct tc_buf *out)
+/* Each entry of a case's `plan` has its `outcomes` already. Takes over the spec. */
+static inline json_t *play_gate(json_t *spec)
 {
-    json_auto_t *result = tc_gate_json(gate);
-    tc_result_add_file(result, gate->dir, TC_JUNIT, out);
+    const struct tc_test_source source = {"given", sizeof(struct tc_gate), conclude_given, tc_suite_source.release,
+                                          NULL};
+    const struct tc_test_source *const sources[] = {&source, NULL};
+    struct tc_test_ledger ledger = {0};
+    struct tc_error err = {0};
+    bool is_interrupted;
+    tc_json_set_text(spec, "source", source.name);
+    const struct tc_runner_request request = {
+        .sources = sources, .spec = spec, .ledger = &ledger, .dir = "/dev/null/gate", .jobs = 1, .shards = 1};
+    json_t *result = tc_runner_play(&request, &is_interrupted, &err);
+    json_decref(spec);
+    return result;
 }
 
-static inline void summarise_gate(const struct tc_gate_result *gate, struct tc_summary *summary)
+/* A case of such a spec with one outcome, which it takes over. */
+static inline json_t *make_case(const char *name, json_t *outcome)
 {
-    json_auto_t *result = tc_gate_json(gate);
-    tc_result_summarise(result, gate->dir, summary);
+    tc_json_set_text(outcome, "seed", "0x00000001");
+    return json_pack("{so ss s[{s[o]}]}", "name", tc_json_text(name), "world", "sim", "plan", "outcomes", outcome);
+}
+
+/* Appends a case with one run to a result that is written by hand, and returns that run. */
+static inline json_t *add_row(json_t *result, const char *name, enum tc_row_verdict verdict)
+{
+    json_t *test = json_pack("{so ss s[]}", "name", tc_json_text(name), "verdict", "passed", "results");
+    json_t *run = json_pack("{ss}", "verdict", tc_row_word(verdict));
+    tc_row_add_run(test, run);
+    tc_json_set_text(result, "gate", "<suite>");
+    json_array_append_new(tc_outcome_open(result, "cases", json_array), test);
+    return run;
+}
+
+static inline int judge_rows(json_t *result, bool is_interrupted)
+{
+    tc_gate_judge(result, false, (struct tc_parts){.unnamed[TC_PART_INTERRUPTED] = is_interrupted});
+    return (int)tc_json_integer(result, "exit");
 }
 
 #endif

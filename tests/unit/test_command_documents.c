@@ -1,8 +1,8 @@
 /* The documents of hunts, probes and sweeps follow the fields of a result, whatever its sentences say. */
-#include "proxy/commands/gate/probe_verdict.h"
 #include "proxy/runner/sources/sweep/verdict.h"
 #include "reports/document/write.h"
-#include "result_fixture.h"
+#include "reports/result/probe_verdict.h"
+#include "reports/result/result.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

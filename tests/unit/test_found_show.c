@@ -11,31 +11,30 @@
 
 #include <cmocka.h>
 
-#define CASES_MAX 32
-
 enum report { TERMINAL, VERBOSE, PAGE, MARKDOWN, JUNIT, ANNOTATIONS, REPORTS };
 
-static struct tc_gate_result gate;
+static struct {
+    json_t *result;
+    struct tc_found_list findings;
+    bool interrupted;
+} gate;
 static struct tc_buf reports[REPORTS];
 
 static int clear_gate(void **state)
 {
-    tc_gate_result_free(&gate);
+    json_decref(gate.result);
+    tc_found_list_free(&gate.findings);
     memset(&gate, 0, sizeof gate);
     for (size_t i = 0; i < REPORTS; i++)
         tc_buf_free(&reports[i]);
     return 0;
 }
 
-static struct tc_gate_run *add_case(const char *name, enum tc_gate_verdict verdict)
+static json_t *add_case(const char *name, enum tc_row_verdict verdict)
 {
-    if (!gate.cases)
-        gate.cases = calloc(CASES_MAX, sizeof *gate.cases);
-    struct tc_gate_run *run = tc_gate_add_run(&gate);
-    run->at = gate.case_count++;
-    run->verdict = verdict;
-    gate.cases[run->at].name = name;
-    return run;
+    if (!gate.result)
+        gate.result = json_object();
+    return add_row(gate.result, name, verdict);
 }
 
 /* The nth finding is called bug-N. */
@@ -50,8 +49,8 @@ static struct tc_found *add_finding(enum tc_found_state state, enum tc_harm harm
     tc_buf_format(&found.repeat, "turncoat run %u.lua", number);
     tc_buf_add(&found.oracle, oracle);
     tc_found_add_case(&found, "hunt");
-    struct tc_gate_run *run = add_case("hunt", tc_found_fails(&found) ? TC_GATE_VIOLATED : TC_GATE_KNOWN);
-    tc_gate_set_text(&run->id, tc_buf_get(&found.id));
+    json_t *run = add_case("hunt", tc_found_fails(&found) ? TC_ROW_VIOLATED : TC_ROW_KNOWN);
+    tc_json_set_text(run, "id", tc_buf_get(&found.id));
     return tc_found_add(&gate.findings, &found);
 }
 
@@ -60,11 +59,12 @@ static void write_reports(void)
     struct tc_summary summary = {0};
     struct tc_document document;
     tc_found_sort(&gate.findings);
-    tc_gate_judge(&gate);
-    add_gate_text(&gate, false, &reports[TERMINAL]);
-    add_gate_text(&gate, true, &reports[VERBOSE]);
-    add_gate_junit(&gate, &reports[JUNIT]);
-    summarise_gate(&gate, &summary);
+    tc_json_set(gate.result, "findings", tc_found_write(&gate.findings));
+    judge_rows(gate.result, gate.interrupted);
+    tc_result_add_text(gate.result, "", false, false, &reports[TERMINAL]);
+    tc_result_add_text(gate.result, "", false, true, &reports[VERBOSE]);
+    tc_result_add_file(gate.result, "", TC_JUNIT, &reports[JUNIT]);
+    tc_result_summarise(gate.result, "", &summary);
     tc_summary_details(tc_doc_begin(&document, NULL), &summary);
     tc_doc_page(&document, &reports[PAGE]);
     tc_doc_markdown(&document, &reports[MARKDOWN]);
@@ -99,9 +99,9 @@ static void the_terminal_counts_and_lists_the_findings(void **state)
     tc_found_add_case(fork, "twins");
     tc_buf_add(&fork->logged, "view.go:212 invalid proposal");
     tc_buf_add(&fork->bisect, "turncoat gate --bisect");
-    tc_buf_add(&gate.accept, "turncoat gate --accept bug-1");
-    gate.questions = 40;
-    gate.questions_skipped = 7;
+    tc_json_set_text(gate.result, "accept", "turncoat gate --accept bug-1");
+    tc_json_set(gate.result, "questions_total", json_integer(40));
+    tc_json_set(gate.result, "questions_skipped", json_integer(7));
     write_reports();
     expect_text(TERMINAL,
                 "Failed: 1 new finding, 1 known. The first is a fork (oracle agreement).\n"
@@ -124,10 +124,10 @@ static void no_report_loses_a_finding_and_the_gravest_is_first(void **state)
 {
     for (unsigned i = 0; i < 20; i++) {
         add_finding(TC_FOUND_NEW, TC_HARM_HALT, "progress");
-        tc_gate_note(&gate, "The waiver %u was not used.", i);
+        tc_outcome_note(gate.result, "The waiver %u was not used.", i);
     }
     add_finding(TC_FOUND_RETURNED, TC_HARM_FORK, "agreement");
-    tc_gate_set_text(&add_case("slow", TC_GATE_THRESHOLD)->text, "the latency doubled");
+    tc_json_set_text(add_case("slow", TC_ROW_THRESHOLD), "text", "the latency doubled");
     gate.interrupted = true;
     write_reports();
     for (enum report report = 0; report < REPORTS; report++)
@@ -168,7 +168,7 @@ static void the_row_of_a_crash_has_its_last_words(void **state)
 static void a_known_finding_does_not_hide_an_error(void **state)
 {
     add_finding(TC_FOUND_KNOWN, TC_HARM_FORK, "agreement");
-    add_case("restart", TC_GATE_ERROR);
+    add_case("restart", TC_ROW_ERROR);
     write_reports();
     assert_true(expect_text(TERMINAL, "Error: turncoat could not complete") < expect_text(TERMINAL, "bug 0 struck"));
 }

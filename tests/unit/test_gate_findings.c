@@ -1,5 +1,6 @@
 /* How many trials a gate makes for a finding, and what it concludes; and the words and paths of a finding's file. */
-#include "proxy/commands/gate/findings.h"
+#include "lua/host/config/finding_file.h"
+#include "proxy/runner/triage/rates.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,37 +8,60 @@
 
 #include <cmocka.h>
 
-static struct tc_gate_findings findings;
-static struct tc_tracked tracked;
+static struct tc_finding_rates rates;
 
 static void track(bool is_committed, uint32_t shown, uint32_t runs)
 {
-    tracked = (struct tc_tracked){.is_committed = is_committed, .is_seen = !is_committed, .can_try = true};
-    tracked.file.world = TC_WORLD(virtual);
-    tracked.file.shown = shown;
-    tracked.file.runs = runs;
+    rates = (struct tc_finding_rates){.is_committed = is_committed, .is_seen = !is_committed, .stated = {shown, runs}};
 }
 
-/* Makes trials until no more are needed. A build's results repeat: x shown, . passed, m masked, ? no verdict. */
+/* x shown, . passed, m masked, ? no verdict. */
+static void count_trial(enum tc_build build, char result)
+{
+    const char *id = result == 'x' ? "progress/own" : "crashes/other";
+    json_t *findings = strchr("xm", result) ? json_pack("[{ss ss}]", "id", id, "state", "new") : json_array();
+    json_auto_t *outcomes =
+        json_pack("[{ss so}]", "status", result == '?' ? "inconclusive" : "passed", "findings", findings);
+    tc_rates_count_trial(&rates, build, outcomes, "progress/own", 0);
+    rates.is_seen |= result == 'x' && build == TC_BUILD_OWN;
+}
+
+/* Makes trials until no more are needed. A build's results repeat. */
 static void try_builds(const char *own, const char *base)
 {
-    const struct tc_gate_request request = {.findings = &findings, .against = base};
+    rates.has_base = base != NULL;
     for (bool is_needed = true; is_needed;) {
         is_needed = false;
         for (enum tc_build build = TC_BUILD_OWN; build < TC_BUILDS; build++) {
             const char *results = build == TC_BUILD_OWN ? own : base;
-            struct tc_tally *tally = &tracked.tallies[build];
-            if (!results || !tc_tracked_needs_trial(&request, &tracked, build))
+            if (!results || !tc_rates_needs_trial(&rates, build))
                 continue;
-            const char result = results[tally->runs++ % strlen(results)];
-            assert_in_range(tally->runs, 1, 200);
-            tally->shown += result == 'x';
-            tally->passed += result == '.';
-            tally->masked += result == 'm';
-            tracked.is_seen |= result == 'x' && build == TC_BUILD_OWN;
+            count_trial(build, results[rates.counts[build].runs % strlen(results)]);
+            assert_in_range(rates.counts[build].runs, 1, 200);
             is_needed = true;
         }
     }
+}
+
+static void trials_side_by_side_are_all_needed_if_they_pass(void **state)
+{
+    static const uint32_t expected[] = {1, 4, 4, 1, 0};
+    track(true, 5, 5);
+    for (size_t i = 0; i < sizeof expected / sizeof *expected; i++) {
+        assert_int_equal(tc_rates_count_next(&rates, TC_BUILD_OWN), expected[i]);
+        for (uint32_t k = 0; k < expected[i]; k++)
+            count_trial(TC_BUILD_OWN, '.');
+    }
+    assert_true(tc_rates_is_absent(&rates));
+}
+
+static void a_trial_that_was_not_made_does_not_count(void **state)
+{
+    json_auto_t *outcomes = json_pack("[{ss} {ss}]", "status", "passed", "status", "not run");
+    track(true, 5, 5);
+    tc_rates_count_trial(&rates, TC_BUILD_OWN, outcomes, "progress/own", 0);
+    tc_rates_count_trial(&rates, TC_BUILD_OWN, NULL, "progress/own", 0);
+    assert_int_equal(rates.counts[TC_BUILD_OWN].runs, 0);
 }
 
 /* The table of reference/manual/findings.md. */
@@ -46,9 +70,9 @@ static void a_rarer_finding_needs_more_passes(void **state)
     static const uint32_t to_fix[] = {0, 50, 18, 10, 10, 10}, to_guard[] = {10, 10, 9, 5, 3, 2};
     for (uint32_t shown = 0; shown <= 5; shown++) {
         track(true, shown, 5);
-        assert_int_equal(tc_tracked_count_needed(&findings, &tracked), to_fix[shown]);
-        memcpy(tracked.file.fixed, "2027-01-01", TC_DATE_SIZE);
-        assert_int_equal(tc_tracked_count_needed(&findings, &tracked), to_guard[shown]);
+        assert_int_equal(tc_rates_count_needed(&rates), to_fix[shown]);
+        rates.is_fixed = true;
+        assert_int_equal(tc_rates_count_needed(&rates), to_guard[shown]);
     }
 }
 
@@ -64,8 +88,8 @@ static void only_passes_make_a_finding_fixed(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         track(true, rows[i].shown, rows[i].measured);
         try_builds(rows[i].results, NULL);
-        assert_int_equal(tracked.tallies[TC_BUILD_OWN].runs, rows[i].runs);
-        assert_int_equal(tc_tracked_is_absent(&findings, &tracked), rows[i].is_fixed);
+        assert_int_equal(rates.counts[TC_BUILD_OWN].runs, rows[i].runs);
+        assert_int_equal(tc_rates_is_absent(&rates), rows[i].is_fixed);
     }
 }
 
@@ -84,8 +108,8 @@ static void a_rare_finding_is_not_blamed_on_the_commit(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         track(false, 0, 0);
         try_builds(rows[i].own, rows[i].base);
-        assert_int_equal(tc_tracked_get_age(&tracked), rows[i].age);
-        assert_int_equal(tracked.tallies[TC_BUILD_BASE].runs, rows[i].base_runs);
+        assert_int_equal(tc_rates_get_age(&rates), rows[i].age);
+        assert_int_equal(rates.counts[TC_BUILD_BASE].runs, rows[i].base_runs);
     }
 }
 
@@ -122,6 +146,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_rarer_finding_needs_more_passes),
+        cmocka_unit_test(trials_side_by_side_are_all_needed_if_they_pass),
+        cmocka_unit_test(a_trial_that_was_not_made_does_not_count),
         cmocka_unit_test(only_passes_make_a_finding_fixed),
         cmocka_unit_test(a_rare_finding_is_not_blamed_on_the_commit),
         cmocka_unit_test(a_quoted_line_gives_its_words_back),

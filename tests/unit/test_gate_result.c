@@ -1,5 +1,4 @@
 /* The result of a gate: one verdict by weight, and reports in which users' text stays text. */
-#include "proxy/commands/gate/result.h"
 #include "result_fixture.h"
 
 #include <setjmp.h>
@@ -9,41 +8,39 @@
 
 #include <cmocka.h>
 
-static struct tc_gate_result result;
+static json_t *result;
 
-/* A gate with a case, and a run, of each of these verdicts. */
-static void make(const enum tc_gate_verdict *verdicts, uint32_t count)
+static json_t *get_case(size_t at)
 {
-    static const int exits[TC_GATE_VERDICTS] = {0, 3, 1, 1, 77, 3, -1, 2, 69, 1};
-    result = (struct tc_gate_result){.name = "<suite>", .dir = "out/gate", .command = "turncoat gate x"};
-    result.cases = calloc(count + 1, sizeof *result.cases);
-    result.case_count = count;
-    for (uint32_t i = 0; i < count; i++) {
-        result.cases[i] = (struct tc_gate_case){.name = "a<b>\033[2J\"c", .scenario = "a", .protocol = "pbft"};
-        struct tc_gate_run *run = tc_gate_add_run(&result);
-        run->at = i;
-        run->verdict = verdicts[i];
-        run->exit_code = exits[verdicts[i]];
-        tc_gate_set_text(&run->dir, "out/a&b");
-        tc_gate_set_text(&run->text, "replica </failure> \033]0;x\a ]]>");
-        tc_gate_set_text(&run->repeat, "turncoat run 'a<b'");
-    }
-    tc_gate_judge(&result);
+    return json_array_get(json_object_get(result, "cases"), at);
 }
 
-static int get_exit(const enum tc_gate_verdict *verdicts, uint32_t count)
+/* A gate with a case, and a run, of each of these verdicts. */
+static void make(const enum tc_row_verdict *verdicts, uint32_t count)
+{
+    result = json_object();
+    for (uint32_t i = 0; i < count; i++) {
+        json_t *run = add_row(result, "a<b>\033[2J\"c", verdicts[i]);
+        tc_json_set(run, "exit", json_integer(69));
+        tc_json_set_text(run, "directory", "out/a&b");
+        tc_json_set_text(run, "text", "replica </failure> \033]0;x\a ]]>");
+        tc_json_set_text(run, "repeat", "turncoat run 'a<b'");
+    }
+    judge_rows(result, false);
+}
+
+static int get_exit(const enum tc_row_verdict *verdicts, uint32_t count)
 {
     make(verdicts, count);
-    const int code = tc_gate_exit_code(&result);
-    tc_gate_result_free(&result);
+    const int code = tc_result_exit_code(result);
+    json_decref(result);
     return code;
 }
 
 static void the_heaviest_verdict_counts(void **state)
 {
-    static const enum tc_gate_verdict list[] = {TC_GATE_VIOLATED,    TC_GATE_ERROR,        TC_GATE_THRESHOLD,
-                                                TC_GATE_NOT_RUN,     TC_GATE_INCONCLUSIVE, TC_GATE_SKIPPED,
-                                                TC_GATE_QUARANTINED, TC_GATE_PASSED};
+    static const enum tc_row_verdict list[] = {TC_ROW_VIOLATED,     TC_ROW_ERROR,   TC_ROW_THRESHOLD,   TC_ROW_NOT_RUN,
+                                               TC_ROW_INCONCLUSIVE, TC_ROW_SKIPPED, TC_ROW_QUARANTINED, TC_ROW_PASSED};
     static const int expected[] = {1, 69, 2, 3, 3, 77, 0, 0};
     for (uint32_t from = 0; from < 8; from++)
         assert_int_equal(get_exit(list + from, 8 - from), expected[from]);
@@ -52,29 +49,22 @@ static void the_heaviest_verdict_counts(void **state)
 static void a_gate_that_proved_nothing_is_not_green(void **state)
 {
     assert_int_equal(get_exit(NULL, 0), 3);
-    assert_int_equal(get_exit((enum tc_gate_verdict[]){TC_GATE_QUARANTINED}, 1), 3);
-}
-
-static void a_repeated_run_does_not_count(void **state)
-{
-    make((enum tc_gate_verdict[]){TC_GATE_INCONCLUSIVE}, 1);
-    result.runs[0].is_repeated = true;
-    tc_gate_add_run(&result)->verdict = TC_GATE_PASSED;
-    tc_gate_judge(&result);
-    assert_int_equal(tc_gate_exit_code(&result), 0);
-    tc_gate_result_free(&result);
+    assert_int_equal(get_exit((enum tc_row_verdict[]){TC_ROW_QUARANTINED}, 1), 3);
 }
 
 static void the_worst_case_comes_first(void **state)
 {
-    struct tc_buf terminal = {0};
-    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_THRESHOLD, TC_GATE_VIOLATED, TC_GATE_THRESHOLD}, 4);
-    for (uint32_t i = 0; i < 4; i++)
-        assert_int_equal(tc_gate_nth(&result, i), ((uint32_t[]){2, 1, 3, 0})[i]);
-    add_gate_text(&result, true, &terminal);
+    static const char *const statuses[] = {"passed", "inconclusive", "violated", "inconclusive"};
+    TC_AUTO(tc_buf) terminal = {0};
+    json_t *cases = json_array();
+    for (int i = 0; i < 4; i++)
+        json_array_append_new(cases, make_case((char[]){(char)('a' + i), 0}, json_pack("{ss}", "status", statuses[i])));
+    result = play_gate(json_pack("{so}", "cases", cases));
+    for (size_t i = 0; i < 4; i++)
+        assert_int_equal(*tc_json_string(get_case(i), "name"), "cbda"[i]);
+    tc_result_add_text(result, "out/gate", false, true, &terminal);
     assert_memory_equal(tc_buf_get(&terminal), "\n  violated", strlen("\n  violated"));
-    tc_buf_free(&terminal);
-    tc_gate_result_free(&result);
+    json_decref(result);
 }
 
 /* Frees the result. Its summary must begin with `lead`, contain `part`, and fit a screen. */
@@ -82,64 +72,65 @@ static void expect_summary(const char *lead, const char *part)
 {
     struct tc_buf out = {0};
     unsigned lines = 0;
-    add_gate_text(&result, false, &out);
+    tc_result_add_text(result, "out/gate", false, false, &out);
     const char *text = tc_buf_get(&out);
     for (const char *at = text; *at; at++)
         lines += *at == '\n';
     if (strncmp(text, lead, strlen(lead)) != 0 || !strstr(text, part) || lines > 16)
         fail_msg("expected '%s' and '%s' in:\n%s", lead, part, text);
     tc_buf_free(&out);
-    tc_gate_result_free(&result);
+    json_decref(result);
 }
 
 static void the_summary_is_short_and_hides_no_caveat(void **state)
 {
-    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_QUARANTINED}, 2);
+    make((enum tc_row_verdict[]){TC_ROW_PASSED, TC_ROW_QUARANTINED}, 2);
     expect_summary("Passed: ", "Failed, but in quarantine");
-    make((enum tc_gate_verdict[]){TC_GATE_PASSED}, 1);
-    tc_gate_remark(&result.cases[0].remarks, TC_GATE_SET_ASIDE, "lock", "why");
+    make((enum tc_row_verdict[]){TC_ROW_PASSED}, 1);
+    tc_outcome_remark(get_case(0), TC_REMARK_SET_ASIDE, "lock", "why");
     expect_summary("Passed: ", "Failed, but waived: \"lock\"");
-    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_NOT_RUN}, 2);
+    make((enum tc_row_verdict[]){TC_ROW_PASSED, TC_ROW_NOT_RUN}, 2);
     expect_summary("Inconclusive: ", "--budget");
-    make((enum tc_gate_verdict[]){TC_GATE_INCONCLUSIVE, TC_GATE_THRESHOLD}, 2);
-    for (int i = 0; i < TC_GATE_NOTES_MAX; i++)
-        tc_gate_remark(&result.cases[0].remarks, TC_GATE_MAP, NULL, "note %d", i);
+    make((enum tc_row_verdict[]){TC_ROW_THRESHOLD, TC_ROW_INCONCLUSIVE}, 2);
+    for (int i = 0; i < 64; i++)
+        tc_outcome_remark(get_case(0), TC_REMARK_MAP, NULL, "note %d", i);
     expect_summary("Failed: ", "(inconclusive)");
 }
 
 static void a_case_with_a_waived_violation_is_not_called_passed(void **state)
 {
+    TC_AUTO(tc_found_list) list = {0};
     struct tc_found fork = {.harm = TC_HARM_FORK, .state = TC_FOUND_WAIVED};
-    make((enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_PASSED}, 2);
-    result.cases[0].name = "correct";
-    result.cases[1].name = "forking";
+    make((enum tc_row_verdict[]){TC_ROW_PASSED, TC_ROW_PASSED}, 2);
+    tc_json_set_text(get_case(0), "name", "correct");
+    tc_json_set_text(get_case(1), "name", "forking");
     tc_buf_add(&fork.id, "agreement/fork");
     tc_found_add_case(&fork, "forking");
-    tc_found_add(&result.findings, &fork);
+    tc_found_add(&list, &fork);
+    tc_json_set(result, "findings", tc_found_write(&list));
     expect_summary("Passed: ", "The replicas passed the case \"correct\".");
 }
 
 static void an_open_case_is_never_called_failed(void **state)
 {
-    make((enum tc_gate_verdict[]){TC_GATE_ERROR, TC_GATE_INCONCLUSIVE}, 2);
+    make((enum tc_row_verdict[]){TC_ROW_ERROR, TC_ROW_INCONCLUSIVE}, 2);
     expect_summary("Error: ", "(inconclusive)");
-    make((enum tc_gate_verdict[]){TC_GATE_NOT_RUN, TC_GATE_INCONCLUSIVE}, 2);
-    result.interrupted = true;
+    make((enum tc_row_verdict[]){TC_ROW_NOT_RUN, TC_ROW_INCONCLUSIVE}, 2);
+    judge_rows(result, true);
     expect_summary("Interrupted: ", "(inconclusive)");
-    make((enum tc_gate_verdict[]){TC_GATE_ERROR, TC_GATE_THRESHOLD}, 2);
+    make((enum tc_row_verdict[]){TC_ROW_ERROR, TC_ROW_THRESHOLD}, 2);
     expect_summary("Error: ", "also failed");
 }
 
 static void text_stays_text(void **state)
 {
-    static const enum tc_gate_verdict verdicts[] = {TC_GATE_VIOLATED, TC_GATE_ERROR, TC_GATE_PASSED,
-                                                    TC_GATE_QUARANTINED};
+    static const enum tc_row_verdict verdicts[] = {TC_ROW_VIOLATED, TC_ROW_ERROR, TC_ROW_PASSED, TC_ROW_QUARANTINED};
     struct tc_buf junit = {0}, terminal = {0};
     make(verdicts, 4);
-    tc_gate_note(&result, "%s", "q.lua:1: \033[2J");
-    add_gate_junit(&result, &junit);
-    add_gate_text(&result, true, &terminal);
-    add_gate_text(&result, false, &terminal);
+    tc_outcome_note(result, "%s", "q.lua:1: \033[2J");
+    tc_result_add_file(result, "out/gate", TC_JUNIT, &junit);
+    tc_result_add_text(result, "out/gate", false, true, &terminal);
+    tc_result_add_text(result, "out/gate", false, false, &terminal);
     assert_non_null(strstr(tc_buf_get(&junit), "tests=\"4\" failures=\"1\" errors=\"1\" skipped=\"1\""));
     assert_non_null(strstr(tc_buf_get(&junit), "[[ATTACHMENT|out/a&amp;b/report.html]]"));
     assert_null(strstr(tc_buf_get(&junit), "replica </failure>"));
@@ -149,7 +140,7 @@ static void text_stays_text(void **state)
     assert_non_null(strstr(tc_buf_get(&terminal), "4 cases: 1 violated, 1 error, 1 quarantined, 1 passed"));
     tc_buf_free(&junit);
     tc_buf_free(&terminal);
-    tc_gate_result_free(&result);
+    json_decref(result);
 }
 
 int main(void)
@@ -157,7 +148,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_heaviest_verdict_counts),
         cmocka_unit_test(a_gate_that_proved_nothing_is_not_green),
-        cmocka_unit_test(a_repeated_run_does_not_count),
         cmocka_unit_test(the_worst_case_comes_first),
         cmocka_unit_test(the_summary_is_short_and_hides_no_caveat),
         cmocka_unit_test(a_case_with_a_waived_violation_is_not_called_passed),

@@ -1,7 +1,6 @@
 /* The verdict and the reports of a probe with a map, and of a gate with such a probe. Each test changes a copy of
  * golden/reactions.json. */
 #define _GNU_SOURCE
-#include "proxy/commands/gate/gate.h"
 #include "reports/document/write.h"
 #include "reports/result/probe_verdict.h"
 #include "reports/result/reactions.h"
@@ -148,37 +147,30 @@ static void test_a_large_map_is_drawn_escaped_and_hides_no_finding(void **state)
 }
 
 /* The summary of a gate whose first case has the verdict `other`, and whose second is this probe. */
-static void check_gate(json_t *probe, enum tc_gate_verdict other, int code, const char *summary)
+static void check_gate(json_t *probe, enum tc_row_verdict other, int code, const char *summary)
 {
-    struct tc_gate_result gate = {.cases = calloc(2, sizeof *gate.cases), .case_count = 2};
-    struct tc_buf text = {0};
-    gate.cases[0].name = "twins";
-    gate.cases[1].name = "probe";
-    tc_gate_add_run(&gate)->verdict = other;
-    struct tc_gate_run *run = tc_gate_add_run(&gate);
-    run->at = 1;
-    run->names = json_incref(tc_names_of(probe));
-    run->exit_code = (int)tc_json_integer(probe, "exit");
+    TC_AUTO(tc_buf) text = {0};
     json_array_append_new(json_object_get(probe, "questions"), patch(json_object(), "'answer':'refused'"));
-    assert_int_equal(tc_gate_read_questions(probe, &gate.cases[1], run), code);
-    run->verdict = (enum tc_gate_verdict[]){TC_GATE_PASSED, TC_GATE_VIOLATED, [3] = TC_GATE_INCONCLUSIVE}[code];
+    json_t *twins = make_case("twins", json_pack("{ss}", "status", tc_row_word(other)));
+    json_auto_t *gate =
+        play_gate(json_pack("{s[oo]}", "cases", twins, make_case("probe", tc_outcome_of_probe(probe, "out/probe"))));
+    const json_t *runs = json_object_get(tc_json_find(json_object_get(gate, "cases"), "name", "probe"), "results");
+    assert_int_equal(tc_json_integer(json_array_get(runs, 0), "exit"), code);
     json_decref(probe);
-    tc_gate_judge(&gate);
-    add_gate_text(&gate, false, &text);
+    tc_result_add_text(gate, "out/gate", false, false, &text);
     assert_has(&text, summary);
-    tc_buf_free(&text);
-    tc_gate_result_free(&gate);
 }
 
 static void test_a_gate_leads_with_the_change_and_asks_to_commit_a_new_map(void **state)
 {
     const char *recorded = "'compared':false,'written':true";
-    check_gate(make_result("", "", NULL), TC_GATE_VIOLATED, 1, OUTCOME "  also failed    \"twins\"");
-    check_gate(make_result(OPEN, "", NULL), TC_GATE_PASSED, 3, "Inconclusive: turncoat could not check");
-    check_gate(make_result(SAME, recorded, NULL), TC_GATE_PASSED, 0, "what to do     Commit turncoat/reactions.tsv");
-    check_gate(make_result(SAME, recorded, NULL), TC_GATE_VIOLATED, 0, "note           Commit turncoat/reactions.tsv");
-    check_gate(make_result("'status':'new'", "", NULL), TC_GATE_PASSED, 0, "lack these fields");
-    check_gate(make_result(SAME, "", CRASH ",'waived':true"), TC_GATE_PASSED, 0, "waived: commit-crash");
+    check_gate(make_result("", "", NULL), TC_ROW_VIOLATED, 1, "  also failed    \"twins\"");
+    check_gate(make_result("", "", NULL), TC_ROW_VIOLATED, 1, "  what changed   turncoat/reactions.tsv:");
+    check_gate(make_result(OPEN, "", NULL), TC_ROW_PASSED, 3, "Inconclusive: turncoat could not check");
+    check_gate(make_result(SAME, recorded, NULL), TC_ROW_PASSED, 0, "what to do     Commit turncoat/reactions.tsv");
+    check_gate(make_result(SAME, recorded, NULL), TC_ROW_VIOLATED, 0, "note           Commit turncoat/reactions.tsv");
+    check_gate(make_result("'status':'new'", "", NULL), TC_ROW_PASSED, 0, "lack these fields");
+    check_gate(make_result(SAME, "", CRASH ",'waived':true"), TC_ROW_PASSED, 0, "waived: commit-crash");
 }
 
 int main(void)

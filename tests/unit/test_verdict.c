@@ -2,9 +2,9 @@
  * pass. It is tested on the parts themselves, and on the results of gates, probes and hunts. */
 #include "proxy/base/fault_kinds.h"
 #include "proxy/base/random.h"
-#include "proxy/commands/gate/result.h"
 #include "proxy/runner/verdict.h"
 #include "reports/result/probe_verdict.h"
+#include "result_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -74,24 +74,17 @@ static void names_excuse_no_error_and_prove_nothing(void **state)
 static void any_other_verdict_of_a_run_fails_a_gate(void **state)
 {
     for (int i = 0; i < RESULTS; i++) {
-        struct tc_gate_result gate = {.case_count = 1 + draw(PARTS_MAX)};
-        gate.cases = calloc(gate.case_count, sizeof *gate.cases);
-        for (uint32_t k = 0; k < 2 * gate.case_count; k++) {
-            struct tc_gate_run *run = tc_gate_add_run(&gate);
-            run->at = k / 2;
-            run->verdict = run->at == 0 ? TC_GATE_PASSED : draw(TC_GATE_QUARANTINED + 1);
-        }
-        tc_gate_judge(&gate);
-        assert_int_equal(tc_gate_exit_code(&gate), 0);
-        for (struct tc_gate_run *run = gate.runs; run < gate.runs + gate.run_count; run++) {
-            const enum tc_gate_verdict before = run->verdict;
-            for (run->verdict = TC_GATE_SKIPPED; run->verdict < TC_GATE_VERDICTS; run->verdict++) {
-                tc_gate_judge(&gate);
-                assert_int_not_equal(tc_gate_exit_code(&gate), 0);
+        static const enum tc_row_verdict green[] = {TC_ROW_PASSED, TC_ROW_UNTESTED, TC_ROW_KNOWN, TC_ROW_QUARANTINED};
+        json_auto_t *gate = json_object();
+        for (uint32_t k = 0, count = 1 + draw(PARTS_MAX); k < count; k++)
+            add_row(gate, "a", green[k == 0 ? 0 : draw(4)]);
+        assert_int_equal(judge_rows(gate, false), 0);
+        for (size_t k = 0; k < json_array_size(json_object_get(gate, "cases")); k++)
+            for (enum tc_row_verdict other = TC_ROW_SKIPPED; other < TC_ROW_VERDICTS; other++) {
+                json_auto_t *changed = json_deep_copy(gate);
+                tc_row_add_run(json_array_get(json_object_get(changed, "cases"), k), tc_row_make_run(other, NULL));
+                assert_int_not_equal(judge_rows(changed, false), 0);
             }
-            run->verdict = before;
-        }
-        tc_gate_result_free(&gate);
     }
 }
 

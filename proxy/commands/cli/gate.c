@@ -1,19 +1,13 @@
-/* turncoat gate: reads the suite and the options, makes the runs, and prints and writes the result. */
-#include "command.h"
-#include "finding.h"
-#include "proxy/commands/gate/compare.h"
-#include "proxy/commands/gate/findings.h"
-#include "proxy/commands/gate/running.h"
+/* turncoat gate: reads the suite and the options into the spec of the source `suite`. */
+#include "gate.h"
 
+#include "finding.h"
+
+#include "lua/host/config/overrides.h"
 #include "proxy/base/virtual.h"
-#include "proxy/run/run.h"
-#include "proxy/runner/sources/probe/map_file.h"
 #include "reference/replica/bugs.h"
-#include "reports/ci/ci.h"
 #include "reports/failure.h"
 #include "reports/out.h"
-#include "reports/result/result.h"
-#include "reports/screen.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,21 +16,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#define GATES_PATH_MAX 340 /* bytes; the directories of trials lie below it */
-#define BASELINE_SEEDS 6   /* with fewer, no test can tell live runs from stored ones */
+#define BASELINE_SEEDS 6 /* with fewer, no test can tell live runs from stored ones */
 
-/* Everything that a gate needs, too large for the stack. */
-struct parts {
-    struct tc_suite suite;
-    struct tc_quarantine quarantine;
-    struct tc_suite_case *cases;
-    struct tc_gate_request request;
-    struct tc_gate_result result;
-    struct tc_gate_findings findings;
-    struct tc_finding_file *files;
-    uint32_t file_count;
-    char program[512], known[TC_SUBPATH_MAX], accept[TC_SHELL_LINE_MAX];
-};
+/* ---- the suite ---- */
+
+/* A finding's file may be missing in an older commit, which git must not take for a bad one. */
+static bool names_finding(const char *path)
+{
+    return tc_finding_file_is(path) || (strstr(path, TC_GATE_FINDINGS "/") && access(path, F_OK) != 0);
+}
 
 /* NULL: each case has its own. */
 static const char *choose_world_name(const struct tc_arguments *a)
@@ -46,7 +34,7 @@ static const char *choose_world_name(const struct tc_arguments *a)
 }
 
 /* Applies options of the command line to all entries: names of claims are added, other values replace the suite's. */
-static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *suite, struct tc_error *err)
+static int apply_options(const struct tc_arguments *a, struct tc_suite *suite, struct tc_error *err)
 {
     const char *cluster = a->values[TC_OPTION_CLUSTER], *name = choose_world_name(a);
     const char *quarantine = a->values[TC_OPTION_QUARANTINE];
@@ -62,7 +50,7 @@ static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *su
         if (world)
             e->world = world;
         if (cluster)
-            snprintf(e->cluster, sizeof e->cluster, "%s", cluster);
+            (void)snprintf(e->cluster, sizeof e->cluster, "%s", cluster);
         if (tc_arguments_has(a, TC_OPTION_MAX_WAIT))
             e->max_wait = (struct tc_suite_time){.is_given = true, .ns = max_wait_ns};
         if (!tc_claim_names_add(e->require, tc_arguments_text(a, TC_OPTION_REQUIRE, "")) ||
@@ -71,326 +59,270 @@ static int apply_suite_options(const struct tc_arguments *a, struct tc_suite *su
     }
     suite->is_overridden = world || cluster;
     if (quarantine)
-        snprintf(suite->quarantine, sizeof suite->quarantine, "%s", quarantine);
+        (void)snprintf(suite->quarantine, sizeof suite->quarantine, "%s", quarantine);
     return 0;
 }
-
-static int read_gate_options(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
-{
-    const long processors = sysconf(_SC_NPROCESSORS_ONLN);
-    struct tc_gate_request *request = &p->request;
-    const char *bug = a->values[TC_OPTION_BUG];
-    uint64_t jobs;
-    int status = p->suite.has_fresh_seeds ? tc_command_seed(a, &request->first_seed, err)
-                                          : tc_arguments_u64(a, TC_OPTION_SEED, 1, &request->first_seed, err);
-    if (status == 0)
-        status = tc_arguments_u64(a, TC_OPTION_JOBS, processors > 0 ? (uint64_t)processors : 1, &jobs, err);
-    if (status == 0)
-        status = tc_arguments_time_ns(a, TC_OPTION_BUDGET, p->suite.budget_ns, &request->budget_ns, err);
-    if (status < 0)
-        return status;
-    if (jobs < 1 || jobs > TC_JOBS_MAX)
-        return tc_error_set(err, TC_EUSAGE, "--jobs expects 1 to %d", TC_JOBS_MAX);
-    if (tc_arguments_has(a, TC_OPTION_BUDGET) && request->budget_ns == 0)
-        return tc_error_set(err, TC_EUSAGE, "--budget expects a time greater than 0");
-    if (bug && !tc_bug_find(bug))
-        return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs", bug);
-    if (a->set_count > 0 && !p->findings.is_single)
-        return tc_error_set(err, TC_EUSAGE, "--set expects the file of one finding; in a suite, give a case `set`");
-    request->sets = a->sets;
-    request->set_count = a->set_count;
-    request->jobs = (uint32_t)jobs;
-    request->bug = bug;
-    request->lua_dir = a->values[TC_OPTION_LUA_DIR];
-    request->library = tc_command_lua_dir(a);
-    request->out_dir = tc_arguments_text(a, TC_OPTION_OUT, "out");
-    request->terminal = isatty(STDOUT_FILENO);
-    request->intercepts = tc_arguments_has(a, TC_OPTION_INTERCEPT);
-    request->keeps_files = tc_arguments_has(a, TC_OPTION_KEEP_FILES);
-    request->quiet = tc_arguments_has(a, TC_OPTION_QUIET);
-    return 0;
-}
-
-/* Gives all runs one date, also in a gate that lasts past midnight. */
-static int choose_date(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
-{
-    const char *given = a->values[TC_OPTION_DATE];
-    int64_t date_s = tc_virtual_default_date(time(NULL));
-    if (given && tc_virtual_parse_date(given, &date_s, err) < 0)
-        return TC_EUSAGE;
-    for (uint32_t i = 0; !p->request.date && i < p->request.case_count; i++)
-        if (p->cases[i].world->has_machines)
-            p->request.date = tc_virtual_format_date(date_s, p->result.date);
-    if (p->findings.is_single && (p->findings.world ? p->findings.world : p->files->world)->has_machines)
-        p->request.date = tc_virtual_format_date(date_s, p->result.date);
-    if (given && !p->request.date)
-        return tc_error_set(err, TC_EUSAGE,
-                            "--date expects virtual runs, and this suite has none: add --world virtual");
-    return 0;
-}
-
-/* With --intercept, all cases and known findings run live on the cluster that is there. */
-static int fit_running_cluster(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
-{
-    if (!p->request.intercepts && tc_arguments_has(a, TC_OPTION_DRY_RUN))
-        return tc_error_set(err, TC_EUSAGE,
-                            "--dry-run shows the plan for a running cluster, so it expects --intercept");
-    if (!p->request.intercepts)
-        return 0;
-    if (tc_world_of(choose_world_name(a))->has_virtual_time || tc_arguments_has(a, TC_OPTION_AGAINST))
-        return tc_error_set(err, TC_EUSAGE,
-                            "--intercept tests the running cluster, so it excludes --world and --against");
-    p->findings.world = TC_WORLD(live);
-    return 0;
-}
-
-/* OUT/gate-NAME, which has the gates of a suite. */
-static int name_gates(const struct tc_gate_request *request, char path[static TC_PATH_MAX], struct tc_error *err)
-{
-    char safe[TC_NAME_MAX];
-    tc_out_safe_name(request->suite->name, safe, sizeof safe);
-    if (snprintf(path, TC_PATH_MAX, "%s/gate-%s", request->out_dir, safe) >= GATES_PATH_MAX)
-        return tc_error_set(err, TC_EUSAGE, "%s: the path is too long", request->out_dir);
-    return 0;
-}
-
-/* Makes OUT/gate-NAME/TIME-SEED, and the link `latest` to it. */
-static int make_gate_dir(const struct tc_gate_request *request, struct tc_gate_result *r, struct tc_error *err)
-{
-    char parent[TC_PATH_MAX];
-    struct tm utc;
-    const time_t now = time(NULL);
-    gmtime_r(&now, &utc);
-    strftime(r->started, sizeof r->started, "%Y-%m-%dT%H:%M:%SZ", &utc);
-    if (name_gates(request, parent, err) < 0)
-        return TC_EUSAGE;
-    return tc_out_new_directory(parent, now, request->first_seed, "", r->dir, sizeof r->dir, err);
-}
-
-static void print_gate_head(const struct parts *p)
-{
-    uint32_t runs = 0, runs_in[TC_WORLD_COUNT] = {0};
-    for (uint32_t i = 0; i < p->request.case_count; i++) {
-        const uint32_t planned = tc_gate_count_planned(&p->request, i);
-        runs += planned;
-        runs_in[p->cases[i].world - tc_worlds] += planned;
-    }
-    printf("gate      %s: %u case%s, %u run%s", p->suite.name, p->request.case_count,
-           p->request.case_count == 1 ? "" : "s", runs, runs == 1 ? "" : "s");
-    for (size_t i = 0; i < TC_WORLD_COUNT; i++)
-        if (runs_in[i] > 0 && tc_worlds[i].has_virtual_time)
-            printf(" · %u %s, %u at a time", runs_in[i], tc_worlds[i].label, p->request.jobs);
-    for (size_t i = 0; i < TC_WORLD_COUNT; i++)
-        if (runs_in[i] > 0 && !tc_worlds[i].has_virtual_time)
-            printf(" · %u %s", runs_in[i], tc_worlds[i].label);
-    if (p->suite.has_fresh_seeds)
-        printf(" · --seed 0x%" PRIx64, p->request.first_seed);
-    printf("%s%s\n", p->request.date ? " · virtual date " : "", p->result.date);
-    for (uint32_t i = 0; p->request.baseline && i < p->request.first_compared; i++) {
-        if (tc_compare_is_exact(p->cases[i].world) || p->cases[i].entry->seed_count >= BASELINE_SEEDS)
-            continue;
-        printf("warning   --baseline needs %d or more runs of a %s case: give the suite seeds = %d\n", BASELINE_SEEDS,
-               p->cases[i].world->label, BASELINE_SEEDS);
-        break;
-    }
-    fflush(stdout);
-}
-
-/* Prints the result, and writes its files. */
-static int report_gate(const struct tc_arguments *a, const struct tc_gate_result *r, struct tc_error *err)
-{
-    json_auto_t *result = tc_gate_json(r);
-    const int status = tc_result_save(result, r->dir, a->values[TC_OPTION_JUNIT], err);
-    if (!result)
-        return status;
-    tc_result_show(result, r->dir, tc_command_has_color(a), tc_arguments_has(a, TC_OPTION_VERBOSE));
-    tc_run_index(tc_arguments_text(a, TC_OPTION_OUT, "out"));
-    tc_result_show_ci(result, r->dir);
-    const int code = tc_gate_exit_code(r);
-    if (status < 0 && code != 0) /* a file that is missing must not hide the verdict */
-        fprintf(stderr, "turncoat: %s\n", err->text);
-    return status < 0 && code == 0 ? status : code;
-}
-
-/* Adds the cases of --against and --baseline. */
-static int add_comparisons(const struct tc_arguments *a, struct parts *p, const char *lua_dir, struct tc_error *err)
-{
-    struct tc_gate_request *request = &p->request;
-    uint64_t runs;
-    int status = tc_arguments_u64(a, TC_OPTION_RUNS, 0, &runs, err);
-    request->against = a->values[TC_OPTION_AGAINST];
-    request->baseline = a->values[TC_OPTION_BASELINE];
-    return status < 0 ? status : tc_gate_add_compared(request, lua_dir, runs, &p->cases, err);
-}
-
-/* A damaged map ends the gate before its first run. A missing one is recorded by its case. */
-static int check_maps(const struct tc_gate_request *request, struct tc_error *err)
-{
-    for (uint32_t i = 0; i < request->first_compared; i++) {
-        const struct tc_suite_case *c = &request->cases[i];
-        const char *map = tc_gate_get_map(c);
-        struct tc_error why = {0};
-        const struct tc_scenario *scenario = map ? tc_gate_load_scenario(request, c, &why) : NULL;
-        if (!scenario) /* the run reports a mistake in the cluster file */
-            continue;
-        json_t *cells;
-        const char *protocol = c->protocol[0] ? c->protocol : scenario->cluster.protocol;
-        const int status = tc_map_read(map, protocol, scenario->cluster.cluster.n, &cells, &why);
-        json_decref(cells);
-        if (status < 0 && status != TC_ENOT_FOUND)
-            return tc_error_set(err, status, "%s", why.text);
-    }
-    return 0;
-}
-
-/* ---- known findings ---- */
 
 /* The directory beside the suite's file. The library's suites use that of the project in the current directory. */
-static void choose_findings_dir(const struct tc_arguments *a, struct parts *p)
+static void choose_findings_dir(struct tc_gate_files *g)
 {
-    const struct tc_suite *suite = &p->suite;
+    const struct tc_suite *suite = &g->suite;
     const char *slash = strrchr(suite->path, '/');
-    char *dir = p->findings.dir;
-    if (suite->findings[0])
-        memcpy(dir, suite->findings, TC_PATH_MAX);
+    char *dir = g->findings_dir;
+    const char *given = tc_arguments_text(g->a, TC_OPTION_KNOWN, suite->findings);
+    if (g->is_single || *given)
+        (void)snprintf(dir, TC_PATH_MAX, "%s", g->is_single ? "." : given);
     else if (suite->entry_count > 0 && suite->entries[0].line == 0)
-        snprintf(dir, TC_PATH_MAX, "%.500s/" TC_GATE_FINDINGS, suite->path);
-    else if (tc_script_is_path(a->operands[0]))
-        snprintf(dir, TC_PATH_MAX, "%.*s" TC_GATE_FINDINGS, slash ? (int)(slash - suite->path) + 1 : 0, suite->path);
+        (void)snprintf(dir, TC_PATH_MAX, "%.500s/" TC_GATE_FINDINGS, suite->path);
+    else if (tc_script_is_path(g->a->operands[0]))
+        (void)snprintf(dir, TC_PATH_MAX, "%.*s" TC_GATE_FINDINGS, slash ? (int)(slash - suite->path) + 1 : 0,
+                       suite->path);
     else
-        snprintf(dir, TC_PATH_MAX, "%s" TC_GATE_FINDINGS, access("turncoat/.", F_OK) == 0 ? "turncoat/" : "");
+        (void)snprintf(dir, TC_PATH_MAX, "%s" TC_GATE_FINDINGS, access("turncoat/.", F_OK) == 0 ? "turncoat/" : "");
 }
 
-/* A finding's file may be missing in an older commit, which git must not take for a bad one. */
-static bool names_finding(const char *path)
+static int check_options(const struct tc_gate_files *g, struct tc_error *err)
 {
-    return tc_finding_file_is(path) || (strstr(path, TC_GATE_FINDINGS "/") && access(path, F_OK) != 0);
+    const struct tc_arguments *a = g->a;
+    const char *bug = a->values[TC_OPTION_BUG];
+    if (bug && !tc_bug_find(bug))
+        return tc_error_set(err, TC_EUSAGE, "unknown bug '%s'; 'turncoat list bugs' lists the seeded bugs", bug);
+    if (a->set_count > 0 && !g->is_single)
+        return tc_error_set(err, TC_EUSAGE, "--set expects the file of one finding; in a suite, give a case `set`");
+    if (g->is_single && (tc_arguments_has(a, TC_OPTION_ACCEPT) || tc_arguments_has(a, TC_OPTION_BASELINE)))
+        return tc_error_set(err, TC_EUSAGE, "--accept and --baseline need a suite, and not the file of a finding");
+    if (!g->intercepts && tc_arguments_has(a, TC_OPTION_DRY_RUN))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--dry-run shows the plan for a running cluster, so it expects --intercept");
+    if (g->intercepts &&
+        (tc_world_of(choose_world_name(a))->has_virtual_time || tc_arguments_has(a, TC_OPTION_AGAINST)))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--intercept tests the running cluster, so it excludes --world and --against");
+    return 0;
 }
 
-/* The file of a finding stands for a suite without cases. */
-static int load_single(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+/* The result is static, and has the suite even after an error. */
+static struct tc_gate_files *open_suite(const struct tc_arguments *a, int *status, struct tc_error *err)
 {
-    uint64_t passes;
-    const char *world = a->values[TC_OPTION_WORLD];
-    if (tc_arguments_u64(a, TC_OPTION_RUNS, 0, &passes, err) < 0 ||
-        (world && tc_world_parse(world, &p->findings.world, err) < 0))
+    static struct tc_gate_files g;
+    g = (struct tc_gate_files){.a = a,
+                               .library = tc_command_lua_dir(a),
+                               .is_single = names_finding(a->operands[0]),
+                               .intercepts = tc_arguments_has(a, TC_OPTION_INTERCEPT),
+                               .suite.name = "finding"};
+    *status = g.is_single ? 0 : tc_suite_load(g.library, a->operands[0], &g.suite, err);
+    if (*status == 0)
+        *status = apply_options(a, &g.suite, err);
+    if (*status == 0)
+        *status = check_options(&g, err);
+    choose_findings_dir(&g);
+    return &g;
+}
+
+/* ---- the spec ---- */
+
+static bool has_machines(const struct tc_gate_files *g)
+{
+    const json_t *single = g->is_single ? json_array_get(json_object_get(g->spec, "known"), 0) : NULL;
+    const char *world = choose_world_name(g->a);
+    bool has_any = single && tc_world_of(world ? world : tc_json_string(single, "world"))->has_machines;
+    for (uint32_t i = 0; i < g->case_count; i++)
+        has_any |= g->cases[i].world->has_machines;
+    return has_any;
+}
+
+/* All runs get one date, also in a gate that lasts past midnight. */
+static int add_seed_and_date(struct tc_gate_files *g, struct tc_error *err)
+{
+    char date[TC_VIRTUAL_DATE_SIZE], started[32];
+    const char *given = g->a->values[TC_OPTION_DATE];
+    const time_t now = time(NULL);
+    int64_t date_s = tc_virtual_default_date(now);
+    struct tm utc;
+    int status = g->suite.has_fresh_seeds ? tc_command_seed(g->a, &g->seed, err)
+                                          : tc_arguments_u64(g->a, TC_OPTION_SEED, 1, &g->seed, err);
+    if (status == 0 && given)
+        status = tc_virtual_parse_date(given, &date_s, err);
+    tc_command_set_seed(g->spec, g->seed, tc_virtual_format_date(date_s, date));
+    (void)strftime(started, sizeof started, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
+    tc_json_set_text(g->spec, "started", started);
+    tc_json_set_text(g->spec, "today", tc_gate_get_today());
+    return status;
+}
+
+/* The options that a finding's file needs, and the values of --set for a single one. */
+static void add_trial_options(const struct tc_gate_files *g)
+{
+    const struct tc_arguments *a = g->a;
+    json_t *words = tc_outcome_open(g->spec, "trial_options", json_array);
+    char shown[TC_OVERRIDE_TEXT_MAX];
+    if ((g->is_single || g->intercepts) && choose_world_name(a))
+        tc_argv_add(words, "--world", choose_world_name(a));
+    if (g->intercepts)
+        tc_argv_add(words, "--intercept", NULL);
+    if (tc_arguments_has(a, TC_OPTION_BUG))
+        tc_argv_add(words, "--bug", a->values[TC_OPTION_BUG]);
+    if (tc_arguments_has(a, TC_OPTION_LUA_DIR))
+        tc_argv_add(words, "--lua-dir", a->values[TC_OPTION_LUA_DIR]);
+    for (size_t i = 0; i < a->set_count; i++) {
+        (void)snprintf(shown, sizeof shown, "%.*s=" TC_SHELL_WITHHELD, (int)strcspn(a->sets[i], "="), a->sets[i]);
+        tc_argv_add(tc_outcome_open(g->spec, "settings", json_array), "--set", shown);
+    }
+}
+
+static int begin_spec(struct tc_gate_files *g, struct tc_error *err)
+{
+    const struct tc_arguments *a = g->a;
+    char line[TC_SHELL_LINE_MAX];
+    uint64_t passes = 0;
+    g->spec = json_pack("{ss so sI si sb sb sb s[] s[] s[] s[] s{so}}", "source", tc_suite_source.name, "folder",
+                        json_sprintf("gate-%s", g->suite.name), "budget_ns", (json_int_t)g->suite.budget_ns, "repeats",
+                        (int)g->suite.repeats, "is_single", g->is_single, "intercepts", g->intercepts, "keeps_files",
+                        tc_arguments_has(a, TC_OPTION_KEEP_FILES), "cases", "known", "notes", "untested", "withheld",
+                        "", tc_command_list_withheld(a));
+    const char *const texts[][2] = {{"name", g->suite.name},
+                                    {"library", g->library},
+                                    {"findings_dir", g->findings_dir},
+                                    {"cluster", a->values[TC_OPTION_CLUSTER]},
+                                    {"against", a->values[TC_OPTION_AGAINST]},
+                                    {"baseline", a->values[TC_OPTION_BASELINE]}};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        tc_json_set_text(g->spec, texts[i][0], texts[i][1]);
+    tc_shell_line(line, sizeof line, "gate", a->operands[0]);
+    if (tc_arguments_has(a, TC_OPTION_OUT))
+        tc_shell_option(line, sizeof line, "out", a->values[TC_OPTION_OUT]);
+    if (tc_arguments_has(a, TC_OPTION_KNOWN))
+        tc_shell_option(line, sizeof line, "known", a->values[TC_OPTION_KNOWN]);
+    tc_json_set_text(g->spec, "accept", line);
+    tc_json_set_text(g->spec, "command", a->set_count > 0 ? line : a->line); /* the value may be secret */
+    add_trial_options(g);
+    if (!g->spec)
+        return tc_error_set(err, TC_EUSAGE, "expected a suite with a name in UTF-8");
+    if (g->is_single && tc_arguments_u64(a, TC_OPTION_RUNS, 0, &passes, err) < 0)
         return TC_EUSAGE;
     if (passes > TC_FINDING_RUNS_MAX)
         return tc_error_set(err, TC_EUSAGE, "--runs expects at most %d", TC_FINDING_RUNS_MAX);
-    if (tc_arguments_has(a, TC_OPTION_ACCEPT) || tc_arguments_has(a, TC_OPTION_BASELINE))
-        return tc_error_set(err, TC_EUSAGE, "--accept and --baseline need a suite, and not the file of a finding");
-    p->findings.passes_asked = (uint32_t)passes;
-    snprintf(p->suite.name, sizeof p->suite.name, "finding");
-    snprintf(p->suite.findings, sizeof p->suite.findings, ".");
-    p->files = calloc(1, sizeof *p->files);
-    if (!p->files)
-        return tc_error_set(err, TC_EMEMORY, "out of memory");
-    p->file_count = 1;
-    return tc_finding_file_load(tc_command_lua_dir(a), a->operands[0], p->files, err);
+    tc_json_set(g->spec, "passes", tc_json_count(passes));
+    return add_seed_and_date(g, err);
 }
 
-static int load_findings(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+static void add_head(const struct tc_gate_files *g, uint32_t jobs)
 {
-    const char *lua_dir = tc_command_lua_dir(a);
-    int status =
-        p->findings.is_single ? 0 : tc_finding_files_load(lua_dir, p->findings.dir, &p->files, &p->file_count, err);
-    for (uint32_t i = 0; status == 0 && i < p->file_count; i++)
-        status = tc_command_check_finding(lua_dir, &p->files[i], err);
-    p->findings.cluster = a->values[TC_OPTION_CLUSTER];
-    tc_shell_line(p->accept, sizeof p->accept, "gate", a->operands[0]);
-    if (tc_arguments_has(a, TC_OPTION_OUT))
-        tc_shell_option(p->accept, sizeof p->accept, "out", p->request.out_dir);
-    return status < 0 ? status : tc_gate_track(&p->request, p->files, p->file_count, &p->result, err);
+    const json_t *cases = json_object_get(g->spec, "cases");
+    size_t runs = 0, runs_in[TC_WORLD_COUNT] = {0};
+    struct tc_buf head = {0};
+    const struct tc_world *inexact = NULL;
+    for (size_t i = 0; i < json_array_size(cases); i++) {
+        const json_t *c = json_array_get(cases, i);
+        const struct tc_world *world = tc_world_of(tc_json_string(c, "world"));
+        const size_t count = json_array_size(json_object_get(c, "plan"));
+        runs += count;
+        runs_in[world - tc_worlds] += count;
+        if (tc_json_has(c, "track") && world->has_processes && count > 0 && count < BASELINE_SEEDS)
+            inexact = world;
+    }
+    tc_buf_format(&head, "gate      %s: ", g->suite.name);
+    tc_buf_counted(&head, json_array_size(cases), "case");
+    tc_buf_add(&head, ", ");
+    tc_buf_counted(&head, runs, "run");
+    for (size_t i = 0; i < TC_WORLD_COUNT; i++) {
+        if (runs_in[i] > 0)
+            tc_buf_format(&head, " · %zu %s", runs_in[i], tc_worlds[i].label);
+        if (runs_in[i] > 0 && tc_worlds[i].has_virtual_time)
+            tc_buf_format(&head, ", %u at a time", jobs);
+    }
+    if (g->suite.has_fresh_seeds)
+        tc_buf_format(&head, " · --seed 0x%" PRIx64, g->seed);
+    tc_buf_format(&head, "%s%s\n", has_machines(g) ? " · virtual date " : "", tc_json_string(g->spec, "date"));
+    if (inexact)
+        tc_buf_format(&head, "warning   --baseline needs %d or more runs of a %s case: give the suite seeds = %d\n",
+                      BASELINE_SEEDS, inexact->label, BASELINE_SEEDS);
+    tc_json_set(g->spec, "head", tc_json_take_text(&head));
+}
+
+/* A workflow gives all shards one date, whatever their suite runs. */
+static int complete_spec(struct tc_gate_files *g, struct tc_error *err)
+{
+    uint32_t jobs;
+    if (tc_gate_add_cases(g, err) < 0 || tc_gate_add_excuses(g, err) < 0 || tc_command_read_jobs(g->a, &jobs, err) < 0)
+        return err->code;
+    if (!has_machines(g) && tc_arguments_has(g->a, TC_OPTION_DATE) && !tc_arguments_has(g->a, TC_OPTION_SHARD))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--date expects virtual runs, and this suite has none: add --world virtual");
+    if (!has_machines(g))
+        json_object_del(g->spec, "date");
+    for (uint32_t i = 0; i < g->suite.note_count; i++)
+        tc_outcome_note(g->spec, "%s", g->suite.notes[i]);
+    if (g->intercepts)
+        tc_gate_describe_harm(g);
+    if (!g->is_single)
+        add_head(g, jobs);
+    tc_gate_hash_file(g, g->suite.path);
+    tc_gate_hash_program(g, "/proc/self/exe");
+    tc_gate_hash_program(g, g->a->values[TC_OPTION_AGAINST]);
+    tc_json_set(g->spec, "content", json_sprintf("%016" PRIx64, g->content));
+    tc_json_set(g->spec, "build", json_sprintf("%016" PRIx64, g->build));
+    return 0;
+}
+
+static json_t *describe_gate(const struct tc_arguments *a, struct tc_error *err)
+{
+    int status;
+    struct tc_gate_files *g = open_suite(a, &status, err);
+    if (status == 0 && !g->is_single)
+        status = tc_suite_cases(&g->suite, g->library, &g->cases, &g->case_count, err);
+    if (status == 0)
+        status = begin_spec(g, err);
+    if (status == 0)
+        status = complete_spec(g, err);
+    free(g->cases);
+    tc_suite_free(&g->suite);
+    if (status == 0)
+        return g->spec;
+    json_decref(g->spec);
+    err->code = status;
+    return NULL;
 }
 
 /* ---- the command ---- */
 
-static int load_suite(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
+static int accept_findings(const struct tc_arguments *a, struct tc_error *err)
 {
-    p->request = (struct tc_gate_request){.suite = &p->suite,
-                                          .quarantine = &p->quarantine,
-                                          .findings = &p->findings,
-                                          .known = p->known,
-                                          .accept = p->accept,
-                                          .program = p->program};
-    p->result.is_single = p->findings.is_single = names_finding(a->operands[0]);
-    int status = p->findings.is_single ? load_single(a, p, err)
-                                       : tc_suite_load(tc_command_lua_dir(a), a->operands[0], &p->suite, err);
-    if (status < 0)
-        return status;
-    choose_findings_dir(a, p);
-    status = apply_suite_options(a, &p->suite, err);
-    return status < 0 ? status : read_gate_options(a, p, err);
+    char name[TC_NAME_MAX + 8], safe[TC_NAME_MAX], gates[PATH_MAX];
+    int status;
+    struct tc_gate_files *g = open_suite(a, &status, err);
+    (void)snprintf(name, sizeof name, "gate-%s", g->suite.name);
+    tc_out_safe_name(name, safe, sizeof safe);
+    (void)snprintf(gates, sizeof gates, "%s/%s", tc_arguments_text(a, TC_OPTION_OUT, "out"), safe);
+    if (status == 0)
+        status = tc_command_accept(a, gates, g->findings_dir, &g->suite, err);
+    tc_suite_free(&g->suite);
+    return status;
 }
 
-static int accept_findings(const struct tc_arguments *a, const struct parts *p, struct tc_error *err)
+static int run_gate(const struct tc_arguments *a, struct tc_error *err)
 {
-    char gates[TC_PATH_MAX];
-    const int status = name_gates(&p->request, gates, err);
-    return status < 0 ? status : tc_command_accept(a, gates, p->findings.dir, &p->suite, err);
-}
-
-static int run_gate(const struct tc_arguments *a, struct parts *p, struct tc_error *err)
-{
-    const char *lua_dir = tc_command_lua_dir(a);
-    struct tc_gate_request *request = &p->request;
-    int status = 0;
-    if (p->suite.quarantine[0])
-        status = tc_quarantine_load(lua_dir, p->suite.quarantine, &p->quarantine, err);
-    if (status == 0 && !p->findings.is_single)
-        status = tc_suite_cases(&p->suite, lua_dir, &p->cases, &request->case_count, err);
-    if (status == 0)
-        status = fit_running_cluster(a, p, err);
-    if (status == 0)
-        status = choose_date(a, p, err);
-    if (status == 0)
-        status = tc_command_program(p->program, err);
-    if (status == 0)
-        status = add_comparisons(a, p, lua_dir, err);
-    if (status < 0)
-        return status;
-    request->cases = p->cases;
-    snprintf(p->result.name, sizeof p->result.name, "%s", p->suite.name);
-    p->result.command = a->set_count > 0 ? p->accept : a->line; /* the value may be secret */
-    p->result.seed = request->first_seed;
-    if ((status = tc_gate_check(request, err)) < 0 || (status = check_maps(request, err)) < 0 ||
-        (status = load_findings(a, p, err)) < 0)
-        return status;
-    if (tc_arguments_has(a, TC_OPTION_DRY_RUN))
-        return tc_gate_dry(request, &p->result, err);
-    if ((status = make_gate_dir(request, &p->result, err)) < 0)
-        return status;
-    snprintf(p->known, sizeof p->known, "%s/" TC_GATE_KNOWN_FILE, p->result.dir);
-    if (!tc_arguments_has(a, TC_OPTION_QUIET) && !p->findings.is_single)
-        print_gate_head(p);
-    status = tc_gate(request, &p->result, err);
-    if (status < 0 && p->result.run_count == 0) /* the plan is incomplete, for example because an image is missing */
-        return status;
-    /* What has run is reported also if a later run could not be started. */
-    struct tc_error writing = {0};
-    const int reported = report_gate(a, &p->result, status < 0 ? &writing : err);
-    return status < 0 ? status : reported;
+    const bool is_dry = tc_arguments_has(a, TC_OPTION_DRY_RUN);
+    if (is_dry || (tc_arguments_has(a, TC_OPTION_INTERCEPT) && !tc_arguments_has(a, TC_OPTION_QUIET))) {
+        json_auto_t *spec = describe_gate(a, err);
+        if (spec && is_dry)
+            return tc_gate_show_plans(spec, err);
+        if (!spec || tc_gate_announce(spec, err) < 0)
+            return err->code;
+    }
+    return tc_command_run_tests(a, describe_gate, err);
 }
 
 int tc_command_gate(const struct tc_arguments *a, struct tc_error *err)
 {
-    static struct parts parts;
     if (a->operand_count < 1 || a->operand_count > 1u + tc_arguments_has(a, TC_OPTION_ACCEPT))
         return tc_error_set(
             err, TC_EUSAGE,
             "'turncoat gate' needs one suite: a file, a directory of scenarios, or a name from 'turncoat "
             "list suites'");
-    int status = load_suite(a, &parts, err);
-    if (status == 0)
-        status = tc_arguments_has(a, TC_OPTION_ACCEPT) ? accept_findings(a, &parts, err) : run_gate(a, &parts, err);
-    if (status < 0 && parts.findings.is_single) { /* any other code would tell git that the commit is bad */
-        tc_failure_print(err->text);
-        status = TC_GATE_CANNOT_TELL;
-    }
-    tc_gate_findings_free(&parts.findings);
-    free(parts.files);
-    tc_gate_result_free(&parts.result);
-    free(parts.cases);
-    tc_suite_free(&parts.suite);
-    return status;
+    const int status = tc_arguments_has(a, TC_OPTION_ACCEPT) ? accept_findings(a, err) : run_gate(a, err);
+    if (status >= 0 || !names_finding(a->operands[0]))
+        return status;
+    tc_failure_print(err->text);
+    return TC_GATE_CANNOT_TELL; /* any other code would tell git that the commit is bad */
 }

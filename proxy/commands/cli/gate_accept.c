@@ -1,10 +1,12 @@
 /* turncoat gate --accept: writes what a stored gate has found into the user's files, without running anything: new
  * findings, findings that are fixed, and cases that could not be tested. */
 #include "finding.h"
+#include "gate.h"
 
-#include "command.h"
+#include "lua/host/sandbox/sandbox.h"
 #include "proxy/base/files/files.h"
-#include "proxy/commands/gate/findings.h"
+#include "proxy/base/words.h"
+#include "reports/out.h"
 #include "reports/result_read.h"
 #include "reports/screen.h"
 
@@ -13,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define ALL        "all"
@@ -30,18 +33,102 @@ struct acceptance {
     uint32_t committed_count;
 };
 
-/* An archive from CI may have lost the link `latest`. The names of the gates begin with their times. */
+/* ---- the user's files ---- */
+
+/* The copy lacks the line by which its paths were found from the gate's directory. */
+static int copy_finding(const struct acceptance *job, const char *name, const char *to, struct tc_error *err)
+{
+    TC_AUTO(tc_buf) path = {0}, text = {0}, copy = {0};
+    tc_buf_format(&path, TC_GATE_FINDINGS "/%s.lua", name);
+    if (tc_out_read(job->gate_dir, tc_buf_get(&path), TC_SOURCE_MAX, &text, err) < 0 ||
+        tc_files_make_path(job->committed_dir, err) < 0)
+        return err->code;
+    const char *all = tc_buf_get(&text), *line = strstr(all, "\n  directory = ");
+    tc_buf_bytes(&copy, all, line ? (size_t)(line - all) : text.len);
+    tc_buf_add(&copy, line ? strchrnul(line + 1, '\n') : "");
+    return copy.failed ? tc_error_set(err, TC_EMEMORY, "out of memory")
+                       : tc_files_replace(to, tc_buf_get(&copy), copy.len, err);
+}
+
+/* The token of the last `KEY =` inside a table; NULL: there is none. At least one more token follows the `=`. */
+static const struct tc_token *find_key(const struct tc_source *source, const char *key)
+{
+    const struct tc_token *last = NULL;
+    for (size_t i = 1; i + 2 < source->token_count; i++) {
+        const struct tc_token *token = &source->tokens[i];
+        if (token->len == strlen(key) && memcmp(source->text + token->start, key, token->len) == 0 &&
+            token[1].type == '=' && strchr("{,;", token[-1].type))
+            last = token;
+    }
+    return last;
+}
+
+/* Whether the suite's file has exactly the lines that it had, and the new ones. */
+static bool has_taken(const char *lua_dir, const struct tc_suite *old, const json_t *lines)
+{
+    static struct tc_suite suite;
+    struct tc_error ignored = {0};
+    const bool has_all = tc_suite_load(lua_dir, old->path, &suite, &ignored) == 0 &&
+                         suite.omission_count == old->omission_count + json_object_size(lines);
+    tc_suite_free(&suite);
+    return has_all;
+}
+
+/* Adds these lines, an object with a reason for each name, to `untested` of a suite's file. */
+static int add_untested(const char *lua_dir, const struct tc_suite *suite, json_t *lines, struct tc_error *err)
+{
+    TC_AUTO(tc_source) source = {0};
+    TC_AUTO(tc_buf) text = {0}, old = {0};
+    const json_t *reason;
+    const char *name;
+    (void)tc_source_read(suite->path, &source, err); /* a directory has no tokens, and so no place */
+    const struct tc_token *table = find_key(&source, "untested"), *scenarios = find_key(&source, "scenarios");
+    tc_buf_add(&text, table ? "" : "untested = {");
+    json_object_foreach(lines, name, reason)
+    {
+        tc_buf_add(&text, "\n    [");
+        tc_buf_lua(&text, name);
+        tc_buf_add(&text, "] = ");
+        tc_buf_lua(&text, json_string_value(reason));
+        tc_buf_add(&text, ",");
+    }
+    tc_buf_add(&text, table ? "" : "\n  },\n  ");
+    const bool has_place = table ? table[2].type == '{' : scenarios != NULL;
+    int status =
+        has_place ? tc_finding_insert(&source, table ? table[2].start + 1 : scenarios->start, text.data, &old, err) : 0;
+    if (status == 0 && !(has_place && has_taken(lua_dir, suite, lines))) {
+        if (has_place)
+            (void)tc_files_replace(suite->path, old.data, old.len, NULL);
+        status = tc_error_set(
+            err, TC_EUSAGE, "%s has no plain table for these lines. Write them into `untested` of a suite's file:\n%s",
+            suite->path, tc_buf_get(&text));
+    }
+    return status;
+}
+
+/* ---- the stored gate ---- */
+
+static double find_time(const char *gates, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat file;
+    (void)snprintf(path, sizeof path, "%s/%s/result.json", gates, name);
+    return stat(path, &file) == 0 ? (double)file.st_mtim.tv_sec + (double)file.st_mtim.tv_nsec / 1e9 : 0;
+}
+
+/* The newest whole gate, or the merged one. An archive from CI may have lost the link `latest`, but the names of the
+ * gates begin with their times. */
 static void find_latest(const char *gates, char dir[static PATH_MAX])
 {
     char newest[NAME_MAX + 1] = "";
-    snprintf(dir, PATH_MAX, "%s/latest/result.json", gates);
-    DIR *listing = access(dir, F_OK) == 0 ? NULL : opendir(gates);
+    DIR *listing = find_time(gates, "latest") > 0 ? NULL : opendir(gates);
     for (const struct dirent *entry = listing ? readdir(listing) : NULL; entry; entry = readdir(listing))
-        if (entry->d_name[0] == '2' && strverscmp(entry->d_name, newest) > 0)
+        if (entry->d_name[0] == '2' && !strstr(entry->d_name, "-shard-") && strverscmp(entry->d_name, newest) > 0)
             snprintf(newest, sizeof newest, "%s", entry->d_name);
     if (listing)
         closedir(listing);
-    snprintf(dir, PATH_MAX, "%s/%s", gates, newest[0] ? newest : "latest");
+    const char *whole = newest[0] ? newest : "latest";
+    snprintf(dir, PATH_MAX, "%s/%s", gates, find_time(gates, "merged") > find_time(gates, whole) ? "merged" : whole);
 }
 
 static int read_gate(struct acceptance *job, struct tc_error *err)
@@ -49,18 +136,21 @@ static int read_gate(struct acceptance *job, struct tc_error *err)
     char *last = basename(job->gate_dir);
     if (strcmp(last, "result.json") == 0)
         memcpy(last, ".", sizeof ".");
-    json_t *result = tc_result_read(job->gate_dir, err);
+    json_auto_t *result = tc_result_read(job->gate_dir, err);
     if (!result && err->code == TC_ENOT_FOUND)
-        return tc_error_set(err, TC_EUSAGE,
-                            "--accept needs the result of a gate, and %s has none. Run the gate first, or name a "
-                            "downloaded directory with --out",
-                            job->gate_dir);
+        return tc_error_set(
+            err, TC_EUSAGE,
+            "--accept needs the result of a gate, and %s has none. Run the gate or merge its shards first, or name a "
+            "downloaded directory with --out",
+            job->gate_dir);
     if (!result)
         return err->code;
     const bool has_list = tc_json_has(result, "gate") && tc_json_has(result, "findings");
     tc_found_read(json_object_get(result, "findings"), &job->list);
     job->omissions = json_incref(json_object_get(result, "omissions"));
-    json_decref(result);
+    if (tc_json_has(result, "shard"))
+        return tc_error_set(err, TC_EUSAGE, "%s is only one shard; merge all with 'turncoat report' first",
+                            job->gate_dir);
     return has_list ? 0
                     : tc_error_set(err, TC_EUSAGE, "%s is not from a gate that lists its findings; run the gate again",
                                    job->gate_dir);
@@ -125,7 +215,7 @@ static int accept_finding(const struct acceptance *job, const struct tc_found *f
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/%s.lua", job->committed_dir, found->name.data);
     const bool exists = access(path, F_OK) == 0;
-    int status = exists ? 0 : tc_gate_copy_finding(job->gate_dir, found->name.data, job->committed_dir, err);
+    int status = exists ? 0 : copy_finding(job, found->name.data, path, err);
     if (status == 0)
         status = tc_finding_file_load(job->lua_dir, path, &file, err);
     if (status == 0)
@@ -156,7 +246,7 @@ static int mark_fixed(const struct acceptance *job, const struct tc_found *found
         tc_buf_format(out, "%-9s %-7s ", "fixed", tc_harm_name(found->harm));
         tc_buf_escape(out, TC_ESCAPE_TERMINAL, file->path);
         tc_buf_add(out, "\n");
-        return file->fixed[0] ? 0 : tc_gate_mark_fixed(file, err);
+        return tc_finding_mark_fixed(job->lua_dir, file->path, tc_gate_get_today(), err);
     }
     return tc_error_set(err, TC_EUSAGE, "%s has no finding %s", job->committed_dir, tc_buf_get(&found->name));
 }
@@ -195,7 +285,7 @@ static int accept_omissions(const struct acceptance *job, struct tc_buf *out, st
                          "the suite must name its untested cases, but %s belongs to the library. Copy it into your "
                          "project, and run the gate with the copy",
                          job->suite->path);
-    else if (status > 0 && tc_gate_add_untested(job->lua_dir, job->suite, lines, err) < 0)
+    else if (status > 0 && add_untested(job->lua_dir, job->suite, lines, err) < 0)
         status = err->code;
     else if (status > 0)
         tc_buf_format(out, "%s%s names these as untested, so the gate can pass without them.\n", tc_buf_get(&said),

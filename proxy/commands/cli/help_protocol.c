@@ -1,10 +1,10 @@
 /* turncoat help pbft, help mine.lua: the messages of a protocol, and what attacks can do with a described one. */
 #include "command.h"
 
+#include "lua/host/config/gaps.h"
 #include "lua/host/config/protocol_file.h"
 #include "lua/host/config/scenario.h"
 #include "proxy/base/names.h"
-#include "proxy/commands/gate/gate.h"
 #include "reports/result/result.h"
 
 #include <protobuf-c/protobuf-c.h>
@@ -105,7 +105,7 @@ static void print_fit(void *self, const struct tc_script_info *info)
 
 static void print_gaps(const struct tc_protocol *protocol)
 {
-    json_auto_t *gaps = tc_gate_list_gaps(protocol, NULL);
+    json_auto_t *gaps = tc_gaps_list(protocol, NULL);
     for (size_t i = 0; i < json_array_size(gaps); i++) {
         const json_t *gap = json_array_get(gaps, i);
         TC_AUTO(tc_buf) text = {0};

@@ -58,7 +58,7 @@ static int run_words(const json_t *words)
     if (status == 0 && tc_arguments_has(a, TC_OPTION_INTERCEPT))
         tc_command_survive();
     if (status == 0)
-        status = tc_command_run(a, &err);
+        status = a->command == TC_COMMAND_PROBE ? tc_command_probe(a, &err) : tc_command_run_once(a, &err);
     tc_running_close();
     (void)fflush(stdout);
     if (status < 0)
@@ -83,7 +83,7 @@ static int load_words(const json_t *words, struct tc_run_request *request, struc
 static json_t *describe_words(const json_t *words, struct tc_error *err)
 {
     static tc_describe_fn *const describers[TC_COMMAND_COUNT] = {
-        [TC_COMMAND_RUN] = NULL,
+        [TC_COMMAND_RUN] = tc_command_describe_run,
         [TC_COMMAND_PROBE] = tc_command_describe_probe,
         [TC_COMMAND_HUNT] = tc_command_describe_hunt,
     };

@@ -2,7 +2,6 @@
 #include "command.h"
 #include "proxy/base/files/files.h"
 #include "proxy/base/formats.h"
-#include "proxy/commands/gate/prune.h"
 #include "proxy/run/checkout.h"
 #include "proxy/run/dump.h"
 #include "proxy/run/repetition.h"
@@ -12,6 +11,7 @@
 #include "proxy/runner/work/job.h"
 #include "reports/ci/ci.h"
 #include "reports/json.h"
+#include "reports/result_read.h"
 #include "sweep.h"
 
 #include <inttypes.h>
@@ -38,6 +38,22 @@ static const char *find_recording(const char *operand)
     return path;
 }
 
+/* Replaces the error about a missing file if a gate has pruned its run. */
+static int explain_pruned(const char *path, int status, struct tc_error *err)
+{
+    char dir[TC_SUBPATH_MAX];
+    const char *slash = strrchr(path, '/');
+    snprintf(dir, sizeof dir, "%.*s.", slash ? (int)(slash - path) + 1 : 0, path);
+    json_auto_t *result = tc_result_read(dir, &(struct tc_error){0});
+    const char *repeat = json_string_value(json_array_get(json_object_get(result, "repeat"), 0));
+    if (!tc_json_true(result, "pruned"))
+        return status;
+    return tc_error_set(err, TC_ENOT_FOUND,
+                        "%s: a gate deleted this file, because the run passed (--keep-files keeps it); this command "
+                        "makes the run again, with all files: %s",
+                        path, repeat ? repeat : "turncoat run");
+}
+
 /* Reads the recording, with the paths of the user's checkout. */
 static int read_recording(const struct tc_arguments *a, const char *path, struct tc_decisions *out,
                           struct tc_error *err)
@@ -45,7 +61,7 @@ static int read_recording(const struct tc_arguments *a, const char *path, struct
     TC_AUTO(tc_buf) then = {0};
     int status = tc_decisions_read(path, out, err);
     if (status < 0)
-        return access(path, F_OK) != 0 ? tc_gate_explain_pruned(path, status, err) : status;
+        return access(path, F_OK) != 0 ? explain_pruned(path, status, err) : status;
     status = tc_checkout_relocate(path, a->values[TC_OPTION_CLUSTER], tc_command_lua_dir(a), out, &checkout, err);
     tc_buf_escape(&then, TC_ESCAPE_TERMINAL, checkout.then);
     if (status == 0 && tc_checkout_has_moved(&checkout))

@@ -3,10 +3,11 @@
 #include "command.h"
 #include "lua/host/config/compose_output.h"
 #include "proxy/nodes/images/images.h"
+#include "proxy/nodes/running/running.h"
 #include "proxy/nodes/start/open.h"
 #include "proxy/nodes/start/powers.h"
 #include "proxy/nodes/start/program.h"
-#include "proxy/run/tally.h"
+#include "runner.h"
 #include "sweep.h"
 
 #include "proxy/protocol/registry/registry.h"
@@ -17,7 +18,6 @@
 
 #include <inttypes.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -403,50 +403,6 @@ int tc_command_worse_exit(int one, int other)
     return one > other ? one : other;
 }
 
-static volatile sig_atomic_t stopped; /* SIGINT or SIGTERM arrived between two runs */
-
-static void handle_stop(int number)
-{
-    stopped = 1;
-}
-
-/* Executes the run `times` times, or until it is interrupted, and prints the tally of more than one. */
-static int repeat_runs(struct tc_run_request *request, uint64_t times, const char *dump, struct tc_error *err)
-{
-    /* A run handles signals itself. This handler is for signals that arrive between two runs, while a report is
-     * written. It is not installed for a single run, nor for a sweep, which has no handler of its own and ends at once.
-     */
-    const struct sigaction action = {.sa_handler = handle_stop, .sa_flags = SA_RESTART};
-    struct sigaction old_interrupt, old_terminate;
-    struct tc_run_result outcome;
-    struct tc_run_tally tally = {0};
-    struct tc_ci ci = {0};
-    int worst = 0, result = 0;
-    const bool swept = request->scenario->sweep.protocol_count > 0, between = times > 1 && !swept;
-    stopped = 0;
-    sigaction(SIGINT, between ? &action : NULL, &old_interrupt);
-    sigaction(SIGTERM, between ? &action : NULL, &old_terminate);
-    for (uint64_t i = 0; i < times && worst != INTERRUPTED; i++, request->seed++) {
-        request->junit_earlier = i;
-        result = swept ? tc_run_sweep(request, &outcome, err) : tc_run(request, &outcome, err);
-        if (result < 0)
-            break;
-        tc_dump_finding(dump, request, &outcome);
-        tc_run_tally_add(&tally, outcome.exit_code, request->seed);
-        if (!request->dir) /* else the run is part of something that shows its runs itself */
-            tc_ci_add_run(&ci, outcome.dir);
-        worst = tc_command_worse_exit(worst, stopped ? INTERRUPTED : outcome.exit_code);
-    }
-    sigaction(SIGINT, &old_interrupt, NULL);
-    sigaction(SIGTERM, &old_terminate, NULL);
-    if (times > 1 && tally.runs > 0) {
-        tc_run_tally_print(&tally);
-        printf("all runs  %s/index.html\n", request->out_dir);
-    }
-    tc_ci_write(&ci, "run", request->scenario->name);
-    return result < 0 ? result : worst;
-}
-
 /* Whether it is the directory of a hunt or a gate, whose runs would stay behind in that of a new run. */
 static bool holds_other_runs(const char *dir)
 {
@@ -454,12 +410,35 @@ static bool holds_other_runs(const char *dir)
     return tc_json_has(result, "gate") || tc_json_has(result, "hunt");
 }
 
-int tc_command_run(const struct tc_arguments *a, struct tc_error *err)
+/* Whether the command needs the runner. A scenario that counts messages makes its own series of runs. */
+static int check_several(const struct tc_arguments *a, const struct tc_scenario *scenario, bool *has_several,
+                         struct tc_error *err)
+{
+    uint64_t times;
+    const bool counts = scenario->sweep.protocol_count > 0, has_dir = tc_arguments_has(a, TC_OPTION_RUN_DIR);
+    if (tc_arguments_u64(a, TC_OPTION_TIMES, 1, &times, err) < 0)
+        return TC_EUSAGE;
+    *has_several = times > 1 || tc_arguments_has(a, TC_OPTION_SHARD) || tc_arguments_has(a, TC_OPTION_BUDGET) ||
+                   tc_arguments_has(a, TC_OPTION_RESUME) || tc_command_is_walk(a, scenario);
+    if (times < 1)
+        return tc_error_set(err, TC_EUSAGE, "--times expects at least 1");
+    if (has_dir && (*has_several || counts))
+        return tc_error_set(err, TC_EUSAGE,
+                            "--run-dir expects one run, without --times, --shard, --budget, --resume and sweep");
+    if (has_dir && holds_other_runs(a->values[TC_OPTION_RUN_DIR]))
+        return tc_error_set(err, TC_EUSAGE, "--run-dir: %s is that of a hunt or a gate; name another",
+                            a->values[TC_OPTION_RUN_DIR]);
+    *has_several &= !counts;
+    return 0;
+}
+
+static int run_scenario(const struct tc_arguments *a, bool narrows, struct tc_error *err)
 {
     static struct tc_scenario scenario;
     static struct tc_decisions_header header;
     struct tc_run_request request;
-    uint64_t times;
+    struct tc_run_result outcome;
+    bool has_several = false;
     int result;
     if (a->operand_count != 1)
         return tc_error_set(err, TC_EUSAGE,
@@ -471,19 +450,36 @@ int tc_command_run(const struct tc_arguments *a, struct tc_error *err)
     if ((result = tc_command_check_measures(a, &scenario, err)) < 0 ||
         (result = tc_command_request(a, &scenario, &request, err)) < 0 ||
         (result = tc_dump_check(a->values[TC_OPTION_DUMP], &request, err)) < 0 ||
-        (result = tc_arguments_u64(a, TC_OPTION_TIMES, 1, &times, err)) < 0)
+        (result = check_several(a, &scenario, &has_several, err)) < 0)
         return result;
-    if (times < 1)
-        return tc_error_set(err, TC_EUSAGE, "--times expects at least 1");
-    if (tc_arguments_has(a, TC_OPTION_RUN_DIR) && (times > 1 || scenario.sweep.protocol_count > 0))
-        return tc_error_set(err, TC_EUSAGE, "--run-dir expects one run, without --times and sweep");
-    if (request.dir && holds_other_runs(request.dir))
-        return tc_error_set(err, TC_EUSAGE, "--run-dir: %s is that of a hunt or a gate; name another", request.dir);
     if (tc_arguments_has(a, TC_OPTION_DRY_RUN))
         return tc_run_dry(&request, err);
+    if (has_several) {
+        tc_running_close(); /* each run starts its own relays */
+        return tc_command_run_tests(a, tc_command_describe_runs, err);
+    }
     tc_command_header(a, a->operands[0], &header);
     request.header = &header;
-    return repeat_runs(&request, times, a->values[TC_OPTION_DUMP], err);
+    result =
+        scenario.sweep.protocol_count > 0 ? tc_run_sweep(&request, &outcome, err) : tc_run(&request, &outcome, err);
+    if (result < 0)
+        return result;
+    if (narrows && outcome.exit_code == 1)
+        tc_command_narrow_run(a, &request, outcome.dir);
+    tc_dump_finding(a->values[TC_OPTION_DUMP], &request, &outcome);
+    if (!request.dir) /* else the run is part of something that shows its runs itself */
+        tc_ci_show_run("run", scenario.name, outcome.dir);
+    return outcome.exit_code;
+}
+
+int tc_command_run(const struct tc_arguments *a, struct tc_error *err)
+{
+    return run_scenario(a, true, err);
+}
+
+int tc_command_run_once(const struct tc_arguments *a, struct tc_error *err)
+{
+    return run_scenario(a, false, err);
 }
 
 /* One run of the demo. TC_EINTERNAL if its exit code is not the expected one. */

@@ -10,6 +10,7 @@
 #include "proxy/run/run.h"
 #include "proxy/runner/sources/draws/draws.h"
 #include "proxy/runner/sources/probe/probe.h"
+#include "proxy/runner/sources/suite/suite.h"
 #include "proxy/runner/sources/sweep/sweep.h"
 #include "proxy/runner/work/runner.h"
 #include "reports/failure.h"
@@ -31,10 +32,7 @@
 #define INCONCLUSIVE 3
 
 static const struct tc_test_source *const sources[] = {
-    &tc_probe_source,
-    &tc_draws_source,
-    &tc_sweep_source,
-    NULL,
+    &tc_list_source, &tc_probe_source, &tc_draws_source, &tc_suite_source, &tc_sweep_source, NULL,
 };
 
 struct command {
@@ -207,6 +205,8 @@ static int publish_result(const struct command *c, json_t *result, struct tc_err
     tc_json_set_text(result, "missing", c->request.lost);
     if (c->request.lost && tc_json_integer(result, "exit") == 0)
         tc_json_set(result, "exit", json_integer(INCONCLUSIVE));
+    if (tc_json_has(result, "outcomes"))
+        return tc_command_show_runs(a, result, err);
     const int code = tc_result_exit_code(result);
     const int status = tc_result_save(result, c->dir, a->values[TC_OPTION_JUNIT], err);
     const bool is_sweep = tc_json_has(result, "points"); /* its table is what it is for */

@@ -28,6 +28,15 @@ typedef json_t *tc_describe_fn(const struct tc_arguments *a, struct tc_error *er
 /* Those of the commands that a suite or a finding can name. */
 tc_describe_fn tc_command_describe_run, tc_command_describe_probe, tc_command_describe_hunt;
 
+/* The same as tc_command_describe_run, where the runs are not a part of a gate. */
+tc_describe_fn tc_command_describe_runs;
+/* Whether the scenario's attack is a walk, which the source `cells` makes in several runs. */
+bool tc_command_is_walk(const struct tc_arguments *a, const struct tc_scenario *scenario);
+/* Shows a case's result (proxy/runner/sources/outcome.h), and writes --junit. Returns its exit code, or TC_EIO. */
+int tc_command_show_runs(const struct tc_arguments *a, const json_t *result, struct tc_error *err);
+/* `turncoat run` for a worker, which makes one run, and leaves narrowing its findings to the source. */
+int tc_command_run_once(const struct tc_arguments *a, struct tc_error *err);
+
 /* Runs the described source with --jobs, --shard, --budget and --resume, and saves and shows its result. Returns the
  * exit code, or an error that kept the source from a result. */
 int tc_command_run_tests(const struct tc_arguments *a, tc_describe_fn *describe, struct tc_error *err);
@@ -52,7 +61,8 @@ int tc_command_hash_content(const struct tc_scenario *scenario, const char *lua_
 /* What a run of this cluster needs in this world. A live one needs the machine. */
 enum tc_batch_need tc_command_find_need(const struct tc_arguments *a, const struct tc_cluster_spec *cluster,
                                         const struct tc_world *world);
-/* Makes the single run of these words in a fork, on the terminal, such as a --dry-run. Returns its exit code. */
+/* Makes the single run of these words, or the --dry-run of a probe, in a fork and on the terminal. Returns its exit
+ * code. */
 int tc_command_run_foreground(const json_t *words);
 
 /* After a single run in `dir`, narrows its findings (proxy/runner/triage/narrow.h) and prints the answers. It does

@@ -34,6 +34,8 @@ struct tc_test_source {
      * once. To end without a result, call tc_campaign_fail. */
     json_t *(*advance)(struct tc_campaign *campaign);
     void (*release)(struct tc_campaign *campaign); /* frees what the state holds; may be NULL */
+    /* Makes one outcome (proxy/runner/sources/outcome.h) of its result in `dir`. NULL: its result has outcomes. */
+    json_t *(*reduce)(const json_t *result, const char *dir);
 };
 
 enum tc_batch_state {

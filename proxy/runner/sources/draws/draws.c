@@ -7,6 +7,7 @@
 #include "hunt.h"
 
 #include "proxy/base/files/files.h"
+#include "proxy/runner/sources/outcome.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -253,5 +254,8 @@ static void release(struct tc_campaign *campaign)
     json_decref(hunt->counted);
 }
 
-const struct tc_test_source tc_draws_source = {
-    .name = "draws", .state_size = sizeof(struct tc_hunt), .advance = advance, .release = release};
+const struct tc_test_source tc_draws_source = {.name = "draws",
+                                               .state_size = sizeof(struct tc_hunt),
+                                               .advance = advance,
+                                               .release = release,
+                                               .reduce = tc_outcome_of_hunt};

@@ -2,6 +2,7 @@
 #include "map.h"
 #include "map_file.h"
 
+#include "proxy/runner/sources/outcome.h"
 #include "reports/findings/known.h"
 #include "reports/result/probe_verdict.h"
 #include "reports/result/result.h"
@@ -128,4 +129,5 @@ static json_t *advance(struct tc_campaign *campaign)
     return NULL;
 }
 
-const struct tc_test_source tc_probe_source = {"probe", sizeof(struct probing), advance, NULL};
+const struct tc_test_source tc_probe_source = {
+    .name = "probe", .state_size = sizeof(struct probing), .advance = advance, .reduce = tc_outcome_of_probe};

@@ -460,4 +460,5 @@ static void release(struct tc_campaign *campaign)
     json_decref(a->shown);
 }
 
-const struct tc_test_source tc_questions_source = {"questions", sizeof(struct asking), advance, release};
+const struct tc_test_source tc_questions_source = {
+    .name = "questions", .state_size = sizeof(struct asking), .advance = advance, .release = release};

@@ -1,0 +1,258 @@
+/* Reads what can excuse a case of a gate: known findings, the quarantine, waivers, and the suite's `untested`. */
+#include "finding.h"
+#include "gate.h"
+
+#include "oracles/judge/judge.h"
+#include "oracles/metrics/metrics.h"
+#include "proxy/base/words.h"
+#include "proxy/protocol/registry/registry.h"
+
+#include <dirent.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#define BUCKET_NS UINT64_C(100000000)
+
+const char *tc_gate_get_today(void)
+{
+    static char today[16];
+    struct tm utc;
+    const time_t now = time(NULL);
+    (void)strftime(today, sizeof today, "%Y-%m-%d", gmtime_r(&now, &utc));
+    return today;
+}
+
+/* ---- thresholds and their quarantine ---- */
+
+/* Whether the threshold could be read in the first case of this entry or with this name. Only families add metrics. */
+static int check_condition(const struct tc_gate_files *g, const struct tc_suite_entry *entry, const char *name,
+                           const char *metric, const char *condition, struct tc_error *err)
+{
+    const struct tc_protocol *protocol = tc_protocols[0];
+    for (const struct tc_suite_case *c = g->cases; c && c < g->cases + g->case_count && !protocol->own_oracles; c++)
+        if ((c->entry == entry || strcmp(c->name, name) == 0) && tc_protocol_find(c->protocol) &&
+            tc_protocol_find(c->protocol)->own_oracles)
+            protocol = tc_protocol_find(c->protocol);
+    const struct tc_cluster cluster = {.n = 4, .f = 1};
+    const struct tc_protocol_env env = {.cluster = &cluster};
+    struct tc_metrics *metrics = tc_metrics_new(protocol, &env, BUCKET_NS);
+    bool is_met;
+    double value;
+    const int status = metrics ? tc_metrics_threshold(metrics, metric, condition, &is_met, &value, err)
+                               : tc_error_set(err, TC_EMEMORY, "out of memory");
+    tc_metrics_free(metrics);
+    return status;
+}
+
+static bool can_hold(const struct tc_gate_files *g, const struct tc_quarantine_entry *e)
+{
+    static const char *const conditions[] = {"count>0", "value>0", "value>0s"};
+    for (size_t i = 0; i < sizeof conditions / sizeof *conditions; i++)
+        if (check_condition(g, NULL, e->name, e->finding, conditions[i], &(struct tc_error){0}) == 0)
+            return true;
+    return tc_list_has(TC_GATE_TIMINGS "," TC_GATE_BASELINE, e->finding);
+}
+
+static int add_quarantine(struct tc_gate_files *g, struct tc_error *err)
+{
+    static struct tc_quarantine q;
+    if (tc_quarantine_load(g->library, g->suite.quarantine, &q, err) < 0)
+        return err->code;
+    tc_gate_hash_file(g, q.path);
+    for (const struct tc_quarantine_entry *e = q.entries; e < q.entries + q.count; e++) {
+        if (!can_hold(g, e))
+            return tc_error_set(
+                err, TC_EUSAGE,
+                "%s:%u: finding: expected the metric of a threshold, \"" TC_GATE_TIMINGS "\" or \"" TC_GATE_BASELINE
+                "\", found \"%s\". For a bug, delete this entry, run the "
+                "gate and the --accept that it prints, and add to the new file: owner = \"%s\", expires "
+                "= \"%s\"",
+                q.path, e->line, e->finding, e->owner, e->expires);
+        if (strcmp(tc_json_string(g->spec, "today"), e->expires) > 0)
+            tc_outcome_note(g->spec, "%s:%u: expired on %s, owner %s: findings of %s in %s count again", q.path,
+                            e->line, e->expires, e->owner, e->finding, e->name);
+        else if (!tc_json_find(json_object_get(g->spec, "cases"), "name", e->name))
+            tc_outcome_note(g->spec, "%s:%u: not used: this gate has no case '%s'", q.path, e->line, e->name);
+        else
+            json_array_append_new(tc_outcome_open(g->spec, "quarantine", json_array),
+                                  json_pack("{ss ss ss so so}", "case", e->name, "finding", e->finding, "owner",
+                                            e->owner, "place", json_sprintf("%s:%u", q.path, e->line), "text",
+                                            json_sprintf("in quarantine until %s, owner %s%s%s", e->expires, e->owner,
+                                                         e->reason[0] ? ": " : "", e->reason)));
+    }
+    return 0;
+}
+
+/* ---- waivers ---- */
+
+static bool is_of_all(const struct tc_suite *suite, const char *name)
+{
+    for (uint32_t i = 0; i < suite->entry_count; i++)
+        if (!tc_list_has(suite->entries[i].waive, name))
+            return false;
+    return suite->entry_count > 1;
+}
+
+static bool is_claim(const char *name)
+{
+    const char *const *claim = tc_claim_names;
+    while (*claim && strcmp(*claim, name) != 0)
+        claim++;
+    return *claim != NULL;
+}
+
+/* The names that this entry alone waives, or that all do if it is NULL. The results of probes and hunts do not say
+ * which claims stayed open in their runs, so those may always be in use. */
+static void add_waiver(struct tc_gate_files *g, const struct tc_suite_entry *entry)
+{
+    char list[TC_CLAIM_NAMES_MAX];
+    json_auto_t *names = json_object(), *cases = json_object();
+    bool has_search = false;
+    for (const struct tc_suite_case *c = g->cases; c < g->cases + g->case_count; c++)
+        if (!entry || c->entry == entry) {
+            tc_json_set(cases, c->name, json_true());
+            has_search |= c->is_probe || c->is_hunt;
+        }
+    (void)snprintf(list, sizeof list, "%s", (entry ? entry : g->suite.entries)->waive);
+    for (char *rest = list; rest && *rest;) {
+        const char *name = strsep(&rest, ",");
+        if (*name && is_of_all(&g->suite, name) == !entry && !(has_search && is_claim(name)))
+            tc_json_set(names, name, json_true());
+    }
+    if (json_object_size(names) > 0)
+        json_array_append_new(tc_outcome_open(g->spec, "waivers", json_array),
+                              json_pack("{sO sO so}", "names", names, "cases", cases, "place",
+                                        entry && entry->line > 0 ? json_sprintf("%s:%u", g->suite.path, entry->line)
+                                                                 : tc_json_text(g->suite.path)));
+}
+
+static void add_waivers(struct tc_gate_files *g)
+{
+    json_t *waived = tc_outcome_open(g->spec, "waived", json_object);
+    if (g->suite.entry_count > 0)
+        add_waiver(g, NULL);
+    for (uint32_t i = 0; i < g->suite.entry_count; i++)
+        add_waiver(g, &g->suite.entries[i]);
+    for (uint32_t i = 0; i < g->case_count; i++) {
+        const char *subject = tc_json_string(json_array_get(json_object_get(g->spec, "cases"), i), "subject");
+        const char *earlier = tc_json_string(waived, subject), *names = g->cases[i].entry->waive;
+        if (*names && (i == 0 || g->cases[i].entry != g->cases[i - 1].entry || !*earlier))
+            tc_json_set(waived, subject, json_sprintf("%s%s%s", earlier, *earlier ? "," : "", names));
+    }
+}
+
+/* ---- known findings ---- */
+
+static json_t *describe_finding(const struct tc_gate_files *g, const struct tc_finding_file *file, json_t *subject)
+{
+    const char *name = basename(file->path), *suffix = strrchr(name, '.'), *cluster = g->a->values[TC_OPTION_CLUSTER];
+    char plain[TC_SUITE_CASE_MAX];
+    (void)snprintf(plain, sizeof plain, "%.*s", suffix ? (int)(suffix - name) : INT_MAX, name);
+    json_t *out =
+        json_pack("{so sO so si si si sb s[]}", "name", tc_json_text(plain), "subject", subject, "seed",
+                  json_sprintf("0x%08" PRIx64, file->seed), "format", (int)file->format, "shown", (int)file->shown,
+                  "runs", (int)file->runs, "has_processes", file->world->has_processes, "command");
+    const char *const texts[][2] = {
+        {"path", file->path},       {"cause", file->cause},     {"harm", file->harm},
+        {"summary", file->summary}, {"owner", file->owner},     {"expires", file->expires},
+        {"fixed", file->fixed},     {"cluster", file->cluster}, {"world", file->world->name}};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        tc_json_set_text(out, texts[i][0], texts[i][1]);
+    for (size_t i = 0; i < file->command.count; i++)
+        tc_argv_add(json_object_get(out, "command"), tc_shell_word(&file->command, i), NULL);
+    tc_json_set(out, "case", json_sprintf(TC_FOUND_CASE "%s", tc_json_string(out, "name")));
+    if (file->needs != 0)
+        tc_json_set(out, "preceded_by", tc_found_write_mixes(file->needs));
+    const uint32_t scripts = tc_finding_sum_scripts(json_object_get(out, "command"), file->path);
+    tc_json_set(out, "is_edited", json_boolean(file->scripts != 0 && file->scripts != scripts));
+    /* A pass on another cluster says nothing about the file's own. */
+    tc_json_set(out, "can_mark",
+                json_boolean(!g->is_single && (!cluster || tc_gate_is_same_file(cluster, file->cluster))));
+    tc_json_set(out, "can_measure", json_boolean(!g->is_single && !g->intercepts));
+    return out;
+}
+
+/* With --cluster, two files can be twins because it has made one cluster of two. */
+static int add_finding(struct tc_gate_files *g, const struct tc_finding_file *file, struct tc_error *err)
+{
+    json_t *known = json_object_get(g->spec, "known");
+    json_auto_t *subject = tc_gate_name_subject(g, file->cluster, file->protocol);
+    json_auto_t *out = describe_finding(g, file, subject);
+    bool is_used = g->is_single, can_try = g->is_single;
+    for (uint32_t i = 0; i < g->case_count; i++)
+        if (json_equal(json_object_get(json_array_get(json_object_get(g->spec, "cases"), i), "subject"), subject)) {
+            is_used = true;
+            can_try |= tc_world_is_same(g->cases[i].world, file->world);
+        }
+    if (strcmp(tc_harm_name(tc_harm_of(file->harm)), file->harm) != 0)
+        return tc_error_set(err, TC_EUSAGE, "%s:%u: harm: expected a word like \"fork\" or \"halt\", found \"%s\"",
+                            file->path, file->harm_line, file->harm);
+    if (!is_used && file->cluster[0] && access(file->cluster, F_OK) != 0)
+        return tc_error_set(err, TC_EUSAGE,
+                            "%s:%u: cluster: %s does not exist; write its new path, or delete this finding", file->path,
+                            file->cluster_line, file->cluster);
+    if (!is_used) {
+        tc_outcome_note(g->spec, "%s was not used, because it is about %s, which this suite does not run.", file->path,
+                        file->cluster[0] ? file->cluster : file->protocol);
+        return 0;
+    }
+    for (size_t i = 0; i < json_array_size(known); i++) {
+        const json_t *twin = json_array_get(known, i), *needs = json_object_get(twin, "preceded_by");
+        const bool has_needs = needs ? json_equal(needs, json_object_get(out, "preceded_by")) : file->needs == 0;
+        if (has_needs && tc_json_is(twin, "cause", file->cause) &&
+            json_equal(json_object_get(twin, "subject"), subject))
+            return tc_arguments_has(g->a, TC_OPTION_CLUSTER)
+                       ? 0
+                       : tc_error_set(err, TC_EUSAGE, "%s:1: %s has the same cause; delete one of these files",
+                                      file->path, tc_json_string(twin, "path"));
+    }
+    tc_json_set(out, "can_try", json_boolean(can_try));
+    tc_gate_hash_file(g, file->path);
+    return json_array_append(known, out) == 0 ? 0 : tc_error_set(err, TC_EMEMORY, "out of memory");
+}
+
+static void list_taken(const char *dir, json_t *names)
+{
+    DIR *listing = opendir(dir);
+    for (const struct dirent *entry = listing ? readdir(listing) : NULL; entry; entry = readdir(listing)) {
+        const char *suffix = strrchr(entry->d_name, '.');
+        if (suffix && strcmp(suffix, ".lua") == 0)
+            json_object_setn(names, entry->d_name, (size_t)(suffix - entry->d_name), json_true());
+    }
+    if (listing)
+        closedir(listing);
+}
+
+static int add_findings(struct tc_gate_files *g, struct tc_error *err)
+{
+    static struct tc_finding_file single;
+    struct tc_finding_file *files = NULL;
+    uint32_t count = 1;
+    int status = g->is_single ? tc_finding_file_load(g->library, g->a->operands[0], &single, err)
+                              : tc_finding_files_load(g->library, g->findings_dir, &files, &count, err);
+    for (uint32_t i = 0; status == 0 && i < count; i++) {
+        const struct tc_finding_file *file = g->is_single ? &single : &files[i];
+        status = tc_command_check_finding(g->library, file, err);
+        if (status == 0)
+            status = add_finding(g, file, err);
+    }
+    free(files);
+    list_taken(g->findings_dir, tc_outcome_open(g->spec, "taken", json_object));
+    return status;
+}
+
+int tc_gate_add_excuses(struct tc_gate_files *g, struct tc_error *err)
+{
+    const struct tc_suite *suite = &g->suite;
+    for (const struct tc_suite_entry *e = suite->entries; e && e < suite->entries + suite->entry_count; e++)
+        for (const struct tc_threshold_spec *t = e->thresholds; t < e->thresholds + e->threshold_count; t++)
+            if (check_condition(g, e, "", t->metric, t->condition, err) < 0)
+                return tc_error_wrap(err, "%s:%u", suite->path, t->line);
+    for (uint32_t i = 0; i < suite->omission_count; i++)
+        tc_json_set(tc_outcome_open(g->spec, "named", json_object), suite->omissions[i], json_true());
+    add_waivers(g);
+    return suite->quarantine[0] && add_quarantine(g, err) < 0 ? err->code : add_findings(g, err);
+}

@@ -1,1 +1,0 @@
-#include "reports/result/probe_verdict.h"

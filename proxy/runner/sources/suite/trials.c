@@ -1,0 +1,245 @@
+/* Makes the trials of findings, each as a nested command `run FILE`. They are counted in the order of the findings once
+ * all have ended, so that the number of jobs changes nothing.
+ *
+ * Findings with the same attack share their trials. One shard tries a committed finding, and each shard tries what it
+ * has seen itself. A merge has seen more than any shard, and so needs no further trial to call a finding absent. */
+#include "suite.h"
+
+#include "proxy/base/files/files.h"
+#include "proxy/base/random.h"
+#include "proxy/base/shell.h"
+#include "proxy/base/worlds.h"
+#include "reports/page/report.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SEED_STEP  1000 /* between the trials of gates with neighbouring seeds */
+#define NEW_TRIED  32   /* new findings that get trials; a gate with more has other problems */
+#define FIRST_RANK (-(INT64_C(1) << 58))
+
+static bool has_command(const struct tc_tracked *tracked, const char *command)
+{
+    const char *first = json_string_value(json_array_get(json_object_get(tracked->file, "command"), 0));
+    return first && strcmp(first, command) == 0;
+}
+
+json_t *tc_tracked_list_words(const struct tc_gate *gate, const struct tc_tracked *tracked, const char *command)
+{
+    json_t *words = json_pack("[sO]", command, json_object_get(tracked->file, "path"));
+    if (tc_json_has(tracked->file, "cluster") && tc_json_has(gate->spec, "cluster"))
+        tc_argv_add(words, "--cluster", tc_json_string(gate->spec, "cluster"));
+    json_array_extend(words, json_object_get(gate->spec, "trial_options"));
+    return words;
+}
+
+/* ---- one trial ---- */
+
+static void take_trial(struct tc_campaign *campaign, const struct tc_batch_end *end)
+{
+    tc_gate_take_command(campaign->state, end, tc_json_string(end->owner, "of"), tc_json_string(end->owner, "subject"));
+}
+
+/* The file of a finding has no value that may be secret, but the suite or --set has. */
+static json_t *list_trial_words(const struct tc_gate *gate, const struct tc_tracked *tracked, const json_t *trial)
+{
+    json_t *words = tc_tracked_list_words(gate, tracked, "run");
+    json_array_extend(words, json_object_get(gate->spec, "settings"));
+    if (tc_json_has(gate->spec, "date") && tc_world_of(tc_json_string(tracked->file, "world"))->has_machines)
+        tc_argv_add(words, "--date", tc_json_string(gate->spec, "date"));
+    if (tc_json_true(trial, "other"))
+        tc_argv_add(words, "--program", tc_json_string(gate->spec, "against"));
+    tc_argv_add(words, "--seed", tc_json_string(trial, "seed"));
+    tc_argv_add(words, "--out", tc_json_string(trial, "dir"));
+    tc_argv_add(words, "--quiet", NULL);
+    if (has_command(tracked, "run"))
+        tc_argv_add(words, "--no-report", NULL);
+    const json_t *command = json_object_get(tracked->file, "command");
+    const json_t *secrets = json_object_get(json_object_get(gate->spec, "withheld"), "");
+    for (size_t i = 0; i < json_array_size(command); i++)
+        if (json_is_string(json_array_get(command, i)) &&
+            tc_json_has(secrets, json_string_value(json_array_get(command, i))))
+            tc_argv_add(words, "--set", json_string_value(json_array_get(command, i)));
+    return words;
+}
+
+static uint32_t hash_attack(const json_t *file)
+{
+    json_auto_t *attack = json_pack("[O? O? O? O?]", json_object_get(file, "command"), json_object_get(file, "script"),
+                                    json_object_get(file, "cluster"), json_object_get(file, "world"));
+    char *text = json_dumps(attack, JSON_COMPACT);
+    const uint64_t hash = tc_random_mix_text(0, text ? text : "");
+    free(text);
+    return (uint32_t)hash;
+}
+
+/* A committed finding begins with the seed that showed it. A new one is measured without that seed, which would make
+ * it look more frequent. Returns whether it has added a batch. */
+static bool ask_for_trial(struct tc_gate *gate, struct tc_tracked *tracked, enum tc_build build, int64_t rank)
+{
+    char track[24], name[64], dir[TC_PATH_MAX];
+    const bool is_base = build == TC_BUILD_BASE;
+    const uint32_t number = tracked->next[build]++ + (!tracked->rates.is_committed && !is_base);
+    const uint64_t shift = number + SEED_STEP * strtoull(tc_json_string(gate->spec, "seed"), NULL, 0);
+    const uint64_t seed = strtoull(tc_json_string(tracked->file, "seed"), NULL, 0) + (number > 0 ? shift : 0);
+    (void)snprintf(track, sizeof track, "trial %08" PRIx32, hash_attack(tracked->file));
+    (void)snprintf(name, sizeof name, "%s, 0x%08" PRIx64 "%s", track, seed, is_base ? ", base" : "");
+    json_t *trial = json_object_get(gate->trials, name);
+    if (json_array_append(tracked->pending, trial) == 0)
+        return false;
+    (void)snprintf(dir, sizeof dir, "%.380s/trials/%.80s-%s%u", gate->campaign->dir,
+                   tc_json_string(tracked->file, "name"), is_base ? "base-" : "", number);
+    trial = json_pack("{so sb so sO sO}", "seed", json_sprintf("0x%08" PRIx64, seed), "other", is_base, "dir",
+                      tc_json_text(dir), "of", json_object_get(tracked->file, "name"), "subject",
+                      json_object_get(tracked->file, "subject"));
+    if (json_object_set_new(gate->trials, name, trial) < 0 || json_array_append(tracked->pending, trial) < 0) {
+        tracked->is_halted = true;
+        return false;
+    }
+    tc_json_set(trial, "words", list_trial_words(gate, tracked, trial));
+    const struct tc_test_batch batch = {.name = name,
+                                        .tests = json_incref(json_object_get(trial, "words")),
+                                        .take = take_trial,
+                                        .owner = trial,
+                                        .dir = dir,
+                                        .rank = rank,
+                                        .is_everywhere = tracked->rates.is_seen,
+                                        .track = track};
+    tc_gate_add_command(gate, batch, json_object_get(json_object_get(gate->spec, "withheld"), ""),
+                        json_object_get(tracked->file, "command"));
+    return true;
+}
+
+/* A trial that explains something keeps its files, and gets its page. */
+static void keep_trial(struct tc_tracked *tracked, json_t *trial, const json_t *outcome)
+{
+    if (tc_json_has(outcome, "directory") && has_command(tracked, "run"))
+        (void)tc_report_render(tc_json_string(outcome, "directory"), &(struct tc_error){0});
+    if (!tc_json_true(trial, "other"))
+        tc_json_set_text(tracked->file, "directory", tc_json_string(outcome, "directory"));
+    tc_json_set(trial, "is_kept", json_true());
+}
+
+static void count_trial(struct tc_gate *gate, struct tc_tracked *tracked, json_t *trial)
+{
+    const json_t *outcomes = json_object_get(trial, "outcomes");
+    const enum tc_build build = tc_json_true(trial, "other") ? TC_BUILD_BASE : TC_BUILD_OWN;
+    const uint32_t before = tracked->rates.counts[build].runs;
+    for (size_t i = 0; i < json_array_size(outcomes); i++)
+        tc_tracked_migrate(tracked, json_array_get(outcomes, i));
+    const json_t *telling =
+        tc_rates_count_trial(&tracked->rates, build, outcomes, tc_json_string(tracked->file, "cause"),
+                             tracked->rates.is_committed ? tc_tracked_get_needs(tracked) : 0);
+    if (telling && tc_json_has(telling, "directory"))
+        keep_trial(tracked, trial, telling);
+    for (size_t i = 0; build == TC_BUILD_OWN && i < json_array_size(outcomes); i++)
+        if (tc_gate_classify_trial(gate, tracked, trial, json_array_get(outcomes, i)) &&
+            json_array_get(outcomes, i) != telling)
+            keep_trial(tracked, trial, json_array_get(outcomes, i));
+    /* Another shard's trial ends only the search for a finding that this shard has not seen. */
+    if (tracked->rates.counts[build].runs == before && (outcomes || !tracked->rates.is_seen))
+        tracked->is_halted = true;
+}
+
+/* ---- the attack of a new finding ---- */
+
+static json_t *make_draft(const struct tc_job *job, struct tc_error *err)
+{
+    return tc_finding_draft(job->spec, job->hints, err);
+}
+
+/* After a stop no worker starts, but the finding still needs its file. */
+static void take_draft(struct tc_campaign *campaign, const struct tc_batch_end *end)
+{
+    struct tc_gate *gate = campaign->state;
+    struct tc_tracked *tracked = end->owner;
+    struct tc_error err = end->error;
+    json_auto_t *draft = json_incref(end->outcome);
+    if (end->state == TC_BATCH_NOT_RUN)
+        draft = tc_finding_draft(gate->spec, json_object_get(tracked->file, "hints"), &err);
+    if (json_object_update(tracked->file, draft) < 0)
+        tc_json_set_text(tracked->file, "error", err.text);
+    tc_tracked_write(gate, tracked);
+}
+
+/* Returns whether it has added a batch. The case of the list's example is in its name, so that a merge gets the draft
+ * of a shard that has the same example. */
+static bool draft_file(struct tc_gate *gate, struct tc_tracked *tracked)
+{
+    const struct tc_found *found = tc_tracked_get_entry(gate, tracked);
+    json_t *hints = json_object_get(tracked->file, "hints");
+    TC_AUTO(tc_buf) name = {0};
+    if (!found || tc_json_has(tracked->file, "harm"))
+        return false;
+    tc_json_set_text(tracked->file, "harm", tc_harm_name(found->harm));
+    tc_json_set_text(tracked->file, "summary", tc_buf_get(&found->headline));
+    json_object_set(tracked->file, "case", json_array_get(found->cases, 0));
+    tc_json_set_text(hints, "repeat", tc_buf_get(&found->repeat));
+    tc_buf_format(&name, "file for %s in %s", tc_buf_get(&found->id), tc_json_string(tracked->file, "case"));
+    tc_campaign_add(gate->campaign, &(struct tc_test_batch){.name = tc_buf_get(&name),
+                                                            .hints = json_incref(hints),
+                                                            .work = make_draft,
+                                                            .take = take_draft,
+                                                            .owner = tracked,
+                                                            .is_everywhere = true});
+    return true;
+}
+
+/* ---- all findings ---- */
+
+/* A whole hunt as an attack is costly, so it waits whether the suite's own hunt shows its finding. An attack that may
+ * get a validator punished must not precede the harmless cases. */
+void tc_gate_try_first(struct tc_gate *gate)
+{
+    for (uint32_t i = 0; i < gate->tracked_count && !tc_json_true(gate->spec, "may_punish"); i++)
+        if (tc_json_true(gate->tracked[i]->file, "can_try") && !has_command(gate->tracked[i], "hunt"))
+            ask_for_trial(gate, gate->tracked[i], TC_BUILD_OWN, FIRST_RANK);
+}
+
+void tc_gate_migrate(struct tc_gate *gate)
+{
+    for (uint32_t i = 0; i < gate->tracked_count; i++) {
+        const json_t *outcomes = json_object_get(json_array_get(gate->tracked[i]->pending, 0), "outcomes");
+        for (size_t k = 0; k < json_array_size(outcomes); k++)
+            tc_tracked_migrate(gate->tracked[i], json_array_get(outcomes, k));
+    }
+}
+
+static void count_trials(struct tc_gate *gate)
+{
+    json_auto_t *counted = json_array();
+    for (uint32_t i = 0; i < gate->tracked_count; i++) {
+        json_t *pending = gate->tracked[i]->pending;
+        for (size_t k = 0; k < json_array_size(pending); k++)
+            count_trial(gate, gate->tracked[i], json_array_get(pending, k));
+        json_array_extend(counted, pending);
+        json_array_clear(pending);
+    }
+    for (size_t i = 0; i < json_array_size(counted) && !tc_json_true(gate->spec, "keeps_files"); i++)
+        if (!tc_json_true(json_array_get(counted, i), "is_kept"))
+            (void)tc_files_remove(tc_json_string(json_array_get(counted, i), "dir"), NULL);
+}
+
+bool tc_gate_try_further(struct tc_gate *gate)
+{
+    bool has_batches = false;
+    for (bool has_asked = true; has_asked && !has_batches;) { /* other findings may have made those trials */
+        uint32_t new_count = 0;
+        has_asked = false;
+        count_trials(gate);
+        for (uint32_t i = 0; i < gate->tracked_count; i++) {
+            struct tc_tracked *tracked = gate->tracked[i];
+            const bool is_beyond = !tracked->rates.is_committed && ++new_count > NEW_TRIED;
+            has_batches |= draft_file(gate, tracked);
+            if (is_beyond || tracked->is_halted || !tc_json_true(tracked->file, "can_try") ||
+                !tc_json_has(tracked->file, "command"))
+                continue;
+            for (enum tc_build build = TC_BUILD_OWN; build < TC_BUILDS; build++)
+                for (uint32_t n = tc_rates_count_next(&tracked->rates, build); n > 0; n--, has_asked = true)
+                    has_batches |= ask_for_trial(gate, tracked, build, 0);
+        }
+    }
+    return has_batches;
+}
