@@ -1,7 +1,6 @@
 /* The virtual world: the live world's functions, in a process under the scheduler of proxy/worlds/virtual. */
 #include "confirm.h"
 #include "internal.h"
-#include "losses.h"
 
 #include "lua/host/api/script.h"
 #include "lua/host/config/protocol_file.h"
@@ -201,7 +200,7 @@ static int run_host(void *request, struct tc_error *err)
 /* ---- in the caller ---- */
 
 /* Leaves the run's result in `outcome`. */
-static int run_scheduled(const struct tc_run_request *request, const struct tc_warp_trial *trial, struct tc_error *err)
+static int run_scheduled(const struct tc_run_request *request, struct tc_error *err)
 {
     struct tc_run_request copy = *request;
     const struct tc_warp_config config = {.seed = request->seed,
@@ -211,13 +210,9 @@ static int run_scheduled(const struct tc_run_request *request, const struct tc_w
                                           .result = &outcome,
                                           .result_size = sizeof outcome,
                                           .variables = request->variables};
-    if (trial)
-        tc_warp_set_trial(trial);
     tc_recorder_fix_date(time(NULL));
     const int status = tc_warp_run(&config, err);
     tc_recorder_fix_date(0);
-    if (trial)
-        tc_warp_set_trial(NULL);
     return status;
 }
 
@@ -233,7 +228,7 @@ static int contain(const struct tc_run_request *request, struct tc_run_result *r
                               "its processes: %s",
                               request->intercept ? "leave --intercept out" : "give the cluster file a 'start'");
     else
-        status = run_scheduled(request, NULL, err);
+        status = run_scheduled(request, err);
     if (status < 0 && outcome.result.exit_code < 0) /* else the host has reported it */
         (void)tc_run_junit(request, NULL, err->text);
     *result = outcome.result;
@@ -241,7 +236,6 @@ static int contain(const struct tc_run_request *request, struct tc_run_result *r
     result->end.virtual_record = &record;
     if (status < 0 || record.standstill.has_happened)
         return status;
-    tc_run_narrow_losses(request, result, run_scheduled);
     tc_run_confirm_live(request, result);
     return 0;
 }
