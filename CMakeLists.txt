@@ -171,7 +171,7 @@ tc_folder(lua/host/api USES lua/host/sandbox lua/host/steps oracles/facts proxy/
 tc_folder(lua/host/models USES lua/host/api proxy/protocol/registry)
 tc_folder(lua/host/families USES lua/host/api oracles)
 tc_folder(lua/host/compose USES lua/host/sandbox proxy/base/files LIBS PkgConfig::LUA PkgConfig::YAML)
-tc_folder(lua/host/config USES lua/host/compose lua/host/models lua/host/families oracles/protection proxy/worlds/sim LIBS ${MSGPACK_LIBRARY})
+tc_folder(lua/host/config USES lua/host/compose lua/host/models lua/host/families oracles/protection proxy/worlds/sim LIBS PkgConfig::JANSSON ${MSGPACK_LIBRARY})
 tc_folder(reports/statistics CORE USES proxy/base)
 tc_folder(reports USES proxy/base/files proxy/runner oracles/facts proxy/protocol/registry LIBS PkgConfig::JANSSON PkgConfig::SODIUM)
 tc_folder(reports/document USES reports LIBS PkgConfig::SODIUM)
