@@ -118,7 +118,8 @@ static bool has_provoked(const struct life *life)
     return false;
 }
 
-/* The attack is the whole life up to this run. If that is too long, it is the run alone. */
+/* The attack is the whole life up to this run. If that is too long, it is the run alone. The scenario's own attack has
+ * no parts, even if it is a schedule, because its recording is shrunk. */
 static json_t *describe_origin(const struct life *life)
 {
     json_auto_t *parts = json_copy(life->parts);
@@ -130,9 +131,10 @@ static json_t *describe_origin(const struct life *life)
         json_array_clear(history);
         json_array_extend(history, json_object_get(life->handed, "faults"));
     }
-    return json_pack("{s:I, s:o, s:O*, s:{s:O, s:I, s:I}}", "run", (json_int_t)life->run, "traitors",
+    json_t *faults = tc_draws_has_schedules(life->job->spec) ? history : NULL;
+    return json_pack("{s:I, s:o, s:O*, s:{s:O*, s:I, s:I}}", "run", (json_int_t)life->run, "traitors",
                      tc_json_nodes(&life->whole->traitors), "effective",
-                     adapted ? adapted : json_object_get(life->handed, "effective"), "attack", "parts", history, "run",
+                     adapted ? adapted : json_object_get(life->handed, "effective"), "attack", "parts", faults, "run",
                      (json_int_t)life->first, "seed", (json_int_t)tc_draws_get_seed(life->job->spec, life->first));
 }
 
